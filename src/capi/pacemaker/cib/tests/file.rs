@@ -7,7 +7,7 @@ use common::{Folder, skipped, systole_library};
 use std::{path::Path, process::Command};
 use testkit::library::assert_same_lines;
 
-const SESSION: &str = include_str!("session.sh");
+const SESSION: &str = concat!(include_str!("session_tools.sh"), include_str!("session.sh"));
 /// Creates the same CIB in several encodings and with a document type.
 const ENCODINGS: &str = r#"cd "$1" || exit 1
 primitive() { echo "<primitive id=\"$1\" class=\"ocf\" provider=\"heartbeat\" type=\"Dummy\" description=\"$2\"/>"; }

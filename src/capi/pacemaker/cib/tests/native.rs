@@ -16,7 +16,7 @@ use testkit::library::{assert_same_lines, daemon};
 use testkit::pacemaker::{AS_CLUSTER_USER, IN_CLUSTER};
 
 /// A session with the command line tools.
-const TOOLS: &str = include_str!("session_native.sh");
+const TOOLS: &str = concat!(include_str!("session_tools.sh"), include_str!("session_native.sh"));
 /// A C program whose manager dies.
 const LOST: &str = include_str!("lost.c");
 /// A session with the shells crm and pcs.
