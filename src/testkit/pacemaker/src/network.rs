@@ -193,9 +193,9 @@ impl Network {
         group.iter().map(|member| (*member, part, Delivery::Members(group.clone()))).collect()
     }
 
-    /// Sends a message to a node's group.
+    /// Sends a message to a node's group, after those that wait.
     pub(crate) fn send(&mut self, from: usize, message: Message) -> Deliveries {
-        if self.ring_of(from).is_none() {
+        if self.ring_of(from).is_none() || !self.members[from].held.is_empty() {
             self.members[from].held.push(message);
             return Deliveries::new();
         }

@@ -12,7 +12,7 @@ const SEEDS: u64 = 40;
 const BUG_SEEDS: u64 = 40;
 
 /// Seeds that violated a guarantee in the past, with the cause.
-const FIXED: [u64; 15] = [
+const FIXED: [u64; 16] = [
     9586,    // a result of fencing for an earlier transition was looked up in the current one
     3388,    // a new DC did not know that the former one had begun to start a resource
     2497,    // a node that was lost before it joined counted as stopped
@@ -28,6 +28,7 @@ const FIXED: [u64; 15] = [
     142_981, // the others restored a node's attributes from before its power loss, because its daemon crashed after the boot
     133_705, // a node stopped before it had looked for active resources, and was fenced
     128_166, // a node was fenced because its fencer had died while a fence device stopped
+    217_589, // a node's messages overtook those that had waited for the network
 ];
 
 /// Calls a function for each number below `count`, on all processors.
