@@ -1,6 +1,6 @@
 systemctl disable --now sbd
 systemctl daemon-reload
-dpkg -i /root/packages/*.deb > /run/dpkg || echo "failed: dpkg"
+dpkg -i /root/target/deb/*.deb > /run/dpkg || echo "failed: dpkg"
 cat > /etc/drbd.d/data.res <<END
 resource data {
   device /dev/drbd0;

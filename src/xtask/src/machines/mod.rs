@@ -17,7 +17,7 @@ const OPTIONS: [&str; 1] =
 /// Makes the system run the script that QEMU passes to it.
 const PREPARE: &str = include_str!("prepare.sh");
 /// Makes a disk `$2` from the system `$1` and the packages `$3`.
-const IMAGE: &str = "rm -rf \"$1/root/packages\" && cp -r \"$3\" \"$1/root/packages\" && rm -f \"$2\"
+const IMAGE: &str = "mkdir -p \"$1/root/target\" && rm -rf \"$1/root/target/deb\" && cp -r \"$3\" \"$1/root/target/deb\" && rm -f \"$2\"
 mke2fs -q -t ext4 -L root -O ^has_journal -d \"$1\" \"$2\" 3G";
 /// The beginning of each script.
 const COMMON: &str = include_str!("common.sh");

@@ -3,11 +3,11 @@ systemctl daemon-reload
 systemctl start corosync pacemaker
 check "Debian's cluster runs" online
 before=$(pgrep -x corosync)
-dpkg -i /root/packages/*.deb > /run/dpkg || echo "failed: dpkg"
+# the commands of README.md
+cd /root
+apt install ./target/deb/*.deb > /run/apt 2>&1 || echo "failed: apt install: $(tail -n 3 /run/apt)"
 check "the packages are installed while it runs" '[ "$(pgrep -x corosync)" = "$before" ] && systemctl is-active pacemaker'
-systemctl stop pacemaker
 systemctl restart corosync
-systemctl start pacemaker
 check "Systole's cluster runs after a restart" 'online && crm_mon -1 | grep -i systole'
 
 printf '[Service]\nExecStart=/bin/sleep 1000000\n' > /etc/systemd/system/sleeper.service
@@ -24,7 +24,9 @@ check "crmsh reports no errors" '! crm configure show 2>&1 | grep -i error'
 
 systemctl stop pacemaker corosync
 check "the cluster stops" '! systemctl is-failed corosync pacemaker && ! pgrep "corosync|pacemaker"'
-dpkg -P $(dpkg-query -W -f '${Package} ' 'systole-*') > /run/dpkg || echo "failed: dpkg"
 systemctl start corosync pacemaker
+check "it starts again" online
+echo y | apt purge 'systole-*' > /run/apt 2>&1 || echo "failed: apt purge: $(tail -n 3 /run/apt)"
+systemctl restart corosync
 check "Debian's cluster runs after a purge" 'online && ! crm_mon -1 | grep -i systole'
 echo done

@@ -1,6 +1,6 @@
 # n3 is reset by its watchdog twice: because others fence it, and because it loses contact
 if [ $boots = 1 ]; then
-  dpkg -i /root/packages/*.deb > /run/dpkg || echo "failed: dpkg"
+  dpkg -i /root/target/deb/*.deb > /run/dpkg || echo "failed: dpkg"
   cat > /etc/default/sbd <<END
 SBD_PACEMAKER=yes
 SBD_STARTMODE=always
