@@ -58,8 +58,8 @@ impl core_cib::Schemas for ThisHost {
         self.schemas.is_still_valid(cib)
     }
 
-    fn knows_origin(&self, schema: &str) -> bool {
-        self.schemas.catalogue().knows_origin(schema)
+    fn allows_change_origin(&self, schema: &str) -> bool {
+        self.schemas.catalogue().allows_change_origin(schema)
     }
 
     fn feature_set(&self) -> &str {

@@ -51,7 +51,7 @@ fn environment<'a>(changes: impl Iterator<Item = (&'a OsStr, Option<&'a OsStr>)>
     Strings::new(variables.iter().map(|(name, value)| [name.as_bytes(), b"=", value.as_bytes()].concat()))
 }
 
-/// Moves a descriptor above the first three, which the standard streams replace.
+/// Moves a descriptor to a number above 2, because the standard streams replace the first three.
 fn above_streams(fd: OwnedFd) -> Result<OwnedFd, Errno> {
     if fd.as_raw_fd() > libc::STDERR_FILENO {
         return Ok(fd);

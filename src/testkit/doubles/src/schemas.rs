@@ -12,7 +12,7 @@ impl Schemas for AnySchema {
         true
     }
 
-    fn knows_origin(&self, _: &str) -> bool {
+    fn allows_change_origin(&self, _: &str) -> bool {
         true
     }
 

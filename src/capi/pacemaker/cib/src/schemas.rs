@@ -107,8 +107,8 @@ impl core_cib::Schemas for Installed {
         with(|schemas| schemas.is_valid(cib))
     }
 
-    fn knows_origin(&self, schema: &str) -> bool {
-        with(|schemas| core_cib::Schemas::knows_origin(schemas, schema))
+    fn allows_change_origin(&self, schema: &str) -> bool {
+        with(|schemas| core_cib::Schemas::allows_change_origin(schemas, schema))
     }
 
     fn upgrade(&self, cib: &Document, newest: Option<&str>) -> Result<Option<core_cib::Upgraded>, CibError> {

@@ -139,7 +139,8 @@ pub(crate) struct Target {
 }
 
 impl Target {
-    pub(crate) fn known(id: &str) -> Target {
+    /// Returns a node that the CIB has.
+    pub(crate) fn in_cib(id: &str) -> Target {
         Target { id: id.to_owned(), new_name: None }
     }
 }

@@ -114,9 +114,9 @@ impl Attributes {
     /// the group.
     fn target(&self, host: &str, value: &Value) -> Option<Target> {
         match (self.nodes.get(host), self.member(host)) {
-            (Some(node), _) if node.is_remote => node.is_online?.then(|| Target::known(&node.id)),
-            (Some(node), Some(_)) => node.is_online.unwrap_or(true).then(|| Target::known(&node.id)),
-            (None, _) if value.is_remote => Some(Target::known(&value.host)),
+            (Some(node), _) if node.is_remote => node.is_online?.then(|| Target::in_cib(&node.id)),
+            (Some(node), Some(_)) => node.is_online.unwrap_or(true).then(|| Target::in_cib(&node.id)),
+            (None, _) if value.is_remote => Some(Target::in_cib(&value.host)),
             (None, Some(member)) => Some(Target { id: member.node.to_string(), new_name: Some(member.name.clone()) }),
             (_, None) => None,
         }

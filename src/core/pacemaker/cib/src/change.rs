@@ -100,7 +100,7 @@ pub trait Schemas {
     }
 
     /// Returns whether a schema allows attributes for the origin of a change: all do from `pacemaker-1.2` on.
-    fn knows_origin(&self, schema: &str) -> bool;
+    fn allows_change_origin(&self, schema: &str) -> bool;
 
     /// Returns the feature set of this node's pacemaker. CIBs with a newer one are refused.
     fn feature_set(&self) -> &str {
@@ -315,7 +315,7 @@ impl Cib {
         let root = self.document.root();
         self.document.set_attribute(root, "cib-last-written", request.origin.time);
         let schema = self.document.attribute(root, "validate-with");
-        if !schema.is_some_and(|schema| schemas.knows_origin(schema)) {
+        if !schema.is_some_and(|schema| schemas.allows_change_origin(schema)) {
             return;
         }
         let Origin { host, client, user, .. } = request.origin;

@@ -7,7 +7,7 @@ pub const NONE: &str = "none";
 /// Schema for experiments; deprecated since 2.1.5.
 const NEXT: &str = "pacemaker-next";
 /// First schema that allows attributes for the origin of changes.
-const KNOWS_ORIGIN: &str = "pacemaker-1.2";
+const ALLOWS_CHANGE_ORIGIN: &str = "pacemaker-1.2";
 
 /// The stylesheets for an upgrade, without the suffix `.xsl`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -120,8 +120,8 @@ impl Catalogue {
 
     /// Returns whether a schema allows attributes for the origin of changes.
     #[must_use]
-    pub fn knows_origin(&self, name: &str) -> bool {
-        self.place(Some(name)) >= self.place(Some(KNOWS_ORIGIN))
+    pub fn allows_change_origin(&self, name: &str) -> bool {
+        self.place(Some(name)) >= self.place(Some(ALLOWS_CHANGE_ORIGIN))
     }
 }
 
@@ -187,8 +187,8 @@ mod tests {
         assert_eq!(catalogue.place(None), Some(7));
         assert_eq!(catalogue.place(Some("pacemaker-0.6")), None);
         assert_eq!(catalogue.name(None), "unknown");
-        assert!(catalogue.knows_origin("none") && catalogue.knows_origin("pacemaker-1.2"));
-        assert!(!catalogue.knows_origin("pacemaker-0.7"));
+        assert!(catalogue.allows_change_origin("none") && catalogue.allows_change_origin("pacemaker-1.2"));
+        assert!(!catalogue.allows_change_origin("pacemaker-0.7"));
     }
 
     #[test]

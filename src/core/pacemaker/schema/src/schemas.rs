@@ -156,8 +156,8 @@ impl<E: Engine> core_cib::Schemas for Schemas<E> {
         Schemas::is_still_valid(self, cib)
     }
 
-    fn knows_origin(&self, schema: &str) -> bool {
-        self.catalogue.knows_origin(schema)
+    fn allows_change_origin(&self, schema: &str) -> bool {
+        self.catalogue.allows_change_origin(schema)
     }
 
     fn upgrade(&self, cib: &Document, newest: Option<&str>) -> Result<Option<Upgraded>, CibError> {

@@ -94,15 +94,15 @@ impl<'a> Simplifier<'a> {
         if !is_grammar(document, document.root()) {
             return None;
         }
-        self.start("grammar", std::iter::once(NAMESPACE).chain(own))?;
+        self.write_start("grammar", std::iter::once(NAMESPACE).chain(own))?;
         self.write_components(first, document.root(), Scope::First, &HashSet::new())?;
         for file in self.external.clone() {
-            self.start("define", [("name", &*definition(file))])?;
+            self.write_start("define", [("name", &*definition(file))])?;
             let document = self.grammars.files.get(file)?;
             self.write_grammar(file, document.root())?;
-            self.end("define")?;
+            self.write_end("define")?;
         }
-        self.end("grammar")
+        self.write_end("grammar")
     }
 
     /// Writes an inner grammar.
@@ -112,18 +112,18 @@ impl<'a> Simplifier<'a> {
             return None;
         }
         self.has_inner = false;
-        self.start("grammar", attributes(document, node))?;
+        self.write_start("grammar", attributes(document, node))?;
         self.write_components(file, node, Scope::Within, &HashSet::new())?;
         if self.has_inner {
             // the grammars in it can only refer to definitions in this one
             for file in self.external.clone() {
-                self.start("define", [("name", &*definition(file))])?;
+                self.write_start("define", [("name", &*definition(file))])?;
                 self.write_reference("parentRef", file)?;
-                self.end("define")?;
+                self.write_end("define")?;
             }
         }
         self.has_inner = true;
-        self.end("grammar")
+        self.write_end("grammar")
     }
 
     /// Writes the components of a grammar, without the definitions that the including file overrides.
@@ -162,9 +162,9 @@ impl<'a> Simplifier<'a> {
         if !is_grammar(other, root) || !overriding.is_subset(&existing) {
             return None;
         }
-        self.start("div", attributes(other, root))?;
+        self.write_start("div", attributes(other, root))?;
         self.write_components(included, root, scope, &overridden.union(&overriding).copied().collect())?;
-        self.end("div")?;
+        self.write_end("div")?;
         self.write_components(file, node, scope, overridden)
     }
 
@@ -180,9 +180,9 @@ impl<'a> Simplifier<'a> {
             }
             Kind::Element("grammar") => self.write_grammar(file, node),
             Kind::Element(name) => {
-                self.start(name, attributes(document, node))?;
+                self.write_start(name, attributes(document, node))?;
                 document.children(node).try_for_each(|child| self.write_pattern(file, child, scope))?;
-                self.end(name)
+                self.write_end(name)
             }
             Kind::Text(text) | Kind::Cdata(text) => self.write(Event::Text(BytesText::new(text))),
             Kind::Comment(_) => Some(()),
@@ -191,15 +191,15 @@ impl<'a> Simplifier<'a> {
 
     /// Writes a reference to the definition of a file.
     fn write_reference(&mut self, kind: &str, file: &str) -> Option<()> {
-        self.start(kind, [("name", &*definition(file))])?;
-        self.end(kind)
+        self.write_start(kind, [("name", &*definition(file))])?;
+        self.write_end(kind)
     }
 
-    fn start<'b>(&mut self, name: &str, attributes: impl IntoIterator<Item = (&'b str, &'b str)>) -> Option<()> {
+    fn write_start<'b>(&mut self, name: &str, attributes: impl IntoIterator<Item = (&'b str, &'b str)>) -> Option<()> {
         self.write(Event::Start(BytesStart::new(name).with_attributes(attributes)))
     }
 
-    fn end(&mut self, name: &str) -> Option<()> {
+    fn write_end(&mut self, name: &str) -> Option<()> {
         self.write(Event::End(BytesEnd::new(name)))
     }
 

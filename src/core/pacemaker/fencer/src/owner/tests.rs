@@ -70,11 +70,11 @@ impl Device {
     }
 }
 
-fn works(id: &str) -> Device {
+fn working(id: &str) -> Device {
     Device::new(id, Behaviour::Succeeds)
 }
 
-fn fails(id: &str) -> Device {
+fn failing(id: &str) -> Device {
     Device::new(id, Behaviour::Fails)
 }
 

@@ -4,19 +4,20 @@ use super::*;
 
 #[test]
 fn the_target_fences_itself_only_if_nobody_else_can() {
-    let unverified = || works("a").change(|offer| offer.verified = false);
-    let mut cluster = Cluster::new([("n1", vec![]), ("n2", vec![works("a"), works("b")]), ("n3", vec![unverified()])]);
+    let unverified = || working("a").change(|offer| offer.verified = false);
+    let mut cluster =
+        Cluster::new([("n1", vec![]), ("n2", vec![working("a"), working("b")]), ("n3", vec![unverified()])]);
     cluster.fence("n1", "c", "off", "n2");
     assert_eq!(cluster.used, ["n3: off n2 a"], "the target has more devices, and verified ones");
-    let mut cluster = Cluster::new([("n1", vec![]), ("n2", vec![works("a")])]);
+    let mut cluster = Cluster::new([("n1", vec![]), ("n2", vec![working("a")])]);
     cluster.fence("n1", "c", "off", "n2");
     assert_eq!(cluster.used, ["n2: off n2 a"]);
 }
 
 #[test]
 fn verified_devices_are_used_before_all_answers_are_there() {
-    let unverified = works("a").change(|offer| offer.verified = false);
-    let mut cluster = Cluster::new([("n1", vec![unverified]), ("n2", vec![works("a")]), ("n4", vec![])]);
+    let unverified = working("a").change(|offer| offer.verified = false);
+    let mut cluster = Cluster::new([("n1", vec![unverified]), ("n2", vec![working("a")]), ("n4", vec![])]);
     cluster.nodes.get_mut("n4").unwrap().answers = false;
     cluster.fence("n1", "c", "off", "n3");
     assert_eq!(cluster.used, ["n2: off n3 a"]);
@@ -31,7 +32,7 @@ fn verified_devices_are_used_before_all_answers_are_there() {
 
 #[test]
 fn another_fencer_is_tried_after_a_failure() {
-    let mut cluster = Cluster::new([("n1", vec![fails("a"), fails("b")]), ("n2", vec![works("a")])]);
+    let mut cluster = Cluster::new([("n1", vec![failing("a"), failing("b")]), ("n2", vec![working("a")])]);
     cluster.fence("n1", "c", "off", "n3");
     cluster.advance(4.0);
     assert_eq!(cluster.used, ["n1: off n3 a", "n1: off n3 b", "n2: off n3 a"]);
@@ -41,7 +42,7 @@ fn another_fencer_is_tried_after_a_failure() {
 #[test]
 fn failures_after_the_query_s_timer_are_timeouts() {
     for (seconds, status) in [(11, ExecStatus::Done), (13, ExecStatus::Timeout)] {
-        let mut cluster = Cluster::new([("n1", vec![fails("a").timeout(20).lasting(seconds)])]);
+        let mut cluster = Cluster::new([("n1", vec![failing("a").timeout(20).lasting(seconds)])]);
         cluster.fence("n1", "c", "off", "n3");
         cluster.advance(20.0);
         assert_eq!(cluster.is_well("c"), Some(false), "{seconds}");
@@ -53,7 +54,7 @@ fn failures_after_the_query_s_timer_are_timeouts() {
 fn a_delegate_s_timeout_ends_the_operation() {
     let mut cluster = Cluster::new([
         ("n1", ["a", "b"].map(|id| Device::new(id, Behaviour::TimesOut)).into()),
-        ("n2", vec![works("a")]),
+        ("n2", vec![working("a")]),
     ]);
     cluster.fence("n1", "c", "off", "n3");
     cluster.advance(3.0);
@@ -67,7 +68,7 @@ fn missing_devices_are_told_from_failed_ones() {
     cluster.fence("n1", "c", "off", "n3");
     assert_eq!(cluster.status("c"), Some(ExecStatus::NoFenceDevice));
     // the controller gives up without devices, so a device that failed must not count as missing
-    cluster.join("n2", vec![fails("a")]);
+    cluster.join("n2", vec![failing("a")]);
     cluster.fence("n1", "d", "off", "n3");
     cluster.advance(2.0);
     assert_eq!(cluster.status("d"), Some(ExecStatus::Done));
@@ -82,7 +83,7 @@ fn missing_devices_are_told_from_failed_ones() {
 fn another_fencer_takes_over_from_a_delegate_that_leaves() {
     let hangs = |id| Device::new(id, Behaviour::Hangs);
     let mut cluster =
-        Cluster::new([("n1", vec![]), ("n2", vec![hangs("a"), hangs("b")]), ("n4", vec![works("a").lasting(9)])]);
+        Cluster::new([("n1", vec![]), ("n2", vec![hangs("a"), hangs("b")]), ("n4", vec![working("a").lasting(9)])]);
     cluster.fence("n1", "c", "off", "n3");
     cluster.advance(20.0);
     cluster.kill("n2");
@@ -99,7 +100,7 @@ fn another_fencer_takes_over_from_a_delegate_that_leaves() {
 
 #[test]
 fn a_success_after_the_end_changes_nothing() {
-    let mut cluster = Cluster::new([("n1", vec![works("a").lasting(20)]), ("n2", vec![])]);
+    let mut cluster = Cluster::new([("n1", vec![working("a").lasting(20)]), ("n2", vec![])]);
     cluster.fence("n1", "c", "off", "n3");
     cluster.advance(30.0);
     assert_eq!(cluster.status("c"), Some(ExecStatus::Timeout));
@@ -110,7 +111,7 @@ fn a_success_after_the_end_changes_nothing() {
 
 #[test]
 fn delays_extend_the_timeouts_of_the_owner_only() {
-    let slow = works("a").lasting(13).change(|offer| offer.limits.delay_base = 4);
+    let slow = working("a").lasting(13).change(|offer| offer.limits.delay_base = 4);
     let mut cluster = Cluster::new([("n1", vec![slow])]);
     cluster.call("n1", "c", &delayed(request("off", "n3", 10), 2));
     assert!(cluster.has_logged("Total timeout set to 19 "), "{:?}", cluster.log);
@@ -126,7 +127,7 @@ fn delays_extend_the_timeouts_of_the_owner_only() {
 
 #[test]
 fn total_timeouts_add_up_the_first_fencer_s_devices() {
-    let devices = vec![fails("a"), works("b").timeout(1), fails("c").timeout(4)];
+    let devices = vec![failing("a"), working("b").timeout(1), failing("c").timeout(4)];
     let mut cluster = Cluster::new([("n1", devices)]);
     cluster.call("n1", "c", &request("off", "n3", 5));
     assert!(cluster.has_logged("Total timeout set to 12 for peer's fencing targeting n3 for c | id="));
@@ -134,8 +135,8 @@ fn total_timeouts_add_up_the_first_fencer_s_devices() {
 
 #[test]
 fn disallowed_devices_are_not_used() {
-    let disallowed = works("a").change(|offer| offer.limits.disallowed = true);
-    let no_on = works("b").change(|offer| offer.supports = Supports::REBOOT);
+    let disallowed = working("a").change(|offer| offer.limits.disallowed = true);
+    let no_on = working("b").change(|offer| offer.supports = Supports::REBOOT);
     let mut cluster = Cluster::new([("n1", vec![disallowed]), ("n2", vec![no_on])]);
     cluster.fence("n1", "c", "on", "n3");
     assert_eq!(cluster.status("c"), Some(ExecStatus::NoFenceDevice));

@@ -9,7 +9,7 @@ fn done(action: &str) -> (String, State) {
 
 #[test]
 fn the_fencer_that_asks_for_a_synchronization_learns_the_history() {
-    let mut cluster = Cluster::new([("n1", vec![works("a")])]);
+    let mut cluster = Cluster::new([("n1", vec![working("a")])]);
     cluster.fence("n1", "c", "off", "n3");
     cluster.advance(2.0);
     cluster.join("n2", vec![]);
@@ -55,7 +55,7 @@ fn operations_that_their_owner_does_not_list_have_failed() {
     let now = cluster.now();
     owner.set_members(members, now);
     cluster.nodes.get_mut("n1").unwrap().owner = owner;
-    cluster.nodes.get_mut("n2").unwrap().devices = vec![works("a")];
+    cluster.nodes.get_mut("n2").unwrap().devices = vec![working("a")];
     cluster.synchronize("n1");
     cluster.advance(2.0);
     assert_eq!(cluster.is_well("d"), Some(true), "the duplicate was carried out");
@@ -63,7 +63,7 @@ fn operations_that_their_owner_does_not_list_have_failed() {
 
 #[test]
 fn requests_that_wait_for_others_are_not_synchronized() {
-    let mut cluster = Cluster::new([("n1", vec![works("a")])]);
+    let mut cluster = Cluster::new([("n1", vec![working("a")])]);
     cluster.fence("n1", "c", "off", "n3");
     cluster.fence("n1", "d", "off", "n3");
     cluster.join("n2", vec![]);
@@ -79,7 +79,7 @@ fn requests_that_wait_for_others_are_not_synchronized() {
 
 #[test]
 fn a_delegate_s_result_replaces_a_presumed_failure() {
-    let mut cluster = Cluster::new([("n1", vec![]), ("n2", vec![works("a")]), ("n4", vec![])]);
+    let mut cluster = Cluster::new([("n1", vec![]), ("n2", vec![working("a")]), ("n4", vec![])]);
     cluster.fence("n1", "c", "off", "n3");
     let (_, (_, _, report)) = cluster.runs.remove(0);
     cluster.kill("n1");
@@ -100,7 +100,7 @@ fn a_delegate_s_result_replaces_a_presumed_failure() {
 
 #[test]
 fn cleanup_removes_ended_operations_everywhere() {
-    let mut cluster = Cluster::new([("n1", vec![works("a")]), ("n2", vec![])]);
+    let mut cluster = Cluster::new([("n1", vec![working("a")]), ("n2", vec![])]);
     cluster.fence("n1", "c", "off", "n3");
     cluster.fence("n1", "c", "off", "n4");
     cluster.advance(2.0);
@@ -120,7 +120,7 @@ fn cleanup_removes_ended_operations_everywhere() {
 
 #[test]
 fn the_history_keeps_the_newest_half_at_its_bound() {
-    let mut cluster = Cluster::new([("n1", vec![works("a")])]);
+    let mut cluster = Cluster::new([("n1", vec![working("a")])]);
     for number in 0..=OPERATIONS_MAX {
         cluster.fence("n1", "c", "off", &format!("x{number}"));
         cluster.advance(2.0);
@@ -132,7 +132,7 @@ fn the_history_keeps_the_newest_half_at_its_bound() {
 
 #[test]
 fn long_reasons_are_cut_in_the_history_only() {
-    let mut cluster = Cluster::new([("n1", vec![fails("a")])]);
+    let mut cluster = Cluster::new([("n1", vec![failing("a")])]);
     cluster.fence("n1", "c", "off", "n3");
     let (_, (_, _, report)) = cluster.runs.remove(0);
     let mut report = Report::of(&report).unwrap();

@@ -63,7 +63,7 @@ struct Session {
 }
 
 fn devices() -> Vec<Device> {
-    ["a", "b", "c"].map(works).into()
+    ["a", "b", "c"].map(working).into()
 }
 
 impl Session {

@@ -4,7 +4,7 @@ use super::*;
 
 #[test]
 fn a_client_gets_its_result_after_all_fencers_could_learn_it() {
-    let mut cluster = Cluster::new([("n1", vec![]), ("n2", vec![works("a")])]);
+    let mut cluster = Cluster::new([("n1", vec![]), ("n2", vec![working("a")])]);
     cluster.fence("n1", "c", "off", "n3");
     assert_eq!(cluster.is_well("c"), None, "nothing ran yet");
     assert!(cluster.has_logged("Total timeout set to 12 for peer's fencing targeting n3"));
@@ -27,7 +27,7 @@ fn a_client_gets_its_result_after_all_fencers_could_learn_it() {
 
 #[test]
 fn the_same_request_of_another_client_shares_the_result() {
-    let mut cluster = Cluster::new([("n1", vec![works("a")]), ("n2", vec![])]);
+    let mut cluster = Cluster::new([("n1", vec![working("a")]), ("n2", vec![])]);
     cluster.fence("n1", "c", "reboot", "n3");
     cluster.fence("n1", "d", "reboot", "n3");
     cluster.fence("n2", "e", "reboot", "n3");
@@ -43,7 +43,7 @@ fn the_same_request_of_another_client_shares_the_result() {
 
 #[test]
 fn requests_of_one_client_are_separate_operations() {
-    let mut cluster = Cluster::new([("n1", vec![works("a")])]);
+    let mut cluster = Cluster::new([("n1", vec![working("a")])]);
     cluster.fence("n1", "c", "off", "n3");
     cluster.fence("n1", "c", "off", "n3");
     cluster.fence("n1", "d", "off", "n3");
@@ -55,7 +55,7 @@ fn requests_of_one_client_are_separate_operations() {
 
 #[test]
 fn duplicates_are_carried_out_when_the_owner_leaves() {
-    let mut cluster = Cluster::new([("n1", vec![]), ("n2", vec![]), ("n4", vec![works("a")])]);
+    let mut cluster = Cluster::new([("n1", vec![]), ("n2", vec![]), ("n4", vec![working("a")])]);
     cluster.fence("n1", "c", "off", "n3");
     cluster.fence("n2", "d", "off", "n3");
     assert_eq!(cluster.used.len(), 1);
@@ -70,7 +70,7 @@ fn duplicates_are_carried_out_when_the_owner_leaves() {
 
 #[test]
 fn a_recent_success_is_enough_with_tolerance() {
-    let mut cluster = Cluster::new([("n1", vec![works("a")])]);
+    let mut cluster = Cluster::new([("n1", vec![working("a")])]);
     cluster.fence("n1", "c", "off", "n3");
     cluster.advance(5.0);
     let tolerant = |action: &str| {
@@ -88,7 +88,7 @@ fn a_recent_success_is_enough_with_tolerance() {
 
 #[test]
 fn a_person_s_confirmation_is_an_operation_of_its_own() {
-    let mut cluster = Cluster::new([("n1", vec![works("a").lasting(5)]), ("n2", vec![])]);
+    let mut cluster = Cluster::new([("n1", vec![working("a").lasting(5)]), ("n2", vec![])]);
     cluster.fence("n1", "c", "off", "n3");
     let mut confirmation = request("off", "n3", 10);
     confirmation.options |= Options::CONFIRMED;
@@ -105,7 +105,7 @@ fn a_person_s_confirmation_is_an_operation_of_its_own() {
 
 #[test]
 fn a_request_to_fence_this_node_is_forwarded() {
-    let mut cluster = Cluster::new([("n1", vec![works("a")]), ("n2", vec![works("a")])]);
+    let mut cluster = Cluster::new([("n1", vec![working("a")]), ("n2", vec![working("a")])]);
     cluster.fence("n1", "c", "reboot", "n1");
     assert_eq!(cluster.totals, [("c".to_owned(), 12)], "the new owner reports its timeout");
     assert_eq!(cluster.used, ["n2: reboot n1 a"]);
@@ -120,13 +120,13 @@ fn a_request_to_fence_this_node_is_forwarded() {
 
 #[test]
 fn a_forwarded_request_survives_its_new_owner() {
-    let mut cluster = Cluster::new([("n1", vec![]), ("n2", vec![]), ("n3", vec![works("a")])]);
+    let mut cluster = Cluster::new([("n1", vec![]), ("n2", vec![]), ("n3", vec![working("a")])]);
     cluster.fence("n1", "c", "reboot", "n1");
     cluster.kill("n2");
     cluster.advance(2.0);
     assert_eq!(cluster.is_well("c"), Some(true));
     // a fencer that does not react to the forwarded request
-    let mut cluster = Cluster::new([("n1", vec![works("a")]), ("n2", vec![])]);
+    let mut cluster = Cluster::new([("n1", vec![working("a")]), ("n2", vec![])]);
     cluster.send_call("n1", "c", &request("on", "n1", 10));
     cluster.messages.clear();
     cluster.advance(12.0);
@@ -136,7 +136,7 @@ fn a_forwarded_request_survives_its_new_owner() {
 
 #[test]
 fn unusable_requests_are_refused() {
-    let mut cluster = Cluster::new([("n1", vec![works("a")])]);
+    let mut cluster = Cluster::new([("n1", vec![working("a")])]);
     cluster.fence("n1", "c", "off", &"x".repeat(2000));
     cluster.fence("n1", "d", "off", "");
     assert_eq!([cluster.status("c"), cluster.status("d")], [Some(ExecStatus::Invalid); 2]);
@@ -149,7 +149,7 @@ fn unusable_requests_are_refused() {
 
 #[test]
 fn node_ids_are_converted_to_names() {
-    let mut cluster = Cluster::new([("n1", vec![works("a")])]);
+    let mut cluster = Cluster::new([("n1", vec![working("a")])]);
     cluster.owner("n1").add_node(3, "n3");
     let mut call = request("off", "3", 10);
     call.options |= Options::NODE_ID;

@@ -8,7 +8,7 @@ fn on_limits(device: Device, change: impl FnOnce(&mut Limits)) -> Device {
 
 #[test]
 fn a_level_succeeds_only_with_all_its_devices() {
-    let devices = ["t1", "t2", "t3", "t4"].map(works).into_iter().chain(["f1", "f2"].map(fails)).collect();
+    let devices = ["t1", "t2", "t3", "t4"].map(working).into_iter().chain(["f1", "f2"].map(failing)).collect();
     let mut cluster = Cluster::new([("n1", devices)]);
     for (index, level) in [["f1", "t1"], ["t2", "f2"], ["t3", "t4"]].iter().enumerate() {
         cluster.add_level("n1", "n3", i32::try_from(index).unwrap() + 1, level);
@@ -23,7 +23,7 @@ fn a_level_succeeds_only_with_all_its_devices() {
 
 #[test]
 fn levels_wait_for_the_offers_that_they_need() {
-    let mut cluster = Cluster::new([("n1", vec![works("b")]), ("n2", vec![]), ("n4", vec![works("a")])]);
+    let mut cluster = Cluster::new([("n1", vec![working("b")]), ("n2", vec![]), ("n4", vec![working("a")])]);
     cluster.add_level("n1", "n3", 1, &["a"]);
     cluster.add_level("n1", "n3", 2, &["b"]);
     cluster.fence("n1", "c", "off", "n3");
@@ -32,7 +32,7 @@ fn levels_wait_for_the_offers_that_they_need() {
 
 #[test]
 fn missing_devices_lead_to_the_next_level() {
-    let mut cluster = Cluster::new([("n1", vec![works("b")])]);
+    let mut cluster = Cluster::new([("n1", vec![working("b")])]);
     cluster.add_level("n1", "n3", 1, &["a", "b"]);
     cluster.add_level("n1", "n3", 4, &["b"]);
     cluster.fence("n1", "c", "off", "n3");
@@ -47,7 +47,8 @@ fn missing_devices_lead_to_the_next_level() {
 #[test]
 fn a_silent_delegate_is_replaced_at_the_same_level() {
     let hangs = |id| Device::new(id, Behaviour::Hangs);
-    let mut cluster = Cluster::new([("n0", ["a", "x", "y"].map(hangs).into()), ("n1", vec![works("a"), works("b")])]);
+    let mut cluster =
+        Cluster::new([("n0", ["a", "x", "y"].map(hangs).into()), ("n1", vec![working("a"), working("b")])]);
     cluster.add_level("n1", "n3", 1, &["a"]);
     cluster.add_level("n1", "n3", 2, &["b"]);
     cluster.call("n1", "c", &delayed(request("off", "n3", 10), 1));
@@ -59,7 +60,7 @@ fn a_silent_delegate_is_replaced_at_the_same_level() {
 
 #[test]
 fn a_reboot_with_several_devices_turns_all_off_before_any_on() {
-    let mut cluster = Cluster::new([("n1", vec![works("a").timeout(1), works("b").timeout(2)]), ("n2", vec![])]);
+    let mut cluster = Cluster::new([("n1", vec![working("a").timeout(1), working("b").timeout(2)]), ("n2", vec![])]);
     cluster.add_level("n1", "n3", 1, &["a", "b"]);
     cluster.fence("n1", "c", "reboot", "n3");
     cluster.fence("n2", "d", "reboot", "n3");
@@ -81,10 +82,10 @@ fn a_reboot_with_several_devices_turns_all_off_before_any_on() {
 #[test]
 fn a_target_that_stays_off_was_rebooted() {
     let devices = vec![
-        works("off"),
-        works("no_on").change(|offer| offer.supports = Supports::REBOOT),
-        on_limits(works("required"), |on| on.required = true),
-        on_limits(works("disallowed"), |on| on.disallowed = true),
+        working("off"),
+        working("no_on").change(|offer| offer.supports = Supports::REBOOT),
+        on_limits(working("required"), |on| on.required = true),
+        on_limits(working("disallowed"), |on| on.disallowed = true),
     ];
     let mut cluster = Cluster::new([("n1", devices)]);
     cluster.owner("n1").set_devices_staying_off(["off".to_owned()].into());
@@ -105,7 +106,7 @@ fn a_target_that_stays_off_was_rebooted() {
 
 #[test]
 fn a_failed_off_undoes_the_phases() {
-    let mut cluster = Cluster::new([("n1", vec![works("a"), fails("b")])]);
+    let mut cluster = Cluster::new([("n1", vec![working("a"), failing("b")])]);
     cluster.add_level("n1", "n3", 1, &["a", "b"]);
     cluster.add_level("n1", "n3", 2, &["a"]);
     cluster.fence("n1", "c", "reboot", "n3");
@@ -116,7 +117,7 @@ fn a_failed_off_undoes_the_phases() {
 
 #[test]
 fn a_timeout_while_the_target_is_turned_on_is_a_success() {
-    let mut cluster = Cluster::new([("n1", vec![works("a"), works("b")])]);
+    let mut cluster = Cluster::new([("n1", vec![working("a"), working("b")])]);
     cluster.add_level("n1", "n3", 1, &["a", "b"]);
     cluster.fence("n1", "c", "reboot", "n3");
     cluster.nodes.get_mut("n1").unwrap().devices.iter_mut().for_each(|device| device.behaviour = Behaviour::Hangs);
@@ -124,7 +125,7 @@ fn a_timeout_while_the_target_is_turned_on_is_a_success() {
     cluster.runs.clear();
     cluster.advance(100.0);
     assert_eq!(cluster.is_well("c"), Some(false), "the second 'off' is not confirmed");
-    let mut cluster = Cluster::new([("n1", vec![works("a"), works("b")])]);
+    let mut cluster = Cluster::new([("n1", vec![working("a"), working("b")])]);
     cluster.add_level("n1", "n3", 1, &["a", "b"]);
     cluster.fence("n1", "c", "reboot", "n3");
     cluster.advance(1.5);
@@ -135,7 +136,7 @@ fn a_timeout_while_the_target_is_turned_on_is_a_success() {
 
 #[test]
 fn requests_do_not_share_a_reboot_that_turns_the_target_on() {
-    let mut cluster = Cluster::new([("n1", vec![works("a"), works("b")])]);
+    let mut cluster = Cluster::new([("n1", vec![working("a"), working("b")])]);
     cluster.add_level("n1", "n3", 1, &["a", "b"]);
     cluster.fence("n1", "c", "reboot", "n3");
     cluster.advance(2.5);
@@ -147,9 +148,9 @@ fn requests_do_not_share_a_reboot_that_turns_the_target_on() {
 
 #[test]
 fn unfencing_runs_the_required_devices_of_all_levels() {
-    let required = |id| works(id).change(|offer| offer.limits.required = true);
+    let required = |id| working(id).change(|offer| offer.limits.required = true);
     let mut devices: Vec<Device> = ["t1", "t2", "t3", "t4"].map(required).into();
-    devices.extend(["f1", "f2", "f3", "f4"].map(fails));
+    devices.extend(["f1", "f2", "f3", "f4"].map(failing));
     let mut cluster = Cluster::new([("n1", devices)]);
     for (index, level) in [&["t1", "f1"][..], &["f2", "t2", "f3", "t3"], &["f4"], &["t4"]].iter().enumerate() {
         cluster.add_level("n1", "n1", i32::try_from(index).unwrap() + 1, level);
@@ -169,7 +170,7 @@ fn unfencing_runs_the_required_devices_of_all_levels() {
 
 #[test]
 fn a_refused_order_leads_to_the_next_level() {
-    let mut cluster = Cluster::new([("n1", vec![]), ("n2", vec![works("a"), works("b")])]);
+    let mut cluster = Cluster::new([("n1", vec![]), ("n2", vec![working("a"), working("b")])]);
     cluster.add_level("n1", "n3", 1, &["a"]);
     cluster.add_level("n1", "n3", 2, &["b"]);
     cluster.fence("n1", "c", "off", "n3");

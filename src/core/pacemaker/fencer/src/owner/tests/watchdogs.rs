@@ -56,7 +56,7 @@ fn a_target_is_ordered_to_fence_itself_and_may_leave() {
 
 #[test]
 fn a_level_continues_after_the_watchdog_s_time() {
-    let mut cluster = Cluster::new([("n1", vec![works("a")]), ("n2", watchdog())]);
+    let mut cluster = Cluster::new([("n1", vec![working("a")]), ("n2", watchdog())]);
     set_watchdog(&mut cluster, 30, None);
     cluster.add_level("n1", "n2", 1, &["watchdog", "a"]);
     cluster.fence("n1", "c", "off", "n2");
