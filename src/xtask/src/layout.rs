@@ -2,11 +2,8 @@
 
 use crate::Result;
 use clap::Args;
+use core_types::{COROSYNC_VERSION, PACEMAKER_VERSION};
 use std::path::{Path, PathBuf};
-
-/// The versions of corosync and pacemaker that libraries, headers and .pc files report.
-pub(crate) const REFERENCE_VERSION: &str = "3.1.7";
-pub(crate) const PACEMAKER_VERSION: &str = "2.1.5";
 
 /// The folder of Systole's libraries within one that also has Debian's.
 pub(crate) const LIBRARY_FOLDER: &str = "systole";
@@ -192,7 +189,7 @@ impl Layout {
             ("@includedir@", self.includedir()),
             ("@sysconfdir@", self.sysconfdir()),
             ("@localstatedir@", self.localstatedir()),
-            ("@version@", REFERENCE_VERSION.to_owned()),
+            ("@version@", COROSYNC_VERSION.to_owned()),
             ("@pacemaker_version@", PACEMAKER_VERSION.to_owned()),
         ];
         variables.iter().fold(template.to_owned(), |text, (word, value)| text.replace(word, value))

@@ -19,6 +19,12 @@ pub use ids::{ConnId, NodeId, RingId, ServiceId};
 pub use level::{Level, LogLine};
 pub use number::{leading_digits, leading_integer};
 
+/// The version of corosync that Systole replaces.
+pub const COROSYNC_VERSION: &str = "3.1.7";
+
+/// The version of pacemaker that Systole replaces.
+pub const PACEMAKER_VERSION: &str = "2.1.5";
+
 /// A time in nanoseconds on a monotonic clock. All state machines get the current time as `now`.
 pub type Nanos = u64;
 

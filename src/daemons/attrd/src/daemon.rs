@@ -16,8 +16,7 @@ use std::{
     rc::Rc,
     time::{Duration, Instant},
 };
-use sys_pcmk::{Alerts, Cib, Cluster, ClusterEvent, Connections, Environment, Logger, Service, exit};
-use sys_qb::Hello;
+use sys_pcmk::{Alerts, Cib, Cluster, ClusterEvent, Connections, Environment, Logger, Peer, Service, exit};
 use tokio::{sync::Notify, task::spawn_local};
 
 /// Maximum number of attempts to connect to the CIB manager, which take about 5 minutes.
@@ -348,10 +347,8 @@ impl Service for Daemon {
         "attrd_ipc_accept"
     }
 
-    fn connected(self: &Rc<Daemon>, id: ClientId, hello: &Hello, _socket: usize) -> bool {
-        let user = sys_os::user_name(hello.uid).ok().flatten().unwrap_or_else(|| "#unprivileged".to_owned());
-        self.users.borrow_mut().insert(id, user);
-        true
+    fn connected(self: &Rc<Daemon>, id: ClientId, peer: Peer, _socket: usize) {
+        self.users.borrow_mut().insert(id, peer.user);
     }
 
     fn client_disconnected(self: &Rc<Daemon>, id: ClientId) {

@@ -12,8 +12,7 @@ use core_xml::{Document, Limits};
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::time::Duration;
-use sys_pcmk::{Cluster, ClusterEvent, Connections, Environment, Logger, Service, USER, exit};
-use sys_qb::Hello;
+use sys_pcmk::{Cluster, ClusterEvent, Connections, Environment, Logger, Peer, Service, exit};
 use tokio::sync::Notify;
 
 /// The CIB manager's daemon.
@@ -256,22 +255,12 @@ impl Service for Daemon {
         "cib_ipc_accept"
     }
 
-    fn connected(self: &Rc<Daemon>, id: ClientId, hello: &Hello, socket: usize) -> bool {
-        // the uuid comes from the kernel
-        let Ok(uuid) = sys_os::uuid() else { return false };
-        let user = sys_os::user_name(hello.uid).ok().flatten().unwrap_or_else(|| {
-            let text = format!("Unable to enforce ACLs for user ID {}, assuming unprivileged", hello.uid);
-            self.log(Level::Error, "client_from_connection", &text);
-            "#unprivileged".to_owned()
-        });
-        let text = format!("New IPC client {uuid} for PID {} with uid {} and gid {}", hello.pid, hello.uid, hello.gid);
-        self.log(Level::Debug, "pcmk__new_client", &text);
-        let trusted = hello.uid == 0 || user == USER;
+    fn connected(self: &Rc<Daemon>, id: ClientId, peer: Peer, socket: usize) {
         let writer = SERVICES.get(socket).is_some_and(|service| service.1);
         let buffer = self.connections.max_message(id);
-        let channel = Channel::Local { pid: hello.pid, trusted, buffer };
+        let Peer { uuid, pid, user, is_privileged: trusted } = peer;
+        let channel = Channel::Local { pid, trusted, buffer };
         self.manager.borrow_mut().connect(id, ClientIdentity { uuid, user, writer, channel });
-        true
     }
 
     fn client_disconnected(self: &Rc<Daemon>, id: ClientId) {

@@ -1,7 +1,7 @@
 //! The command line.
 
 use std::ffi::OsString;
-use sys_pcmk::arguments::{Command, CommandLine, VERBOSE, VERSION};
+use sys_pcmk::arguments::{Command, CommandLine, VERBOSE, VERSION, version};
 
 const COMMAND_LINE: CommandLine = CommandLine {
     program: "pacemaker-controld",
@@ -19,9 +19,7 @@ pub(crate) fn parse(arguments: impl Iterator<Item = OsString>) -> Command<u8> {
     match parsed.operands.as_slice() {
         [one] if one.eq_ignore_ascii_case("metadata") => Command::Print(core_controller::metadata()),
         // crmsh reads this
-        [one] if one.eq_ignore_ascii_case("version") => {
-            Command::Print(concat!("CRM Version: 2.1.5 (Systole ", env!("CARGO_PKG_VERSION"), ")\n").to_owned())
-        }
+        [one] if one.eq_ignore_ascii_case("version") => Command::Print(format!("CRM Version: {}\n", version())),
         [] => parsed.mistakes.map_or(Command::Run(verbose), Command::Refuse),
         _ => Command::Refuse(format!("Unsupported extra command line parameters\n{}", COMMAND_LINE.help())),
     }

@@ -30,10 +30,10 @@ use std::{
 };
 use sys_client::quorum::Quorum;
 use sys_pcmk::{
-    Alerts, CibEvent, CibQueue, Cluster, ClusterEvent, Connections, Environment, Logger, Service, USER, exit, option,
+    Alerts, CibEvent, CibQueue, Cluster, ClusterEvent, Connections, Environment, Logger, Peer, Service, USER, exit,
+    option,
 };
 use sys_process::Spawner;
-use sys_qb::Hello;
 use tokio::{
     sync::Notify,
     task::{spawn_blocking, spawn_local},
@@ -45,12 +45,6 @@ const ATTEMPTS: u32 = 600;
 const LOAD_INTERVAL: Duration = Duration::from_secs(30);
 /// Maximum time for the last changes of the CIB when the daemon ends.
 const LAST_CHANGES_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// A local client: its id in messages, and the name of its user.
-struct Client {
-    id: String,
-    user: String,
-}
 
 /// The controller.
 pub(crate) struct Daemon {
@@ -69,7 +63,7 @@ pub(crate) struct Daemon {
     fencer: Worker<Order>,
     attributes: Worker<Document>,
     scheduler: Worker<Question>,
-    clients: RefCell<BTreeMap<ClientId, Client>>,
+    clients: RefCell<BTreeMap<ClientId, Peer>>,
     last_event: Cell<i32>,
     code: Cell<Option<u8>>,
     /// Wakes the task that reads alerts from the CIB.
@@ -287,7 +281,7 @@ impl Daemon {
     /// Sends a message to the client with this id.
     fn respond(&self, to: &str, message: &Document) {
         let clients = self.clients.borrow();
-        match clients.iter().find(|(_, client)| client.id == to) {
+        match clients.iter().find(|(_, client)| client.uuid == to) {
             Some((client, _)) => self.send(*client, None, message),
             None => {
                 let text = format!("Received invalid request: unknown subsystem '{to}'");
@@ -326,12 +320,8 @@ impl Service for Daemon {
         "accept_controller_client"
     }
 
-    fn connected(self: &Rc<Daemon>, id: ClientId, hello: &Hello, _socket: usize) -> bool {
-        // the uuid comes from the kernel
-        let Ok(uuid) = sys_os::uuid() else { return false };
-        let user = sys_os::user_name(hello.uid).ok().flatten().unwrap_or_else(|| "#unprivileged".to_owned());
-        self.clients.borrow_mut().insert(id, Client { id: uuid, user });
-        true
+    fn connected(self: &Rc<Daemon>, id: ClientId, peer: Peer, _socket: usize) {
+        self.clients.borrow_mut().insert(id, peer);
     }
 
     fn client_disconnected(self: &Rc<Daemon>, id: ClientId) {
@@ -347,7 +337,7 @@ impl Service for Daemon {
         if let Some((id, _)) = header.filter(|(_, flags)| flags.contains(Flags::CLIENT_RESPONSE)) {
             self.send(from, Some(id), &ack.document());
         }
-        let client = self.clients.borrow().get(&from).map(|client| (client.id.clone(), client.user.clone()));
+        let client = self.clients.borrow().get(&from).map(|client| (client.uuid.clone(), client.user.clone()));
         let (Some(message), Some((id, peer))) = (message, client) else { return };
         let user = acting_user(USER, &peer, user_of(&message)).to_owned();
         self.machine.handle(|controller, now| controller.handle_client(&id, &user, message, now));

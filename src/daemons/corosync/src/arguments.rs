@@ -1,8 +1,11 @@
 //! The command line.
 
 use crate::configuration::DEFAULT_FILE;
-use crate::startup::{FEATURES, VERSION};
-use core_types::arguments::{self, Argument, Known};
+use crate::startup::FEATURES;
+use core_types::{
+    COROSYNC_VERSION,
+    arguments::{self, Argument, Known},
+};
 use std::ffi::OsString;
 use std::path::PathBuf;
 
@@ -56,7 +59,7 @@ pub(crate) fn parse(arguments: impl Iterator<Item = OsString>) -> Result<Command
 pub(crate) fn version() -> String {
     let (crypto, compression) = (sys_knet::crypto_models().join(" "), sys_knet::compression_models().join(" "));
     format!(
-        "Corosync Cluster Engine, version '{VERSION}' (Systole {})\n\nBuilt-in features: {FEATURES}\n\
+        "Corosync Cluster Engine, version '{COROSYNC_VERSION}' (Systole {})\n\nBuilt-in features: {FEATURES}\n\
          Available crypto models: {crypto}\nAvailable compression models: {compression}\n",
         env!("CARGO_PKG_VERSION")
     )

@@ -17,7 +17,7 @@ use core_engine::Engine;
 use core_icmap::Map;
 use core_service::Service;
 use core_totem::Totem;
-use core_types::Level;
+use core_types::{COROSYNC_VERSION, Level};
 use std::path::{Path, PathBuf};
 use sys_os::{LockError, LockFile};
 use sys_qb::TransportType;
@@ -27,8 +27,6 @@ const STATE_DIR: &str = "/var/lib/corosync";
 /// The lock file that prevents a second instance.
 const LOCK_FILE: &str = "/run/corosync.pid";
 
-/// The reference's version that this daemon replaces, as the reference logs it.
-pub(crate) const VERSION: &str = "3.1.7";
 /// The features of this build, as the reference names them.
 pub(crate) const FEATURES: &str = "monitoring watchdog systemd";
 
@@ -71,7 +69,7 @@ pub(crate) fn configure(file: &Path, test: bool) -> Result<Configured, Failed> {
         return Err(Failed(exit::LOG_CONFIG));
     }
     if !test {
-        logger.log("MAIN", Level::Notice, format_args!("Corosync Cluster Engine {VERSION} starting up"));
+        logger.log("MAIN", Level::Notice, format_args!("Corosync Cluster Engine {COROSYNC_VERSION} starting up"));
         logger.log("MAIN", Level::Info, format_args!("Corosync built-in features: {FEATURES}"));
     }
     let state_dir = PathBuf::from(map.text("system.state_dir").unwrap_or(STATE_DIR));

@@ -13,9 +13,8 @@ use core_xml::{Document, Form, Limits};
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
-use sys_pcmk::{Connections, Environment, Logger, Processes, Service, USER, exit};
+use sys_pcmk::{Connections, Environment, Logger, Peer, Processes, Service, exit};
 use sys_process::Spawner;
-use sys_qb::Hello;
 use tokio::sync::Notify;
 use tokio::task::spawn_local;
 
@@ -234,15 +233,9 @@ impl Service for Daemon {
         "lrmd_ipc_accept"
     }
 
-    fn connected(self: &Rc<Daemon>, id: ClientId, hello: &Hello, _socket: usize) -> bool {
-        // the uuid comes from the kernel
-        let Ok(uuid) = sys_os::uuid() else { return false };
-        let text = format!("New IPC client {uuid} for PID {} with uid {} and gid {}", hello.pid, hello.uid, hello.gid);
-        self.log(Level::Debug, "pcmk__new_client", &text);
-        let user = sys_os::user_name(hello.uid).ok().flatten();
-        let privileged = hello.uid == 0 || user.as_deref() == Some(USER);
-        self.act(|executor, _| executor.connect(id, ClientIdentity { uuid, pid: hello.pid, privileged }));
-        true
+    fn connected(self: &Rc<Daemon>, id: ClientId, peer: Peer, _socket: usize) {
+        let Peer { uuid, pid, is_privileged: privileged, .. } = peer;
+        self.act(|executor, _| executor.connect(id, ClientIdentity { uuid, pid, privileged }));
     }
 
     fn client_disconnected(self: &Rc<Daemon>, id: ClientId) {

@@ -10,9 +10,8 @@ use std::collections::{HashMap, VecDeque};
 use std::path::Path;
 use std::rc::Rc;
 use std::time::{SystemTime, UNIX_EPOCH};
-use sys_pcmk::{Cluster, ClusterEvent, Connections, Environment, Logger, Processes, Service, USER, reset_host};
+use sys_pcmk::{Cluster, ClusterEvent, Connections, Environment, Logger, Peer, Processes, Service, reset_host};
 use sys_process::{Input, Program, Spawner};
-use sys_qb::Hello;
 use tokio::sync::Notify;
 
 /// Name of a fencer without a cluster.
@@ -248,15 +247,9 @@ impl Service for Daemon {
         "st_ipc_accept"
     }
 
-    fn connected(self: &Rc<Daemon>, id: ClientId, hello: &Hello, _socket: usize) -> bool {
-        // the uuid comes from the kernel
-        let Ok(uuid) = sys_os::uuid() else { return false };
-        let text = format!("New IPC client {uuid} for PID {} with uid {} and gid {}", hello.pid, hello.uid, hello.gid);
-        self.log(Level::Debug, "pcmk__new_client", &text);
-        let user = sys_os::user_name(hello.uid).ok().flatten();
-        let is_privileged = hello.uid == 0 || user.as_deref() == Some(USER);
-        self.fencer.borrow_mut().connect(id, ClientIdentity { uuid, pid: hello.pid, is_privileged });
-        true
+    fn connected(self: &Rc<Daemon>, id: ClientId, peer: Peer, _socket: usize) {
+        let Peer { uuid, pid, is_privileged, .. } = peer;
+        self.fencer.borrow_mut().connect(id, ClientIdentity { uuid, pid, is_privileged });
     }
 
     fn client_disconnected(self: &Rc<Daemon>, id: ClientId) {

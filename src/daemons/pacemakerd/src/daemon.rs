@@ -16,18 +16,10 @@ use std::{
     rc::Rc,
     time::{Duration, Instant, SystemTime, UNIX_EPOCH},
 };
-use sys_pcmk::{Connections, Environment, Logger, Service, USER, exit, option, sbd};
+use sys_pcmk::{Connections, Environment, Logger, Peer, Service, exit, option, sbd};
 use sys_poll::Readable;
 use sys_process::Watched;
-use sys_qb::Hello;
 use tokio::{sync::Notify, task::spawn_local};
-
-/// A connected client.
-#[derive(Clone, Copy)]
-struct Identity {
-    pid: u32,
-    is_privileged: bool,
-}
 
 /// pacemakerd.
 pub(crate) struct Daemon {
@@ -41,7 +33,7 @@ pub(crate) struct Daemon {
     checking: RefCell<Vec<Child>>,
     /// Variables of the daemons.
     variables: Vec<(String, String)>,
-    clients: RefCell<BTreeMap<ClientId, Identity>>,
+    clients: RefCell<BTreeMap<ClientId, Peer>>,
     last_event: Cell<i32>,
     code: Cell<Option<u8>>,
     /// Whether corosync stops, too.
@@ -287,10 +279,8 @@ impl Service for Daemon {
         "pcmk_ipc_accept"
     }
 
-    fn connected(self: &Rc<Daemon>, id: ClientId, hello: &Hello, _socket: usize) -> bool {
-        let is_privileged = hello.uid == 0 || sys_os::user_id(USER).ok().flatten() == Some(hello.uid);
-        self.clients.borrow_mut().insert(id, Identity { pid: hello.pid, is_privileged });
-        true
+    fn connected(self: &Rc<Daemon>, id: ClientId, peer: Peer, _socket: usize) {
+        self.clients.borrow_mut().insert(id, peer);
     }
 
     fn client_disconnected(self: &Rc<Daemon>, id: ClientId) {
@@ -302,7 +292,7 @@ impl Service for Daemon {
 
     fn handle_request(self: &Rc<Daemon>, from: ClientId, bytes: &[u8]) {
         const FUNCTION: &str = "pcmk_ipc_dispatch";
-        let Some(client) = self.clients.borrow().get(&from).copied() else { return };
+        let Some(client) = self.clients.borrow().get(&from).cloned() else { return };
         let (id, message) = match decode(bytes, TEXT_MAX) {
             Ok(Message { id, text, .. }) => (id, Document::parse(&text, Limits::default()).ok()),
             Err((_, header)) => (header.map_or(0, |(id, _)| id), None),

@@ -1,6 +1,7 @@
 //! What `--features` and `--version` print. pcs and other programs read it.
 
-use core_messages::{PACEMAKER_VERSION, cib::FEATURE_SET};
+use core_messages::cib::FEATURE_SET;
+use core_types::PACEMAKER_VERSION;
 use core_xml::{Document, Form};
 
 /// Stands for the commit of a build of pacemaker.

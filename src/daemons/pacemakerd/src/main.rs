@@ -13,8 +13,8 @@ mod folders;
 mod other;
 
 use arguments::Options;
-use core_messages::{PACEMAKER_VERSION, launcher};
-use core_types::Level;
+use core_messages::launcher;
+use core_types::{Level, PACEMAKER_VERSION};
 use daemon::Daemon;
 use std::{process::ExitCode, rc::Rc};
 use sys_pcmk::{Environment, Logger, exit};

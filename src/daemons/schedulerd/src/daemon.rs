@@ -14,8 +14,7 @@ use std::{
     rc::Rc,
     time::{SystemTime, UNIX_EPOCH},
 };
-use sys_pcmk::{Connections, Environment, Logger, Service};
-use sys_qb::Hello;
+use sys_pcmk::{Connections, Environment, Logger, Peer, Service};
 use sys_xml::{Folder, schema_folder};
 
 /// The reference's function that plans transitions.
@@ -204,11 +203,7 @@ impl Service for Daemon {
         "pe_ipc_accept"
     }
 
-    fn connected(self: &Rc<Daemon>, _id: ClientId, hello: &Hello, _socket: usize) -> bool {
-        let text = format!("New IPC client for PID {} with uid {} and gid {}", hello.pid, hello.uid, hello.gid);
-        self.log(Level::Debug, "pcmk__new_client", &text);
-        true
-    }
+    fn connected(self: &Rc<Daemon>, _id: ClientId, _peer: Peer, _socket: usize) {}
 
     fn client_disconnected(self: &Rc<Daemon>, _id: ClientId) {}
 

@@ -49,9 +49,7 @@ pub(super) fn measure(seconds: u32, stage: &Stage) -> Result<()> {
     }
     let managers = table::of_two("resources", &reference.with_debian_libcib, &systole.with_debian_libcib);
     let both = table::of_two("resources", &reference.with_debian_libcib, &systole.with_systole_libcib);
-    let machine = table::machine();
-    let heading =
-        format!("`make bench` (medians of {ROUNDS} rounds, {seconds} s a figure, {machine}, pacemaker 2.1.5):");
+    let heading = table::pacemaker_heading(&format!("medians of {ROUNDS} rounds, {seconds} s a figure"));
     let tables = format!(
         "{heading}\n\n{managers}\nThe same with Systole's libcib in the client of Systole's manager:\n\n{both}"
     );

@@ -31,9 +31,7 @@ pub(super) fn measure(seconds: u32) -> Result<()> {
     }
     let rows = table::of_two("resources", &reference, &systole);
     println!("\n{rows}");
-    let machine = table::machine();
-    let heading =
-        format!("`make bench` (medians of {ROUNDS} rounds, {seconds} s a figure, {machine}, pacemaker 2.1.5):");
+    let heading = table::pacemaker_heading(&format!("medians of {ROUNDS} rounds, {seconds} s a figure"));
     table::keep("executors", &format!("{heading}\n\n{rows}"))
 }
 

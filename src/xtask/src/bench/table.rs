@@ -1,9 +1,7 @@
 //! Figures, their medians over several rounds, and the tables in docs/benchmarks.md.
 
-use crate::{
-    Result,
-    layout::{self, REFERENCE_VERSION},
-};
+use crate::{Result, layout};
+use core_types::{COROSYNC_VERSION, PACEMAKER_VERSION};
 use std::{fmt::Write, fs, thread};
 
 /// One measured figure.
@@ -34,13 +32,23 @@ impl Figure {
 /// Returns a table with a row for each figure: medians, their ratio, and the spread of the reference's rounds. `sizes` is the
 /// heading for sizes.
 pub(super) fn of_two(sizes: &str, reference: &[Figure], systole: &[Figure]) -> String {
+    of_two_with(median, sizes, reference, systole)
+}
+
+/// Returns the same table with another value than the median of each figure's sorted values.
+pub(super) fn of_two_with(
+    pick: impl Fn(&[f64]) -> Option<f64>,
+    sizes: &str,
+    reference: &[Figure],
+    systole: &[Figure],
+) -> String {
     let mut table = format!(
         "| figure | {sizes} | reference | Systole | Systole / reference | reference, highest / lowest |\n\
          |---|--:|--:|--:|--:|--:|\n",
     );
     for (name, size) in rows(systole) {
         let (reference_values, systole_values) = (sorted(reference, name, size), sorted(systole, name, size));
-        let (Some(a), Some(b)) = (median(&reference_values), median(&systole_values)) else { continue };
+        let (Some(a), Some(b)) = (pick(&reference_values), pick(&systole_values)) else { continue };
         let (name, bytes) = (name.replace('_', " "), bytes(size));
         let (noise, ratio) = (spread(&reference_values), b / a);
         let _ = writeln!(
@@ -109,7 +117,12 @@ fn format_ratio(ratio: f64) -> String {
 /// Describes the machine and the reference.
 pub(super) fn machine() -> String {
     let processors = thread::available_parallelism().map_or(0, usize::from);
-    format!("{processors} processors, corosync {REFERENCE_VERSION}")
+    format!("{processors} processors, corosync {COROSYNC_VERSION}")
+}
+
+/// Returns the line above a table of pacemaker's daemons. `method` says how they were measured.
+pub(super) fn pacemaker_heading(method: &str) -> String {
+    format!("`make bench` ({method}, {}, pacemaker {PACEMAKER_VERSION}):", machine())
 }
 
 /// Writes text between the comments in docs/benchmarks.md that enclose a part's table.

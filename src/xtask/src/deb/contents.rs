@@ -2,12 +2,10 @@
 
 use crate::{
     install::{Content, Item},
-    layout::{
-        self, LIBRARIES, LIBRARY_FOLDER, Layout, PACEMAKER_LIBRARIES, PACEMAKER_VERSION, REFERENCE_VERSION, TOOLS,
-        VIEWER,
-    },
+    layout::{self, LIBRARIES, LIBRARY_FOLDER, Layout, PACEMAKER_LIBRARIES, TOOLS, VIEWER},
     stage::Stage,
 };
+use core_types::{COROSYNC_VERSION, PACEMAKER_VERSION};
 use std::path::Path;
 
 /// A package of the reference, and its versions that Systole's programs can replace.
@@ -17,7 +15,7 @@ pub(super) struct Family {
     before: &'static str,
 }
 
-const COROSYNC: Family = Family { name: "corosync", from: REFERENCE_VERSION, before: "3.2~" };
+const COROSYNC: Family = Family { name: "corosync", from: COROSYNC_VERSION, before: "3.2~" };
 const PACEMAKER: Family = Family { name: "pacemaker", from: PACEMAKER_VERSION, before: "2.1.6~" };
 /// Debian 13's pacemaker runs on the CIB manager, too.
 const PACEMAKER_3: Family = Family { before: "3.1~", ..PACEMAKER };

@@ -133,7 +133,7 @@ impl Alert {
 unsafe fn send(lrmd: *mut Lrmd, list: *mut GList, kind: Kind, attribute: Option<&CStr>, mut common: Pairs) -> c_int {
     const FUNCTION: &CStr = c"exec_alert_list";
     common.add("kind", kind.1);
-    common.add("version", core_messages::PACEMAKER_VERSION);
+    common.add("version", core_types::PACEMAKER_VERSION);
     let mut moment = None;
     let (mut sent, mut failed) = (false, false);
     // SAFETY: null or an element of a list, by the caller's contract

@@ -5,8 +5,9 @@
 #![forbid(unsafe_code)]
 
 use core_agents::{ExecStatus, ocf};
-use core_messages::{PACEMAKER_VERSION, cib::concerns};
+use core_messages::cib::concerns;
 use core_rules::{effective_values, sets_in};
+use core_types::PACEMAKER_VERSION;
 use core_values::{DateTime, parse_millis};
 use core_xml::{Document, NodeId};
 use std::collections::BTreeMap;

@@ -6,15 +6,13 @@ use crate::{
 };
 use core_messages::cib::{CallOptions, concerns};
 use core_rules::{FIRST_OPTION_SET, effective_values, sets_in};
-use core_types::{Level, leading_integer};
+use core_types::{Level, PACEMAKER_VERSION, leading_integer};
 use core_values::{DateTime, Description, is_true, parse_interval, parse_score};
 use core_xml::Document;
 use std::{collections::BTreeMap, time::Duration};
 
 /// The section of the CIB with the options.
 const SECTION: &str = "crm_config";
-/// Version of pacemaker that the DC behaves like. Tools compare it.
-const VERSION: &str = concat!("2.1.5-systole-", env!("CARGO_PKG_VERSION"));
 
 /// Name, type, default, and what the option does.
 const OPTIONS: [(&str, &str, &str, &str); 17] = [
@@ -161,9 +159,11 @@ impl Controller {
 
     /// Writes what the DC tells about itself, unless it is there already.
     pub(crate) fn write_properties(&mut self) {
+        // tools compare the version of pacemaker that the DC behaves like
+        let version = format!("{PACEMAKER_VERSION}-systole-{}", env!("CARGO_PKG_VERSION"));
         let watchdog = if self.settings.has_watchdog { "true" } else { "false" };
         for (name, value) in
-            [("have-watchdog", watchdog), ("dc-version", VERSION), ("cluster-infrastructure", "corosync")]
+            [("have-watchdog", watchdog), ("dc-version", &version), ("cluster-infrastructure", "corosync")]
         {
             self.write_property(name, value);
         }

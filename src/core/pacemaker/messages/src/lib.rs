@@ -23,9 +23,6 @@ mod user;
 
 pub use user::{DAEMON_GROUP, DAEMON_USER, acting_user};
 
-/// The version of pacemaker that Systole replaces.
-pub const PACEMAKER_VERSION: &str = "2.1.5";
-
 /// Sets those attributes of an element that have a value.
 fn set(message: &mut Document, node: NodeId, attributes: &[(&str, Option<&str>)]) {
     for (name, value) in attributes {

@@ -1,5 +1,7 @@
 //! Descriptions of cluster options, in the format of resource agents' metadata.
 
+use core_types::PACEMAKER_VERSION;
+
 /// What users and their tools read about a cluster option.
 #[derive(Clone, Copy, Debug)]
 pub struct Description<'a> {
@@ -29,7 +31,7 @@ pub fn metadata<'a>(
         format!("{indent}<longdesc lang=\"en\">{long}</longdesc>\n{indent}<shortdesc lang=\"en\">{short}</shortdesc>\n")
     };
     let mut text = format!(
-        "<?xml version=\"1.0\"?>\n<resource-agent name=\"{program}\" version=\"2.1.5\">\n  <version>1.1</version>\n{}  \
+        "<?xml version=\"1.0\"?>\n<resource-agent name=\"{program}\" version=\"{PACEMAKER_VERSION}\">\n  <version>1.1</version>\n{}  \
          <parameters>\n",
         describe("  ", purpose, subject)
     );

@@ -1,7 +1,10 @@
 //! The command line of pacemaker's daemons (`lib/common/cmdline.c`, 2.1.5).
 
 use crate::exit;
-use core_types::arguments::{Argument, Arguments, Known};
+use core_types::{
+    PACEMAKER_VERSION,
+    arguments::{Argument, Arguments, Known},
+};
 use std::ffi::OsString;
 use std::process::ExitCode;
 
@@ -14,8 +17,11 @@ pub const VERSION: Known = option(b'$', "version", "Version information");
 /// `--verbose`
 pub const VERBOSE: Known = option(b'V', "verbose", "Increase debug output");
 
-/// Text for `--version`. Scripts read from it which version of Pacemaker the daemon is compatible with.
-const VERSION_TEXT: &str = concat!("Pacemaker 2.1.5 (Systole ", env!("CARGO_PKG_VERSION"), ")\n");
+/// Returns the versions of pacemaker and Systole. Scripts read from it which version of pacemaker a daemon is compatible with.
+#[must_use]
+pub fn version() -> String {
+    format!("{PACEMAKER_VERSION} (Systole {})", env!("CARGO_PKG_VERSION"))
+}
 
 /// Creates an option without a value.
 #[must_use]
@@ -86,7 +92,9 @@ impl CommandLine {
         for argument in Arguments::new(&known, arguments) {
             match argument {
                 Argument::Option(letter, _) if letter == HELP.short => return Err(self.help()),
-                Argument::Option(letter, _) if letter == VERSION.short => return Err(VERSION_TEXT.to_owned()),
+                Argument::Option(letter, _) if letter == VERSION.short => {
+                    return Err(format!("Pacemaker {}\n", version()));
+                }
                 Argument::Option(letter, _) if letter == QUESTION_MARK.short => is_wrong = true,
                 Argument::Option(letter, value) => parsed.options.push((letter, value)),
                 Argument::Operand(operand) => parsed.operands.push(operand),
@@ -149,6 +157,9 @@ mod tests {
         assert_eq!(mistakes(&["-?"]), Some(COMMAND_LINE.help()));
         let text = "it: invalid option -- 'x'\nit: unrecognized option '--no'\n".to_owned();
         assert_eq!(mistakes(&["-x", "--no"]), Some(text + &COMMAND_LINE.help()));
-        assert_eq!(parsed(&["-$"]), Err(VERSION_TEXT.to_owned()));
+        assert_eq!(
+            parsed(&["-$"]),
+            Err(concat!("Pacemaker 2.1.5 (Systole ", env!("CARGO_PKG_VERSION"), ")\n").to_owned())
+        );
     }
 }

@@ -1,6 +1,6 @@
 //! The IPC sockets: their permissions, and one task for each connection.
 
-use crate::{Connections, Environment, GROUP};
+use crate::{Connections, Environment, GROUP, USER};
 use core_pcmk_ipc::{ClientId, HEADER_SIZE};
 use core_types::Level;
 use std::rc::Rc;
@@ -27,6 +27,19 @@ const UNCHANGED: u32 = u32::MAX;
 /// Number of requests of one client that are handled before other clients are served.
 const REQUESTS_MAX: usize = 10;
 
+/// A client's process and user.
+#[derive(Clone, Debug)]
+pub struct Peer {
+    /// Globally unique id.
+    pub uuid: String,
+    /// Process id.
+    pub pid: u32,
+    /// Name of the user.
+    pub user: String,
+    /// Whether the user is root or the cluster's.
+    pub is_privileged: bool,
+}
+
 /// A daemon that serves clients.
 pub trait Service: Sized + 'static {
     /// Returns the daemon's clients.
@@ -42,8 +55,8 @@ pub trait Service: Sized + 'static {
     fn log(&self, level: Level, function: &str, text: &str);
     /// Returns the name of the reference's function that accepts clients.
     fn accept_function(&self) -> &'static str;
-    /// Handles a new client of one of the sockets. Returns whether the client may stay.
-    fn connected(self: &Rc<Self>, id: ClientId, hello: &Hello, socket: usize) -> bool;
+    /// Handles a new client of one of the sockets.
+    fn connected(self: &Rc<Self>, id: ClientId, peer: Peer, socket: usize);
     /// Handles the end of a client's connection.
     fn client_disconnected(self: &Rc<Self>, id: ClientId);
     /// Handles a client's request.
@@ -171,12 +184,24 @@ fn admit<S: Service>(
     };
     let connection = handshake.accept(accept).ok()?;
     let socket = Readable::of(connection.fd()).ok()?;
+    let peer = identify(service, hello)?;
     let (id, wake) = connections.insert(hello.pid, hello.uid, connection);
-    if !service.connected(id, hello, index) {
-        connections.remove(id);
-        return None;
-    }
+    service.connected(id, peer, index);
     Some((id, socket, wake))
+}
+
+/// Returns who a client is (`pcmk__new_client()`). Fails if the kernel gives no random numbers.
+fn identify<S: Service>(service: &Rc<S>, hello: &Hello) -> Option<Peer> {
+    let Hello { pid, uid, gid, .. } = *hello;
+    let uuid = sys_os::uuid().ok()?;
+    let user = sys_os::user_name(uid).ok().flatten().unwrap_or_else(|| {
+        let text = format!("Unable to enforce ACLs for user ID {uid}, assuming unprivileged");
+        service.log(Level::Error, "client_from_connection", &text);
+        "#unprivileged".to_owned()
+    });
+    let text = format!("New IPC client {uuid} for PID {pid} with uid {uid} and gid {gid}");
+    service.log(Level::Debug, "pcmk__new_client", &text);
+    Some(Peer { uuid, pid, is_privileged: uid == 0 || user == USER, user })
 }
 
 /// Returns the buffer size that avoids compression on a new connection, in bytes. 0 if there is too little memory for this.

@@ -28,7 +28,7 @@ pub use connection::{CALL_TIMEOUT, CallError, Connection};
 pub use core_messages::{DAEMON_GROUP as GROUP, DAEMON_USER as USER, exit};
 pub use environment::{Environment, option};
 pub use features::feature_set;
-pub use ipc::{Service, bind, serve};
+pub use ipc::{Peer, Service, bind, serve};
 pub use logger::Logger;
 pub use processes::Processes;
 pub use remote::{Ended, RemoteLink};

@@ -2,9 +2,9 @@
 
 use super::{Item, Phase, SYSTOLE_VERSION, show};
 use crate::Sections;
-use core_messages::PACEMAKER_VERSION;
 use core_scheduler::Step;
 use core_status::{Outline, Status};
+use core_types::PACEMAKER_VERSION;
 
 #[derive(Clone, Debug)]
 pub(super) struct TextWriter {

@@ -2,8 +2,8 @@
 
 use super::{Item, Phase, SYSTOLE_VERSION, show};
 use crate::{Sections, exit};
-use core_messages::PACEMAKER_VERSION;
 use core_status::Markup;
+use core_types::PACEMAKER_VERSION;
 
 /// The version of the schemas (`PCMK__API_VERSION`).
 const API_VERSION: &str = "2.25";

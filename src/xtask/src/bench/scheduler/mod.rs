@@ -10,8 +10,8 @@ use std::{fs, path::Path, process::Command};
 /// The reference's program.
 const REFERENCE: &str = "/usr/sbin/crm_simulate";
 
-/// Number of rounds. The table has the medians.
-const ROUNDS: usize = 3;
+/// Number of rounds. The table has the lowest figures: the programs do the same work each time, and other load only adds to it.
+const ROUNDS: usize = 5;
 
 const fn cluster(kind: Kind, resources: usize, nodes: usize, situation: Situation) -> Cluster {
     Cluster { kind, resources, nodes, situation }
@@ -50,10 +50,11 @@ pub(super) fn measure(figure: &str) -> Result<()> {
     let systole_program = target.join("release/crm_simulate");
     let input = target.join("bench/cib.xml");
     let (mut reference, mut systole) = (Vec::new(), Vec::new());
-    for (name, cluster) in cases {
-        println!("scheduler: {} resources, {name}", cluster.resources);
-        fs::write(&input, cluster.cib()).map_err(|error| format!("{}: {error}", input.display()))?;
-        for _ in 0..rounds {
+    // a machine can be slow for a minute, which must not hit all rounds of a case
+    for round in 1..=rounds {
+        for (name, cluster) in cases {
+            println!("scheduler: round {round} of {rounds}, {} resources, {name}", cluster.resources);
+            fs::write(&input, cluster.cib()).map_err(|error| format!("{}: {error}", input.display()))?;
             for (program, figures) in
                 [(Path::new(REFERENCE), &mut reference), (systole_program.as_path(), &mut systole)]
             {
@@ -61,10 +62,9 @@ pub(super) fn measure(figure: &str) -> Result<()> {
             }
         }
     }
-    let rows = table::of_two("resources", &reference, &systole);
-    let machine = table::machine();
-    let method = if rounds == 1 { "one round".to_owned() } else { format!("medians of {rounds} rounds") };
-    let heading = format!("`make bench` ({method}, {machine}, pacemaker 2.1.5):");
+    let rows = table::of_two_with(|values| values.first().copied(), "resources", &reference, &systole);
+    let method = if rounds == 1 { "one round".to_owned() } else { format!("lowest of {rounds} rounds") };
+    let heading = table::pacemaker_heading(&method);
     println!("\n{rows}");
     table::keep(part, &format!("{heading}\n\n{rows}"))
 }

@@ -25,6 +25,8 @@ pub const NAME: &str = "lrmd";
 pub const VERSION: &str = "1.1";
 /// Default location of the key that a cluster shares with its remote nodes.
 pub const KEY_FILE: &str = "/etc/pacemaker/authkey";
+/// Default TCP port of the executors on remote nodes.
+pub const REMOTE_PORT: u16 = 3121;
 /// The oldest protocol version that a client may use.
 const VERSION_MIN: [u32; 2] = [1, 0];
 

@@ -5,13 +5,11 @@
 
 use super::{Definition, Kind, Operation, RscFlags, clone::parse_count};
 use crate::{Discovery, Entry, NodeId, NodeKind, RscId, Scores, Status};
-use core_messages::executor::KEY_FILE;
+use core_messages::executor::{KEY_FILE, REMOTE_PORT};
 use core_values::{INFINITY, parse_boolean};
 use core_xml::{Document, NodeId as Element, sanitize_id};
 use std::{collections::BTreeMap, fmt::Write as _};
 
-/// Port of the executor in a container.
-const REMOTE_PORT: &str = "3121";
 const LOG_FOLDER: &str = "/var/log/pacemaker/bundles";
 const EXECUTOR: &str = "/usr/sbin/pacemaker-remoted";
 /// Preference of a bundle's resource for the node inside its own container.
@@ -140,8 +138,13 @@ impl Bundle {
         if !has_log {
             self.mounts.push(mount(LOG_FOLDER, "/var/log", true));
         }
-        let port = self.control_port.clone().unwrap_or_else(|| REMOTE_PORT.to_owned());
+        let port = self.port();
         self.ports.push((port.clone(), port));
+    }
+
+    /// Returns the port of the executors in the containers.
+    fn port(&self) -> String {
+        self.control_port.clone().unwrap_or_else(|| REMOTE_PORT.to_string())
     }
 
     /// Returns the options that make all replicas known to each other by name.
@@ -249,7 +252,7 @@ impl Status {
                 node: None,
             };
             if let Some(child) = child {
-                self.connect_replica(rsc, &mut replica, child, bundle.control_port.as_deref())?;
+                self.connect_replica(rsc, &mut replica, child, &bundle.port())?;
             }
             bundle.replicas.push(replica);
         }
@@ -349,8 +352,7 @@ impl Status {
         if let Some(network) = setting("network") {
             options += &format!(" --net={network}");
         }
-        let port = bundle.control_port.as_deref().unwrap_or(REMOTE_PORT);
-        options += &format!(" {environment}PCMK_remote_port={port}");
+        options += &format!(" {environment}PCMK_remote_port={}", bundle.port());
         let (volumes, folders) = bundle.volume_options(&prefix, offset, address, setting("network"));
         options += &volumes;
         if let Some(more) = setting("options") {
@@ -394,7 +396,7 @@ impl Status {
     }
 
     /// Creates the node inside a container and the connection to it (`create_remote_resource()`).
-    fn connect_replica(&mut self, rsc: RscId, replica: &mut Replica, child: RscId, port: Option<&str>) -> Option<()> {
+    fn connect_replica(&mut self, rsc: RscId, replica: &mut Replica, child: RscId, port: &str) -> Option<()> {
         let mut id = format!("{}-{}", self[rsc].id, replica.offset);
         if self.find_resource(&id).is_some() {
             id = format!("pcmk-internal-{}-remote-{}", self[child].id, replica.offset);
@@ -419,7 +421,7 @@ impl Status {
         }
         let container = self[replica.container].id.clone();
         let address = replica.address.as_deref().unwrap_or("#uname");
-        let server = (Some(address), Some(port.unwrap_or(REMOTE_PORT)));
+        let server = (Some(address), Some(port));
         let definition = super::remote::connection_definition(&id, &container, server, None);
         let connection = self.create_generated(Some(rsc), id, "primitive", definition, None)?;
         let remote: Vec<NodeId> = self.nodes().filter(|node| self.is_guest_or_remote(*node)).collect();
