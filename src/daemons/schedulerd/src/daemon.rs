@@ -32,8 +32,8 @@ pub(crate) struct Daemon {
     /// Id of the last event. Clients ignore it.
     last_event: Cell<i32>,
     longest_message: Cell<usize>,
-    /// Deprecated settings that were reported. Each is reported once.
-    deprecated: RefCell<HashSet<&'static str>>,
+    /// Names of remarks that were logged and are not logged again.
+    reported: RefCell<HashSet<&'static str>>,
 }
 
 impl Daemon {
@@ -53,7 +53,7 @@ impl Daemon {
             next_transition: Cell::new(0),
             last_event: Cell::new(0),
             longest_message: Cell::new(0),
-            deprecated: RefCell::default(),
+            reported: RefCell::default(),
         }
     }
 
@@ -107,16 +107,15 @@ impl Daemon {
                 return Outcome::of_refused(self.next_transition.get());
             }
         };
-        let mut plan = schedule(Status::read(Input::new(accepted, sys_cib::now())), Settings::default());
+        let mut input = Input::new(accepted, sys_cib::now());
+        input.time_text = Some(sys_os::text_of_time);
+        let mut plan = schedule(Status::read(input), Settings::default());
         let number = self.next_transition.replace(self.next_transition.get().wrapping_add(1));
         let graph = plan.write_graph(number);
-        self.logger.log_all(&plan.status.problems);
-        for line in plan.summary() {
-            self.log(Level::Notice, "log_list_item", &format!("Actions: {line}"));
-        }
         let mut remarks = plan.audit();
-        remarks.retain(|remark| remark.deprecated.is_none_or(|name| self.deprecated.borrow_mut().insert(name)));
-        remarks.iter().for_each(|remark| self.log(remark.line.level, remark.line.function, &remark.line.text));
+        remarks.retain(|remark| remark.once.is_none_or(|name| self.reported.borrow_mut().insert(name)));
+        self.logger.log_all(&plan.log(&remarks));
+        remarks.retain(|remark| !remark.is_harmless);
         let has = |level| plan.status.problems.iter().any(|line| line.level == level);
         let has_remark =
             |level| plan.has_config_problem(level) || remarks.iter().any(|remark| remark.line.level == level);
@@ -124,7 +123,7 @@ impl Daemon {
             number,
             graph,
             has_errors: has(Level::Error),
-            has_warnings: has(Level::Warning) || remarks.iter().any(|remark| remark.deprecated.is_some()),
+            has_warnings: has(Level::Warning) || remarks.iter().any(|remark| remark.once.is_some()),
             has_config_errors: has_remark(Level::Error),
             has_config_warnings: has_remark(Level::Warning),
             options: Some(plan.status.options),

@@ -28,4 +28,4 @@ pub use schedule::{
     MemoryLockError, highest_rr_priority, lock_memory, move_to_root_cgroup, round_robin, set_group_priority,
 };
 pub use syslog::Syslog;
-pub use time::{LocalTime, format_time, local_time, local_time_at};
+pub use time::{LocalTime, format_time, local_time, local_time_at, text_of_time};

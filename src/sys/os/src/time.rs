@@ -50,6 +50,12 @@ pub fn local_time() -> LocalTime {
     LocalTime { millis: now.subsec_millis() as u16, ..local_time_at(now.as_secs()) }
 }
 
+/// Returns a time in seconds after the beginning of 1970 as ctime(3) does: `Mon Nov 23 03:27:16 2026`.
+#[must_use]
+pub fn text_of_time(seconds: i64) -> String {
+    local_time_at(u64::try_from(seconds).unwrap_or(0)).text()
+}
+
 /// Returns the time that is a number of seconds after the beginning of 1970 in UTC.
 pub fn local_time_at(seconds: u64) -> LocalTime {
     let tm = broken_down(seconds);

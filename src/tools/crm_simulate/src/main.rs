@@ -47,13 +47,16 @@ fn run(options: &Options, request: &str) -> Result<u8, Failure> {
         return Ok(print(output, exit::OK, options));
     }
     let cib = reader.read(&options.source).map_err(|error| (error.code(), error.to_string()))?;
+    // a schema in memory is larger than all that a small cluster needs
+    drop(reader);
+    sys_os::trim_heap();
     if let Some(path) = &options.output {
         // a long simulation would be in vain
         let opened = fs::OpenOptions::new().append(true).create(true).open(path);
         opened.map_err(|error| (exit::NO_SUCH_OBJECT, cannot_write(path, &error)))?;
     }
     let report = report(cib, options, &clock, request);
-    print_problems(&report.problems, options.verbosity);
+    print_log(&report.log, options.verbosity);
     let code = write_files(&report, options).map_or_else(
         |(code, reason)| {
             sys_os::print_error(format_args!("crm_simulate: {reason}\n"));
@@ -85,10 +88,10 @@ fn print(output: Output, code: u8, options: &Options) -> u8 {
 }
 
 /// Prints log lines to standard error. Errors need a verbosity of 1, warnings one of 2.
-fn print_problems(problems: &[LogLine], verbosity: u8) {
+fn print_log(log: &[LogLine], verbosity: u8) {
     let least = (Level::Critical as u8).saturating_add(verbosity);
     let is_shown = |line: &&LogLine| line.level as u8 <= least;
-    for LogLine { level, function, text } in problems.iter().filter(is_shown) {
+    for LogLine { level, function, text } in log.iter().filter(is_shown) {
         sys_os::print_error(format_args!("({function}) \t{}: {text}\n", level_name(*level)));
     }
 }

@@ -19,8 +19,8 @@ pub struct Report {
     pub text: Output,
     /// The exit code.
     pub code: u8,
-    /// Warnings and errors about the configuration, for the log.
-    pub problems: Vec<LogLine>,
+    /// Lines for the log, if the user wants them.
+    pub log: Vec<LogLine>,
     /// The CIB with the events that the user wants, if it is to be saved.
     pub input: Option<Document>,
     /// The cluster after the transition, or else as before.
@@ -45,7 +45,7 @@ pub fn report(cib: Document, options: &Options, clock: &DateTime, request: &str)
         options,
         clock,
         output,
-        problems: Vec::new(),
+        log: Vec::new(),
         code: exit::OK,
         input: None,
         graph: None,
@@ -53,8 +53,8 @@ pub fn report(cib: Document, options: &Options, clock: &DateTime, request: &str)
         plan: None,
     };
     let output = run.show(cib);
-    let Run { output: text, problems, code, input, graph, dot, plan, .. } = run;
-    Report { text, code, problems, input, output, graph, dot, plan }
+    let Run { output: text, log, code, input, graph, dot, plan, .. } = run;
+    Report { text, code, log, input, output, graph, dot, plan }
 }
 
 /// A run of the program.
@@ -62,7 +62,7 @@ struct Run<'a> {
     options: &'a Options,
     clock: &'a DateTime,
     output: Output,
-    problems: Vec<LogLine>,
+    log: Vec<LogLine>,
     code: u8,
     input: Option<Document>,
     graph: Option<Document>,
@@ -90,7 +90,12 @@ impl Run<'_> {
             }
         }
         self.input = options.input.is_some().then(|| status.annotated_cib());
-        if options.sections.depth >= Depth::Plan { self.plan(status) } else { status.input }
+        if options.sections.depth >= Depth::Plan {
+            self.plan(status)
+        } else {
+            self.log = [status.notes, status.problems].concat();
+            status.input
+        }
     }
 
     /// Plans the transition, and simulates it if the user wants that. Returns the cluster afterwards.
@@ -138,7 +143,10 @@ impl Run<'_> {
             self.output.add(Item::Status(Phase::Revised, &mut status));
             output = status.input;
         }
-        self.problems = std::mem::take(&mut plan.status.problems);
+        if self.options.verbosity > 0 {
+            let remarks = plan.audit();
+            self.log = plan.log(&remarks);
+        }
         self.graph = Some(graph);
         self.plan = Some(plan);
         output
@@ -163,6 +171,10 @@ impl Run<'_> {
                 seconds % 60
             )));
         }
-        Status::read(Input::new(cib, now))
+        let mut input = Input::new(cib, now);
+        if self.options.verbosity > 0 {
+            input.time_text = Some(sys_os::text_of_time);
+        }
+        Status::read(input)
     }
 }

@@ -6,7 +6,7 @@ mod common;
 
 use common::shared_cases;
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     env, fs,
     path::{Path, PathBuf},
     process::{Command, Stdio},
@@ -136,9 +136,9 @@ fn mistakes_have_the_same_consequences() {
     }
 }
 
-#[test]
-fn golden_cases_give_the_same_xml() {
-    let Some(folder) = folder("xml") else { return };
+/// Calls `check` with some of the golden cases and a folder for files.
+fn with_golden_cases(test: &str, check: impl Fn(&str, &Path) + Sync) {
+    let Some(folder) = folder(test) else { return };
     let Some(cases) = shared_cases() else {
         println!("skipped: there are no golden cases");
         return;
@@ -152,13 +152,45 @@ fn golden_cases_give_the_same_xml() {
     let count = thread::available_parallelism().map_or(1, usize::from);
     thread::scope(|scope| {
         for part in chosen.chunks(chosen.len().div_ceil(count)) {
-            let folder = &folder;
-            scope.spawn(move || {
-                for file in part {
-                    assert_equal(&["-x", &file.to_string_lossy(), "-SsUAc", "--output-as=xml"], folder);
-                }
-            });
+            scope.spawn(|| part.iter().for_each(|file| check(&file.to_string_lossy(), &folder)));
         }
+    });
+}
+
+#[test]
+fn golden_cases_give_the_same_xml() {
+    with_golden_cases("xml", |file, folder| assert_equal(&["-x", file, "-SsUAc", "--output-as=xml"], folder));
+}
+
+/// Functions of the reference that explain its decisions in the log.
+const EXPLAINING: [&str; 15] = [
+    "cluster_status",
+    "is_op_dup",
+    "log_list_item",
+    "node_action",
+    "order_stop_vs_fencing",
+    "pcmk__create_graph",
+    "pcmk__schedule_cleanup",
+    "pcmk__threshold_reached",
+    "pe__clear_failcount",
+    "pe_fence_node",
+    "schedule_fencing_and_shutdowns",
+    "unpack_config",
+    "unpack_rsc_op",
+    "unpack_rsc_op_failure",
+    "update_resource_action_runnable",
+];
+
+#[test]
+fn golden_cases_give_the_same_log() {
+    with_golden_cases("log", |file, folder| {
+        // the reference repeats lines and has other columns
+        let log = |program| -> BTreeSet<String> {
+            let explains = |line: &&String| EXPLAINING.iter().any(|name| line.starts_with(&format!("({name})")));
+            let lines = run(program, &["-x", file, "-RQVVV"], folder).errors;
+            lines.iter().filter(explains).map(|line| line.split_whitespace().collect::<Vec<_>>().join(" ")).collect()
+        };
+        assert_eq!(log(SYSTOLE), log(REFERENCE), "{file}");
     });
 }
 

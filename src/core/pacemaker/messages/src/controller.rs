@@ -203,11 +203,16 @@ impl TransitionKey {
     }
 
     fn split(text: &str) -> Option<(i64, i64, i32, &str)> {
-        let mut parts = text.splitn(4, ':');
-        let mut number = || leading_integer(parts.next()?).map(|(number, _)| number);
+        let mut rest = text;
+        let mut number = || {
+            // the parts are so short that a search for text would take longer
+            let length = rest.bytes().position(|byte| byte == b':')?;
+            let part = &rest[..length];
+            rest = &rest[length + 1..];
+            leading_integer(part).map(|(number, _)| number)
+        };
         let (action, transition, code) = (number()?, number()?, number()?);
-        let controller = parts.next().filter(|controller| !controller.is_empty())?;
-        Some((action, transition, i32::try_from(code).ok()?, controller))
+        (!rest.is_empty()).then_some((action, transition, i32::try_from(code).ok()?, rest))
     }
 }
 

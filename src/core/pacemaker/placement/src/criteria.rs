@@ -3,7 +3,7 @@
 use crate::{Location, Locations};
 use core_messages::attributes::FAIL_COUNT;
 use core_status::{Discovery, Failures, NodeId, RscFlags, RscId, Status, Task};
-use core_types::leading_integer;
+use core_types::{Level, leading_integer};
 use core_values::INFINITY;
 
 /// What changed the scores of a resource.
@@ -94,7 +94,17 @@ pub fn is_threshold_reached(status: &mut Status, rsc: RscId, node: NodeId) -> Op
     }
     let count = status.fail_count(node, rsc, Failures::WithFillers, None).count;
     let banned = if status[rsc].is(RscFlags::UNIQUE) { rsc } else { status.top(rsc) };
-    (count > 0 && count >= threshold).then_some(banned)
+    if count <= 0 || count < threshold {
+        return None;
+    }
+    status.note(Level::Warning, "pcmk__threshold_reached", |status| {
+        let (id, node) = (&status[banned].id, &status[node].name);
+        format!(
+            "{id} cannot run on {node} due to reaching migration threshold (clean up resource to allow again)| \
+             failures={count} migration-threshold={threshold}"
+        )
+    });
+    Some(banned)
 }
 
 /// Bans a primitive, or the clone that contains it, from a node where it failed too often. Returns what was banned.

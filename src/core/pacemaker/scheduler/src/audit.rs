@@ -9,7 +9,7 @@ use core_status::{DefinitionId, Operation, Role, RscFlags, RscId};
 use core_types::{Level, LogLine};
 use core_values::{parse_boolean, parse_score};
 use core_xml::NodeId as Element;
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
 /// Functions whose problems are not problems of the configuration (`pe_proc_err()`, `pe_proc_warn()`).
 const NOT_OF_CONFIGURATION: [&str; 3] =
@@ -20,31 +20,37 @@ const NOT_OF_CONFIGURATION: [&str; 3] =
 pub struct Remark {
     /// The line for the log, with the reference's text and function.
     pub line: LogLine,
-    /// For what is deprecated: its name. It is only reported until the program ends, and also counts as a problem of the
-    /// transition (`pe_warn_once()`).
-    pub deprecated: Option<&'static str>,
+    /// The name of a remark that a program only logs once (`pe_warn_once()`). It is also a problem of the transition, unlike
+    /// others, which are only problems of the configuration.
+    pub once: Option<&'static str>,
+    /// Whether this is no problem at all, but worth a line.
+    pub is_harmless: bool,
 }
 
 /// The remarks that were found so far.
 #[derive(Default)]
 struct Audit {
     remarks: Vec<Remark>,
-    deprecated: HashSet<&'static str>,
+    reported: HashSet<&'static str>,
 }
 
 impl Audit {
+    fn add(&mut self, line: LogLine, once: Option<&'static str>) {
+        self.remarks.push(Remark { line, once, is_harmless: false });
+    }
+
     fn error(&mut self, function: &'static str, text: String) {
-        self.remarks.push(Remark { line: LogLine::new(Level::Error, function, text), deprecated: None });
+        self.add(LogLine::new(Level::Error, function, text), None);
     }
 
     fn warn(&mut self, function: &'static str, text: String) {
-        self.remarks.push(Remark { line: LogLine::new(Level::Warning, function, text), deprecated: None });
+        self.add(LogLine::new(Level::Warning, function, text), None);
     }
 
     /// Adds a warning that is the same for all users of a setting.
     fn deprecate(&mut self, name: &'static str, function: &'static str, text: &str) {
-        if self.deprecated.insert(name) {
-            self.remarks.push(Remark { line: LogLine::new(Level::Warning, function, text), deprecated: Some(name) });
+        if self.reported.insert(name) {
+            self.add(LogLine::new(Level::Warning, function, text), Some(name));
         }
     }
 
@@ -93,6 +99,10 @@ impl Plan {
         for (name, value) in &options.invalid {
             let text = format!("Using default value for cluster option '{name}' because '{value}' is invalid");
             audit.error("cluster_option_value", text);
+        }
+        if !options.startup_fencing {
+            let line = LogLine::new(Level::Warning, "unpack_config", "Blind faith: not fencing unseen nodes");
+            audit.remarks.push(Remark { line, once: Some("startup-fencing"), is_harmless: true });
         }
         let is = |name, value: &str| options.text(name).is_some_and(|text| text.eq_ignore_ascii_case(value));
         if is("stonith-action", "poweroff") {
@@ -151,7 +161,7 @@ impl Plan {
         let resource = &self.status[rsc];
         for node in &resource.running_on {
             let (id, node) = (&resource.id, &self.status[*node].name);
-            let text = if self.status.options.stop_orphans {
+            let text = if self.status.options.stop_orphans || resource.parent.is_some() {
                 format!("Detected active orphan {id} running on {node}")
             } else {
                 format!(
@@ -195,11 +205,11 @@ impl Plan {
             }
         }
         if meta("restart-type").is_some_and(|value| is_one_of(value, &["restart"])) {
-            audit.deprecate_setting("restart-type", "common_unpack", "restart-type", "");
+            audit.deprecate_setting("restart-type", "pe__unpack_resource", "restart-type", "");
         }
         if meta("migration-threshold").is_some_and(|value| !is_one_of(value, &["default"]) && parse_score(value) < 0) {
             let text = "migration-threshold must be non-negative, using 1 instead";
-            audit.deprecate("migration-threshold", "common_unpack", text);
+            audit.deprecate("migration-threshold", "pe__unpack_resource", text);
         }
         if resource.is_group() {
             for option in ["ordered", "collocated"] {
@@ -218,15 +228,16 @@ impl Plan {
     fn audit_operations(&self, rsc: RscId, audit: &mut Audit) {
         const NEVER_RECUR: [&str; 7] =
             ["stop", "start", "demote", "promote", "reload-agent", "migrate_to", "migrate_from"];
-        let mut known: HashSet<(&str, u32)> = HashSet::new();
+        let mut known: HashMap<(&str, u32), &str> = HashMap::new();
         for operation in &self.status.definition(rsc).operations {
             let Operation { id, name, interval, .. } = operation;
             if *interval > 0 && is_one_of(name, &NEVER_RECUR) {
                 let text = format!("Ignoring {id} because {name} action cannot be recurring");
                 audit.error("is_recurring_history", text);
-            } else if *interval > 0 && !known.insert((name, *interval)) {
+            } else if let Some(other) = known.insert((name, *interval), id).filter(|_| *interval > 0) {
                 let text = format!(
-                    "Operation {id} is a duplicate (do not use same name and interval combination more than once per resource)"
+                    "Operation {id} is duplicate of {other} (do not use same name and interval combination more than once per \
+                     resource)"
                 );
                 audit.error("is_op_dup", text);
             }

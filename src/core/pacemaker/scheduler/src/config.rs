@@ -1,7 +1,10 @@
 //! Compares the operations in the history with the configuration, and repeats what changed.
 
 use crate::{ActionFlags, ActionId, Key, Kinds, Plan, Reason};
-use core_status::{Change, DeferredCheck, Failures, History, HistoryEntry, NodeId, RscFlags, RscId, Task};
+use core_status::{
+    Change, DeferredCheck, Failures, History, HistoryEntry, NodeId, PARAMETER_CHANGE, RscFlags, RscId, Task,
+};
+use core_types::Level;
 use core_values::format_millis;
 use core_xml::NodeId as Element;
 use std::{collections::HashMap, rc::Rc};
@@ -95,7 +98,7 @@ impl Plan {
                 self.status.compare_digests(check.rsc, &check.entry, check.node).change,
                 Change::None | Change::Unknown
             ) {
-                self.clear_fail_count(check.rsc, check.node);
+                self.clear_fail_count(check.rsc, check.node, PARAMETER_CHANGE);
             }
         }
     }
@@ -105,7 +108,7 @@ impl Plan {
         if self.check_operation(rsc, entry, node)
             && self.status.fail_count(node, rsc, Failures::Effective, None).count != 0
         {
-            self.clear_fail_count(rsc, node);
+            self.clear_fail_count(rsc, node, "action definition changed");
         }
     }
 
@@ -211,6 +214,9 @@ impl Plan {
         if self.status[rsc].is(RscFlags::FAILED) || state.unclean || !state.online {
             return;
         }
+        self.status.note(Level::Notice, "pcmk__schedule_cleanup", |status| {
+            format!("Scheduling clean-up of {} on {}", status[rsc].id, status[node].name)
+        });
         let kinds = if is_optional { Kinds::IMPLIES_THEN } else { Kinds::OPTIONAL };
         self.operation(rsc, Task::Delete, Some(node), is_optional);
         self.order_tasks(rsc, &Task::Stop, rsc, &Task::Delete, kinds);

@@ -21,6 +21,7 @@ mod constraint;
 mod explain;
 mod graph;
 mod link;
+mod log;
 mod plan;
 mod simulate;
 mod summary;

@@ -249,7 +249,6 @@ impl Plan {
 
     /// Returns the summary of the transition as lines of text (`pcmk__output_actions()`), after [`Plan::write_graph`].
     pub fn summary(&mut self) -> Vec<String> {
-        // without a reason, a change of a node is only worth a line in the log
         let nodes = self.node_changes().into_iter().filter_map(|change| {
             let reason = change.reason?;
             Some(format!("{} {} '{reason}'", change.task, change.node))

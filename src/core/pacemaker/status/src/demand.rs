@@ -3,7 +3,8 @@
 //! The state is complete without them. The scheduler creates them before its own actions, in the same order, because the ids of
 //! all actions count from the first one.
 
-use crate::{NoQuorumPolicy, NodeId, Role, RscFlags, RscId, Status, Task};
+use crate::{NoQuorumPolicy, NodeId, Role, RscFlags, RscId, Status, Task, task::operation_key};
+use core_types::Level;
 
 /// What a start or promotion needs (`enum rsc_start_requirement`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,6 +38,8 @@ pub struct Verdict {
     pub reason: Option<Option<&'static str>>,
     /// Whether the node must be fenced because the resource cannot stop there.
     pub must_fence: bool,
+    /// The state of the node that the action would need to leave first.
+    pub obstacle: Option<&'static str>,
 }
 
 /// An action on a resource that the state requires.
@@ -99,6 +102,7 @@ impl Status {
     pub(crate) fn demand(&mut self, rsc: RscId, task: Task, interval: u32, node: NodeId, is_optional: bool) {
         let needs = Needs::of(&task, self[rsc].flags);
         let verdict = self.check_runnable(rsc, &task, Some(node), needs, true);
+        self.note_obstacle(node, verdict, |status| operation_key(&status[rsc].id, task.name(), interval));
         self.update_action_flags(rsc, &task, verdict.is_runnable != Some(false));
         if task == Task::ClearFailCount {
             self.cleared.insert((rsc, node));
@@ -137,10 +141,10 @@ impl Status {
         let state = &self[node];
         if !runs_on_dc && !state.online && (!is_guest || state.requires_reset) {
             let must_fence = is_real && *task == Task::Stop && !state.unclean && self[rsc].is(RscFlags::MANAGED);
-            return Verdict { must_fence, ..verdict(false) };
+            return Verdict { must_fence, obstacle: Some("offline"), ..verdict(false) };
         }
         if !runs_on_dc && state.pending {
-            return verdict(false);
+            return Verdict { obstacle: Some("pending"), ..verdict(false) };
         }
         if needs == Needs::Nothing {
             return Verdict { reason: Some(None), ..verdict(!is_guest || self.can_fence(node)) };
@@ -174,26 +178,54 @@ impl Status {
 
     /// Marks a node as unsafe and requires that it is fenced (`pe_fence_node()`). A guest is fenced by restarting its container.
     pub fn fence_node(&mut self, node: NodeId, reason: &str, has_delay: bool) {
+        const FENCE: &str = "pe_fence_node";
         let connection = self[node].connection;
         if let Some(container) = self.guest_container(node) {
-            if !self[container].is(RscFlags::FAILED) && self[container].is(RscFlags::MANAGED) {
-                self[node].requires_reset = true;
-                self[container].flags |= RscFlags::FAILED | RscFlags::NEEDS_STOP;
+            if self[container].is(RscFlags::FAILED) {
+                return;
             }
+            if !self[container].is(RscFlags::MANAGED) {
+                self.note(Level::Notice, FENCE, |status| {
+                    let (node, container) = (&status[node].name, &status[container].id);
+                    format!(
+                        "Not fencing guest node {node} (otherwise would because {reason}): its guest resource {container} is \
+                         unmanaged"
+                    )
+                });
+                return;
+            }
+            self.note(Level::Warning, FENCE, |status| {
+                let (node, container) = (&status[node].name, &status[container].id);
+                format!("Guest node {node} will be fenced (by recovering its guest resource {container}): {reason}")
+            });
+            self[node].requires_reset = true;
+            self[container].flags |= RscFlags::FAILED | RscFlags::NEEDS_STOP;
             return;
         }
+        let effect = if self.can_fence(node) { "will be fenced" } else { "is unclean" };
         if let Some(connection) = connection.filter(|connection| self[*connection].is(RscFlags::ORPHAN_IN_CONTAINER)) {
             self[connection].flags |= RscFlags::FAILED | RscFlags::NEEDS_STOP;
             return;
         }
         let has_delay = if self.is_remote(node) {
-            if connection.is_none_or(|connection| self[connection].is(RscFlags::MANAGED)) {
+            if connection.is_some_and(|connection| !self[connection].is(RscFlags::MANAGED)) {
+                self.note(Level::Notice, FENCE, |status| {
+                    let node = &status[node].name;
+                    format!(
+                        "Not fencing remote node {node} (otherwise would because {reason}): connection is unmanaged"
+                    )
+                });
+            } else if !self[node].requires_reset {
+                self.note(Level::Warning, FENCE, |status| {
+                    format!("Remote node {} {effect}: {reason}", status[node].name)
+                });
                 self[node].requires_reset = true;
             }
             false
         } else if self[node].unclean {
             return;
         } else {
+            self.note(Level::Warning, FENCE, |status| format!("Cluster node {} {effect}: {reason}", status[node].name));
             has_delay
         };
         self[node].unclean = true;

@@ -161,7 +161,7 @@ impl Status {
             let meta = self.operation_meta(rsc, task.name(), interval, task);
             all.extend(meta.get("timeout").map(|timeout| ("CRM_meta_timeout".to_owned(), timeout.clone())));
         }
-        let is_old = compare_versions(version, SECURE_WITH_META) == Ordering::Less;
+        let is_old = version != FEATURE_SET && compare_versions(version, SECURE_WITH_META) == Ordering::Less;
         let private = match entry {
             None => Some(" passwd password user "),
             Some(_) => recorded("op-secure-params"),

@@ -18,6 +18,7 @@ mod history;
 mod ids;
 mod metadata;
 mod node;
+mod note;
 mod operation;
 mod options;
 mod print;
@@ -34,7 +35,7 @@ pub use core_messages::cib::FEATURE_SET;
 pub use demand::{Demand, Needs, Request, Verdict};
 pub use digest::{Change, Digests, digested_parameters, parameters_digest, recorded_digest};
 pub use failcount::{FailCount, Failures};
-pub use history::{Failure, History, HistoryEntry};
+pub use history::{Failure, History, HistoryEntry, PARAMETER_CHANGE};
 pub use ids::{DefinitionId, NodeId, RscId};
 pub use metadata::metadata;
 pub use node::{Node, NodeKind};
@@ -76,6 +77,8 @@ pub struct Input {
     pub now: DateTime,
     /// Maximum number of steps to compute the cluster's state and to plan a transition.
     pub steps_max: u64,
+    /// Formats times as ctime(3) does, for the log. Without it, [`Status::notes`] stays empty.
+    pub time_text: Option<fn(i64) -> String>,
     configuration: Option<Element>,
 }
 
@@ -84,7 +87,7 @@ impl Input {
     #[must_use]
     pub fn new(cib: Document, now: DateTime) -> Input {
         let configuration = cib.child(cib.root(), Some("configuration"));
-        Input { cib, now, steps_max: work::STEPS_MAX, configuration }
+        Input { cib, now, steps_max: work::STEPS_MAX, time_text: None, configuration }
     }
 
     /// Returns a section of the configuration, such as `constraints`.
@@ -124,6 +127,8 @@ pub struct Status {
     pub tickets: BTreeMap<String, Ticket>,
     /// Warnings and errors for the log, oldest first. The worst one decides in which files the input is saved.
     pub problems: Vec<LogLine>,
+    /// Other lines for the log, oldest first.
+    pub notes: Vec<LogLine>,
     /// See [`DeferredCheck`].
     pub deferred_checks: Vec<DeferredCheck>,
     nodes: Vec<Node>,
@@ -181,6 +186,7 @@ impl Status {
             failures: Vec::new(),
             tickets: BTreeMap::new(),
             problems: Vec::new(),
+            notes: Vec::new(),
             deferred_checks: Vec::new(),
             tags: BTreeMap::new(),
             guests: Vec::new(),
@@ -197,6 +203,7 @@ impl Status {
             next_change,
             input: Arc::new(input),
         };
+        status.note_options();
         status.unpack_nodes();
         status.unpack_remote_nodes();
         status.unpack_resources();

@@ -90,7 +90,8 @@ impl fmt::Display for Task {
 /// Returns the key of an operation (`pcmk__op_key()`), as it is in the history: `web_monitor_10000`.
 #[must_use]
 pub fn operation_key(resource: &str, task: &str, interval: u32) -> String {
-    format!("{resource}_{task}_{interval}")
+    // format!() takes several times as long
+    [resource, "_", task, "_", &interval.to_string()].concat()
 }
 
 /// Splits an operation's key into resource, task and interval in milliseconds (`parse_op_key()`).

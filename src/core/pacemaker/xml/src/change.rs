@@ -191,13 +191,17 @@ impl Document {
     /// Sets an attribute. Existing attributes keep their position; new and previously removed ones are appended. Setting the same
     /// value again is no change.
     pub fn set_attribute(&mut self, node: NodeId, name: &str, value: &str) {
-        if self.attribute(node, name) == Some(value) {
+        let entries = self.storage.entries(self.node(node).attributes);
+        let known = entries.iter().position(|entry| self.storage.is_text(entry.name, name));
+        if let Some(known) = known.map(|index| self.storage.attribute(entries[index]))
+            && known.value == value
+            && !known.marks.contains(Marks::DELETED)
+        {
             return;
         }
         self.save_attributes(node);
-        let marks = if self.journal.is_some() { Marks::DIRTY } else { Marks::empty() };
+        let marks = self.mark_of_change();
         let list = self.node(node).attributes;
-        let known = self.storage.entries(list).iter().position(|entry| self.storage.is_text(entry.name, name));
         match known {
             Some(index) if !self.storage.entries(list)[index].marks.contains(Marks::DELETED) => {
                 let value = self.storage.push_text(value);
@@ -239,6 +243,11 @@ impl Document {
         }
     }
 
+    /// Returns the mark of a new or changed attribute.
+    fn mark_of_change(&self) -> Marks {
+        if self.journal.is_some() { Marks::DIRTY } else { Marks::empty() }
+    }
+
     fn push_attribute(&mut self, node: NodeId, attribute: Attribute<'_>) {
         let entry = self.storage.push_attribute(attribute);
         self.node_mut(node).attributes = self.storage.push_entry(self.node(node).attributes, entry);
@@ -277,6 +286,24 @@ impl Document {
     pub fn append_element(&mut self, parent: NodeId, name: &str) -> NodeId {
         let node = self.allocate(Kind::Element(name));
         self.insert(node, parent, None, Marks::HAS_NEW);
+        node
+    }
+
+    /// Appends a new element with attributes, whose names must differ.
+    pub fn append_element_with<'a>(
+        &mut self,
+        parent: NodeId,
+        name: &str,
+        attributes: impl IntoIterator<Item = (&'a str, &'a str)>,
+    ) -> NodeId {
+        let node = self.append_element(parent, name);
+        let marks = self.mark_of_change();
+        for (name, value) in attributes {
+            self.push_attribute(node, Attribute { name, value, marks });
+        }
+        if self.node(node).attributes.length() > 0 {
+            self.mark_dirty(node);
+        }
         node
     }
 

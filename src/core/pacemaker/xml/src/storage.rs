@@ -106,6 +106,11 @@ impl Storage {
         self.used = self.size();
     }
 
+    /// Returns the approximate size of the document's text.
+    pub(crate) fn text_size(&self) -> usize {
+        self.text.len() + self.entries.len() * " =\"\"".len()
+    }
+
     pub(crate) fn whole_text(&self) -> &str {
         &self.text
     }

@@ -76,6 +76,9 @@ impl Document {
             Purpose::DirectUse => escape_directly,
             _ => escape_for_relay,
         };
+        if top == self.root() {
+            text.reserve(self.storage.text_size());
+        }
         let mut depth = 0;
         for step in self.walk(top) {
             let start = text.len();

@@ -64,8 +64,7 @@ fn edit(document: &mut Document, edit: &Edit, counter: &mut u32) {
         Change::Set(name, value) => document.set_attribute(node, name, value),
         Change::Unset(name) => document.remove_attribute(node, name),
         Change::Append(name, id) => {
-            let new = document.append_element(node, name);
-            document.set_attribute(new, "id", &format!("{id}-{counter}"));
+            document.append_element_with(node, name, [("id", &*format!("{id}-{counter}"))]);
         }
         Change::CopyBefore(text) => {
             let copied = parse(text);
@@ -333,7 +332,7 @@ fn new_elements_without_attributes_are_no_change() {
     document.append_uncounted_copy(configuration, &parse("<alerts><a/></alerts>"), parse("<alerts/>").root());
     assert!(!document.is_dirty() && !document.configuration_changed());
     assert!(document.patchset((&parse(CIB), parse(CIB).root())).is_none());
-    document.set_attribute(tags, "id", "t");
+    document.append_element_with(tags, "tag", [("id", "t")]);
     assert!(document.is_dirty() && document.configuration_changed());
     let patchset = document.patchset((&parse(CIB), parse(CIB).root())).expect("a change").diff;
     assert_eq!(text(&patchset).matches("operation=\"create\"").count(), 2, "the patchset contains all new elements");

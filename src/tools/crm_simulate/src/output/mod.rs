@@ -130,7 +130,7 @@ pub fn version(options: &Options, request: &str) -> Output {
 
 /// Returns what is shown of a cluster's state. Operations that have not ended are only known before a simulation.
 fn show(sections: Sections, phase: Phase) -> Show {
-    const FORMAT: TimeFormat = TimeFormat { readable: format_readable, iso: format_iso };
+    const FORMAT: TimeFormat = TimeFormat { readable: sys_os::text_of_time, iso: format_iso };
     Show {
         pending: phase == Phase::Current,
         attributes: sections.attributes,
@@ -140,10 +140,6 @@ fn show(sections: Sections, phase: Phase) -> Show {
 
 fn local_time(seconds: i64) -> sys_os::LocalTime {
     sys_os::local_time_at(u64::try_from(seconds).unwrap_or(0))
-}
-
-fn format_readable(seconds: i64) -> String {
-    local_time(seconds).text()
 }
 
 fn format_iso(seconds: i64) -> String {

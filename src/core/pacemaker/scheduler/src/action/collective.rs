@@ -38,7 +38,7 @@ impl Plan {
         }
         for node in self.status.nodes().collect::<Vec<NodeId>>() {
             if self.status[node].online && self.status.fail_count(node, rsc, Failures::Effective, None).count != 0 {
-                let clear = self.clear_fail_count(rsc, node);
+                let clear = self.clear_fail_count(rsc, node, "it is orphaned");
                 self.order_before(clear, rsc, &Task::Stop, Kinds::OPTIONAL);
             }
         }

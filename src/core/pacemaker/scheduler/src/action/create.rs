@@ -54,6 +54,10 @@ impl Plan {
             let (node, needs) = (self[action].node, self[action].needs);
             let own_task = self[action].task.clone();
             let verdict = self.status.check_runnable(rsc, &own_task, node, needs, true);
+            if let Some(node) = node.filter(|_| self[action].is(ActionFlags::RUNNABLE)) {
+                let key = self[action].key.clone();
+                self.status.note_obstacle(node, verdict, |status| key.text(&status[rsc].id));
+            }
             self.apply_verdict(action, verdict);
             if let Some(node) = node.filter(|_| verdict.must_fence) {
                 self.fence_node(node, "stop is unrunnable");
@@ -185,7 +189,7 @@ impl Plan {
     #[must_use]
     pub fn find_newest(&self, rsc: RscId, task: &Task, node: Option<NodeId>) -> Option<ActionId> {
         let is_match =
-            |action: &ActionId| self[*action].task == *task && (node.is_none() || self[*action].node == node);
+            |action: &ActionId| (node.is_none() || self[*action].node == node) && self[*action].task == *task;
         self.rsc(rsc).actions.iter().rev().copied().find(is_match)
     }
 
@@ -200,7 +204,8 @@ impl Plan {
     }
 
     /// Requires that a fail count is reset (`pe__clear_failcount()`).
-    pub(crate) fn clear_fail_count(&mut self, rsc: RscId, node: NodeId) -> ActionId {
+    pub(crate) fn clear_fail_count(&mut self, rsc: RscId, node: NodeId, reason: &str) -> ActionId {
+        self.status.note_reset(rsc, node, reason);
         let action = self.operation(rsc, Task::ClearFailCount, Some(node), false);
         self[action].add_meta("op_no_wait", "true");
         action

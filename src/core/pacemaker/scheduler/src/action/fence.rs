@@ -149,6 +149,10 @@ impl Plan {
             .clone()
             .into_iter()
             .any(|rsc| self.status.has_flag_inside(rsc, RscFlags::MANAGED));
+        if !has_managed {
+            let text = "No fencing will be done until there are resources to manage";
+            self.status.note(Level::Notice, PLANNER, |_| text.to_owned());
+        }
         let (mut fences, mut shutdowns, mut dc_action) = (Vec::new(), Vec::new(), None);
         let mut is_safe = true;
         for node in self.status.nodes().collect::<Vec<_>>() {
@@ -192,6 +196,9 @@ impl Plan {
             let text = "Resource functionality and data integrity cannot be guaranteed (configure, enable, and test \
                         fencing to correct this)";
             self.status.report(Level::Warning, PLANNER, text);
+        } else if !is_safe && !self.status.options.has_quorum {
+            let text = "Unclean nodes will not be fenced until quorum is attained or no-quorum-policy is set to ignore";
+            self.status.note(Level::Notice, PLANNER, |_| text.to_owned());
         }
         // the node that runs the transition comes last
         let Some(dc_action) = dc_action else { return };
@@ -305,6 +312,13 @@ impl Plan {
                 if let Some(parent_stop) = parent_stop {
                     self.link(fence, parent_stop, Kinds::PRESERVE);
                 }
+            }
+            if self.status[rsc].is(RscFlags::FAILED) {
+                self.status.note(Level::Notice, "order_stop_vs_fencing", |status| {
+                    let (id, node) = (&status[rsc].id, &status[node].name);
+                    let time = if is_implied { "after" } else { "because" };
+                    format!("Stop of failed resource {id} is implicit {time} {node} is fenced")
+                });
             }
             if self.status[rsc].is(RscFlags::NOTIFY) {
                 self.notify_after_fencing(stop, rsc, fence);

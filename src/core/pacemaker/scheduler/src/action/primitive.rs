@@ -43,6 +43,9 @@ impl Plan {
         let id = &self.status[rsc].id;
         let text = format!("{class} resource {id} might be active on {nodes} nodes ({reaction})");
         self.status.report(Level::Error, "pcmk__primitive_create_actions", text);
+        self.status.note(Level::Notice, "pcmk__primitive_create_actions", |_| {
+            "See https://wiki.clusterlabs.org/wiki/FAQ#Resource_is_Too_Active for more information".to_owned()
+        });
     }
 
     /// Creates the actions of a primitive (`pcmk__primitive_create_actions()`).

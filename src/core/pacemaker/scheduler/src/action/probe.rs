@@ -141,9 +141,8 @@ impl Plan {
         if resource.is(RscFlags::UNIQUE) {
             return self.probe_all(instances, node);
         }
-        let is_known = |instance: &RscId| {
-            self.status.primitives(*instance).into_iter().any(|rsc| self.status[rsc].known_on.contains(&node))
-        };
+        let is_known =
+            |instance: &RscId| self.status.any_inside(*instance, &|resource| resource.known_on.contains(&node));
         let is_placed = |instance: &RscId| self.assigned_node(*instance) == Some(node);
         let find = |condition: &dyn Fn(&RscId) -> bool| instances.iter().copied().find(|instance| condition(instance));
         let instance = find(&is_known).or_else(|| find(&is_placed)).or(instances.first().copied());

@@ -209,9 +209,9 @@ impl Plan {
         }
         let full: Vec<NodeId> =
             allowed.nodes().filter(|node| !self.has_room(instance, *node, state.node_max)).collect();
-        for node in full {
-            for rsc in self.status.tree(instance) {
-                if let Some(entry) = self.status[rsc].allowed.get_mut(node) {
+        for rsc in self.status.tree(instance) {
+            for node in &full {
+                if let Some(entry) = self.status[rsc].allowed.get_mut(*node) {
                     entry.score = add_scores(entry.score, -INFINITY);
                 }
             }

@@ -4,33 +4,66 @@ use super::append_node;
 use crate::{ActionId, Key, Plan};
 use core_status::{FEATURE_SET, NodeId, RscFlags, RscId, Task, operation_key};
 use core_xml::{Document, NodeId as Element};
-use std::collections::BTreeMap;
+use std::ops::Range;
 
 /// The parameters and meta-attributes for an action's agent or the controller.
-#[derive(Default)]
 struct Attributes {
+    /// All names and values, because there can be millions.
+    text: String,
     /// Attributes, sorted by name.
-    named: BTreeMap<String, String>,
+    named: Vec<Pair>,
     /// Parameters whose names start with a digit, which no attribute's does.
-    numbered: Vec<(String, String)>,
+    numbered: Vec<Pair>,
+}
+
+/// The places of a name and its value in a text.
+struct Pair {
+    name: Range<usize>,
+    value: Range<usize>,
 }
 
 impl Attributes {
+    fn new() -> Attributes {
+        Attributes { text: String::with_capacity(500), named: Vec::with_capacity(15), numbered: Vec::new() }
+    }
+
     /// Adds an attribute unless there is one.
     fn add(&mut self, name: &str, value: &str) {
-        if !self.named.contains_key(name) {
-            self.named.insert(name.to_owned(), value.to_owned());
-        }
+        self.insert(|text| text.push_str(name), value, false);
     }
 
     fn set(&mut self, name: &str, value: &str) {
-        self.named.insert(name.to_owned(), value.to_owned());
+        self.insert(|text| text.push_str(name), value, true);
+    }
+
+    fn insert(&mut self, write_name: impl Fn(&mut String), value: &str, replaces: bool) {
+        let start = self.text.len();
+        write_name(&mut self.text);
+        let name = start..self.text.len();
+        let place = self.named.binary_search_by(|known| self.text[known.name.clone()].cmp(&self.text[start..]));
+        if place.is_ok() && !replaces {
+            self.text.truncate(start);
+            return;
+        }
+        let pair = Pair { name, value: self.push(value) };
+        match place {
+            Ok(index) => self.named[index] = pair,
+            Err(index) => self.named.insert(index, pair),
+        }
+    }
+
+    /// Appends to the text. Returns the place.
+    fn push(&mut self, part: &str) -> Range<usize> {
+        let start = self.text.len();
+        self.text.push_str(part);
+        start..self.text.len()
     }
 
     /// Adds a parameter of an agent unless there is one (`hash2smartfield()`).
     fn add_parameter(&mut self, name: &str, value: &str) {
         if name.starts_with(|first: char| first.is_ascii_digit()) {
-            self.numbered.push((name.to_owned(), value.to_owned()));
+            let pair = Pair { name: self.push(name), value: self.push(value) };
+            self.numbered.push(pair);
         } else {
             self.add(name, value);
         }
@@ -39,20 +72,28 @@ impl Attributes {
     /// Adds a meta-attribute unless there is one. Agents get it as an environment variable.
     fn add_meta(&mut self, name: &str, value: &str) {
         if !name.contains(['#', ':']) {
-            self.add(&meta_name(name), value);
+            self.insert(|text| push_meta_name(text, name), value, false);
         }
     }
 
     fn set_meta(&mut self, name: &str, value: &str) {
-        self.set(&meta_name(name), value);
+        self.insert(|text| push_meta_name(text, name), value, true);
+    }
+
+    /// Returns the names and values in a list.
+    fn resolve<'a>(&'a self, pairs: &'a [Pair]) -> impl Iterator<Item = (&'a str, &'a str)> {
+        pairs.iter().map(|pair| (&self.text[pair.name.clone()], &self.text[pair.value.clone()]))
     }
 }
 
-fn meta_name(name: &str) -> String {
-    let mut text = String::with_capacity("CRM_meta_".len() + name.len());
-    text.push_str("CRM_meta_");
-    text.extend(name.chars().map(|character| if character == '-' { '_' } else { character }));
-    text
+fn push_meta_name(text: &mut String, name: &str) {
+    text.push_str("CRM_meta");
+    name.split('-').for_each(|part| text.extend(["_", part]));
+}
+
+/// Returns the fields that have a value.
+fn given<'a>(fields: impl IntoIterator<Item = (&'a str, Option<&'a str>)>) -> impl Iterator<Item = (&'a str, &'a str)> {
+    fields.into_iter().filter_map(|(name, value)| Some((name, value?)))
 }
 
 impl Plan {
@@ -68,45 +109,36 @@ impl Plan {
         };
         let has_node = !is_pseudo || matches!(name, "crm_event") || action.task == Task::Fence;
         let node = action.node.filter(|_| has_node);
-        let element = graph.append_element(parent, name);
-        if action.task == Task::DeleteHistory {
-            graph.set_attribute(element, "mode", "cib");
-        }
-        graph.set_attribute(element, "id", &id.number().to_string());
-        graph.set_attribute(element, "operation", action.task.name());
-        let key = self.key_text(id);
-        if let Some(name) = action.rsc.and_then(|rsc| self.status[rsc].history_name.as_deref()) {
-            graph.set_attribute(element, "operation_key", &self.key_in_history(id, name));
-            graph.set_attribute(element, "internal_operation_key", &key);
-        } else {
-            graph.set_attribute(element, "operation_key", &key);
-        }
-        if let Some(node) = node {
-            graph.set_attribute(element, "on_node", &self.status[node].name);
-            graph.set_attribute(element, "on_node_uuid", &self.status[node].id);
-            if let Some(router) = self.connection_host(id) {
-                graph.set_attribute(element, "router_node", &self.status[router].name);
-            }
-        }
+        let mode = (action.task == Task::DeleteHistory).then_some("cib");
+        let (number, key) = (id.number().to_string(), self.key_text(id));
+        let history_name = action.rsc.and_then(|rsc| self.status[rsc].history_name.as_deref());
+        let key_in_history = history_name.map(|name| self.key_in_history(id, name));
+        let router = node.and_then(|_| self.connection_host(id));
+        let fields = [
+            ("mode", mode),
+            ("id", Some(&*number)),
+            ("operation", Some(action.task.name())),
+            ("operation_key", Some(key_in_history.as_ref().unwrap_or(&key))),
+            ("internal_operation_key", key_in_history.is_some().then_some(&key)),
+            ("on_node", node.map(|node| &*self.status[node].name)),
+            ("on_node_uuid", node.map(|node| &*self.status[node].id)),
+            ("router_node", router.map(|router| &*self.status[router].name)),
+        ];
+        let element = graph.append_element_with(parent, name, given(fields));
         if !with_details {
             return;
         }
         if let Some(rsc) = action.rsc.filter(|_| !is_pseudo) {
             self.write_primitive(graph, element, id, rsc);
         }
-        let attributes = graph.append_element(element, "attributes");
         let found = self.attributes_of(id, node);
-        let length: usize = found.named.iter().map(|(name, value)| name.len() + value.len()).sum();
-        if !self.status.spend(action.rsc, 1000 + 4 * length) {
+        if !self.status.spend(action.rsc, 1000 + 4 * found.text.len()) {
+            graph.append_element(element, "attributes");
             return;
         }
-        for (name, value) in found.named {
-            graph.set_attribute(attributes, &name, &value);
-        }
-        for (name, value) in found.numbered {
-            let parameter = graph.append_element(attributes, "param");
-            graph.set_attribute(parameter, "name", &name);
-            graph.set_attribute(parameter, "value", &value);
+        let attributes = graph.append_element_with(element, "attributes", found.resolve(&found.named));
+        for (name, value) in found.resolve(&found.numbered) {
+            graph.append_element_with(attributes, "param", [("name", name), ("value", value)]);
         }
         if let Some(node) = node {
             self.write_downed_nodes(graph, element, id, node);
@@ -152,7 +184,6 @@ impl Plan {
             graph.set_attribute(element, "shutdown-lock", &time.to_string());
         }
         let definition = self.status.definition(rsc);
-        let primitive = graph.append_element(element, &definition.element);
         let known = resource.history_name.as_deref();
         let (id, long_id) = match known {
             Some(known) if resource.is(RscFlags::ORPHAN) => (known, Some(resource.id.as_str())),
@@ -160,18 +191,15 @@ impl Plan {
             _ => (definition.id.as_str(), Some(known.filter(|known| *known != definition.id).unwrap_or(&resource.id))),
         };
         let agent = ["class", "provider", "type"].map(|name| (name, self.status.meta(rsc, name)));
-        for (name, value) in [("id", Some(id)), ("long-id", long_id)].into_iter().chain(agent) {
-            if let Some(value) = value {
-                graph.set_attribute(primitive, name, value);
-            }
-        }
+        let fields = [("id", Some(id)), ("long-id", long_id)].into_iter().chain(agent);
+        graph.append_element_with(element, &definition.element, given(fields));
     }
 
     /// Returns the parameters and meta-attributes for an action's agent or the controller (`add_action_attributes()`).
     /// `shown_node` is the node that the graph names.
     fn attributes_of(&self, id: ActionId, shown_node: Option<NodeId>) -> Attributes {
         let action = &self[id];
-        let mut attributes = Attributes::default();
+        let mut attributes = Attributes::new();
         attributes.add("crm_feature_set", FEATURE_SET);
         let Some(rsc) = action.rsc else {
             action.meta.iter().for_each(|(name, value)| attributes.add_meta(name, value));
@@ -209,6 +237,7 @@ impl Plan {
         attributes
     }
 
+    /// Adds meta-attributes with the name and id of an action's node.
     fn add_node_meta(&self, attributes: &mut Attributes, node: Option<NodeId>) {
         if let Some(node) = node {
             attributes.set_meta("on_node", &self.status[node].name);

@@ -4,13 +4,16 @@ use super::HistoryEntry;
 use crate::{Change, DeferredCheck, Demand, Failures, NodeId, RscId, Status, Task};
 use core_agents::ocf;
 
+/// Why a fail count is reset after a change of the configuration.
+pub const PARAMETER_CHANGE: &str = "resource parameters have changed";
+
 impl Status {
     /// Returns whether a failed operation is forgotten (`check_operation_expiry()`). Requires that its fail count is reset when
     /// this is so, or when the resource's parameters changed.
     pub(super) fn check_expiry(&mut self, rsc: RscId, node: NodeId, entry: &HistoryEntry) -> bool {
         let now = self.input.now.timestamp();
         let is_last_failure = entry.id.ends_with("_last_failure_0");
-        let (mut is_expired, mut must_clear, mut unexpired) = (false, false, 0);
+        let (mut is_expired, mut reset, mut unexpired) = (false, None, 0);
         let timeout = self[rsc].failure_timeout;
         if let Some(changed) = entry.changed.filter(|_| timeout > 0) {
             is_expired = now >= changed + timeout && !self.ignores_timeout(rsc, entry);
@@ -23,16 +26,17 @@ impl Status {
         }
         if is_expired {
             if self.fail_count(node, rsc, Failures::All, Some(entry)).count != 0 {
-                must_clear = unexpired == 0;
-                is_expired = must_clear;
-            } else {
-                must_clear = is_last_failure && self[rsc].reconnect_interval > 0;
+                is_expired = unexpired == 0;
+                reset = is_expired.then_some("it expired");
+            } else if is_last_failure && self[rsc].reconnect_interval > 0 {
+                reset = Some("reconnect interval is set");
             }
         }
         if !is_expired && is_last_failure && self.has_changed_since(rsc, node, entry) {
-            must_clear = true;
+            reset = Some(PARAMETER_CHANGE);
         }
-        if must_clear {
+        if let Some(reason) = reset {
+            self.note_reset(rsc, node, reason);
             self.demand(rsc, Task::ClearFailCount, 0, node, false);
             let remote = self.find_node(&self[rsc].id).filter(|_| self[rsc].reconnect_interval > 0);
             if let Some(remote) = remote.filter(|_| self.options.fencing_enabled) {

@@ -8,6 +8,7 @@ mod outcome;
 mod replay;
 
 pub use entry::{History, HistoryEntry};
+pub use expiry::PARAMETER_CHANGE;
 
 use crate::{NodeId, Role, RscFlags, RscId, Status, Task};
 use core_types::leading_integer;

@@ -73,15 +73,21 @@ impl Replay {
         }
         if is_expired && code != expected {
             if entry.interval == 0 {
+                cluster.note_expired_failure(node, entry, code);
                 return;
             }
             if cluster[node].online && !cluster[node].unclean {
                 // the monitor must be scheduled again, which a changed digest causes
+                cluster.note_expired_failure(node, entry, code);
                 cluster.expired.insert(entry.element);
                 return;
             }
         }
         if is_impossible {
+            cluster.note(Level::Notice, "unpack_rsc_op", |cluster| {
+                let (result, rsc, node) = (ocf::describe(entry.code), &cluster[rsc].id, &cluster[node].name);
+                format!("Treating probe result '{result}' for {rsc} on {node} as 'not running'")
+            });
             self.update_role(cluster, entry, expected);
             cluster.record_failure(rsc, node, entry);
             cluster.add_location(banned, Some(node), -INFINITY);
@@ -93,6 +99,14 @@ impl Replay {
             status::DONE => self.update_role(cluster, entry, code),
             status::NOT_INSTALLED => {
                 if self.configured_reaction(cluster, entry) == OnFail::Ignore {
+                    cluster.note(Level::Warning, "unpack_rsc_op", |cluster| {
+                        let (id, node, status) = (&cluster[rsc].id, &cluster[node].name, entry.status);
+                        format!(
+                            "Cannot ignore failed {} of {id} on {node}: Resource agent doesn't exist | status={status} \
+                             rc={code} id={}",
+                            entry.task, entry.id
+                        )
+                    });
                     self.on_fail = OnFail::Migrate;
                 }
                 cluster.add_location(banned, Some(node), -INFINITY);
@@ -126,6 +140,7 @@ impl Replay {
         let reaction = self.configured_reaction(cluster, entry);
         let restarts_container = reaction == OnFail::RestartContainer;
         if reaction == OnFail::Ignore || (restarts_container && entry.task == Task::Stop) {
+            cluster.note_ignored_failure(rsc, node, entry, code);
             self.update_role(cluster, entry, expected);
             cluster[rsc].flags |= RscFlags::FAILURE_IGNORED;
             cluster.record_failure(rsc, node, entry);
@@ -137,9 +152,13 @@ impl Replay {
         self.apply_failure(cluster, entry, code);
         match status {
             status::ERROR_HARD | status::NO_FENCE_DEVICE | status::NO_SECRETS => {
+                cluster.note_ban(banned, Some(node), entry, code);
                 cluster.add_location(banned, Some(node), -INFINITY);
             }
-            status::ERROR_FATAL => cluster.add_location(banned, None, -INFINITY),
+            status::ERROR_FATAL => {
+                cluster.note_ban(banned, None, entry, code);
+                cluster.add_location(banned, None, -INFINITY);
+            }
             _ => {}
         }
     }
@@ -212,8 +231,13 @@ impl Replay {
                 if entry.task == Task::Stop && !cluster.can_fence(node) {
                     cluster[rsc].flags.remove(RscFlags::MANAGED);
                     cluster[rsc].flags |= RscFlags::BLOCKED;
-                    let (id, name) = (&cluster[rsc].id, &cluster[node].name);
-                    let text = format!("No further recovery can be attempted for {id} because stop on {name} failed");
+                    let (id, name, time) = (&cluster[rsc].id, &cluster[node].name, cluster.time_of(entry));
+                    let text = format!(
+                        "No further recovery can be attempted for {id} because stop on {name} failed ({}) at {time} | \
+                         rc={code} id={}",
+                        entry.reason(code),
+                        entry.id
+                    );
                     cluster.report(Level::Error, "check_recoverable", text);
                 }
                 status = status::ERROR_HARD;
@@ -280,6 +304,7 @@ impl Replay {
         self.last_failure = Some(entry.key.clone());
         // without resources everywhere by default, an agent need not be installed everywhere
         if cluster.options.is_symmetric || code != ocf::NOT_INSTALLED {
+            cluster.note_failure(rsc, node, entry, code);
             cluster.record_failure(rsc, node, entry);
         }
         let settings = cluster.operation_settings(rsc, entry.task.name(), entry.interval, &entry.task);
@@ -309,6 +334,9 @@ impl Replay {
         if role == Role::Stopped {
             let top = cluster.top(rsc);
             let banned = if cluster[top].is_anonymous_clone() { top } else { rsc };
+            cluster.note(Level::Notice, "unpack_rsc_op_failure", |cluster| {
+                format!("{} will not be started under current conditions", cluster[banned].id)
+            });
             cluster.ban_everywhere(banned);
         }
     }

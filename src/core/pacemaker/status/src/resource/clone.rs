@@ -76,7 +76,10 @@ impl Status {
     /// Makes instances interchangeable, because their agent knows no instances (`pe__force_anon()`).
     pub(super) fn make_anonymous(&mut self, clone: RscId, instance: RscId) {
         let (clone_id, id) = (&self[clone].id, &self[instance].id);
-        let text = format!("Ignoring globally-unique for {clone_id}: the agent of {id} supports only anonymous clones");
+        let class = self.definition(instance).class.as_deref().unwrap_or_default();
+        let text = format!(
+            "Ignoring globally-unique for {clone_id} because {class} resources such as {id} can be used only as anonymous clones"
+        );
         self.report(Level::Warning, "pe__force_anon", text);
         let node_count = u32::try_from(self.node_order.len()).unwrap_or(u32::MAX);
         if let Kind::Clone(kind) = &mut self[clone].kind {

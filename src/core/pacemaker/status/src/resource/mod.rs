@@ -306,7 +306,12 @@ impl Status {
     /// Returns whether a resource or anything inside it has a flag.
     #[must_use]
     pub fn has_flag_inside(&self, rsc: RscId, flag: RscFlags) -> bool {
-        self[rsc].is(flag) || self[rsc].children.iter().any(|child| self.has_flag_inside(*child, flag))
+        self.any_inside(rsc, &|resource| resource.is(flag))
+    }
+
+    /// Returns whether a condition holds for a resource or anything inside it.
+    pub fn any_inside(&self, rsc: RscId, condition: &impl Fn(&Resource) -> bool) -> bool {
+        condition(&self[rsc]) || self[rsc].children.iter().any(|child| self.any_inside(*child, condition))
     }
 
     /// Returns the primitives in a resource, or the resource itself.
