@@ -139,7 +139,7 @@ impl Watcher {
         tokio::join!(
             self.follow_cib(),
             self.follow_fencing(),
-            self.follow_corosync(),
+            self.poll_corosync(),
             self.publish_reports(),
             self.answer_questions()
         );
@@ -236,7 +236,8 @@ impl Watcher {
         }
     }
 
-    async fn follow_corosync(&self) {
+    /// Reads corosync's state again and again, and reports each change.
+    async fn poll_corosync(&self) {
         loop {
             let new = spawn_blocking(corosync::read).await.ok().flatten();
             let old = self.corosync.replace(new.clone());

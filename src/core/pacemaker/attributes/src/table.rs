@@ -100,7 +100,7 @@ impl Table {
         values.collect()
     }
 
-    /// Removes a node's values and returns them as updates, without the version of its protocol.
+    /// Removes all values of a node. Returns them as updates, except for `#attrd-protocol`.
     pub(crate) fn remove_host(&mut self, host: &str) -> Vec<Change> {
         let mut removed = self.changes(Some(host));
         removed.retain(|change| change.name.as_deref() != Some(PROTOCOL_ATTRIBUTE));

@@ -268,7 +268,7 @@ impl Plan {
             for rsc in self.status.primitives(top) {
                 if self.status[rsc].is(RscFlags::MANAGED) {
                     self.order_start_after_fencing(rsc, fence, node);
-                    self.order_stop_after_fencing(rsc, fence, node);
+                    self.replace_stops_by_fencing(rsc, fence, node);
                 }
             }
         }
@@ -296,8 +296,9 @@ impl Plan {
         resource.known_on.contains(&node) || clone.is_some_and(|clone| clone.known_on.contains(&node))
     }
 
-    /// Makes stops on a fenced node pseudo-actions, because fencing does their work (`order_stop_vs_fencing()`).
-    fn order_stop_after_fencing(&mut self, rsc: RscId, fence: ActionId, node: NodeId) {
+    /// Makes stops and demotes on a fenced node pseudo-actions, because fencing does their work (`order_stop_vs_fencing()`).
+    /// They follow the fencing if the resource requires that, or if the node is a guest.
+    fn replace_stops_by_fencing(&mut self, rsc: RscId, fence: ActionId, node: NodeId) {
         let is_bundled = self.status.is_bundled(rsc);
         let is_implied = self.status[rsc].is(RscFlags::NEEDS_FENCING) || self.status.is_guest(node);
         let stops = self.find_all(rsc, &Key::once(Task::Stop), Some(node));
