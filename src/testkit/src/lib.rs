@@ -14,6 +14,7 @@ pub mod node;
 pub mod pacemaker;
 pub mod random;
 pub mod rogue;
+pub mod scheduler_cases;
 pub mod service;
 #[cfg(feature = "sim")]
 pub mod sim;

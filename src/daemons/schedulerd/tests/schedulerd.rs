@@ -12,6 +12,7 @@ use sys_qb::Client;
 use testkit::{
     host::{Host, Outcome},
     pacemaker::Running,
+    scheduler_cases::scheduler_cases,
 };
 
 const SYSTOLE: &str = env!("CARGO_BIN_EXE_pacemaker-schedulerd");
@@ -78,8 +79,21 @@ fn the_client() {
 #[test]
 fn replies_are_the_references() {
     let folder = std::env::var_os("SYSTOLE_CASES").map_or_else(|| PathBuf::from(CASES), PathBuf::from);
-    let Some(expected) = replies_of(REFERENCE, &folder) else { return };
-    let replies = replies_of(SYSTOLE, &folder).expect("a host");
+    assert_same_replies(&folder);
+}
+
+#[test]
+fn replies_to_the_references_own_cases_are_the_references() {
+    match scheduler_cases(env!("CARGO_TARGET_TMPDIR")) {
+        Some(folder) => assert_same_replies(&folder.join("xml")),
+        None => println!("skipped: the reference's cases, which are not in ../shared"),
+    }
+}
+
+/// Sends all CIBs of a folder to both daemons and compares the replies.
+fn assert_same_replies(folder: &Path) {
+    let Some(expected) = replies_of(REFERENCE, folder) else { return };
+    let replies = replies_of(SYSTOLE, folder).expect("a host");
     assert!(expected.len() > 20, "{expected:?}");
     assert_eq!(replies.len(), expected.len());
     let pairs = replies.iter().zip(&expected).enumerate().filter(|(_, (reply, expected))| reply != expected);

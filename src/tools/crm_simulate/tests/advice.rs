@@ -1,15 +1,13 @@
 //! Asks in golden cases how resources get to other nodes, and checks the answers with a new plan: the resource must be there, and
 //! with a score that changes by one less it must not.
 
-mod common;
-
-use common::shared_cases;
 use core_scheduler::{Advice, ChangeKind, Obstacle, Plan};
 use core_status::RscFlags;
 use core_values::{DateTime, parse_score};
 use core_xml::{Document, Limits, NodeId as Element};
 use crm_simulate::{Reader, Source, plan};
 use std::fs;
+use testkit::scheduler_cases::scheduler_cases;
 
 /// One of so many golden cases is checked.
 const SHARE: usize = 6;
@@ -49,7 +47,7 @@ fn assert_minimal(advice: &Advice, id: &str) {
 
 #[test]
 fn proposed_changes_place_resources_in_golden_cases() {
-    let Some(folder) = shared_cases() else {
+    let Some(folder) = scheduler_cases(env!("CARGO_TARGET_TMPDIR")) else {
         println!("skipped: there are no golden cases");
         return;
     };

@@ -7,9 +7,6 @@
 //!
 //! With `--record`, the installed `crm_simulate` of the reference writes the expected results of the cases in `cases` anew.
 
-mod common;
-
-use common::shared_cases;
 use core_scheduler::Plan;
 use core_status::Outline;
 use core_values::{DateTime, add_scores, format_score};
@@ -22,6 +19,7 @@ use std::{
     path::{Path, PathBuf},
     process::{Command, ExitCode},
 };
+use testkit::scheduler_cases::scheduler_cases;
 
 /// Times for which cases are planned.
 const DATES: [(&str, &str); 4] = [
@@ -30,13 +28,14 @@ const DATES: [(&str, &str); 4] = [
     ("date-3", "2005-020T11:30"),
     ("origin", "2014-05-07 00:28:00"),
 ];
-/// A case whose expected results are older than the reference, which gives others.
+/// A case whose expected results are older than the reference, which gives others. Those of the installed one count.
 const OUTDATED: &str = "bundle-order-partial";
+const REFERENCE: &str = "/usr/sbin/crm_simulate";
 const PARTS: [&str; 5] = ["scores", "dot", "graph", "summary", "explanations"];
 
 fn main() -> ExitCode {
     let own = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cases");
-    let shared = shared_cases();
+    let shared = scheduler_cases(env!("CARGO_TARGET_TMPDIR"));
     if shared.is_none() {
         println!("skipped: the reference's cases, which are not in ../shared");
     }
@@ -55,7 +54,14 @@ fn main() -> ExitCode {
     cases.extend(shared.iter().flat_map(|folder| Case::list(folder, true)));
     cases
         .extend(std::env::var_os("SYSTOLE_CASES").into_iter().flat_map(|folder| Case::list(Path::new(&folder), false)));
-    cases.retain(|case| is_wanted(&case.name) && case.name != OUTDATED);
+    cases.retain(|case| is_wanted(&case.name));
+    if let Some(outdated) = cases.iter().position(|case| case.name == OUTDATED) {
+        if Path::new(REFERENCE).exists() {
+            cases[outdated].record();
+        } else {
+            println!("skipped: {}, because {REFERENCE} is missing", cases.remove(outdated).name);
+        }
+    }
     let reader = Reader::open().expect("the schemas are installed");
     let mut failures = [0; PARTS.len()];
     let mut failed_cases = 0;
@@ -106,7 +112,7 @@ impl Case {
     /// Writes what the reference's program gives.
     fn record(&self) {
         let simulate = |arguments: &[&str], output: &str| {
-            let mut command = Command::new("/usr/sbin/crm_simulate");
+            let mut command = Command::new(REFERENCE);
             command.arg("-x").arg(self.file("xml")).args(arguments).env("LC_ALL", "C");
             if arguments.contains(&"-Q") {
                 command.arg("-G").arg(self.file("exp")).arg("-D").arg(self.file("dot"));
@@ -115,7 +121,7 @@ impl Case {
             fs::write(self.file(output), result.stdout).expect("the result can be written");
         };
         simulate(&["-s", "-Q"], "scores");
-        simulate(&["-R"], "summary");
+        simulate(&[if self.is_sorted { "-S" } else { "-R" }], "summary");
     }
 
     /// Plans the transition. Returns the differences in each of [`PARTS`].

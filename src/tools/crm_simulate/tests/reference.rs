@@ -2,9 +2,6 @@
 //!
 //! Without Debian's program, the tests are skipped. `CASES=all` compares the XML of all golden cases instead of some.
 
-mod common;
-
-use common::shared_cases;
 use std::{
     collections::{BTreeMap, BTreeSet},
     env, fs,
@@ -12,6 +9,7 @@ use std::{
     process::{Command, Stdio},
     thread,
 };
+use testkit::scheduler_cases::scheduler_cases;
 
 const REFERENCE: &str = "/usr/sbin/crm_simulate";
 const SYSTOLE: &str = env!("CARGO_BIN_EXE_crm_simulate");
@@ -139,7 +137,7 @@ fn mistakes_have_the_same_consequences() {
 /// Calls `check` with some of the golden cases and a folder for files.
 fn with_golden_cases(test: &str, check: impl Fn(&str, &Path) + Sync) {
     let Some(folder) = folder(test) else { return };
-    let Some(cases) = shared_cases() else {
+    let Some(cases) = scheduler_cases(env!("CARGO_TARGET_TMPDIR")) else {
         println!("skipped: there are no golden cases");
         return;
     };

@@ -11,10 +11,6 @@ mod changes;
 mod clusters;
 mod histories;
 
-#[path = "../common/mod.rs"]
-mod common;
-
-use common::shared_cases;
 use core_values::DateTime;
 use core_xml::Form;
 use crm_simulate::{Command as Request, Reader, parse, report};
@@ -28,6 +24,7 @@ use std::{
     thread,
 };
 use testkit::random::Random;
+use testkit::scheduler_cases::scheduler_cases;
 
 const REFERENCE: &str = "/usr/sbin/crm_simulate";
 
@@ -218,7 +215,7 @@ fn index(random: &mut Random, length: usize) -> usize {
 #[test]
 fn changed_cases_give_the_same_results() {
     let Some(comparison) = Comparison::new("changed") else { return };
-    let Some(cases) = shared_cases() else {
+    let Some(cases) = scheduler_cases(env!("CARGO_TARGET_TMPDIR")) else {
         println!("skipped: there are no golden cases");
         return;
     };
