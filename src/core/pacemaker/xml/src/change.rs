@@ -9,7 +9,7 @@ use crate::{
     document::Document,
     journal::{Deletion, Journal, Undo},
     node::{Attribute, Kind, Marks, NodeId},
-    storage::Span,
+    storage::{Content, Span},
     walk::Step,
 };
 use std::collections::HashSet;
@@ -433,7 +433,7 @@ impl Document {
     /// Removes text between elements, but not CDATA (`pcmk__strip_xml_text()`).
     pub fn strip_text(&mut self, top: NodeId) {
         let text: Vec<NodeId> =
-            self.walk(top).nodes().filter(|node| matches!(self.kind(*node), Kind::Text(_))).collect();
+            self.walk(top).nodes().filter(|node| matches!(self.node(*node).content, Content::Text(_))).collect();
         for node in text {
             self.remove(node);
         }

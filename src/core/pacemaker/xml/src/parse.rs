@@ -13,7 +13,7 @@ use crate::{
     document::Document,
     repair::repair,
     storage::{Entry, Span},
-    text::is_plain,
+    text::plain_length,
     unescape::{normalize_spaces, resolve_references},
 };
 use core_types::text::resolve_stand_ins;
@@ -66,18 +66,16 @@ impl Document {
     }
 }
 
-/// Creates a table of a property of all bytes. Looking it up is faster than computing it.
-macro_rules! table {
-    ($has_property:ident) => {{
-        let mut table = [false; 256];
-        let mut byte = 0;
-        while byte < 256 {
-            table[byte] = $has_property(byte as u8);
-            byte += 1;
-        }
-        table
-    }};
-}
+/// Whether a name without a prefix may contain a byte. Looking it up is faster than computing it.
+const IN_LOCAL_NAME: [bool; 256] = {
+    let mut table = [false; 256];
+    let mut byte = 0;
+    while byte < 256 {
+        table[byte] = is_in_name(byte as u8) && byte as u8 != b':';
+        byte += 1;
+    }
+    table
+};
 
 /// Number of lists of attribute names that a parser keeps.
 const NAME_LISTS: usize = 16;
@@ -151,6 +149,7 @@ impl Parser {
         let mut at = self.at + 1 + self.tag.name.length();
         let last_letter = self.builder.bytes(at - 1).first().copied().unwrap_or(0);
         self.list = (self.tag.name.length() + usize::from(last_letter)) % NAME_LISTS;
+        at = self.usual_attributes(at);
         loop {
             let rest = self.builder.bytes(at);
             let space = leading_space(rest);
@@ -172,9 +171,26 @@ impl Parser {
         }
     }
 
+    /// Parses the first attributes of a tag as far as they are written as usual, with known names and plain values. Returns their
+    /// end.
+    fn usual_attributes(&mut self, start: usize) -> usize {
+        let (source, mut at) = (self.builder.bytes(0), start);
+        for name in &self.names[self.list] {
+            let Some([b' ', rest @ ..]) = source.get(at..) else { break };
+            let Some([b'=', b'"', rest @ ..]) = rest.strip_prefix(&source[name.range()]) else { break };
+            let length = plain_length(rest);
+            if rest.get(length) != Some(&b'"') {
+                break;
+            }
+            let value = source.len() - rest.len();
+            self.tag.attributes.push(Entry::new(*name, Span::new(value, value + length)));
+            at = value + length + 1;
+        }
+        at
+    }
+
     /// Parses a name.
     fn name(&mut self, start: usize) -> Result<Span, String> {
-        const IN_LOCAL_NAME: [bool; 256] = table!(is_in_local_name);
         let rest = self.builder.bytes(start);
         let mut length = rest.iter().position(|byte| !IN_LOCAL_NAME[usize::from(*byte)]).unwrap_or(rest.len());
         if rest.get(length) == Some(&b':') {
@@ -212,7 +228,6 @@ impl Parser {
 
     /// Parses an attribute. Returns its end.
     fn attribute(&mut self, start: usize) -> Result<usize, String> {
-        const PLAIN: [bool; 256] = table!(is_plain);
         let name = self.attribute_name(start)?;
         let rest = self.builder.bytes(start + name.length());
         let equals = leading_space(rest);
@@ -222,7 +237,7 @@ impl Parser {
         };
         let start = start + name.length() + open + 1;
         let rest = &rest[open + 1..];
-        let length = rest.iter().position(|byte| !PLAIN[usize::from(*byte)]).unwrap_or(rest.len());
+        let length = plain_length(rest);
         let (value, end) = if rest.get(length) == Some(quote) {
             self.after_non_ascii_value = false;
             (Span::new(start, start + length), start + length)
@@ -295,10 +310,6 @@ fn document_type(rest: &str) -> Option<usize> {
         }
         None => Some(end + 1),
     }
-}
-
-const fn is_in_local_name(byte: u8) -> bool {
-    is_in_name(byte) && byte != b':'
 }
 
 fn leading_space(text: &[u8]) -> usize {

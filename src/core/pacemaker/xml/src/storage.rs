@@ -31,7 +31,7 @@ impl Span {
         Span::new(start + count, start + self.length())
     }
 
-    fn range(self) -> Range<usize> {
+    pub(crate) fn range(self) -> Range<usize> {
         let start = self.start as usize;
         start..start + self.length()
     }
@@ -148,6 +148,7 @@ impl Storage {
         self.entries(list).iter().map(|entry| self.attribute(*entry))
     }
 
+    #[inline]
     pub(crate) fn attribute(&self, entry: Entry) -> Attribute<'_> {
         Attribute { name: self.text(entry.name), value: self.text(entry.value), marks: entry.marks }
     }

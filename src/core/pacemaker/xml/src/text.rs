@@ -121,7 +121,7 @@ impl Document {
                 for attribute in self.attributes(node) {
                     if !content_only || !is_change_metadata(attribute.name()) {
                         text.extend([" ", attribute.name(), "=\""]);
-                        if attribute.value.bytes().all(is_plain) {
+                        if plain_length(attribute.value.as_bytes()) == attribute.value.len() {
                             text.push_str(attribute.value);
                         } else {
                             escape(attribute.value, text);
@@ -139,8 +139,26 @@ impl Document {
 }
 
 /// Returns whether a byte of an attribute value is written as it is in all forms.
-pub(crate) const fn is_plain(byte: u8) -> bool {
+const fn is_plain(byte: u8) -> bool {
     matches!(byte, b' '..=b'~') && !matches!(byte, b'<' | b'>' | b'&' | b'"' | b'\'')
+}
+
+/// Returns the number of bytes at the start of a text for which [`is_plain`] holds.
+pub(crate) fn plain_length(text: &[u8]) -> usize {
+    const ONES: u64 = u64::from_ne_bytes([1; 8]);
+    // Eight bytes at once. The first byte that is below a limit gets its highest bit set, and none before it does.
+    let below = |word: u64, limit: u8| word.wrapping_sub(ONES * u64::from(limit)) & !word;
+    let equal = |word: u64, byte: u8| below(word ^ (ONES * u64::from(byte)), 1);
+    let (words, rest) = text.as_chunks::<8>();
+    for (index, word) in words.iter().map(|bytes| u64::from_le_bytes(*bytes)).enumerate() {
+        // `&` and `'` differ in one bit, and so do `<` and `>`
+        let markup = equal(word, b'"') | equal(word | ONES, b'\'') | equal(word | (ONES * 2), b'>');
+        let found = (word | below(word, b' ') | equal(word, 0x7f) | markup) & (ONES * 0x80);
+        if found != 0 {
+            return 8 * index + found.trailing_zeros() as usize / 8;
+        }
+    }
+    8 * words.len() + rest.iter().take_while(|byte| is_plain(**byte)).count()
 }
 
 /// A function that appends an escaped attribute value.
@@ -230,4 +248,21 @@ fn escape_ascii<'a>(value: &'a str, text: &mut String) -> &'a str {
 
 pub(crate) fn split_at_non_ascii(value: &str) -> (&str, &str) {
     value.split_at(value.bytes().position(|byte| !byte.is_ascii()).unwrap_or(value.len()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn plain_text_ends_at_the_first_other_byte() {
+        for (first, second, place) in (0..=255)
+            .flat_map(|first| (0..=255).flat_map(move |second| [0, 6, 7, 16].map(|place| (first, second, place))))
+        {
+            let mut text = [b'a'; 19];
+            text[place..place + 2].copy_from_slice(&[first, second]);
+            let expected = text.iter().take_while(|byte| is_plain(**byte)).count();
+            assert_eq!(plain_length(&text), expected, "{text:?}");
+        }
+    }
 }
