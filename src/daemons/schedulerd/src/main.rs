@@ -15,9 +15,6 @@ use std::{process::ExitCode, rc::Rc};
 use sys_pcmk::{Environment, Logger, exit};
 use tokio::signal::unix::{SignalKind, signal};
 
-#[global_allocator]
-static ALLOCATOR: sys_os::HugePageAllocator = sys_os::HugePageAllocator;
-
 /// Name of the daemon.
 const NAME: &std::ffi::CStr = c"pacemaker-schedulerd";
 

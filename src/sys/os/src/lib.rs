@@ -2,7 +2,6 @@
 //! processes, users, names, addresses, syslog. Nothing is decided here.
 
 mod crash;
-mod huge_pages;
 mod lock_file;
 pub mod machine;
 mod names;
@@ -14,7 +13,6 @@ mod syslog;
 mod time;
 
 pub use crash::{abort_on_panic, on_crash};
-pub use huge_pages::HugePageAllocator;
 pub use lock_file::{LockError, LockFile};
 pub use names::{Family, InterfaceAddress, group_id, interface_addresses, local_addresses, name_of};
 pub use names::{is_listed_in_group, node_name, resolve, user_id, user_ids, user_name};

@@ -12,9 +12,6 @@ use std::{
     process::ExitCode,
 };
 
-#[global_allocator]
-static ALLOCATOR: sys_os::HugePageAllocator = sys_os::HugePageAllocator;
-
 /// A reason to end the program, with its exit code.
 type Failure = (u8, String);
 

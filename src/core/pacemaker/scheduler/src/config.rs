@@ -2,22 +2,31 @@
 
 use crate::{ActionFlags, ActionId, Key, Kinds, Plan, Reason};
 use core_status::{
-    Change, DeferredCheck, Failures, History, HistoryEntry, NodeId, PARAMETER_CHANGE, RscFlags, RscId, Task,
+    Change, DeferredCheck, DefinitionId, Failures, History, HistoryEntry, NodeId, PARAMETER_CHANGE, RscFlags, RscId,
+    Task,
 };
 use core_types::Level;
 use core_values::format_millis;
 use core_xml::NodeId as Element;
-use std::{collections::HashMap, rc::Rc};
+use rustc_hash::FxHashMap;
 
 /// Why an operation is repeated.
 const DEFINITION_CHANGE: &str = "resource definition change";
+
+/// A primitive that a name in the history stands for. A name can have many, and each is visited for each node.
+struct Namesake {
+    rsc: RscId,
+    definition: DefinitionId,
+    /// The only node on which its history matters while its agent is unchanged, if there is exactly one.
+    only_node: Option<NodeId>,
+}
 
 impl Plan {
     /// Schedules what changed definitions require (`pcmk__handle_rsc_config_changes()`).
     pub(crate) fn apply_changed_definitions(&mut self) {
         let input = self.status.input.clone();
         // most nodes have a history of the same resources
-        let mut known_names: HashMap<&str, Rc<[RscId]>> = HashMap::new();
+        let mut known_names: FxHashMap<&str, Vec<Namesake>> = FxHashMap::default();
         let has_history = |node: &NodeId| self.status[*node].maintenance || self.is_usable(*node);
         for node in self.status.nodes().filter(has_history).collect::<Vec<_>>() {
             for element in self.status.recorded_resources(node) {
@@ -25,26 +34,37 @@ impl Plan {
                     continue;
                 }
                 let Some(id) = input.cib.id(element) else { continue };
-                let found = known_names.entry(id).or_insert_with(|| {
-                    let found = self.status.find_resources(id).into_iter();
-                    found.filter(|rsc| self.status[*rsc].is_primitive()).collect()
-                });
+                let found = known_names.entry(id).or_insert_with(|| self.namesakes(id));
                 // instances of a clone share their definition
                 let mut known = None;
-                for rsc in found.clone().iter().copied() {
+                for &Namesake { rsc, definition, only_node } in &*found {
                     if !self.status.spend(rsc, 50) {
                         return;
                     }
-                    let definition = self.status[rsc].definition;
                     let has_changed = match known {
                         Some((checked, has_changed)) if checked == definition => has_changed,
                         _ => self.has_agent_changed(rsc, element),
                     };
                     known = Some((definition, has_changed));
-                    self.check_history(rsc, node, element, has_changed);
+                    if has_changed || only_node.is_none_or(|only| only == node) {
+                        self.check_history(rsc, node, element, has_changed);
+                    }
                 }
             }
         }
+    }
+
+    /// Returns the primitives that a name in the history stands for.
+    fn namesakes(&self, name: &str) -> Vec<Namesake> {
+        let namesake = |rsc: RscId| {
+            let resource = &self.status[rsc];
+            let only_node = match resource.running_on[..] {
+                [node] if !resource.is(RscFlags::ORPHAN) => Some(node),
+                _ => None,
+            };
+            resource.is_primitive().then_some(Namesake { rsc, definition: resource.definition, only_node })
+        };
+        self.status.find_resources(name).into_iter().filter_map(namesake).collect()
     }
 
     /// Checks a resource's history on a node (`process_rsc_history()`). A resource whose agent changed stops

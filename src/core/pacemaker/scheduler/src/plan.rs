@@ -2,7 +2,7 @@
 
 use crate::{
     Action, ActionId, Kinds,
-    action::Notification,
+    action::{ActionIds, Notification},
     assign::PlacementDetail,
     constraint::{Colocation, ColocationId, Order, TicketConstraint},
     explain::Explanations,
@@ -36,7 +36,7 @@ pub struct Settings {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RscPlan {
     /// Actions, oldest first.
-    pub(crate) actions: Vec<ActionId>,
+    pub(crate) actions: ActionIds,
     /// Colocations in which the resource follows another one, in the order in which they count.
     pub(crate) this_with: Vec<ColocationId>,
     /// Colocations in which another resource follows this one.

@@ -43,8 +43,8 @@ pub use operation::{OnFail, Settings, is_probe, parse_at_least};
 pub use options::{HealthStrategy, NoQuorumPolicy, Options, PlacementStrategy, default_option, set_cluster_option};
 pub use print::{Counts, Markup, Outline, Show, TimeFormat};
 pub use resource::{
-    Active, Bundle, CloneKind, Definition, Group, Kind, Operation, Recovery, Replica, Resource, RscFlags, When,
-    without_instance,
+    Active, Bundle, CloneKind, Definition, Group, Kind, NodeIds, Operation, Recovery, Replica, Resource, RscFlags,
+    When, without_instance,
 };
 pub use role::Role;
 pub use scores::{Discovery, Entry, Scores};
@@ -140,7 +140,7 @@ pub struct Status {
     definitions: Vec<Definition>,
     known_definitions: FxHashMap<Element, DefinitionId>,
     /// Resources by id, and by their name in the history.
-    names: HashMap<String, Vec<RscId>>,
+    names: FxHashMap<String, Vec<RscId>>,
     /// Resources that are made from each template.
     templates: BTreeMap<String, Vec<String>>,
     tags: BTreeMap<String, Vec<String>>,
@@ -181,7 +181,7 @@ impl Status {
             resources: Vec::new(),
             definitions: Vec::new(),
             known_definitions: FxHashMap::default(),
-            names: HashMap::new(),
+            names: FxHashMap::default(),
             templates: BTreeMap::new(),
             failures: Vec::new(),
             tickets: BTreeMap::new(),

@@ -4,10 +4,8 @@ use crate::{DefinitionId, Operation, Role, RscFlags, RscId, Status, Task};
 use core_rules::{Context, sets_in};
 use core_types::leading_integer;
 use core_values::{DateTime, parse_millis};
-use std::{
-    collections::{BTreeMap, HashMap},
-    sync::Arc,
-};
+use rustc_hash::FxHashMap;
+use std::{collections::BTreeMap, sync::Arc};
 
 /// Timeout of operations without one, in milliseconds.
 const DEFAULT_TIMEOUT: i64 = 20_000;
@@ -50,7 +48,7 @@ pub struct Settings {
 }
 
 /// Meta-attributes of operations by definition, name, interval and task.
-pub(crate) type OperationMeta = HashMap<(DefinitionId, String, u32, Task), Arc<BTreeMap<String, String>>>;
+pub(crate) type OperationMeta = FxHashMap<(DefinitionId, String, u32, Task), Arc<BTreeMap<String, String>>>;
 
 /// Returns whether an operation checks once whether a resource is active (`pcmk_is_probe()`).
 #[must_use]

@@ -1,8 +1,9 @@
 //! Finds and creates actions.
 
-use super::{Action, ActionFlags, ActionId, Key, Reason};
+use super::{Action, ActionFlags, ActionId, ActionIds, Key, Reason};
 use crate::Plan;
 use core_status::{Demand, Needs, NodeId, RscFlags, RscId, Task, Verdict};
+use smallvec::SmallVec;
 
 impl Plan {
     /// Creates the actions that the cluster's state requires.
@@ -132,8 +133,8 @@ impl Plan {
             reason: None,
             meta: Vec::new(),
             cancelled: None,
-            before: Vec::new(),
-            after: Vec::new(),
+            before: SmallVec::new(),
+            after: SmallVec::new(),
             combined: (0, flags),
             runnable_before: (0, 0),
         });
@@ -159,8 +160,8 @@ impl Plan {
     }
 
     /// Returns a resource's actions with a key, oldest first (`find_actions()`). Those without a node are fixed to this one.
-    pub(crate) fn find_all(&mut self, rsc: RscId, key: &Key, node: Option<NodeId>) -> Vec<ActionId> {
-        let mut found = Vec::new();
+    pub(crate) fn find_all(&mut self, rsc: RscId, key: &Key, node: Option<NodeId>) -> ActionIds {
+        let mut found = ActionIds::new();
         for index in 0..self.rsc(rsc).actions.len() {
             let id = self.rsc(rsc).actions[index];
             let action = &mut self[id];

@@ -13,6 +13,7 @@ mod remote;
 use crate::link::LinkId;
 use bitflags::bitflags;
 use core_status::{Needs, NodeId, RscId, Task, operation_key};
+use smallvec::SmallVec;
 use std::borrow::Cow;
 
 pub(crate) use notify::Notification;
@@ -20,6 +21,9 @@ pub(crate) use notify::Notification;
 /// An action. Ids count in the order of creation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct ActionId(u32);
+
+/// A list of actions. Most are short, and then need no memory of their own.
+pub(crate) type ActionIds = SmallVec<[ActionId; 8]>;
 
 impl ActionId {
     /// Returns the number by which the graph refers to the action, from 1.
@@ -123,19 +127,21 @@ pub enum Reason {
 
 /// An action of a transition.
 #[derive(Clone, Debug)]
+// the fields that searches read come first, and share a cache line
+#[repr(C)]
 pub struct Action {
     /// The resource.
     pub rsc: Option<RscId>,
-    /// What the action does.
-    pub task: Task,
-    /// What identifies the action.
-    pub key: Key,
     /// The node.
     pub node: Option<NodeId>,
     /// See [`ActionFlags`].
     pub flags: ActionFlags,
     /// What the action needs to start.
     pub needs: Needs,
+    /// What the action does.
+    pub task: Task,
+    /// What identifies the action.
+    pub key: Key,
     /// Importance among the actions that could run.
     pub priority: i32,
     /// See [`Reason`].
@@ -145,9 +151,9 @@ pub struct Action {
     /// For cancellations: the operation.
     pub cancelled: Option<Task>,
     /// Links to actions before this one, oldest first.
-    pub(crate) before: Vec<LinkId>,
+    pub(crate) before: SmallVec<[LinkId; 4]>,
     /// Links to actions after this one, oldest first.
-    pub(crate) after: Vec<LinkId>,
+    pub(crate) after: SmallVec<[LinkId; 4]>,
     /// The flags that the parts of a collective gave its action, and the plan's version at that time.
     pub(crate) combined: (u64, ActionFlags),
     /// Number of runnable actions before this one, and how many it needs.

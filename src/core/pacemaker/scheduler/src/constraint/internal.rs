@@ -53,13 +53,13 @@ impl Plan {
         }
         let cleared = Kinds::SAME_NODE | Kinds::THEN_CANCELS_FIRST;
         self.order_tasks(rsc, &Task::DeleteHistory, rsc, &Task::Monitor, cleared);
-        let allowed = self.allowed_nodes(rsc);
         if needs_unfencing {
-            for node in &allowed {
-                self.order_restart_around_unfencing(rsc, *node);
+            for node in self.allowed_nodes(rsc) {
+                self.order_restart_around_unfencing(rsc, node);
             }
         }
         if needs_capacity {
+            let allowed = self.allowed_nodes(rsc);
             self.order_by_capacity(rsc, &allowed);
         }
         if let Some(container) = self.status[rsc].container {

@@ -3,9 +3,11 @@
 use super::{Kinds, LinkId};
 use crate::{
     ActionFlags, ActionId, Key, Plan,
+    action::ActionIds,
     constraint::{End, Order},
 };
 use core_status::{NodeId, Role, RscFlags, RscId, Task};
+use smallvec::smallvec;
 use std::collections::HashSet;
 
 impl Plan {
@@ -28,9 +30,9 @@ impl Plan {
 
     /// Returns the actions that an order puts first (`rsc_order_first()`). If there are none, creates an optional one for others
     /// to depend on, unless the resource is already in the role after it.
-    fn first_actions(&mut self, order: &Order) -> Vec<ActionId> {
+    fn first_actions(&mut self, order: &Order) -> ActionIds {
         let (rsc, key) = match &order.first {
-            End::Action(action) => return vec![*action],
+            End::Action(action) => return smallvec![*action],
             End::Key(rsc, key) => (*rsc, key),
         };
         let found = self.find_all(rsc, key, None);
@@ -40,13 +42,13 @@ impl Plan {
         let Key::Operation(task, _) = key else { return found };
         let role = self.status.role(rsc, true);
         let is_done = matches!((task, role), (Task::Stop, Role::Stopped) | (Task::Demote, Role::Unpromoted));
-        if is_done { Vec::new() } else { vec![self.action(rsc, key.clone(), task, None, true)] }
+        if is_done { ActionIds::new() } else { smallvec![self.action(rsc, key.clone(), task, None, true)] }
     }
 
     /// Links an action with those that an order puts after it (`order_resource_actions_after()`).
     fn link_order(&mut self, first: ActionId, order: &Order) {
         let then_actions = match &order.then {
-            End::Action(action) => vec![*action],
+            End::Action(action) => smallvec![*action],
             End::Key(rsc, key) => self.find_all(*rsc, key, None),
         };
         let then_rsc = order.then.rsc(self);

@@ -115,7 +115,7 @@ impl Plan {
             Task::Start => {
                 role >= Role::Started
                     && action.is(ActionFlags::OPTIONAL)
-                    && action.node.is_some_and(|node| self.status[rsc].running_on == [node])
+                    && action.node.is_some_and(|node| self.status[rsc].running_on[..] == [node])
             }
             _ => false,
         };

@@ -123,7 +123,7 @@ impl Plan {
             }
             let then_actions = match &order.then {
                 End::Action(action) => vec![*action],
-                End::Key(rsc, key) => self.find_all(*rsc, key, None),
+                End::Key(rsc, key) => self.find_all(*rsc, key, None).into_vec(),
             };
             for probe in probes {
                 for then in &then_actions {

@@ -145,7 +145,7 @@ impl Status {
         let mut nodes: Vec<NodeId> = resource.allowed.nodes().collect();
         if nodes.is_empty() {
             // where only constraints allow nodes, those are left on which the clone was probed
-            nodes.clone_from(&resource.known_on);
+            nodes.extend_from_slice(&resource.known_on);
         }
         nodes.retain(|node| !resource.running_on.contains(node));
         nodes

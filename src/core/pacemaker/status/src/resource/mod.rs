@@ -17,6 +17,10 @@ pub use running::{Active, When};
 
 use crate::{DefinitionId, NodeId, Role, RscId, Scores, Status, Task};
 use bitflags::bitflags;
+use smallvec::SmallVec;
+
+/// A list of nodes. Most are short, and then need no memory of their own.
+pub type NodeIds = SmallVec<[NodeId; 8]>;
 
 bitflags! {
     /// Properties of a resource that are either set or not.
@@ -180,9 +184,9 @@ pub struct Resource {
     /// Whether optional orders restart the resource (the obsolete `restart-type`).
     pub restarts_with_optional: bool,
     /// Nodes on which the resource is active, in the order in which they were found.
-    pub running_on: Vec<NodeId>,
+    pub running_on: NodeIds,
     /// Nodes on which the state of the resource is known.
-    pub known_on: Vec<NodeId>,
+    pub known_on: NodeIds,
     /// Nodes on which the resource may run, with scores.
     pub allowed: Scores,
     /// An operation that has not ended, with its node.

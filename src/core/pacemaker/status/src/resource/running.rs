@@ -190,7 +190,7 @@ impl Status {
             return;
         }
         let priority = priority + i32::from(self[rsc].role == Role::Promoted);
-        let hosts = self.guest_container(node).map_or_else(Vec::new, |container| self[container].running_on.clone());
+        let hosts = self.guest_container(node).map_or_else(Vec::new, |container| self[container].running_on.to_vec());
         for node in hosts.into_iter().chain([node]) {
             self[node].priority = self[node].priority.saturating_add(priority);
         }

@@ -1,6 +1,6 @@
 //! Creates resources from their definitions.
 
-use super::{Group, Kind, Recovery, Resource, RscFlags};
+use super::{Group, Kind, NodeIds, Recovery, Resource, RscFlags};
 use crate::{DefinitionId, Discovery, Entry, NoQuorumPolicy, NodeId, Role, RscId, Scores, Status};
 use core_values::{INFINITY, is_true, parse_boolean, parse_interval, parse_score};
 use core_xml::NodeId as Element;
@@ -170,8 +170,8 @@ impl Status {
             is_connection,
             exclusive_discovery: false,
             restarts_with_optional: meta("restart-type").is_some_and(|kind| kind.eq_ignore_ascii_case("restart")),
-            running_on: Vec::new(),
-            known_on: Vec::new(),
+            running_on: NodeIds::new(),
+            known_on: NodeIds::new(),
             allowed: Scores::default(),
             pending: None,
             partial_migration: None,
