@@ -193,7 +193,7 @@ impl Attributes {
             let values = self.table.remove_host(&host.name);
             self.former.insert(key(&host.name), values);
         }
-        let step = self.election.set_members(members);
+        let step = self.election.set_members(members, clocks);
         self.apply_election_step(step, clocks);
         if has_lost_writer {
             let writer = self.writer.take().unwrap_or_default();

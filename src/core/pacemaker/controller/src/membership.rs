@@ -26,7 +26,7 @@ impl Controller {
             let is_in = |id: u32| hosts.iter().any(|host| host.node == id);
             let online = controller.peers.0.iter().filter(|(_, peer)| peer.is_online);
             let left: Vec<u32> = online.map(|(id, _)| *id).filter(|id| !is_in(*id)).collect();
-            let step = controller.election.set_members(hosts);
+            let step = controller.election.set_members(hosts, now.clocks);
             left.into_iter().for_each(|id| controller.lose_controller(id));
             let mut has_new = false;
             for host in hosts {

@@ -127,13 +127,15 @@ impl Election {
         Step::Vote(Vote::new(self.own.node, self.round, age))
     }
 
-    /// Sets the group's members. Votes of others are removed. A loss against a member that left no longer counts.
-    pub fn set_members(&mut self, members: &[Host]) -> Option<Step> {
+    /// Sets the group's members. Votes of others are removed. A loss against a member that left no longer counts. A new
+    /// member has missed the local node's vote, so an election starts again.
+    pub fn set_members(&mut self, members: &[Host], clocks: Clocks) -> Option<Step> {
+        let has_new = members.iter().any(|member| self.members.iter().all(|known| known.node != member.node));
         members.clone_into(&mut self.members);
         let is_member = |node: u32| members.iter().any(|member| member.node == node);
         self.voters.retain(|voter| is_member(*voter));
         self.loss = self.loss.take().filter(|(_, winner)| is_member(winner.node));
-        self.check()
+        if has_new && self.standing == Standing::Voting { Some(self.start(clocks)) } else { self.check() }
     }
 
     /// Sends a postponed vote, or ends an election that takes too long: the local node wins.

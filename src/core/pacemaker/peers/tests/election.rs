@@ -109,7 +109,7 @@ impl Group {
         let step = match member.inbox.pop_front().expect("an event") {
             Event::Members(hosts) => {
                 let winner = member.election.better_member().cloned();
-                let step = member.election.set_members(&hosts);
+                let step = member.election.set_members(&hosts, clocks);
                 let has_left = winner.is_some_and(|winner| !hosts.contains(&winner));
                 if has_left { Some(member.election.start(clocks)) } else { step }
             }
@@ -191,6 +191,20 @@ fn a_missing_vote_delays_the_result_until_the_timeout() {
     assert_eq!(election.tick(Clocks { now: deadline - Duration::from_millis(1), ..clocks }), None);
     assert_eq!(election.tick(Clocks { now: deadline, ..clocks }), Some(Step::Won));
     assert_eq!(election.deadline(), None);
+}
+
+#[test]
+fn a_member_that_joins_during_an_election_gets_a_vote_to_answer() {
+    let mut group = Group::new(&[5, 1, 3], 1);
+    let late = group.members.pop().expect("three members");
+    group.announce_members();
+    group.settle();
+    group.start(0);
+    group.members[1].inbox.clear();
+    group.members.push(late);
+    group.announce_members();
+    group.settle();
+    assert_eq!(group.winner(), "n1");
 }
 
 #[test]
