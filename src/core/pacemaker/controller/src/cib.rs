@@ -77,6 +77,11 @@ impl Calls {
         self.open.remove(&number)
     }
 
+    /// Stops waiting for the requests of a kind. Their answers will be ignored.
+    pub(crate) fn abandon(&mut self, is_meant: impl Fn(&Call) -> bool) {
+        self.open.retain(|_, call| !is_meant(call));
+    }
+
     /// Returns whether all changes up to a request are done.
     pub(crate) fn are_done(&self, until: u32) -> bool {
         !self.open.range(..=until).any(|(_, call)| call.is_change())

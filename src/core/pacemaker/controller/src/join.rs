@@ -274,6 +274,8 @@ impl Controller {
             options: CallOptions::QUORUM_OVERRIDE,
             ..Command::default()
         };
+        // the node of an earlier attempt may never answer
+        self.calls.abandon(|call| matches!(call, Call::Synchronize(_)));
         self.call(Call::Synchronize(newest), command);
     }
 

@@ -99,6 +99,9 @@ impl Controller {
             for host in members {
                 controller.peers.learn(host);
             }
+            if controller.settings.is_restarted && !controller.join.has_joined() {
+                controller.await_unseen(members);
+            }
             let mut changed = Vec::new();
             for (id, peer) in &mut controller.peers.0 {
                 let is_member = members.iter().any(|host| host.node == *id);
@@ -110,7 +113,8 @@ impl Controller {
             for (host, state) in changed {
                 let text = format!("Cluster node {} is now {state}", host.name);
                 controller.log(Level::Info, "peer_update_callback", text);
-                if controller.timers.remove(&Timer::Return(host.node)).is_some() {
+                let is_lost = members.iter().all(|member| member.node != host.node);
+                if is_lost && controller.timers.remove(&Timer::Return(host.node)).is_some() {
                     controller.declare_lost(host.node);
                 }
                 if controller.state != State::Starting {
@@ -121,6 +125,15 @@ impl Controller {
             controller.broadcast(task::NOOP);
             controller.consider_new_nodes();
         });
+    }
+
+    /// Gives the controllers of new members the time to return. They may have crashed together with this one.
+    fn await_unseen(&mut self, members: &[Host]) {
+        for host in members {
+            if self.peers.0.get(&host.node).is_some_and(|peer| !peer.was_seen && !peer.is_online) {
+                self.start_timer(Timer::Return(host.node), RETURN_TIME);
+            }
+        }
     }
 
     fn set_quorum(&mut self, is_quorate: bool) {

@@ -4,7 +4,7 @@ use super::{
     Action, Controller, Next,
     diff::{Finding, findings},
 };
-use crate::{Now, State};
+use crate::{Now, State, peers::Progress};
 use core_agents::{ExecStatus, ocf};
 use core_messages::{
     cib::{Notification, SECTIONS, SUBTYPE, rc_of},
@@ -190,8 +190,8 @@ impl Controller {
         if let Some(reason) = unexpected {
             self.log(if outcome.has_failed() { Level::Notice } else { Level::Info }, FUNCTION, text);
             self.abort(reason);
-            let is_invalid = outcome.status == ExecStatus::Invalid;
-            if !is_invalid {
+            // when partitions merge, all their DCs see the result
+            if outcome.status != ExecStatus::Invalid && self.is_in_charge_of(node) {
                 self.count_failure(&outcome, node, false);
             }
             return;
@@ -214,6 +214,12 @@ impl Controller {
         if outcome.status != ExecStatus::Invalid {
             self.count_failure(&outcome, node, is_ignored);
         }
+    }
+
+    /// Returns false for a cluster node that has not joined this DC. It may be with another one.
+    fn is_in_charge_of(&self, node: &str) -> bool {
+        let peer = node.parse().ok().filter(|id| *id != self.own.node).and_then(|id| self.peers.0.get(&id));
+        peer.is_none_or(|peer| peer.progress == Progress::Confirmed)
     }
 
     /// Counts a failure in the attributes of its node, from where the scheduler reads it.
