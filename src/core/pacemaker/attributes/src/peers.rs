@@ -54,15 +54,20 @@ impl Attributes {
             }
         };
         match task {
+            Task::Update if attributes::is_recovered(message) => {
+                attributes::changes_in(message).into_iter().for_each(|change| self.correct(from, change, clocks));
+            }
             Task::Update | Task::UpdateBoth | Task::UpdateDelay => {
                 for change in attributes::changes_in(message) {
                     self.confirm_sent(from, &change);
                     self.apply_change(from, &change, clocks);
+                    self.mark_fresh(&change);
                 }
             }
             Task::ClearFailure => {
                 for change in self.removals_of(&Failures::of(message)) {
                     self.apply_change(from, &change, clocks);
+                    self.mark_fresh(&change);
                 }
             }
             Task::RemovePeer => {
@@ -228,7 +233,7 @@ impl Attributes {
             let is_recovered = self.is_own(host);
             let attribute = self.table.0.entry(name.clone()).or_insert_with(|| Attribute::new(change));
             let (current, stored) = (change.value.clone(), change.value.clone());
-            let value = Value { host: host.clone(), current, stored, is_remote: false, is_recovered };
+            let value = Value { host: host.clone(), current, stored, is_remote: false, is_recovered, is_fresh: false };
             attribute.values.insert(key(host), value);
         }
     }
@@ -249,7 +254,29 @@ impl Attributes {
             !is_equal(value.and_then(|value| value.current.as_deref()), change.value.as_deref())
         });
         if self.writer.is_none() || self.is_writer() {
-            self.broadcast(known);
+            self.broadcast(known, attributes::correction);
+        }
+    }
+
+    /// Notes that a client has changed the local node's value.
+    fn mark_fresh(&mut self, change: &Change) {
+        let is_own = change.host.as_deref().is_none_or(|host| self.is_own(host));
+        let attribute = change.name.as_ref().and_then(|name| self.table.0.get_mut(name));
+        if let Some(value) = attribute.and_then(|attribute| attribute.values.get_mut(&key(&self.own.name))) {
+            value.is_fresh |= is_own && change.task != Some(Task::UpdateDelay);
+        }
+    }
+
+    /// Handles the correction of a value that a restarted daemon found in the CIB. If a client has changed the value since the
+    /// restart, the correction is too late, and that daemon undoes it.
+    fn correct(&mut self, from: &str, change: Change, clocks: Clocks) {
+        let (Some(name), Some(host)) = (&change.name, &change.host) else { return };
+        let Some(fresh) = self.table.value(name, host).filter(|value| value.is_fresh) else {
+            return self.apply_change(from, &change, clocks);
+        };
+        let is_replaced = self.sent.contains_key(&(name.clone(), key(host)));
+        if !is_replaced && !is_equal(fresh.current.as_deref(), change.value.as_deref()) {
+            self.send_changes(vec![Change { value: fresh.current.clone(), ..change }]);
         }
     }
 
@@ -264,13 +291,13 @@ impl Attributes {
         named.collect::<BTreeMap<_, _>>().into_values().collect()
     }
 
-    /// Sends changes to all members, in one message if all can read it.
-    pub(crate) fn broadcast(&mut self, changes: Vec<Change>) {
+    /// Sends changes to all members, in one message if all can read it. `message` creates the messages.
+    pub(crate) fn broadcast(&mut self, changes: Vec<Change>, message: fn(&[Change]) -> Document) {
         if self.protocol() >= attributes::HAS_LISTS && changes.len() > 1 {
-            self.send(None, attributes::update(&changes));
+            self.send(None, message(&changes));
         } else {
             for change in changes {
-                self.send(None, attributes::update(&[change]));
+                self.send(None, message(&[change]));
             }
         }
     }

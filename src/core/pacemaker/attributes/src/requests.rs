@@ -32,7 +32,7 @@ impl Attributes {
                     self.send(None, failures.document());
                 } else {
                     let changes = self.removals_of(&failures);
-                    self.broadcast(changes);
+                    self.broadcast(changes, attributes::update);
                 }
             }
             Ok(Task::RemovePeer) => self.request_removal(message),
@@ -67,14 +67,19 @@ impl Attributes {
                 (None, None) => return Err("it names neither an attribute nor a regular expression".to_owned()),
             }
         }
+        self.send_changes(changes);
+        Ok(())
+    }
+
+    /// Sends changes to all members, and remembers their values until they come back.
+    pub(crate) fn send_changes(&mut self, changes: Vec<Change>) {
         for change in &changes {
             if let (Some(name), Some(host)) = (&change.name, &change.host) {
                 let sent = self.sent.entry((name.clone(), key(host))).or_default();
                 *sent = (sent.0 + 1, change.value.clone());
             }
         }
-        self.broadcast(changes);
-        Ok(())
+        self.broadcast(changes, attributes::update);
     }
 
     /// Checks a change of one attribute and adds the node and the result of an increment.

@@ -23,6 +23,8 @@ pub(crate) struct Value {
     pub(crate) is_remote: bool,
     /// Whether the daemon found the value in the CIB after a restart, and no writer has confirmed it yet.
     pub(crate) is_recovered: bool,
+    /// Whether a client has set the value since the daemon started.
+    pub(crate) is_fresh: bool,
 }
 
 /// An attribute with its values.

@@ -50,7 +50,8 @@ const IS_FORCED: &str = "attrd_is_force_write";
 const RESOURCE: &str = "attr_resource";
 const OPERATION: &str = "attr_clear_operation";
 const INTERVAL: &str = "attr_clear_interval";
-/// Marks a message with the values that a restarted daemon found in the CIB. Only Systole's daemons use it.
+/// Marks a message with the values that a restarted daemon found in the CIB, or with corrections of them. Only Systole's daemons
+/// use it.
 const IS_RECOVERED: &str = "attr_is_recovered";
 /// Element for one of several changes.
 const CHANGE: &str = "op";
@@ -224,7 +225,15 @@ pub fn sync_response(values: &[Change], is_recovered: bool) -> Document {
     message
 }
 
-/// Returns whether a message has the values that a restarted daemon found in the CIB.
+/// Creates an update of values that a restarted daemon found in the CIB, to those that it had before.
+#[must_use]
+pub fn correction(changes: &[Change]) -> Document {
+    let mut message = update(changes);
+    set_all(&mut message, &[(IS_RECOVERED, Some("1"))]);
+    message
+}
+
+/// Returns whether a message has the values that a restarted daemon found in the CIB, or is a [`correction`] of them.
 #[must_use]
 pub fn is_recovered(message: &Document) -> bool {
     message.attribute(message.root(), IS_RECOVERED).is_some()
