@@ -1,4 +1,5 @@
-//! `make sim`: runs the simulations, optimised and with all checks: corosync's clusters, pacemaker's, and fencers alone.
+//! `make sim`: runs the simulations, optimised and with all checks: corosync alone, whole clusters, pacemaker on a model of
+//! corosync, and fencers alone.
 
 use crate::{Result, run};
 use clap::Args;
@@ -15,7 +16,7 @@ pub(crate) struct Seeds {
     /// Run only the first seed and print every event.
     #[arg(long)]
     trace: bool,
-    /// Run only pacemaker's clusters and the fencers.
+    /// Leave out the simulation of corosync alone.
     #[arg(long)]
     pacemaker: bool,
     /// Print the cost of forming rings instead.
@@ -36,7 +37,7 @@ pub(crate) fn sim(seeds: &Seeds) -> Result<()> {
     }
     let arguments: &[&str] = if seeds.trace { &["trace", &from] } else { &["seeds", &from, &count] };
     let corosync = if seeds.pacemaker { Ok(()) } else { run("testkit", "sim", arguments) };
-    let pacemaker = run("pacemaker-sim", "pacemaker-sim", arguments);
-    let fencers = run("pacemaker-sim", "pacemaker-sim", &[&["fencing"], arguments].concat());
-    corosync.and(pacemaker).and(fencers)
+    let kinds: [&[&str]; 3] = [&[], &["model"], &["fencing"]];
+    let others = kinds.map(|kind| run("pacemaker-sim", "pacemaker-sim", &[kind, arguments].concat()));
+    others.into_iter().fold(corosync, Result::and)
 }

@@ -1,7 +1,7 @@
 //! Users who change an attribute of their node again and again. After the faults, the CIB must have the last values.
 
 use crate::{Cluster, events::Event};
-use core_messages::attributes::{Change, Task, update};
+use core_messages::attributes::{Change, Task, changes_in, update};
 use core_xml::{Document, NodeId};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -12,7 +12,7 @@ use std::{
 const NAME: &str = "colour";
 /// Time between two changes in milliseconds.
 const INTERVAL: (u64, u64) = (200, 10_000);
-/// Time after which a change must not get lost any more if the attribute daemon dies.
+/// Time after its way through corosync from which on a change must not get lost any more if the attribute daemon dies.
 const SETTLED: Duration = Duration::from_secs(5);
 
 /// What a node's attribute may be.
@@ -20,8 +20,8 @@ const SETTLED: Duration = Duration::from_secs(5);
 pub(crate) struct Expectation {
     /// Possible values; `None` if it may not exist.
     possible: BTreeSet<Option<u64>>,
-    /// The time and value of acknowledged changes that can still get lost.
-    recent: Vec<(Duration, u64)>,
+    /// Acknowledged changes that can still get lost: since when corosync has delivered them, and their values.
+    recent: Vec<(Option<Duration>, u64)>,
 }
 
 impl Default for Expectation {
@@ -34,11 +34,21 @@ impl Expectation {
     /// Notes a change that the attribute daemon has acknowledged.
     fn change(&mut self, now: Duration, value: u64) {
         self.settle(now);
-        self.recent.push((now, value));
+        self.recent.push((None, value));
+    }
+
+    /// Notes that corosync has delivered a message of the attribute daemon back to it.
+    pub(crate) fn deliver(&mut self, now: Duration, message: &Document) {
+        for value in changes_in(message).into_iter().filter_map(|change| change.value?.parse::<u64>().ok()) {
+            for (since, _) in self.recent.iter_mut().filter(|(_, own)| *own == value) {
+                since.get_or_insert(now);
+            }
+        }
     }
 
     fn settle(&mut self, now: Duration) {
-        let count = self.recent.iter().take_while(|(at, _)| *at + SETTLED <= now).count();
+        let count =
+            self.recent.iter().take_while(|(since, _)| since.is_some_and(|since| since + SETTLED <= now)).count();
         if let Some((_, value)) = self.recent.drain(..count).next_back() {
             self.possible = [Some(value)].into();
         }
@@ -86,6 +96,8 @@ impl Cluster {
         let found: BTreeMap<&str, u64> = values_in(cib).collect();
         self.nodes.iter().find_map(|node| {
             let mut expected = node.expected.clone();
+            // in a calm cluster, no change waits for corosync
+            expected.recent.iter_mut().for_each(|(since, _)| *since = since.or(Some(Duration::ZERO)));
             expected.settle(self.queue.now);
             let value = found.get(node.name.as_str()).copied();
             let is_possible =

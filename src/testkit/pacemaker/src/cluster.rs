@@ -1,10 +1,10 @@
 //! The cluster: hands events to the daemons, and their messages to corosync.
 
 use crate::{
+    corosync::{Corosync, Deliveries, Delivery, Engines, Message, Model, Network},
     events::{Event, Events, Input, Process},
-    judge::Judge,
+    judge::{Judge, Rule},
     mutation::Mutation,
-    network::{Deliveries, Message, Network},
     node::Node,
     part::Part,
 };
@@ -25,12 +25,15 @@ const JOIN: (u64, u64) = (100, 500);
 pub(crate) struct Cluster {
     pub(crate) queue: Events,
     pub(crate) random: Random,
-    pub(crate) network: Network,
+    pub(crate) corosync: Corosync,
+    pub(crate) network: Box<dyn Network>,
     pub(crate) nodes: Vec<Node>,
     pub(crate) judge: Judge,
     /// Processes of agents that run, by node and number.
     pub(crate) processes: BTreeMap<(usize, u64), Process>,
     pub(crate) last_process: u64,
+    /// Number of faults that may still happen at bad moments.
+    pub(crate) strikes: usize,
     pub(crate) is_traced: bool,
     pub(crate) mutation: Option<Mutation>,
     /// Hash of all log lines.
@@ -38,19 +41,30 @@ pub(crate) struct Cluster {
 }
 
 impl Cluster {
-    pub(crate) fn new(seed: u64, nodes: usize, mutation: Option<Mutation>, is_traced: bool) -> Cluster {
+    pub(crate) fn new(
+        seed: u64,
+        nodes: usize,
+        corosync: Corosync,
+        mutation: Option<Mutation>,
+        is_traced: bool,
+    ) -> Cluster {
         let names: Vec<String> = (1..=nodes).map(|number| format!("n{number}")).collect();
         let text = include_str!("cib.xml").replace("NODES", &names.join(" "));
         let cib = Document::parse(&text, Limits::default()).expect("valid XML");
         Cluster {
             queue: Events::default(),
             random: Random::new(seed),
-            network: Network::new(nodes, mutation == Some(Mutation::AlwaysQuorate)),
+            corosync,
+            network: match corosync {
+                Corosync::Real => Box::new(Engines::new(seed, nodes)),
+                Corosync::Model => Box::new(Model::new(nodes)),
+            },
             mutation,
             nodes: (0..nodes).map(|index| Node::new(index, cib.clone())).collect(),
             judge: Judge::default(),
             processes: BTreeMap::new(),
             last_process: 0,
+            strikes: 0,
             is_traced,
             digest: 0,
         }
@@ -96,17 +110,26 @@ impl Cluster {
 
     /// Handles all events until a time.
     pub(crate) fn run_until(&mut self, until: Duration) {
-        while let Some(event) = self.queue.next(until) {
-            if self.judge.violation().is_some() {
+        while self.judge.violation().is_none() {
+            if let Some((now, deliveries)) = self.network.advance(self.queue.next_time(until)) {
+                self.queue.now = now;
+                if deliveries.iter().any(|(.., delivery)| !matches!(delivery, Delivery::Message(..))) {
+                    self.judge.disturbed(self.queue.now);
+                }
+                self.deliver(deliveries);
+            } else if let Some(text) = self.network.violation() {
+                self.judge.accuse(Rule::Corosync, text);
+            } else if let Some(event) = self.queue.next(until) {
+                self.handle(event);
+            } else {
                 return;
             }
-            self.handle(event);
         }
     }
 
     fn handle(&mut self, event: Event) {
         if !matches!(event, Event::Input(..) | Event::End(..) | Event::Change) {
-            self.judge.votes = 0;
+            self.judge.disturbed(self.queue.now);
         }
         match event {
             Event::Input(node, part, life, input) => {
@@ -136,10 +159,11 @@ impl Cluster {
                 self.deliver(deliveries);
             }
             Event::Heal => {
-                (0..self.nodes.len()).for_each(|node| self.network.cut(node, 0));
+                self.network.heal();
                 self.join_rings();
             }
             Event::Fault => self.next_fault(),
+            Event::Strike => self.inject_fault(),
             Event::Change => self.change_attribute(),
         }
     }
@@ -151,9 +175,15 @@ impl Cluster {
     }
 
     pub(crate) fn deliver(&mut self, deliveries: Deliveries) {
-        for (node, part, delivery) in deliveries {
+        for (node, part, mut delivery) in deliveries {
             let delay = self.delay((0, 3));
-            self.post(None, node, part, delay, Input::Corosync(delivery));
+            let mut line = None;
+            if let Delivery::Quorum(_, is_quorate) = &mut delivery {
+                *is_quorate |= self.has(Mutation::AlwaysQuorate);
+                // quorum has a connection of its own, whose events can overtake those of the group
+                line = (self.corosync == Corosync::Real).then_some(part);
+            }
+            self.post(line, node, part, delay, Input::Corosync(delivery));
         }
     }
 

@@ -1,6 +1,6 @@
 //! What happens in a cluster.
 
-use crate::{network::Delivery, part::Part, queue::Queue};
+use crate::{corosync::Delivery, part::Part, queue::Queue};
 use core_controller::Agent;
 use core_executor::OperationId;
 use core_fencer::RunId;
@@ -31,6 +31,8 @@ pub(crate) enum Event {
     Heal,
     /// The next fault happens.
     Fault,
+    /// A fault happens at a bad moment.
+    Strike,
     /// A user changes an attribute.
     Change,
 }

@@ -3,6 +3,7 @@
 use crate::{Cluster, node::Node, part::Part};
 use core_controller::State;
 use core_executor::OperationId;
+use core_status::{Input, Status};
 use core_xml::{Document, cib_digest};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -32,12 +33,16 @@ pub enum Rule {
     Running,
     /// After the faults, all nodes have the same CIB, and it says what is true.
     Truth,
+    /// Corosync keeps its own guarantees.
+    Corosync,
     /// No daemon panics.
     Panic,
     /// The same seed gives the same run.
     Determinism,
 }
 
+/// The resource of the fence device.
+const DEVICE: &str = "power";
 /// Resources that may run once.
 const SINGLE: [&str; 3] = ["address", "database", "alone"];
 
@@ -55,8 +60,10 @@ pub(crate) struct Judge {
     failed: BTreeSet<(usize, u64, OperationId)>,
     /// Failures of a node's resource that happened, minus those that were counted.
     failures: BTreeMap<(String, String), i32>,
-    /// Votes since something last happened to a daemon, a node or the network.
-    pub(crate) votes: usize,
+    /// When something last happened to a daemon, a node or the network.
+    pub(crate) calm_since: Duration,
+    /// Votes since then.
+    votes: usize,
     last_vote: Duration,
 }
 
@@ -73,6 +80,11 @@ impl Judge {
 
     pub(crate) fn accuse(&mut self, rule: Rule, text: impl Into<String>) {
         self.violation.get_or_insert_with(|| (rule, text.into()));
+    }
+
+    /// Notes that something happened to a daemon, a node or the network.
+    pub(crate) fn disturbed(&mut self, now: Duration) {
+        (self.calm_since, self.votes) = (now, 0);
     }
 
     pub(crate) fn stopped(&mut self, node: usize, now: Duration) {
@@ -115,7 +127,7 @@ impl Judge {
 
     /// Judges that the DC counts a failure. That of the fence device is also one if the fencer has died.
     pub(crate) fn counted(&mut self, node: &str, resource: &str) {
-        if resource == "power" {
+        if resource == DEVICE {
             return;
         }
         let left = self.failures.entry((node.to_owned(), resource.to_owned())).or_default();
@@ -163,7 +175,8 @@ impl Cluster {
         if !missing.is_empty() {
             return Some((Rule::Running, format!("these daemons do not run: {}", missing.join(", "))));
         }
-        self.flawed_leader().or_else(|| self.flawed_resources()).or_else(|| self.flawed_cib())
+        let flaw = self.flawed_leader().or_else(|| self.flawed_resources()).or_else(|| self.flawed_cib());
+        flaw.or_else(|| Some((Rule::Corosync, self.network.flaw()?)))
     }
 
     fn flawed_leader(&self) -> Option<(Rule, String)> {
@@ -207,6 +220,20 @@ impl Cluster {
         if well != self.nodes.len() {
             return Some((Rule::Truth, format!("the CIB says that {well} nodes are well")));
         }
-        self.flawed_attribute(cib).map(|text| (Rule::Attributes, text))
+        self.flawed_history(cib).or_else(|| self.flawed_attribute(cib).map(|text| (Rule::Attributes, text)))
+    }
+
+    /// Compares the nodes' histories in the CIB with what runs there.
+    fn flawed_history(&self, cib: &Document) -> Option<(Rule, String)> {
+        let status = Status::read(Input::new(cib.clone(), self.local_time()));
+        let mut recorded = BTreeSet::new();
+        for rsc in status.resources().filter(|rsc| status[*rsc].is_primitive()) {
+            let id = status.definition(rsc).id.as_str();
+            recorded.extend(status[rsc].running_on.iter().map(|node| (status[*node].name.as_str(), id)));
+        }
+        recorded.retain(|(_, id)| *id != DEVICE);
+        let running = self.nodes.iter().flat_map(|node| node.resources.iter().map(|id| (&*node.name, id.as_str())));
+        let running: BTreeSet<(&str, &str)> = running.collect();
+        (recorded != running).then(|| (Rule::Truth, format!("the CIB has {recorded:?}, not {running:?}")))
     }
 }

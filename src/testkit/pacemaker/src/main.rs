@@ -1,6 +1,6 @@
 //! `make sim`: runs seeds of the simulated pacemaker clusters on all processors.
 
-use pacemaker_sim::{fencing, run, run_twice};
+use pacemaker_sim::{Corosync, fencing, run, run_twice};
 use std::{
     process::ExitCode,
     sync::{
@@ -28,18 +28,29 @@ struct Kind {
 }
 
 const CLUSTERS: Kind = Kind {
-    name: "pacemaker",
+    name: "whole clusters",
     counted: ["starts of resources", "fencings"],
-    run: |seed| {
-        let result = if seed.is_multiple_of(TWICE_INTERVAL) { run_twice(seed) } else { run(seed, None, false) };
-        let outcome = result.map_err(|violation| violation.to_string())?;
-        Ok(([outcome.starts, outcome.fencings], outcome.recovery))
-    },
-    trace: |seed| match run(seed, None, true) {
-        Ok(outcome) => Ok(format!("{outcome:?}")),
-        Err(violation) => Err(violation.to_string()),
-    },
+    run: |seed| run_cluster(seed, Corosync::Real),
+    trace: |seed| trace_cluster(seed, Corosync::Real),
 };
+
+const MODELS: Kind = Kind {
+    name: "pacemaker on a model of corosync",
+    run: |seed| run_cluster(seed, Corosync::Model),
+    trace: |seed| trace_cluster(seed, Corosync::Model),
+    ..CLUSTERS
+};
+
+fn run_cluster(seed: u64, corosync: Corosync) -> Result<Counts, String> {
+    let is_repeated = seed.is_multiple_of(TWICE_INTERVAL);
+    let result = if is_repeated { run_twice(seed, corosync) } else { run(seed, corosync, None, false) };
+    let outcome = result.map_err(|violation| violation.to_string())?;
+    Ok(([outcome.starts, outcome.fencings], outcome.recovery))
+}
+
+fn trace_cluster(seed: u64, corosync: Corosync) -> Result<String, String> {
+    run(seed, corosync, None, true).map(|outcome| format!("{outcome:?}")).map_err(|violation| violation.to_string())
+}
 
 const FENCERS: Kind = Kind {
     name: "fencers",
@@ -61,6 +72,7 @@ fn main() -> ExitCode {
     let words: Vec<&str> = arguments.iter().map(String::as_str).collect();
     let (kind, words) = match words[..] {
         ["fencing", ref rest @ ..] => (&FENCERS, rest),
+        ["model", ref rest @ ..] => (&MODELS, rest),
         ref all => (&CLUSTERS, all),
     };
     let number = |word: &str| word.parse::<u64>().ok();
@@ -79,7 +91,7 @@ fn main() -> ExitCode {
             seeds(kind, from, count)
         }
         _ => {
-            eprintln!("usage: pacemaker-sim [fencing] seeds FROM COUNT | pacemaker-sim [fencing] trace SEED");
+            eprintln!("usage: pacemaker-sim [model | fencing] {{seeds FROM COUNT | trace SEED}}");
             ExitCode::FAILURE
         }
     }

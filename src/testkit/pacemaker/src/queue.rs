@@ -40,6 +40,11 @@ impl<E, L: Ord> Queue<E, L> {
         self.events.retain(|_, event| keep(event));
     }
 
+    /// Returns the time of the next event, or `until` if that is earlier.
+    pub(crate) fn next_time(&self, until: Duration) -> Duration {
+        self.events.first_key_value().map_or(until, |((at, _), _)| until.min(*at))
+    }
+
     /// Returns the next event, unless it is later than `until`. The clock moves to its time.
     pub(crate) fn next(&mut self, until: Duration) -> Option<E> {
         let at = self.events.first_key_value().map(|((at, _), _)| *at).filter(|at| *at <= until);

@@ -1,20 +1,24 @@
 //! Runs a seed.
 
-use crate::{Cluster, events::Event, judge::Rule, mutation::Mutation};
+use crate::{Cluster, Corosync, events::Event, judge::Rule, mutation::Mutation};
 use std::{
     fmt,
     panic::{AssertUnwindSafe, catch_unwind},
     time::Duration,
 };
 
-/// The first seed with users who change attributes.
+/// The first seed with users who change attributes, on the model of corosync. On the real one, all seeds have them.
 pub const FIRST_WITH_CLIENTS: u64 = 100_000;
 /// Time until a new cluster must run.
 const START: Duration = Duration::from_secs(60);
+/// Maximum number of faults at bad moments. Half of the seeds have them.
+const STRIKES: usize = 12;
 /// Time with faults.
 const FAULTS: Duration = Duration::from_secs(90);
 /// Time after the faults in which everything must be well again. Nodes may boot, and a last fencing may take its time.
 const RECOVERY: Duration = Duration::from_secs(300);
+/// Time in which everything must be well after the last change of a daemon, a node or the network.
+const SETTLING: Duration = Duration::from_secs(30);
 /// Time after which everything must still be well.
 const CALM: Duration = Duration::from_secs(20);
 /// Time for a repair that is under way then.
@@ -57,9 +61,9 @@ impl<R: fmt::Debug> fmt::Display for Violation<R> {
 ///
 /// # Errors
 /// What did not hold.
-pub fn run(seed: u64, mutation: Option<Mutation>, is_traced: bool) -> Result<Outcome, Violation> {
+pub fn run(seed: u64, corosync: Corosync, mutation: Option<Mutation>, is_traced: bool) -> Result<Outcome, Violation> {
     let nodes = [3, 2, 3, 5][usize::try_from(seed % 4).unwrap_or(0)];
-    let mut cluster = Cluster::new(seed, nodes, mutation, is_traced);
+    let mut cluster = Cluster::new(seed, nodes, corosync, mutation, is_traced);
     let result = catch_unwind(AssertUnwindSafe(|| run_phases(&mut cluster, seed)));
     let at = cluster.queue.now;
     let result = result.unwrap_or_else(|_| Err((Rule::Panic, "a daemon panicked".to_owned())));
@@ -74,12 +78,15 @@ fn run_phases(cluster: &mut Cluster, seed: u64) -> Result<Outcome, (Rule, String
     await_health(cluster, START)?;
     cluster.judge.only_daemons = seed.is_multiple_of(3);
     cluster.queue.add(Duration::ZERO, Event::Fault);
+    if cluster.corosync == Corosync::Real && !(seed / 8).is_multiple_of(2) {
+        cluster.strikes = STRIKES;
+    }
     // older seeds stay as they were when they found bugs
-    if seed >= FIRST_WITH_CLIENTS {
+    if seed >= FIRST_WITH_CLIENTS || cluster.corosync == Corosync::Real {
         cluster.start_clients();
     }
     run_until(cluster, cluster.queue.now + FAULTS)?;
-    cluster.queue.retain(|event| !matches!(event, Event::Fault | Event::Change));
+    cluster.queue.retain(|event| !matches!(event, Event::Fault | Event::Strike | Event::Change));
     cluster.repair();
     let begin = cluster.queue.now;
     await_health(cluster, RECOVERY)?;
@@ -96,14 +103,16 @@ fn run_until(cluster: &mut Cluster, until: Duration) -> Result<(), (Rule, String
     cluster.judge.violation().cloned().map_or(Ok(()), Err)
 }
 
-/// Waits until nothing is wrong.
+/// Waits until nothing is wrong. Fails after `limit`, or earlier if the cluster had the time to settle.
 fn await_health(cluster: &mut Cluster, limit: Duration) -> Result<(), (Rule, String)> {
-    let end = cluster.queue.now + limit;
+    let (begin, end) = (cluster.queue.now, cluster.queue.now + limit);
     loop {
         run_until(cluster, cluster.queue.now + Duration::from_secs(1))?;
         match cluster.flaw() {
             None => return Ok(()),
-            Some(flaw) if cluster.queue.now >= end => return Err(flaw),
+            Some(flaw) if cluster.queue.now >= end.min(begin.max(cluster.judge.calm_since) + SETTLING) => {
+                return Err(flaw);
+            }
             Some(_) => {}
         }
     }
@@ -113,8 +122,8 @@ fn await_health(cluster: &mut Cluster, limit: Duration) -> Result<(), (Rule, Str
 ///
 /// # Errors
 /// What did not hold.
-pub fn run_twice(seed: u64) -> Result<Outcome, Violation> {
-    let (first, second) = (run(seed, None, false)?, run(seed, None, false)?);
+pub fn run_twice(seed: u64, corosync: Corosync) -> Result<Outcome, Violation> {
+    let (first, second) = (run(seed, corosync, None, false)?, run(seed, corosync, None, false)?);
     if first == second {
         return Ok(first);
     }

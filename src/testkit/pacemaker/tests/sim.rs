@@ -1,6 +1,6 @@
 //! Runs whole clusters with faults (`make sim` runs many more), and checks that the judge notices bugs.
 
-use pacemaker_sim::{FIRST_WITH_CLIENTS, Mutation, Violation, run, run_twice};
+use pacemaker_sim::{Corosync, FIRST_WITH_CLIENTS, Mutation, Violation, run, run_twice};
 use std::{
     sync::atomic::{AtomicUsize, Ordering},
     thread,
@@ -11,8 +11,17 @@ const SEEDS: u64 = 40;
 /// Number of seeds within which each bug must be noticed, without users and with them.
 const BUG_SEEDS: u64 = 40;
 
-/// Seeds that violated a guarantee in the past, with the cause.
-const FIXED: [u64; 16] = [
+/// Seeds that violated a guarantee in the past on the real corosync, with the cause.
+const FIXED_ON_REAL: [u64; 5] = [
+    25,   // a DC waited for the CIB of a node from an earlier join
+    296,  // a node that returned during an election never got the vote
+    396,  // a restarted controller had a node fenced whose controller had crashed just before
+    1928, // the correction of a restarted attribute daemon's value replaced a newer one
+    994,  // the DCs of two partitions both counted a failure when these merged
+];
+
+/// The same on the model.
+const FIXED_ON_MODEL: [u64; 16] = [
     9586,    // a result of fencing for an earlier transition was looked up in the current one
     3388,    // a new DC did not know that the former one had begun to start a resource
     2497,    // a node that was lost before it joined counted as stopped
@@ -52,12 +61,21 @@ fn each<T: Send>(count: usize, job: impl Fn(usize) -> T + Sync) -> Vec<T> {
 }
 
 #[test]
-fn every_guarantee_holds() {
-    let fixed =
-        FIXED.into_iter().chain(0..SEEDS).chain(FIRST_WITH_CLIENTS..FIRST_WITH_CLIENTS + SEEDS).collect::<Vec<u64>>();
-    let results = each(fixed.len(), |number| match fixed[number] {
-        seed if seed.is_multiple_of(20) => run_twice(seed),
-        seed => run(seed, None, false),
+fn every_guarantee_holds_in_whole_clusters() {
+    assert_guarantees(&FIXED_ON_REAL.into_iter().chain(0..SEEDS).collect::<Vec<u64>>(), Corosync::Real);
+}
+
+#[test]
+fn every_guarantee_holds_on_the_model_of_corosync() {
+    let seeds = FIXED_ON_MODEL.into_iter().chain(0..SEEDS).chain(FIRST_WITH_CLIENTS..FIRST_WITH_CLIENTS + SEEDS);
+    assert_guarantees(&seeds.collect::<Vec<u64>>(), Corosync::Model);
+}
+
+/// Runs seeds. They must violate nothing, and must start resources and fence nodes often enough to prove something.
+fn assert_guarantees(seeds: &[u64], corosync: Corosync) {
+    let results = each(seeds.len(), |number| match seeds[number] {
+        seed if seed.is_multiple_of(20) => run_twice(seed, corosync),
+        seed => run(seed, corosync, None, false),
     });
     let violations: Vec<String> =
         results.iter().filter_map(|result| result.as_ref().err().map(Violation::to_string)).collect();
@@ -73,7 +91,7 @@ fn the_judge_notices_bugs() {
         let mutation = Mutation::ALL[number];
         let is_noticed = (0..BUG_SEEDS)
             .chain(FIRST_WITH_CLIENTS..FIRST_WITH_CLIENTS + BUG_SEEDS)
-            .any(|seed| run(seed, Some(mutation), false).is_err());
+            .any(|seed| run(seed, Corosync::Model, Some(mutation), false).is_err());
         (!is_noticed).then_some(mutation)
     });
     let missed: Vec<Mutation> = missed.into_iter().flatten().collect();

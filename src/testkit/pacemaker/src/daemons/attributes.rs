@@ -1,7 +1,7 @@
 //! The attribute daemon.
 
 use super::answer_in;
-use crate::{Cluster, events::Input, mutation::Mutation, network::Delivery, part::Part};
+use crate::{Cluster, corosync::Delivery, events::Input, mutation::Mutation, part::Part};
 use core_attributes::{Action, Attributes as Machine, is_relevant, own_values_query, status_queries, values_in, wipe};
 use core_messages::cib::{CallOptions, CibError, Command, Kind, Notification};
 use core_pcmk_ipc::ClientId;
@@ -172,6 +172,9 @@ impl Cluster {
                 self.act_attributes(node, |machine, clocks| machine.handle_members(&hosts, clocks));
             }
             Input::Corosync(Delivery::Message(from, message)) => {
+                if from == node {
+                    self.nodes[node].expected.deliver(self.queue.now, &message.content);
+                }
                 let from = self.nodes[from].name.clone();
                 let is_missed = self.misses(Mutation::MissedValues);
                 if !is_missed && message.to.as_ref().is_none_or(|to| *to == self.nodes[node].name) {

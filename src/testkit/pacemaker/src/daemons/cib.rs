@@ -1,6 +1,6 @@
 //! The CIB manager.
 
-use crate::{Cluster, events::Input, mutation::Mutation, network::Delivery, part::Part};
+use crate::{Cluster, corosync::Delivery, events::Input, mutation::Mutation, part::Part};
 use core_cib::{
     manager::{Action, Channel, ClientIdentity, Envelope, Manager, Now, Setup, System},
     stored,

@@ -4,10 +4,10 @@ use super::{answer_in, fencer::process_id};
 use crate::{
     Cluster,
     agents::RESOURCE_METADATA,
+    corosync::Delivery,
     events::{Event, Input},
     judge::Rule,
     mutation::Mutation,
-    network::Delivery,
     part::Part,
 };
 use core_controller::{Action, Controller as Machine, Load, Now, Settings};
@@ -29,6 +29,9 @@ use std::{
 
 /// Exit code with which a daemon asks `pacemakerd` to end, too.
 const FATAL: u8 = 100;
+/// Probability of a fault soon after a controller's state has changed, and after it has requested fencing, per mille.
+const STRIKE_IN_STATE: u32 = 60;
+const STRIKE_IN_FENCING: u32 = 400;
 
 /// The controller with its connections.
 pub(crate) struct Controller {
@@ -232,8 +235,12 @@ impl Cluster {
         let Some(started) = self.nodes[node].controller.as_ref().map(|own| own.started) else { return };
         let now = self.controller_now(started);
         let Some(own) = &mut self.nodes[node].controller else { return };
+        let before = own.machine.state();
         act(&mut own.machine, now);
         let (actions, deadline) = (own.machine.take_actions(), own.machine.deadline());
+        if own.machine.state() != before {
+            self.provoke(STRIKE_IN_STATE);
+        }
         self.carry_out_for_controller(node, actions);
         self.set_timer(node, Part::Controller, deadline);
         self.exit_controller(node);
@@ -273,6 +280,7 @@ impl Cluster {
                         self.judge.accuse(Rule::Fencing, text);
                     }
                     self.send_orders(node);
+                    self.provoke(STRIKE_IN_FENCING);
                 }
                 Action::SynchronizeFencing => {
                     let options = Options::SYNCHRONOUS | Options::BROADCAST;

@@ -3,8 +3,8 @@
 use crate::{
     Cluster,
     cluster::EPOCH,
+    corosync::Delivery,
     events::{Event, Input},
-    network::Delivery,
     part::Part,
 };
 use core_fencer::{Action, Address, ClientIdentity, Fencer as Machine, Now, Settings};

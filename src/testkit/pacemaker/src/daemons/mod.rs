@@ -47,7 +47,7 @@ impl Cluster {
             Part::Fencer | Part::Attributes => own.cib.is_some(),
             Part::Controller => own.cib.is_some() && own.executor.is_some(),
         };
-        if !is_ready {
+        if !is_ready || !self.network.accepts_members(node) {
             let delay = self.delay(RETRY);
             return self.queue.add(delay, Event::Start(node, part, self.nodes[node].boots));
         }

@@ -6,7 +6,7 @@ use super::{
     mutation::Mutation,
 };
 use crate::{
-    network::{Deliveries, Delivery, Message, Network},
+    corosync::{Deliveries, Delivery, Message, Model, Network},
     part::Part,
     queue::Queue,
 };
@@ -90,7 +90,7 @@ struct Process {
 pub(super) struct Cluster {
     pub(super) queue: Queue<Event, usize>,
     pub(super) random: Random,
-    pub(super) network: Network,
+    pub(super) network: Model,
     pub(super) nodes: Vec<Node>,
     pub(super) topology: Topology,
     pub(super) judge: Judge,
@@ -118,7 +118,7 @@ impl Cluster {
         let nodes = topology.nodes[..count].iter().map(|name| Node { name: name.clone(), ..Node::default() });
         Cluster {
             queue: Queue::default(),
-            network: Network::new(count, false),
+            network: Model::new(count),
             nodes: nodes.collect(),
             topology,
             random,

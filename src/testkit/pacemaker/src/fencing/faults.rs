@@ -1,7 +1,7 @@
 //! Faults and requests, chosen by the seed.
 
 use super::cluster::{Cluster, Event};
-use crate::part::Part;
+use crate::{corosync::Network, part::Part};
 use core_messages::fencer::{Options, Request};
 
 /// Time between two faults, and between two requests, in milliseconds.
@@ -44,7 +44,7 @@ impl Cluster {
 
     pub(super) fn heal(&mut self) {
         self.trace("the network works");
-        (0..self.nodes.len()).for_each(|node| self.network.cut(node, 0));
+        self.network.heal();
         self.lose_rings();
     }
 

@@ -26,6 +26,8 @@ pub enum ClientAction {
     Send(usize),
     /// Send a message of this length in fragments. The second value is the next fragment.
     Part(usize, usize),
+    /// Close its connection.
+    End,
 }
 
 /// A process and its requests, which it sends one after another.
@@ -54,10 +56,10 @@ impl Client {
         Id { from: self.process.node, life: self.process.pid, count: self.sent }
     }
 
-    /// Returns the request for an action.
-    pub fn request(&self, action: ClientAction) -> Vec<u8> {
+    /// Returns the request for an action, or `None` for the end of the connection.
+    pub fn request(&self, action: ClientAction) -> Option<Vec<u8>> {
         let (pid, group) = (self.process.pid, name(self.group));
-        match action {
+        Some(match action {
             ClientAction::Join => JoinRequest::new(group, pid, 0).as_bytes().to_vec(),
             ClientAction::Leave => LeaveRequest::new(group, pid).as_bytes().to_vec(),
             ClientAction::Send(length) => {
@@ -65,7 +67,8 @@ impl Client {
                 [McastRequest::new(2, body.len()).as_bytes(), &body].concat()
             }
             ClientAction::Part(length, part) => self.part(length, part),
-        }
+            ClientAction::End => return None,
+        })
     }
 
     fn part(&self, length: usize, part: usize) -> Vec<u8> {
@@ -113,7 +116,7 @@ impl Client {
                 self.actions.push_front(ClientAction::Part(length, 0));
                 (None, true)
             }
-            ClientAction::Join | ClientAction::Leave | ClientAction::Part(..) => (None, false),
+            ClientAction::Join | ClientAction::Leave | ClientAction::Part(..) | ClientAction::End => (None, false),
         }
     }
 

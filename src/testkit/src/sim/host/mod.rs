@@ -146,13 +146,14 @@ impl Host {
         next.map(|at| at.max(self.asleep_until))
     }
 
-    /// Starts a process that will join a group.
-    pub fn open(&mut self, pid: u32, group: u8) {
-        let Some(running) = &mut self.running else { return };
+    /// Starts a process that will join a group. Returns `None` if the host does not run.
+    pub fn open(&mut self, pid: u32, group: u8) -> Option<Process> {
+        let running = self.running.as_mut()?;
         self.connections += 1;
         let (conn, process) = (ConnId(self.connections), Process { node: self.id, pid });
         running.connect(conn, ServiceId::Cpg, Owner::Process(process));
         running.clients.insert(conn, Client::new(process, group));
+        Some(process)
     }
 
     /// Makes the probe send a message, unless it still waits for the reply to its last request.
@@ -291,7 +292,11 @@ impl Running {
                 && !self.event_log.borrow().is_dead()
                 && !self.shell.ended.contains(&conn)
             {
-                let request = client.request(action);
+                let Some(request) = client.request(action) else {
+                    self.shell.ended.push(conn);
+                    asked = true;
+                    break;
+                };
                 if self.request(conn, &request) == Admission::Later {
                     self.retry_at = Some(self.shell.now + RETRY_DELAY);
                     break;

@@ -1,5 +1,7 @@
 //! The simulated cluster: hosts, the network between them, one clock, and the loop that runs them.
 
+mod programs;
+
 use super::check::{BrokenGuarantee, Judge};
 use super::event_log::HostEvent;
 use super::faults::{Act, Fault};
@@ -63,6 +65,8 @@ pub struct Cluster {
     arbiter: Arbiter,
     mutation: Option<Mutation>,
     digest: u64,
+    /// Events that programs have not read yet, or `None` without programs.
+    events: Option<Vec<(usize, HostEvent)>>,
 }
 
 enum Next {
@@ -95,6 +99,7 @@ impl Cluster {
             arbiter: Arbiter::new(DEVICE_LEASE),
             mutation,
             digest: 0,
+            events: None,
             plan,
         }
     }
@@ -117,20 +122,24 @@ impl Cluster {
     /// Stops all faults: all hosts run and are connected, except for the path that stays cut in this run.
     pub fn stop_faults(&mut self) -> Result<(), BrokenGuarantee> {
         self.faulty = false;
-        self.links.heal();
+        self.heal();
         if self.plan.one_way {
             self.links.cut(0, self.hosts.len() - 1);
         }
-        self.conditions = NetworkConditions::fair();
-        for index in 0..self.hosts.len() {
-            let host = &mut self.hosts[index];
-            host.asleep_until = host.asleep_until.min(self.moment.now);
-            if let Some(running) = &mut host.running {
-                running.event_log.borrow_mut().fuse = None;
-                resume(running);
-            }
+        for running in self.hosts.iter_mut().filter_map(|host| host.running.as_mut()) {
+            running.event_log.borrow_mut().fuse = None;
+            resume(running);
         }
         self.start_all()
+    }
+
+    /// Ends all faults of the network and all pauses.
+    pub fn heal(&mut self) {
+        self.links.heal();
+        self.conditions = NetworkConditions::fair();
+        for host in &mut self.hosts {
+            host.asleep_until = host.asleep_until.min(self.moment.now);
+        }
     }
 
     /// Splits the network between the hosts whose bit is set and the others. 0 heals it.
@@ -190,13 +199,15 @@ impl Cluster {
         next
     }
 
-    fn start(&mut self, index: usize) -> Result<(), BrokenGuarantee> {
+    /// Starts a host.
+    pub fn start(&mut self, index: usize) -> Result<(), BrokenGuarantee> {
         let watched = self.history.traces();
         self.hosts[index].start(&self.plan, self.moment.now, self.mutation.as_ref(), watched);
         self.settle(index)
     }
 
-    fn end(&mut self, index: usize, keep_disk: bool) -> Result<(), BrokenGuarantee> {
+    /// Ends a host at once.
+    pub fn end(&mut self, index: usize, keep_disk: bool) -> Result<(), BrokenGuarantee> {
         let (instance, now) = ((self.hosts[index].id, self.hosts[index].life), self.moment.now);
         self.hosts[index].end(keep_disk, self.mutation == Some(Mutation::DiskForgets));
         if !keep_disk {
@@ -252,6 +263,9 @@ impl Cluster {
             }
             self.history.see(self.moment, instance, &seen);
             self.judge.see(now, instance, &seen)?;
+            if let Some(events) = &mut self.events {
+                events.push((index, seen));
+            }
         }
         for (destination, frame) in sent {
             self.send(index, destination, &frame);
@@ -317,7 +331,8 @@ impl Cluster {
         Ok(())
     }
 
-    fn inject(&mut self, fault: Fault) -> Result<(), BrokenGuarantee> {
+    /// Injects a fault, or ends one.
+    pub fn inject(&mut self, fault: Fault) -> Result<(), BrokenGuarantee> {
         let now = self.moment.now;
         match fault {
             Fault::Conditions => self.conditions = NetworkConditions::draw(&mut self.random),

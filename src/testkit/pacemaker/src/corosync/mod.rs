@@ -1,0 +1,95 @@
+//! Corosync and the network between the nodes, as pacemaker's daemons use them: Systole's engines, or a model.
+
+mod engines;
+mod model;
+
+pub(crate) use engines::Engines;
+pub(crate) use model::Model;
+
+use crate::part::Part;
+use core_xml::Document;
+use std::{rc::Rc, time::Duration};
+use testkit::sim::faults::Fault;
+
+/// The corosync on which pacemaker's daemons run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Corosync {
+    /// Systole's: totem, CPG and votequorum, on a network that also loses and delays frames.
+    Real,
+    /// A model, which is faster. It delivers messages at once or in the next ring.
+    Model,
+}
+
+/// A message between daemons of the same kind.
+#[derive(Clone, Debug)]
+pub(crate) struct Message {
+    pub(crate) part: Part,
+    /// Name of the node that it is for; `None` for all.
+    pub(crate) to: Option<String>,
+    pub(crate) content: Rc<Document>,
+}
+
+/// What a daemon learns from corosync.
+#[derive(Clone, Debug)]
+pub(crate) enum Delivery {
+    /// Members of the daemon's group.
+    Members(Vec<usize>),
+    /// Nodes in the ring, and whether they have quorum.
+    Quorum(Vec<usize>, bool),
+    /// A message from a node.
+    Message(usize, Message),
+}
+
+/// Deliveries to daemons, in one order.
+pub(crate) type Deliveries = Vec<(usize, Part, Delivery)>;
+
+/// The network and the corosyncs of all nodes. The model needs none of the methods that have a default, except for
+/// [`Network::form_rings`].
+pub(crate) trait Network {
+    /// Starts a node's corosync.
+    fn start(&mut self, node: usize);
+    /// Ends a node's corosync at once.
+    fn stop(&mut self, node: usize);
+    /// Returns whether a node's corosync runs.
+    fn is_up(&self, node: usize) -> bool;
+    /// Moves a node to a side of the cut network. Side 0 is that of all others.
+    fn cut(&mut self, node: usize, side: usize);
+    /// Ends all cuts and other faults of the network, and all pauses of corosync.
+    fn heal(&mut self);
+    /// Returns whether a node is in one ring with all others that run, and reaches them.
+    fn is_whole(&self, node: usize) -> bool;
+    /// Lets a daemon join its group.
+    fn join(&mut self, node: usize, part: Part) -> Deliveries;
+    /// Removes a daemon from its group.
+    fn leave(&mut self, node: usize, part: Part) -> Deliveries;
+    /// Sends a message to a node's group, after those that wait.
+    fn send(&mut self, from: usize, message: Message) -> Deliveries;
+
+    /// Returns whether a node's corosync accepts new members of groups now.
+    fn accepts_members(&self, node: usize) -> bool {
+        self.is_up(node)
+    }
+
+    /// Forms a ring of all nodes that reach each other, unless corosync does that by itself.
+    fn form_rings(&mut self) -> Deliveries {
+        Deliveries::new()
+    }
+
+    /// Lets time pass until there is something to deliver. Returns that with its time, or `None` at the time `until`.
+    fn advance(&mut self, _until: Duration) -> Option<(Duration, Deliveries)> {
+        None
+    }
+
+    /// Injects a fault of the network or of corosync's process.
+    fn disturb(&mut self, _fault: Fault) {}
+
+    /// Returns a guarantee that corosync has violated.
+    fn violation(&self) -> Option<String> {
+        None
+    }
+
+    /// Returns a guarantee that corosync's whole history violates, if the cluster is calm.
+    fn flaw(&self) -> Option<String> {
+        None
+    }
+}

@@ -1,0 +1,58 @@
+//! Lets simulated programs use the cluster in place of its random clients. They join groups, send messages and read the events.
+
+use super::Cluster;
+use crate::sim::check::BrokenGuarantee;
+use crate::sim::event_log::{HostEvent, Process};
+use crate::sim::host::{Client, ClientAction};
+use crate::sim::message::Id;
+use crate::sim::plan::Plan;
+use core_types::Nanos;
+
+impl Cluster {
+    /// Creates a cluster in which no host runs yet, and that keeps events for [`Cluster::take_events`].
+    pub fn for_programs(plan: Plan) -> Cluster {
+        Cluster { events: Some(Vec::new()), ..Cluster::new(plan, None, false) }
+    }
+
+    /// Removes and returns the events so far, each with the index of its host.
+    pub fn take_events(&mut self) -> Vec<(usize, HostEvent)> {
+        self.events.as_mut().map(std::mem::take).unwrap_or_default()
+    }
+
+    /// Returns when the next frame arrives or the next timer expires.
+    pub fn next_time(&self) -> Nanos {
+        self.next().0
+    }
+
+    /// Starts a process that will join a group. Returns `None` if its host does not run.
+    pub fn open(&mut self, index: usize, group: u8) -> Result<Option<Process>, BrokenGuarantee> {
+        self.pids += 1;
+        let process = self.hosts[index].open(self.pids, group);
+        self.settle_if_awake(index)?;
+        Ok(process)
+    }
+
+    /// Returns the identity that a process's next message will have, or `None` if the process has ended.
+    pub fn next_id(&mut self, process: Process) -> Option<Id> {
+        let client = self.client(process)?;
+        let waiting = client.actions.iter().filter(|action| matches!(action, ClientAction::Send(_))).count();
+        Some(Id { count: client.sent + waiting as u64, ..client.next_id() })
+    }
+
+    /// Makes a process take an action after its earlier ones.
+    pub fn request(&mut self, process: Process, action: ClientAction) -> Result<(), BrokenGuarantee> {
+        if let Some(client) = self.client(process) {
+            client.actions.push_back(action);
+        }
+        self.settle_if_awake(process.node.0 as usize - 1)
+    }
+
+    fn client(&mut self, process: Process) -> Option<&mut Client> {
+        let running = self.hosts[process.node.0 as usize - 1].running.as_mut()?;
+        running.clients.values_mut().find(|client| client.process == process)
+    }
+
+    fn settle_if_awake(&mut self, index: usize) -> Result<(), BrokenGuarantee> {
+        if self.hosts[index].is_awake(self.moment.now) { self.settle(index) } else { Ok(()) }
+    }
+}
