@@ -53,6 +53,7 @@ mod stage;
 mod tally;
 mod tarball;
 mod test_programs;
+mod traps;
 mod version;
 
 use clap::{Parser, Subcommand};
@@ -150,6 +151,12 @@ enum Task {
     Repeats(repeats::Choice),
     /// Runs simulated clusters with faults, on all processors.
     Sim(sim::Seeds),
+    /// Puts known mistakes into a copy of the sources, and checks that the simulation notices each.
+    Traps {
+        /// Try only the mistakes whose names contain this text, such as `election`.
+        #[arg(long, default_value = "")]
+        only: String,
+    },
 }
 
 fn main() -> ExitCode {
@@ -172,6 +179,7 @@ fn main() -> ExitCode {
         Task::Fencing { only } => fencing::fencing(&only),
         Task::Bench(choice) => bench::bench(&choice),
         Task::Sim(seeds) => sim::sim(&seeds),
+        Task::Traps { only } => traps::traps(&only),
         Task::Browser { members, staged } => browser::browser(&members, staged),
         Task::Repeats(choice) => repeats::repeats(&choice),
     };

@@ -1,0 +1,180 @@
+//! `make traps`: puts known mistakes of cluster managers into a copy of Systole, one at a time. The simulation of whole clusters
+//! must notice each.
+//!
+//! The copy has all of them and is built once. A variable of the environment selects one.
+
+use crate::{Result, layout, run, tally::Tally};
+use std::{
+    fs,
+    io::{BufRead, BufReader},
+    path::Path,
+    process::{Command, Stdio},
+};
+
+/// The variable with the name of the mistake to make.
+const VARIABLE: &str = "SYSTOLE_TRAP";
+/// Number of seeds within which a mistake must be noticed.
+const SEEDS: &str = "500";
+/// The folder of the files that the mistakes name.
+const SOURCES: &str = "src/core/pacemaker";
+
+/// A mistake.
+struct Trap {
+    name: &'static str,
+    file: &'static str,
+    /// A text that the file has once. The mistake replaces the expression between `«` and `»`.
+    place: &'static str,
+    /// The wrong expression.
+    wrong: &'static str,
+}
+
+const TRAPS: [Trap; 14] = [
+    Trap {
+        name: "quorum is expected to report a loss before the group does",
+        file: "controller/src/membership.rs",
+        place: "«controller.declare_lost(host.node)»;",
+        wrong: "()",
+    },
+    Trap {
+        name: "the controller forgets nodes that left",
+        file: "controller/src/membership.rs",
+        place: "«controller.lose_controller(id)»",
+        wrong: "controller.lose_controller(id); controller.peers.0.remove(&id);",
+    },
+    Trap {
+        name: "a node does not count its own vote",
+        file: "peers/src/election.rs",
+        place: "|| «!is_current» {",
+        wrong: "!is_current || voter.node == self.own.node",
+    },
+    Trap {
+        name: "a node that is lost before it has joined is not fenced",
+        file: "controller/src/peers.rs",
+        place: "«self.is_member || self.is_online || self.expected == Some(\"down\")»",
+        wrong: "true",
+    },
+    Trap {
+        name: "the DC does not wait for a controller that has crashed",
+        file: "controller/src/membership.rs",
+        place: "if «is_member && !is_expected» {",
+        wrong: "false",
+    },
+    Trap {
+        name: "the scheduler gets the quorum of an earlier time",
+        file: "controller/src/plan.rs",
+        place: "\"have-quorum\", if «self.has_quorum»",
+        wrong: "self.had_quorum",
+    },
+    Trap {
+        name: "a node whose corosync runs without pacemaker counts as unclean",
+        file: "status/src/node/state.rs",
+        place: "«!must_end && expected == \"down\"» =>",
+        wrong: "!must_end && expected == \"down\" && !is_member",
+    },
+    Trap {
+        name: "the DC waits for the CIB of a node from an earlier join",
+        file: "controller/src/join.rs",
+        place: "abandon(|call| «matches!(call, Call::Synchronize(_))»)",
+        wrong: "false",
+    },
+    Trap {
+        name: "a restarted controller does not wait for others that crashed with it",
+        file: "controller/src/membership.rs",
+        place: "«controller.await_unseen(members)»;",
+        wrong: "()",
+    },
+    Trap {
+        name: "a node that joins during an election gets no vote",
+        file: "peers/src/election.rs",
+        place: "if «has_new» &&",
+        wrong: "false",
+    },
+    Trap {
+        name: "the result of a recurring operation counts as late",
+        file: "controller/src/transition/events.rs",
+        place: "«outcome.status == ExecStatus::Cancelled»",
+        wrong: "true",
+    },
+    Trap {
+        name: "the actions of a lost node do not fail",
+        file: "controller/src/membership.rs",
+        place: "«self.fail_actions_on(&id.to_string(), \"the node is offline\")»;",
+        wrong: "()",
+    },
+    Trap {
+        name: "requests stay open when the fencer dies",
+        file: "controller/src/fencing.rs",
+        place: "«controller.fencing.open.remove(&number)» else",
+        wrong: "controller.fencing.open.remove(&number).filter(|_| result.is_some())",
+    },
+    Trap {
+        name: "the history is not ordered by the numbers of calls",
+        file: "status/src/history/entry.rs",
+        place: "if «unsorted.len() < 2» {",
+        wrong: "true",
+    },
+];
+
+impl Trap {
+    /// Returns the text of the file with a choice between the wrong expression and the right one.
+    fn insert(&self, text: &str) -> Result<String> {
+        let Trap { name, file, place, wrong } = self;
+        let right = place.replace(['«', '»'], "");
+        if text.matches(&right).count() != 1 {
+            return Err(format!("{SOURCES}/{file} does not have `{right}` exactly once: adapt the trap `{name}`"));
+        }
+        let choice = format!("(if std::env::var({VARIABLE:?}).as_deref() == Ok({name:?}) {{ {wrong} }} else {{ ");
+        Ok(text.replace(&right, &place.replace('«', &choice).replace('»', " })")))
+    }
+
+    /// Runs seeds with the mistake. Returns the first violation, whose seed passes without the mistake.
+    fn find_violation(&self, simulation: &Path) -> Result<String> {
+        let mut command = Command::new(simulation);
+        command.args(["seeds", "0", SEEDS]).env(VARIABLE, self.name).stdout(Stdio::piped()).stderr(Stdio::null());
+        let mut child = command.spawn().map_err(|error| format!("{}: {error}", simulation.display()))?;
+        let mut lines = child.stdout.take().into_iter().flat_map(|output| BufReader::new(output).lines());
+        let violation = lines.find_map(|line| line.ok().filter(|line| line.starts_with("seed ")));
+        let _ignored = child.kill().and_then(|()| child.wait()); // it may have ended
+        let violation = violation.ok_or_else(|| format!("{SEEDS} seeds violate no guarantee"))?;
+        let seed = violation.split(' ').nth(1).unwrap_or_default();
+        run::output(Command::new(simulation).args(["seeds", seed, "1"]))
+            .map_err(|_| format!("seed {seed} also fails without the mistake"))?;
+        Ok(violation)
+    }
+}
+
+/// Tries the mistakes whose names contain `only`. Returns an error if one is not noticed.
+pub(crate) fn traps(only: &str) -> Result<()> {
+    let folder = layout::target()?.join("traps");
+    let copy = "rm -rf \"$0/src\" && mkdir -p \"$0\" && cp -a Cargo.toml Cargo.lock fuzz src \"$0\"";
+    run::run(Command::new("sh").current_dir(layout::root()).args(["-c", copy]).arg(&folder))?;
+    for trap in &TRAPS {
+        let path = folder.join(SOURCES).join(trap.file);
+        let failed = |error| format!("{}: {error}", path.display());
+        fs::write(&path, trap.insert(&fs::read_to_string(&path).map_err(failed)?)?).map_err(failed)?;
+    }
+    let mut cargo = run::cargo();
+    cargo.current_dir(&folder).env("RUSTFLAGS", "--cap-lints allow");
+    run::run(cargo.args(["build", "--profile", "fuzz", "--package", "pacemaker-sim", "--target-dir", "target"]))?;
+    let mut tally = Tally::default();
+    for trap in TRAPS.iter().filter(|trap| trap.name.contains(only)) {
+        match trap.find_violation(&folder.join("target/fuzz/pacemaker-sim")) {
+            Ok(violation) => tally.pass(&format!("{}: {violation}", trap.name)),
+            Err(reason) => tally.fail(&format!("{}: {reason}", trap.name)),
+        }
+    }
+    tally.close()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_trap_has_its_place_in_the_sources() {
+        for trap in &TRAPS {
+            let text = fs::read_to_string(layout::root().join(SOURCES).join(trap.file)).expect(trap.file);
+            assert_eq!(trap.insert(&text).err(), None);
+        }
+    }
+}
