@@ -24,3 +24,14 @@ pub fn scheduler_cases(temporary: &str) -> Option<PathBuf> {
     }
     Some(folder)
 }
+
+/// Removes all attributes with a name from the text of a graph, because their values may differ.
+pub fn without_attribute(text: &str, name: &str) -> String {
+    let start = format!("{name}=\"");
+    let (mut kept, mut rest) = (String::new(), text);
+    while let Some((before, after)) = rest.split_once(&start) {
+        kept += before;
+        rest = after.split_once('"').map_or("", |(_, rest)| rest);
+    }
+    kept + rest
+}

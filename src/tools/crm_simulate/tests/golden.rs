@@ -19,7 +19,7 @@ use std::{
     path::{Path, PathBuf},
     process::{Command, ExitCode},
 };
-use testkit::scheduler_cases::scheduler_cases;
+use testkit::scheduler_cases::{scheduler_cases, without_attribute};
 
 /// Times for which cases are planned.
 const DATES: [(&str, &str); 4] = [
@@ -204,17 +204,7 @@ fn squeeze(line: &str) -> String {
 
 /// Removes attributes that may differ.
 fn without_versions(text: &str) -> String {
-    let mut text = text.to_owned();
-    for name in ["crm_feature_set=\"", "batch-limit=\""] {
-        let mut rest = text.as_str();
-        let mut kept = String::new();
-        while let Some((before, after)) = rest.split_once(name) {
-            kept += before;
-            rest = after.split_once('"').map_or("", |(_, rest)| rest);
-        }
-        text = kept + rest;
-    }
-    text
+    without_attribute(&without_attribute(text, "crm_feature_set"), "batch-limit")
 }
 
 /// Returns the first lines that differ.

@@ -35,6 +35,8 @@ pub struct Scores {
     events: Arc<Vec<Option<NodeId>>>,
     /// Number of copies since the last addition.
     copies: usize,
+    /// Nodes that were removed, in this order.
+    removed: Vec<NodeId>,
 }
 
 impl PartialEq for Scores {
@@ -48,7 +50,7 @@ impl FromIterator<(NodeId, Entry)> for Scores {
         let nodes: Vec<(NodeId, Entry)> = nodes.into_iter().collect();
         let mut entries = vec![None; nodes.iter().map(|(node, _)| node.index() + 1).max().unwrap_or(0)];
         nodes.iter().for_each(|(node, entry)| entries[node.index()] = Some(*entry));
-        Scores { entries, events: Arc::new(nodes.iter().map(|(node, _)| Some(*node)).collect()), copies: 0 }
+        Scores { entries, events: Arc::new(nodes.iter().map(|(node, _)| Some(*node)).collect()), ..Scores::default() }
     }
 }
 
@@ -84,8 +86,8 @@ impl Scores {
 
     /// Removes a node's entry.
     pub fn remove(&mut self, node: NodeId) {
-        if let Some(entry) = self.entries.get_mut(node.index()) {
-            *entry = None;
+        if self.entries.get_mut(node.index()).and_then(Option::take).is_some() {
+            self.removed.push(node);
         }
     }
 
@@ -127,8 +129,6 @@ impl Scores {
     /// ids.
     #[must_use]
     pub fn in_table_order<'a>(&self, id: impl Fn(NodeId) -> &'a str) -> Vec<NodeId> {
-        let mut order = table_order(&self.events, self.copies, id);
-        order.retain(|node| self.get(*node).is_some());
-        order
+        table_order(&self.events, self.copies, &self.removed, id)
     }
 }

@@ -1,7 +1,7 @@
 //! The order in which GLib goes through a hash table.
 //!
 //! The reference takes the first of several equally good nodes from such a table, and shows capacities in this order. It depends
-//! on the hashes of the keys, on the size that the table had while it grew, and on how often it was copied.
+//! on the hashes of the keys, on the size that the table had while it grew or shrank, and on how often it was copied.
 
 use crate::NodeId;
 use std::collections::BTreeMap;
@@ -14,6 +14,8 @@ const PRIMES: [u32; 14] = [7, 13, 31, 61, 127, 251, 509, 1021, 2039, 4093, 8191,
 /// A hash table that only knows where its keys are.
 struct Table<K> {
     buckets: Vec<Option<(u32, K)>>,
+    /// Number of buckets in use. The list is longer while the table shrinks.
+    size: usize,
     count: usize,
 }
 
@@ -25,13 +27,16 @@ fn hash(key: &str) -> u32 {
 }
 
 impl<K: Copy> Table<K> {
-    fn new() -> Table<K> {
-        Table { buckets: vec![None; BUCKETS_MIN], count: 0 }
+    /// Creates a table into which keys were inserted one after the other.
+    fn of(keys: &[K], hash: &impl Fn(K) -> u32) -> Table<K> {
+        let mut table = Table { buckets: vec![None; BUCKETS_MIN], size: BUCKETS_MIN, count: 0 };
+        keys.iter().for_each(|key| table.insert(hash(*key), *key));
+        table
     }
 
     /// Returns the bucket in which the search for a hash begins.
     fn first_bucket(&self, hash: u32) -> usize {
-        let size = self.buckets.len().trailing_zeros() - BUCKETS_MIN.trailing_zeros();
+        let size = self.size.trailing_zeros() - BUCKETS_MIN.trailing_zeros();
         let prime = PRIMES[(size as usize).min(PRIMES.len() - 1)];
         (hash.wrapping_mul(11) % prime) as usize
     }
@@ -43,7 +48,7 @@ impl<K: Copy> Table<K> {
             if is_free(bucket) {
                 break;
             }
-            bucket = (bucket + step) & (self.buckets.len() - 1);
+            bucket = (bucket + step) & (self.size - 1);
         }
         bucket
     }
@@ -52,16 +57,28 @@ impl<K: Copy> Table<K> {
         let bucket = self.find(hash, |bucket| self.buckets[bucket].is_none());
         self.buckets[bucket] = Some((hash, key));
         self.count += 1;
-        if self.buckets.len() <= self.count + self.count / 16 {
-            self.grow();
+        if self.size <= self.count + self.count / 16 {
+            self.resize();
         }
     }
 
-    /// Enlarges the table. Each key moves to its new bucket, and the one that was there moves next.
-    fn grow(&mut self) {
-        let old_size = self.buckets.len();
+    fn remove(&mut self, is_meant: impl Fn(K) -> bool) {
+        let Some(bucket) = self.buckets.iter_mut().find(|bucket| bucket.is_some_and(|(_, key)| is_meant(key))) else {
+            return;
+        };
+        *bucket = None;
+        self.count -= 1;
+        if self.size > BUCKETS_MIN && self.size > 4 * self.count {
+            self.resize();
+        }
+    }
+
+    /// Adapts the size to the number of keys. Each key moves to its new bucket, and the one that was there moves next.
+    fn resize(&mut self) {
+        let old_size = self.size;
         let needed = self.count * 1333 / 1000;
-        self.buckets.resize((needed + 1).next_power_of_two().max(BUCKETS_MIN), None);
+        self.size = (needed + 1).next_power_of_two().max(BUCKETS_MIN);
+        self.buckets.resize(self.size.max(old_size), None);
         let mut is_settled = vec![false; self.buckets.len()];
         for bucket in 0..old_size {
             if is_settled[bucket] {
@@ -74,6 +91,7 @@ impl<K: Copy> Table<K> {
                 moving = self.buckets[target].replace((hash, key));
             }
         }
+        self.buckets.truncate(self.size);
     }
 
     fn keys(&self) -> Vec<K> {
@@ -83,9 +101,7 @@ impl<K: Copy> Table<K> {
 
 /// Returns the keys in the order of a table into which they were inserted one after the other.
 fn order_after<K: Copy>(keys: &[K], hash: &impl Fn(K) -> u32) -> Vec<K> {
-    let mut table = Table::new();
-    keys.iter().for_each(|key| table.insert(hash(*key), *key));
-    table.keys()
+    Table::of(keys, hash).keys()
 }
 
 /// Returns names with their values in the order in which the reference shows them.
@@ -96,8 +112,13 @@ pub fn in_hash_order<V>(values: &BTreeMap<String, V>) -> Vec<(&str, &V)> {
 }
 
 /// Returns the nodes in the order of a table. `events` are its insertions, and `None` for each time that it was copied in
-/// between. After the last insertion, it was copied `copies` times.
-pub(crate) fn table_order<'a>(events: &[Option<NodeId>], copies: usize, id: impl Fn(NodeId) -> &'a str) -> Vec<NodeId> {
+/// between. After the last insertion, it was copied `copies` times, and then lost the nodes in `removed`.
+pub(crate) fn table_order<'a>(
+    events: &[Option<NodeId>],
+    copies: usize,
+    removed: &[NodeId],
+    id: impl Fn(NodeId) -> &'a str,
+) -> Vec<NodeId> {
     let hash = |node| hash(id(node));
     let mut inserted = Vec::new();
     for event in events {
@@ -107,16 +128,17 @@ pub(crate) fn table_order<'a>(events: &[Option<NodeId>], copies: usize, id: impl
         }
     }
     // copies of copies repeat their orders sooner or later
-    let mut orders = vec![order_after(&inserted, &hash)];
-    while orders.len() <= copies {
+    let (mut orders, mut last) = (vec![inserted], copies);
+    while orders.len() <= last {
         let next = order_after(&orders[orders.len() - 1], &hash);
-        if let Some(first) = orders.iter().position(|order| *order == next) {
-            let period = orders.len() - first;
-            return orders.swap_remove(first + (copies - first) % period);
+        match orders.iter().position(|order| *order == next) {
+            Some(first) => last = first + (copies - first) % (orders.len() - first),
+            None => orders.push(next),
         }
-        orders.push(next);
     }
-    orders.swap_remove(copies)
+    let mut table = Table::of(&orders[last], &hash);
+    removed.iter().for_each(|node| table.remove(|key| key == *node));
+    table.keys()
 }
 
 #[cfg(test)]
@@ -128,7 +150,7 @@ mod tests {
         let ids: Vec<String> = (1..=10).map(|number| format!("pcmk-{number}")).collect();
         let events: Vec<Option<NodeId>> = (0..10).map(NodeId::new).collect();
         let order = |copies| {
-            let order = table_order(&events, copies, |node| &ids[node.index()]);
+            let order = table_order(&events, copies, &[], |node| &ids[node.index()]);
             order.into_iter().map(|node| node.index() + 1).collect::<Vec<_>>()
         };
         // these orders are from GLib 2.74
