@@ -12,7 +12,8 @@ const SEEDS: u64 = 40;
 const BUG_SEEDS: u64 = 40;
 
 /// Seeds that violated a guarantee in the past on the real corosync, with the cause.
-const FIXED_ON_REAL: [u64; 5] = [
+const FIXED_ON_REAL: [u64; 6] = [
+    6875, // the DC waited for results of a controller that had been replaced without a change of the group
     25,   // a DC waited for the CIB of a node from an earlier join
     296,  // a node that returned during an election never got the vote
     396,  // a restarted controller had a node fenced whose controller had crashed just before

@@ -108,6 +108,10 @@ impl Controller {
         if self.is_voting() {
             return;
         }
+        // corosync can report a new process before the end of the old one, and the group then shows no change
+        if let Some((id, _)) = self.peers.find(from).filter(|(_, peer)| peer.progress == Progress::Confirmed) {
+            self.fail_actions_on(&id.to_string(), "its controller was restarted");
+        }
         if let Some(peer) = self.peers.find_mut(from) {
             peer.progress = Progress::None;
         }
