@@ -37,6 +37,8 @@ impl Controller {
             None
         };
         if let Some(reason) = refusal {
+            // a DC that does not know about the stop would order this start again and again
+            self.repeat_stop_request();
             return self.refuse_operation(operation, reason);
         }
         if matches!(operation.task.as_str(), "reload" | "reload-agent") {
