@@ -12,13 +12,16 @@ const SEEDS: u64 = 40;
 const BUG_SEEDS: u64 = 40;
 
 /// Seeds that violated a guarantee in the past on the real corosync, with the cause.
-const FIXED_ON_REAL: [u64; 6] = [
-    6875, // the DC waited for results of a controller that had been replaced without a change of the group
-    25,   // a DC waited for the CIB of a node from an earlier join
-    296,  // a node that returned during an election never got the vote
-    396,  // a restarted controller had a node fenced whose controller had crashed just before
-    1928, // the correction of a restarted attribute daemon's value replaced a newer one
-    994,  // the DCs of two partitions both counted a failure when these merged
+const FIXED_ON_REAL: [u64; 9] = [
+    12365, // a node that was lost before it had answered the offer to join counted as stopped
+    15899, // a DC that had missed a node's request to stop ordered starts there for ever
+    16664, // the same
+    6875,  // the DC waited for results of a controller that had been replaced without a change of the group
+    25,    // a DC waited for the CIB of a node from an earlier join
+    296,   // a node that returned during an election never got the vote
+    396,   // a restarted controller had a node fenced whose controller had crashed just before
+    1928,  // the correction of a restarted attribute daemon's value replaced a newer one
+    994,   // the DCs of two partitions both counted a failure when these merged
 ];
 
 /// The same on the model.

@@ -159,8 +159,8 @@ impl Controller {
         self.delete(format!("all state for node {host}"), all, options);
     }
 
-    /// Writes the state of some nodes. A lost node only gets one if a controller has written one before. Otherwise, it has to be
-    /// fenced before others start what may run there.
+    /// Writes the state of some nodes. A node whose state is unknown only gets one if a controller has written one before.
+    /// Otherwise, it has to join or be fenced before others start what may run there.
     pub(crate) fn write_states(&mut self, nodes: &[u32], fields: Fields, origin: &str) {
         let is_known = |id: &&u32| self.peers.0.get(id).is_some_and(Peer::has_known_state);
         let (known, lost): (Vec<u32>, Vec<u32>) = nodes.iter().partition(is_known);

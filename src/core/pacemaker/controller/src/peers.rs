@@ -44,9 +44,10 @@ impl Peer {
         self.is_member && self.is_online
     }
 
-    /// Returns whether this controller knows the node's state. Of a lost node, only the CIB says whether it had stopped cleanly.
+    /// Returns whether this controller knows the node's state. Of a lost node, only the CIB says whether it had stopped cleanly. A
+    /// controller that has not answered an offer yet may run resources.
     pub(crate) fn has_known_state(&self) -> bool {
-        self.is_member || self.is_online || self.expected == Some("down")
+        if self.is_online { self.expected.is_some() } else { self.is_member || self.expected == Some("down") }
     }
 
     /// Returns the word for the node's membership in messages and alerts.
