@@ -50,7 +50,7 @@ const TRAPS: [Trap; 14] = [
     Trap {
         name: "a node that is lost before it has joined is not fenced",
         file: "controller/src/peers.rs",
-        place: "«self.is_member || self.expected == Some(\"down\")»",
+        place: "«!may_run_resources && (self.is_member || self.is_online || self.expected == Some(\"down\"))»",
         wrong: "true",
     },
     Trap {

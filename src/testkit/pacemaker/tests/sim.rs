@@ -12,7 +12,8 @@ const SEEDS: u64 = 40;
 const BUG_SEEDS: u64 = 40;
 
 /// Seeds that violated a guarantee in the past on the real corosync, with the cause.
-const FIXED_ON_REAL: [u64; 9] = [
+const FIXED_ON_REAL: [u64; 10] = [
+    20488, // a node whose controller died before it had joined counted as stopped
     12365, // a node that was lost before it had answered the offer to join counted as stopped
     15899, // a DC that had missed a node's request to stop ordered starts there for ever
     16664, // the same

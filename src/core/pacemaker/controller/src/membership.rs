@@ -33,7 +33,7 @@ impl Controller {
                 let is_named = controller.peers.0.get(&host.node).is_some_and(|peer| !peer.name.is_empty());
                 let peer = controller.peers.learn(host);
                 let has_appeared = !std::mem::replace(&mut peer.is_online, true);
-                peer.was_seen = true;
+                (peer.was_seen, peer.had_controller) = (true, true);
                 if has_appeared {
                     (peer.expected, peer.is_leaving) = (None, false);
                 }

@@ -30,6 +30,8 @@ pub(crate) struct Peer {
     pub(crate) is_online: bool,
     /// Whether it was there at any time. Others are only in the configuration.
     pub(crate) was_seen: bool,
+    /// Whether its controller was in the group at any time.
+    pub(crate) had_controller: bool,
     pub(crate) progress: Progress,
     /// What the node should be: `member`, `down`, `pending` or `nack`. `None` before anything is known. `down` means that nothing
     /// runs there.
@@ -45,9 +47,10 @@ impl Peer {
     }
 
     /// Returns whether this controller knows the node's state. Of a lost node, only the CIB says whether it had stopped cleanly. A
-    /// controller that has not answered an offer yet may run resources.
+    /// node whose controller has not answered an offer may run resources, also if that controller has died since.
     pub(crate) fn has_known_state(&self) -> bool {
-        if self.is_online { self.expected.is_some() } else { self.is_member || self.expected == Some("down") }
+        let may_run_resources = self.had_controller && self.expected.is_none();
+        !may_run_resources && (self.is_member || self.is_online || self.expected == Some("down"))
     }
 
     /// Returns the word for the node's membership in messages and alerts.
