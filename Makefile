@@ -7,7 +7,7 @@
 #   make sim             simulates clusters with faults, and fencers alone; SEEDS=1000: number of seeds; FROM=0: the first seed
 #                        TRACE=1: prints every event of the seed FROM; FIGURES=1: measures the cost of forming rings instead
 #   make traps           puts known mistakes into a copy of the sources; the simulation must notice each
-#                        ONLY=election: only those whose names contain this text
+#                        ONLY=quorum: only those whose names contain this text
 #   make compare         runs only the C programs and Debian's tools, on the staged files; ONLY=cpg: the programs of one folder
 #   make fuzz            runs the fuzzers; TARGET=totem_ring: only one target; SECONDS=20: the time for each target
 #   make clusters        runs clusters of the reference and Systole with all faults, a build for arm64, and the soak test: about

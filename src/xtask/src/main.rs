@@ -153,7 +153,7 @@ enum Task {
     Sim(sim::Seeds),
     /// Puts known mistakes into a copy of the sources, and checks that the simulation notices each.
     Traps {
-        /// Try only the mistakes whose names contain this text, such as `election`.
+        /// Try only the mistakes whose names contain this text, such as `quorum`.
         #[arg(long, default_value = "")]
         only: String,
     },

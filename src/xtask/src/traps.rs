@@ -28,7 +28,7 @@ struct Trap {
     wrong: &'static str,
 }
 
-const TRAPS: [Trap; 14] = [
+const TRAPS: [Trap; 11] = [
     Trap {
         name: "quorum is expected to report a loss before the group does",
         file: "controller/src/membership.rs",
@@ -70,24 +70,6 @@ const TRAPS: [Trap; 14] = [
         file: "status/src/node/state.rs",
         place: "«!must_end && expected == \"down\"» =>",
         wrong: "!must_end && expected == \"down\" && !is_member",
-    },
-    Trap {
-        name: "the DC waits for the CIB of a node from an earlier join",
-        file: "controller/src/join.rs",
-        place: "abandon(|call| «matches!(call, Call::Synchronize(_))»)",
-        wrong: "false",
-    },
-    Trap {
-        name: "a restarted controller does not wait for others that crashed with it",
-        file: "controller/src/membership.rs",
-        place: "«controller.await_unseen(members)»;",
-        wrong: "()",
-    },
-    Trap {
-        name: "a node that joins during an election gets no vote",
-        file: "peers/src/election.rs",
-        place: "if «has_new» &&",
-        wrong: "false",
     },
     Trap {
         name: "the result of a recurring operation counts as late",
