@@ -14,7 +14,7 @@ use std::{
 /// The variable with the name of the mistake to make.
 const VARIABLE: &str = "SYSTOLE_TRAP";
 /// Number of seeds within which a mistake must be noticed.
-const SEEDS: &str = "500";
+const SEEDS: &str = "2000";
 /// The folder of the files that the mistakes name.
 const SOURCES: &str = "src/core/pacemaker";
 
@@ -28,7 +28,7 @@ struct Trap {
     wrong: &'static str,
 }
 
-const TRAPS: [Trap; 11] = [
+const TRAPS: [Trap; 13] = [
     Trap {
         name: "quorum is expected to report a loss before the group does",
         file: "controller/src/membership.rs",
@@ -50,7 +50,7 @@ const TRAPS: [Trap; 11] = [
     Trap {
         name: "a node that is lost before it has joined is not fenced",
         file: "controller/src/peers.rs",
-        place: "«!may_run_resources && (self.is_member || self.is_online || self.expected == Some(\"down\"))»",
+        place: "«!self.is_unaccounted() && (self.is_member || self.is_online || self.expected == Some(\"down\"))»",
         wrong: "true",
     },
     Trap {
@@ -94,6 +94,18 @@ const TRAPS: [Trap; 11] = [
         file: "status/src/history/entry.rs",
         place: "if «unsorted.len() < 2» {",
         wrong: "true",
+    },
+    Trap {
+        name: "a join waits for the CIB of an earlier join",
+        file: "controller/src/join.rs",
+        place: "abandon(|call| «matches!(call, Call::Synchronize(_))»)",
+        wrong: "false",
+    },
+    Trap {
+        name: "a join misses the results from an election",
+        file: "controller/src/executor/results.rs",
+        place: "if «is_known && finished.operation.task != \"notify\"» {",
+        wrong: "is_known && !matches!(self.state, State::Electing | State::Pending)",
     },
 ];
 

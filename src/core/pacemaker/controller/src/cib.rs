@@ -179,10 +179,14 @@ impl Controller {
             let state = append_state(&mut status, root, id, &peer, fields, origin);
             // attribute daemons add nodes, too
             let path = format!("//{NODE_STATE}[@id='{id}'][@in_ccm]");
-            self.write(
-                "the state of a lost node",
-                modify(&path, status.extract(state), AS_LEADER | CallOptions::XPATH),
-            );
+            let options = AS_LEADER | CallOptions::XPATH;
+            if peer.is_unaccounted() && !peer.is_online {
+                // corosync may have reported the node before its controller. That state says that nothing runs there
+                let mut unclean = status.extract(state);
+                unclean.set_attribute(unclean.root(), "expected", "member");
+                self.write("the state of a lost node", modify(&format!("{path}[not(@expected)]"), unclean, options));
+            }
+            self.write("the state of a lost node", modify(&path, status.extract(state), options));
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Fencing: requests of the transition, and what all controllers learn about the fencing of nodes (`controld_fencing.c`, 2.1.5).
 
 use crate::{
-    Action, Alert, Controller, Now,
+    Action, Alert, Controller, Now, State,
     cib::{AS_LEADER, Fields},
     peers::Progress,
     transition::Next,
@@ -170,7 +170,10 @@ impl Controller {
         self.fencing.forget_failures(&target);
         let is_leader = self.leader.as_ref().is_none_or(|(leader, _)| leader.eq_ignore_ascii_case(&target));
         if let Some(peer) = self.peers.find_mut(&target) {
-            (peer.progress, peer.expected) = (Progress::None, Some("down"));
+            // a controller that is there may be the next one already, and only the DC will see it join
+            if !peer.is_online {
+                peer.expected = Some("down");
+            }
             if is_leader {
                 self.log(Level::Notice, FUNCTION, format!("Fencing target {target} was our leader"));
                 self.fencing.former_leaders.push(target);
@@ -194,6 +197,7 @@ impl Controller {
             return self.record_fenced_remote(&node);
         }
         let Some(peer) = self.peers.find_mut(host) else { return };
+        let was_joining = !matches!(peer.progress, Progress::None | Progress::Confirmed);
         (peer.progress, peer.expected) = (Progress::None, Some("down"));
         let Some((id, _)) = self.peers.find(host) else { return };
         self.write_states(
@@ -202,5 +206,9 @@ impl Controller {
             "send_stonith_update",
         );
         self.delete_state(host, AS_LEADER);
+        // the node can be back before the result arrives
+        if was_joining && matches!(self.state, State::Integrating | State::Finalizing) {
+            self.offer_to_new();
+        }
     }
 }

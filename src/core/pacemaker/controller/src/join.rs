@@ -109,7 +109,7 @@ impl Controller {
             return;
         }
         // corosync can report a new process before the end of the old one, and the group then shows no change
-        if let Some((id, _)) = self.peers.find(from).filter(|(_, peer)| peer.progress == Progress::Confirmed) {
+        if let Some((id, _)) = self.peers.find(from) {
             self.fail_actions_on(&id.to_string(), "its controller was restarted");
         }
         if let Some(peer) = self.peers.find_mut(from) {

@@ -46,11 +46,14 @@ impl Peer {
         self.is_member && self.is_online
     }
 
-    /// Returns whether this controller knows the node's state. Of a lost node, only the CIB says whether it had stopped cleanly. A
-    /// node whose controller has not answered an offer may run resources, also if that controller has died since.
+    /// Returns whether its controller was there, but has not answered an offer of this one. It may run another DC's resources.
+    pub(crate) fn is_unaccounted(&self) -> bool {
+        self.had_controller && self.expected.is_none()
+    }
+
+    /// Returns whether this controller knows the node's state. Of a lost node, only the CIB says whether it had stopped cleanly.
     pub(crate) fn has_known_state(&self) -> bool {
-        let may_run_resources = self.had_controller && self.expected.is_none();
-        !may_run_resources && (self.is_member || self.is_online || self.expected == Some("down"))
+        !self.is_unaccounted() && (self.is_member || self.is_online || self.expected == Some("down"))
     }
 
     /// Returns the word for the node's membership in messages and alerts.

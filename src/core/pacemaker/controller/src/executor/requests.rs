@@ -43,8 +43,13 @@ impl Controller {
             host: Some(header.sender.to_owned()).filter(|sender| !is_of_leader && !sender.is_empty()),
         };
         if is_of_leader && !self.is_led_by(header.sender) {
-            let text = format!("Ignoring {operation} from {}, which is not the DC", header.sender);
-            return self.log(Level::Warning, FUNCTION, text);
+            let text = format!("Refusing {operation} from {}, which is not the DC", header.sender);
+            self.log(Level::Warning, FUNCTION, text);
+            // the sender may win the election that is in progress, and would then wait for the result
+            if let Some(operation) = self.read_operation(message, data, operation) {
+                self.refuse_operation(operation, "Ordered by a node that is not the DC");
+            }
+            return;
         }
         match (header.task, operation) {
             (task::FAIL, _) => self.fail_resource(&asker, message, data),
