@@ -1,9 +1,11 @@
 //! Test doubles for a core's environment: a host for one service, a shell for a whole engine, a system to read corosync.conf
-//! on, schemas for a CIB, and a network for links.
+//! on, a CIB and its schemas, and a network for links.
 //!
 //! This crate depends on cores only, so that any core's tests can use it. Special cases belong in the tests.
 #![forbid(unsafe_code)]
 
+#[cfg(feature = "cib")]
+pub mod cib;
 #[cfg(feature = "config")]
 pub mod conf;
 mod files;

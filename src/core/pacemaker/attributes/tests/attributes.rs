@@ -161,6 +161,25 @@ fn a_restarted_daemon_keeps_the_values_of_its_node() {
 }
 
 #[test]
+fn a_value_that_is_set_right_after_a_restart_stays() {
+    for victim in 0..3 {
+        let mut group = Group::new(3);
+        let name = group.name(victim).to_owned();
+        group.request(victim, &update("state", "stored"));
+        let late = Change { task: Some(Task::UpdateBoth), dampening: Some("60s".to_owned()), ..update("state", "old") };
+        group.request(victim, &late);
+        group.kill(victim);
+        group.settle();
+        // the others will correct the value from the CIB, but a client is faster
+        group.restart(victim, true);
+        group.request(victim, &update("state", "new"));
+        group.pass_seconds(61);
+        assert_eq!(group.values("state", &name), ["new"; 3], "on {name}");
+        assert_eq!(group.stored(&name, "state"), Some("new"), "on {name}");
+    }
+}
+
+#[test]
 fn a_node_that_starts_has_no_old_values() {
     let mut group = Group::new(3);
     group.request(0, &update("a", "1"));

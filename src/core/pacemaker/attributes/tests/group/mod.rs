@@ -2,15 +2,15 @@
 //! order.
 
 use core_attributes::{Action, Attributes, is_relevant, own_values_query, status_queries, values_in, wipe};
-use core_cib::{Answer, Cib, Origin, Request, Versioning};
+use core_cib::Cib;
 use core_messages::{
     attributes::{self, Change, Failures, Task},
-    cib::{self, CallOptions, Command, Operation},
+    cib::{CallOptions, Command, Operation},
 };
 use core_peers::{Host, election::Clocks};
 use core_xml::{Document, Form, Limits};
 use std::{collections::VecDeque, time::Duration};
-use test_doubles::AnySchema;
+use test_doubles::cib;
 
 /// Creates a request for a value of the local node.
 pub(crate) fn update(name: &str, value: &str) -> Change {
@@ -89,31 +89,11 @@ impl Group {
 
     /// Makes a change of the CIB and notifies the daemons, as the CIB manager does.
     fn change_cib(&mut self, command: &Command) -> bool {
-        let request = Request {
-            operation: Operation::named(&command.operation).unwrap(),
-            section: command.section.as_deref(),
-            options: command.options,
-            data: command.data.as_ref().map(|data| (data, data.root())),
-            digest: None,
-            origin: Origin::default(),
-            access: None,
-            newest_schema: None,
-        };
-        let Ok(change) = self.cib.change(&request, Versioning::Managed, &AnySchema) else { return false };
-        if let Some(patch) = change.patch {
-            let notification = cib::change(self.cib.document(), &command.document(1, ""), 0, None, &patch);
-            if is_relevant(&notification) {
-                self.members.iter_mut().for_each(|member| member.inbox.push_back(Event::CibChanged));
-            }
+        let Ok(notification) = cib::change(&mut self.cib, command) else { return false };
+        if notification.is_some_and(|notification| is_relevant(&notification)) {
+            self.members.iter_mut().for_each(|member| member.inbox.push_back(Event::CibChanged));
         }
         true
-    }
-
-    fn query(&self, command: &Command) -> Option<Document> {
-        match self.cib.query(command.section.as_deref(), command.options).ok()? {
-            Answer::Element(node) => Some(self.cib.document().extract(node)),
-            Answer::Made(document) => Some(document),
-        }
     }
 
     /// Reports the members of each partition.
@@ -139,7 +119,7 @@ impl Group {
         let host = self.members[index].host.clone();
         let mut recovered = None;
         if is_respawned {
-            let found = self.query(&own_values_query(&host.name).unwrap());
+            let found = cib::query(&self.cib, &own_values_query(&host.name).unwrap());
             recovered = Some(found.map(|found| values_in(&found, found.root(), &host.name)).unwrap_or_default());
         } else {
             self.change_cib(&wipe(&host.name).unwrap());
@@ -236,7 +216,7 @@ impl Group {
                         self.with(index, |daemon, clocks| daemon.written(&name, result, clocks));
                     }
                     Event::CibChanged => {
-                        let [values, nodes] = queries.each_ref().map(|command| self.query(command));
+                        let [values, nodes] = queries.each_ref().map(|command| cib::query(&self.cib, command));
                         self.with(index, |daemon, clocks| {
                             daemon.begin_status();
                             daemon.handle_status(values.as_ref(), nodes.as_ref(), clocks);

@@ -1,0 +1,192 @@
+//! Three controllers that share one CIB. A test decides what corosync reports and when, so it can choose the order of events that
+//! the simulation only finds by chance. Nodes have the numbers 1 to 3, and the lowest one wins elections.
+
+use core_cib::Cib;
+use core_controller::{Action, Controller, Now, Settings, State};
+use core_messages::{
+    attributes::changes_in,
+    cib::{Command, Operation},
+};
+use core_peers::{Host, election::Clocks};
+use core_status::{Input, Status};
+use core_values::DateTime;
+use core_xml::{Document, Limits};
+use std::{
+    collections::{BTreeMap, BTreeSet, VecDeque},
+    time::Duration,
+};
+use test_doubles::cib;
+
+pub(crate) const ALL: [u32; 3] = [1, 2, 3];
+
+pub(crate) struct Cluster {
+    controllers: BTreeMap<u32, Controller>,
+    cib: Cib,
+    now: Duration,
+    /// What controllers have requested, and has not happened yet.
+    actions: VecDeque<(u32, Action)>,
+    /// Nodes that get no messages.
+    pub(crate) deaf: BTreeSet<u32>,
+    /// Whether a request to send the CIB to all nodes stays without an answer.
+    pub(crate) loses_synchronization: bool,
+    /// The last question to the scheduler: its reference and its CIB.
+    pub(crate) question: Option<(String, Document)>,
+    /// Names of the attributes that controllers have set.
+    pub(crate) attributes: Vec<String>,
+}
+
+pub(crate) fn hosts(nodes: &[u32]) -> Vec<Host> {
+    nodes.iter().map(|node| Host { node: *node, name: format!("n{node}") }).collect()
+}
+
+pub(crate) fn parse(text: &str) -> Document {
+    Document::parse(text, Limits::default()).unwrap()
+}
+
+impl Cluster {
+    /// Creates a cluster in which nothing runs, and whose CIB has no status.
+    pub(crate) fn new() -> Cluster {
+        Cluster {
+            controllers: BTreeMap::new(),
+            cib: Cib::empty("pacemaker-3.9", 1),
+            now: Duration::from_secs(100),
+            actions: VecDeque::new(),
+            deaf: BTreeSet::new(),
+            loses_synchronization: false,
+            question: None,
+            attributes: Vec::new(),
+        }
+    }
+
+    /// Creates a cluster of these nodes. Its DC waits for the scheduler.
+    pub(crate) fn of(nodes: &[u32]) -> Cluster {
+        let mut cluster = Cluster::new();
+        nodes.iter().for_each(|node| cluster.start(*node, false));
+        cluster.report_members(nodes);
+        cluster.report_controllers(nodes);
+        cluster.pass_seconds(21);
+        assert_eq!(cluster.state(nodes[0]), State::Planning);
+        cluster
+    }
+
+    fn now(&self, node: u32) -> Now {
+        let age = Duration::from_secs(u64::from(10 - node));
+        Now { clocks: Clocks { now: self.now, age }, epoch: self.now.as_secs().cast_signed() }
+    }
+
+    pub(crate) fn state(&self, node: u32) -> State {
+        self.controllers[&node].state()
+    }
+
+    /// Starts a controller, which replaces one that runs. Corosync does not report that yet.
+    pub(crate) fn start(&mut self, node: u32, is_restarted: bool) {
+        let id = format!("{node:036}");
+        let settings = Settings { id, nodes: hosts(&ALL), is_restarted, cores: 2, ..Settings::default() };
+        self.controllers.insert(node, Controller::new(hosts(&[node]).remove(0), settings, self.now(node)));
+        self.with(node, Controller::start);
+        self.settle();
+    }
+
+    /// Tells the controllers of some nodes that these nodes are corosync's members.
+    pub(crate) fn report_members(&mut self, nodes: &[u32]) {
+        for node in nodes {
+            self.with(*node, |controller, now| controller.handle_quorum(&hosts(nodes), nodes.len() > 1, now));
+        }
+        self.settle();
+    }
+
+    /// Tells the controllers of some nodes that they are the group.
+    pub(crate) fn report_controllers(&mut self, nodes: &[u32]) {
+        for node in nodes {
+            self.with(*node, |controller, now| controller.handle_group(&hosts(nodes), now));
+        }
+        self.settle();
+    }
+
+    /// Passes an event to a controller, if it runs. Its actions wait for [`Cluster::settle`].
+    pub(crate) fn with(&mut self, node: u32, event: impl FnOnce(&mut Controller, Now)) {
+        let now = self.now(node);
+        if let Some(controller) = self.controllers.get_mut(&node) {
+            event(controller, now);
+            self.actions.extend(controller.take_actions().into_iter().map(|action| (node, action)));
+        }
+    }
+
+    /// Carries out all actions, and those that follow from them. Executors and fencers never answer.
+    pub(crate) fn settle(&mut self) {
+        let mut count = 0;
+        while let Some((node, action)) = self.actions.pop_front() {
+            count += 1;
+            assert!(count < 10_000, "the controllers never stop");
+            match action {
+                Action::Send(to, message) => self.send(node, to.as_deref(), &message),
+                Action::Cib(number, command) => self.call_cib(node, number, &command),
+                Action::Plan(reference, input) => self.question = Some((reference, input)),
+                Action::SetAttributes(message) => {
+                    self.attributes.extend(changes_in(&message).into_iter().filter_map(|change| change.name));
+                }
+                _ => {}
+            }
+        }
+    }
+
+    fn send(&mut self, from: u32, to: Option<&str>, message: &Document) {
+        for host in hosts(&ALL) {
+            if !self.deaf.contains(&host.node) && !self.deaf.contains(&from) && to.is_none_or(|to| to == host.name) {
+                self.with(host.node, |controller, now| {
+                    controller.handle_peer(&format!("n{from}"), message.clone(), now);
+                });
+            }
+        }
+    }
+
+    fn call_cib(&mut self, node: u32, number: u32, command: &Command) {
+        let result = match Operation::named(&command.operation) {
+            Some(Operation::SyncToAll) if self.loses_synchronization => return,
+            Some(Operation::SyncToAll | Operation::Primary | Operation::Secondary) => Ok(None),
+            Some(Operation::Query) => Ok(cib::query(&self.cib, command)),
+            _ => self.change_cib(command).map(|()| None),
+        };
+        self.with(node, |controller, now| controller.cib_answered(number, result, now));
+    }
+
+    /// Changes the CIB and notifies all controllers.
+    pub(crate) fn change_cib(&mut self, command: &Command) -> Result<(), i32> {
+        if let Some(notification) = cib::change(&mut self.cib, command).map_err(|error| error.rc())? {
+            for node in ALL {
+                self.with(node, |controller, now| controller.handle_cib_event(&notification, now));
+            }
+        }
+        Ok(())
+    }
+
+    pub(crate) fn pass_seconds(&mut self, seconds: u64) {
+        for _ in 0..2 * seconds {
+            self.now += Duration::from_millis(500);
+            for node in ALL {
+                self.with(node, Controller::tick);
+                self.settle();
+            }
+        }
+    }
+
+    /// Gives the DC on node 1 a transition that starts a resource on node 2. The order waits for [`Cluster::settle`].
+    pub(crate) fn order_start(&mut self) {
+        let graph = parse(
+            "<transition_graph transition_id='0'><synapse id='0'><action_set>\
+             <rsc_op id='1' operation='start' operation_key='db_start_0' on_node='n2' on_node_uuid='2'>\
+             <primitive id='db' class='ocf' provider='test' type='Test'/><attributes CRM_meta_timeout='600000'/>\
+             </rsc_op></action_set><inputs/></synapse></transition_graph>",
+        );
+        let (reference, _) = self.question.take().expect("a question to the scheduler");
+        self.with(1, |controller, now| controller.planned(&reference, graph, "a file", now));
+        assert_eq!(self.state(1), State::Running);
+    }
+
+    /// Returns whether the scheduler's last input makes it fence a node.
+    pub(crate) fn is_unclean(&self, node: u32) -> bool {
+        let (_, input) = self.question.clone().expect("a question to the scheduler");
+        let status = Status::read(Input::new(input, DateTime::from_timestamp(0)));
+        status[status.find_node(&format!("n{node}")).expect("a known node")].unclean
+    }
+}

@@ -1,0 +1,163 @@
+//! Faults in the middle of elections, joins and transitions, each in one exact order of events.
+
+mod cluster;
+
+use cluster::{ALL, Cluster, hosts, parse};
+use core_agents::{ExecStatus, Outcome};
+use core_controller::State;
+use core_messages::{
+    cib::{CallOptions, Command, Operation},
+    fencer::Details,
+};
+
+/// Tells all controllers that a user's request has fenced node 3.
+fn report_fencing(cluster: &mut Cluster) {
+    let text = |text: &str| Some(text.to_owned());
+    let details = Details::new(Outcome::new(0, ExecStatus::Done).into());
+    let details = Details { target: text("n3"), action: text("reboot"), client_name: text("user"), ..details };
+    for node in ALL {
+        cluster.with(node, |controller, now| controller.handle_fencing(&details, now));
+    }
+    cluster.settle();
+}
+
+/// Returns a cluster of nodes 1 and 2 whose DC has made an offer to node 3, which does not get it.
+fn with_open_offer() -> Cluster {
+    let mut cluster = Cluster::of(&[1, 2]);
+    cluster.deaf.insert(3);
+    cluster.start(3, false);
+    cluster.report_members(&ALL);
+    cluster.report_controllers(&ALL);
+    assert_eq!(cluster.state(1), State::Integrating);
+    cluster
+}
+
+#[test]
+fn a_node_with_corosync_only_is_not_fenced() {
+    let mut cluster = Cluster::of(&[1, 2]);
+    for members in [&ALL[..], &[1, 2]] {
+        cluster.report_members(members);
+        // a join makes the DC ask the scheduler again
+        cluster.start(2, true);
+        assert!(!cluster.is_unclean(3), "members {members:?}");
+    }
+}
+
+#[test]
+fn a_node_that_is_lost_before_it_answers_the_offer_is_fenced() {
+    let orders = [Cluster::report_members, Cluster::report_controllers];
+    for (first, lost_first) in [(0, 0), (0, 1), (1, 0), (1, 1)] {
+        let mut cluster = Cluster::of(&[1, 2]);
+        cluster.deaf.insert(3);
+        orders[first](&mut cluster, &ALL);
+        orders[1 - first](&mut cluster, &ALL);
+        orders[lost_first](&mut cluster, &[1, 2]);
+        orders[1 - lost_first](&mut cluster, &[1, 2]);
+        assert_eq!(cluster.state(1), State::Planning);
+        assert!(cluster.is_unclean(3), "orders {first} and {lost_first}");
+    }
+}
+
+#[test]
+fn a_node_whose_controller_dies_before_it_answers_the_offer_is_fenced() {
+    let mut cluster = with_open_offer();
+    cluster.report_controllers(&[1, 2]);
+    cluster.pass_seconds(4);
+    assert!(cluster.is_unclean(3));
+}
+
+#[test]
+fn a_node_joins_that_is_back_before_the_result_of_its_fencing() {
+    let mut cluster = with_open_offer();
+    cluster.deaf.clear();
+    report_fencing(&mut cluster);
+    assert_eq!(cluster.state(3), State::Member);
+    assert_eq!(cluster.state(1), State::Planning);
+}
+
+#[test]
+fn a_late_result_of_fencing_does_not_make_the_next_dc_trust_the_node() {
+    let mut cluster = with_open_offer();
+    cluster.deaf.clear();
+    report_fencing(&mut cluster);
+    // node 3 has joined and may run resources. It is lost together with the DC
+    cluster.deaf.extend([1, 3]);
+    cluster.report_controllers(&[2]);
+    cluster.report_members(&[2]);
+    assert_eq!(cluster.state(2), State::Planning);
+    assert!(cluster.is_unclean(3));
+}
+
+#[test]
+fn the_dc_does_not_wait_for_an_order_that_arrives_during_an_election() {
+    let mut cluster = Cluster::of(&ALL);
+    // only node 2 has missed the DC for a moment
+    let all = hosts(&ALL);
+    cluster.order_start();
+    cluster.with(2, |controller, now| controller.handle_group(&all[1..], now));
+    cluster.with(2, |controller, now| controller.handle_group(&all, now));
+    cluster.settle();
+    assert_eq!(cluster.state(1), State::Planning);
+    assert_eq!(cluster.state(2), State::Member);
+}
+
+#[test]
+fn the_dc_does_not_wait_for_a_controller_that_was_replaced_unnoticed() {
+    let mut cluster = Cluster::of(&ALL);
+    cluster.order_start();
+    cluster.settle();
+    assert_eq!(cluster.state(1), State::Running);
+    cluster.start(2, true);
+    assert_eq!(cluster.state(1), State::Planning);
+    assert_eq!(cluster.state(2), State::Member);
+}
+
+#[test]
+fn a_join_does_not_wait_for_the_cib_of_an_earlier_one() {
+    let mut cluster = Cluster::of(&ALL);
+    cluster.loses_synchronization = true;
+    cluster.start(2, true);
+    assert_eq!(cluster.state(1), State::Finalizing);
+    cluster.loses_synchronization = false;
+    cluster.start(3, true);
+    assert_eq!(cluster.state(1), State::Planning);
+}
+
+#[test]
+fn a_restarted_dc_waits_for_a_controller_that_has_crashed_with_it() {
+    let mut cluster = Cluster::of(&ALL);
+    cluster.question = None;
+    cluster.deaf.insert(3);
+    cluster.start(1, true);
+    cluster.report_members(&ALL);
+    cluster.with(2, |controller, now| controller.handle_group(&hosts(&[2]), now));
+    cluster.report_controllers(&[1, 2]);
+    cluster.pass_seconds(2);
+    assert_eq!(cluster.state(1), State::Planning);
+    assert!(cluster.question.is_none());
+    cluster.pass_seconds(2);
+    assert!(cluster.is_unclean(3));
+}
+
+#[test]
+fn a_dc_only_counts_failures_on_nodes_that_have_joined_it() {
+    for (node, is_counted) in [(2, true), (3, false)] {
+        let mut cluster = Cluster::of(&[1, 2]);
+        let status = format!(
+            "<status><node_state id='{node}' uname='n{node}'><lrm id='{node}'><lrm_resources><lrm_resource id='db'>\
+             <lrm_rsc_op id='db_last_failure_0' operation_key='db_monitor_5000' op-status='0' rc-code='7' call-id='9' \
+             transition-key='1:1:0:{:036}'/></lrm_resource></lrm_resources></lrm></node_state></status>",
+            3
+        );
+        let command = Command {
+            operation: Operation::Modify.name().to_owned(),
+            section: Some("status".to_owned()),
+            data: Some(parse(&status)),
+            options: CallOptions::CAN_CREATE,
+            ..Command::default()
+        };
+        cluster.change_cib(&command).unwrap();
+        cluster.settle();
+        assert_eq!(cluster.attributes.iter().any(|name| name.starts_with("fail-count-db")), is_counted, "node {node}");
+    }
+}
