@@ -15,7 +15,7 @@ use std::{
 pub enum Rule {
     /// A resource that may run once never runs twice.
     Once,
-    /// Only nodes with quorum fence, and nobody fences a node that has stopped cleanly.
+    /// Only nodes with quorum fence outside their partition, and nobody fences a node that has stopped cleanly.
     Fencing,
     /// The death of daemons stops no resource and fences no node.
     Daemons,
@@ -52,6 +52,8 @@ pub(crate) struct Judge {
     violation: Option<(Rule, String)>,
     /// Nodes on which pacemaker has ended as a user wanted, and when.
     stopped: BTreeMap<usize, Duration>,
+    /// When a DC last requested the fencing of each node.
+    requested: BTreeMap<usize, Duration>,
     /// Whether only daemons die in this run.
     pub(crate) only_daemons: bool,
     pub(crate) fencings: usize,
@@ -151,9 +153,20 @@ impl Judge {
         }
     }
 
-    /// Judges that a node fences another one with an agent that was started at `since`. A node may be lost then, and return and stop
-    /// before the agent acts.
+    /// Judges that a DC requests fencing. `reached` are the nodes of its partition, which it may fence without quorum.
+    pub(crate) fn requested(&mut self, nodes: &[Node], reached: &[usize], target: &str, now: Duration) {
+        let Some(index) = nodes.iter().position(|node| node.name == target) else { return };
+        self.requested.insert(index, now);
+        let has_quorum = 2 * reached.len() > nodes.len() || nodes.len() == 2;
+        if !has_quorum && !reached.contains(&index) {
+            self.accuse(Rule::Fencing, format!("a DC requests the fencing of {target} without quorum"));
+        }
+    }
+
+    /// Judges that a node fences another one with an agent that was started at `since`. A lost node may return and stop after the
+    /// request, which cannot be taken back.
     pub(crate) fn fenced(&mut self, nodes: &[Node], by: usize, target: usize, since: Duration) {
+        let since = self.requested.get(&target).map_or(since, |requested| since.min(*requested));
         self.fencings += 1;
         let (by_name, name) = (&nodes[by].name, &nodes[target].name);
         if self.stopped.get(&target).is_some_and(|stopped| *stopped <= since) {

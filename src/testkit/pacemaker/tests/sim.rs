@@ -12,7 +12,10 @@ const SEEDS: u64 = 40;
 const BUG_SEEDS: u64 = 40;
 
 /// Seeds that violated a guarantee in the past on the real corosync, with the cause.
-const FIXED_ON_REAL: [u64; 10] = [
+const FIXED_ON_REAL: [u64; 13] = [
+    6226,  // the DC waited for an order that a node had ignored during an election
+    20059, // a node that was back before the result of its fencing did not join
+    22435, // the judge blamed a request for fencing that was older than the node's stop
     20488, // a node whose controller died before it had joined counted as stopped
     12365, // a node that was lost before it had answered the offer to join counted as stopped
     15899, // a DC that had missed a node's request to stop ordered starts there for ever

@@ -53,7 +53,7 @@ pub fn as_c_text(mut text: Vec<u8>) -> Result<String, DecodeError> {
     if text.last() != Some(&0) {
         return Err(DecodeError::NoEnd);
     }
-    let end = text.iter().position(|byte| *byte == 0).unwrap_or(0);
+    let end = std::ffi::CStr::from_bytes_until_nul(&text).map_or(0, std::ffi::CStr::count_bytes);
     text.truncate(end);
     Ok(from_vec(text))
 }

@@ -6,7 +6,7 @@ use super::{Deliveries, Delivery, Message, Network};
 use crate::part::Part;
 use core_cpg::wire::Address;
 use core_peers::{Change, Host, Members};
-use core_types::Nanos;
+use core_types::{Nanos, NodeId};
 use core_xml::Form;
 use std::{collections::BTreeMap, time::Duration};
 use testkit::sim::{
@@ -44,6 +44,11 @@ pub(crate) struct Engines {
 /// Returns the index of the node with an id.
 fn index(id: u32) -> usize {
     id as usize - 1
+}
+
+/// Returns the id of the node with an index.
+fn id(index: usize) -> NodeId {
+    NodeId(u32::try_from(index + 1).expect("few nodes"))
 }
 
 fn describe(BrokenGuarantee { rule, text }: &BrokenGuarantee) -> String {
@@ -136,7 +141,7 @@ impl Network for Engines {
     }
 
     fn is_up(&self, node: usize) -> bool {
-        self.cluster.judge.view.places.keys().any(|id| index(id.0) == node)
+        self.cluster.judge.view.places.contains_key(&id(node))
     }
 
     fn cut(&mut self, node: usize, side: usize) {
@@ -180,7 +185,7 @@ impl Network for Engines {
     }
 
     fn accepts_members(&self, node: usize) -> bool {
-        self.cluster.judge.view.places.iter().any(|(id, place)| index(id.0) == node && place.serving)
+        self.cluster.judge.view.places.get(&id(node)).is_some_and(|place| place.serving)
     }
 
     fn advance(&mut self, until: Duration) -> Option<(Duration, Deliveries)> {
@@ -194,8 +199,7 @@ impl Network for Engines {
             if now >= end || self.broken.is_some() {
                 return None;
             }
-            let next = self.cluster.next_time().clamp(now, end - 1);
-            self.call(|cluster| cluster.run_until(next + 1));
+            self.call(|cluster| cluster.run_until(end));
         }
     }
 

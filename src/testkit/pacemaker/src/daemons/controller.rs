@@ -29,6 +29,8 @@ use std::{
 
 /// Exit code with which a daemon asks `pacemakerd` to end, too.
 const FATAL: u8 = 100;
+/// Time for which a controller that stops waits for the answers to its last requests, as the daemon does.
+const EXIT_TIME: Duration = Duration::from_secs(5);
 /// Probability of a fault soon after a controller's state has changed, and after it has requested fencing, per mille.
 const STRIKE_IN_STATE: u32 = 60;
 const STRIKE_IN_FENCING: u32 = 400;
@@ -37,8 +39,8 @@ const STRIKE_IN_FENCING: u32 = 400;
 pub(crate) struct Controller {
     pub(crate) machine: Machine,
     started: Duration,
-    /// Number of nodes that it reaches, as corosync has told it.
-    reached: usize,
+    /// Nodes that it reaches, as corosync has told it.
+    reached: Vec<usize>,
     cib: ClientId,
     last_call: i32,
     cib_calls: BTreeMap<i32, u32>,
@@ -51,7 +53,17 @@ pub(crate) struct Controller {
     /// Requests that wait for the fencer.
     orders: VecDeque<(Option<u32>, Call)>,
     transitions: u32,
-    exit: Option<u8>,
+    exit: Option<Exit>,
+}
+
+/// The wish of a controller to end.
+#[derive(Clone, Copy)]
+struct Exit {
+    code: u8,
+    /// Until when it waits for its last requests.
+    deadline: Duration,
+    /// Whether it reached all nodes. Otherwise, they may have lost it before, and fence it.
+    was_reachable: bool,
 }
 
 /// Returns the id of a controller, which is part of the keys of its transitions.
@@ -79,7 +91,7 @@ impl Cluster {
         self.nodes[node].controller = Some(Controller {
             machine,
             started,
-            reached: 0,
+            reached: Vec::new(),
             cib,
             last_call: 1,
             cib_calls: BTreeMap::new(),
@@ -167,7 +179,7 @@ impl Cluster {
             Input::Corosync(Delivery::Quorum(members, is_quorate)) => {
                 let hosts = self.hosts(&members);
                 if let Some(own) = &mut self.nodes[node].controller {
-                    own.reached = members.len();
+                    own.reached = members;
                 }
                 self.act_controller(node, |machine, now| machine.handle_quorum(&hosts, is_quorate, now));
             }
@@ -273,11 +285,10 @@ impl Cluster {
                 }
                 Action::ReadMetadata(agent) => self.read_metadata(node, agent),
                 Action::Fence(number, call) => {
-                    own.orders.push_back((Some(number), call));
-                    let (reached, all) = (own.reached, self.nodes.len());
-                    if 2 * reached <= all && all > 2 {
-                        let text = format!("{} orders fencing without quorum", self.nodes[node].name);
-                        self.judge.accuse(Rule::Fencing, text);
+                    let reached = own.reached.clone();
+                    own.orders.push_back((Some(number), call.clone()));
+                    if let Request::Fence { target, .. } = &call.request {
+                        self.judge.requested(&self.nodes, &reached, target, self.queue.now);
                     }
                     self.send_orders(node);
                     self.provoke(STRIKE_IN_FENCING);
@@ -300,7 +311,10 @@ impl Cluster {
                     let delay = self.delay((3000, 15000));
                     return self.queue.add(delay, Event::Boot(node));
                 }
-                Action::Exit(code) => own.exit = own.exit.or(Some(code)),
+                Action::Exit(code) => {
+                    let (deadline, was_reachable) = (self.queue.now + EXIT_TIME, self.network.is_whole(node));
+                    own.exit.get_or_insert(Exit { code, deadline, was_reachable });
+                }
                 Action::Log(line) => self.log(node, Part::Controller, &line),
                 // no simulated cluster has remote nodes
                 Action::Respond(..) | Action::Alert(_) | Action::Remote(..) => {}
@@ -360,16 +374,16 @@ impl Cluster {
     /// Ends the controller if it wants to, and pacemaker with it if a user wanted that.
     fn exit_controller(&mut self, node: usize) {
         let own = &self.nodes[node];
-        let Some((code, controller)) = own.controller.as_ref().and_then(|own| Some((own.exit?, own))) else { return };
-        if code == 0 && (!controller.cib_calls.is_empty() || !own.outbox.is_empty()) {
-            return;
+        let Some((exit, controller)) = own.controller.as_ref().and_then(|own| Some((own.exit?, own))) else { return };
+        let Exit { code, deadline, was_reachable } = exit;
+        if code == 0 && self.queue.now < deadline && (!controller.cib_calls.is_empty() || !own.outbox.is_empty()) {
+            return self.set_timer(node, Part::Controller, Some(deadline));
         }
         self.trace(&format!("the controller of {} exits with status {code}", self.nodes[node].name));
         if code != 0 && code != FATAL {
             return self.kill_daemon(node, Part::Controller);
         }
-        // others may have lost it before, and fence it
-        if code == 0 && self.network.is_whole(node) {
+        if code == 0 && was_reachable && self.network.is_whole(node) {
             self.judge.stopped(node, self.queue.now);
         }
         self.stop_pacemaker(node);

@@ -158,8 +158,12 @@ impl Cluster {
     }
 
     /// Runs the cluster until a time.
-    pub fn run_until(&mut self, end: Nanos) -> Result<(), BrokenGuarantee> {
+    /// Returns earlier if there are events for [`Cluster::take_events`].
+    pub fn run_until(&mut self, mut end: Nanos) -> Result<(), BrokenGuarantee> {
         loop {
+            if self.events.as_ref().is_some_and(|events| !events.is_empty()) {
+                end = end.min(self.moment.now + 1);
+            }
             let (at, what) = self.next();
             if at >= end {
                 self.moment.now = self.moment.now.max(end);

@@ -6,7 +6,6 @@ use crate::sim::event_log::{HostEvent, Process};
 use crate::sim::host::{Client, ClientAction};
 use crate::sim::message::Id;
 use crate::sim::plan::Plan;
-use core_types::Nanos;
 
 impl Cluster {
     /// Creates a cluster in which no host runs yet, and that keeps events for [`Cluster::take_events`].
@@ -17,11 +16,6 @@ impl Cluster {
     /// Removes and returns the events so far, each with the index of its host.
     pub fn take_events(&mut self) -> Vec<(usize, HostEvent)> {
         self.events.as_mut().map(std::mem::take).unwrap_or_default()
-    }
-
-    /// Returns when the next frame arrives or the next timer expires.
-    pub fn next_time(&self) -> Nanos {
-        self.next().0
     }
 
     /// Starts a process that will join a group. Returns `None` if its host does not run.
