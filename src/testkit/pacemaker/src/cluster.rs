@@ -189,7 +189,12 @@ impl Cluster {
 
     /// Sends a message to the daemons of the same kind.
     pub(crate) fn multicast(&mut self, node: usize, part: Part, to: Option<String>, content: Document) {
-        let deliveries = self.network.send(node, Message { part, to, content: Rc::new(content) });
+        self.send(node, Message { part, to, content: Rc::new(content), length: None });
+    }
+
+    /// Passes a message to corosync.
+    pub(crate) fn send(&mut self, node: usize, message: Message) {
+        let deliveries = self.network.send(node, message);
         self.deliver(deliveries);
     }
 

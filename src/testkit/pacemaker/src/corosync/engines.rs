@@ -37,7 +37,8 @@ pub(crate) struct Engines {
     connections: BTreeMap<(usize, Part), Connection>,
     /// Each node's last event about quorum, which a new controller gets at once.
     quorum: BTreeMap<usize, Delivery>,
-    messages: BTreeMap<Id, Message>,
+    /// Messages, each with the number of nodes that have not got it.
+    messages: BTreeMap<Id, (Message, usize)>,
     broken: Option<BrokenGuarantee>,
 }
 
@@ -119,7 +120,12 @@ impl Engines {
                 Delivery::Members(connection.members.hosts().iter().map(|host| index(host.node)).collect())
             }
             Cpg::Delivered { from, message } => {
-                Delivery::Message(index(from.node.0), self.messages.get(&Id::of(&message)?)?.clone())
+                let id = Id::of(&message)?;
+                let (message, missing) = self.messages.remove(&id)?;
+                if missing > 1 {
+                    self.messages.insert(id, (message.clone(), missing - 1));
+                }
+                Delivery::Message(index(from.node.0), message)
             }
             _ => return None,
         };
@@ -177,8 +183,9 @@ impl Network for Engines {
         if let Some(process) = self.connect(from, message.part)
             && let Some(id) = self.cluster.next_id(process)
         {
-            let length = message.content.text(message.content.root(), Form::Compact).len();
-            self.messages.insert(id, message);
+            let content = &message.content;
+            let length = message.length.unwrap_or_else(|| content.text(content.root(), Form::Compact).len());
+            self.messages.insert(id, (message, self.sides.len()));
             self.call(|cluster| cluster.request(process, ClientAction::Send(length)));
         }
         self.take_deliveries()

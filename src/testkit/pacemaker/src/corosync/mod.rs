@@ -27,6 +27,8 @@ pub(crate) struct Message {
     /// Name of the node that it is for; `None` for all.
     pub(crate) to: Option<String>,
     pub(crate) content: Rc<Document>,
+    /// Length of its text, if the sender has written one.
+    pub(crate) length: Option<usize>,
 }
 
 /// What a daemon learns from corosync.

@@ -1,6 +1,12 @@
 //! The CIB manager.
 
-use crate::{Cluster, corosync::Delivery, events::Input, mutation::Mutation, part::Part};
+use crate::{
+    Cluster,
+    corosync::{Delivery, Message},
+    events::Input,
+    mutation::Mutation,
+    part::Part,
+};
 use core_cib::{
     manager::{Action, Channel, ClientIdentity, Envelope, Manager, Now, Setup, System},
     stored,
@@ -80,12 +86,12 @@ impl Cluster {
                 let from = self.nodes[from].name.clone();
                 let is_missed = self.misses(Mutation::MissedChanges);
                 if !is_missed && message.to.as_ref().is_none_or(|to| *to == self.nodes[node].name) {
-                    let message = Document::clone(&message.content);
+                    let message = Rc::unwrap_or_clone(message.content);
                     self.act_cib(node, |manager, system| manager.receive_from_peer(&from, message, system));
                 }
             }
             Input::Request(client, id, flags, message) => {
-                let message = Document::clone(&message);
+                let message = Rc::unwrap_or_clone(message);
                 let envelope = Envelope { id, flags };
                 self.act_cib(node, |manager, system| manager.receive(client, envelope, message, system));
             }
@@ -114,8 +120,8 @@ impl Cluster {
                     self.answer_from_cib(node, to, false, message);
                 }
                 Action::Send(to, text) => {
-                    let message = Document::parse(&text, Limits::default()).expect("valid XML");
-                    self.multicast(node, Part::Cib, to, message);
+                    let content = Rc::new(Document::parse(&text, Limits::default()).expect("valid XML"));
+                    self.send(node, Message { part: Part::Cib, to, content, length: Some(text.len()) });
                 }
                 Action::Log(line) => self.log(node, Part::Cib, &line),
                 Action::Exit(_) | Action::Remote(..) | Action::QueueLimit(..) | Action::Write(_) => {}

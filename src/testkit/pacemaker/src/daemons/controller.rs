@@ -188,7 +188,7 @@ impl Cluster {
                 let from = self.nodes[from].name.clone();
                 let is_missed = self.misses(Mutation::MissedOrders);
                 if !is_missed && message.to.as_ref().is_none_or(|to| *to == self.nodes[node].name) {
-                    let message = Document::clone(&message.content);
+                    let message = Rc::unwrap_or_clone(message.content);
                     self.act_controller(node, |machine, now| machine.handle_peer(&from, message, now));
                 }
             }
@@ -221,7 +221,7 @@ impl Cluster {
                 self.act_controller(node, |machine, now| machine.metadata_read(&agent, text, now));
             }
             Input::Planned(reference, graph) => {
-                let graph = Document::clone(&graph);
+                let graph = Rc::unwrap_or_clone(graph);
                 self.act_controller(node, |machine, now| machine.planned(&reference, graph, "a file", now));
             }
             Input::Stop => self.act_controller(node, Machine::stop),

@@ -87,7 +87,7 @@ impl Cluster {
                 }
             }
             Input::Request(client, id, flags, message) => {
-                let message = Document::clone(&message);
+                let message = Rc::unwrap_or_clone(message);
                 self.act_fencer(node, |fencer, now| fencer.receive(client, (id, flags), message, now));
             }
             Input::Message(_, _, message) if cib::Kind::of(&message) == Ok(cib::Kind::Reply) => {

@@ -325,7 +325,7 @@ impl Cluster {
             }
             Action::Tell { .. } | Action::Notify(..) | Action::RequestCib => {}
             Action::Send { node: to, message } => {
-                let message = Message { part: Part::Fencer, to, content: Rc::new(message) };
+                let message = Message { part: Part::Fencer, to, content: Rc::new(message), length: None };
                 let deliveries = self.network.send(node, message);
                 self.deliver(deliveries);
             }

@@ -52,6 +52,8 @@ pub struct Host {
 /// A host that runs.
 pub struct Running {
     engine: Engine,
+    /// The engine's next deadline. The cluster asks each host for it before each event.
+    deadline: Option<Nanos>,
     /// The engine's environment.
     pub shell: SimulatedShell,
     /// The recorded events.
@@ -103,6 +105,7 @@ impl Host {
         });
         let Some(engine) = engine else { return };
         let mut running = Running {
+            deadline: engine.next_deadline(),
             engine,
             shell,
             event_log,
@@ -142,7 +145,7 @@ impl Host {
         let running = self.running.as_ref()?;
         let device = running.device.as_ref().map(|device| device.next);
         let waits = (!running.socket.is_empty()).then_some(self.asleep_until);
-        let next = [running.engine.next_deadline(), running.retry_at, device, waits].into_iter().flatten().min();
+        let next = [running.deadline, running.retry_at, device, waits].into_iter().flatten().min();
         next.map(|at| at.max(self.asleep_until))
     }
 
@@ -198,6 +201,7 @@ impl Running {
     fn call(&mut self, call: impl FnOnce(&mut Engine, &mut SimulatedShell)) {
         let (engine, shell) = (&mut self.engine, &mut self.shell);
         self.memory += allocation_counter::measure(|| call(engine, shell)).bytes_current;
+        self.deadline = self.engine.next_deadline();
     }
 
     fn connect(&mut self, conn: ConnId, service: ServiceId, owner: Owner) {
