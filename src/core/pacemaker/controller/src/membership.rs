@@ -100,7 +100,7 @@ impl Controller {
                 controller.peers.learn(host);
             }
             if controller.settings.is_restarted && !controller.join.has_joined() {
-                controller.await_unseen(members);
+                controller.await_missing(members);
             }
             let mut changed = Vec::new();
             for (id, peer) in &mut controller.peers.0 {
@@ -128,9 +128,9 @@ impl Controller {
     }
 
     /// Gives the controllers of new members the time to return. They may have crashed together with this one.
-    fn await_unseen(&mut self, members: &[Host]) {
+    fn await_missing(&mut self, members: &[Host]) {
         for host in members {
-            if self.peers.0.get(&host.node).is_some_and(|peer| !peer.was_seen && !peer.is_online) {
+            if self.peers.0.get(&host.node).is_some_and(|peer| !peer.is_member && !peer.is_online) {
                 self.start_timer(Timer::Return(host.node), RETURN_TIME);
             }
         }

@@ -125,18 +125,24 @@ fn a_join_does_not_wait_for_the_cib_of_an_earlier_one() {
 
 #[test]
 fn a_restarted_dc_waits_for_a_controller_that_has_crashed_with_it() {
-    let mut cluster = Cluster::of(&ALL);
-    cluster.question = None;
-    cluster.deaf.insert(3);
-    cluster.start(1, true);
-    cluster.report_members(&ALL);
-    cluster.with(2, |controller, now| controller.handle_group(&hosts(&[2]), now));
-    cluster.report_controllers(&[1, 2]);
-    cluster.pass_seconds(2);
-    assert_eq!(cluster.state(1), State::Planning);
-    assert!(cluster.question.is_none());
-    cluster.pass_seconds(2);
-    assert!(cluster.is_unclean(3));
+    // it may see that controller in the group before corosync reports its members
+    for first_group in [&[1][..], &ALL] {
+        let mut cluster = Cluster::of(&ALL);
+        cluster.question = None;
+        cluster.deaf.insert(3);
+        cluster.start(1, true);
+        for group in [first_group, &[1]] {
+            cluster.with(1, |controller, now| controller.handle_group(&hosts(group), now));
+        }
+        cluster.report_members(&ALL);
+        cluster.with(2, |controller, now| controller.handle_group(&hosts(&[2]), now));
+        cluster.report_controllers(&[1, 2]);
+        cluster.pass_seconds(2);
+        assert_eq!(cluster.state(1), State::Planning);
+        assert!(cluster.question.is_none(), "first group {first_group:?}");
+        cluster.pass_seconds(2);
+        assert!(cluster.is_unclean(3));
+    }
 }
 
 #[test]
