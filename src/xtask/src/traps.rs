@@ -28,13 +28,7 @@ struct Trap {
     wrong: &'static str,
 }
 
-const TRAPS: [Trap; 13] = [
-    Trap {
-        name: "quorum is expected to report a loss before the group does",
-        file: "controller/src/membership.rs",
-        place: "«controller.declare_lost(host.node)»;",
-        wrong: "()",
-    },
+const TRAPS: [Trap; 12] = [
     Trap {
         name: "the controller forgets nodes that left",
         file: "controller/src/membership.rs",
@@ -79,9 +73,9 @@ const TRAPS: [Trap; 13] = [
     },
     Trap {
         name: "the actions of a lost node do not fail",
-        file: "controller/src/membership.rs",
-        place: "«self.fail_actions_on(&id.to_string(), \"the node is offline\")»;",
-        wrong: "()",
+        file: "controller/src/transition/actions.rs",
+        place: "«action.kind != ActionKind::Fencing» && (is_routed",
+        wrong: "false",
     },
     Trap {
         name: "requests stay open when the fencer dies",

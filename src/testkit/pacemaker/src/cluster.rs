@@ -209,7 +209,7 @@ impl Cluster {
     }
 
     pub(crate) fn boot(&mut self, node: usize) {
-        if self.nodes[node].has_power {
+        if self.nodes[node].has_power || self.nodes[node].is_broken {
             return;
         }
         let own = &mut self.nodes[node];

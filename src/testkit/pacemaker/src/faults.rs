@@ -102,6 +102,15 @@ impl Cluster {
         self.queue.add(duration, Event::Heal);
     }
 
+    /// Cuts the power of the node with the address for ever.
+    pub(crate) fn break_node(&mut self) {
+        let node = self.nodes.iter().position(|node| node.resources.contains("address")).expect("a healthy cluster");
+        self.nodes[node].is_broken = true;
+        self.judge.only_daemons = false;
+        self.judge.disturbed(self.queue.now);
+        self.cut_power(node);
+    }
+
     /// Repairs everything that the cluster cannot repair itself.
     pub(crate) fn repair(&mut self) {
         self.trace("no more faults");

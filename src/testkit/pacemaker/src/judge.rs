@@ -29,7 +29,7 @@ pub enum Rule {
     Attributes,
     /// After the faults, each partition has one DC that all its members know, and it has nothing to do.
     Leader,
-    /// After the faults, everything that may run runs.
+    /// After the faults, everything that may run runs, also if a node then stays off.
     Running,
     /// After the faults, all nodes have the same CIB, and it says what is true.
     Truth,
@@ -192,6 +192,11 @@ impl Cluster {
         flaw.or_else(|| Some((Rule::Corosync, self.network.flaw()?)))
     }
 
+    /// Returns what is not as it should be while a node stays off.
+    pub(crate) fn flawed_failover(&self) -> Option<(Rule, String)> {
+        self.flawed_leader().or_else(|| self.flawed_resources())
+    }
+
     fn flawed_leader(&self) -> Option<(Rule, String)> {
         let controllers = self.nodes.iter().filter_map(|node| Some((node, &node.controller.as_ref()?.machine)));
         let states: Vec<String> = controllers
@@ -212,9 +217,10 @@ impl Cluster {
     fn flawed_resources(&self) -> Option<(Rule, String)> {
         let count = |resource: &str| self.nodes.iter().filter(|node| node.resources.contains(resource)).count();
         let single = SINGLE.into_iter().find(|resource| count(resource) != 1);
-        let everywhere = (count("each") != self.nodes.len()).then_some("each");
+        let working = self.nodes.iter().filter(|node| !node.is_broken).count();
+        let everywhere = (count("each") != working).then_some("each");
         let resource = single.or(everywhere)?;
-        Some((Rule::Running, format!("{resource} runs on {} of {} nodes", count(resource), self.nodes.len())))
+        Some((Rule::Running, format!("{resource} runs on {} of {working} nodes", count(resource))))
     }
 
     fn flawed_cib(&self) -> Option<(Rule, String)> {

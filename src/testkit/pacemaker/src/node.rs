@@ -18,6 +18,8 @@ pub(crate) struct Node {
     pub(crate) name: String,
     pub(crate) id: u32,
     pub(crate) has_power: bool,
+    /// Whether it stays off, whoever switches it on.
+    pub(crate) is_broken: bool,
     /// Number of its boots.
     pub(crate) boots: u64,
     /// The CIB on its disk.
@@ -54,6 +56,7 @@ impl Node {
             name: format!("n{}", index + 1),
             id: u32::try_from(index + 1).expect("few nodes"),
             has_power: false,
+            is_broken: false,
             boots: 0,
             disk,
             resources: BTreeSet::new(),

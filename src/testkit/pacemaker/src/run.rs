@@ -75,7 +75,7 @@ fn run_phases(cluster: &mut Cluster, seed: u64) -> Result<Outcome, (Rule, String
         let delay = cluster.delay((0, 3000));
         cluster.queue.add(delay, Event::Boot(node));
     }
-    await_health(cluster, START)?;
+    await_health(cluster, START, Cluster::flaw)?;
     cluster.judge.only_daemons = seed.is_multiple_of(3);
     cluster.queue.add(Duration::ZERO, Event::Fault);
     if cluster.corosync == Corosync::Real && !(seed / 8).is_multiple_of(2) {
@@ -89,11 +89,14 @@ fn run_phases(cluster: &mut Cluster, seed: u64) -> Result<Outcome, (Rule, String
     cluster.queue.retain(|event| !matches!(event, Event::Fault | Event::Strike | Event::Change));
     cluster.repair();
     let begin = cluster.queue.now;
-    await_health(cluster, RECOVERY)?;
+    await_health(cluster, RECOVERY, Cluster::flaw)?;
     let recovery = cluster.queue.now - begin;
     run_until(cluster, cluster.queue.now + CALM)?;
     // a failure that had not been noticed yet may just be repaired
-    await_health(cluster, REPAIR)?;
+    await_health(cluster, REPAIR, Cluster::flaw)?;
+    // all nodes have returned so far, which would hide a cluster that does nothing without them
+    cluster.break_node();
+    await_health(cluster, SETTLING, Cluster::flawed_failover)?;
     let (starts, fencings) = (cluster.judge.starts, cluster.judge.fencings);
     Ok(Outcome { digest: cluster.digest, starts, fencings, recovery })
 }
@@ -103,12 +106,16 @@ fn run_until(cluster: &mut Cluster, until: Duration) -> Result<(), (Rule, String
     cluster.judge.violation().cloned().map_or(Ok(()), Err)
 }
 
-/// Waits until nothing is wrong. Fails after `limit`, or earlier if the cluster had the time to settle.
-fn await_health(cluster: &mut Cluster, limit: Duration) -> Result<(), (Rule, String)> {
+/// Waits until `find_flaw` finds nothing. Fails after `limit`, or earlier if the cluster had the time to settle.
+fn await_health(
+    cluster: &mut Cluster,
+    limit: Duration,
+    find_flaw: fn(&Cluster) -> Option<(Rule, String)>,
+) -> Result<(), (Rule, String)> {
     let (begin, end) = (cluster.queue.now, cluster.queue.now + limit);
     loop {
         run_until(cluster, cluster.queue.now + Duration::from_secs(1))?;
-        match cluster.flaw() {
+        match find_flaw(cluster) {
             None => return Ok(()),
             Some(flaw) if cluster.queue.now >= end.min(begin.max(cluster.judge.calm_since) + SETTLING) => {
                 return Err(flaw);
