@@ -102,7 +102,7 @@ impl Cluster {
         self.queue.add(duration, Event::Heal);
     }
 
-    /// Cuts the power of the node with the address for ever.
+    /// Permanently cuts the power of the node with the address.
     pub(crate) fn break_node(&mut self) {
         let node = self.nodes.iter().position(|node| node.resources.contains("address")).expect("a healthy cluster");
         self.nodes[node].is_broken = true;

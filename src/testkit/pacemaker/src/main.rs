@@ -13,7 +13,7 @@ use std::{
 /// Interval between progress messages.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 /// Every so many seeds one is run twice.
-const TWICE_INTERVAL: u64 = 97;
+const TWICE_INTERVAL: u64 = 20;
 
 /// What a seed did: the number of two kinds of events, and the time until everything was well.
 type Counts = ([usize; 2], Duration);

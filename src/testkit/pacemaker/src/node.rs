@@ -18,7 +18,7 @@ pub(crate) struct Node {
     pub(crate) name: String,
     pub(crate) id: u32,
     pub(crate) has_power: bool,
-    /// Whether it stays off, whoever switches it on.
+    /// Whether it can no longer boot.
     pub(crate) is_broken: bool,
     /// Number of its boots.
     pub(crate) boots: u64,
@@ -50,11 +50,16 @@ pub(crate) struct Node {
     pub(crate) expected: Expectation,
 }
 
+/// Returns the id of the node with an index.
+pub(crate) fn node_id(index: usize) -> u32 {
+    u32::try_from(index + 1).expect("few nodes")
+}
+
 impl Node {
     pub(crate) fn new(index: usize, disk: Document) -> Node {
         Node {
             name: format!("n{}", index + 1),
-            id: u32::try_from(index + 1).expect("few nodes"),
+            id: node_id(index),
             has_power: false,
             is_broken: false,
             boots: 0,

@@ -94,7 +94,7 @@ fn run_phases(cluster: &mut Cluster, seed: u64) -> Result<Outcome, (Rule, String
     run_until(cluster, cluster.queue.now + CALM)?;
     // a failure that had not been noticed yet may just be repaired
     await_health(cluster, REPAIR, Cluster::flaw)?;
-    // all nodes have returned so far, which would hide a cluster that does nothing without them
+    // failover must not depend on the return of the lost node
     cluster.break_node();
     await_health(cluster, SETTLING, Cluster::flawed_failover)?;
     let (starts, fencings) = (cluster.judge.starts, cluster.judge.fencings);

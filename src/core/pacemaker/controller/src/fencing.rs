@@ -170,7 +170,7 @@ impl Controller {
         self.fencing.forget_failures(&target);
         let is_leader = self.leader.as_ref().is_none_or(|(leader, _)| leader.eq_ignore_ascii_case(&target));
         if let Some(peer) = self.peers.find_mut(&target) {
-            // a controller that is there may be the next one already, and only the DC will see it join
+            // an online node may have rebooted already, and only the DC will see it join
             if !peer.is_online {
                 peer.expected = Some("down");
             }

@@ -46,7 +46,8 @@ impl Peer {
         self.is_member && self.is_online
     }
 
-    /// Returns whether its controller was there, but has not answered an offer of this one. It may run another DC's resources.
+    /// Returns whether the node's controller has joined the group but has not answered an offer to join. The node may run
+    /// resources for another DC.
     pub(crate) fn is_unaccounted(&self) -> bool {
         self.had_controller && self.expected.is_none()
     }

@@ -2,7 +2,7 @@
 
 mod cluster;
 
-use cluster::{ALL, Cluster, hosts, parse};
+use cluster::{ALL, Cluster, parse};
 use core_agents::{ExecStatus, Outcome};
 use core_controller::State;
 use core_messages::{
@@ -10,7 +10,7 @@ use core_messages::{
     fencer::Details,
 };
 
-/// Tells all controllers that a user's request has fenced node 3.
+/// Notifies all controllers that a user's request has fenced node 3.
 fn report_fencing(cluster: &mut Cluster) {
     let text = |text: &str| Some(text.to_owned());
     let details = Details::new(Outcome::new(0, ExecStatus::Done).into());
@@ -24,7 +24,7 @@ fn report_fencing(cluster: &mut Cluster) {
 /// Returns a cluster of nodes 1 and 2 whose DC has made an offer to node 3, which does not get it.
 fn with_open_offer() -> Cluster {
     let mut cluster = Cluster::of(&[1, 2]);
-    cluster.deaf.insert(3);
+    cluster.isolated.insert(3);
     cluster.start(3, false);
     cluster.report_members(&ALL);
     cluster.report_controllers(&ALL);
@@ -48,7 +48,7 @@ fn a_node_that_is_lost_before_it_answers_the_offer_is_fenced() {
     let orders = [Cluster::report_members, Cluster::report_controllers];
     for (first, lost_first) in [(0, 0), (0, 1), (1, 0), (1, 1)] {
         let mut cluster = Cluster::of(&[1, 2]);
-        cluster.deaf.insert(3);
+        cluster.isolated.insert(3);
         orders[first](&mut cluster, &ALL);
         orders[1 - first](&mut cluster, &ALL);
         orders[lost_first](&mut cluster, &[1, 2]);
@@ -67,9 +67,9 @@ fn a_node_whose_controller_dies_before_it_answers_the_offer_is_fenced() {
 }
 
 #[test]
-fn a_node_joins_that_is_back_before_the_result_of_its_fencing() {
+fn a_node_that_returns_before_its_fencing_result_joins() {
     let mut cluster = with_open_offer();
-    cluster.deaf.clear();
+    cluster.isolated.clear();
     report_fencing(&mut cluster);
     assert_eq!(cluster.state(3), State::Member);
     assert_eq!(cluster.state(1), State::Planning);
@@ -78,10 +78,10 @@ fn a_node_joins_that_is_back_before_the_result_of_its_fencing() {
 #[test]
 fn a_late_result_of_fencing_does_not_make_the_next_dc_trust_the_node() {
     let mut cluster = with_open_offer();
-    cluster.deaf.clear();
+    cluster.isolated.clear();
     report_fencing(&mut cluster);
     // node 3 has joined and may run resources. It is lost together with the DC
-    cluster.deaf.extend([1, 3]);
+    cluster.isolated.extend([1, 3]);
     cluster.report_controllers(&[2]);
     cluster.report_members(&[2]);
     assert_eq!(cluster.state(2), State::Planning);
@@ -91,11 +91,10 @@ fn a_late_result_of_fencing_does_not_make_the_next_dc_trust_the_node() {
 #[test]
 fn the_dc_does_not_wait_for_an_order_that_arrives_during_an_election() {
     let mut cluster = Cluster::of(&ALL);
-    // only node 2 has missed the DC for a moment
-    let all = hosts(&ALL);
     cluster.order_start();
-    cluster.with(2, |controller, now| controller.handle_group(&all[1..], now));
-    cluster.with(2, |controller, now| controller.handle_group(&all, now));
+    // only node 2 loses the DC for a moment
+    cluster.report_group_to(2, &[2, 3]);
+    cluster.report_group_to(2, &ALL);
     cluster.settle();
     assert_eq!(cluster.state(1), State::Planning);
     assert_eq!(cluster.state(2), State::Member);
@@ -128,18 +127,18 @@ fn a_restarted_dc_waits_for_a_controller_that_has_crashed_with_it() {
     // it may see that controller in the group before corosync reports its members
     for first_group in [&[1][..], &ALL] {
         let mut cluster = Cluster::of(&ALL);
-        cluster.question = None;
-        cluster.deaf.insert(3);
+        cluster.plan_request = None;
+        cluster.isolated.insert(3);
         cluster.start(1, true);
         for group in [first_group, &[1]] {
-            cluster.with(1, |controller, now| controller.handle_group(&hosts(group), now));
+            cluster.report_group_to(1, group);
         }
         cluster.report_members(&ALL);
-        cluster.with(2, |controller, now| controller.handle_group(&hosts(&[2]), now));
+        cluster.report_group_to(2, &[2]);
         cluster.report_controllers(&[1, 2]);
         cluster.pass_seconds(2);
         assert_eq!(cluster.state(1), State::Planning);
-        assert!(cluster.question.is_none(), "first group {first_group:?}");
+        assert!(cluster.plan_request.is_none(), "first group {first_group:?}");
         cluster.pass_seconds(2);
         assert!(cluster.is_unclean(3));
     }

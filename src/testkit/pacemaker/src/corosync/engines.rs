@@ -3,7 +3,7 @@
 //! Those checkers know the bytes of each message. A daemon's message therefore travels as such bytes, with the length of its text.
 
 use super::{Deliveries, Delivery, Message, Network};
-use crate::part::Part;
+use crate::{node::node_id, part::Part};
 use core_cpg::wire::Address;
 use core_peers::{Change, Host, Members};
 use core_types::{Nanos, NodeId};
@@ -37,7 +37,7 @@ pub(crate) struct Engines {
     connections: BTreeMap<(usize, Part), Connection>,
     /// Each node's last event about quorum, which a new controller gets at once.
     quorum: BTreeMap<usize, Delivery>,
-    /// Messages, each with the number of nodes that have not got it.
+    /// Messages, each with the number of nodes that have not received it.
     messages: BTreeMap<Id, (Message, usize)>,
     broken: Option<BrokenGuarantee>,
 }
@@ -45,11 +45,6 @@ pub(crate) struct Engines {
 /// Returns the index of the node with an id.
 fn index(id: u32) -> usize {
     id as usize - 1
-}
-
-/// Returns the id of the node with an index.
-fn id(index: usize) -> NodeId {
-    NodeId(u32::try_from(index + 1).expect("few nodes"))
 }
 
 fn describe(BrokenGuarantee { rule, text }: &BrokenGuarantee) -> String {
@@ -147,7 +142,7 @@ impl Network for Engines {
     }
 
     fn is_up(&self, node: usize) -> bool {
-        self.cluster.judge.view.places.contains_key(&id(node))
+        self.cluster.judge.view.places.contains_key(&NodeId(node_id(node)))
     }
 
     fn cut(&mut self, node: usize, side: usize) {
@@ -192,7 +187,7 @@ impl Network for Engines {
     }
 
     fn accepts_members(&self, node: usize) -> bool {
-        self.cluster.judge.view.places.get(&id(node)).is_some_and(|place| place.serving)
+        self.cluster.judge.view.places.get(&NodeId(node_id(node))).is_some_and(|place| place.serving)
     }
 
     fn advance(&mut self, until: Duration) -> Option<(Duration, Deliveries)> {

@@ -16,6 +16,7 @@ use core_messages::{
     cib::{Kind, Notification},
     controller::{Header, TransitionKey, task},
     executor::{Command, Operation, Request as ExecutorRequest, rc_of},
+    exit::FATAL,
     fencer::{self, Call, Options, Request},
 };
 use core_pcmk_ipc::{ClientId, Flags};
@@ -27,8 +28,6 @@ use std::{
     time::Duration,
 };
 
-/// Exit code with which a daemon asks `pacemakerd` to end, too.
-const FATAL: u8 = 100;
 /// Time for which a controller that stops waits for the answers to its last requests, as the daemon does.
 const EXIT_TIME: Duration = Duration::from_secs(5);
 /// Probability of a fault soon after a controller's state has changed, and after it has requested fencing, per mille.
@@ -39,7 +38,7 @@ const STRIKE_IN_FENCING: u32 = 400;
 pub(crate) struct Controller {
     pub(crate) machine: Machine,
     started: Duration,
-    /// Nodes that it reaches, as corosync has told it.
+    /// Members of its partition, as corosync has reported them.
     reached: Vec<usize>,
     cib: ClientId,
     last_call: i32,
@@ -56,13 +55,13 @@ pub(crate) struct Controller {
     exit: Option<Exit>,
 }
 
-/// The wish of a controller to end.
+/// A controller's pending exit.
 #[derive(Clone, Copy)]
 struct Exit {
     code: u8,
-    /// Until when it waits for its last requests.
+    /// Time at which the controller stops waiting for its last requests.
     deadline: Duration,
-    /// Whether it reached all nodes. Otherwise, they may have lost it before, and fence it.
+    /// Whether all nodes could reach the node. Otherwise, they may already have requested its fencing.
     was_reachable: bool,
 }
 

@@ -23,19 +23,19 @@ pub(crate) struct Cluster {
     controllers: BTreeMap<u32, Controller>,
     cib: Cib,
     now: Duration,
-    /// What controllers have requested, and has not happened yet.
+    /// Pending actions, each with the node of its controller.
     actions: VecDeque<(u32, Action)>,
-    /// Nodes that get no messages.
-    pub(crate) deaf: BTreeSet<u32>,
+    /// Nodes whose messages are lost, in both directions.
+    pub(crate) isolated: BTreeSet<u32>,
     /// Whether a request to send the CIB to all nodes stays without an answer.
     pub(crate) loses_synchronization: bool,
-    /// The last question to the scheduler: its reference and its CIB.
-    pub(crate) question: Option<(String, Document)>,
+    /// The last request to the scheduler: its reference and its CIB.
+    pub(crate) plan_request: Option<(String, Document)>,
     /// Names of the attributes that controllers have set.
     pub(crate) attributes: Vec<String>,
 }
 
-pub(crate) fn hosts(nodes: &[u32]) -> Vec<Host> {
+fn hosts(nodes: &[u32]) -> Vec<Host> {
     nodes.iter().map(|node| Host { node: *node, name: format!("n{node}") }).collect()
 }
 
@@ -45,15 +45,15 @@ pub(crate) fn parse(text: &str) -> Document {
 
 impl Cluster {
     /// Creates a cluster in which nothing runs, and whose CIB has no status.
-    pub(crate) fn new() -> Cluster {
+    fn new() -> Cluster {
         Cluster {
             controllers: BTreeMap::new(),
             cib: Cib::empty("pacemaker-3.9", 1),
             now: Duration::from_secs(100),
             actions: VecDeque::new(),
-            deaf: BTreeSet::new(),
+            isolated: BTreeSet::new(),
             loses_synchronization: false,
-            question: None,
+            plan_request: None,
             attributes: Vec::new(),
         }
     }
@@ -87,7 +87,7 @@ impl Cluster {
         self.settle();
     }
 
-    /// Tells the controllers of some nodes that these nodes are corosync's members.
+    /// Reports to the controllers of some nodes that these nodes are corosync's members.
     pub(crate) fn report_members(&mut self, nodes: &[u32]) {
         for node in nodes {
             self.with(*node, |controller, now| controller.handle_quorum(&hosts(nodes), nodes.len() > 1, now));
@@ -95,12 +95,17 @@ impl Cluster {
         self.settle();
     }
 
-    /// Tells the controllers of some nodes that they are the group.
+    /// Reports to the controllers of some nodes that they are the group.
     pub(crate) fn report_controllers(&mut self, nodes: &[u32]) {
         for node in nodes {
-            self.with(*node, |controller, now| controller.handle_group(&hosts(nodes), now));
+            self.report_group_to(*node, nodes);
         }
         self.settle();
+    }
+
+    /// Reports the group's members to one controller. Its actions wait for [`Cluster::settle`].
+    pub(crate) fn report_group_to(&mut self, node: u32, members: &[u32]) {
+        self.with(node, |controller, now| controller.handle_group(&hosts(members), now));
     }
 
     /// Passes an event to a controller, if it runs. Its actions wait for [`Cluster::settle`].
@@ -121,7 +126,7 @@ impl Cluster {
             match action {
                 Action::Send(to, message) => self.send(node, to.as_deref(), &message),
                 Action::Cib(number, command) => self.call_cib(node, number, &command),
-                Action::Plan(reference, input) => self.question = Some((reference, input)),
+                Action::Plan(reference, input) => self.plan_request = Some((reference, input)),
                 Action::SetAttributes(message) => {
                     self.attributes.extend(changes_in(&message).into_iter().filter_map(|change| change.name));
                 }
@@ -132,7 +137,10 @@ impl Cluster {
 
     fn send(&mut self, from: u32, to: Option<&str>, message: &Document) {
         for host in hosts(&ALL) {
-            if !self.deaf.contains(&host.node) && !self.deaf.contains(&from) && to.is_none_or(|to| to == host.name) {
+            if !self.isolated.contains(&host.node)
+                && !self.isolated.contains(&from)
+                && to.is_none_or(|to| to == host.name)
+            {
                 self.with(host.node, |controller, now| {
                     controller.handle_peer(&format!("n{from}"), message.clone(), now);
                 });
@@ -178,14 +186,14 @@ impl Cluster {
              <primitive id='db' class='ocf' provider='test' type='Test'/><attributes CRM_meta_timeout='600000'/>\
              </rsc_op></action_set><inputs/></synapse></transition_graph>",
         );
-        let (reference, _) = self.question.take().expect("a question to the scheduler");
+        let (reference, _) = self.plan_request.take().expect("a request to the scheduler");
         self.with(1, |controller, now| controller.planned(&reference, graph, "a file", now));
         assert_eq!(self.state(1), State::Running);
     }
 
     /// Returns whether the scheduler's last input makes it fence a node.
     pub(crate) fn is_unclean(&self, node: u32) -> bool {
-        let (_, input) = self.question.clone().expect("a question to the scheduler");
+        let (_, input) = self.plan_request.clone().expect("a request to the scheduler");
         let status = Status::read(Input::new(input, DateTime::from_timestamp(0)));
         status[status.find_node(&format!("n{node}")).expect("a known node")].unclean
     }
