@@ -7,6 +7,12 @@ use testkit::{node::Node, pacemaker::shell};
 const SYSTOLE: &str = env!("CARGO_BIN_EXE_pacemaker-controld");
 const REFERENCE: &str = "/usr/lib/pacemaker/pacemaker-controld";
 const SESSION: &str = include_str!("session.sh");
+/// Terminates the controller, which stops the resource first. Prints what is left when pacemakerd has started the next one.
+const TERMINATE: &str = r#"pid=$(pgrep -f '^/usr/lib/pacemaker/pacemaker-controld')
+kill "$pid"
+for try in $(seq 300); do [ -d "/proc/$pid" ] || break; sleep 0.1; done
+for try in $(seq 300); do [ -e /run/Dummy-r.state ] && echo 'the resource runs' && break; sleep 0.1; done
+attrd_updater --query --name shutdown"#;
 
 #[test]
 fn tools_and_histories_are_the_same_as_with_the_reference() {
@@ -27,4 +33,11 @@ fn tools_and_histories_are_the_same_as_with_the_reference() {
         let differing = printed.lines().zip(expected.lines()).find(|(printed, expected)| printed != expected);
         panic!("{differing:?}\n{printed}\n{log}");
     }
+}
+
+#[test]
+fn a_controller_that_was_terminated_alone_runs_resources_again() {
+    let Some(node) = Node::start("controld: SIGTERM", REFERENCE, SYSTOLE) else { return };
+    let printed = shell(&node.host, TERMINATE).stdout;
+    assert_eq!(printed, "the resource runs\nname=\"shutdown\" host=\"n1\" value=\"\"\n", "{}", node.log());
 }

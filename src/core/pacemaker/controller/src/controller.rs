@@ -88,7 +88,10 @@ impl Controller {
 
     /// Reads the cluster's options, with which everything begins.
     pub fn start(&mut self, now: Now) {
-        self.handle(now, Controller::read_options);
+        self.handle(now, |controller| {
+            controller.withdraw_former_stop_request();
+            controller.read_options();
+        });
     }
 
     /// Returns the state.

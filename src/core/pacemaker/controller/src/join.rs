@@ -7,6 +7,7 @@ use crate::{
     Controller, State,
     cib::{AS_LEADER, Call, Fields, STATUS, append, append_history, delete, modify, query, state_path},
     peers::Progress,
+    stop,
     timers::Timer,
 };
 use core_messages::{
@@ -389,11 +390,15 @@ impl Controller {
         };
         peer.progress = Progress::Confirmed;
         let path = state_path(&sender);
-        let old = if self.options.locks_at_shutdown {
+        let mut old = if self.options.locks_at_shutdown {
             format!("{path}//lrm_rsc_op|{path}//lrm_resource[not(@shutdown-lock)]")
         } else {
             format!("{path}/lrm")
         };
+        // the CIB may still have the request of an earlier controller. One that wants to stop asks again after its join
+        if !peer.is_leaving {
+            old = format!("{old}|{path}/transient_attributes/*/nvpair[@name='{}']", stop::ATTRIBUTE);
+        }
         self.call(Call::Delete(format!("the former history of {sender}")), delete(old, AS_LEADER));
         let mut status = Document::new(STATUS);
         let root = status.root();

@@ -10,6 +10,8 @@ use std::time::Duration;
 
 /// Minimum time between requests to stop, if the DC has nothing to do and this node still runs.
 pub(crate) const REPEAT_INTERVAL: Duration = Duration::from_secs(10);
+/// Name of the node attribute that makes the scheduler stop a node. Its value is the time of the request.
+pub(crate) const ATTRIBUTE: &str = "shutdown";
 
 /// How far the end of this controller is.
 #[derive(Clone, Copy, Debug, Default)]
@@ -77,7 +79,14 @@ impl Controller {
         if self.leads {
             let text = format!("Creating shutdown request for {from} (state={})", self.state.name());
             self.log(Level::Info, "handle_shutdown_request", text);
-            self.set_attribute(from, "shutdown", Some(&self.now.epoch.to_string()));
+            self.set_attribute(from, ATTRIBUTE, Some(&self.now.epoch.to_string()));
+        }
+    }
+
+    /// Removes the request of the controller that this one replaces. The attribute daemon keeps it if only the controller stopped.
+    pub(crate) fn withdraw_former_stop_request(&mut self) {
+        if self.settings.is_restarted {
+            self.set_attribute(&self.own.name.clone(), ATTRIBUTE, None);
         }
     }
 

@@ -2,13 +2,10 @@
 
 mod cluster;
 
-use cluster::{ALL, Cluster, parse};
+use cluster::{ALL, Cluster};
 use core_agents::{ExecStatus, Outcome};
-use core_controller::State;
-use core_messages::{
-    cib::{CallOptions, Command, Operation},
-    fencer::Details,
-};
+use core_controller::{Controller, State};
+use core_messages::fencer::Details;
 
 /// Notifies all controllers that a user's request has fenced node 3.
 fn report_fencing(cluster: &mut Cluster) {
@@ -30,6 +27,14 @@ fn with_open_offer() -> Cluster {
     cluster.report_controllers(&ALL);
     assert_eq!(cluster.state(1), State::Integrating);
     cluster
+}
+
+/// Returns the XML of a node's transient attribute with the value 1.
+fn attribute_of(node: u32, name: &str) -> String {
+    format!(
+        "<transient_attributes id='{node}'><instance_attributes id='status-{node}'>\
+         <nvpair id='status-{node}-{name}' name='{name}' value='1'/></instance_attributes></transient_attributes>"
+    )
 }
 
 #[test]
@@ -91,7 +96,7 @@ fn a_late_result_of_fencing_does_not_make_the_next_dc_trust_the_node() {
 #[test]
 fn the_dc_does_not_wait_for_an_order_that_arrives_during_an_election() {
     let mut cluster = Cluster::of(&ALL);
-    cluster.order_start();
+    cluster.order_start(2);
     // only node 2 loses the DC for a moment
     cluster.report_group_to(2, &[2, 3]);
     cluster.report_group_to(2, &ALL);
@@ -103,12 +108,59 @@ fn the_dc_does_not_wait_for_an_order_that_arrives_during_an_election() {
 #[test]
 fn the_dc_does_not_wait_for_a_controller_that_was_replaced_unnoticed() {
     let mut cluster = Cluster::of(&ALL);
-    cluster.order_start();
+    cluster.order_start(2);
     cluster.settle();
     assert_eq!(cluster.state(1), State::Running);
     cluster.start(2, true);
     assert_eq!(cluster.state(1), State::Planning);
     assert_eq!(cluster.state(2), State::Member);
+}
+
+#[test]
+fn the_dc_does_not_wait_for_a_replaced_controller_that_had_not_joined() {
+    let mut cluster = with_open_offer();
+    cluster.pass_seconds(181);
+    cluster.order_start(3);
+    cluster.settle();
+    cluster.isolated.clear();
+    cluster.start(3, true);
+    assert_eq!(cluster.state(1), State::Planning);
+    assert_eq!(cluster.state(3), State::Member);
+}
+
+#[test]
+fn a_lost_node_is_fenced_at_once_whichever_report_comes_first() {
+    let reports = [Cluster::report_members, Cluster::report_controllers];
+    for first in [0, 1] {
+        let mut cluster = Cluster::of(&ALL);
+        cluster.add_to_state(3, &attribute_of(3, "colour"));
+        cluster.order_start(3);
+        cluster.settle();
+        cluster.isolated.insert(3);
+        reports[first](&mut cluster, &[1, 2]);
+        reports[1 - first](&mut cluster, &[1, 2]);
+        assert!(cluster.is_unclean(3), "order {first}");
+        assert!(cluster.planned_node(3).attributes.get("colour").is_none(), "order {first}");
+    }
+}
+
+#[test]
+fn a_request_to_stop_only_counts_for_the_controller_that_made_it() {
+    let mut cluster = Cluster::of(&[1, 2]);
+    cluster.with(2, Controller::stop);
+    // node 3 has stopped earlier, and no DC has removed its attributes
+    for node in [2, 3] {
+        cluster.add_to_state(node, &attribute_of(node, "shutdown"));
+    }
+    cluster.start(3, false);
+    cluster.report_members(&ALL);
+    cluster.report_controllers(&ALL);
+    // all nodes join again after an election
+    cluster.report_group_to(3, &[2, 3]);
+    cluster.report_group_to(3, &ALL);
+    cluster.settle();
+    assert!(cluster.planned_node(2).shutdown);
+    assert!(!cluster.planned_node(3).shutdown);
 }
 
 #[test]
@@ -148,21 +200,13 @@ fn a_restarted_dc_waits_for_a_controller_that_has_crashed_with_it() {
 fn a_dc_only_counts_failures_on_nodes_that_have_joined_it() {
     for (node, is_counted) in [(2, true), (3, false)] {
         let mut cluster = Cluster::of(&[1, 2]);
-        let status = format!(
-            "<status><node_state id='{node}' uname='n{node}'><lrm id='{node}'><lrm_resources><lrm_resource id='db'>\
+        let history = format!(
+            "<lrm id='{node}'><lrm_resources><lrm_resource id='db'>\
              <lrm_rsc_op id='db_last_failure_0' operation_key='db_monitor_5000' op-status='0' rc-code='7' call-id='9' \
-             transition-key='1:1:0:{:036}'/></lrm_resource></lrm_resources></lrm></node_state></status>",
+             transition-key='1:1:0:{:036}'/></lrm_resource></lrm_resources></lrm>",
             3
         );
-        let command = Command {
-            operation: Operation::Modify.name().to_owned(),
-            section: Some("status".to_owned()),
-            data: Some(parse(&status)),
-            options: CallOptions::CAN_CREATE,
-            ..Command::default()
-        };
-        cluster.change_cib(&command).unwrap();
-        cluster.settle();
+        cluster.add_to_state(node, &history);
         assert_eq!(cluster.attributes.iter().any(|name| name.starts_with("fail-count-db")), is_counted, "node {node}");
     }
 }

@@ -2,7 +2,7 @@
 //! executor relays their messages to this node's daemons.
 
 use super::RemoteAction;
-use crate::{Action, Controller, Now};
+use crate::{Action, Controller, Now, stop};
 use core_messages::{
     attributes,
     cib::{ACL_USER, socket},
@@ -132,7 +132,7 @@ impl Controller {
             self.log(Level::Notice, FUNCTION, text);
             return self.send_remote(node, &ProxyMessage::ShutdownRefused);
         }
-        self.set_attribute(node, "shutdown", Some(&self.now.epoch.to_string()));
+        self.set_attribute(node, stop::ATTRIBUTE, Some(&self.now.epoch.to_string()));
         self.send_remote(node, &ProxyMessage::ShutdownAccepted);
     }
 }

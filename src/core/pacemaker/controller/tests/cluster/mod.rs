@@ -5,10 +5,10 @@ use core_cib::Cib;
 use core_controller::{Action, Controller, Now, Settings, State};
 use core_messages::{
     attributes::changes_in,
-    cib::{Command, Operation},
+    cib::{CallOptions, Command, Operation},
 };
 use core_peers::{Host, election::Clocks};
-use core_status::{Input, Status};
+use core_status::{Input, Node, Status};
 use core_values::DateTime;
 use core_xml::{Document, Limits};
 use std::{
@@ -39,7 +39,7 @@ fn hosts(nodes: &[u32]) -> Vec<Host> {
     nodes.iter().map(|node| Host { node: *node, name: format!("n{node}") }).collect()
 }
 
-pub(crate) fn parse(text: &str) -> Document {
+fn parse(text: &str) -> Document {
     Document::parse(text, Limits::default()).unwrap()
 }
 
@@ -158,8 +158,22 @@ impl Cluster {
         self.with(node, |controller, now| controller.cib_answered(number, result, now));
     }
 
+    /// Adds XML to a node's state in the CIB, as another daemon does.
+    pub(crate) fn add_to_state(&mut self, node: u32, content: &str) {
+        let status = format!("<status><node_state id='{node}' uname='n{node}'>{content}</node_state></status>");
+        let command = Command {
+            operation: Operation::Modify.name().to_owned(),
+            section: Some("status".to_owned()),
+            data: Some(parse(&status)),
+            options: CallOptions::CAN_CREATE,
+            ..Command::default()
+        };
+        self.change_cib(&command).unwrap();
+        self.settle();
+    }
+
     /// Changes the CIB and notifies all controllers.
-    pub(crate) fn change_cib(&mut self, command: &Command) -> Result<(), i32> {
+    fn change_cib(&mut self, command: &Command) -> Result<(), i32> {
         if let Some(notification) = cib::change(&mut self.cib, command).map_err(|error| error.rc())? {
             for node in ALL {
                 self.with(node, |controller, now| controller.handle_cib_event(&notification, now));
@@ -178,14 +192,14 @@ impl Cluster {
         }
     }
 
-    /// Gives the DC on node 1 a transition that starts a resource on node 2. The order waits for [`Cluster::settle`].
-    pub(crate) fn order_start(&mut self) {
-        let graph = parse(
+    /// Gives the DC on node 1 a transition that starts a resource on a node. The order waits for [`Cluster::settle`].
+    pub(crate) fn order_start(&mut self, node: u32) {
+        let graph = parse(&format!(
             "<transition_graph transition_id='0'><synapse id='0'><action_set>\
-             <rsc_op id='1' operation='start' operation_key='db_start_0' on_node='n2' on_node_uuid='2'>\
+             <rsc_op id='1' operation='start' operation_key='db_start_0' on_node='n{node}' on_node_uuid='{node}'>\
              <primitive id='db' class='ocf' provider='test' type='Test'/><attributes CRM_meta_timeout='600000'/>\
              </rsc_op></action_set><inputs/></synapse></transition_graph>",
-        );
+        ));
         let (reference, _) = self.plan_request.take().expect("a request to the scheduler");
         self.with(1, |controller, now| controller.planned(&reference, graph, "a file", now));
         assert_eq!(self.state(1), State::Running);
@@ -193,8 +207,13 @@ impl Cluster {
 
     /// Returns whether the scheduler's last input makes it fence a node.
     pub(crate) fn is_unclean(&self, node: u32) -> bool {
+        self.planned_node(node).unclean
+    }
+
+    /// Returns a node as the scheduler reads it from its last input.
+    pub(crate) fn planned_node(&self, node: u32) -> Node {
         let (_, input) = self.plan_request.clone().expect("a request to the scheduler");
         let status = Status::read(Input::new(input, DateTime::from_timestamp(0)));
-        status[status.find_node(&format!("n{node}")).expect("a known node")].unclean
+        status[status.find_node(&format!("n{node}")).expect("a known node")].clone()
     }
 }
