@@ -37,6 +37,20 @@ fn attribute_of(node: u32, name: &str) -> String {
     )
 }
 
+/// Returns the XML of a history in which a monitor has failed. Node 3 ordered it as the DC.
+fn failure_on(node: u32) -> String {
+    format!(
+        "<lrm id='{node}'><lrm_resources><lrm_resource id='db'>\
+         <lrm_rsc_op id='db_last_failure_0' operation_key='db_monitor_5000' op-status='0' rc-code='7' call-id='9' \
+         transition-key='1:1:0:{:036}'/></lrm_resource></lrm_resources></lrm>",
+        3
+    )
+}
+
+fn has_counted_failure(cluster: &Cluster) -> bool {
+    cluster.attributes.iter().any(|name| name.starts_with("fail-count-db"))
+}
+
 #[test]
 fn a_node_with_corosync_only_is_not_fenced() {
     let mut cluster = Cluster::of(&[1, 2]);
@@ -200,13 +214,15 @@ fn a_restarted_dc_waits_for_a_controller_that_has_crashed_with_it() {
 fn a_dc_only_counts_failures_on_nodes_that_have_joined_it() {
     for (node, is_counted) in [(2, true), (3, false)] {
         let mut cluster = Cluster::of(&[1, 2]);
-        let history = format!(
-            "<lrm id='{node}'><lrm_resources><lrm_resource id='db'>\
-             <lrm_rsc_op id='db_last_failure_0' operation_key='db_monitor_5000' op-status='0' rc-code='7' call-id='9' \
-             transition-key='1:1:0:{:036}'/></lrm_resource></lrm_resources></lrm>",
-            3
-        );
-        cluster.add_to_state(node, &history);
-        assert_eq!(cluster.attributes.iter().any(|name| name.starts_with("fail-count-db")), is_counted, "node {node}");
+        cluster.add_to_state(node, &failure_on(node));
+        assert_eq!(has_counted_failure(&cluster), is_counted, "node {node}");
     }
+}
+
+#[test]
+fn a_failure_in_the_cib_of_another_partition_does_not_count_again() {
+    let mut cluster = Cluster::of(&[1, 2]);
+    cluster.order_start(2);
+    cluster.receive_cib(1, &failure_on(1));
+    assert!(!has_counted_failure(&cluster));
 }

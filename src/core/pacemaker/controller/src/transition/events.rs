@@ -7,7 +7,7 @@ use super::{
 use crate::{Now, State, peers::Progress};
 use core_agents::{ExecStatus, ocf};
 use core_messages::{
-    cib::{Notification, SECTIONS, SUBTYPE, rc_of},
+    cib::{Notification, OPERATION, Operation, SECTIONS, SUBTYPE, rc_of},
     controller::{TRANSITION_KEY, TransitionKey, data_in},
 };
 use core_status::{operation_key, split_operation_key};
@@ -21,8 +21,14 @@ const REPEATED: &str = "build_active_RAs";
 /// Codes of agents whose resource runs, but may fail soon. They count as successes.
 const DEGRADED: [(i32, i32); 2] = [(ocf::DEGRADED, ocf::OK), (191, ocf::PROMOTED)];
 
-/// Failures in a message: their nodes, operations and numbers. A failed operation has two entries, but counts once.
-type Failures = BTreeSet<(String, String, i32)>;
+/// A message with results of operations.
+struct Report<'a> {
+    document: &'a Document,
+    /// Whether the results are from a CIB that has replaced the local one. They may have any age.
+    is_copy: bool,
+    /// Failures so far: their nodes, operations and numbers. A failed operation has two entries, but counts once.
+    failures: BTreeSet<(String, String, i32)>,
+}
 
 /// The result of an operation in the CIB or in a message.
 #[derive(Clone, Debug)]
@@ -79,9 +85,10 @@ impl Controller {
             }
             let is_active = matches!(controller.state, State::Planning | State::Running | State::Idle);
             if controller.leads && (is_active || !controller.run.is_over()) {
-                let mut failures = Failures::new();
+                let is_copy = notification.attribute(root, OPERATION) == Some(Operation::Replace.name());
+                let mut report = Report { document: notification, is_copy, failures: BTreeSet::new() };
                 for finding in findings(notification) {
-                    controller.handle_finding(notification, finding, &mut failures);
+                    controller.handle_finding(&mut report, finding);
                 }
             }
         });
@@ -99,13 +106,13 @@ impl Controller {
         }
     }
 
-    fn handle_finding(&mut self, document: &Document, finding: Finding, failures: &mut Failures) {
+    fn handle_finding(&mut self, report: &mut Report<'_>, finding: Finding) {
         match finding {
             Finding::Event(reason) => self.abort(reason),
-            Finding::Result(entry, node) => self.handle_outcome(document, entry, &node, failures),
+            Finding::Result(entry, node) => self.handle_outcome(report, entry, &node),
             Finding::Results(_) if self.run.active.is_empty() => self.abort("History refresh"),
             Finding::Results(results) => {
-                results.iter().for_each(|(entry, node)| self.handle_outcome(document, *entry, node, failures));
+                results.iter().for_each(|(entry, node)| self.handle_outcome(report, *entry, node));
             }
             Finding::Deleted(node, entry) => {
                 if !self.confirm_cancel(&entry, &node) {
@@ -126,9 +133,9 @@ impl Controller {
         let id = message.id(state).unwrap_or_default().to_owned();
         let entries: Vec<NodeId> =
             message.walk(state).nodes().filter(|node| message.name(*node) == Some("lrm_rsc_op")).collect();
-        let mut failures = Failures::new();
+        let mut report = Report { document: message, is_copy: false, failures: BTreeSet::new() };
         for entry in entries {
-            self.handle_outcome(message, entry, &id, &mut failures);
+            self.handle_outcome(&mut report, entry, &id);
         }
     }
 
@@ -150,10 +157,10 @@ impl Controller {
     }
 
     /// Handles the result of an operation on a node.
-    fn handle_outcome(&mut self, document: &Document, entry: NodeId, node: &str, failures: &mut Failures) {
+    fn handle_outcome(&mut self, report: &mut Report<'_>, entry: NodeId, node: &str) {
         const FUNCTION: &str = "process_graph_event";
-        let Some(outcome) = Outcome::read(document, entry) else { return };
-        if outcome.has_failed() && !failures.insert((node.to_owned(), outcome.operation.clone(), outcome.call)) {
+        let Some(outcome) = Outcome::read(report.document, entry) else { return };
+        if outcome.has_failed() && !report.failures.insert((node.to_owned(), outcome.operation.clone(), outcome.call)) {
             return;
         }
         let key = &outcome.key;
@@ -191,7 +198,7 @@ impl Controller {
             self.log(if outcome.has_failed() { Level::Notice } else { Level::Info }, FUNCTION, text);
             self.abort(reason);
             // when partitions merge, all their DCs see the result
-            if outcome.status != ExecStatus::Invalid && self.is_in_charge_of(node) {
+            if outcome.status != ExecStatus::Invalid && self.is_in_charge_of(node) && !report.is_copy {
                 self.count_failure(&outcome, node, false);
             }
             return;

@@ -43,6 +43,18 @@ fn parse(text: &str) -> Document {
     Document::parse(text, Limits::default()).unwrap()
 }
 
+/// Returns the command that adds XML to a node's state.
+fn addition(node: u32, content: &str) -> Command {
+    let status = format!("<status><node_state id='{node}' uname='n{node}'>{content}</node_state></status>");
+    Command {
+        operation: Operation::Modify.name().to_owned(),
+        section: Some("status".to_owned()),
+        data: Some(parse(&status)),
+        options: CallOptions::CAN_CREATE,
+        ..Command::default()
+    }
+}
+
 impl Cluster {
     /// Creates a cluster in which nothing runs, and whose CIB has no status.
     fn new() -> Cluster {
@@ -160,15 +172,16 @@ impl Cluster {
 
     /// Adds XML to a node's state in the CIB, as another daemon does.
     pub(crate) fn add_to_state(&mut self, node: u32, content: &str) {
-        let status = format!("<status><node_state id='{node}' uname='n{node}'>{content}</node_state></status>");
-        let command = Command {
-            operation: Operation::Modify.name().to_owned(),
-            section: Some("status".to_owned()),
-            data: Some(parse(&status)),
-            options: CallOptions::CAN_CREATE,
-            ..Command::default()
-        };
-        self.change_cib(&command).unwrap();
+        self.change_cib(&addition(node, content)).unwrap();
+        self.settle();
+    }
+
+    /// Replaces the CIB with that of another partition, in which a node's state has more XML.
+    pub(crate) fn receive_cib(&mut self, node: u32, content: &str) {
+        let mut other = self.cib.clone();
+        cib::change(&mut other, &addition(node, content)).unwrap();
+        let (operation, data) = (Operation::Replace.name().to_owned(), Some(other.document().clone()));
+        self.change_cib(&Command { operation, data, ..Command::default() }).unwrap();
         self.settle();
     }
 
