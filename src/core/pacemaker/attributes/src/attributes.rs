@@ -1,9 +1,6 @@
 //! The state machine of an attribute daemon.
 
-use crate::{
-    cib::Node,
-    table::{Table, key},
-};
+use crate::{cib::Node, former::Former, table::Table};
 use core_messages::{
     attributes::{self, Change, PROTOCOL, PROTOCOL_ATTRIBUTE, Task},
     cib::Command,
@@ -56,8 +53,7 @@ pub struct Attributes {
     pub(crate) table: Table,
     /// Members of the group. Names may still be empty.
     pub(crate) members: Vec<Host>,
-    /// Last values of members that left, by [`key`]. A restarted member may not find all of them in the CIB.
-    pub(crate) former: BTreeMap<String, Vec<Change>>,
+    pub(crate) former: Former,
     /// Values that were sent but have not come back yet, by attribute and node, with the number of such messages. Increments
     /// start from them.
     pub(crate) sent: BTreeMap<(String, String), (usize, Option<String>)>,
@@ -68,7 +64,7 @@ pub struct Attributes {
     pub(crate) writer_due: Option<Duration>,
     /// Names of attributes that were written since the last query of the CIB began.
     pub(crate) written: BTreeSet<String>,
-    /// Nodes in the CIB, by [`key`].
+    /// Nodes in the CIB, by [`crate::table::key`].
     pub(crate) nodes: BTreeMap<String, Node>,
     /// Names of attributes that the local node has in the CIB but not in the table, and when to remove them.
     pub(crate) strays: Option<(Duration, Vec<String>)>,
@@ -84,7 +80,7 @@ impl Attributes {
             members: vec![own.clone()],
             own,
             table: Table::default(),
-            former: BTreeMap::new(),
+            former: Former::default(),
             sent: BTreeMap::new(),
             writer: None,
             writer_due: None,
@@ -191,7 +187,7 @@ impl Attributes {
                 format!("Removing all {} attributes for peer loss", host.name),
             );
             let values = self.table.remove_host(&host.name);
-            self.former.insert(key(&host.name), values);
+            self.former.add(&host.name, values, &self.nodes, clocks.now);
         }
         let step = self.election.set_members(members, clocks);
         self.apply_election_step(step, clocks);

@@ -16,6 +16,7 @@
 
 mod attributes;
 mod cib;
+mod former;
 mod peers;
 mod requests;
 mod table;

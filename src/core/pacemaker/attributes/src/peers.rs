@@ -75,11 +75,11 @@ impl Attributes {
                     let text = format!("Removing all {host} attributes for peer {from}");
                     self.log(Level::Notice, "attrd_peer_remove", text);
                     self.table.remove_host(host);
-                    self.former.remove(&key(host));
+                    self.former.take(host, clocks.now);
                 }
             }
             Task::Sync => self.send(Some(from), attributes::sync_response(&self.table.changes(None), false)),
-            Task::SyncResponse if attributes::is_recovered(message) => self.handle_recovered(from, message),
+            Task::SyncResponse if attributes::is_recovered(message) => self.handle_recovered(from, message, clocks),
             Task::SyncResponse => self.handle_sync(from, message, clocks),
             Task::Flush | Task::Query | Task::Refresh => {}
         }
@@ -240,14 +240,14 @@ impl Attributes {
 
     /// Handles the values that a restarted daemon found in the CIB. If others know newer ones, they are sent to all: by the
     /// writer, or by all members if there is none.
-    fn handle_recovered(&mut self, from: &str, message: &Document) {
+    fn handle_recovered(&mut self, from: &str, message: &Document, clocks: Clocks) {
         if self.is_own(from) {
             return;
         }
         let recovered = attributes::changes_in(message);
         let text = format!("{from} continues with {} attributes from the CIB", recovered.len());
         self.log(Level::Notice, "attrd_peer_sync_response", text);
-        let mut known = self.known_values(from);
+        let mut known = self.known_values(from, clocks);
         self.use_recovered_values(&recovered);
         known.retain(|change| {
             let value = change.name.as_deref().and_then(|name| self.table.value(name, from));
@@ -282,8 +282,8 @@ impl Attributes {
 
     /// Returns a restarted member's values as this daemon knows them: those from before it left, and those that were set since
     /// then.
-    fn known_values(&mut self, host: &str) -> Vec<Change> {
-        let former = self.former.remove(&key(host)).unwrap_or_default();
+    fn known_values(&mut self, host: &str, clocks: Clocks) -> Vec<Change> {
+        let former = self.former.take(host, clocks.now);
         let mut later = self.table.changes(Some(host));
         later.retain(|change| change.name.as_deref() != Some(PROTOCOL_ATTRIBUTE));
         let later = later.into_iter().map(|change| Change { task: Some(Task::Update), ..change });

@@ -206,6 +206,28 @@ fn a_crash_right_after_the_start_brings_no_old_values_back() {
     assert_eq!(group.stored("n1", "a"), None);
 }
 
+/// The other partition's CIB has replaced that of the node, and no DC has written yet that the node is back.
+#[test]
+fn a_crash_right_after_a_merge_loses_no_values() {
+    for (seconds_away, expected) in [(0, "1"), (4, "-")] {
+        let mut group = Group::new(2);
+        group.request(0, &update("a", "1"));
+        group.remove_attributes("n1");
+        group.set_online("n1", false);
+        group.settle();
+        group.kill(0);
+        // the others read the CIB again
+        group.set_online("n2", true);
+        group.settle();
+        group.pass_seconds(seconds_away);
+        group.set_online("n1", true);
+        group.settle();
+        group.restart(0, true);
+        group.settle();
+        assert_eq!(group.values("a", "n1"), [expected; 2], "after {seconds_away} s");
+    }
+}
+
 /// Another partition kept the value from before the node's power loss.
 #[test]
 fn a_value_that_returns_from_before_the_start_is_removed() {
