@@ -12,7 +12,9 @@ const SEEDS: u64 = 40;
 const BUG_SEEDS: u64 = 40;
 
 /// Seeds that violated a guarantee in the past on the real corosync, with the cause.
-const FIXED_ON_REAL: [u64; 16] = [
+const FIXED_ON_REAL: [u64; 18] = [
+    15334, // the history from a node's join replaced a newer failure, so the resource was not recovered
+    15256, // a node lost its attributes because its daemon crashed right after a merge
     56,    // a DC counted an old failure again that came with the CIB of another partition
     74459, // the DC stopped a node because the CIB still had the request of its former controller
     55533, // a restarted controller did not wait for one that crashed before corosync had reported its members

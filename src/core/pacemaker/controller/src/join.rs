@@ -413,6 +413,21 @@ impl Controller {
         self.check_join();
     }
 
+    /// Handles a node's new result in the CIB. If the history from its confirmation is not there yet, that older history will
+    /// replace the result. The node then has to join again.
+    pub(crate) fn repeat_outdated_join(&mut self, id: u32) {
+        if id == self.own.node || self.is_voting() {
+            return;
+        }
+        let Some(peer) = self.peers.0.get_mut(&id) else { return };
+        let is_storing = |call: &Call| matches!(call, Call::Join(host) if host.eq_ignore_ascii_case(&peer.name));
+        if peer.progress == Progress::Finalized || (peer.progress == Progress::Confirmed && self.calls.has(is_storing))
+        {
+            peer.progress = Progress::None;
+            self.offer_to_new();
+        }
+    }
+
     /// Ends the join: all nodes are members.
     fn finish_join(&mut self) {
         let (joined, active) = (self.peers.count(Progress::Confirmed), self.peers.active());

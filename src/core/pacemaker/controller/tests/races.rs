@@ -42,7 +42,7 @@ fn failure_on(node: u32) -> String {
     format!(
         "<lrm id='{node}'><lrm_resources><lrm_resource id='db'>\
          <lrm_rsc_op id='db_last_failure_0' operation_key='db_monitor_5000' op-status='0' rc-code='7' call-id='9' \
-         transition-key='1:1:0:{:036}'/></lrm_resource></lrm_resources></lrm>",
+         crm-debug-origin='do_update_resource' transition-key='1:1:0:{:036}'/></lrm_resource></lrm_resources></lrm>",
         3
     )
 }
@@ -225,4 +225,16 @@ fn a_failure_in_the_cib_of_another_partition_does_not_count_again() {
     cluster.order_start(2);
     cluster.receive_cib(1, &failure_on(1));
     assert!(!has_counted_failure(&cluster));
+}
+
+#[test]
+fn a_node_joins_again_if_its_result_overtakes_its_history() {
+    for (overtaking, expected_joins) in [(None, 1), (Some((2, failure_on(2))), 2)] {
+        let mut cluster = Cluster::of(&ALL);
+        cluster.joins.clear();
+        cluster.overtaking = overtaking;
+        cluster.start(2, true);
+        assert_eq!(cluster.joins.iter().filter(|node| **node == 2).count(), expected_joins);
+        assert_eq!(cluster.state(1), State::Planning);
+    }
 }

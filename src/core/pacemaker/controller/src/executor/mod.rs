@@ -18,6 +18,9 @@ use history::History;
 use metadata::Metadata;
 use std::collections::BTreeMap;
 
+/// Origin of a result that a node stores in the CIB when it gets it.
+pub(crate) const STORED: &str = "do_update_resource";
+
 /// Who gets the answer to a request: a part of a controller or a client, and the name of its node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Asker {

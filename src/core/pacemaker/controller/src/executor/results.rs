@@ -1,7 +1,7 @@
 //! Results of operations: they are stored in the CIB or sent to who wants them.
 
 use super::{
-    Asker, Finished, History, Operation, Pending,
+    Asker, Finished, History, Operation, Pending, STORED,
     history::{append_resource, write},
 };
 use crate::{
@@ -176,7 +176,7 @@ impl Controller {
             let since = if self.options.locks_at_shutdown && is_stopped { since } else { 0 };
             status.set_attribute(resource, "shutdown-lock", &since.to_string());
         }
-        write(&mut status, resource, finished, "do_update_resource", &operation.node, &self.executor.metadata);
+        write(&mut status, resource, finished, STORED, &operation.node, &self.executor.metadata);
         let what = format!("the result of {}", operation.key());
         let options = self.history_options();
         self.write(what, modify(STATUS, status, options | CallOptions::CAN_CREATE));
@@ -251,7 +251,7 @@ impl Controller {
         let root = status.root();
         let (node, own) = (&operation.node, self.own.node.to_string());
         let id = if self.is_own(node) { &own } else { node };
-        let origin = ("crm-debug-origin", "do_update_resource");
+        let origin = ("crm-debug-origin", STORED);
         let state = append(&mut status, root, NODE_STATE, &[("id", id), ("uname", node), origin]);
         if !self.is_own(node) {
             status.set_attribute(state, IS_REMOTE, "true");

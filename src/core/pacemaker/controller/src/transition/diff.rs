@@ -18,6 +18,17 @@ pub(super) enum Finding {
     StateDeleted(String, &'static str),
 }
 
+impl Finding {
+    /// Returns the results of operations: each element with the id of its node.
+    pub(super) fn results(&self) -> Vec<(NodeId, &str)> {
+        match self {
+            Finding::Result(entry, node) => vec![(*entry, node)],
+            Finding::Results(results) => results.iter().map(|(entry, node)| (*entry, node.as_str())).collect(),
+            _ => Vec::new(),
+        }
+    }
+}
+
 /// Returns the value of an element's id in a path, such as `node_state[@id='1']`.
 fn id_in<'a>(path: &'a str, element: &str) -> Option<&'a str> {
     let (_, rest) = path.split_once(&format!("/{element}[@id='"))?;

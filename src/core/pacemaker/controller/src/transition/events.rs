@@ -4,7 +4,7 @@ use super::{
     Action, Controller, Next,
     diff::{Finding, findings},
 };
-use crate::{Now, State, peers::Progress};
+use crate::{Now, State, executor::STORED, peers::Progress};
 use core_agents::{ExecStatus, ocf};
 use core_messages::{
     cib::{Notification, OPERATION, Operation, SECTIONS, SUBTYPE, rc_of},
@@ -16,6 +16,8 @@ use core_values::{INFINITY, format_score};
 use core_xml::{Document, NodeId};
 use std::collections::BTreeSet;
 
+/// Attribute of a result that says why it was written.
+const ORIGIN: &str = "crm-debug-origin";
 /// Origin of results that a node repeats when it joins.
 const REPEATED: &str = "build_active_RAs";
 /// Codes of agents whose resource runs, but may fail soon. They count as successes.
@@ -60,7 +62,7 @@ impl Outcome {
             status,
             code,
             call: number("call-id").unwrap_or(-1),
-            is_repeated: text("crm-debug-origin") == Some(REPEATED),
+            is_repeated: text(ORIGIN) == Some(REPEATED),
         })
     }
 
@@ -83,15 +85,24 @@ impl Controller {
             if crate::options::are_changed(notification) && controller.state != State::Starting {
                 controller.read_options();
             }
-            let is_active = matches!(controller.state, State::Planning | State::Running | State::Idle);
-            if controller.leads && (is_active || !controller.run.is_over()) {
-                let is_copy = notification.attribute(root, OPERATION) == Some(Operation::Replace.name());
-                let mut report = Report { document: notification, is_copy, failures: BTreeSet::new() };
-                for finding in findings(notification) {
-                    controller.handle_finding(&mut report, finding);
-                }
+            if controller.leads {
+                controller.handle_change(notification);
             }
         });
+    }
+
+    /// Handles a change of the CIB, as the DC.
+    fn handle_change(&mut self, notification: &Document) {
+        let is_copy = notification.attribute(notification.root(), OPERATION) == Some(Operation::Replace.name());
+        let found = findings(notification);
+        let is_new = |entry| !is_copy && notification.attribute(entry, ORIGIN) == Some(STORED);
+        let results = found.iter().flat_map(Finding::results).filter(|(entry, _)| is_new(*entry));
+        let nodes: BTreeSet<u32> = results.filter_map(|(_, node)| node.parse().ok()).collect();
+        if matches!(self.state, State::Planning | State::Running | State::Idle) || !self.run.is_over() {
+            let mut report = Report { document: notification, is_copy, failures: BTreeSet::new() };
+            found.into_iter().for_each(|finding| self.handle_finding(&mut report, finding));
+        }
+        nodes.into_iter().for_each(|node| self.repeat_outdated_join(node));
     }
 
     /// Handles a CIB that a user has replaced: all nodes must join again, because their states may be missing.

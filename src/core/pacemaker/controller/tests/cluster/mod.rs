@@ -29,6 +29,10 @@ pub(crate) struct Cluster {
     pub(crate) isolated: BTreeSet<u32>,
     /// Whether a request to send the CIB to all nodes stays without an answer.
     pub(crate) loses_synchronization: bool,
+    /// XML that gets into a node's state just before the DC stores the history from that node's next join.
+    pub(crate) overtaking: Option<(u32, String)>,
+    /// The nodes whose histories the DC has stored, in this order.
+    pub(crate) joins: Vec<u32>,
     /// The last request to the scheduler: its reference and its CIB.
     pub(crate) plan_request: Option<(String, Document)>,
     /// Names of the attributes that controllers have set.
@@ -65,6 +69,8 @@ impl Cluster {
             actions: VecDeque::new(),
             isolated: BTreeSet::new(),
             loses_synchronization: false,
+            overtaking: None,
+            joins: Vec::new(),
             plan_request: None,
             attributes: Vec::new(),
         }
@@ -161,6 +167,13 @@ impl Cluster {
     }
 
     fn call_cib(&mut self, node: u32, number: u32, command: &Command) {
+        let path = command.section.as_deref().unwrap_or_default();
+        if let Some(joining) = ALL.into_iter().find(|node| path.contains(&format!("'n{node}']/lrm|"))) {
+            self.joins.push(joining);
+            if let Some((_, content)) = self.overtaking.take_if(|(node, _)| *node == joining) {
+                self.change_cib(&addition(joining, &content)).unwrap();
+            }
+        }
         let result = match Operation::named(&command.operation) {
             Some(Operation::SyncToAll) if self.loses_synchronization => return,
             Some(Operation::SyncToAll | Operation::Primary | Operation::Secondary) => Ok(None),
