@@ -12,7 +12,8 @@ const SEEDS: u64 = 40;
 const BUG_SEEDS: u64 = 40;
 
 /// Seeds that violated a guarantee in the past on the real corosync, with the cause.
-const FIXED_ON_REAL: [u64; 18] = [
+const FIXED_ON_REAL: [u64; 19] = [
+    21547, // a request to stop arrived after the node had started again, and stopped its next controller
     15334, // the history from a node's join replaced a newer failure, so the resource was not recovered
     15256, // a node lost its attributes because its daemon crashed right after a merge
     56,    // a DC counted an old failure again that came with the CIB of another partition

@@ -89,7 +89,10 @@ impl Controller {
     /// Reads the cluster's options, with which everything begins.
     pub fn start(&mut self, now: Now) {
         self.handle(now, |controller| {
-            controller.withdraw_former_stop_request();
+            if controller.settings.is_restarted {
+                // the attribute daemon keeps the request if only the controller has stopped
+                controller.withdraw_stop_request(&controller.own.name.clone());
+            }
             controller.read_options();
         });
     }

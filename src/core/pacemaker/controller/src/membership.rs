@@ -166,7 +166,7 @@ impl Controller {
     pub(crate) fn declare_lost(&mut self, id: u32) {
         const FUNCTION: &str = "peer_update_callback";
         let Some(peer) = self.peers.0.get(&id).filter(|_| self.leads) else { return };
-        let name = peer.name.clone();
+        let (name, is_leaving) = (peer.name.clone(), peer.is_leaving);
         let mut fields = Fields::PEER | Fields::CLUSTER;
         match self.expected_loss(&id.to_string()) {
             // the result of fencing has further consequences
@@ -182,6 +182,10 @@ impl Controller {
                 let text = format!("Stonith/shutdown of node {name} was not expected");
                 self.log(Level::Warning, FUNCTION, text);
                 self.abort("Node failure");
+                if is_leaving {
+                    // its request may have been so late that the node's next attribute daemon gets it
+                    self.withdraw_stop_request(&name);
+                }
             }
         }
         self.fail_actions_on(&id.to_string(), "the node is offline");

@@ -83,11 +83,9 @@ impl Controller {
         }
     }
 
-    /// Removes the request of the controller that this one replaces. The attribute daemon keeps it if only the controller stopped.
-    pub(crate) fn withdraw_former_stop_request(&mut self) {
-        if self.settings.is_restarted {
-            self.set_attribute(&self.own.name.clone(), ATTRIBUTE, None);
-        }
+    /// Removes the request of a controller that has ended, so that the node's next one is not stopped.
+    pub(crate) fn withdraw_stop_request(&mut self, host: &str) {
+        self.set_attribute(host, ATTRIBUTE, None);
     }
 
     /// Handles the DC's permission to stop.

@@ -48,7 +48,7 @@ fn failure_on(node: u32) -> String {
 }
 
 fn has_counted_failure(cluster: &Cluster) -> bool {
-    cluster.attributes.iter().any(|name| name.starts_with("fail-count-db"))
+    cluster.attributes.keys().any(|name| name.starts_with("fail-count-db"))
 }
 
 #[test]
@@ -175,6 +175,16 @@ fn a_request_to_stop_only_counts_for_the_controller_that_made_it() {
     cluster.settle();
     assert!(cluster.planned_node(2).shutdown);
     assert!(!cluster.planned_node(3).shutdown);
+}
+
+#[test]
+fn the_dc_withdraws_the_request_of_a_controller_that_dies_while_it_stops() {
+    let mut cluster = Cluster::of(&ALL);
+    cluster.with(3, Controller::stop);
+    cluster.settle();
+    assert!(cluster.attributes["shutdown"].is_some());
+    cluster.report_controllers(&[1, 2]);
+    assert_eq!(cluster.attributes["shutdown"], None);
 }
 
 #[test]

@@ -35,8 +35,8 @@ pub(crate) struct Cluster {
     pub(crate) joins: Vec<u32>,
     /// The last request to the scheduler: its reference and its CIB.
     pub(crate) plan_request: Option<(String, Document)>,
-    /// Names of the attributes that controllers have set.
-    pub(crate) attributes: Vec<String>,
+    /// The attributes that controllers have set, with their last values. Nodes are not told apart.
+    pub(crate) attributes: BTreeMap<String, Option<String>>,
 }
 
 fn hosts(nodes: &[u32]) -> Vec<Host> {
@@ -72,7 +72,7 @@ impl Cluster {
             overtaking: None,
             joins: Vec::new(),
             plan_request: None,
-            attributes: Vec::new(),
+            attributes: BTreeMap::new(),
         }
     }
 
@@ -146,7 +146,8 @@ impl Cluster {
                 Action::Cib(number, command) => self.call_cib(node, number, &command),
                 Action::Plan(reference, input) => self.plan_request = Some((reference, input)),
                 Action::SetAttributes(message) => {
-                    self.attributes.extend(changes_in(&message).into_iter().filter_map(|change| change.name));
+                    let changes = changes_in(&message).into_iter();
+                    self.attributes.extend(changes.filter_map(|change| Some((change.name?, change.value))));
                 }
                 _ => {}
             }
