@@ -146,6 +146,9 @@ impl Cluster {
         let host = self.host(node);
         let values = |found: Document| values_in(&found, found.root(), &host.name);
         let recovered = found.map(|found| found.map(values).unwrap_or_default());
+        if let Some(recovered) = &recovered {
+            self.nodes[node].expected.recover(recovered);
+        }
         let Some(own) = &mut self.nodes[node].attributes else { return };
         own.machine = Some(Machine::new(host));
         let backlog = std::mem::take(&mut own.backlog);
@@ -168,6 +171,7 @@ impl Cluster {
                 }
             }
             Input::Corosync(Delivery::Members(members)) => {
+                self.nodes[node].expected.is_alone = members.len() == 1;
                 let hosts = self.hosts(&members);
                 self.act_attributes(node, |machine, clocks| machine.handle_members(&hosts, clocks));
             }
