@@ -1,7 +1,8 @@
 //! The daemon: passes messages, results and the time to the state machine, and carries out its actions.
 
+use crate::backup::{self, BackupFile};
 use core_alerts::Event;
-use core_attributes::{Action, Attributes, is_relevant, own_values_query, status_queries, values_in, wipe};
+use core_attributes::{Action, Attributes, Backup, is_relevant, own_values_query, status_queries, values_in, wipe};
 use core_messages::{
     attributes::{self, Change, NACK},
     cib::{CibError, Notification},
@@ -29,6 +30,11 @@ const CIB_DOUBLINGS: u32 = 8;
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Maximum number of requests that wait for the start.
 const EARLY_MAX: usize = 1000;
+
+/// Returns whether pacemakerd has started this daemon after the end of another one.
+fn is_respawned() -> bool {
+    std::env::var("PCMK_respawned").is_ok_and(|text| text == "true")
+}
 
 /// A client's request.
 struct Request {
@@ -62,6 +68,7 @@ pub(crate) struct Daemon {
     logger: Rc<Logger>,
     started: Instant,
     joined: OnceCell<Joined>,
+    backup: RefCell<BackupFile>,
     /// Requests that arrived before the daemon joined the cluster.
     early: RefCell<Vec<Request>>,
     /// Names of the clients' users.
@@ -84,6 +91,7 @@ impl Daemon {
             logger,
             started: Instant::now(),
             joined: OnceCell::new(),
+            backup: RefCell::default(),
             early: RefCell::default(),
             users: RefCell::default(),
             rescheduled: Notify::new(),
@@ -126,6 +134,7 @@ impl Daemon {
                     spawn_local(async move { drop(cib.call(command).await) });
                 }
                 Action::ReadStatus => self.status_changed.notify_one(),
+                Action::Backup(change) => self.change_backup(&change),
                 Action::Alert(change) => {
                     let daemon = self.clone();
                     spawn_local(async move {
@@ -141,9 +150,27 @@ impl Daemon {
         self.rescheduled.notify_one();
     }
 
+    fn change_backup(&self, change: &Backup) {
+        if let Err(error) = self.backup.borrow_mut().change(change) {
+            let text = format!(
+                "Could not write {}: {error}. After a crash, only the values in the CIB are left",
+                backup::PATH
+            );
+            self.logger.log(Level::Warning, "attrd_backup", &text);
+        }
+    }
+
+    /// Removes the backup, which is for crashes only.
+    pub(crate) fn remove_backup(&self) {
+        self.backup.borrow_mut().remove();
+    }
+
     /// Joins the cluster and serves it until a connection is lost. Returns the exit code.
     pub(crate) async fn run(self: Rc<Daemon>) -> u8 {
         let log = |level, text: &str| self.logger.log(level, "main", text);
+        if !is_respawned() {
+            self.change_backup(&Backup::Replace(String::new()));
+        }
         let Some(mut cib) = self.connect_to_cib().await else { return exit::FATAL };
         log(Level::Info, "CIB connection active");
         let Some(cluster) = Cluster::join(attributes::NAME, Kind::Attributes, self.logger.clone()) else {
@@ -206,8 +233,10 @@ impl Daemon {
     /// be read.
     async fn prepare_cib(&self, cib: &Cib, host: &str) -> Result<Option<Vec<Change>>, i32> {
         const FUNCTION: &str = "attrd_erase_attrs";
-        let is_respawned = std::env::var("PCMK_respawned").is_ok_and(|text| text == "true");
-        if is_respawned {
+        if is_respawned() {
+            if let Some(values) = backup::read() {
+                return Ok(Some(values));
+            }
             let Some(query) = own_values_query(host) else { return Ok(None) };
             let found = match cib.call(query).await {
                 Err(rc) if rc != CibError::NotFound.rc() => return Err(rc),

@@ -5,6 +5,7 @@
 #![deny(clippy::print_stdout, clippy::print_stderr)]
 
 mod arguments;
+mod backup;
 mod daemon;
 
 use core_messages::attributes;
@@ -74,6 +75,7 @@ async fn serve(environment: Environment, logger: &Rc<Logger>) -> u8 {
         }
     };
     log(Level::Info, "Shutting down attribute manager");
+    daemon.remove_backup();
     if code == exit::OK {
         daemon.leave();
     }

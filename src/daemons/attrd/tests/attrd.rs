@@ -39,7 +39,13 @@ fn values_survive_the_death_of_daemons() {
     let Some(node) = start("attrd: kill -9", SYSTOLE) else { return };
     let update = "attrd_updater -n color -U red && attrd_updater -n hidden -p -U 1 && crm_resource -r r -N n1 --fail";
     prepare(&node.host, update).expect("updates");
-    for daemon in ["attrd", "controld", "based", "attrd"] {
+    // the last daemon leaves no backup, like the reference's
+    for (daemon, has_backup) in
+        [("attrd", true), ("controld", true), ("based", true), ("attrd", true), ("attrd", false)]
+    {
+        if !has_backup {
+            prepare(&node.host, "rm /run/crm/attrd-values").expect("a backup");
+        }
         let survive = format!(
             "until crm_failcount -r r -G | grep -q 'value=[1-9]'; do sleep 0.2; done
              old=$(pidof pacemaker-{daemon}); kill -9 $old
@@ -56,6 +62,7 @@ fn values_survive_the_death_of_daemons() {
         );
         let outcome = shell(&node.host, &survive);
         assert!(outcome.success(), "kill -9 of {daemon}: {outcome:?}\n{}", node.log());
+        assert_eq!(shell(&node.host, "attrd_updater -n hidden -Q").success(), has_backup, "kill -9 of {daemon}");
     }
 }
 

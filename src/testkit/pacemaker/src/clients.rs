@@ -22,13 +22,11 @@ pub(crate) struct Expectation {
     possible: BTreeSet<Option<u64>>,
     /// Acknowledged changes that can still get lost: since when corosync has delivered them, and their values.
     recent: Vec<(Option<Duration>, u64)>,
-    /// Whether the attribute daemon was the only member of its group when that changed last.
-    pub(crate) is_alone: bool,
 }
 
 impl Default for Expectation {
     fn default() -> Expectation {
-        Expectation { possible: [None].into(), recent: Vec::new(), is_alone: false }
+        Expectation { possible: [None].into(), recent: Vec::new() }
     }
 }
 
@@ -60,13 +58,6 @@ impl Expectation {
     pub(crate) fn lose_daemon(&mut self, now: Duration) {
         self.settle(now);
         self.possible.extend(self.recent.drain(..).map(|(_, value)| Some(value)));
-    }
-
-    /// Notes what a restarted attribute daemon has found in the CIB. If the dead one was alone, no other copy exists.
-    pub(crate) fn recover(&mut self, found: &[Change]) {
-        if self.is_alone && found.iter().all(|change| change.name.as_deref() != Some(NAME)) {
-            self.possible.insert(None);
-        }
     }
 
     /// Notes that the node has left the cluster. Its attributes end.

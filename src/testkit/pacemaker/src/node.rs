@@ -39,6 +39,8 @@ pub(crate) struct Node {
     pub(crate) outbox: VecDeque<Rc<Document>>,
     /// Number of starts of each daemon.
     pub(crate) lives: [u64; 5],
+    /// The attribute daemon's backup of the node's values.
+    pub(crate) backup: String,
     /// Daemons that were started since the last boot.
     pub(crate) started: BTreeSet<Part>,
     /// When each daemon's timer expires.
@@ -74,6 +76,7 @@ impl Node {
             controller: None,
             outbox: VecDeque::new(),
             lives: [0; 5],
+            backup: String::new(),
             started: BTreeSet::new(),
             timers: [None; 5],
             last_client: 0,

@@ -1,6 +1,10 @@
 //! The state machine of an attribute daemon.
 
-use crate::{cib::Node, former::Former, table::Table};
+use crate::{
+    Backup,
+    cib::Node,
+    table::{Table, key},
+};
 use core_messages::{
     attributes::{self, Change, PROTOCOL, PROTOCOL_ATTRIBUTE, Task},
     cib::Command,
@@ -40,6 +44,8 @@ pub enum Action {
     Delete(Command),
     /// Call [`Attributes::begin_status`], perform [`crate::status_queries`] and call [`Attributes::handle_status`].
     ReadStatus,
+    /// Change the backup of the local node's values.
+    Backup(Backup),
     /// Send alerts about a change.
     Alert(ValueChange),
     /// Write a line to the log.
@@ -53,7 +59,8 @@ pub struct Attributes {
     pub(crate) table: Table,
     /// Members of the group. Names may still be empty.
     pub(crate) members: Vec<Host>,
-    pub(crate) former: Former,
+    /// Last values of members that left, by [`key`]. A restarted member may not recover all of them.
+    pub(crate) former: BTreeMap<String, Vec<Change>>,
     /// Values that were sent but have not come back yet, by attribute and node, with the number of such messages. Increments
     /// start from them.
     pub(crate) sent: BTreeMap<(String, String), (usize, Option<String>)>,
@@ -64,10 +71,12 @@ pub struct Attributes {
     pub(crate) writer_due: Option<Duration>,
     /// Names of attributes that were written since the last query of the CIB began.
     pub(crate) written: BTreeSet<String>,
-    /// Nodes in the CIB, by [`crate::table::key`].
+    /// Nodes in the CIB, by [`key`].
     pub(crate) nodes: BTreeMap<String, Node>,
     /// Names of attributes that the local node has in the CIB but not in the table, and when to remove them.
     pub(crate) strays: Option<(Duration, Vec<String>)>,
+    /// Number of bytes that may be appended to the backup before it is written anew.
+    pub(crate) backup_room: usize,
     actions: Vec<Action>,
 }
 
@@ -80,18 +89,19 @@ impl Attributes {
             members: vec![own.clone()],
             own,
             table: Table::default(),
-            former: Former::default(),
+            former: BTreeMap::new(),
             sent: BTreeMap::new(),
             writer: None,
             writer_due: None,
             written: BTreeSet::new(),
             nodes: BTreeMap::new(),
             strays: None,
+            backup_room: 0,
             actions: Vec::new(),
         }
     }
 
-    /// Introduces this daemon to the others. After a crash, `recovered` has the local node's values from the CIB.
+    /// Introduces this daemon to the others. After a crash, `recovered` has the local node's former values.
     pub fn start(&mut self, recovered: Option<Vec<Change>>) {
         self.add_action(Action::ReadStatus);
         let protocol = Change {
@@ -105,11 +115,12 @@ impl Attributes {
         };
         self.send(None, attributes::update(&[protocol]));
         if let Some(recovered) = recovered {
-            let text = format!("Continuing with {} attributes of the local node from the CIB", recovered.len());
+            let text = format!("Continuing with {} attributes of the local node", recovered.len());
             self.log(Level::Notice, "attrd_cib_init", text);
             self.use_recovered_values(&recovered);
             self.send(None, attributes::sync_response(&recovered, true));
         }
+        self.back_up_all();
     }
 
     /// Returns what to do, in this order.
@@ -187,7 +198,7 @@ impl Attributes {
                 format!("Removing all {} attributes for peer loss", host.name),
             );
             let values = self.table.remove_host(&host.name);
-            self.former.add(&host.name, values, &self.nodes, clocks.now);
+            self.former.insert(key(&host.name), values);
         }
         let step = self.election.set_members(members, clocks);
         self.apply_election_step(step, clocks);

@@ -44,7 +44,7 @@ fn path_of(host: &str) -> Option<String> {
     (!host.contains('\'')).then(|| format!("//{NODE_STATE}[@uname='{host}']/{ATTRIBUTES}"))
 }
 
-/// Returns the query for the values of the local node, from which a restarted daemon continues ([`values_in`]).
+/// Returns the query for the values of the local node, from which a daemon without a backup continues ([`values_in`]).
 #[must_use]
 pub fn own_values_query(host: &str) -> Option<Command> {
     path_of(host).map(|path| query(path, CallOptions::empty()))

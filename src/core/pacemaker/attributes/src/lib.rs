@@ -5,8 +5,8 @@
 //!
 //! A node's values are in the CIB exactly while the node is online there. The writer compares the CIB with its table whenever
 //! nodes or values have changed there, and writes the differences. A value is therefore written even if the previous writer, the
-//! DC or the CIB manager lost it. A restarted daemon takes its node's values from the CIB. If the CIB does not have the newest
-//! ones yet, the other members correct them.
+//! DC or the CIB manager lost it. A restarted daemon takes its node's values from the [`Backup`] of its predecessor, or from the
+//! CIB if there is none. If other members know newer ones, they correct them.
 //!
 //! Values that are in the CIB only are from before the node's start. Its own daemon removes them.
 //!
@@ -15,12 +15,13 @@
 #![forbid(unsafe_code)]
 
 mod attributes;
+mod backup;
 mod cib;
-mod former;
 mod peers;
 mod requests;
 mod table;
 mod writer;
 
 pub use attributes::{Action, Attributes, ValueChange};
+pub use backup::{Backup, values_in_backup};
 pub use cib::{is_relevant, own_values_query, status_queries, values_in, wipe};

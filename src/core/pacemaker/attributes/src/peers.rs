@@ -75,11 +75,14 @@ impl Attributes {
                     let text = format!("Removing all {host} attributes for peer {from}");
                     self.log(Level::Notice, "attrd_peer_remove", text);
                     self.table.remove_host(host);
-                    self.former.take(host, clocks.now);
+                    self.former.remove(&key(host));
+                    if self.is_own(host) {
+                        self.back_up_all();
+                    }
                 }
             }
             Task::Sync => self.send(Some(from), attributes::sync_response(&self.table.changes(None), false)),
-            Task::SyncResponse if attributes::is_recovered(message) => self.handle_recovered(from, message, clocks),
+            Task::SyncResponse if attributes::is_recovered(message) => self.handle_recovered(from, message),
             Task::SyncResponse => self.handle_sync(from, message, clocks),
             Task::Flush | Task::Query | Task::Refresh => {}
         }
@@ -166,6 +169,9 @@ impl Attributes {
         let (old, new) = (old.as_deref().unwrap_or("(unset)"), change.value.as_deref().unwrap_or("(unset)"));
         let text = format!("Setting {name}[{host}]: {old} -> {new} | from {from} with {delay} write delay");
         self.log(Level::Notice, "update_attr_on_host", text);
+        if self.is_own(host) {
+            self.back_up(name);
+        }
         if !is_waiting {
             self.write_or_elect(name, clocks);
         }
@@ -219,14 +225,14 @@ impl Attributes {
         named.filter(|(name, _)| !is_recovered(name)).collect()
     }
 
-    /// Ends the phase after a restart in which a writer's values for the local node have precedence over those from the CIB.
+    /// Ends the phase after a restart in which a writer's values for the local node have precedence over the recovered ones.
     pub(crate) fn confirm_own_values(&mut self) {
         let own = key(&self.own.name);
         let values = self.table.0.values_mut().filter_map(|attribute| attribute.values.get_mut(&own));
         values.for_each(|value| value.is_recovered = false);
     }
 
-    /// Adds a node's values to the table that its restarted daemon found in the CIB.
+    /// Adds a node's values to the table that its restarted daemon has recovered.
     pub(crate) fn use_recovered_values(&mut self, recovered: &[Change]) {
         for change in recovered {
             let (Some(name), Some(host)) = (&change.name, &change.host) else { continue };
@@ -238,16 +244,17 @@ impl Attributes {
         }
     }
 
-    /// Handles the values that a restarted daemon found in the CIB. If others know newer ones, they are sent to all: by the
+    /// Handles the values that a restarted daemon has recovered. If others know newer ones, they are sent to all: by the
     /// writer, or by all members if there is none.
-    fn handle_recovered(&mut self, from: &str, message: &Document, clocks: Clocks) {
+    fn handle_recovered(&mut self, from: &str, message: &Document) {
         if self.is_own(from) {
             return;
         }
-        let recovered = attributes::changes_in(message);
-        let text = format!("{from} continues with {} attributes from the CIB", recovered.len());
+        let mut recovered = attributes::changes_in(message);
+        recovered.retain(|change| change.name.is_some());
+        let text = format!("{from} continues with {} recovered attributes", recovered.len());
         self.log(Level::Notice, "attrd_peer_sync_response", text);
-        let mut known = self.known_values(from, clocks);
+        let mut known = self.known_values(from);
         self.use_recovered_values(&recovered);
         known.retain(|change| {
             let value = change.name.as_deref().and_then(|name| self.table.value(name, from));
@@ -267,7 +274,7 @@ impl Attributes {
         }
     }
 
-    /// Handles the correction of a value that a restarted daemon found in the CIB. If a client has changed the value since the
+    /// Handles the correction of a value that a restarted daemon has recovered. If a client has changed the value since the
     /// restart, the correction is too late, and that daemon undoes it.
     fn correct(&mut self, from: &str, change: Change, clocks: Clocks) {
         let (Some(name), Some(host)) = (&change.name, &change.host) else { return };
@@ -282,8 +289,8 @@ impl Attributes {
 
     /// Returns a restarted member's values as this daemon knows them: those from before it left, and those that were set since
     /// then.
-    fn known_values(&mut self, host: &str, clocks: Clocks) -> Vec<Change> {
-        let former = self.former.take(host, clocks.now);
+    fn known_values(&mut self, host: &str) -> Vec<Change> {
+        let former = self.former.remove(&key(host)).unwrap_or_default();
         let mut later = self.table.changes(Some(host));
         later.retain(|change| change.name.as_deref() != Some(PROTOCOL_ATTRIBUTE));
         let later = later.into_iter().map(|change| Change { task: Some(Task::Update), ..change });

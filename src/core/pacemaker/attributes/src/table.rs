@@ -21,7 +21,7 @@ pub(crate) struct Value {
     /// The value in the CIB, as far as known.
     pub(crate) stored: Option<String>,
     pub(crate) is_remote: bool,
-    /// Whether the daemon found the value in the CIB after a restart, and no writer has confirmed it yet.
+    /// Whether the daemon has recovered the value after a restart, and no writer has confirmed it yet.
     pub(crate) is_recovered: bool,
     /// Whether a client has set the value since the daemon started.
     pub(crate) is_fresh: bool,
@@ -89,6 +89,11 @@ pub(crate) struct Table(pub(crate) BTreeMap<String, Attribute>);
 impl Table {
     pub(crate) fn value(&self, name: &str, host: &str) -> Option<&Value> {
         self.0.get(name)?.values.get(&key(host))
+    }
+
+    /// Returns one value in the form for messages.
+    pub(crate) fn change(&self, name: &str, host: &str) -> Option<Change> {
+        Some(self.0.get(name)?.change(name, self.value(name, host)?))
     }
 
     /// Returns all values, or those of one node, in the form for messages.

@@ -218,7 +218,9 @@ impl Attributes {
     /// Handles the results of [`crate::status_queries`], in their order. `None` stands for an empty result.
     pub fn handle_status(&mut self, values: Option<&Document>, nodes: Option<&Document>, clocks: Clocks) {
         self.nodes = nodes.map(nodes_in).unwrap_or_default();
-        self.former.update(&self.nodes, clocks.now);
+        // a node that was lost starts without values, also if its daemon crashes at once
+        let is_lost = |host: &String| self.nodes.get(host).is_some_and(|node| node.is_online == Some(false));
+        self.former.retain(|host, _| !is_lost(host));
         let hosts: BTreeMap<&str, &String> = self.nodes.iter().map(|(host, node)| (node.id.as_str(), host)).collect();
         let (mut stored, mut with_values) = (BTreeMap::new(), Vec::new());
         if let Some(values) = values {

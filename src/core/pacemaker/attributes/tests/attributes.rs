@@ -180,6 +180,38 @@ fn a_value_that_is_set_right_after_a_restart_stays() {
 }
 
 #[test]
+fn the_backup_has_values_that_nobody_else_has() {
+    let mut group = Group::new(1);
+    group.request(0, &update("text", "<&> \"ä\""));
+    group.request(0, &Change { is_private: true, ..update("private", "1") });
+    group.request(0, &update("removed", "1"));
+    group.request(0, &Change { value: None, ..update("removed", "") });
+    for _ in 0..2 {
+        group.kill(0);
+        group.backup(0).push_str("<attrd_update attr_name='te");
+        group.remove_attributes("n1");
+        group.restore(0);
+        group.settle();
+        assert_eq!(group.stored("n1", "text"), Some("<&> \"ä\""));
+        assert_eq!(group.values("private", "n1"), ["1"]);
+        assert_eq!(group.names_in_cib("n1"), ["text"]);
+    }
+}
+
+#[test]
+fn the_backup_does_not_grow_with_the_number_of_changes() {
+    let mut group = Group::new(1);
+    for number in 0..2000 {
+        group.request(0, &update("a", &number.to_string()));
+        assert!(group.backup(0).len() < 70_000);
+    }
+    group.kill(0);
+    group.restore(0);
+    group.settle();
+    assert_eq!(group.values("a", "n1"), ["1999"]);
+}
+
+#[test]
 fn a_node_that_starts_has_no_old_values() {
     let mut group = Group::new(3);
     group.request(0, &update("a", "1"));
@@ -204,28 +236,6 @@ fn a_crash_right_after_the_start_brings_no_old_values_back() {
     group.settle();
     assert_eq!(group.values("a", "n1"), vec!["-".to_owned(); 2]);
     assert_eq!(group.stored("n1", "a"), None);
-}
-
-/// The other partition's CIB has replaced that of the node, and no DC has written yet that the node is back.
-#[test]
-fn a_crash_right_after_a_merge_loses_no_values() {
-    for (seconds_away, expected) in [(0, "1"), (4, "-")] {
-        let mut group = Group::new(2);
-        group.request(0, &update("a", "1"));
-        group.remove_attributes("n1");
-        group.set_online("n1", false);
-        group.settle();
-        group.kill(0);
-        // the others read the CIB again
-        group.set_online("n2", true);
-        group.settle();
-        group.pass_seconds(seconds_away);
-        group.set_online("n1", true);
-        group.settle();
-        group.restart(0, true);
-        group.settle();
-        assert_eq!(group.values("a", "n1"), [expected; 2], "after {seconds_away} s");
-    }
 }
 
 /// Another partition kept the value from before the node's power loss.

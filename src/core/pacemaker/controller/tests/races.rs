@@ -154,7 +154,7 @@ fn a_lost_node_is_fenced_at_once_whichever_report_comes_first() {
         reports[first](&mut cluster, &[1, 2]);
         reports[1 - first](&mut cluster, &[1, 2]);
         assert!(cluster.is_unclean(3), "order {first}");
-        assert!(cluster.planned_node(3).attributes.get("colour").is_none(), "order {first}");
+        assert!(!cluster.planned_node(3).attributes.contains_key("colour"), "order {first}");
     }
 }
 

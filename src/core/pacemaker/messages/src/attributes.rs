@@ -225,7 +225,7 @@ pub fn sync_response(values: &[Change], is_recovered: bool) -> Document {
     message
 }
 
-/// Creates an update of values that a restarted daemon found in the CIB, to those that it had before.
+/// Creates an update of values that a restarted daemon has recovered, to those that it had before.
 #[must_use]
 pub fn correction(changes: &[Change]) -> Document {
     let mut message = update(changes);

@@ -2,8 +2,11 @@
 
 use super::answer_in;
 use crate::{Cluster, corosync::Delivery, events::Input, mutation::Mutation, part::Part};
-use core_attributes::{Action, Attributes as Machine, is_relevant, own_values_query, status_queries, values_in, wipe};
-use core_messages::cib::{CallOptions, CibError, Command, Kind, Notification};
+use core_attributes::{Action, Attributes as Machine, Backup, is_relevant, status_queries, values_in_backup, wipe};
+use core_messages::{
+    attributes::Change,
+    cib::{CallOptions, CibError, Command, Kind, Notification},
+};
 use core_pcmk_ipc::ClientId;
 use core_peers::election::Clocks;
 use core_xml::Document;
@@ -11,8 +14,8 @@ use std::{collections::BTreeMap, time::Duration};
 
 /// Why the CIB manager was called.
 enum Purpose {
-    /// To prepare the start. Says whether the daemon was restarted.
-    Prepare(bool),
+    /// To remove the node's values before the start.
+    Wipe,
     /// To write this attribute.
     Write(String),
     /// To delete something.
@@ -36,8 +39,6 @@ pub(crate) struct Attributes {
     must_read: bool,
     /// Attributes that could not be written because the CIB manager is away.
     unwritten: Vec<String>,
-    /// Whether the values from before a crash could not be read because the CIB manager is away.
-    must_prepare: bool,
 }
 
 impl Cluster {
@@ -53,15 +54,16 @@ impl Cluster {
             status: None,
             must_read: false,
             unwritten: Vec::new(),
-            must_prepare: false,
         });
-        self.prepare(node, is_respawned);
+        if !is_respawned {
+            self.nodes[node].backup.clear();
+            self.call_for_attributes(node, Purpose::Wipe, wipe(&self.nodes[node].name).expect("a simple name"));
+        }
     }
 
-    fn prepare(&mut self, node: usize, is_respawned: bool) {
-        let name = &self.nodes[node].name;
-        let command = if is_respawned { own_values_query(name) } else { wipe(name) };
-        self.call_for_attributes(node, Purpose::Prepare(is_respawned), command.expect("a simple name"));
+    /// Continues with the backup, after a restarted daemon has joined its group.
+    pub(super) fn restore_attributes(&mut self, node: usize) {
+        self.finish_preparation(node, Some(values_in_backup(&self.nodes[node].backup)));
     }
 
     fn call_for_attributes(&mut self, node: usize, purpose: Purpose, mut command: Command) {
@@ -90,8 +92,7 @@ impl Cluster {
         for purpose in std::mem::take(&mut own.calls).into_values() {
             match purpose {
                 Purpose::Write(name) => own.unwritten.push(name),
-                Purpose::Prepare(true) => own.must_prepare = true,
-                Purpose::Prepare(false) => has_not_wiped = true,
+                Purpose::Wipe => has_not_wiped = true,
                 _ => {}
             }
         }
@@ -120,9 +121,6 @@ impl Cluster {
         let cib = self.connect_to_cib(node, Part::Attributes, &[Notification::Diff, Notification::Replace]);
         if let Some(own) = &mut self.nodes[node].attributes {
             own.cib = Some(cib);
-            if std::mem::take(&mut own.must_prepare) {
-                return self.prepare(node, true);
-            }
         }
         self.read_status(node);
     }
@@ -141,14 +139,9 @@ impl Cluster {
         }
     }
 
-    /// Starts the state machine. After a crash, `found` is the result of the query for the local node's values.
-    fn finish_preparation(&mut self, node: usize, found: Option<Option<Document>>) {
+    /// Starts the state machine. After a crash, `recovered` has the values of the backup.
+    fn finish_preparation(&mut self, node: usize, recovered: Option<Vec<Change>>) {
         let host = self.host(node);
-        let values = |found: Document| values_in(&found, found.root(), &host.name);
-        let recovered = found.map(|found| found.map(values).unwrap_or_default());
-        if let Some(recovered) = &recovered {
-            self.nodes[node].expected.recover(recovered);
-        }
         let Some(own) = &mut self.nodes[node].attributes else { return };
         own.machine = Some(Machine::new(host));
         let backlog = std::mem::take(&mut own.backlog);
@@ -171,7 +164,6 @@ impl Cluster {
                 }
             }
             Input::Corosync(Delivery::Members(members)) => {
-                self.nodes[node].expected.is_alone = members.len() == 1;
                 let hosts = self.hosts(&members);
                 self.act_attributes(node, |machine, clocks| machine.handle_members(&hosts, clocks));
             }
@@ -197,9 +189,7 @@ impl Cluster {
         let Some((call, result)) = answer_in(message) else { return };
         let Some(own) = &mut self.nodes[node].attributes else { return };
         match own.calls.remove(&call) {
-            Some(Purpose::Prepare(is_respawned)) => {
-                self.finish_preparation(node, is_respawned.then(|| result.ok().flatten()));
-            }
+            Some(Purpose::Wipe) => self.finish_preparation(node, None),
             Some(Purpose::Write(name)) => {
                 self.act_attributes(node, |machine, clocks| machine.written(&name, result.map(drop), clocks));
             }
@@ -246,6 +236,8 @@ impl Cluster {
                 Action::Write(name, command) => self.call_for_attributes(node, Purpose::Write(name), command),
                 Action::Delete(command) => self.call_for_attributes(node, Purpose::Delete, command),
                 Action::ReadStatus => self.read_status(node),
+                Action::Backup(Backup::Replace(text)) => self.nodes[node].backup = text,
+                Action::Backup(Backup::Append(text)) => self.nodes[node].backup += &text,
                 Action::Alert(_) => {}
                 Action::Log(line) => self.log(node, Part::Attributes, &line),
             }

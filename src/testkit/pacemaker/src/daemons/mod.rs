@@ -64,6 +64,9 @@ impl Cluster {
             let deliveries = self.network.join(node, part);
             self.deliver(deliveries);
         }
+        if part == Part::Attributes && is_respawned {
+            self.restore_attributes(node);
+        }
     }
 
     /// Ends a daemon. Others notice it.

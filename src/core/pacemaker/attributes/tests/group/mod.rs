@@ -1,7 +1,9 @@
 //! A group of attribute daemons, and the CIB that they share. The group delivers messages in one order. A partition has its own
 //! order.
 
-use core_attributes::{Action, Attributes, is_relevant, own_values_query, status_queries, values_in, wipe};
+use core_attributes::{
+    Action, Attributes, Backup, is_relevant, own_values_query, status_queries, values_in, values_in_backup, wipe,
+};
 use core_cib::Cib;
 use core_messages::{
     attributes::{self, Change, Failures, Task},
@@ -30,6 +32,7 @@ struct Member {
     daemon: Option<Attributes>,
     inbox: VecDeque<Event>,
     partition: usize,
+    backup: String,
     started: Duration,
 }
 
@@ -56,7 +59,14 @@ impl Group {
             let host = Host { node: index as u32 + 1, name: format!("n{}", index + 1) };
             let state = format!("<node_state id='{}' uname='{}' crmd='online'/>", host.node, host.name);
             group.create_state(&state);
-            let member = Member { host, daemon: None, inbox: VecDeque::new(), partition: 0, started: group.now };
+            let member = Member {
+                host,
+                daemon: None,
+                inbox: VecDeque::new(),
+                partition: 0,
+                backup: String::new(),
+                started: group.now,
+            };
             group.members.push(member);
         }
         (0..size).for_each(|index| group.restart(index, false));
@@ -124,7 +134,20 @@ impl Group {
         } else {
             self.change_cib(&wipe(&host.name).unwrap());
         }
-        self.members[index].daemon = Some(Attributes::new(host));
+        self.start(index, recovered);
+    }
+
+    /// Starts a daemon that continues with the backup.
+    pub(crate) fn restore(&mut self, index: usize) {
+        self.start(index, Some(values_in_backup(&self.members[index].backup)));
+    }
+
+    pub(crate) fn backup(&mut self, index: usize) -> &mut String {
+        &mut self.members[index].backup
+    }
+
+    fn start(&mut self, index: usize, recovered: Option<Vec<Change>>) {
+        self.members[index].daemon = Some(Attributes::new(self.members[index].host.clone()));
         self.members[index].started = self.now;
         self.announce_members();
         self.with(index, |daemon, _| daemon.start(recovered));
@@ -151,6 +174,8 @@ impl Group {
                 Action::Write(name, command) => self.writes.push_back((index, Some(name), command)),
                 Action::Delete(command) => self.writes.push_back((index, None, command)),
                 Action::ReadStatus => self.members[index].inbox.push_back(Event::CibChanged),
+                Action::Backup(Backup::Replace(text)) => self.members[index].backup = text,
+                Action::Backup(Backup::Append(text)) => self.members[index].backup += &text,
                 Action::Alert(_) | Action::Log(_) => {}
             }
         }

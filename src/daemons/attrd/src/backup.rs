@@ -1,0 +1,55 @@
+//! The file with the backup of the local node's values. It is in memory, so it ends with the node's power.
+
+use core_attributes::{Backup, values_in_backup};
+use core_messages::attributes::Change;
+use std::{
+    fs::{self, File, OpenOptions},
+    io::{self, Write},
+    os::unix::{fs::OpenOptionsExt, process::parent_id},
+};
+
+pub(crate) const PATH: &str = "/run/crm/attrd-values";
+/// Where the next version is written.
+const NEW_PATH: &str = "/run/crm/attrd-values.new";
+
+/// Returns the first line. A backup from another run of pacemakerd does not count: the reference's daemon may have run since.
+fn header() -> String {
+    format!("pacemakerd {}\n", parent_id())
+}
+
+/// Returns the values of the daemon that has crashed, or `None` if it has left no backup.
+pub(crate) fn read() -> Option<Vec<Change>> {
+    let bytes = fs::read(PATH).ok()?;
+    String::from_utf8_lossy(&bytes).strip_prefix(&header()).map(values_in_backup)
+}
+
+/// The open file. It is missing after an error, until the backup is replaced.
+#[derive(Default)]
+pub(crate) struct BackupFile(Option<File>);
+
+impl BackupFile {
+    /// Changes the file. If that fails, the file is removed, because it would bring old values back.
+    pub(crate) fn change(&mut self, change: &Backup) -> io::Result<()> {
+        let result = match (change, &mut self.0) {
+            (Backup::Replace(text), _) => create(text).map(|file| self.0 = Some(file)),
+            (Backup::Append(text), Some(file)) => file.write_all(text.as_bytes()),
+            (Backup::Append(_), None) => Ok(()),
+        };
+        result.inspect_err(|_| self.remove())
+    }
+
+    pub(crate) fn remove(&mut self) {
+        self.0 = None;
+        // both may be missing
+        let _ = [PATH, NEW_PATH].map(fs::remove_file);
+    }
+}
+
+fn create(text: &str) -> io::Result<File> {
+    // the folder belongs to the cluster's user, and root must not follow a link there
+    let _ = fs::remove_file(NEW_PATH);
+    let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(NEW_PATH)?;
+    file.write_all((header() + text).as_bytes())?;
+    fs::rename(NEW_PATH, PATH)?;
+    Ok(file)
+}
