@@ -12,7 +12,10 @@ const SEEDS: u64 = 40;
 const BUG_SEEDS: u64 = 40;
 
 /// Seeds that violated a guarantee in the past on the real corosync, with the cause.
-const FIXED_ON_REAL: [u64; 19] = [
+const FIXED_ON_REAL: [u64; 22] = [
+    55451, // a fencer waited for the answer of another one that had been replaced without a change of the group
+    50780, // a restarted attribute daemon took a value from the CIB that was from before the node's start
+    33004, // a node that was alone lost its attributes because the CIB manager and the attribute daemon died together
     21547, // a request to stop arrived after the node had started again, and stopped its next controller
     15334, // the history from a node's join replaced a newer failure, so the resource was not recovered
     15256, // a node lost its attributes because its daemon crashed right after a merge

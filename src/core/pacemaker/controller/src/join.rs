@@ -109,7 +109,7 @@ impl Controller {
         if self.is_voting() {
             return;
         }
-        // corosync can report a new process before the end of the old one, and the group then shows no change
+        // a controller that looks for a DC has none, so it does not work on orders
         if let Some((id, _)) = self.peers.find(from) {
             self.fail_actions_on(&id.to_string(), "its controller was restarted");
         }

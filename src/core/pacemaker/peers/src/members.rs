@@ -23,6 +23,8 @@ pub struct Change<'a> {
 struct Peer {
     name: Option<String>,
     is_member: bool,
+    /// The node's processes in the group.
+    pids: Vec<u32>,
 }
 
 /// The members of a CPG group.
@@ -40,7 +42,7 @@ impl Members {
     /// Creates the membership of a group that the process `pid` on node `own` has joined. Counts it as a member immediately.
     #[must_use]
     pub fn new(group: &str, own: Host, pid: u32) -> Members {
-        let own_peer = Peer { name: Some(own.name.clone()), is_member: true };
+        let own_peer = Peer { name: Some(own.name.clone()), is_member: true, pids: vec![pid] };
         Members { group: group.to_owned(), peers: BTreeMap::from([(own.node, own_peer)]), own, pid, changes: 0 }
     }
 
@@ -87,6 +89,20 @@ impl Members {
         true
     }
 
+    /// Returns the members without the nodes on which a change brings a new process, or `None` if there is no such node.
+    ///
+    /// Corosync can report a restarted daemon before the end of the old one. Others would not notice the restart, and would wait
+    /// for answers of the old one. They therefore get these members before those of the change.
+    #[must_use]
+    pub fn hosts_before(&self, change: Change<'_>) -> Option<Vec<Host>> {
+        let is_replaced = |node: u32| {
+            let is_new = |member: &Address| self.peers.get(&node).is_some_and(|peer| !peer.pids.contains(&member.pid));
+            node != self.own.node && change.members.iter().any(|member| member.nodeid == node && is_new(member))
+        };
+        let (replaced, others): (Vec<Host>, _) = self.hosts().into_iter().partition(|host| is_replaced(host.node));
+        (!replaced.is_empty()).then_some(others)
+    }
+
     /// Handles a change of the group. `name_of` returns a node's name from corosync's map. Returns log lines, and whether the
     /// local process is still a member.
     pub fn change(&mut self, change: Change<'_>, name_of: &dyn Fn(u32) -> Option<String>) -> (Vec<LogLine>, bool) {
@@ -102,6 +118,10 @@ impl Members {
         }
         for member in change.members {
             self.confirm_member(&event, member, name_of, &mut lines);
+        }
+        for (node, peer) in &mut self.peers {
+            peer.pids =
+                change.members.iter().filter(|member| member.nodeid == *node).map(|member| member.pid).collect();
         }
         self.changes = self.changes.wrapping_add(1);
         let is_in = change.members.iter().any(|member| member.nodeid == self.own.node && member.pid == self.pid);
@@ -247,6 +267,25 @@ mod tests {
         let (lines, _) = members.change(Change { members: &[at(1), other], left: &[second], joined: &[] }, &name_of);
         assert_eq!(lines[0].text, "Group cib event 1: n2 (node 2) duplicate pid 99 left via cpg_leave (12 remains)");
         assert_eq!(members.active(), 2);
+    }
+
+    #[test]
+    fn a_node_is_missing_once_if_its_new_process_joins_before_the_old_one_leaves() {
+        let mut members = members();
+        let (new, own_new) = (Address::new(2, 99, reason::JOIN), Address::new(1, 98, reason::JOIN));
+        let mut nodes_before = |change: Change<'_>| {
+            let hosts = members.hosts_before(change);
+            members.change(change, &name_of);
+            hosts.map(|hosts| hosts.iter().map(|host| host.node).collect::<Vec<u32>>())
+        };
+        assert_eq!(nodes_before(Change { members: &[at(1), at(2), at(3)], left: &[], joined: &[at(2), at(3)] }), None);
+        let overlap = Change { members: &[at(1), at(2), new, at(3)], left: &[], joined: &[new] };
+        assert_eq!(nodes_before(overlap), Some(vec![1, 3]));
+        assert_eq!(nodes_before(Change { members: &[at(1), new, at(3)], left: &[at(2)], joined: &[] }), None);
+        assert_eq!(
+            nodes_before(Change { members: &[at(1), own_new, new, at(3)], left: &[], joined: &[own_new] }),
+            None
+        );
     }
 
     #[test]

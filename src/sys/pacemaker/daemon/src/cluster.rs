@@ -206,7 +206,10 @@ impl Cluster {
                         }
                     }
                     Some(Event::Change { members, left, joined, .. }) => {
-                        evicted = !self.change(Change { members, left, joined });
+                        let change = Change { members, left, joined };
+                        let before = self.members.borrow().hosts_before(change);
+                        before.into_iter().for_each(|hosts| on_event(ClusterEvent::Members(hosts)));
+                        evicted = !self.change(change);
                         on_event(ClusterEvent::Members(self.members.borrow().hosts()));
                     }
                     Some(Event::Totem { .. }) | None => {}

@@ -97,22 +97,27 @@ impl Engines {
                     }
                     self.quorum.insert(node, delivery);
                 }
-                HostEvent::Cpg(process, event) => deliveries.extend(self.convert(process, event)),
+                HostEvent::Cpg(process, event) => deliveries.extend(self.convert(process, event).unwrap_or_default()),
                 _ => {}
             }
         }
         deliveries
     }
 
-    fn convert(&mut self, process: Process, event: Cpg) -> Option<(usize, Part, Delivery)> {
+    fn convert(&mut self, process: Process, event: Cpg) -> Option<Deliveries> {
         let (&(node, part), connection) = self.connections.iter_mut().find(|(_, own)| own.process == process)?;
-        let delivery = match event {
+        match event {
             Cpg::Changed { members, joined, left } => {
                 let address = |(process, reason): Reason| Address::new(process.node.0, process.pid, reason);
                 let members: Vec<Address> = members.into_iter().map(|member| address((member, 0))).collect();
                 let [joined, left] = [joined, left].map(|list| list.into_iter().map(address).collect::<Vec<_>>());
-                connection.members.change(Change { members: &members, left: &left, joined: &joined }, &|_| None);
-                Delivery::Members(connection.members.hosts().iter().map(|host| index(host.node)).collect())
+                let change = Change { members: &members, left: &left, joined: &joined };
+                let before = connection.members.hosts_before(change);
+                connection.members.change(change, &|_| None);
+                let delivery =
+                    |hosts: Vec<Host>| Delivery::Members(hosts.iter().map(|host| index(host.node)).collect());
+                let reports = before.into_iter().chain([connection.members.hosts()]);
+                Some(reports.map(|hosts| (node, part, delivery(hosts))).collect())
             }
             Cpg::Delivered { from, message } => {
                 let id = Id::of(&message)?;
@@ -120,11 +125,10 @@ impl Engines {
                 if missing > 1 {
                     self.messages.insert(id, (message.clone(), missing - 1));
                 }
-                Delivery::Message(index(from.node.0), message)
+                Some(vec![(node, part, Delivery::Message(index(from.node.0), message))])
             }
-            _ => return None,
-        };
-        Some((node, part, delivery))
+            _ => None,
+        }
     }
 }
 
