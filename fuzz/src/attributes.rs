@@ -1,7 +1,7 @@
 //! Target for the messages that the attribute daemon receives from clients, other nodes and the CIB manager.
 
 use crate::records::{self, Writer};
-use core_attributes::{Action, Attributes, is_relevant, values_in};
+use core_attributes::{Action, Attributes, Recovered, is_relevant, values_in};
 use core_peers::{Host, election::Clocks};
 use core_xml::{Document, Form, Limits};
 use std::{collections::VecDeque, time::Duration};
@@ -50,7 +50,7 @@ pub fn attributes(input: &[u8]) {
                 let is_relevant = is_relevant(&message) | core_alerts::is_relevant(&message);
                 let recovered = values_in(&message, message.root(), "n1");
                 if is_relevant {
-                    daemon.start(Some(recovered));
+                    daemon.start(Some(Recovered::Cib(recovered)));
                 }
             }
         }

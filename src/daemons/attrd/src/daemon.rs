@@ -2,9 +2,11 @@
 
 use crate::backup::{self, BackupFile};
 use core_alerts::Event;
-use core_attributes::{Action, Attributes, Backup, is_relevant, own_values_query, status_queries, values_in, wipe};
+use core_attributes::{
+    Action, Attributes, Backup, Recovered, is_relevant, own_values_query, status_queries, values_in, wipe,
+};
 use core_messages::{
-    attributes::{self, Change, NACK},
+    attributes::{self, NACK},
     cib::{CibError, Notification},
 };
 use core_pcmk_ipc::{ClientId, Flags, Message, TEXT_MAX, decode, encode};
@@ -231,18 +233,19 @@ impl Daemon {
 
     /// Reads the local node's values if the daemon was restarted, or else removes them from the CIB. Fails if the values cannot
     /// be read.
-    async fn prepare_cib(&self, cib: &Cib, host: &str) -> Result<Option<Vec<Change>>, i32> {
+    async fn prepare_cib(&self, cib: &Cib, host: &str) -> Result<Option<Recovered>, i32> {
         const FUNCTION: &str = "attrd_erase_attrs";
         if is_respawned() {
             if let Some(values) = backup::read() {
-                return Ok(Some(values));
+                return Ok(Some(Recovered::Backup(values)));
             }
             let Some(query) = own_values_query(host) else { return Ok(None) };
             let found = match cib.call(query).await {
                 Err(rc) if rc != CibError::NotFound.rc() => return Err(rc),
                 result => result.ok().flatten(),
             };
-            return Ok(Some(found.map(|found| values_in(&found, found.root(), host)).unwrap_or_default()));
+            let values = found.map(|found| values_in(&found, found.root(), host));
+            return Ok(Some(Recovered::Cib(values.unwrap_or_default())));
         }
         if let Some(command) = wipe(host) {
             self.logger.log(Level::Info, FUNCTION, "Clearing transient attributes from CIB");

@@ -3,7 +3,7 @@
 use crate::{
     Backup,
     cib::Node,
-    table::{Table, key},
+    table::{Removed, Table, key},
 };
 use core_messages::{
     attributes::{self, Change, PROTOCOL, PROTOCOL_ATTRIBUTE, Task},
@@ -33,6 +33,15 @@ pub struct ValueChange {
     pub value: Option<String>,
 }
 
+/// The local node's values from before a restart of its daemon.
+#[derive(Clone, Debug)]
+pub enum Recovered {
+    /// From [`crate::values_in_backup`].
+    Backup(Vec<Change>),
+    /// From [`crate::values_in`], if there is no backup.
+    Cib(Vec<Change>),
+}
+
 /// Something that the daemon must do.
 #[derive(Clone, Debug)]
 pub enum Action {
@@ -60,7 +69,7 @@ pub struct Attributes {
     /// Members of the group. Names may still be empty.
     pub(crate) members: Vec<Host>,
     /// Last values of members that left, by [`key`]. A restarted member may not recover all of them.
-    pub(crate) former: BTreeMap<String, Vec<Change>>,
+    pub(crate) former: BTreeMap<String, Vec<Removed>>,
     /// Values that were sent but have not come back yet, by attribute and node, with the number of such messages. Increments
     /// start from them.
     pub(crate) sent: BTreeMap<(String, String), (usize, Option<String>)>,
@@ -102,7 +111,7 @@ impl Attributes {
     }
 
     /// Introduces this daemon to the others. After a crash, `recovered` has the local node's former values.
-    pub fn start(&mut self, recovered: Option<Vec<Change>>) {
+    pub fn start(&mut self, recovered: Option<Recovered>) {
         self.add_action(Action::ReadStatus);
         let protocol = Change {
             task: Some(Task::Update),
@@ -115,10 +124,14 @@ impl Attributes {
         };
         self.send(None, attributes::update(&[protocol]));
         if let Some(recovered) = recovered {
-            let text = format!("Continuing with {} attributes of the local node", recovered.len());
+            let (message, values, source) = match &recovered {
+                Recovered::Backup(values) => (attributes::restored(values), values, "backup"),
+                Recovered::Cib(values) => (attributes::sync_response(values, true), values, "CIB"),
+            };
+            let text = format!("Continuing with {} attributes of the local node from the {source}", values.len());
             self.log(Level::Notice, "attrd_cib_init", text);
-            self.use_recovered_values(&recovered);
-            self.send(None, attributes::sync_response(&recovered, true));
+            self.use_recovered_values(values);
+            self.send(None, message);
         }
         self.back_up_all();
     }

@@ -22,6 +22,6 @@ mod requests;
 mod table;
 mod writer;
 
-pub use attributes::{Action, Attributes, ValueChange};
+pub use attributes::{Action, Attributes, Recovered, ValueChange};
 pub use backup::{Backup, values_in_backup};
 pub use cib::{is_relevant, own_values_query, status_queries, values_in, wipe};

@@ -158,6 +158,8 @@ impl Attributes {
         }
         let old = std::mem::replace(&mut value.current, change.value.clone());
         value.is_recovered = false;
+        // values in a table have no task, and do not say who has set them
+        value.is_foreign = change.task.is_some() && !from.eq_ignore_ascii_case(host);
         let delay = match attribute.dampening {
             Duration::ZERO => "no".to_owned(),
             dampening => format_millis(dampening.as_millis() as u64),
@@ -239,7 +241,7 @@ impl Attributes {
             let is_recovered = self.is_own(host);
             let attribute = self.table.0.entry(name.clone()).or_insert_with(|| Attribute::new(change));
             let (current, stored) = (change.value.clone(), change.value.clone());
-            let value = Value { host: host.clone(), current, stored, is_remote: false, is_recovered, is_fresh: false };
+            let value = Value { host: host.clone(), current, stored, is_recovered, ..Value::default() };
             attribute.values.insert(key(host), value);
         }
     }
@@ -254,7 +256,7 @@ impl Attributes {
         recovered.retain(|change| change.name.is_some());
         let text = format!("{from} continues with {} recovered attributes", recovered.len());
         self.log(Level::Notice, "attrd_peer_sync_response", text);
-        let mut known = self.known_values(from);
+        let mut known = self.known_values(from, attributes::is_restored(message));
         self.use_recovered_values(&recovered);
         known.retain(|change| {
             let value = change.name.as_deref().and_then(|name| self.table.value(name, from));
@@ -289,12 +291,15 @@ impl Attributes {
 
     /// Returns a restarted member's values as this daemon knows them: those from before it left, and those that were set since
     /// then.
-    fn known_values(&mut self, host: &str) -> Vec<Change> {
-        let former = self.former.remove(&key(host)).unwrap_or_default();
+    ///
+    /// A backup can only have missed changes by other nodes. The rest may be newer there, if this daemon was in another partition.
+    fn known_values(&mut self, host: &str, has_backup: bool) -> Vec<Change> {
+        let former = self.former.remove(&key(host)).unwrap_or_default().into_iter();
+        let former = former.filter(|value| value.is_foreign || !has_backup).map(|value| value.update);
         let mut later = self.table.changes(Some(host));
         later.retain(|change| change.name.as_deref() != Some(PROTOCOL_ATTRIBUTE));
         let later = later.into_iter().map(|change| Change { task: Some(Task::Update), ..change });
-        let named = former.into_iter().chain(later).filter_map(|change| Some((change.name.clone()?, change)));
+        let named = former.chain(later).filter_map(|change| Some((change.name.clone()?, change)));
         named.collect::<BTreeMap<_, _>>().into_values().collect()
     }
 

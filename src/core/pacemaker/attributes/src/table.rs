@@ -25,6 +25,17 @@ pub(crate) struct Value {
     pub(crate) is_recovered: bool,
     /// Whether a client has set the value since the daemon started.
     pub(crate) is_fresh: bool,
+    /// Whether another node has made the last change, as the DC does with fail counts.
+    pub(crate) is_foreign: bool,
+}
+
+/// A value that was removed together with its node.
+#[derive(Clone, Debug)]
+pub(crate) struct Removed {
+    /// The update that sets it again.
+    pub(crate) update: Change,
+    /// See [`Value::is_foreign`].
+    pub(crate) is_foreign: bool,
 }
 
 /// An attribute with its values.
@@ -107,13 +118,15 @@ impl Table {
         values.collect()
     }
 
-    /// Removes all values of a node. Returns them as updates, except for `#attrd-protocol`.
-    pub(crate) fn remove_host(&mut self, host: &str) -> Vec<Change> {
-        let mut removed = self.changes(Some(host));
-        removed.retain(|change| change.name.as_deref() != Some(PROTOCOL_ATTRIBUTE));
-        removed.iter_mut().for_each(|change| change.task = Some(Task::Update));
-        self.0.values_mut().for_each(|attribute| drop(attribute.values.remove(&key(host))));
-        removed
+    /// Removes all values of a node. Returns them, except for `#attrd-protocol`.
+    pub(crate) fn remove_host(&mut self, host: &str) -> Vec<Removed> {
+        let host = key(host);
+        let remove = |(name, attribute): (&String, &mut Attribute)| {
+            let value = attribute.values.remove(&host).filter(|_| name != PROTOCOL_ATTRIBUTE)?;
+            let update = Change { task: Some(Task::Update), ..attribute.change(name, &value) };
+            Some(Removed { update, is_foreign: value.is_foreign })
+        };
+        self.0.iter_mut().filter_map(remove).collect()
     }
 
     /// Returns the earliest time at which values are to be written.

@@ -199,6 +199,29 @@ fn the_backup_has_values_that_nobody_else_has() {
 }
 
 #[test]
+fn members_only_correct_those_values_of_a_backup_that_other_nodes_have_set() {
+    let mut group = Group::new(2);
+    group.request(1, &update("own", "old"));
+    group.split(&[1]);
+    group.settle();
+    group.request(1, &update("own", "new"));
+    group.kill(1);
+    group.heal();
+    group.restore(1);
+    group.settle();
+    assert_eq!(group.values("own", "n2"), ["new"; 2]);
+
+    // the daemon dies before it handles the change
+    let backup = group.backup(1).clone();
+    group.request(0, &Change { host: Some("n2".to_owned()), ..update("failures", "1") });
+    group.kill(1);
+    *group.backup(1) = backup;
+    group.restore(1);
+    group.settle();
+    assert_eq!(group.values("failures", "n2"), ["1"; 2]);
+}
+
+#[test]
 fn the_backup_does_not_grow_with_the_number_of_changes() {
     let mut group = Group::new(1);
     for number in 0..2000 {

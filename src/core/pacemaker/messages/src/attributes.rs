@@ -50,9 +50,11 @@ const IS_FORCED: &str = "attrd_is_force_write";
 const RESOURCE: &str = "attr_resource";
 const OPERATION: &str = "attr_clear_operation";
 const INTERVAL: &str = "attr_clear_interval";
-/// Marks a message with the values that a restarted daemon found in the CIB, or with corrections of them. Only Systole's daemons
+/// Marks a message with the values that a restarted daemon has recovered, or with corrections of them. Only Systole's daemons
 /// use it.
 const IS_RECOVERED: &str = "attr_is_recovered";
+/// Marks recovered values that are from a backup.
+const IS_RESTORED: &str = "attr_is_restored";
 /// Element for one of several changes.
 const CHANGE: &str = "op";
 /// Element for the value of a node in the reply to a query.
@@ -225,6 +227,20 @@ pub fn sync_response(values: &[Change], is_recovered: bool) -> Document {
     message
 }
 
+/// Creates the message with the values of a restarted daemon that are from its backup, not from the CIB.
+#[must_use]
+pub fn restored(values: &[Change]) -> Document {
+    let mut message = sync_response(values, true);
+    set_all(&mut message, &[(IS_RESTORED, Some("1"))]);
+    message
+}
+
+/// Returns whether a message is one of [`restored`].
+#[must_use]
+pub fn is_restored(message: &Document) -> bool {
+    message.attribute(message.root(), IS_RESTORED).is_some()
+}
+
 /// Creates an update of values that a restarted daemon has recovered, to those that it had before.
 #[must_use]
 pub fn correction(changes: &[Change]) -> Document {
@@ -233,7 +249,7 @@ pub fn correction(changes: &[Change]) -> Document {
     message
 }
 
-/// Returns whether a message has the values that a restarted daemon found in the CIB, or is a [`correction`] of them.
+/// Returns whether a message has the values that a restarted daemon has recovered, or is a [`correction`] of them.
 #[must_use]
 pub fn is_recovered(message: &Document) -> bool {
     message.attribute(message.root(), IS_RECOVERED).is_some()

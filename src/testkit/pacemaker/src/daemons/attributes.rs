@@ -2,11 +2,10 @@
 
 use super::answer_in;
 use crate::{Cluster, corosync::Delivery, events::Input, mutation::Mutation, part::Part};
-use core_attributes::{Action, Attributes as Machine, Backup, is_relevant, status_queries, values_in_backup, wipe};
-use core_messages::{
-    attributes::Change,
-    cib::{CallOptions, CibError, Command, Kind, Notification},
+use core_attributes::{
+    Action, Attributes as Machine, Backup, Recovered, is_relevant, status_queries, values_in_backup, wipe,
 };
+use core_messages::cib::{CallOptions, CibError, Command, Kind, Notification};
 use core_pcmk_ipc::ClientId;
 use core_peers::election::Clocks;
 use core_xml::Document;
@@ -63,7 +62,7 @@ impl Cluster {
 
     /// Continues with the backup, after a restarted daemon has joined its group.
     pub(super) fn restore_attributes(&mut self, node: usize) {
-        self.finish_preparation(node, Some(values_in_backup(&self.nodes[node].backup)));
+        self.finish_preparation(node, Some(Recovered::Backup(values_in_backup(&self.nodes[node].backup))));
     }
 
     fn call_for_attributes(&mut self, node: usize, purpose: Purpose, mut command: Command) {
@@ -140,7 +139,7 @@ impl Cluster {
     }
 
     /// Starts the state machine. After a crash, `recovered` has the values of the backup.
-    fn finish_preparation(&mut self, node: usize, recovered: Option<Vec<Change>>) {
+    fn finish_preparation(&mut self, node: usize, recovered: Option<Recovered>) {
         let host = self.host(node);
         let Some(own) = &mut self.nodes[node].attributes else { return };
         own.machine = Some(Machine::new(host));

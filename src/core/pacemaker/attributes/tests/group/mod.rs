@@ -2,7 +2,8 @@
 //! order.
 
 use core_attributes::{
-    Action, Attributes, Backup, is_relevant, own_values_query, status_queries, values_in, values_in_backup, wipe,
+    Action, Attributes, Backup, Recovered, is_relevant, own_values_query, status_queries, values_in, values_in_backup,
+    wipe,
 };
 use core_cib::Cib;
 use core_messages::{
@@ -134,19 +135,19 @@ impl Group {
         } else {
             self.change_cib(&wipe(&host.name).unwrap());
         }
-        self.start(index, recovered);
+        self.start(index, recovered.map(Recovered::Cib));
     }
 
     /// Starts a daemon that continues with the backup.
     pub(crate) fn restore(&mut self, index: usize) {
-        self.start(index, Some(values_in_backup(&self.members[index].backup)));
+        self.start(index, Some(Recovered::Backup(values_in_backup(&self.members[index].backup))));
     }
 
     pub(crate) fn backup(&mut self, index: usize) -> &mut String {
         &mut self.members[index].backup
     }
 
-    fn start(&mut self, index: usize, recovered: Option<Vec<Change>>) {
+    fn start(&mut self, index: usize, recovered: Option<Recovered>) {
         self.members[index].daemon = Some(Attributes::new(self.members[index].host.clone()));
         self.members[index].started = self.now;
         self.announce_members();
