@@ -12,7 +12,7 @@ use crate::{
 };
 use core_messages::{
     attributes::{self, Change, Task},
-    cib::{CallOptions, Command, FEATURE_SET, Operation},
+    cib::{CallOptions, CibError, Command, FEATURE_SET, Operation},
     controller::{self, FEATURES, Header, IS_LEAVING, JOIN_ID, add_data, data_in, part, task},
     exit::FATAL,
 };
@@ -21,6 +21,8 @@ use core_xml::{Document, NodeId};
 
 /// Parts of a CIB's version, the most significant one first.
 const VERSION: [&str; 3] = ["admin_epoch", "epoch", "num_updates"];
+/// Number of times that a DC asks for another node's CIB although its own CIB manager refuses that as older.
+const REFUSALS_MAX: u8 = 3;
 
 /// A join as the DC and its members see it.
 #[derive(Clone, Debug, Default)]
@@ -33,6 +35,8 @@ pub(crate) struct Join {
     unreadable: Vec<([i64; 3], String)>,
     /// Whether this node has joined before.
     has_joined: bool,
+    /// Number of times that the local CIB manager has refused the CIB for a join as older than its own.
+    refusals: u8,
 }
 
 impl Join {
@@ -167,8 +171,9 @@ impl Controller {
         for attribute in cib.attributes(cib.root()) {
             version.set_attribute(node, attribute.name(), attribute.value());
         }
-        if !self.join.has_joined {
-            // the CIB manager may have started with this controller, and its status is then incomplete
+        // the CIB manager may have started with this controller, and its status is then incomplete. So others' CIBs come first,
+        // unless it does not take them
+        if !self.join.has_joined && self.join.refusals < REFUSALS_MAX {
             version.set_attribute(node, "num_updates", "0");
         }
         add_data(&mut message, &version, node);
@@ -299,6 +304,7 @@ impl Controller {
         if let Err(rc) = result {
             let text = format!("Could not sync CIB from {from} in join-{} | rc={rc}", self.join.number);
             self.log(Level::Warning, "finalize_sync_callback", text);
+            self.join.refusals = self.join.refusals.saturating_add(u8::from(rc == CibError::OldData.rc()));
             return self.start_join("I_ELECTION_DC");
         }
         self.write_nodes();

@@ -199,6 +199,18 @@ fn a_join_does_not_wait_for_the_cib_of_an_earlier_one() {
 }
 
 #[test]
+fn a_new_dc_uses_its_own_cib_if_its_cib_manager_takes_no_other() {
+    let mut cluster = Cluster::of(&ALL);
+    cluster.refuses_other_cibs = true;
+    cluster.start(1, true);
+    cluster.report_members(&ALL);
+    cluster.report_controllers(&ALL);
+    cluster.pass_seconds(1);
+    assert_eq!(cluster.state(1), State::Planning);
+    assert_eq!(cluster.state(2), State::Member);
+}
+
+#[test]
 fn a_restarted_dc_waits_for_a_controller_that_has_crashed_with_it() {
     // it may see that controller in the group before corosync reports its members
     for first_group in [&[1][..], &ALL] {

@@ -5,7 +5,7 @@ use core_cib::Cib;
 use core_controller::{Action, Controller, Now, Settings, State};
 use core_messages::{
     attributes::changes_in,
-    cib::{CallOptions, Command, Operation},
+    cib::{CallOptions, CibError, Command, Operation},
 };
 use core_peers::{Host, election::Clocks};
 use core_status::{Input, Node, Status};
@@ -29,6 +29,8 @@ pub(crate) struct Cluster {
     pub(crate) isolated: BTreeSet<u32>,
     /// Whether a request to send the CIB to all nodes stays without an answer.
     pub(crate) loses_synchronization: bool,
+    /// Whether the CIB manager of a DC refuses the CIBs of other nodes as older.
+    pub(crate) refuses_other_cibs: bool,
     /// XML that gets into a node's state just before the DC stores the history from that node's next join.
     pub(crate) overtaking: Option<(u32, String)>,
     /// The nodes whose histories the DC has stored, in this order.
@@ -69,6 +71,7 @@ impl Cluster {
             actions: VecDeque::new(),
             isolated: BTreeSet::new(),
             loses_synchronization: false,
+            refuses_other_cibs: false,
             overtaking: None,
             joins: Vec::new(),
             plan_request: None,
@@ -177,6 +180,9 @@ impl Cluster {
         }
         let result = match Operation::named(&command.operation) {
             Some(Operation::SyncToAll) if self.loses_synchronization => return,
+            Some(Operation::SyncToAll) if self.refuses_other_cibs && command.host != Some(format!("n{node}")) => {
+                Err(CibError::OldData.rc())
+            }
             Some(Operation::SyncToAll | Operation::Primary | Operation::Secondary) => Ok(None),
             Some(Operation::Query) => Ok(cib::query(&self.cib, command)),
             _ => self.change_cib(command).map(|()| None),
