@@ -33,11 +33,6 @@ const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Maximum number of requests that wait for the start.
 const EARLY_MAX: usize = 1000;
 
-/// Returns whether pacemakerd has started this daemon after the end of another one.
-fn is_respawned() -> bool {
-    std::env::var("PCMK_respawned").is_ok_and(|text| text == "true")
-}
-
 /// A client's request.
 struct Request {
     client: ClientId,
@@ -170,7 +165,7 @@ impl Daemon {
     /// Joins the cluster and serves it until a connection is lost. Returns the exit code.
     pub(crate) async fn run(self: Rc<Daemon>) -> u8 {
         let log = |level, text: &str| self.logger.log(level, "main", text);
-        if !is_respawned() {
+        if !sys_pcmk::is_respawned() {
             self.change_backup(&Backup::Replace(String::new()));
         }
         let Some(mut cib) = self.connect_to_cib().await else { return exit::FATAL };
@@ -235,7 +230,7 @@ impl Daemon {
     /// be read.
     async fn prepare_cib(&self, cib: &Cib, host: &str) -> Result<Option<Recovered>, i32> {
         const FUNCTION: &str = "attrd_erase_attrs";
-        if is_respawned() {
+        if sys_pcmk::is_respawned() {
             if let Some(values) = backup::read() {
                 return Ok(Some(Recovered::Backup(values)));
             }

@@ -72,7 +72,7 @@ pub(crate) struct Daemon {
 
 /// Returns what the state machine has to know about this node and the cluster.
 fn settings(logger: &Logger) -> Option<Settings> {
-    let is_respawned = std::env::var("PCMK_respawned").is_ok_and(|text| text == "true");
+    let is_respawned = sys_pcmk::is_respawned();
     Some(Settings {
         id: sys_os::uuid().ok()?,
         fencer_client: format!("{}.{}", fencer::CLIENT, std::process::id()),

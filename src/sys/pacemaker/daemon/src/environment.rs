@@ -41,6 +41,12 @@ pub fn option(name: &str) -> Option<String> {
     ["PCMK_", "HA_"].iter().find_map(|prefix| std::env::var(format!("{prefix}{name}")).ok())
 }
 
+/// Returns whether pacemakerd has started this daemon after the end of another one.
+#[must_use]
+pub fn is_respawned() -> bool {
+    std::env::var("PCMK_respawned").is_ok_and(|text| text == "true")
+}
+
 impl Environment {
     /// Reads the process's environment. Some options apply only to daemons that they name.
     #[must_use]
