@@ -8,6 +8,8 @@ use core_xml::{Document, NodeId};
 use std::collections::BTreeMap;
 
 pub(crate) const STATUS: &str = "status";
+/// Attribute of a node's state or of a result that says why it was written.
+pub(crate) const ORIGIN: &str = "crm-debug-origin";
 pub(crate) const NODE_STATE: &str = "node_state";
 /// Attribute that marks the state of a node with pacemaker_remote.
 pub(crate) const IS_REMOTE: &str = "remote_node";
@@ -215,7 +217,7 @@ pub(crate) fn append_state(
             document.set_attribute(state, name, value);
         }
     }
-    document.set_attribute(state, "crm-debug-origin", origin);
+    document.set_attribute(state, ORIGIN, origin);
     state
 }
 

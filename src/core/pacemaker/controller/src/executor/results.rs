@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     Action, Alert, Controller, Now, State,
-    cib::{Call, IS_REMOTE, NODE_STATE, STATUS, append, append_history, delete, history_path, modify},
+    cib::{Call, IS_REMOTE, NODE_STATE, ORIGIN, STATUS, append, append_history, delete, history_path, modify},
 };
 use core_agents::{ExecStatus, ocf, output_lines};
 use core_messages::{
@@ -251,7 +251,7 @@ impl Controller {
         let root = status.root();
         let (node, own) = (&operation.node, self.own.node.to_string());
         let id = if self.is_own(node) { &own } else { node };
-        let origin = ("crm-debug-origin", STORED);
+        let origin = (ORIGIN, STORED);
         let state = append(&mut status, root, NODE_STATE, &[("id", id), ("uname", node), origin]);
         if !self.is_own(node) {
             status.set_attribute(state, IS_REMOTE, "true");

@@ -2,7 +2,7 @@
 
 use crate::{
     Action, Alert, Controller,
-    cib::{IS_REMOTE, NODE_STATE, STATUS, append, modify, state_path},
+    cib::{IS_REMOTE, NODE_STATE, ORIGIN, STATUS, append, modify, state_path},
     executor::is_connection,
 };
 use core_messages::{
@@ -106,7 +106,7 @@ impl Controller {
         let mut status = Document::new(STATUS);
         let root = status.root();
         let state = append(&mut status, root, NODE_STATE, &[(IS_REMOTE, "true"), ("id", node), ("uname", node)]);
-        for (name, value) in attributes.iter().chain(&[("crm-debug-origin", origin)]) {
+        for (name, value) in attributes.iter().chain(&[(ORIGIN, origin)]) {
             status.set_attribute(state, name, value);
         }
         let options = self.history_options() | CallOptions::CAN_CREATE;

@@ -4,7 +4,7 @@ use super::{
     Action, Controller, Next,
     diff::{Finding, findings},
 };
-use crate::{Now, State, executor::STORED, peers::Progress};
+use crate::{Now, State, cib::ORIGIN, executor::STORED, peers::Progress};
 use core_agents::{ExecStatus, ocf};
 use core_messages::{
     cib::{Notification, OPERATION, Operation, SECTIONS, SUBTYPE, rc_of},
@@ -16,8 +16,6 @@ use core_values::{INFINITY, format_score};
 use core_xml::{Document, NodeId};
 use std::collections::BTreeSet;
 
-/// Attribute of a result that says why it was written.
-const ORIGIN: &str = "crm-debug-origin";
 /// Origin of results that a node repeats when it joins.
 const REPEATED: &str = "build_active_RAs";
 /// Codes of agents whose resource runs, but may fail soon. They count as successes.
