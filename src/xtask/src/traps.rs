@@ -90,10 +90,10 @@ const TRAPS: [Trap; 12] = [
         wrong: "true",
     },
     Trap {
-        name: "a join waits for the CIB of an earlier join",
+        name: "a join writes a node's history without deleting the former one",
         file: "controller/src/join.rs",
-        place: "abandon(|call| «matches!(call, Call::Synchronize(_))»)",
-        wrong: "false",
+        place: "«format!(\"{path}/lrm\")»",
+        wrong: "format!(\"{path}/nothing\")",
     },
     Trap {
         name: "a join misses the results from an election",
