@@ -12,7 +12,8 @@ const SEEDS: u64 = 40;
 const BUG_SEEDS: u64 = 40;
 
 /// Seeds that violated a guarantee in the past on the real corosync, with the cause.
-const FIXED_ON_REAL: [u64; 24] = [
+const FIXED_ON_REAL: [u64; 25] = [
+    93379, // a node that had started again and joined another partition stopped when it heard of its fencing
     82511, // a new DC asked for ever for a CIB that its own CIB manager refused as older
     70090, // a member from another partition replaced a value of an attribute daemon's backup with an older one
     55451, // a fencer waited for the answer of another one that had been replaced without a change of the group

@@ -134,8 +134,13 @@ impl Controller {
             let text = format!("{target} {verb} unfenced by {delegate} at the request of {client}@{origin}{reason}");
             return self.log(if is_done { Level::Notice } else { Level::Error }, FUNCTION, text);
         }
-        if is_done && self.is_own(&target) && !self.join.has_joined() && !self.settings.is_restarted {
-            return self.log(Level::Notice, FUNCTION, "This node was fenced before it started");
+        if is_done && self.is_own(&target) && self.survives(details) {
+            self.log(Level::Notice, FUNCTION, "This node was fenced before it started");
+            // the DC now records that this node has not joined
+            if self.state == State::Member {
+                self.look_for_leader("I_PENDING");
+            }
+            return;
         }
         if is_done && self.is_own(&target) {
             let text = format!("We were allegedly just fenced by {delegate} for {origin}!");
@@ -179,6 +184,15 @@ impl Controller {
                 self.fencing.former_leaders.push(target);
             }
         }
+    }
+
+    /// Returns whether this node goes on after the report that it was fenced. A reboot can be faster than its result. The
+    /// cluster now believes that nothing runs here, so that must be true.
+    fn survives(&self, fencing: &Details) -> bool {
+        let own = &self.own.name;
+        let changes = self.executor.pending_numbers(|operation| operation.node == *own && operation.task != "monitor");
+        let is_idle = changes.is_empty() && self.active_resources().is_empty();
+        !self.settings.is_restarted && (!self.join.has_joined() || (fencing.was_absent && is_idle))
     }
 
     /// Records the fencing of former DCs, as the new one.

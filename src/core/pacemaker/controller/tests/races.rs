@@ -4,15 +4,16 @@ mod cluster;
 
 use cluster::{ALL, Cluster};
 use core_agents::{ExecStatus, Outcome};
-use core_controller::{Controller, State};
+use core_controller::{Agent, Controller, State};
 use core_messages::fencer::Details;
 
-/// Notifies all controllers that a user's request has fenced node 3.
-fn report_fencing(cluster: &mut Cluster) {
+/// Notifies all controllers that a user's request has fenced node 3. With `was_absent`, it began without that node.
+fn report_fencing(cluster: &mut Cluster, was_absent: bool) {
     let text = |text: &str| Some(text.to_owned());
     let details = Details::new(Outcome::new(0, ExecStatus::Done).into());
     let details = Details { target: text("n3"), action: text("reboot"), client_name: text("user"), ..details };
     for node in ALL {
+        let details = Details { was_absent: was_absent && node == 3, ..details.clone() };
         cluster.with(node, |controller, now| controller.handle_fencing(&details, now));
     }
     cluster.settle();
@@ -89,16 +90,47 @@ fn a_node_whose_controller_dies_before_it_answers_the_offer_is_fenced() {
 fn a_node_that_returns_before_its_fencing_result_joins() {
     let mut cluster = with_open_offer();
     cluster.isolated.clear();
-    report_fencing(&mut cluster);
+    report_fencing(&mut cluster, false);
     assert_eq!(cluster.state(3), State::Member);
     assert_eq!(cluster.state(1), State::Planning);
+}
+
+#[test]
+fn an_idle_node_joins_again_after_a_fencing_that_began_without_it() {
+    let mut cluster = Cluster::of(&ALL);
+    cluster.joins.clear();
+    report_fencing(&mut cluster, true);
+    assert_eq!(cluster.exits, []);
+    assert!(cluster.joins.contains(&3));
+    assert_eq!(cluster.state(3), State::Member);
+}
+
+#[test]
+fn a_fenced_node_stops_if_it_saw_the_fencing_begin_or_may_run_resources() {
+    for (was_absent, is_starting, is_restarted) in [(false, false, false), (true, true, false), (true, false, true)] {
+        let mut cluster = Cluster::of(&ALL);
+        if is_restarted {
+            cluster.start(3, true);
+            cluster.report_members(&ALL);
+            cluster.report_controllers(&ALL);
+        }
+        if is_starting {
+            cluster.order_start(3);
+            cluster.settle();
+            let text = str::to_owned;
+            let agent = Agent { class: text("ocf"), provider: Some(text("test")), kind: text("Test") };
+            cluster.with(3, |controller, now| controller.metadata_read(&agent, None, now));
+        }
+        report_fencing(&mut cluster, was_absent);
+        assert_eq!(cluster.exits, [3], "absent {was_absent}, starting {is_starting}, restarted {is_restarted}");
+    }
 }
 
 #[test]
 fn a_late_result_of_fencing_does_not_make_the_next_dc_trust_the_node() {
     let mut cluster = with_open_offer();
     cluster.isolated.clear();
-    report_fencing(&mut cluster);
+    report_fencing(&mut cluster, false);
     // node 3 has joined and may run resources. It is lost together with the DC
     cluster.isolated.extend([1, 3]);
     cluster.report_controllers(&[2]);
@@ -120,7 +152,7 @@ fn the_dc_does_not_wait_for_an_order_that_arrives_during_an_election() {
 }
 
 #[test]
-fn the_dc_does_not_wait_for_a_controller_that_was_replaced_unnoticed() {
+fn the_dc_does_not_wait_for_a_replaced_controller() {
     let mut cluster = Cluster::of(&ALL);
     cluster.order_start(2);
     cluster.settle();

@@ -35,6 +35,8 @@ pub(crate) struct Cluster {
     pub(crate) overtaking: Option<(u32, String)>,
     /// The nodes whose histories the DC has stored, in this order.
     pub(crate) joins: Vec<u32>,
+    /// The nodes whose controllers wanted to exit, in this order.
+    pub(crate) exits: Vec<u32>,
     /// The last request to the scheduler: its reference and its CIB.
     pub(crate) plan_request: Option<(String, Document)>,
     /// The attributes that controllers have set, with their last values. Nodes are not told apart.
@@ -74,6 +76,7 @@ impl Cluster {
             refuses_other_cibs: false,
             overtaking: None,
             joins: Vec::new(),
+            exits: Vec::new(),
             plan_request: None,
             attributes: BTreeMap::new(),
         }
@@ -152,6 +155,7 @@ impl Cluster {
                     let changes = changes_in(&message).into_iter();
                     self.attributes.extend(changes.filter_map(|change| Some((change.name?, change.value))));
                 }
+                Action::Exit(_) => self.exits.push(node),
                 _ => {}
             }
         }

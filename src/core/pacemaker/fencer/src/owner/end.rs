@@ -53,7 +53,7 @@ impl Owner {
             }
             Some(_) => {}
             None if result.is_well() && !is_from_delegate && super::request::has_valid_names(&fencing) => {
-                self.history.add(fencing);
+                self.history.add(fencing).is_hearsay = true;
             }
             None => {
                 let text = format!("Received peer result of unknown or expired operation {id}");
@@ -70,7 +70,10 @@ impl Owner {
         operation.stage = Stage::Ended;
         operation.delegate.clone_from(&end.delegate);
         operation.result = end.result.clone();
-        let notification = fenced(&operation.report(merged));
+        let mut notification = fenced(&operation.report(merged));
+        if operation.is_hearsay && self.cluster.is_local(&operation.fencing.target) {
+            messages::mark_absent(&mut notification);
+        }
         operation.result = stored(&end.result);
         operation.ended = time;
         let caller = operation.caller.take();

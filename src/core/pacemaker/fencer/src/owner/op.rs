@@ -52,6 +52,8 @@ pub(crate) struct Operation {
     /// Time of the end since 1970; 0 before.
     pub(crate) ended: Duration,
     pub(super) caller: Option<Caller>,
+    /// Whether this fencer missed the announcement, and only knows the operation from its result or from another's history.
+    pub(super) is_hearsay: bool,
 }
 
 /// Returns the result of an operation that its owner can no longer end. A result that a fencer reports later replaces it.
@@ -78,7 +80,16 @@ impl Operation {
     /// Creates an operation of another fencer.
     pub(crate) fn remote(fencing: Fencing, number: u64) -> Operation {
         let result = Outcome::new(code::NONE, ExecStatus::Unknown).into();
-        Operation { fencing, number, stage: Stage::Remote, delegate: None, result, ended: Duration::ZERO, caller: None }
+        Operation {
+            fencing,
+            number,
+            stage: Stage::Remote,
+            delegate: None,
+            result,
+            ended: Duration::ZERO,
+            caller: None,
+            is_hearsay: false,
+        }
     }
 
     pub(crate) fn state(&self) -> State {

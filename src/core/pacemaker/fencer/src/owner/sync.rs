@@ -157,22 +157,23 @@ impl Owner {
         if !has_valid_names(&fencing) || self.history.is_full() {
             return;
         }
+        let is_own = self.cluster.is_local(&origin_name);
+        if state == State::Duplicate && !is_own {
+            return;
+        }
+        let operation = self.history.add(fencing);
+        operation.is_hearsay = true;
         if state.has_ended() {
-            let operation = self.history.add(fencing);
             operation.stage = Stage::Ended;
             operation.delegate = end.delegate;
             operation.result = stored(&end.result);
             operation.ended = ended;
-        } else if self.cluster.is_local(&origin_name) {
+        } else if is_own {
             let text = format!("Failing pending operation {id:.8} originated by us but known only from peer history");
             self.output.log(Level::Warning, "stonith_local_history_diff_and_merge", text);
-            self.history.add(fencing);
             self.send_end(id, End { delegate: None, result: presumed_failure(), is_old: false });
-        } else if state != State::Duplicate {
-            self.history.add(fencing);
-            if !self.cluster.is_member(&origin_name) {
-                self.lose(id, now);
-            }
+        } else if !self.cluster.is_member(&origin_name) {
+            self.lose(id, now);
         }
     }
 }

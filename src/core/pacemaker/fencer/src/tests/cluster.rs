@@ -37,6 +37,8 @@ struct Cluster {
     metadata: &'static str,
     /// Results by node and call.
     results: Vec<(String, i32, FenceResult)>,
+    /// Nodes whose clients were told that their node was fenced by an operation that began without it.
+    absent: Vec<String>,
     log: Vec<String>,
     call: i32,
 }
@@ -51,6 +53,7 @@ impl Cluster {
             processes: Vec::new(),
             metadata: METADATA,
             results: Vec::new(),
+            absent: Vec::new(),
             log: Vec::new(),
             call: 0,
         };
@@ -107,7 +110,13 @@ impl Cluster {
                     }
                 }
                 Action::Log(line) => self.log.push(format!("{name}: {}", line.text)),
-                Action::Tell { .. } | Action::Notify(..) => {}
+                Action::Notify(_, message) => {
+                    if matches!(Notification::of(&message), Some(Notification::Event(_, details)) if details.was_absent)
+                    {
+                        self.absent.push(name.to_owned());
+                    }
+                }
+                Action::Tell { .. } => {}
                 Action::Panic | Action::RequestCib => panic!("unexpected {action:?}"),
             }
         }
@@ -260,6 +269,29 @@ fn an_owner_that_dies_does_not_hide_the_result() {
         cluster.log.iter().any(|text| text.starts_with(&line) && text.contains("OK"))
     };
     assert!(has_heard("n2") && has_heard("n3"), "{:?}", cluster.log);
+}
+
+#[test]
+fn the_target_tells_its_clients_if_it_was_absent_when_its_fencing_began() {
+    // the absent node, whether it gets the history before the result, and the nodes that tell
+    let cases: [(&str, bool, &[&str]); 3] = [("n3", false, &["n3"]), ("n3", true, &["n3"]), ("n4", false, &[])];
+    for (absent, is_synchronized, expected) in cases {
+        let mut cluster = Cluster::new(&["n1", "n2", "n3", "n4"]);
+        cluster.add("n2", "d");
+        let away = cluster.fencers.remove_entry(absent);
+        cluster.change_members();
+        cluster.fence("n1", "n3", "reboot");
+        cluster.fencers.extend(away);
+        cluster.change_members();
+        if is_synchronized {
+            let request = Request::History { target: None };
+            let message = Call { request, options: Options::BROADCAST, timeout: 10 }.document("token", 99);
+            cluster.with("n1", |fencer, now| fencer.receive(CLIENT, (99, Flags::empty()), message, now));
+            cluster.deliver();
+        }
+        cluster.end(0, Some(0));
+        assert_eq!(cluster.absent, expected, "{absent} {is_synchronized}: {:?}", cluster.log);
+    }
 }
 
 /// Something that happens in a cluster.

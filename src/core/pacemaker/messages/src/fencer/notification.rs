@@ -7,6 +7,8 @@ use super::{
 use core_xml::Document;
 
 const TOTAL_TIMEOUT: &str = "st-async-timeout-value";
+/// The attribute for [`Details::was_absent`]. Only Systole's fencer sets it.
+const WAS_ABSENT: &str = "st_target_was_absent";
 
 /// What a client can subscribe to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -84,6 +86,11 @@ pub fn fenced(report: &Report) -> Document {
     notification(Event::Fence, &report.result, data.as_ref())
 }
 
+/// Adds to the notification of [`fenced`] that this node is the target and was not in the cluster when the operation began.
+pub fn mark_absent(notification: &mut Document) {
+    crate::set_all(notification, &[(WAS_ABSENT, Some("true"))]);
+}
+
 /// Creates the message to a client about its call: the fencers allow this number of seconds for it.
 #[must_use]
 pub fn total_timeout(call: i32, seconds: i32) -> Document {
@@ -123,6 +130,8 @@ pub struct Details {
     pub device: Option<String>,
     /// Name of the client that wanted it.
     pub client_name: Option<String>,
+    /// Whether the target is this node, and its fencer was not in the cluster when the operation began.
+    pub was_absent: bool,
 }
 
 impl Details {
@@ -138,6 +147,7 @@ impl Details {
             delegate: None,
             device: None,
             client_name: None,
+            was_absent: false,
         }
     }
 }
@@ -164,6 +174,7 @@ impl Notification {
                     delegate: attribute(DELEGATE),
                     device: attribute(DEVICE),
                     client_name: attribute(CLIENT_NAME),
+                    was_absent: message.attribute(root, WAS_ABSENT) == Some("true"),
                 };
                 Some(Notification::Event(name, Box::new(details)))
             }
