@@ -114,6 +114,32 @@ fn after_a_missed_patch_the_cib_is_requested_again_if_no_reply_comes() {
 }
 
 #[test]
+fn the_primary_s_repair_is_taken_despite_fewer_updates_unless_the_cib_has_changed_since_the_ping() {
+    let whole = |answered: &str, epoch: u32, updates: u32| {
+        format!(
+            "<copy t='cib' cib_op='cib_replace' original_cib_op='{answered}' cib_update='true'><cib_calldata>\
+             <cib admin_epoch='0' epoch='{epoch}' num_updates='{updates}'><configuration/><status/></cib>\
+             </cib_calldata></copy>"
+        )
+    };
+    let (ping, change) = ("<ping t='cib' cib_op='ping' cib_ping_id='1'/>".to_owned(), whole("cib_sync", 8, 16));
+    for (messages, expected) in [
+        (vec![ping.clone(), whole("ping", 8, 14)], "14"),
+        (vec![ping.clone(), change, whole("ping", 8, 14)], "16"),
+        (vec![ping.clone(), whole("ping", 7, 14)], "15"),
+        (vec![ping, whole("cib_sync", 8, 14)], "15"),
+    ] {
+        let mut manager = manager();
+        receive_from_n2(&mut manager, &whole("cib_sync", 8, 15));
+        for message in &messages {
+            receive_from_n2(&mut manager, message);
+        }
+        let cib = manager.cib().document();
+        assert_eq!(cib.attribute(cib.root(), "num_updates"), Some(expected), "{messages:?}");
+    }
+}
+
+#[test]
 fn the_primary_requests_no_cib() {
     let mut manager = manager();
     send_request(&mut manager, "cib_master", "");

@@ -266,10 +266,12 @@ impl Manager {
         let (pong, digest) = messages::pong(self.cib.document(), sequence);
         let text = format!("Reporting our current digest to {}: {digest} for {}", context.origin, self.version());
         self.log(Level::Info, "cib_process_ping", text);
+        self.peers.pinged_by = Some(context.origin.to_owned());
         Outcome { output: Some(Output::whole(pong)), ..Ok(()).into() }
     }
 
     fn change(&mut self, context: &RequestContext<'_>) -> Outcome {
+        let is_repair = self.is_repair_with_fewer_updates(context.request, context.origin);
         self.invalidate_ping();
         if context.operation == Operation::ApplyPatch && self.should_skip_patch() {
             let text = "Not applying diff (sync in progress)".to_owned();
@@ -297,8 +299,8 @@ impl Manager {
         let before = self.version();
         let is_whole =
             context.operation == Operation::Replace && request.data.is_some_and(|(data, top)| is_cib(data, top));
-        // the changes of an incomplete status do not make it newer than that of the other nodes
-        let updates = (is_whole && has_version && self.is_from_disk).then(|| self.cib.set_updates("0"));
+        // the changes of an incomplete or deviating status do not make it newer than that of the other nodes
+        let updates = (is_whole && has_version && (self.is_from_disk || is_repair)).then(|| self.cib.set_updates("0"));
         let result = perform(&mut self.cib, versioning);
         match (&result, updates) {
             (Ok(_), _) => self.is_from_disk &= !is_whole,

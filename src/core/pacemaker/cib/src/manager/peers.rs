@@ -25,8 +25,15 @@ pub(super) struct Peers {
     digest: Option<String>,
     /// Whether the CIB may have changed since the last ping, so that its replies are useless.
     changed: bool,
+    /// Name of the node that last requested the digest of the local CIB; `None` if the CIB may have changed since.
+    pub(super) pinged_by: Option<String>,
     /// Time at which a shutdown ends without an acknowledgement, in seconds.
     shutdown_deadline: Option<u64>,
+}
+
+/// Returns whether a CIB is newer than another one only by its number of changes of the status.
+fn has_only_more_updates(version: Version, other: Version) -> bool {
+    version > other && version == (Version { num_updates: version.num_updates, ..other })
 }
 
 impl Manager {
@@ -115,7 +122,18 @@ impl Manager {
 
     /// Invalidates replies to the last ping before a change.
     pub(super) fn invalidate_ping(&mut self) {
-        self.peers.changed = true;
+        (self.peers.changed, self.peers.pinged_by) = (true, None);
+    }
+
+    /// Returns whether a message has the primary's CIB in reply to the local digest, and that CIB counts fewer updates. The
+    /// reference's primary does not raise its count, so the nodes would never agree.
+    pub(super) fn is_repair_with_fewer_updates(&self, message: &Document, origin: &str) -> bool {
+        let version = |cib: &Document, root| Version::of(cib, root, Version::default());
+        let own = self.cib.document();
+        messages::is_repair(message)
+            && self.peers.pinged_by.as_deref() == Some(origin)
+            && messages::call_data(message)
+                .is_some_and(|cib| has_only_more_updates(version(own, own.root()), version(message, cib)))
     }
 
     /// Schedules a comparison of digests after a change.
@@ -178,7 +196,7 @@ impl Manager {
         let own = Version::of(self.cib.document(), self.cib.document().root(), Version::default());
         let missing = Version { admin_epoch: -1, epoch: -1, num_updates: -1 };
         let theirs = root.map_or(missing, |cib| Version::of(reply, cib, missing));
-        if theirs > own && theirs == (Version { num_updates: theirs.num_updates, ..own }) {
+        if has_only_more_updates(theirs, own) {
             self.cib.set_updates(&theirs.num_updates.to_string());
             self.peers.changed = true;
             self.schedule_digest_check(now);

@@ -15,7 +15,7 @@ pub use notification::{
     Changed, Kind, Notification, SECTIONS, SUBTYPE, UPDATE_RESULT, change, changes_in, concerns, patchset_in, replaced,
 };
 pub use operation::{CallOptions, Operation};
-pub use peer::{ping, pong, to_peers, upgrade, whole_cib};
+pub use peer::{is_repair, ping, pong, to_peers, upgrade, whole_cib};
 pub use reply::{
     ACK, ACK_INVALID, Acknowledgement, NACK, Reply, WORKER, call_of, client_id, error, output_of, rc_of, welcome,
 };

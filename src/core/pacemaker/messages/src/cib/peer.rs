@@ -23,6 +23,15 @@ pub fn ping(number: u64) -> Document {
     ping
 }
 
+/// Attribute of a message with a whole CIB: the operation of the message that it answers.
+const ANSWERED_OPERATION: &str = "original_cib_op";
+
+/// Returns whether a message with a whole CIB was sent because the digests of two nodes differ.
+#[must_use]
+pub fn is_repair(message: &Document) -> bool {
+    message.attribute(message.root(), ANSWERED_OPERATION) == Some(Operation::Ping.name())
+}
+
 /// Attributes that a message with a whole CIB copies from the request that it answers (`cib_msg_copy()`).
 const COPIED_ATTRIBUTES: [&str; 17] = [
     TYPE,
@@ -58,7 +67,7 @@ pub fn whole_cib(cib: &Document, request: &Document, origin: &str, to_all: bool)
     let attributes = [
         (REPLY_TO, origin),
         (OPERATION, Operation::Replace.name()),
-        ("original_cib_op", operation),
+        (ANSWERED_OPERATION, operation),
         (UPDATE, "true"),
         (FEATURES, FEATURE_SET),
         (DIGEST, &cib_digest(cib, cib.root())),
