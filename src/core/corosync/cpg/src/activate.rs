@@ -11,7 +11,8 @@ use std::collections::BTreeMap;
 /// Membership changes by group. Each group gets one event.
 type Changes = BTreeMap<Vec<u8>, (Process, Vec<Address>)>;
 
-fn collect(changes: &mut Changes, process: Process, reason: u32) {
+/// Adds a process that joined or left to the changes of its group.
+fn record_change(changes: &mut Changes, process: Process, reason: u32) {
     let name = process.group.get().unwrap_or_default().to_vec();
     changes.entry(name).or_insert_with(|| (process, Vec::new())).1.push(process.address(reason));
 }
@@ -29,23 +30,26 @@ impl Cpg {
         self.clients.notify_ring_change(host, ring);
     }
 
+    /// Removes all processes of the nodes that left the ring. Notifies each affected group once, with the reason
+    /// `NODEDOWN`.
     fn remove_nodes(&mut self, host: &mut dyn Host, nodes: &[NodeId]) {
         let mut changes = Changes::new();
         for process in self.processes.remove_nodes(nodes) {
-            collect(&mut changes, process, reason::NODEDOWN);
+            record_change(&mut changes, process, reason::NODEDOWN);
         }
         for (process, left) in changes.values() {
             self.notify_change(host, &process.group, &[], left);
         }
     }
 
-    /// Adds new processes of other nodes. The last received one comes first, as in the reference's lists.
+    /// Adds new processes of other nodes. The last received one comes first, as in the reference's lists. Notifies each
+    /// affected group once, with the reason `NODEUP`.
     fn add_processes(&mut self, host: &mut dyn Host, received: &[Process]) {
         let local = host.nodeid();
         let mut changes = Changes::new();
         for &process in received.iter().rev().filter(|process| process.node != local) {
             if self.processes.add(process) {
-                collect(&mut changes, process, reason::NODEUP);
+                record_change(&mut changes, process, reason::NODEUP);
             }
         }
         for (process, joined) in changes.values() {
@@ -63,7 +67,7 @@ impl Cpg {
         };
         let stale: Vec<Process> = self.processes.iter().filter(gone).copied().collect();
         for process in stale {
-            self.process_left(host, process.node, process.pid, &process.group, reason::PROCDOWN);
+            self.handle_process_leave(host, process.node, process.pid, &process.group, reason::PROCDOWN);
         }
     }
 }

@@ -25,7 +25,8 @@ impl Buffers {
         Buffers { files: Box::new(files), owners: BTreeMap::new(), last: 0, message: Vec::new() }
     }
 
-    /// Opens a client's file as a buffer and writes the buffer's number to it.
+    /// Opens a client's file as a buffer and writes the buffer's number to it. Returns `NoResources` if the connection
+    /// or the daemon has too many buffers.
     pub(crate) fn alloc(
         &mut self,
         conn: ConnId,
@@ -50,8 +51,9 @@ impl Buffers {
         Ok(())
     }
 
-    /// Returns a copy of the message in a buffer, since the client may change the buffer at any time.
-    pub(crate) fn message(&mut self, conn: ConnId, buffer: u64) -> Result<&[u8], CsError> {
+    /// Returns a copy of the message in a buffer, since the client may change the buffer at any time. Returns
+    /// `InvalidParam` if the connection does not own the buffer, and `TooBig` above [`MESSAGE_SIZE_MAX`].
+    pub(crate) fn read_message(&mut self, conn: ConnId, buffer: u64) -> Result<&[u8], CsError> {
         if self.owners.get(&buffer) != Some(&conn) {
             return Err(CsError::InvalidParam);
         }
@@ -67,6 +69,7 @@ impl Buffers {
         Ok(&self.message)
     }
 
+    /// Closes a buffer. Does nothing if the connection does not own it.
     pub(crate) fn free(&mut self, conn: ConnId, buffer: u64) {
         if self.owners.get(&buffer) == Some(&conn) {
             self.owners.remove(&buffer);
@@ -74,6 +77,7 @@ impl Buffers {
         }
     }
 
+    /// Closes all buffers of a connection.
     pub(crate) fn free_all(&mut self, conn: ConnId) {
         self.owners.retain(|&buffer, &mut owner| {
             if owner == conn {

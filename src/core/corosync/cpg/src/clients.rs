@@ -42,6 +42,7 @@ pub(crate) struct Client {
 }
 
 impl Client {
+    /// Returns a connection that has not joined a group yet.
     pub(crate) fn new(process: Peer) -> Self {
         Client {
             state: State::Unjoined,
@@ -57,22 +58,24 @@ impl Client {
         }
     }
 
-    /// Returns whether it receives a group's events.
-    pub(crate) fn receives(&self, group: &GroupName) -> bool {
+    /// Returns whether the client receives a group's events: it has joined the group or is leaving it, and is not
+    /// finalized.
+    pub(crate) fn receives_events_of(&self, group: &GroupName) -> bool {
         matches!(self.state, State::Joined | State::Leaving) && !self.finalized && self.group.is(group)
     }
 
-    /// Returns whether other nodes list its process as a member of its group, or will do so.
+    /// Returns whether other nodes list the client's process as a member of its group, or will do so.
     pub(crate) fn is_listed(&self) -> bool {
         self.is_member() || self.is_still_listed
     }
 
-    /// Returns whether its process is in its group or is joining it.
+    /// Returns whether the client's process is in its group or is joining it.
     pub(crate) fn is_member(&self) -> bool {
         matches!(self.state, State::Joining | State::Joined)
     }
 }
 
+/// The connections of all local clients.
 #[derive(Default)]
 pub(crate) struct Clients {
     pub(crate) by_conn: BTreeMap<ConnId, Client>,
@@ -104,12 +107,14 @@ impl Clients {
         let events = left.len().max(joined.len()).div_ceil(MEMBERS_MAX).max(1);
         for index in 0..events {
             let [left, joined] = [left, joined].map(|list| list.chunks(MEMBERS_MAX).nth(index).unwrap_or_default());
-            self.send_change(host, processes, group, joined, left);
+            self.send_confchg_event(host, processes, group, joined, left);
         }
         self.notify_initial_ring(host, ring);
     }
 
-    fn send_change(
+    /// Sends one event with a group's first [`MEMBERS_MAX`] members, `left` and `joined` to the group's local clients.
+    /// Counts the change for each, which interrupts a large message that the client is sending.
+    fn send_confchg_event(
         &mut self,
         host: &mut dyn Host,
         processes: &Processes,
@@ -123,12 +128,13 @@ impl Clients {
         self.lists.extend_from_slice(left);
         self.lists.extend_from_slice(joined);
         let event = ConfchgEvent::new(*group, members, joined.len(), left.len());
-        for (&conn, client) in self.by_conn.iter_mut().filter(|(_, client)| client.receives(group)) {
+        for (&conn, client) in self.by_conn.iter_mut().filter(|(_, client)| client.receives_events_of(group)) {
             host.event(conn, &[event.as_bytes(), self.lists.as_bytes()]);
             client.changes += 1;
         }
     }
 
+    /// Marks the clients of the local processes in `joined` as joined, so that they receive the group's events.
     fn complete_joins(&mut self, local: NodeId, group: &GroupName, joined: &[Address]) {
         for address in joined.iter().filter(|address| address.nodeid == local.0) {
             for client in self.by_conn.values_mut() {
@@ -139,11 +145,12 @@ impl Clients {
         }
     }
 
+    /// Sends the ring's configuration once to each client that requested it with its join, whatever its group is.
     fn notify_initial_ring(&mut self, host: &mut dyn Host, ring: Ring<'_>) {
         for (&conn, client) in &mut self.by_conn {
             if client.wants_totem_conf && !client.finalized {
                 client.wants_totem_conf = false;
-                send_ring(host, conn, ring);
+                send_ring_event(host, conn, ring);
             }
         }
     }
@@ -151,12 +158,13 @@ impl Clients {
     /// Notifies all clients of a new configuration of the ring.
     pub(crate) fn notify_ring_change(&self, host: &mut dyn Host, ring: Ring<'_>) {
         for (&conn, _) in self.by_conn.iter().filter(|(_, client)| !client.finalized) {
-            send_ring(host, conn, ring);
+            send_ring_event(host, conn, ring);
         }
     }
 }
 
-fn send_ring(host: &mut dyn Host, conn: ConnId, ring: Ring<'_>) {
+/// Sends a client a totem configuration event with the ring's id and its first [`MEMBERS_MAX`] members.
+fn send_ring_event(host: &mut dyn Host, conn: ConnId, ring: Ring<'_>) {
     let members: Vec<u32> = ring.members.iter().map(|node| node.0).take(MEMBERS_MAX).collect();
     let event = TotemConfchgEvent::new(ring.id, members.len());
     host.event(conn, &[event.as_bytes(), members.as_bytes(), &[0; TOTEM_CONFCHG_TAIL]]);

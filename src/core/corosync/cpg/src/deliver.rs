@@ -24,13 +24,13 @@ impl Cpg {
                 let (join, _) = ProcJoin::decode(bytes, swapped)?;
                 join.group.get()?;
                 log!(host, "CPG", Debug, "got procjoin message from cluster node {from} for pid {}", join.pid);
-                self.process_joined(host, Process::new(from, join.pid, join.group));
+                self.handle_process_join(host, Process::new(from, join.pid, join.group));
             }
             message::PROCLEAVE => {
                 let (leave, _) = ProcJoin::decode(bytes, swapped)?;
                 leave.group.get()?;
                 log!(host, "CPG", Debug, "got procleave message from cluster node {from} for pid {}", leave.pid);
-                self.process_left(host, from, leave.pid, &leave.group, leave.reason);
+                self.handle_process_leave(host, from, leave.pid, &leave.group, leave.reason);
             }
             message::JOINLIST => {
                 log!(host, "CPG", Debug, "got joinlist message from node {from}");
@@ -48,18 +48,27 @@ impl Cpg {
         Some(())
     }
 
-    fn process_joined(&mut self, host: &mut dyn Host, process: Process) {
+    /// Adds a process to its group and notifies the local members. Does nothing if it is known or there are too many.
+    fn handle_process_join(&mut self, host: &mut dyn Host, process: Process) {
         if self.processes.add(process) {
             self.notify_change(host, &process.group, &[process.address(reason::JOIN)], &[]);
         }
     }
 
     /// Removes a process from a group and notifies clients, as in the reference also if it is unknown.
-    pub(crate) fn process_left(&mut self, host: &mut dyn Host, node: NodeId, pid: u32, group: &GroupName, reason: u32) {
+    pub(crate) fn handle_process_leave(
+        &mut self,
+        host: &mut dyn Host,
+        node: NodeId,
+        pid: u32,
+        group: &GroupName,
+        reason: u32,
+    ) {
         self.processes.remove(node, pid, group);
         self.notify_change(host, group, &[], &[Address::new(node.0, pid, reason)]);
     }
 
+    /// Delivers a client's message to its group's local members. Returns `None` if the message is invalid.
     fn deliver_mcast(&mut self, host: &mut dyn Host, bytes: &[u8], from: NodeId, swapped: bool) -> Option<()> {
         let (mcast, rest) = Mcast::decode(bytes, swapped)?;
         mcast.group.get()?;
@@ -69,6 +78,8 @@ impl Cpg {
         Some(())
     }
 
+    /// Delivers a fragment of a large message to its group's local members. Returns `None` if it is invalid or does not
+    /// follow the previous one. Silently drops fragments from unknown processes.
     fn deliver_partial(&mut self, host: &mut dyn Host, bytes: &[u8], from: NodeId, swapped: bool) -> Option<()> {
         let (mcast, rest) = PartialMcast::decode(bytes, swapped)?;
         mcast.group.get()?;
@@ -86,8 +97,9 @@ impl Cpg {
     /// Delivers a message to the group's local members. Drops it if the sender's node has no process in the group: it was sent
     /// before the sync in which this node received the list of members.
     fn deliver_to_members(&self, host: &mut dyn Host, group: &GroupName, from: NodeId, event: &[&[u8]]) {
-        let mut receivers = self.clients.by_conn.iter().filter(|(_, client)| client.receives(group)).peekable();
-        if receivers.peek().is_some() && !self.processes.has_node(from, group) {
+        let mut receivers =
+            self.clients.by_conn.iter().filter(|(_, client)| client.receives_events_of(group)).peekable();
+        if receivers.peek().is_some() && !self.processes.has_member_on(from, group) {
             log!(host, "CPG", Warning, "Unknown node -> we will not deliver message");
             return;
         }

@@ -10,6 +10,7 @@ use crate::wire::partial;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct FragmentCheck(Option<Missing>);
 
+/// The length of an unfinished message, and the number of its bytes that are still missing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Missing {
     msglen: u32,

@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 /// Maximum number of iterations of one connection at the same time. Above it, requests fail with CS_ERR_NO_MEMORY.
 const ITERATIONS_MAX: usize = 256;
 
+/// A client's snapshot of groups or members, and its position in it.
 struct Iteration {
     conn: ConnId,
     items: Vec<Process>,
@@ -23,7 +24,8 @@ pub(crate) struct Iterations {
 }
 
 impl Iterations {
-    /// Starts an iteration over the current groups. Returns its handle.
+    /// Starts an iteration of type `kind` over a snapshot of the groups, and returns its handle. Returns `NoMemory` if
+    /// the connection has [`ITERATIONS_MAX`] of them.
     pub(crate) fn start(
         &mut self,
         conn: ConnId,
@@ -35,7 +37,7 @@ impl Iterations {
             return Err(CsError::NoMemory);
         }
         self.last += 1;
-        self.active.insert(self.last, Iteration { conn, items: items(processes, kind, group), next: 0 });
+        self.active.insert(self.last, Iteration { conn, items: list_items(processes, kind, group), next: 0 });
         Ok(self.last)
     }
 
@@ -48,12 +50,14 @@ impl Iterations {
         item.ok_or(CsError::NoSections)
     }
 
+    /// Ends an iteration. Returns `Library` if the connection has none with this handle.
     pub(crate) fn finish(&mut self, conn: ConnId, handle: u64) -> Result<(), CsError> {
         self.active.get(&handle).filter(|iteration| iteration.conn == conn).ok_or(CsError::Library)?;
         self.active.remove(&handle);
         Ok(())
     }
 
+    /// Ends all iterations of a connection.
     pub(crate) fn finish_all(&mut self, conn: ConnId) {
         self.active.retain(|_, iteration| iteration.conn != conn);
     }
@@ -61,7 +65,7 @@ impl Iterations {
 
 /// Returns the items in the reference's order: the newest group first, and in each its first member, then the others in
 /// reverse order.
-fn items(processes: &Processes, kind: u32, group: &GroupName) -> Vec<Process> {
+fn list_items(processes: &Processes, kind: u32, group: &GroupName) -> Vec<Process> {
     let mut groups: Vec<(Process, Vec<Process>)> = Vec::new();
     for process in processes.iter() {
         if kind == iteration::ONE_GROUP && !process.group.is(group) {

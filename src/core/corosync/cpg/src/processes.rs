@@ -22,11 +22,12 @@ impl Process {
         Process { node, pid, group, fragments: FragmentCheck::default() }
     }
 
-    fn order(&self) -> (NodeId, u32) {
+    fn sort_key(&self) -> (NodeId, u32) {
         (self.node, self.pid)
     }
 
-    fn is(&self, node: NodeId, pid: u32, group: &GroupName) -> bool {
+    /// Returns whether node, process id and group are all equal. An invalid group name never matches.
+    fn matches(&self, node: NodeId, pid: u32, group: &GroupName) -> bool {
         self.node == node && self.pid == pid && self.group.is(group)
     }
 
@@ -46,42 +47,48 @@ impl Processes {
     }
 
     /// Returns the processes of a node.
-    pub(crate) fn of(&self, node: NodeId) -> &[Process] {
+    pub(crate) fn on_node(&self, node: NodeId) -> &[Process] {
         let start = self.0.partition_point(|process| process.node < node);
         let length = self.0[start..].partition_point(|process| process.node == node);
         &self.0[start..start + length]
     }
 
+    /// Returns a group's processes, ordered by node and process id.
     pub(crate) fn members(&self, group: &GroupName) -> impl Iterator<Item = &Process> {
         self.0.iter().filter(|process| process.group.is(group))
     }
 
-    pub(crate) fn has_node(&self, node: NodeId, group: &GroupName) -> bool {
-        self.of(node).iter().any(|process| process.group.is(group))
+    /// Returns whether any process of a node is in the group.
+    pub(crate) fn has_member_on(&self, node: NodeId, group: &GroupName) -> bool {
+        self.on_node(node).iter().any(|process| process.group.is(group))
     }
 
-    pub(crate) fn has(&self, node: NodeId, pid: u32, group: &GroupName) -> bool {
-        self.of(node).iter().any(|process| process.is(node, pid, group))
+    /// Returns whether this process is a member of the group.
+    pub(crate) fn contains(&self, node: NodeId, pid: u32, group: &GroupName) -> bool {
+        self.on_node(node).iter().any(|process| process.matches(node, pid, group))
     }
 
+    /// Returns a process's entry for a group, or `None` if it is not a member.
     pub(crate) fn get_mut(&mut self, node: NodeId, pid: u32, group: &GroupName) -> Option<&mut Process> {
-        self.0.iter_mut().find(|process| process.is(node, pid, group))
+        self.0.iter_mut().find(|process| process.matches(node, pid, group))
     }
 
     /// Adds a process. Returns false if it is recorded already or there are too many.
     pub(crate) fn add(&mut self, process: Process) -> bool {
-        if self.0.len() >= PROCESSES_MAX || self.has(process.node, process.pid, &process.group) {
+        if self.0.len() >= PROCESSES_MAX || self.contains(process.node, process.pid, &process.group) {
             return false;
         }
-        let place = self.0.partition_point(|other| other.order() <= process.order());
+        let place = self.0.partition_point(|other| other.sort_key() <= process.sort_key());
         self.0.insert(place, process);
         true
     }
 
+    /// Removes a process from one group, if it is a member.
     pub(crate) fn remove(&mut self, node: NodeId, pid: u32, group: &GroupName) {
-        self.0.retain(|process| !process.is(node, pid, group));
+        self.0.retain(|process| !process.matches(node, pid, group));
     }
 
+    /// Removes and returns all processes of these nodes.
     pub(crate) fn remove_nodes(&mut self, nodes: &[NodeId]) -> Vec<Process> {
         let gone = self.0.iter().filter(|process| nodes.contains(&process.node)).copied().collect();
         self.0.retain(|process| !nodes.contains(&process.node));

@@ -13,24 +13,24 @@ use zerocopy::{FromBytes, Immutable, IntoBytes, KnownLayout};
 /// Maximum number of local members of groups. Their joinlists fit one sync easily.
 const LOCAL_MAX: usize = 16_384;
 
-/// Returns the fixed part of a request and the rest.
-fn read<T: FromBytes + Immutable + KnownLayout>(message: &[u8]) -> Result<(T, &[u8]), CsError> {
+/// Returns the fixed part of a request and the rest, or `InvalidParam` if the message is too short.
+fn parse_request<T: FromBytes + Immutable + KnownLayout>(message: &[u8]) -> Result<(T, &[u8]), CsError> {
     T::read_from_prefix(message).map_err(|_| CsError::InvalidParam)
 }
 
 /// Sends a reply that contains only a result.
-fn answer(host: &mut dyn Host, conn: ConnId, id: i32, result: Result<(), CsError>) {
+fn send_result(host: &mut dyn Host, conn: ConnId, id: i32, result: Result<(), CsError>) {
     let header = ResponseHeader::new(id, size_of::<ResponseHeader>(), CsError::code(result));
     host.respond(conn, &[header.as_bytes()]);
 }
 
 impl Cpg {
-    /// Handles a request and sends the reply. Messages have no reply.
+    /// Handles a request and sends the reply. A multicast request has no reply; an invalid one is only logged.
     pub(crate) fn handle_request(&mut self, host: &mut dyn Host, conn: ConnId, id: i32, message: &[u8]) {
         if let Err(error) = self.try_request(host, conn, id, message) {
             match id {
                 request::MCAST => log!(host, "CPG", Info, "invalid message of {} bytes dropped", message.len()),
-                _ => answer(host, conn, 0, Err(error)),
+                _ => send_result(host, conn, 0, Err(error)),
             }
         }
     }
@@ -39,63 +39,67 @@ impl Cpg {
     fn try_request(&mut self, host: &mut dyn Host, conn: ConnId, id: i32, message: &[u8]) -> Result<(), CsError> {
         match id {
             request::JOIN => {
-                let (join, _) = read(message)?;
-                let result = self.join(host, conn, &join);
-                answer(host, conn, response::JOIN, result);
+                let (join, _) = parse_request(message)?;
+                let result = self.handle_join(host, conn, &join);
+                send_result(host, conn, response::JOIN, result);
             }
             request::LEAVE => {
-                let (leave, _): (LeaveRequest, _) = read(message)?;
-                let result = self.leave(host, conn, &leave.group);
-                answer(host, conn, response::LEAVE, result);
+                let (leave, _): (LeaveRequest, _) = parse_request(message)?;
+                let result = self.handle_leave(host, conn, &leave.group);
+                send_result(host, conn, response::LEAVE, result);
             }
-            request::MCAST => self.mcast(host, conn, message)?,
-            request::PARTIAL_MCAST => self.partial_mcast(host, conn, message)?,
-            request::MEMBERSHIP => self.membership(host, conn, message)?,
-            request::LOCAL_GET => local_get(host, conn),
-            request::ITERATION_INITIALIZE => self.iteration_initialize(host, conn, message)?,
-            request::ITERATION_NEXT => self.iteration_next(host, conn, message)?,
+            request::MCAST => self.handle_mcast(host, conn, message)?,
+            request::PARTIAL_MCAST => self.handle_partial_mcast(host, conn, message)?,
+            request::MEMBERSHIP => self.handle_membership_get(host, conn, message)?,
+            request::LOCAL_GET => handle_local_get(host, conn),
+            request::ITERATION_INITIALIZE => self.handle_iteration_initialize(host, conn, message)?,
+            request::ITERATION_NEXT => self.handle_iteration_next(host, conn, message)?,
             request::ITERATION_FINALIZE => {
-                let (finalize, _): (IterationRequest, _) = read(message)?;
+                let (finalize, _): (IterationRequest, _) = parse_request(message)?;
                 let result = self.iterations.finish(conn, finalize.handle);
-                answer(host, conn, response::ITERATION_FINALIZE, result);
+                send_result(host, conn, response::ITERATION_FINALIZE, result);
             }
             request::FINALIZE => {
                 log!(host, "CPG", Debug, "cpg finalize for conn={}", conn.0);
                 self.client(conn)?.finalized = true;
-                answer(host, conn, response::FINALIZE, Ok(()));
+                send_result(host, conn, response::FINALIZE, Ok(()));
             }
             request::ZC_ALLOC => {
-                let (alloc, _): (ZcAllocRequest, _) = read(message)?;
+                let (alloc, _): (ZcAllocRequest, _) = parse_request(message)?;
                 let process = self.client(conn)?.process;
                 let result = self.buffers.alloc(conn, process, &alloc.path, alloc.map_size);
-                answer(host, conn, 0, result);
+                send_result(host, conn, 0, result);
             }
             request::ZC_FREE => {
-                let (free, _): (ZcFreeRequest, _) = read(message)?;
+                let (free, _): (ZcFreeRequest, _) = parse_request(message)?;
                 self.buffers.free(conn, free.server_address);
-                answer(host, conn, 0, Ok(()));
+                send_result(host, conn, 0, Ok(()));
             }
             request::ZC_EXECUTE => {
-                let (execute, _): (ZcExecuteRequest, _) = read(message)?;
-                let result = self.execute(host, conn, execute.server_address);
-                answer(host, conn, response::MCAST, result);
+                let (execute, _): (ZcExecuteRequest, _) = parse_request(message)?;
+                let result = self.send_zero_copy(host, conn, execute.server_address);
+                send_result(host, conn, response::MCAST, result);
             }
             _ => return Err(CsError::InvalidParam),
         }
         Ok(())
     }
 
+    /// Returns a connection's state, or the error `Library` if it is unknown.
     fn client(&mut self, conn: ConnId) -> Result<&mut Client, CsError> {
         self.clients.by_conn.get_mut(&conn).ok_or(CsError::Library)
     }
 
-    fn join(&mut self, host: &mut dyn Host, conn: ConnId, join: &JoinRequest) -> Result<(), CsError> {
+    /// Multicasts that a client joins a group; the join completes on delivery. Returns `Exist` if the connection or the
+    /// process has joined already, and `Busy` if the connection has left a group. Returns `TryAgain` if totem is full
+    /// or the process id is still listed in the group.
+    fn handle_join(&mut self, host: &mut dyn Host, conn: ConnId, join: &JoinRequest) -> Result<(), CsError> {
         let mut others = self.clients.by_conn.values().filter(|client| !client.finalized);
         if others.any(|client| client.pid == join.pid && client.group.is(&join.group)) {
             return Err(CsError::Exist);
         }
         // a process with this id has ended, but its leave message was not delivered yet
-        if self.processes.has(host.nodeid(), join.pid, &join.group) {
+        if self.processes.contains(host.nodeid(), join.pid, &join.group) {
             return Err(CsError::TryAgain);
         }
         join.group.get().ok_or(CsError::NameTooLong)?;
@@ -107,7 +111,7 @@ impl Cpg {
             State::Unjoined if members >= LOCAL_MAX => return Err(CsError::NoResources),
             State::Unjoined => {}
         }
-        Cpg::announce(host, message::PROCJOIN, join.pid, &join.group, reason::JOIN)?;
+        Cpg::send_join_or_leave(host, message::PROCJOIN, join.pid, &join.group, reason::JOIN)?;
         client.state = State::Joining;
         client.pid = join.pid;
         client.group = join.group;
@@ -118,7 +122,7 @@ impl Cpg {
     /// Announces that the client's process leaves a group: its own, or one that the same process joined with another
     /// connection. If the request names any other group, sends no message. As in the reference, the client cannot leave its
     /// own group with another request then.
-    fn leave(&mut self, host: &mut dyn Host, conn: ConnId, group: &GroupName) -> Result<(), CsError> {
+    fn handle_leave(&mut self, host: &mut dyn Host, conn: ConnId, group: &GroupName) -> Result<(), CsError> {
         log!(host, "CPG", Debug, "got leave request on {}", conn.0);
         let (process, pid) = self.client(conn).map(|client| (client.process.pid, client.pid))?;
         let mut clients = self.clients.by_conn.values();
@@ -131,20 +135,22 @@ impl Cpg {
             State::Joined => {}
         }
         if has_joined {
-            Cpg::announce(host, message::PROCLEAVE, client.pid, group, reason::LEAVE)?;
+            Cpg::send_join_or_leave(host, message::PROCLEAVE, client.pid, group, reason::LEAVE)?;
         }
         client.state = State::Leaving;
         client.is_still_listed = !client.group.is(group);
         Ok(())
     }
 
-    fn mcast(&mut self, host: &mut dyn Host, conn: ConnId, message: &[u8]) -> Result<(), CsError> {
-        let (mcast, rest): (McastRequest, _) = read(message)?;
+    /// Multicasts a client's message to its group, without a reply. Logs and drops it if the client is not a member.
+    /// Disconnects the client if totem has no room. Returns an error only for an invalid request.
+    fn handle_mcast(&mut self, host: &mut dyn Host, conn: ConnId, message: &[u8]) -> Result<(), CsError> {
+        let (mcast, rest): (McastRequest, _) = parse_request(message)?;
         let payload = rest.get(..mcast.msglen as usize).ok_or(CsError::InvalidParam)?;
         let client = self.client(conn)?;
         if !client.is_member() {
             log_send_error(host, conn, client, CsError::NotExist);
-        } else if send(host, conn, client, payload).is_err() {
+        } else if send_message(host, conn, client, payload).is_err() {
             // the client got CS_OK for this message: a closed connection is better than an unnoticed loss
             log!(host, "CPG", Error, "no room for a message of {} bytes, connection {} closed", payload.len(), conn.0);
             host.disconnect(conn);
@@ -152,8 +158,11 @@ impl Cpg {
         Ok(())
     }
 
-    fn partial_mcast(&mut self, host: &mut dyn Host, conn: ConnId, message: &[u8]) -> Result<(), CsError> {
-        let (request, rest): (PartialMcastRequest, _) = read(message)?;
+    /// Multicasts a fragment of a client's large message, and replies with the result. That is `Interrupt` if the
+    /// group's membership has changed since the first fragment. Returns an error, without a reply, only for a malformed
+    /// request or an unknown connection.
+    fn handle_partial_mcast(&mut self, host: &mut dyn Host, conn: ConnId, message: &[u8]) -> Result<(), CsError> {
+        let (request, rest): (PartialMcastRequest, _) = parse_request(message)?;
         let payload = rest.get(..request.fraglen as usize).ok_or(CsError::InvalidParam)?;
         let client = self.client(conn)?;
         if request.part == partial::FIRST {
@@ -175,27 +184,36 @@ impl Cpg {
         if let Err(error @ (CsError::Interrupt | CsError::NotExist)) = result {
             log_send_error(host, conn, client, error);
         }
-        answer(host, conn, response::PARTIAL_SEND, result);
+        send_result(host, conn, response::PARTIAL_SEND, result);
         Ok(())
     }
 
-    fn execute(&mut self, host: &mut dyn Host, conn: ConnId, buffer: u64) -> Result<(), CsError> {
+    /// Multicasts the message in a client's zero-copy buffer to its group. Returns `NotExist` if the client is not a
+    /// member.
+    fn send_zero_copy(&mut self, host: &mut dyn Host, conn: ConnId, buffer: u64) -> Result<(), CsError> {
         let client = self.clients.by_conn.get(&conn).filter(|client| client.is_member()).ok_or(CsError::NotExist)?;
-        let payload = self.buffers.message(conn, buffer)?;
-        send(host, conn, client, payload)
+        let payload = self.buffers.read_message(conn, buffer)?;
+        send_message(host, conn, client, payload)
     }
 
-    fn membership(&mut self, host: &mut dyn Host, conn: ConnId, message: &[u8]) -> Result<(), CsError> {
-        let (request, _): (MembershipRequest, _) = read(message)?;
+    /// Replies with the first [`MEMBERS_MAX`] members of the requested group.
+    fn handle_membership_get(&mut self, host: &mut dyn Host, conn: ConnId, message: &[u8]) -> Result<(), CsError> {
+        let (request, _): (MembershipRequest, _) = parse_request(message)?;
         let members = self.processes.members(&request.group).map(|process| process.address(0));
         let reply = MembershipResponse::new(members.take(MEMBERS_MAX));
         host.respond(conn, &[reply.as_bytes()]);
         Ok(())
     }
 
-    fn iteration_initialize(&mut self, host: &mut dyn Host, conn: ConnId, message: &[u8]) -> Result<(), CsError> {
+    /// Starts an iteration, and replies with its handle or the error.
+    fn handle_iteration_initialize(
+        &mut self,
+        host: &mut dyn Host,
+        conn: ConnId,
+        message: &[u8],
+    ) -> Result<(), CsError> {
         log!(host, "CPG", Debug, "cpg iteration initialize");
-        let (request, _): (IterationInitializeRequest, _) = read(message)?;
+        let (request, _): (IterationInitializeRequest, _) = parse_request(message)?;
         let handle = self.iterations.start(conn, &self.processes, request.kind, &request.group);
         let size = size_of::<IterationInitializeResponse>();
         let header = ResponseHeader::new(response::ITERATION_INITIALIZE, size, CsError::code(handle));
@@ -204,9 +222,10 @@ impl Cpg {
         Ok(())
     }
 
-    fn iteration_next(&mut self, host: &mut dyn Host, conn: ConnId, message: &[u8]) -> Result<(), CsError> {
+    /// Replies with an iteration's next item, or with `NoSections` after the last one.
+    fn handle_iteration_next(&mut self, host: &mut dyn Host, conn: ConnId, message: &[u8]) -> Result<(), CsError> {
         log!(host, "CPG", Debug, "cpg iteration next");
-        let (request, _): (IterationRequest, _) = read(message)?;
+        let (request, _): (IterationRequest, _) = parse_request(message)?;
         let item = self.iterations.next(conn, request.handle);
         let size = size_of::<IterationNextResponse>();
         let header = ResponseHeader::new(response::ITERATION_NEXT, size, CsError::code(item));
@@ -219,23 +238,26 @@ impl Cpg {
     }
 }
 
+/// Logs that a client cannot multicast to its group, with its state and the error's number.
 fn log_send_error(host: &mut dyn Host, conn: ConnId, client: &Client, error: CsError) {
     let (group, state, error) = (client.group, client.state as u8, error as i32);
     log!(host, "CPG", Error, "*** {} can't mcast to group {group} state:{state}, error:{error}", conn.0);
 }
 
-fn local_get(host: &mut dyn Host, conn: ConnId) {
+/// Replies with this node's id.
+fn handle_local_get(host: &mut dyn Host, conn: ConnId) {
     let reply = LocalGetResponse::new(host.nodeid().0);
     host.respond(conn, &[reply.as_bytes()]);
 }
 
-/// Multicasts a client's message to its group.
-fn send(host: &mut dyn Host, conn: ConnId, client: &Client, payload: &[u8]) -> Result<(), CsError> {
+/// Multicasts a client's message to its group. Returns `TryAgain` if totem has no room.
+fn send_message(host: &mut dyn Host, conn: ConnId, client: &Client, payload: &[u8]) -> Result<(), CsError> {
     let source = MessageSource::new(host.nodeid().0, conn.0);
     let mcast = Mcast::new(client.group, client.pid, source, payload.len() as u32);
     host.multicast(message::MCAST, Guarantee::Agreed, &[mcast.as_bytes(), payload])
 }
 
+/// Multicasts a fragment of a client's large message to its group. Returns `TryAgain` if totem has no room.
 fn send_fragment(
     host: &mut dyn Host,
     conn: ConnId,

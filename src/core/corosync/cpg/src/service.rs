@@ -65,7 +65,9 @@ impl Cpg {
         self.clients.notify_membership_change(host, &self.processes, ring, group, joined, left);
     }
 
-    pub(crate) fn announce(
+    /// Multicasts that a local process joins or leaves a group. `id` is `PROCJOIN` or `PROCLEAVE`. Returns `TryAgain`
+    /// if totem has no room.
+    pub(crate) fn send_join_or_leave(
         host: &mut dyn Host,
         id: u16,
         pid: u32,
@@ -76,10 +78,13 @@ impl Cpg {
         host.multicast(id, Guarantee::Agreed, &[announced.as_bytes()])
     }
 
-    /// Sends postponed leave messages. Waits during a sync, where they would overtake the process's join and messages.
+    /// Sends postponed leave messages. Tries again later if totem has no room, and during a sync, where they would
+    /// overtake the process's join and messages.
     fn send_leaves(&mut self, host: &mut dyn Host) {
         while let Some((pid, group)) = self.unsent_leaves.front() {
-            if host.is_syncing() || Cpg::announce(host, message::PROCLEAVE, *pid, group, reason::PROCDOWN).is_err() {
+            if host.is_syncing()
+                || Cpg::send_join_or_leave(host, message::PROCLEAVE, *pid, group, reason::PROCDOWN).is_err()
+            {
                 host.arm(RETRY_LEAVES, RETRY_DELAY);
                 return;
             }
@@ -138,7 +143,7 @@ impl Service for Cpg {
     }
 
     fn sync_process(&mut self, host: &mut dyn Host) -> SyncStep {
-        self.sync.process(host, &self.processes)
+        self.sync.send_state(host, &self.processes)
     }
 
     fn sync_activate(&mut self, host: &mut dyn Host) {

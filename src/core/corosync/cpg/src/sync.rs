@@ -11,7 +11,7 @@ const JOINLIST_MAX: usize = 4096;
 
 /// The next message to send.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum Next {
+enum NextMessage {
     #[default]
     Downlist,
     /// Local processes from this index on.
@@ -31,7 +31,7 @@ pub(crate) struct Sync {
     /// Those of them that did not.
     left: Vec<NodeId>,
     is_unfinished: bool,
-    next: Next,
+    next: NextMessage,
     /// The processes in the received joinlists, in order of arrival.
     received: Vec<Process>,
 }
@@ -54,8 +54,10 @@ impl Sync {
         &self.last_synced
     }
 
+    /// Starts a sync, and determines the lost nodes: those of the last finished sync that were missing from any
+    /// transitional configuration since.
     pub(crate) fn start(&mut self, transitional: &[NodeId], members: &[NodeId], ring: RingId) {
-        self.next = Next::Downlist;
+        self.next = NextMessage::Downlist;
         // A sync can end without an abort while this node only waits for the other members.
         self.received.clear();
         self.ring = ring;
@@ -67,22 +69,23 @@ impl Sync {
         self.left = self.last_synced.iter().filter(|node| !self.continuous.contains(node)).copied().collect();
     }
 
-    /// Sends the remaining messages.
-    pub(crate) fn process(&mut self, host: &mut dyn Host, processes: &Processes) -> SyncStep {
+    /// Multicasts the downlist and then the joinlists of the local processes. If totem has no room, returns
+    /// [`SyncStep::Again`], and the next call continues there.
+    pub(crate) fn send_state(&mut self, host: &mut dyn Host, processes: &Processes) -> SyncStep {
         loop {
             let (sent, next) = match self.next {
-                Next::Downlist => (self.send_downlist(host), Next::Joinlist(0)),
-                Next::Joinlist(start) => {
-                    let local = processes.of(host.nodeid());
+                NextMessage::Downlist => (self.send_downlist(host), NextMessage::Joinlist(0)),
+                NextMessage::Joinlist(start) => {
+                    let local = processes.on_node(host.nodeid());
                     match local.get(start..).unwrap_or_default() {
-                        [] => (Ok(()), Next::Nothing),
+                        [] => (Ok(()), NextMessage::Nothing),
                         rest => {
                             let part = &rest[..rest.len().min(JOINLIST_MAX)];
-                            (send_joinlist(host, part), Next::Joinlist(start + part.len()))
+                            (send_joinlist(host, part), NextMessage::Joinlist(start + part.len()))
                         }
                     }
                 }
-                Next::Nothing => return SyncStep::Done,
+                NextMessage::Nothing => return SyncStep::Done,
             };
             if sent.is_err() {
                 return SyncStep::Again;
@@ -91,21 +94,25 @@ impl Sync {
         }
     }
 
+    /// Multicasts the lost nodes and the number of members at the last finished sync.
     fn send_downlist(&self, host: &mut dyn Host) -> Result<(), CsError> {
         let downlist = Downlist::new(self.last_synced.len(), &self.left);
         host.multicast(message::DOWNLIST, Guarantee::Agreed, &[downlist.as_bytes()])
     }
 
+    /// Stores a node's processes until the sync ends. Ignores those above [`PROCESSES_MAX`] in all.
     pub(crate) fn add_joinlist(&mut self, node: NodeId, entries: impl Iterator<Item = JoinListEntry>) {
         let room = PROCESSES_MAX - self.received.len();
         self.received.extend(entries.take(room).map(|entry| Process::new(node, entry.pid, entry.group)));
     }
 
+    /// Drops the received joinlists. The next sync still compares with the last finished one.
     pub(crate) fn abort(&mut self) {
         self.received.clear();
     }
 }
 
+/// Multicasts one joinlist with these processes. Returns `TryAgain` if totem has no room.
 fn send_joinlist(host: &mut dyn Host, processes: &[Process]) -> Result<(), CsError> {
     let entry = |process: &Process| JoinListEntry::new(process.group, process.pid);
     let entries: Vec<JoinListEntry> = processes.iter().map(entry).collect();

@@ -19,6 +19,7 @@ pub enum Admission {
 /// Maximum difference between the lengths of a service's multicast and the client's request, in bytes.
 const MULTICAST_MARGIN: usize = 256;
 
+/// The decision about a client's request.
 enum Verdict {
     Handle,
     Refuse(CsError),
@@ -32,12 +33,12 @@ impl Engine {
     pub fn client_request(&mut self, shell: &mut dyn Shell, conn: ConnId, message: &[u8]) -> Admission {
         let Some(&service) = self.state.connections.get(&conn) else { return Admission::Handled };
         let Some(header) = read_header(message) else {
-            refuse(shell, conn, CsError::InvalidParam);
+            refuse_request(shell, conn, CsError::InvalidParam);
             return Admission::Handled;
         };
-        match self.verdict(shell, conn, service, header.id, message.len()) {
+        match self.check_request(shell, conn, service, header.id, message.len()) {
             Verdict::Later => return Admission::Later,
-            Verdict::Refuse(error) => refuse(shell, conn, error),
+            Verdict::Refuse(error) => refuse_request(shell, conn, error),
             Verdict::Drop(error) => {
                 shell.refused(conn, error);
                 let (id, size) = (header.id, message.len());
@@ -47,19 +48,31 @@ impl Engine {
                 if service == ServiceId::Cmap {
                     self.state.counters.publish(&mut self.state.map);
                 }
-                self.with(shell, service, |service, local| service.request(local, conn, header.id as u32, message));
+                self.with_service(shell, service, |service, local| {
+                    service.request(local, conn, header.id as u32, message);
+                });
                 self.deliver_notifications(shell);
             }
         }
         Admission::Handled
     }
 
-    /// Returns whether a postponed request can be handled now.
+    /// Returns whether a postponed request can be handled now: no sync is running, and totem has room for the largest
+    /// message.
     pub fn has_room(&self) -> bool {
         !self.state.syncing && self.state.totem.has_room_for(core_types::MESSAGE_SIZE_MAX + MULTICAST_MARGIN)
     }
 
-    fn verdict(&mut self, shell: &mut dyn Shell, conn: ConnId, id: ServiceId, request: i32, size: usize) -> Verdict {
+    /// Decides whether a request of `size` bytes is handled, refused or postponed. This depends on its number and size,
+    /// on quorum, and, if it needs a multicast, on a running sync and the room in totem's queue.
+    fn check_request(
+        &mut self,
+        shell: &mut dyn Shell,
+        conn: ConnId,
+        id: ServiceId,
+        request: i32,
+        size: usize,
+    ) -> Verdict {
         let Some(service) = &self.services[id as usize] else { return Verdict::Refuse(CsError::NotExist) };
         let kind = usize::try_from(request).ok().and_then(|request| service.requests().get(request));
         let Some(&flow_control) = kind else { return Verdict::Refuse(CsError::InvalidParam) };
@@ -90,7 +103,8 @@ fn read_header(message: &[u8]) -> Option<RequestHeader> {
     (usize::try_from(header.size).ok()? == message.len()).then_some(header)
 }
 
-fn refuse(shell: &mut dyn Shell, conn: ConnId, error: CsError) {
+/// Reports a refused request to the shell, and replies to the client with only a header and the error.
+fn refuse_request(shell: &mut dyn Shell, conn: ConnId, error: CsError) {
     shell.refused(conn, error);
     let header = ResponseHeader::new(0, size_of::<ResponseHeader>(), error as i32);
     shell.respond(conn, &[header.as_bytes()]);

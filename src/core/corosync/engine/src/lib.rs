@@ -26,7 +26,7 @@ use core_icmap::Map;
 use core_service::{Peer, Service, log};
 use core_totem::Totem;
 use core_types::{ConnId, CsError, MILLIS, Nanos, NodeId, RingId, ServiceId};
-use members::put;
+use members::set_key;
 use state::{Counters, ServiceHost, State, Timer};
 use timers::Timers;
 
@@ -70,7 +70,7 @@ impl Engine {
         while let Some(service) = services.next() {
             let id = service.id();
             self.start_service(shell, service)?;
-            while let Some(loaded) = services.next_if(|next| loader(next.id()) == Some(id)) {
+            while let Some(loaded) = services.next_if(|next| parent_service(next.id()) == Some(id)) {
                 let id = loaded.id();
                 self.start_service(shell, loaded)?;
                 self.listen(shell, id)?;
@@ -80,6 +80,7 @@ impl Engine {
         Ok(())
     }
 
+    /// Starts a service, publishes its keys in the map and adds it to the engine. The error is a log line.
     fn start_service(&mut self, shell: &mut dyn Shell, mut service: Box<dyn Service>) -> Result<(), String> {
         let id = service.id();
         service
@@ -91,7 +92,7 @@ impl Engine {
         Ok(())
     }
 
-    /// Opens a started service's socket and logs that the service is loaded.
+    /// Logs that a started service is loaded, and opens its socket if it has clients. The error is a log line.
     fn listen(&mut self, shell: &mut dyn Shell, id: ServiceId) -> Result<(), String> {
         let Some(service) = &self.services[id as usize] else { return Ok(()) };
         log!(shell, "SERV", Notice, "Service engine loaded: {} [{}]", service.description(), id as u16);
@@ -104,7 +105,7 @@ impl Engine {
     /// Starts totem, after the services are loaded.
     pub fn start(&mut self, shell: &mut dyn Shell) {
         for key in ["runtime.blackbox.dump_flight_data", "runtime.blackbox.dump_state", "runtime.force_gather"] {
-            put(&mut self.state.map, key, "no");
+            set_key(&mut self.state.map, key, "no");
         }
         // only later changes of these keys have an effect
         self.state.map.discard_changes();
@@ -114,15 +115,17 @@ impl Engine {
         self.run(shell);
     }
 
+    /// Writes a service's name, version, id and message counters to the map.
     fn publish_service(&mut self, service: &dyn Service) {
         let (id, name) = (service.id() as u16, service.id().name());
         let map = &mut self.state.map;
-        put(map, &format!("internal_configuration.service.{id}.name"), format!("corosync_{name}"));
-        put(map, &format!("internal_configuration.service.{id}.ver"), 0u32);
-        put(map, &format!("runtime.services.{name}.service_id"), id);
+        set_key(map, &format!("internal_configuration.service.{id}.name"), format!("corosync_{name}"));
+        set_key(map, &format!("internal_configuration.service.{id}.ver"), 0u32);
+        set_key(map, &format!("runtime.services.{name}.service_id"), id);
         self.state.counters.start(service.id(), service.messages(), map);
     }
 
+    /// Returns the number and the description of each loaded service that takes part in sync.
     fn syncing_services(&self) -> Vec<(u16, &'static str)> {
         let syncing = self.services.iter().flatten().filter(|service| service.syncs());
         syncing.map(|service| (service.id() as u16, service.description())).collect()
@@ -183,22 +186,23 @@ impl Engine {
         self.state.quorate
     }
 
-    /// Reports an authorised new client to its service.
+    /// Reports an authorised new client to its service. Then notifies all services that the clients have changed.
     pub fn client_connected(&mut self, shell: &mut dyn Shell, conn: ConnId, id: ServiceId, peer: Peer) {
         self.state.connections.insert(conn, id);
-        self.with(shell, id, |service, local| service.connected(local, conn, peer));
-        self.each(shell, |service, local| service.clients_changed(local));
+        self.with_service(shell, id, |service, local| service.connected(local, conn, peer));
+        self.for_each_service(shell, |service, local| service.clients_changed(local));
     }
 
-    /// Reports the end of a client's connection to its service.
+    /// Reports the end of a client's connection to its service. Then notifies all services that the clients have
+    /// changed.
     pub fn client_gone(&mut self, shell: &mut dyn Shell, conn: ConnId) {
         if let Some(id) = self.state.connections.remove(&conn) {
-            self.with(shell, id, |service, local| service.disconnected(local, conn));
-            self.each(shell, |service, local| service.clients_changed(local));
+            self.with_service(shell, id, |service, local| service.disconnected(local, conn));
+            self.for_each_service(shell, |service, local| service.clients_changed(local));
         }
     }
 
-    /// Handles a frame from another node.
+    /// Passes a frame from another node to totem, and calls [`Engine::run`].
     pub fn frame(&mut self, shell: &mut dyn Shell, frame: &[u8]) {
         self.state.now = shell.now();
         self.state.totem.handle_frame(self.state.now, frame);
@@ -221,18 +225,18 @@ impl Engine {
 
     /// Reports the result of a [`core_service::Request::Reload`]. If it is `Ok`, the map must contain the new configuration.
     pub fn reloaded(&mut self, shell: &mut dyn Shell, result: Result<(), CsError>) {
-        self.each(shell, |service, local| service.reloaded(local, result));
+        self.for_each_service(shell, |service, local| service.reloaded(local, result));
         self.run(shell);
     }
 
     /// Reports new crypto keys during a reload. The services then make all members use them.
     pub fn crypto_loaded(&mut self, shell: &mut dyn Shell) {
-        self.each(shell, |service, local| service.crypto_loaded(local));
+        self.for_each_service(shell, |service, local| service.crypto_loaded(local));
     }
 
     /// Logs every service's state.
     pub fn dump(&mut self, shell: &mut dyn Shell) {
-        self.each(shell, |service, local| service.dump(local));
+        self.for_each_service(shell, |service, local| service.dump(local));
     }
 
     /// Handles due timers and carries out all consequences of the previous events.
@@ -241,18 +245,19 @@ impl Engine {
         while !self.state.halted {
             self.deliver_notifications(shell);
             self.state.totem.handle_timeout(self.state.now);
-            if let Some(timer) = self.state.timers.expire(self.state.now) {
-                self.timer(shell, timer);
-            } else if !self.sync_step(shell) && !self.ring_action(shell) {
+            if let Some(timer) = self.state.timers.pop_expired(self.state.now) {
+                self.handle_timer(shell, timer);
+            } else if !self.run_sync_step(shell) && !self.run_totem_action(shell) {
                 // sync goes first: totem's actions after the last barrier message must wait until the sync has ended
                 break;
             }
         }
     }
 
-    fn timer(&mut self, shell: &mut dyn Shell, timer: Timer) {
+    /// Calls the service that owns an expired timer, continues a waiting sync, or updates the statistics.
+    fn handle_timer(&mut self, shell: &mut dyn Shell, timer: Timer) {
         match timer {
-            Timer::Service(id, key) => self.with(shell, id, |service, local| service.timer(local, key)),
+            Timer::Service(id, key) => self.with_service(shell, id, |service, local| service.timer(local, key)),
             Timer::SyncAgain => self.state.totem.notify_token(self.state.now),
             Timer::Statistics => {
                 self.update_statistics(shell);
@@ -261,6 +266,7 @@ impl Engine {
         }
     }
 
+    /// Publishes the message counters and computes totem's averages. Logs a warning if totem keeps gathering.
     fn update_statistics(&mut self, shell: &mut dyn Shell) {
         self.state.counters.publish(&mut self.state.map);
         if self.state.totem.srp_stats().update(self.state.now) {
@@ -279,26 +285,27 @@ impl Engine {
     fn deliver_notifications(&mut self, shell: &mut dyn Shell) {
         loop {
             if let Some(update) = self.state.quorum_updates.pop_front() {
-                self.each(shell, |service, local| {
+                self.for_each_service(shell, |service, local| {
                     service.quorum_changed(local, update.quorate, &update.members, update.ring);
                 });
             } else if let Some(change) = self.state.map.next_change() {
                 self.handle_command_key(shell, &change);
                 shell.map_changed(&change);
-                self.each(shell, |service, local| service.map_changed(local, &change));
+                self.for_each_service(shell, |service, local| service.map_changed(local, &change));
             } else {
                 return;
             }
         }
     }
 
-    /// Carries out the engine's own commands, which clients request with changes of certain keys.
+    /// Logs the services' state if `runtime.blackbox.dump_state` changes. Starts a gather if `runtime.force_gather` is
+    /// set to another value than "no", and resets that key.
     fn handle_command_key(&mut self, shell: &mut dyn Shell, change: &core_icmap::Change) {
         let is_requested = || change.new.as_ref().is_some_and(|value| *value != "no".into());
         match change.key.as_str() {
             "runtime.blackbox.dump_state" => self.dump(shell),
             "runtime.force_gather" if is_requested() => {
-                put(&mut self.state.map, "runtime.force_gather", "no");
+                set_key(&mut self.state.map, "runtime.force_gather", "no");
                 log!(shell, "MAIN", Error, "Forcing into GATHER state");
                 self.state.totem.force_gather(self.state.now);
             }
@@ -306,7 +313,8 @@ impl Engine {
         }
     }
 
-    fn with(
+    /// Calls `call` with a service and its host. Does nothing if the service is not loaded.
+    fn with_service(
         &mut self,
         shell: &mut dyn Shell,
         id: ServiceId,
@@ -317,7 +325,12 @@ impl Engine {
         }
     }
 
-    fn each(&mut self, shell: &mut dyn Shell, mut call: impl FnMut(&mut dyn Service, &mut ServiceHost<'_>)) {
+    /// Calls `call` with every loaded service and its host, in the order of their ids.
+    fn for_each_service(
+        &mut self,
+        shell: &mut dyn Shell,
+        mut call: impl FnMut(&mut dyn Service, &mut ServiceHost<'_>),
+    ) {
         for service in self.services.iter_mut().flatten() {
             let id = service.id();
             call(&mut **service, &mut ServiceHost { service: id, state: &mut self.state, shell });
@@ -327,11 +340,14 @@ impl Engine {
 
 /// Returns the log line for a service that does not start.
 fn load_error(id: ServiceId, reason: &str) -> String {
-    format!("Service engine 'corosync_{}' failed to load for reason '{reason}'", loader(id).unwrap_or(id).name())
+    format!(
+        "Service engine 'corosync_{}' failed to load for reason '{reason}'",
+        parent_service(id).unwrap_or(id).name()
+    )
 }
 
 /// Returns the service that loads this one as a part of itself, or `None`. The quorum service does so with its provider. Log
 /// lines name the loading service if that fails.
-fn loader(id: ServiceId) -> Option<ServiceId> {
+fn parent_service(id: ServiceId) -> Option<ServiceId> {
     (id == ServiceId::Votequorum).then_some(ServiceId::Quorum)
 }

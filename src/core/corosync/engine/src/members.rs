@@ -6,28 +6,29 @@ use std::net::IpAddr;
 
 /// Formats a node's addresses as the reference prints them: `r(0) ip(10.0.0.1) r(1) ip(10.1.0.1) `, with a blank after
 /// each. The numbers are positions in the list, whatever the links' numbers are.
-pub(crate) fn print_addresses(addresses: &[(u8, IpAddr)]) -> String {
+pub(crate) fn format_addresses(addresses: &[(u8, IpAddr)]) -> String {
     addresses.iter().enumerate().map(|(at, (_, address))| format!("r({at}) ip({address}) ")).collect()
 }
 
-/// Publishes that a node joined, with its addresses and the number of joins.
-pub(crate) fn joined(map: &mut Map, node: NodeId, addresses: &[(u8, IpAddr)]) {
+/// Sets a node's status to "joined" and counts the join. Writes its addresses only at the first join.
+pub(crate) fn publish_joined(map: &mut Map, node: NodeId, addresses: &[(u8, IpAddr)]) {
     let (ip, count) = (format!("runtime.members.{node}.ip"), format!("runtime.members.{node}.join_count"));
     if map.get(&ip).is_some() {
-        put(map, &count, map.u32(&count).unwrap_or(0).wrapping_add(1));
+        set_key(map, &count, map.u32(&count).unwrap_or(0).wrapping_add(1));
     } else {
-        put(map, &ip, print_addresses(addresses));
-        put(map, &count, 1u32);
+        set_key(map, &ip, format_addresses(addresses));
+        set_key(map, &count, 1u32);
     }
-    put(map, &format!("runtime.members.{node}.status"), "joined");
+    set_key(map, &format!("runtime.members.{node}.status"), "joined");
 }
 
-pub(crate) fn left(map: &mut Map, node: NodeId) {
-    put(map, &format!("runtime.members.{node}.status"), "left");
+/// Sets a node's status to "left". Its other keys stay.
+pub(crate) fn publish_left(map: &mut Map, node: NodeId) {
+    set_key(map, &format!("runtime.members.{node}.status"), "left");
 }
 
 /// Sets a key. Panics if its name or value is invalid.
-pub(crate) fn put(map: &mut Map, key: &str, value: impl Into<Value>) {
+pub(crate) fn set_key(map: &mut Map, key: &str, value: impl Into<Value>) {
     map.set(key, value).expect("valid key and value");
 }
 
@@ -38,6 +39,6 @@ mod tests {
     #[test]
     fn addresses_are_numbered_by_their_position() {
         let addresses = [(0, IpAddr::from([10, 0, 0, 1])), (3, IpAddr::from([10, 3, 0, 1]))];
-        assert_eq!(print_addresses(&addresses), "r(0) ip(10.0.0.1) r(1) ip(10.3.0.1) ");
+        assert_eq!(format_addresses(&addresses), "r(0) ip(10.0.0.1) r(1) ip(10.3.0.1) ");
     }
 }

@@ -43,7 +43,8 @@ impl Pace {
         self.has_read = false;
     }
 
-    /// Returns whether the client's messages wait while this many bytes of events are queued for it.
+    /// Returns whether the client's next message must wait while `queued` bytes of events are queued for it. A client
+    /// that has read since its last message never waits.
     pub fn is_held(&self, now: Nanos, queued: usize) -> bool {
         let is_reading = now < self.last_read + READ_TIMEOUT;
         !self.has_read && queued > if is_reading { READER_MAX } else { SENDER_MAX }

@@ -15,19 +15,19 @@ const SYNC_RETRY_DELAY: Nanos = 10_000_000;
 
 impl Engine {
     /// Carries out totem's next action. Returns false if there is none.
-    pub(crate) fn ring_action(&mut self, shell: &mut dyn Shell) -> bool {
+    pub(crate) fn run_totem_action(&mut self, shell: &mut dyn Shell) -> bool {
         let Some(action) = self.state.totem.next_action(self.state.now) else { return false };
         match action {
-            Action::SendToken { to, frame } => self.send(shell, Destination::Node(to), &frame),
-            Action::Multicast { frame } => self.send(shell, Destination::Everyone, &frame),
+            Action::SendToken { to, frame } => self.send_frame(shell, Destination::Node(to), &frame),
+            Action::Multicast { frame } => self.send_frame(shell, Destination::Everyone, &frame),
             Action::StoreRingId(ring) => self.state.halted = !shell.store_ring_id(ring),
             Action::Deliver(Delivery { from, group: Group::Services, message, swapped }) => {
-                self.deliver(shell, from, &message, swapped);
+                self.deliver_to_service(shell, from, &message, swapped);
             }
             Action::Deliver(Delivery { from, group: Group::Sync, message, swapped }) => {
                 self.state.sync.deliver(from, &message, swapped);
             }
-            Action::Configuration(configuration) => self.configured(shell, &configuration),
+            Action::Configuration(configuration) => self.handle_configuration(shell, &configuration),
             Action::TokenSent => self.state.sync.token(),
             Action::CheckInterface => shell.check_interface(),
             Action::DiscardReceived => shell.discard_received(),
@@ -36,12 +36,15 @@ impl Engine {
         true
     }
 
-    fn send(&mut self, shell: &mut dyn Shell, destination: Destination, frame: &[u8]) {
+    /// Sends a frame, and counts the failures in a row in `continuous_sendmsg_failures`.
+    fn send_frame(&mut self, shell: &mut dyn Shell, destination: Destination, frame: &[u8]) {
         let failures = &mut self.state.totem.srp_stats().continuous_sendmsg_failures;
         *failures = if shell.send(destination, frame) { 0 } else { failures.saturating_add(1) };
     }
 
-    fn deliver(&mut self, shell: &mut dyn Shell, from: NodeId, message: &[u8], swapped: bool) {
+    /// Passes an ordered message to the service that its header names. Drops it silently if that service is not loaded,
+    /// and with a warning if the service does not know its type.
+    fn deliver_to_service(&mut self, shell: &mut dyn Shell, from: NodeId, message: &[u8], swapped: bool) {
         let Ok((header, _)) = RequestHeader::read_from_prefix(message) else { return };
         let id = if swapped { header.id.swap_bytes() } else { header.id } as u32;
         let (service, kind) = (id >> 16, id as u16);
@@ -49,15 +52,17 @@ impl Engine {
         if self.services[service as usize].is_none() {
             return;
         }
-        if self.state.counters.received(service, kind) {
-            self.with(shell, service, |service, local| service.deliver(local, kind, message, from, swapped));
+        if self.state.counters.count_received(service, kind) {
+            self.with_service(shell, service, |service, local| service.deliver(local, kind, message, from, swapped));
         } else {
             let number = service as u16;
             log!(shell, "MAIN", Warning, "discarded unknown message {kind} for service {number}");
         }
     }
 
-    fn configured(&mut self, shell: &mut dyn Shell, configuration: &core_totem::Configuration) {
+    /// Reports a configuration change to the map and the services, and aborts a running sync. A regular configuration
+    /// also starts a new sync. Clients' multicasts wait from now on.
+    fn handle_configuration(&mut self, shell: &mut dyn Shell, configuration: &core_totem::Configuration) {
         let was_syncing = std::mem::replace(&mut self.state.syncing, true);
         self.state.timers.disarm(Timer::SyncAgain);
         self.state.ring = configuration.ring;
@@ -73,7 +78,7 @@ impl Engine {
             self.state.members.clone_from(&configuration.members);
             shell.set_members(&configuration.members);
         }
-        self.each(shell, |service, local| service.configured(local, &view));
+        self.for_each_service(shell, |service, local| service.configured(local, &view));
         if was_syncing {
             self.state.sync.abort();
         }
@@ -84,38 +89,39 @@ impl Engine {
         }
     }
 
+    /// Updates `runtime.members.*` for the nodes that left and joined, and logs them.
     fn publish_members(&mut self, shell: &mut dyn Shell, configuration: &core_totem::Configuration) {
         for &node in &configuration.left {
-            members::left(&mut self.state.map, node);
-            let addresses = members::print_addresses(&shell.addresses(node));
+            members::publish_left(&mut self.state.map, node);
+            let addresses = members::format_addresses(&shell.addresses(node));
             log!(shell, "MAIN", Debug, "Member left: {addresses}");
         }
         for &node in &configuration.joined {
             let addresses = shell.addresses(node);
-            members::joined(&mut self.state.map, node, &addresses);
-            log!(shell, "MAIN", Debug, "Member joined: {}", members::print_addresses(&addresses));
+            members::publish_joined(&mut self.state.map, node, &addresses);
+            log!(shell, "MAIN", Debug, "Member joined: {}", members::format_addresses(&addresses));
         }
     }
 
     /// Carries out the sync barrier's next step. Returns false if there is none.
-    pub(crate) fn sync_step(&mut self, shell: &mut dyn Shell) -> bool {
+    pub(crate) fn run_sync_step(&mut self, shell: &mut dyn Shell) -> bool {
         let Some(step) = self.state.sync.next_step() else { return false };
         match step {
             Step::Multicast(message) => self.state.multicast_sync(message),
             Step::AwaitToken => self.await_token(),
-            Step::Start { transitional, members, ring } => self.each(shell, |service, local| {
+            Step::Start { transitional, members, ring } => self.for_each_service(shell, |service, local| {
                 if service.syncs() {
                     service.sync_start(local, &transitional, &members, ring);
                 }
             }),
-            Step::Process(service) => self.sync_process(shell, service),
+            Step::Process(service) => self.process_service_sync(shell, service),
             Step::Activate(service) => {
                 self.with_syncing_service(shell, service, |service, local| service.sync_activate(local));
             }
             Step::Abort(service) => {
                 self.with_syncing_service(shell, service, |service, local| service.sync_abort(local));
             }
-            Step::Completed => self.synced(shell),
+            Step::Completed => self.finish_sync(shell),
             Step::Log(level, line) => shell.log("SYNC", level, format_args!("{line}")),
         }
         true
@@ -132,7 +138,9 @@ impl Engine {
         }
     }
 
-    fn sync_process(&mut self, shell: &mut dyn Shell, number: u16) {
+    /// Lets the service with this number send its state, and reports the result to the barrier. A service that this
+    /// node lacks counts as done.
+    fn process_service_sync(&mut self, shell: &mut dyn Shell, number: u16) {
         let mut step = SyncStep::Done;
         self.with_syncing_service(shell, number, |service, local| step = service.sync_process(local));
         self.state.sync_again = matches!(step, SyncStep::Again);
@@ -147,7 +155,7 @@ impl Engine {
         call: impl FnOnce(&mut dyn Service, &mut ServiceHost<'_>),
     ) {
         if let Some(id) = ServiceId::ALL.into_iter().find(|&id| id as u16 == number) {
-            self.with(shell, id, |service, local| {
+            self.with_service(shell, id, |service, local| {
                 if service.syncs() {
                     call(service, local);
                 }
@@ -155,7 +163,8 @@ impl Engine {
         }
     }
 
-    fn synced(&mut self, shell: &mut dyn Shell) {
+    /// Ends the sync: totem sends the messages from before it, and clients are served again.
+    fn finish_sync(&mut self, shell: &mut dyn Shell) {
         log!(shell, "MAIN", Notice, "Completed service synchronization, ready to provide service.");
         self.state.syncing = false;
         self.state.totem.synced(self.state.now);
@@ -164,6 +173,7 @@ impl Engine {
 }
 
 impl State {
+    /// Queues a message of the sync barrier. If totem refuses it, the barrier sends it again at the next token.
     fn multicast_sync(&mut self, message: Vec<u8>) {
         if self.totem.multicast(self.now, Group::Sync, Guarantee::Agreed, &[&message]).is_err() {
             self.sync.refused(message);

@@ -1,6 +1,6 @@
 //! The state that a node's services share, and the [`Host`] through which they use it.
 
-use crate::members::put;
+use crate::members::set_key;
 use crate::shell::Shell;
 use crate::statistics;
 use crate::sync::Sync;
@@ -40,10 +40,13 @@ struct Counter {
 }
 
 impl Counter {
+    /// Returns a counter with the key `runtime.services.SERVICE.KIND.DIRECTION`, where the direction is "tx" or "rx".
     fn new(service: ServiceId, kind: usize, direction: &str) -> Counter {
         Counter { key: format!("runtime.services.{}.{kind}.{direction}", service.name()), count: 0, published: 0 }
     }
 
+    /// Adds the messages since the last call to the counter's key. That is reported as a change only if the key is
+    /// watched.
     fn publish(&mut self, map: &mut Map) {
         let step = self.count.wrapping_sub(self.published);
         if step != 0 && map.fast_adjust(&self.key, step as i32).is_ok() {
@@ -62,21 +65,21 @@ impl Counters {
         let counters = |kind| (Counter::new(service, kind, "tx"), Counter::new(service, kind, "rx"));
         let counters: Vec<_> = (0..usize::from(kinds)).map(counters).collect();
         for (sent, received) in &counters {
-            put(map, &sent.key, 0u64);
-            put(map, &received.key, 0u64);
+            set_key(map, &sent.key, 0u64);
+            set_key(map, &received.key, 0u64);
         }
         self.0[service as usize] = counters;
     }
 
     /// Counts a sent message. Ignores unknown types.
-    pub(crate) fn sent(&mut self, service: ServiceId, kind: u16) {
+    pub(crate) fn count_sent(&mut self, service: ServiceId, kind: u16) {
         if let Some((sent, _)) = self.0[service as usize].get_mut(usize::from(kind)) {
             sent.count = sent.count.wrapping_add(1);
         }
     }
 
     /// Counts a received message. Returns false if the service does not know its type.
-    pub(crate) fn received(&mut self, service: ServiceId, kind: u16) -> bool {
+    pub(crate) fn count_received(&mut self, service: ServiceId, kind: u16) -> bool {
         let Some((_, received)) = self.0[service as usize].get_mut(usize::from(kind)) else { return false };
         received.count = received.count.wrapping_add(1);
         true
@@ -178,7 +181,7 @@ impl Host for ServiceHost<'_> {
         let mut message: [&[u8]; PARTS_MAX] = [&[]; PARTS_MAX];
         message[0] = header.as_bytes();
         message[1..=parts.len()].copy_from_slice(parts);
-        self.state.counters.sent(self.service, id);
+        self.state.counters.count_sent(self.service, id);
         let message = &message[..=parts.len()];
         self.state.totem.multicast(self.state.now, Group::Services, guarantee, message).map_err(|_| CsError::TryAgain)
     }

@@ -294,36 +294,38 @@ pub(crate) fn value(totem: &Totem, process: &dyn Statistics, key: &str) -> Optio
         "ipcs" => ipcs_value(process, rest),
         "schedmiss" => {
             let (index, name) = rest.split_once('.')?;
-            process.schedmiss().get(number(index)?)?.value(name)
+            process.schedmiss().get(parse_number(index)?)?.value(name)
         }
         _ => None,
     }
 }
 
+/// Returns the value of the key `stats.knet.REST`, or `None` if there is no such key.
 fn knet_value(process: &dyn Statistics, rest: &str) -> Option<Value> {
     let (first, rest) = rest.split_once('.')?;
     if first == "handle" {
         return process.knet_handle()?.value(rest);
     }
-    let node = NodeId(number(first.strip_prefix("node")?)?);
+    let node = NodeId(parse_number(first.strip_prefix("node")?)?);
     let (link, name) = rest.strip_prefix("link")?.split_once('.')?;
-    process.knet_link(node, number(link)?)?.value(name)
+    process.knet_link(node, parse_number(link)?)?.value(name)
 }
 
+/// Returns the value of the key `stats.ipcs.REST`, or `None` if there is no such key.
 fn ipcs_value(process: &dyn Statistics, rest: &str) -> Option<Value> {
     let (first, rest) = rest.split_once('.')?;
     if first == "global" {
         return process.ipcs_global().value(rest);
     }
-    let service = number(first.strip_prefix("service")?)?;
+    let service = parse_number(first.strip_prefix("service")?)?;
     let (pid, rest) = rest.split_once('.')?;
     let (id, name) = rest.split_once('.')?;
     let id = u64::from_str_radix(id.strip_prefix("0x")?, 16).ok().filter(|number| format!("{number:#x}") == id)?;
-    process.ipcs_conn(IpcsConn { service, pid: number(pid)?, id })?.value(name)
+    process.ipcs_conn(IpcsConn { service, pid: parse_number(pid)?, id })?.value(name)
 }
 
 /// Parses a number as [`keys`] writes it: without sign and leading zeros.
-fn number<T: std::str::FromStr + ToString>(text: &str) -> Option<T> {
+fn parse_number<T: std::str::FromStr + ToString>(text: &str) -> Option<T> {
     text.parse().ok().filter(|number: &T| number.to_string() == text)
 }
 

@@ -16,12 +16,14 @@ impl<K: Copy + Ord + Hash> Timers<K> {
         Timers { due: BTreeSet::new(), armed: HashMap::new() }
     }
 
+    /// Sets a timer to expire at the time `at`, in place of an earlier setting.
     pub(crate) fn arm(&mut self, key: K, at: Nanos) {
         self.disarm(key);
         self.due.insert((at, key));
         self.armed.insert(key, at);
     }
 
+    /// Cancels a timer. Does nothing if it is not armed.
     pub(crate) fn disarm(&mut self, key: K) {
         if let Some(at) = self.armed.remove(&key) {
             self.due.remove(&(at, key));
@@ -33,8 +35,8 @@ impl<K: Copy + Ord + Hash> Timers<K> {
         self.due.first().map(|&(at, _)| at)
     }
 
-    /// Removes and returns a timer that is due.
-    pub(crate) fn expire(&mut self, now: Nanos) -> Option<K> {
+    /// Removes and returns the earliest timer that is due, or `None` if none is.
+    pub(crate) fn pop_expired(&mut self, now: Nanos) -> Option<K> {
         let &(at, key) = self.due.first().filter(|&&(at, _)| at <= now)?;
         self.due.remove(&(at, key));
         self.armed.remove(&key);
@@ -55,10 +57,10 @@ mod tests {
         timers.arm('c', 5);
         timers.disarm('c');
         assert_eq!(timers.next(), Some(20));
-        assert_eq!(timers.expire(19), None);
-        assert_eq!(timers.expire(40), Some('b'));
-        assert_eq!(timers.expire(40), Some('a'));
-        assert_eq!(timers.expire(40), None);
+        assert_eq!(timers.pop_expired(19), None);
+        assert_eq!(timers.pop_expired(40), Some('b'));
+        assert_eq!(timers.pop_expired(40), Some('a'));
+        assert_eq!(timers.pop_expired(40), None);
         assert_eq!(timers.next(), None);
     }
 }

@@ -91,6 +91,7 @@ impl fmt::Debug for Compressor {
     }
 }
 
+/// The library state and level with which each model compresses.
 enum Engine {
     Zlib(Compress),
     Lz4(CompressionMode),
@@ -114,7 +115,7 @@ impl Compressor {
             (Model::Lz4hc, _) => Engine::Lz4(CompressionMode::HIGHCOMPRESSION(level)),
             // Systole has only one level. The reference's other levels have the same format.
             (Model::Lzo2, _) => Engine::Lzo2,
-            (Model::Lzma, 0..=9) => Engine::Lzma(lzma(level.unsigned_abs())),
+            (Model::Lzma, 0..=9) => Engine::Lzma(lzma_filters(level.unsigned_abs())),
             // Levels are block sizes, and packets fit the smallest one.
             (Model::Bzip2, 1..=9) => Engine::Bzip2,
             (Model::Zstd, _) => Engine::Zstd(CCtx::create(), level),
@@ -147,23 +148,23 @@ impl Engine {
             Engine::Zlib(stream) => {
                 stream.reset();
                 let status = stream.compress(data, out, FlushCompress::Finish);
-                ended(matches!(status, Ok(Status::StreamEnd)), stream.total_out())
+                length_if_complete(matches!(status, Ok(Status::StreamEnd)), stream.total_out())
             }
             Engine::Lz4(mode) => compress_to_buffer(data, Some(*mode), false, out).ok(),
             Engine::Lzo2 => {
                 out.clear();
-                lzo(data, out);
+                compress_lzo(data, out);
                 Some(out.len())
             }
             Engine::Lzma(filters) => {
                 let mut stream = Stream::new_stream_encoder(filters, Check::None).ok()?;
                 let status = stream.process(data, out, Action::Finish);
-                ended(matches!(status, Ok(LzmaStatus::StreamEnd)), stream.total_out())
+                length_if_complete(matches!(status, Ok(LzmaStatus::StreamEnd)), stream.total_out())
             }
             Engine::Bzip2 => {
                 let mut stream = BzCompress::new(bzip2::Compression::fast(), 0);
                 let status = stream.compress(data, out, BzAction::Finish);
-                ended(matches!(status, Ok(BzStatus::StreamEnd)), stream.total_out())
+                length_if_complete(matches!(status, Ok(BzStatus::StreamEnd)), stream.total_out())
             }
             Engine::Zstd(context, level) => context.compress(&mut out[..], data, *level).ok(),
         }
@@ -171,12 +172,12 @@ impl Engine {
 }
 
 /// Returns the length of a stream if it is complete.
-fn ended(ended: bool, length: u64) -> Option<usize> {
+fn length_if_complete(ended: bool, length: u64) -> Option<usize> {
     length.try_into().ok().filter(|_| ended)
 }
 
 /// Returns a preset's filters with a small dictionary. The default is for large files and would lock much memory.
-fn lzma(preset: u32) -> Filters {
+fn lzma_filters(preset: u32) -> Filters {
     let mut options = LzmaOptions::new_preset(preset).expect("presets go from 0 to 9");
     options.dict_size(1 << 16);
     let mut filters = Filters::new();
@@ -188,29 +189,30 @@ fn lzma(preset: u32) -> Filters {
 /// longer than `max` bytes. Never uses more memory than that for it.
 pub fn decompress(model: Model, data: &[u8], out: &mut Vec<u8>, max: usize) -> bool {
     out.resize(max, 0);
-    let length = decompressed(model, data, out);
+    let length = decompress_into(model, data, out);
     out.truncate(length.unwrap_or(0));
     length.is_some()
 }
 
-fn decompressed(model: Model, data: &[u8], out: &mut [u8]) -> Option<usize> {
+/// Decompresses `data` into `out`. Returns the result's length, or `None` if the data is invalid or does not fit.
+fn decompress_into(model: Model, data: &[u8], out: &mut [u8]) -> Option<usize> {
     match model {
         Model::Zlib => {
             let mut stream = Decompress::new(true);
             let status = stream.decompress(data, out, FlushDecompress::Finish);
-            ended(matches!(status, Ok(Status::StreamEnd)), stream.total_out())
+            length_if_complete(matches!(status, Ok(Status::StreamEnd)), stream.total_out())
         }
         Model::Lz4 | Model::Lz4hc => decompress_to_buffer(data, Some(out.len().try_into().ok()?), out).ok(),
         Model::Lzo2 => lzokay::decompress::decompress(data, out).ok(),
         Model::Lzma => {
             let mut stream = Stream::new_stream_decoder(LZMA_MEMORY, 0).ok()?;
             let status = stream.process(data, out, Action::Finish);
-            ended(matches!(status, Ok(LzmaStatus::StreamEnd)), stream.total_out())
+            length_if_complete(matches!(status, Ok(LzmaStatus::StreamEnd)), stream.total_out())
         }
         Model::Bzip2 => {
             let mut stream = BzDecompress::new(false);
             let status = stream.decompress(data, out);
-            ended(matches!(status, Ok(BzStatus::StreamEnd)), stream.total_out())
+            length_if_complete(matches!(status, Ok(BzStatus::StreamEnd)), stream.total_out())
         }
         Model::Zstd => zstd_safe::decompress(out, data).ok(),
     }
@@ -218,7 +220,7 @@ fn decompressed(model: Model, data: &[u8], out: &mut [u8]) -> Option<usize> {
 
 /// Compresses with LZO1X into an empty `out`, as fast as the reference's first level. The crate that is used for
 /// decompression is up to thirty times slower at this.
-fn lzo(data: &[u8], out: &mut Vec<u8>) {
+fn compress_lzo(data: &[u8], out: &mut Vec<u8>) {
     // the last position of four bytes, by their hash
     let mut seen = [0_u32; 1 << 13];
     let (mut at, mut written) = (0, 0);
@@ -227,8 +229,8 @@ fn lzo(data: &[u8], out: &mut Vec<u8>) {
         let before = std::mem::replace(&mut seen[hash as usize], at as u32) as usize;
         if (1..=LZO_DISTANCE).contains(&(at - before)) && data[before..].starts_with(next) {
             let length = data[at..].iter().zip(&data[before..]).take_while(|(a, b)| a == b).count();
-            lzo_literals(&data[written..at], out);
-            lzo_copy(at - before, length, out);
+            append_lzo_literals(&data[written..at], out);
+            append_lzo_copy(at - before, length, out);
             at += length;
             written = at;
         } else {
@@ -236,38 +238,38 @@ fn lzo(data: &[u8], out: &mut Vec<u8>) {
             at += 1 + (at - written) / 32;
         }
     }
-    lzo_literals(&data[written..], out);
+    append_lzo_literals(&data[written..], out);
     out.extend([LZO_FAR | 1, 0, 0]);
 }
 
 /// Appends uncompressed bytes. Stores counts of up to three in two free bits of the previous copy instruction.
-fn lzo_literals(bytes: &[u8], out: &mut Vec<u8>) {
+fn append_lzo_literals(bytes: &[u8], out: &mut Vec<u8>) {
     match (bytes.len(), out.len()) {
         (0, _) => {}
         (count @ 1..=238, 0) => out.push(17 + count as u8),
         (count @ 1..=3, end) => out[end - 2] |= count as u8,
-        (count, _) => lzo_length(0, count - 3, 15, out),
+        (count, _) => append_lzo_length(0, count - 3, 15, out),
     }
     out.extend_from_slice(bytes);
 }
 
 /// Appends a copy instruction, in the shortest of three forms.
-fn lzo_copy(distance: usize, length: usize, out: &mut Vec<u8>) {
+fn append_lzo_copy(distance: usize, length: usize, out: &mut Vec<u8>) {
     let far = distance.saturating_sub(LZO_NEAR);
     if length <= 8 && distance <= 2048 {
         let distance = distance - 1;
         out.extend([(((length - 1) << 5) | ((distance & 7) << 2)) as u8, (distance >> 3) as u8]);
     } else if far == 0 {
-        lzo_length(32, length - 2, 31, out);
+        append_lzo_length(32, length - 2, 31, out);
         out.extend((((distance - 1) << 2) as u16).to_le_bytes());
     } else {
-        lzo_length(LZO_FAR | ((far >> 14) << 3) as u8, length - 2, 7, out);
+        append_lzo_length(LZO_FAR | ((far >> 14) << 3) as u8, length - 2, 7, out);
         out.extend(((far << 2) as u16).to_le_bytes());
     }
 }
 
 /// Appends an instruction with a length in its low bits or, above `most`, in the next bytes.
-fn lzo_length(instruction: u8, length: usize, most: usize, out: &mut Vec<u8>) {
+fn append_lzo_length(instruction: u8, length: usize, most: usize, out: &mut Vec<u8>) {
     if length <= most {
         out.push(instruction | length as u8);
         return;

@@ -171,6 +171,8 @@ impl Keys {
         self.open_into(sealed, plain).is_some()
     }
 
+    /// Verifies a packet's signature and decrypts it into the empty `plain`. Returns `None` if the signature, the
+    /// length or the padding is wrong.
     fn open_into(&self, mut sealed: &[u8], plain: &mut Vec<u8>) -> Option<()> {
         if let Some(signer) = &self.signer {
             let (data, signature) = sealed.split_at_checked(sealed.len().checked_sub(signer.size())?)?;

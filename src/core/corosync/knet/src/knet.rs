@@ -28,6 +28,7 @@ pub enum Refused {
     Busy,
 }
 
+/// The compressor for outgoing frames, and the length in bytes up to which they stay uncompressed.
 #[derive(Debug)]
 pub(crate) struct Compression {
     pub(crate) compressor: Compressor,
@@ -55,7 +56,7 @@ pub struct Knet {
     pub(crate) crypto: PacketCrypto,
     pub(crate) compression: Option<Compression>,
     /// Whether control packets from addresses other than their link's are dropped.
-    pub(crate) listed_only: bool,
+    pub(crate) uses_access_lists: bool,
     mtu_interval: u32,
     fixed_mtu: Option<u32>,
     /// Maximum frame data in a packet that fits all usable links, in bytes.
@@ -81,13 +82,13 @@ impl Knet {
     /// Returns an instance for node `local`.
     pub fn new(local: u16) -> Knet {
         let crypto = PacketCrypto::new();
-        let payload = path::least_payload(crypto.overhead());
+        let payload = path::min_payload(crypto.overhead());
         Knet {
             local,
             nodes: BTreeMap::new(),
             crypto,
             compression: None,
-            listed_only: false,
+            uses_access_lists: false,
             mtu_interval: MTU_INTERVAL,
             fixed_mtu: None,
             payload,
@@ -98,9 +99,10 @@ impl Knet {
         }
     }
 
-    /// Selects whether control packets from unknown addresses are dropped.
+    /// Selects whether pings, probes and their replies are dropped if they come from another IP address than their
+    /// link's.
     pub fn set_access_lists(&mut self, on: bool) {
-        self.listed_only = on;
+        self.uses_access_lists = on;
     }
 
     /// Sets the interval between searches for the paths' MTU, in seconds.
@@ -111,19 +113,21 @@ impl Knet {
     /// Sets a fixed MTU, or searches for it if `mtu` is `None`.
     pub fn set_mtu(&mut self, mtu: Option<u32>, shell: &mut dyn Shell) {
         self.fixed_mtu = mtu;
-        self.links_mut().for_each(|link| link.fix_mtu(mtu));
+        self.links_mut().for_each(|link| link.set_mtu(mtu));
         self.due = 0;
         self.apply_link_changes(shell);
     }
 
-    /// Loads keys as set 1 or 2, so that packets sealed with them are accepted. `None` removes the set.
+    /// Loads keys as set 1 or 2, so that packets sealed with them are accepted. `None` removes the set. Returns
+    /// [`Refused::Busy`] if the set is in use for sending, or if `set` is neither 1 nor 2.
     pub fn set_keys(&mut self, set: u8, keys: Option<Keys>) -> Result<(), Refused> {
-        if self.crypto.set(set, keys) { Ok(()) } else { Err(Refused::Busy) }
+        if self.crypto.set_keys(set, keys) { Ok(()) } else { Err(Refused::Busy) }
     }
 
-    /// Selects the set of keys for sending. 0 sends clear packets.
+    /// Selects the set of keys for sending. 0 sends clear packets. Returns [`Refused::Invalid`] if the set is not
+    /// loaded.
     pub fn use_keys(&mut self, set: u8, shell: &mut dyn Shell) -> Result<(), Refused> {
-        if !self.crypto.choose(set) {
+        if !self.crypto.select_keys(set) {
             return Err(Refused::Invalid);
         }
         // the keys' overhead reduces the room for data in a packet
@@ -144,7 +148,7 @@ impl Knet {
         self.compression = compressor.map(|compressor| Compression { compressor, threshold });
     }
 
-    /// Adds a node.
+    /// Adds a node without links. Returns [`Refused::Invalid`] if it exists already or its id is above 65535.
     pub fn add_node(&mut self, node: NodeId, policy: Policy) -> Result<(), Refused> {
         if u16::try_from(node.0).is_err() || self.nodes.contains_key(&node) {
             return Err(Refused::Invalid);
@@ -153,7 +157,7 @@ impl Knet {
         Ok(())
     }
 
-    /// Removes a node that has no links.
+    /// Removes a node. Returns [`Refused::Busy`] while it has links, and [`Refused::Invalid`] if it is unknown.
     pub fn remove_node(&mut self, node: NodeId) -> Result<(), Refused> {
         match self.nodes.get(&node) {
             None => Err(Refused::Invalid),
@@ -165,7 +169,8 @@ impl Knet {
         }
     }
 
-    /// Adds a disabled link to a node.
+    /// Adds a disabled link to a node. Returns [`Refused::Invalid`] for an unknown node, and [`Refused::Busy`] if the
+    /// link exists.
     pub fn add_link(&mut self, node: NodeId, link: u8, endpoints: Endpoints, now: Nanos) -> Result<(), Refused> {
         let links = &mut self.nodes.get_mut(&node).ok_or(Refused::Invalid)?.links;
         if links.contains_key(&link) {
@@ -175,7 +180,7 @@ impl Knet {
         Ok(())
     }
 
-    /// Removes a disabled link.
+    /// Removes a link. Returns [`Refused::Busy`] while it is enabled, and [`Refused::Invalid`] if it is unknown.
     pub fn remove_link(&mut self, node: NodeId, link: u8) -> Result<(), Refused> {
         let links = &mut self.nodes.get_mut(&node).ok_or(Refused::Invalid)?.links;
         match links.get(&link) {
@@ -215,7 +220,7 @@ impl Knet {
         Ok(())
     }
 
-    /// Enables or disables a link.
+    /// Enables or disables a link, and selects the links for frames anew. A disabled link is not pinged either.
     pub fn enable_link(&mut self, node: NodeId, link: u8, on: bool, shell: &mut dyn Shell) -> Result<(), Refused> {
         self.link_mut(node, link)?.enabled = on;
         self.due = 0;
@@ -223,10 +228,12 @@ impl Knet {
         Ok(())
     }
 
+    /// Returns a link, or [`Refused::Invalid`] if it or its node is unknown.
     fn link_mut(&mut self, node: NodeId, link: u8) -> Result<&mut Link, Refused> {
         self.nodes.get_mut(&node).and_then(|node| node.links.get_mut(&link)).ok_or(Refused::Invalid)
     }
 
+    /// Returns the links of all nodes, also the disabled ones.
     pub(crate) fn links_mut(&mut self) -> impl Iterator<Item = &mut Link> {
         self.nodes.values_mut().flat_map(|node| node.links.values_mut())
     }
@@ -255,7 +262,7 @@ impl Knet {
         }
         let links = self.nodes.values().flat_map(|node| node.links.values());
         let payload = links.filter_map(|link| link.payload(&self.crypto)).min();
-        let payload = payload.unwrap_or_else(|| path::least_payload(self.crypto.overhead()));
+        let payload = payload.unwrap_or_else(|| path::min_payload(self.crypto.overhead()));
         if std::mem::replace(&mut self.payload, payload) != payload {
             shell.log(Level::Info, "pmtud", format_args!("Global data MTU changed to: {payload}"));
         }

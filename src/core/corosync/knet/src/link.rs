@@ -1,7 +1,7 @@
 //! A link to a node: monitors it with pings, measures its latency and searches for its MTU (`threads_heartbeat.c`).
 
 use crate::packet_crypto::PacketCrypto;
-use crate::path::{self, Costs, Next, Path};
+use crate::path::{self, Path, SearchParams, SearchStep};
 use crate::shell::{Endpoints, SendError, Shell};
 use crate::statistics::LinkStatistics;
 use crate::wire::{self, Ping, Probe};
@@ -44,7 +44,8 @@ pub(crate) struct SendContext<'a> {
 }
 
 impl SendContext<'_> {
-    /// Seals and sends a packet. Returns its length and the result.
+    /// Seals and sends a control packet: `head`, followed by `padding` zero bytes. Returns its sealed length and the
+    /// result.
     fn send_packet(&mut self, endpoints: &Endpoints, head: &[u8], padding: usize) -> (usize, Result<(), SendError>) {
         self.packet.clear();
         self.crypto.seal(head, &PADDING[..padding.min(PADDING.len())], self.shell, self.packet);
@@ -98,16 +99,18 @@ impl Link {
     /// Returns the maximum length of a frame's data in a packet, or `None` if the link is not usable.
     pub(crate) fn payload(&self, crypto: &PacketCrypto) -> Option<usize> {
         let up = self.enabled && self.connected;
-        up.then(|| self.path.payload(path::headers(self.endpoints.remote.ip()), crypto.overhead())).flatten()
+        up.then(|| self.path.payload(path::ip_udp_header_length(self.endpoints.remote.ip()), crypto.overhead()))
+            .flatten()
     }
 
-    /// Returns the time without a pong after which the link counts as down.
+    /// Returns the time without a pong after which the link counts as down. It is longer in the first seconds after the
+    /// link was created or went down (see [`BACKOFF`]).
     fn pong_timeout(&self, now: Nanos) -> Nanos {
         let backoff = BACKOFF.saturating_sub(now.saturating_sub(self.since) / SECOND).max(1);
         Nanos::from(self.pings.timeout) * MILLIS * (backoff - 1) + self.reply_timeout()
     }
 
-    /// Returns the maximum time for a reply.
+    /// Returns the maximum time for a reply: the ping timeout plus twice the average latency.
     fn reply_timeout(&self) -> Nanos {
         Nanos::from(self.pings.timeout) * MILLIS + 2 * self.latency * 1000
     }
@@ -118,12 +121,13 @@ impl Link {
         now > self.last_pong + Nanos::from(self.pings.interval) * MILLIS + grace
     }
 
-    fn costs(&self, context: &SendContext<'_>) -> Costs {
-        let headers = path::headers(self.endpoints.remote.ip());
-        Costs { headers, overhead: context.crypto.overhead(), reply_timeout: self.reply_timeout() }
+    /// Returns the packet overhead and the reply timeout that the MTU search uses on this link.
+    fn search_params(&self, context: &SendContext<'_>) -> SearchParams {
+        let headers = path::ip_udp_header_length(self.endpoints.remote.ip());
+        SearchParams { headers, overhead: context.crypto.overhead(), reply_timeout: self.reply_timeout() }
     }
 
-    /// Returns when [`Link::tick`] is due.
+    /// Returns when [`Link::tick`] is due, or [`Nanos::MAX`] for a disabled link.
     pub(crate) fn next_timeout(&self, now: Nanos) -> Nanos {
         if !self.enabled {
             return Nanos::MAX;
@@ -145,19 +149,19 @@ impl Link {
             return;
         }
         if now >= self.ping_due {
-            self.ping(number, now, true, context);
+            self.send_ping(number, now, true, context);
         }
-        if self.connected && self.is_silent(now) {
+        if self.connected && self.has_pong_timed_out(now) {
             self.mark_down((node, number), now, context.shell);
         }
         if self.connected {
-            let next = self.path.step(now, self.costs(context));
-            self.search((node, number), now, next, context);
+            let next = self.path.step(now, self.search_params(context));
+            self.continue_mtu_search((node, number), now, next, context);
         }
     }
 
     /// Sends a regular ping, or one that only announces the last frame's number if `timed` is false.
-    pub(crate) fn ping(&mut self, link: u8, now: Nanos, timed: bool, context: &mut SendContext<'_>) {
+    pub(crate) fn send_ping(&mut self, link: u8, now: Nanos, timed: bool, context: &mut SendContext<'_>) {
         self.ping_due = now + Nanos::from(self.pings.interval) * MILLIS;
         let mut time = [0; 16];
         time[..8].copy_from_slice(&now.to_ne_bytes());
@@ -168,7 +172,7 @@ impl Link {
         self.stats.tx_ping_errors += u32::from(result.is_err());
     }
 
-    /// Replies to a ping.
+    /// Replies to a ping with a pong, and counts both. `length` is the ping's length in bytes.
     pub(crate) fn handle_ping(&mut self, ping: Ping, length: usize, context: &mut SendContext<'_>) {
         self.stats.rx_ping_packets += 1;
         self.stats.rx_ping_bytes += length as u64;
@@ -178,7 +182,8 @@ impl Link {
         self.stats.tx_pong_errors += u32::from(result.is_err());
     }
 
-    /// Handles a pong. Marks the link as up after enough of them.
+    /// Extends the pong deadline, and updates the latency unless the pong took longer than the ping timeout. Marks a
+    /// link that is down as up at the first such pong after `pong_count` of them.
     pub(crate) fn handle_pong(
         &mut self,
         id: (NodeId, u8),
@@ -191,7 +196,7 @@ impl Link {
         self.stats.rx_pong_bytes += length as u64;
         let sent = ping.time.first_chunk().map_or(0, |&time| Nanos::from_ne_bytes(time));
         let Some(took) = now.checked_sub(sent).filter(|_| self.enabled) else { return };
-        if !self.connected && self.is_silent(now) {
+        if !self.connected && self.has_pong_timed_out(now) {
             self.pongs = 0;
         }
         self.last_pong = now;
@@ -213,18 +218,18 @@ impl Link {
         context.shell.log(Level::Info, "rx", format_args!("host: {} link: {} is up", id.0, id.1));
         self.connected = true;
         self.stats.up_count += 1;
-        self.fix_mtu(context.fixed_mtu);
-        let next = self.path.step(now, self.costs(context));
-        self.search(id, now, next, context);
+        self.set_mtu(context.fixed_mtu);
+        let next = self.path.step(now, self.search_params(context));
+        self.continue_mtu_search(id, now, next, context);
     }
 
     /// Returns whether to accept a frame although the node counts as unreachable. This is the case if the link has answered
     /// pings recently but its MTU is not known yet. Marks a link that is coming up as up.
     pub(crate) fn accept_early_data(&mut self, id: (NodeId, u8), now: Nanos, context: &mut SendContext<'_>) -> bool {
         if self.connected || !self.enabled {
-            return self.enabled && !self.path.is_known();
+            return self.enabled && !self.path.has_mtu();
         }
-        let answers = self.pongs > 0 && !self.is_silent(now);
+        let answers = self.pongs > 0 && !self.has_pong_timed_out(now);
         if answers {
             self.mark_up(id, now, context);
         }
@@ -232,7 +237,7 @@ impl Link {
     }
 
     /// Returns whether the last pong is too old for a link that is up.
-    fn is_silent(&self, now: Nanos) -> bool {
+    fn has_pong_timed_out(&self, now: Nanos) -> bool {
         now >= self.last_pong + self.pong_timeout(now)
     }
 
@@ -247,7 +252,7 @@ impl Link {
         stats.latency_max = stats.latency_max.max(stats.latency_ave);
     }
 
-    /// Marks the link as down, if it was up.
+    /// Marks the link as down, if it was up. Logs that and forgets the path's MTU.
     pub(crate) fn mark_down(&mut self, (node, link): (NodeId, u8), now: Nanos, shell: &mut dyn Shell) {
         if !std::mem::take(&mut self.connected) {
             return;
@@ -259,38 +264,52 @@ impl Link {
     }
 
     /// Continues the search for the MTU until it has to wait for a reply or ends.
-    fn search(&mut self, (node, link): (NodeId, u8), now: Nanos, mut next: Next, context: &mut SendContext<'_>) {
-        let costs = self.costs(context);
+    fn continue_mtu_search(
+        &mut self,
+        (node, link): (NodeId, u8),
+        now: Nanos,
+        mut next: SearchStep,
+        context: &mut SendContext<'_>,
+    ) {
+        let params = self.search_params(context);
         loop {
             next = match next {
-                Next::Wait => return,
-                Next::Found => {
+                SearchStep::Wait => return,
+                SearchStep::Found => {
                     if self.payload(context.crypto).is_none() {
                         let line = format_args!("Invalid MTU detected for host: {node} link: {link}");
                         context.shell.log(Level::Warning, "pmtud", line);
                     }
                     return self.path.schedule_search(now + Nanos::from(context.mtu_interval) * SECOND);
                 }
-                Next::Probe(size) => {
-                    let result = self.probe(link, size, costs, context);
-                    self.path.handle_send_result(now, result, costs)
+                SearchStep::Probe(size) => {
+                    let result = self.send_probe(link, size, params, context);
+                    self.path.handle_send_result(now, result, params)
                 }
-                Next::Lost(size) => {
+                SearchStep::Lost(size) => {
                     let line = format_args!(
                         "possible MTU misconfiguration detected. kernel is reporting MTU: {size} bytes for host {node} \
                          link {link} but the other node is not acknowledging packets of this size."
                     );
                     context.shell.log(Level::Warning, "pmtud", line);
-                    self.path.step(now, costs)
+                    self.path.step(now, params)
                 }
             };
         }
     }
 
-    fn probe(&mut self, link: u8, size: u32, costs: Costs, context: &mut SendContext<'_>) -> Result<(), SendError> {
+    /// Sends an MTU probe that is padded to an IP packet of at most `size` bytes. A probe that is too long for the
+    /// interface returns an error, but does not count as one in the statistics.
+    fn send_probe(
+        &mut self,
+        link: u8,
+        size: u32,
+        params: SearchParams,
+        context: &mut SendContext<'_>,
+    ) -> Result<(), SendError> {
         let head = wire::probe(context.local, Probe { link, size: size as u16 }, false);
         let (length, result) =
-            context.send_packet(&self.endpoints, &head, path::plain_length(size, costs) - head.len());
+            context.send_packet(&self.endpoints, &head, path::plain_length(size, params) - head.len());
         match result {
             Ok(()) => {
                 self.stats.tx_pmtu_packets += 1;
@@ -303,14 +322,14 @@ impl Link {
         result
     }
 
-    /// Replies to a probe.
+    /// Replies to an MTU probe of `length` bytes with a short packet without padding.
     pub(crate) fn handle_probe(&mut self, probe: Probe, length: usize, context: &mut SendContext<'_>) {
         self.count_probe(length);
         let (_, result) = context.send_packet(&self.endpoints, &wire::probe(context.local, probe, true), 0);
         self.stats.tx_pmtu_errors += u32::from(result.is_err());
     }
 
-    /// Handles the reply to a probe.
+    /// Continues the MTU search after the reply to its current probe. Only counts other replies.
     pub(crate) fn handle_probe_reply(
         &mut self,
         id: (NodeId, u8),
@@ -320,16 +339,18 @@ impl Link {
         context: &mut SendContext<'_>,
     ) {
         self.count_probe(length);
-        let next = self.path.handle_reply(now, probe.size, self.costs(context));
-        self.search(id, now, next, context);
+        let next = self.path.handle_reply(now, probe.size, self.search_params(context));
+        self.continue_mtu_search(id, now, next, context);
     }
 
+    /// Counts a received MTU probe or reply of `length` bytes.
     fn count_probe(&mut self, length: usize) {
         self.stats.rx_pmtu_packets += 1;
         self.stats.rx_pmtu_bytes += length as u64;
     }
 
-    /// Sends a frame's packets. If they are too long for the network, restarts the search for its MTU.
+    /// Sends a frame's packets, which have `size` bytes each except for the last. If they are too long for the network,
+    /// restarts the search for its MTU.
     pub(crate) fn send(&mut self, packets: &[u8], size: usize, shell: &mut dyn Shell) -> Result<(), SendError> {
         self.stats.tx_data_packets += packets.len().div_ceil(size.max(1)) as u64;
         self.stats.tx_data_bytes += packets.len() as u64;
@@ -342,7 +363,7 @@ impl Link {
     }
 
     /// Sets a fixed MTU for the path, or restarts the search if `mtu` is `None`.
-    pub(crate) fn fix_mtu(&mut self, mtu: Option<u32>) {
+    pub(crate) fn set_mtu(&mut self, mtu: Option<u32>) {
         match mtu {
             Some(mtu) => self.path.set_fixed_mtu(mtu),
             None => self.path.restart_search(),

@@ -21,6 +21,7 @@ pub enum Policy {
     RoundRobin,
 }
 
+/// Another node: its links, and the state for receiving its frames.
 #[derive(Debug)]
 pub(crate) struct Node {
     policy: Policy,
@@ -59,7 +60,8 @@ impl Node {
         !self.active.is_empty()
     }
 
-    /// Selects the links for frames, and logs changes.
+    /// Selects the links for frames by the policy, and logs changes. If none is left, forgets the node's fragments and
+    /// sequence numbers.
     pub(crate) fn choose_links(&mut self, node: NodeId, crypto: &PacketCrypto, shell: &mut dyn Shell) {
         let usable = self.links.iter().filter(|(_, link)| link.payload(crypto).is_some());
         let usable: Vec<u8> = usable.map(|(&number, _)| number).collect();
@@ -98,7 +100,7 @@ impl Node {
         self.reassembler.clear();
     }
 
-    /// Accepts a frame or a fragment. Returns true if a frame is complete, which is then in `frame`.
+    /// Accepts a frame or a fragment. Returns true if a frame is complete, which is then in `frame`. Drops duplicates.
     pub(crate) fn receive(&mut self, data: Data, body: &[u8], frame: &mut Vec<u8>) -> bool {
         self.has_received = true;
         let is_new = self.window.is_new(data.seq);

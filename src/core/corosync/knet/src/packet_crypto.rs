@@ -22,6 +22,7 @@ pub(crate) struct PacketCrypto {
 }
 
 impl PacketCrypto {
+    /// Returns a state without keys, in which clear packets are sent and accepted.
     pub(crate) fn new() -> PacketCrypto {
         let stats = HandleStatistics {
             tx_compress_time_min: Nanos::MAX,
@@ -34,7 +35,7 @@ impl PacketCrypto {
     }
 
     /// Stores or removes a set of keys. Returns false if its number is invalid or the set is in use for sending.
-    pub(crate) fn set(&mut self, number: u8, keys: Option<Keys>) -> bool {
+    pub(crate) fn set_keys(&mut self, number: u8, keys: Option<Keys>) -> bool {
         if number == self.active {
             return false;
         }
@@ -46,7 +47,7 @@ impl PacketCrypto {
     }
 
     /// Selects the set for sending, or clear packets with 0. Returns false if the set is not loaded.
-    pub(crate) fn choose(&mut self, number: u8) -> bool {
+    pub(crate) fn select_keys(&mut self, number: u8) -> bool {
         let known = number == 0 || self.keys(number).is_some();
         if known {
             self.active = number;
@@ -54,6 +55,7 @@ impl PacketCrypto {
         known
     }
 
+    /// Returns the set with this number, or `None` for 0 and for sets that are not loaded.
     fn keys(&self, number: u8) -> Option<&Keys> {
         self.keys.get(usize::from(number).checked_sub(1)?)?.as_ref()
     }
@@ -76,8 +78,8 @@ impl PacketCrypto {
         keys.seal(&salt, head, body, out);
     }
 
-    /// Returns a received packet's contents, using `plain` as the buffer. Returns `None` if no keys fit and clear packets are
-    /// not accepted.
+    /// Verifies and decrypts a packet into `plain` with any loaded keys, and returns its contents. If no keys match,
+    /// returns the packet unchanged, or `None` if clear packets are not accepted.
     pub(crate) fn open<'a>(
         &mut self,
         packet: &'a [u8],
@@ -95,7 +97,7 @@ impl PacketCrypto {
         }
         let (took, stats) = (shell.clock().saturating_sub(start), &mut self.stats);
         let times = [&mut stats.rx_crypt_time_min, &mut stats.rx_crypt_time_ave, &mut stats.rx_crypt_time_max];
-        add_time(times, stats.rx_crypt_packets, took);
+        record_duration(times, stats.rx_crypt_packets, took);
         stats.rx_crypt_packets += 1;
         Some(plain)
     }
@@ -107,14 +109,14 @@ impl PacketCrypto {
         }
         let (each, stats) = (took / packets.max(1), &mut self.stats);
         let times = [&mut stats.tx_crypt_time_min, &mut stats.tx_crypt_time_ave, &mut stats.tx_crypt_time_max];
-        add_time(times, stats.tx_crypt_packets, each);
+        record_duration(times, stats.tx_crypt_packets, each);
         stats.tx_crypt_packets += packets;
         stats.tx_crypt_byte_overhead += overhead as u64;
     }
 }
 
-/// Updates the minimum, the average and the maximum of `count` times with a new one.
-pub(crate) fn add_time([lowest, average, highest]: [&mut Nanos; 3], count: u64, new: Nanos) {
+/// Adds a duration to the minimum, the average and the maximum of `count` earlier ones.
+pub(crate) fn record_duration([lowest, average, highest]: [&mut Nanos; 3], count: u64, new: Nanos) {
     *lowest = new.min(*lowest);
     *highest = new.max(*highest);
     let sum = u128::from(*average) * u128::from(count) + u128::from(new);

@@ -22,7 +22,7 @@ const STEPS_MAX: u32 = 34;
 
 /// The overhead of a link's packets, and the maximum time for a reply.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Costs {
+pub(crate) struct SearchParams {
     /// Length of the headers of IP and UDP, in bytes.
     pub(crate) headers: usize,
     /// The overhead of the keys for sending.
@@ -58,7 +58,7 @@ pub(crate) struct Path {
 
 /// The next step of a search.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Next {
+pub(crate) enum SearchStep {
     /// Wait for a reply or a timeout.
     Wait,
     /// Send a probe with this length of the IP packet. Call [`Path::handle_send_result`].
@@ -70,7 +70,7 @@ pub(crate) enum Next {
 }
 
 /// Returns the length of the headers of IP and UDP, in bytes.
-pub(crate) fn headers(address: IpAddr) -> usize {
+pub(crate) fn ip_udp_header_length(address: IpAddr) -> usize {
     8 + if address.is_ipv4() { 20 } else { 40 }
 }
 
@@ -83,12 +83,12 @@ pub(crate) fn payload(length: usize, overhead: Overhead) -> usize {
 }
 
 /// Returns the length that a plain packet has after sealing (`calc_data_outlen()`).
-fn sealed(plain: usize, overhead: Overhead) -> usize {
+fn sealed_length(plain: usize, overhead: Overhead) -> usize {
     plain + plain.checked_rem(overhead.block).map_or(0, |rest| overhead.block - rest) + overhead.salt + overhead.hash
 }
 
 /// Returns how many bytes of a frame fit a packet on every network (`calc_min_mtu()`).
-pub(crate) fn least_payload(overhead: Overhead) -> usize {
+pub(crate) fn min_payload(overhead: Overhead) -> usize {
     payload(SHORTEST as usize - WIDEST, overhead)
 }
 
@@ -96,14 +96,15 @@ impl Path {
     /// Returns how many bytes of a frame fit a packet on this path, or `None` if that is unknown or below the minimum.
     pub(crate) fn payload(&self, headers: usize, overhead: Overhead) -> Option<usize> {
         let payload = payload((self.mtu? as usize).checked_sub(headers)?, overhead);
-        (payload >= least_payload(overhead)).then_some(payload)
+        (payload >= min_payload(overhead)).then_some(payload)
     }
 
-    pub(crate) fn is_known(&self) -> bool {
+    /// Returns whether the MTU is known, from a search, a send error or the configuration.
+    pub(crate) fn has_mtu(&self) -> bool {
         self.mtu.is_some()
     }
 
-    /// Sets a fixed MTU and disables the search.
+    /// Sets a fixed MTU of at least [`SHORTEST`] bytes, and disables the search.
     pub(crate) fn set_fixed_mtu(&mut self, mtu: u32) {
         *self = Path { mtu: Some(mtu.max(SHORTEST)), next_search: Nanos::MAX, ..Path::default() };
     }
@@ -113,6 +114,7 @@ impl Path {
         *self = Path::default();
     }
 
+    /// Drops a running search and makes a new one due at once. The known MTU stays in use.
     pub(crate) fn restart_search(&mut self) {
         (self.search, self.next_search) = (None, 0);
     }
@@ -123,6 +125,7 @@ impl Path {
         self.restart_search();
     }
 
+    /// Sets the time at which the next search starts.
     pub(crate) fn schedule_search(&mut self, time: Nanos) {
         self.next_search = time;
     }
@@ -132,75 +135,82 @@ impl Path {
         self.search.as_ref().map_or(self.next_search, |search| search.since + reply_timeout / Nanos::from(TRIES))
     }
 
-    /// Continues the search if it is due. Returns the next step.
-    pub(crate) fn step(&mut self, now: Nanos, costs: Costs) -> Next {
-        if now < self.next_timeout(costs.reply_timeout) {
-            return Next::Wait;
+    /// Returns the next step when a timeout is due: starts a search, repeats an unanswered probe, or tries a shorter
+    /// one after [`TRIES`] attempts. Returns [`SearchStep::Wait`] before that.
+    pub(crate) fn step(&mut self, now: Nanos, params: SearchParams) -> SearchStep {
+        if now < self.next_timeout(params.reply_timeout) {
+            return SearchStep::Wait;
         }
         let Some(search) = &mut self.search else {
-            let good = (sealed(PING_SIZE, costs.overhead) + costs.headers) as u32;
+            let good = (sealed_length(PING_SIZE, params.overhead) + params.headers) as u32;
             self.search = Some(Search { good, bad: LONGEST + 1, size: LONGEST, since: now, tries: 1, steps: 1 });
-            return Next::Probe(LONGEST);
+            return SearchStep::Probe(LONGEST);
         };
         if search.tries < TRIES {
             (search.tries, search.since) = (search.tries + 1, now);
-            return Next::Probe(search.size);
+            return SearchStep::Probe(search.size);
         }
         if !std::mem::replace(&mut self.has_reported_loss, true) {
-            return Next::Lost(search.size);
+            return SearchStep::Lost(search.size);
         }
         search.bad = search.size;
-        self.advance(now, None, costs)
+        self.try_next_length(now, None, params)
     }
 
     /// Handles the result of sending a probe. If it failed but was not too long, it is repeated like a lost one.
-    pub(crate) fn handle_send_result(&mut self, now: Nanos, result: Result<(), SendError>, costs: Costs) -> Next {
-        let (Err(SendError::TooLong(mtu)), Some(search)) = (result, &mut self.search) else { return Next::Wait };
+    pub(crate) fn handle_send_result(
+        &mut self,
+        now: Nanos,
+        result: Result<(), SendError>,
+        params: SearchParams,
+    ) -> SearchStep {
+        let (Err(SendError::TooLong(mtu)), Some(search)) = (result, &mut self.search) else { return SearchStep::Wait };
         let mtu = mtu.filter(|&mtu| mtu > search.good && mtu < search.size);
         search.bad = mtu.map_or(search.size, |mtu| mtu + 1);
-        self.advance(now, mtu, costs)
+        self.try_next_length(now, mtu, params)
     }
 
-    /// Handles the reply to a probe of this length.
-    pub(crate) fn handle_reply(&mut self, now: Nanos, size: u16, costs: Costs) -> Next {
+    /// Records that a probe of `size` bytes arrived, and returns the next step. Ignores replies to other probes than
+    /// the current one.
+    pub(crate) fn handle_reply(&mut self, now: Nanos, size: u16, params: SearchParams) -> SearchStep {
         match &mut self.search {
             Some(search) if search.size == u32::from(size) => {
                 search.good = search.size;
-                self.advance(now, None, costs)
+                self.try_next_length(now, None, params)
             }
-            _ => Next::Wait,
+            _ => SearchStep::Wait,
         }
     }
 
     /// Tries the next length: `size`, or the middle of the remaining range, rounded down to whole blocks of the cipher. Ends
     /// the search if no length remains.
-    fn advance(&mut self, now: Nanos, size: Option<u32>, costs: Costs) -> Next {
-        let Some(search) = &mut self.search else { return Next::Wait };
+    fn try_next_length(&mut self, now: Nanos, size: Option<u32>, params: SearchParams) -> SearchStep {
+        let Some(search) = &mut self.search else { return SearchStep::Wait };
         let middle = search.good + (search.bad - search.good) / 2;
         let open =
-            [size.unwrap_or(middle), search.bad - 1].map(|size| (probe_length(size, costs) + costs.headers) as u32);
+            [size.unwrap_or(middle), search.bad - 1].map(|size| (probe_length(size, params) + params.headers) as u32);
         match open.into_iter().find(|&size| size > search.good).filter(|_| search.steps < STEPS_MAX) {
             Some(size) => {
                 (search.size, search.since, search.tries, search.steps) = (size, now, 1, search.steps + 1);
-                Next::Probe(size)
+                SearchStep::Probe(size)
             }
             None => {
                 self.mtu = Some(search.good);
                 self.search = None;
-                Next::Found
+                SearchStep::Found
             }
         }
     }
 }
 
 /// Returns the length of the longest sealed packet that fits an IP packet of `size` bytes.
-fn probe_length(size: u32, costs: Costs) -> usize {
-    sealed(plain_length(size, costs), costs.overhead)
+fn probe_length(size: u32, params: SearchParams) -> usize {
+    sealed_length(plain_length(size, params), params.overhead)
 }
 
-/// Returns the length of that packet before sealing.
-pub(crate) fn plain_length(size: u32, costs: Costs) -> usize {
-    payload((size as usize).saturating_sub(costs.headers), costs.overhead) + HEADER_MAX
+/// Returns the length before sealing of the longest packet that fits an IP packet of `size` bytes.
+pub(crate) fn plain_length(size: u32, params: SearchParams) -> usize {
+    payload((size as usize).saturating_sub(params.headers), params.overhead) + HEADER_MAX
 }
 
 #[cfg(test)]
@@ -215,28 +225,28 @@ mod tests {
     /// Searches a path with these MTUs of its interface and its narrowest network. `reports_mtu` is whether errors contain
     /// the interface's MTU. Returns the payload and the number of probes.
     fn search(interface: u32, network: u32, reports_mtu: bool, overhead: Overhead) -> (Option<usize>, u32) {
-        let costs = Costs { headers: 28, overhead, reply_timeout: TIMEOUT };
+        let params = SearchParams { headers: 28, overhead, reply_timeout: TIMEOUT };
         let (mut path, mut now, mut probes) = (Path::default(), 0, 0);
-        let mut next = path.step(now, costs);
-        while next != Next::Found {
+        let mut next = path.step(now, params);
+        while next != SearchStep::Found {
             next = match next {
-                Next::Probe(size) => {
+                SearchStep::Probe(size) => {
                     probes += 1;
-                    let length = (probe_length(size, costs) + 28) as u32;
+                    let length = (probe_length(size, params) + 28) as u32;
                     if length > interface {
-                        path.handle_send_result(now, Err(SendError::TooLong(reports_mtu.then_some(interface))), costs)
+                        path.handle_send_result(now, Err(SendError::TooLong(reports_mtu.then_some(interface))), params)
                     } else if length > network {
-                        path.handle_send_result(now, Ok(()), costs)
+                        path.handle_send_result(now, Ok(()), params)
                     } else {
-                        path.handle_reply(now, size as u16, costs)
+                        path.handle_reply(now, size as u16, params)
                     }
                 }
-                Next::Wait => {
+                SearchStep::Wait => {
                     now = path.next_timeout(TIMEOUT);
-                    path.step(now, costs)
+                    path.step(now, params)
                 }
-                Next::Lost(_) => path.step(now, costs),
-                Next::Found => break,
+                SearchStep::Lost(_) => path.step(now, params),
+                SearchStep::Found => break,
             };
         }
         (path.payload(28, overhead), probes)
@@ -257,13 +267,13 @@ mod tests {
         let (network, overhead) = (interface.saturating_sub(narrower).max(600), if seal { SEALED } else { CLEAR });
         let (found, _) = search(interface, network, reports_mtu, overhead);
         let expected = Some(payload(network as usize - 28, overhead));
-        prop_assert_eq!(found, expected.filter(|&expected| expected >= least_payload(overhead)));
+        prop_assert_eq!(found, expected.filter(|&expected| expected >= min_payload(overhead)));
         }
 
         #[test]
         fn a_full_packet_is_as_long_as_the_path_allows(length in 576usize..65507, seal: bool) {
             let overhead = if seal { SEALED } else { CLEAR };
-            let longest = sealed(payload(length, overhead) + HEADER_MAX, overhead);
+            let longest = sealed_length(payload(length, overhead) + HEADER_MAX, overhead);
             prop_assert!(longest <= length && length - longest < overhead.block.max(1));
         }
     }

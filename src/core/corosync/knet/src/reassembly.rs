@@ -40,6 +40,7 @@ pub(crate) struct Reassembler {
 }
 
 impl Reassembler {
+    /// Drops all unfinished frames.
     pub(crate) fn clear(&mut self) {
         self.frames.clear();
     }
@@ -58,7 +59,7 @@ impl Reassembler {
             return false;
         }
         let known = self.frames.iter().position(|frame| frame.seq == data.seq && frame.count == data.count);
-        let at = known.unwrap_or_else(|| self.begin(data));
+        let at = known.unwrap_or_else(|| self.begin_frame(data));
         match self.frames[at].add(data.index, body) {
             Progress::Incomplete => false,
             Progress::Invalid => {
@@ -73,7 +74,9 @@ impl Reassembler {
         }
     }
 
-    fn begin(&mut self, data: Data) -> usize {
+    /// Adds an empty frame for this fragment's header, and returns its index. Drops the oldest frame if there are
+    /// [`FRAMES`].
+    fn begin_frame(&mut self, data: Data) -> usize {
         if self.frames.len() == FRAMES {
             self.frames.remove(0);
         }
@@ -98,7 +101,7 @@ enum Progress {
 }
 
 impl Frame {
-    /// Adds a fragment. `index` starts at 1.
+    /// Adds a fragment, and returns the frame's state. `index` starts at 1. Ignores duplicates.
     fn add(&mut self, index: u8, body: &[u8]) -> Progress {
         let (word, bit) = (usize::from(index / 64), 1 << (index % 64));
         if self.fragments[word] & bit != 0 {
@@ -106,9 +109,11 @@ impl Frame {
         }
         let fits = if index < self.count {
             let size = *self.fragment_size.get_or_insert(body.len());
-            size == body.len() && self.put(index, body) && self.last.take().is_none_or(|last| self.put_last(&last))
+            size == body.len()
+                && self.store_fragment(index, body)
+                && self.last.take().is_none_or(|last| self.store_last_fragment(&last))
         } else if self.fragment_size.is_some() {
-            self.put_last(body)
+            self.store_last_fragment(body)
         } else {
             self.last = Some(body.to_vec());
             true
@@ -121,13 +126,14 @@ impl Frame {
         if self.arrived == self.count { Progress::Complete } else { Progress::Incomplete }
     }
 
-    /// Stores the last fragment. Returns false if it is longer than the others.
-    fn put_last(&mut self, body: &[u8]) -> bool {
-        self.fragment_size.is_some_and(|size| body.len() <= size) && self.put(self.count, body)
+    /// Stores the last fragment. Returns false if it is longer than the others. Also returns false if the frame exceeds
+    /// [`FRAME_MAX`].
+    fn store_last_fragment(&mut self, body: &[u8]) -> bool {
+        self.fragment_size.is_some_and(|size| body.len() <= size) && self.store_fragment(self.count, body)
     }
 
     /// Stores a fragment. Returns false if the frame exceeds [`FRAME_MAX`].
-    fn put(&mut self, index: u8, body: &[u8]) -> bool {
+    fn store_fragment(&mut self, index: u8, body: &[u8]) -> bool {
         let start = usize::from(index - 1) * self.fragment_size.unwrap_or_default();
         let end = start + body.len();
         if end > FRAME_MAX {

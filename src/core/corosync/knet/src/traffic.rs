@@ -5,7 +5,7 @@ use crate::compression::{self, Model};
 use crate::knet::Knet;
 use crate::link::SECOND;
 use crate::node::Node;
-use crate::packet_crypto::add_time;
+use crate::packet_crypto::record_duration;
 use crate::shell::Shell;
 use crate::wire::{self, Data, Packet};
 use core_types::{Level, MILLIS, Nanos, NodeId};
@@ -17,7 +17,8 @@ const ANNOUNCE_INTERVAL: u16 = u16::MAX / 8;
 const PAUSE_THRESHOLD: Nanos = 100 * MILLIS;
 
 impl Knet {
-    /// Sends a frame to one node, or to all nodes if `to` is `None`. Drops it if no receiver is reachable.
+    /// Sends a frame to one node, or to all nodes if `to` is `None`. Drops it if no receiver is reachable. Also drops
+    /// empty frames and those above [`FRAME_MAX`].
     pub fn send(&mut self, to: Option<NodeId>, frame: &[u8], now: Nanos, shell: &mut dyn Shell) {
         let reachable = match to {
             Some(node) => self.nodes.get(&node).is_some_and(Node::is_reachable),
@@ -53,7 +54,7 @@ impl Knet {
         }
         let took = shell.clock().saturating_sub(start);
         let times = [&mut stats.tx_compress_time_min, &mut stats.tx_compress_time_ave, &mut stats.tx_compress_time_max];
-        add_time(times, stats.tx_compressed_packets, took);
+        record_duration(times, stats.tx_compressed_packets, took);
         stats.tx_compressed_packets += 1;
         stats.tx_compressed_original_bytes += frame.len() as u64;
         stats.tx_compressed_size_bytes += compressed.len() as u64;
@@ -64,7 +65,8 @@ impl Knet {
         0
     }
 
-    /// Packs a frame into packets in `buffers.out`. Returns the length of each packet but the last.
+    /// Gives a frame the next sequence number, and splits it into sealed packets in `buffers.out`. Returns the length
+    /// of each packet but the last.
     fn pack(&mut self, frame: &[u8], compression: u8, everyone: bool, now: Nanos, shell: &mut dyn Shell) -> usize {
         // 0 is reserved: a node that has not sent any frames announces it
         self.seq = self.seq.checked_add(1).unwrap_or(1);
@@ -93,7 +95,7 @@ impl Knet {
         let (nodes, mut context) = self.split_send_context(shell);
         for node in nodes.values_mut() {
             for (&number, link) in node.links.iter_mut().filter(|(_, link)| link.enabled) {
-                link.ping(number, now, false, &mut context);
+                link.send_ping(number, now, false, &mut context);
             }
         }
     }
@@ -130,9 +132,10 @@ impl Knet {
         is_complete
     }
 
-    /// Accepts a frame or a fragment from a link's address. Drops it if the node is unreachable, since a path that is cut in
-    /// one direction counts as cut in both. Newer versions of libknet send frames as soon as they see the link as up, which
-    /// may be before this node does. Such frames bring the link up here, too.
+    /// Accepts a frame or a fragment from a link's address. Drops it if the node is unreachable, since a path that is
+    /// cut in one direction counts as cut in both. Newer versions of libknet send frames as soon as they see the link
+    /// as up, which may be before this node does. Such frames bring the link up here, too. Returns true if `frame` now
+    /// contains a complete frame.
     fn handle_data(
         &mut self,
         from: SocketAddr,
@@ -145,7 +148,9 @@ impl Knet {
         let (nodes, mut context) = self.split_send_context(shell);
         let Some(node) = nodes.get_mut(&id) else { return false };
         let reachable = node.is_reachable();
-        let Some((&number, link)) = node.links.iter_mut().find(|(_, link)| is_same(link.endpoints.remote, from)) else {
+        let Some((&number, link)) =
+            node.links.iter_mut().find(|(_, link)| is_same_address(link.endpoints.remote, from))
+        else {
             return false;
         };
         link.stats.rx_data_packets += 1;
@@ -162,7 +167,7 @@ impl Knet {
         is_complete
     }
 
-    /// Decompresses a frame. Returns false if that fails.
+    /// Decompresses a frame in place, unless the model's number is 0. Logs an error and returns false if that fails.
     fn decompress(&mut self, model: u8, frame: &mut Vec<u8>, now: Nanos, shell: &mut dyn Shell) -> bool {
         if model == 0 {
             return true;
@@ -176,14 +181,15 @@ impl Knet {
         std::mem::swap(frame, out);
         let (took, stats) = (shell.clock().saturating_sub(start), &mut self.crypto.stats);
         let times = [&mut stats.rx_compress_time_min, &mut stats.rx_compress_time_ave, &mut stats.rx_compress_time_max];
-        add_time(times, stats.rx_compressed_packets, took);
+        record_duration(times, stats.rx_compressed_packets, took);
         stats.rx_compressed_packets += 1;
         stats.rx_compressed_original_bytes += frame.len() as u64;
         stats.rx_compressed_size_bytes += size as u64;
         true
     }
 
-    /// Handles a ping, a probe or a reply.
+    /// Passes a ping, a probe or a reply to its link. Drops it if the link is unknown or disabled, or if the access
+    /// lists refuse its address.
     fn handle_control(
         &mut self,
         from: SocketAddr,
@@ -193,12 +199,12 @@ impl Knet {
         now: Nanos,
         shell: &mut dyn Shell,
     ) {
-        let (number, listed_only) = (link_number(control), self.listed_only);
+        let (number, uses_access_lists) = (link_number(control), self.uses_access_lists);
         let id = (NodeId(sender.into()), number);
         let (nodes, mut context) = self.split_send_context(shell);
         let Some(node) = nodes.get_mut(&id.0) else { return };
         let Some(link) = node.links.get_mut(&number).filter(|link| link.enabled) else { return };
-        if listed_only && link.endpoints.remote.ip() != from.ip() {
+        if uses_access_lists && link.endpoints.remote.ip() != from.ip() {
             return self.log_packet_error(now, "rx", format_args!("Packet rejected from {from}"), shell);
         }
         match control {
@@ -219,7 +225,8 @@ impl Knet {
     /// Marks the links to an address as down that the network reported as unreachable.
     pub fn unreachable(&mut self, to: SocketAddr, now: Nanos, shell: &mut dyn Shell) {
         for (&id, node) in &mut self.nodes {
-            for (&number, link) in node.links.iter_mut().filter(|(_, link)| is_same(link.endpoints.remote, to)) {
+            for (&number, link) in node.links.iter_mut().filter(|(_, link)| is_same_address(link.endpoints.remote, to))
+            {
                 link.mark_down((id, number), now, shell);
             }
         }
@@ -265,6 +272,7 @@ impl Knet {
     }
 }
 
+/// Returns the link that a control packet names, or 0 for a data packet.
 fn link_number(control: Packet<'_>) -> u8 {
     match control {
         Packet::Ping(ping) | Packet::Pong(ping) => ping.link,
@@ -274,6 +282,6 @@ fn link_number(control: Packet<'_>) -> u8 {
 }
 
 /// Returns whether two addresses are equal. Ignores the scope of link-local ones, which differs between nodes.
-fn is_same(one: SocketAddr, other: SocketAddr) -> bool {
+fn is_same_address(one: SocketAddr, other: SocketAddr) -> bool {
     one.port() == other.port() && one.ip() == other.ip()
 }

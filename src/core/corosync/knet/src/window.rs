@@ -47,7 +47,7 @@ impl Window {
         self.newest = Some(seq);
     }
 
-    /// Returns whether this frame has not arrived yet.
+    /// Returns whether this frame has not arrived yet. Also advances the window to `seq`.
     pub(crate) fn is_new(&mut self, seq: u16) -> bool {
         self.advance(seq);
         let (word, bit) = bit_position(seq);

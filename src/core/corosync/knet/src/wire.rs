@@ -80,7 +80,7 @@ pub fn data_header(sender: u16, data: Data) -> [u8; DATA_HEADER] {
     let Data { compression, everyone, count, index, .. } = data;
     let common = [VERSION, DATA, node_high, node_low, 0, 0];
     let own = [seq_high, seq_low, compression, 0, everyone.into(), count, index, 0];
-    joined(&common, &own)
+    concat_header(&common, &own)
 }
 
 /// Returns a ping, or a pong if `echo` is true.
@@ -92,7 +92,7 @@ pub fn ping(sender: u16, ping: Ping, echo: bool) -> [u8; PING_SIZE] {
     own[1..17].copy_from_slice(&ping.time);
     own[17..19].copy_from_slice(&ping.seq.to_be_bytes());
     own[19] = ping.timed.into();
-    joined(&common, &own)
+    concat_header(&common, &own)
 }
 
 /// Returns a probe's header, or a reply.
@@ -102,7 +102,8 @@ pub fn probe(sender: u16, probe: Probe, reply: bool) -> [u8; PROBE_HEADER] {
     [VERSION, kind, node_high, node_low, 0, 0, probe.link, first, second]
 }
 
-fn joined<const N: usize>(common: &[u8; COMMON], own: &[u8]) -> [u8; N] {
+/// Returns the common header followed by the type's `own` fields. Panics unless they have `N` bytes together.
+fn concat_header<const N: usize>(common: &[u8; COMMON], own: &[u8]) -> [u8; N] {
     let mut packet = [0; N];
     packet[..COMMON].copy_from_slice(common);
     packet[COMMON..].copy_from_slice(own);
@@ -131,6 +132,7 @@ pub fn read(packet: &[u8]) -> Option<(u16, Packet<'_>)> {
     Some((u16::from_be_bytes([node_high, node_low]), packet))
 }
 
+/// Parses the fields of a ping or pong after the common header. Returns `None` if they are too short.
 fn read_ping(own: &[u8]) -> Option<Ping> {
     let (&link, own) = own.split_first()?;
     let (&time, own) = own.split_first_chunk::<16>()?;
@@ -138,6 +140,7 @@ fn read_ping(own: &[u8]) -> Option<Ping> {
     Some(Ping { link, time, seq: u16::from_be_bytes([seq_high, seq_low]), timed: timed != 0 })
 }
 
+/// Parses the fields of a probe or its reply after the common header. Returns `None` if they are too short.
 fn read_probe(own: &[u8]) -> Option<Probe> {
     let &[link, first, second] = own.first_chunk::<3>()?;
     Some(Probe { link, size: u16::from_ne_bytes([first, second]) })

@@ -19,6 +19,7 @@ pub struct Mon {
     resources: [Resource; 2],
 }
 
+/// A monitored value with its limit. Its keys in the map start with `prefix`.
 struct Resource {
     name: &'static str,
     prefix: &'static str,
@@ -35,11 +36,12 @@ enum Measure {
 }
 
 impl Measure {
-    /// Parses a limit. Like `sscanf`, uses the number at the start of the text.
-    fn limit(&self, text: &str) -> Option<f64> {
+    /// Parses the limit `max`: an integer for memory, a decimal number for the load. Like `sscanf`, uses the number at
+    /// the start of the text. Returns `None` if there is none.
+    fn parse_limit(&self, text: &str) -> Option<f64> {
         match self {
-            Measure::MemoryUsed(_) => leading_number(text, |part| part.parse::<i32>().ok().map(f64::from)),
-            Measure::Load15Min(_) => leading_number(text, |part| part.parse().ok()),
+            Measure::MemoryUsed(_) => parse_leading_number(text, |part| part.parse::<i32>().ok().map(f64::from)),
+            Measure::Load15Min(_) => parse_leading_number(text, |part| part.parse().ok()),
         }
     }
 }
@@ -70,54 +72,61 @@ impl Mon {
     }
 }
 
-/// Parses the longest prefix of a text that is a number. Skips white space at the start.
-pub(crate) fn leading_number<T>(text: &str, parse: impl Fn(&str) -> Option<T>) -> Option<T> {
+/// Parses the longest prefix of a text, up to 40 characters, that `parse` accepts. Skips white space at the start.
+pub(crate) fn parse_leading_number<T>(text: &str, parse: impl Fn(&str) -> Option<T>) -> Option<T> {
     let text = text.trim_start_matches([' ', '\t', '\n', '\x0b', '\x0c', '\r']);
     let longest = text.char_indices().take(40).map(|(at, char)| at + char.len_utf8()).collect::<Vec<_>>();
     longest.into_iter().rev().find_map(|end| parse(&text[..end]))
 }
 
 impl Resource {
+    /// Returns the full name of one of the resource's keys.
     fn key(&self, name: &str) -> String {
         format!("{}{name}", self.prefix)
     }
 
-    fn put(&self, host: &mut dyn Host, name: &str, value: impl Into<Value>) {
+    /// Sets one of the resource's keys. Ignores a failure, except for an assertion in debug builds.
+    fn set_key(&self, host: &mut dyn Host, name: &str, value: impl Into<Value>) {
         let set = host.map().set(&self.key(name), value);
         debug_assert!(set.is_ok(), "{}{name} is a valid name", self.prefix);
     }
 
-    fn text(&self, host: &mut dyn Host, name: &str) -> Option<String> {
+    /// Returns one of the resource's keys, or `None` if it is missing or not a string.
+    fn read_key(&self, host: &mut dyn Host, name: &str) -> Option<String> {
         host.map().text(&self.key(name)).map(str::to_owned)
     }
 
+    /// Publishes the resource's initial keys and reads its `poll_period`. Starts to poll if `max` is set.
     fn start(&mut self, host: &mut dyn Host, timer: u32) {
         match self.measure {
-            Measure::MemoryUsed(_) => self.put(host, "current", 0i32),
-            Measure::Load15Min(_) => self.put(host, "current", 0f64),
+            Measure::MemoryUsed(_) => self.set_key(host, "current", 0i32),
+            Measure::Load15Min(_) => self.set_key(host, "current", 0f64),
         }
-        self.put(host, "last_updated", 0u64);
-        self.put(host, "state", "stopped");
-        let text = self.text(host, "poll_period");
-        match text.and_then(|text| leading_number(&text, |part| part.parse::<u64>().ok())) {
-            None => self.put(host, "poll_period", self.period),
+        self.set_key(host, "last_updated", 0u64);
+        self.set_key(host, "state", "stopped");
+        let text = self.read_key(host, "poll_period");
+        match text.and_then(|text| parse_leading_number(&text, |part| part.parse::<u64>().ok())) {
+            None => self.set_key(host, "poll_period", self.period),
             Some(period) if PERIODS.contains(&period) => self.period = period,
-            Some(period) => self.refuse_period(host, period),
+            Some(period) => self.log_invalid_period(host, period),
         }
-        self.config_changed(host, timer);
+        self.apply_config(host, timer);
     }
 
-    fn refuse_period(&self, host: &mut dyn Host, period: u64) {
+    /// Warns that a `poll_period` is out of range.
+    fn log_invalid_period(&self, host: &mut dyn Host, period: u64) {
         log!(host, LOG, Warning, "Could NOT use poll_period:{period} ms for resource {}", self.name);
     }
 
-    fn config_changed(&mut self, host: &mut dyn Host, timer: u32) {
-        if let Some(text) = self.text(host, "poll_period") {
+    /// Reads `poll_period` and `max` again. With a valid `max`, sets the state to running and polls at once. Otherwise
+    /// stops polling; only an invalid `max`, not a missing one, also sets the state to stopped.
+    fn apply_config(&mut self, host: &mut dyn Host, timer: u32) {
+        if let Some(text) = self.read_key(host, "poll_period") {
             self.set_period(host, &text);
         }
         host.disarm(timer);
-        let Some(text) = self.text(host, "max") else { return };
-        if let Some(max) = self.measure.limit(&text) {
+        let Some(text) = self.read_key(host, "max") else { return };
+        if let Some(max) = self.measure.parse_limit(&text) {
             self.max = max;
             self.set_state(host, Event::ConfigChanged, State::Running);
             self.poll(host, timer);
@@ -127,13 +136,15 @@ impl Resource {
         }
     }
 
+    /// Sets the poll period in milliseconds. Logs a warning and keeps the old one if the text is no number in
+    /// [`PERIODS`].
     fn set_period(&mut self, host: &mut dyn Host, text: &str) {
-        match leading_number(text, |part| part.parse::<u64>().ok()) {
+        match parse_leading_number(text, |part| part.parse::<u64>().ok()) {
             Some(period) if PERIODS.contains(&period) => {
                 log!(host, LOG, Debug, "poll_period changing from:{} to {period}.", self.period);
                 self.period = period;
             }
-            Some(period) => self.refuse_period(host, period),
+            Some(period) => self.log_invalid_period(host, period),
             None => {
                 let name = self.name;
                 log!(host, LOG, Warning, "Could NOT use poll_period: {text} (not uint64 type) for resource {name}");
@@ -141,18 +152,20 @@ impl Resource {
         }
     }
 
+    /// Changes the state, and logs and publishes it if it differs. `event` is the cause for the log.
     fn set_state(&mut self, host: &mut dyn Host, event: Event, next: State) {
         if self.state.set(host, LOG, self.name, event, next) {
-            self.put(host, "state", next.to_string());
+            self.set_key(host, "state", next.to_string());
         }
     }
 
-    /// Measures the resource and schedules the next measurement.
+    /// Measures the resource, publishes the value, and schedules the next measurement. A value above `max` marks a
+    /// running resource as failed.
     fn poll(&mut self, host: &mut dyn Host, timer: u32) {
         if let Some((value, current)) = self.measure(host) {
-            self.put(host, "current", current);
+            self.set_key(host, "current", current);
             let now = host.wall_clock();
-            self.put(host, "last_updated", now);
+            self.set_key(host, "last_updated", now);
             if value > self.max && self.state == State::Running {
                 self.set_state(host, Event::Failure, State::Failed);
             }
@@ -206,9 +219,9 @@ impl Service for Mon {
             let name = name.rsplit('.').next().unwrap_or(name);
             if change.new.is_none() {
                 log!(host, LOG, Warning, "resource \"{}\" deleted from cmap!", resource.name);
-                resource.config_changed(host, timer);
+                resource.apply_config(host, timer);
             } else if change.old.is_some() && (name == "max" || name == "poll_period") {
-                resource.config_changed(host, timer);
+                resource.apply_config(host, timer);
             }
         }
     }

@@ -42,6 +42,7 @@ pub struct Pload {
     first_delivery: Nanos,
 }
 
+/// A started test: how many messages to send, and how many are sent.
 #[derive(Debug)]
 struct Run {
     wanted: u32,
@@ -57,8 +58,8 @@ impl Pload {
         Self::default()
     }
 
-    /// Sends messages until totem's queue is full. Sets a timer to send the others.
-    fn send(&mut self, host: &mut dyn Host) {
+    /// Sends up to [`BURST_MAX`] messages, or until totem's queue is full. Sets a timer to send the others.
+    fn send_burst(&mut self, host: &mut dyn Host) {
         let Some(run) = &mut self.run else { return };
         for _ in 0..BURST_MAX {
             if run.sent >= run.wanted {
@@ -72,7 +73,8 @@ impl Pload {
         host.arm(0, RETRY_DELAY);
     }
 
-    fn count(&mut self, host: &mut dyn Host) {
+    /// Counts a delivered load message of any node. At the requested number, logs the throughput and ends the daemon.
+    fn count_delivery(&mut self, host: &mut dyn Host) {
         if self.delivered == 0 {
             self.first_delivery = host.now();
         }
@@ -117,15 +119,15 @@ impl Service for Pload {
                 let size = to_native(start.size).min(MESSAGE_SIZE_MAX as u32);
                 let body = vec![0; (size as usize).saturating_sub(size_of::<RequestHeader>())];
                 self.run = Some(Run { wanted: to_native(start.count), size, sent: 0, body });
-                self.send(host);
+                self.send_burst(host);
             }
-            EXEC_LOAD => self.count(host),
+            EXEC_LOAD => self.count_delivery(host),
             _ => {}
         }
     }
 
     fn timer(&mut self, host: &mut dyn Host, _key: u32) {
-        self.send(host);
+        self.send_burst(host);
     }
 
     fn map_changed(&mut self, host: &mut dyn Host, change: &Change) {

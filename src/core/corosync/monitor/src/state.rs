@@ -3,6 +3,7 @@
 use core_service::{Host, log};
 use std::fmt;
 
+/// The state of a monitored resource.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum State {
     #[default]
@@ -13,6 +14,7 @@ pub(crate) enum State {
     Failed,
 }
 
+/// The cause of a state change, for the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Event {
     ConfigChanged,

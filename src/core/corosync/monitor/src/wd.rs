@@ -41,6 +41,7 @@ pub struct Wd {
     healthy: bool,
 }
 
+/// A resource whose keys are checked every `period` milliseconds.
 #[derive(Debug)]
 struct Resource {
     name: String,
@@ -75,7 +76,8 @@ impl Wd {
         }
     }
 
-    fn initial_timeout(&mut self, host: &mut dyn Host) {
+    /// Applies `resources.watchdog_timeout`. If it is missing or out of range, applies and publishes the default.
+    fn apply_initial_timeout(&mut self, host: &mut dyn Host) {
         match host.map().u32(TIMEOUT_KEY) {
             Some(seconds) if TIMEOUTS.contains(&seconds) => return self.apply_timeout(host, seconds),
             Some(_) => {
@@ -85,14 +87,17 @@ impl Wd {
             None => {}
         }
         self.apply_timeout(host, TIMEOUT_DEFAULT);
-        self.put_timeout(host);
+        self.publish_timeout(host);
     }
 
-    fn put_timeout(&self, host: &mut dyn Host) {
+    /// Writes the timeout in use to `resources.watchdog_timeout`.
+    fn publish_timeout(&self, host: &mut dyn Host) {
         let set = host.map().set(TIMEOUT_KEY, self.timeout);
         debug_assert!(set.is_ok(), "{TIMEOUT_KEY} is a valid name");
     }
 
+    /// Sets the watchdog's timeout, and keeps it alive at half that interval. Does nothing if the device has this
+    /// timeout already. If the device uses another value, logs a warning and keeps the old interval.
     fn apply_timeout(&mut self, host: &mut dyn Host, seconds: u32) {
         let before = self.watchdog.timeout();
         if seconds == before {
@@ -113,6 +118,8 @@ impl Wd {
         }
     }
 
+    /// Opens and enables the device `resources.watchdog_device`. Only logs a warning if it is not configured, is "off"
+    /// or cannot be opened.
     fn open_device(&mut self, host: &mut dyn Host) {
         let Some(path) = host.map().text("resources.watchdog_device").map(str::to_owned) else {
             return log!(host, LOG, Warning, "Watchdog not enabled by configuration");
@@ -132,8 +139,8 @@ impl Wd {
         }
     }
 
-    /// Adds the resources that are in the map already.
-    fn add_existing(&mut self, host: &mut dyn Host) {
+    /// Adds every resource whose `state` key is in the map already.
+    fn add_existing_resources(&mut self, host: &mut dyn Host) {
         let found: Vec<String> = host
             .map()
             .iter("resources.")
@@ -146,7 +153,8 @@ impl Wd {
         }
     }
 
-    /// Adds a resource. Returns whether all its keys are set.
+    /// Adds the resource that `key` belongs to. Returns whether its monitoring started: false if it is known already,
+    /// if there are too many, or if one of its keys is missing.
     fn add_resource(&mut self, host: &mut dyn Host, key: &str) -> bool {
         let Some((prefix, name, _)) = split_key(key) else { return false };
         if self.resources.contains_key(prefix) {
@@ -170,7 +178,9 @@ impl Wd {
         complete
     }
 
-    fn check(&mut self, host: &mut dyn Host, timer: u32) {
+    /// Checks the resource that owns this timer, and schedules the next check if it is healthy. Otherwise performs the
+    /// recovery action of a running resource, which may stop the keep-alives for good.
+    fn check_resource(&mut self, host: &mut dyn Host, timer: u32) {
         let Some((prefix, resource)) = self.resources.iter_mut().find(|(_, resource)| resource.timer == timer) else {
             return;
         };
@@ -178,17 +188,19 @@ impl Wd {
             host.arm(timer, resource.period * MILLIS);
         } else if resource.state == State::Running {
             host.disarm(timer);
-            self.healthy &= resource.fail(host);
+            self.healthy &= resource.handle_failure(host);
         }
     }
 
-    fn resource_changed(&mut self, host: &mut dyn Host, change: &Change) {
+    /// Adds a process or system resource when its `state` key is created, and removes a resource when that key is
+    /// deleted. Applies other new values, except for `last_updated` and `current`.
+    fn handle_resource_key_change(&mut self, host: &mut dyn Host, change: &Change) {
         let Some((prefix, _, _)) = split_key(&change.key) else { return };
         let last = change.key.rsplit('.').next().unwrap_or_default();
         if let Some(resource) = self.resources.get_mut(prefix) {
             if change.new.is_some() {
                 if last != "last_updated" && last != "current" {
-                    resource.config_changed(host, prefix);
+                    resource.apply_config(host, prefix);
                 }
             } else if last == "state" {
                 log!(host, LOG, Warning, "resource \"{}\" deleted from cmap!", resource.name);
@@ -229,7 +241,8 @@ impl Resource {
         true
     }
 
-    /// Reads the recovery action. Returns the state, or `None` and logs an error if a key is missing.
+    /// Reads the recovery action and returns the value of `state`. Logs a warning and returns `None` if either key is
+    /// missing.
     fn read_keys(&mut self, host: &mut dyn Host, prefix: &str) -> Option<String> {
         let Some(recovery) = host.map().text(&format!("{prefix}recovery")).map(str::to_owned) else {
             log!(host, LOG, Warning, "resource {} missing a recovery key.", self.name);
@@ -243,8 +256,9 @@ impl Resource {
         state
     }
 
-    /// Applies changed keys. Like the reference, ignores a new `poll_period`.
-    fn config_changed(&mut self, host: &mut dyn Host, prefix: &str) {
+    /// Reads `recovery` and `state` again. Stops monitoring if the state is "stopped" or a key is missing, else
+    /// restarts it. Like the reference, ignores a new `poll_period`.
+    fn apply_config(&mut self, host: &mut dyn Host, prefix: &str) {
         let Some(state) = self.read_keys(host, prefix) else {
             self.state.set(host, LOG, &self.name, Event::ConfigChanged, State::Stopped);
             return;
@@ -257,7 +271,8 @@ impl Resource {
         self.state.set(host, LOG, &self.name, Event::ConfigChanged, next);
     }
 
-    /// Returns whether the resource was updated in time and has not failed.
+    /// Returns whether the resource was updated within 1.5 periods and is not "failed". A `last_updated` of 0 counts as
+    /// healthy. Missing keys and the state "disabled" do not.
     fn is_healthy(&self, host: &mut dyn Host, prefix: &str) -> bool {
         let Some(last_updated) = host.map().u64(&format!("{prefix}last_updated")) else { return false };
         let state = host.map().text(&format!("{prefix}state")).map(str::to_owned);
@@ -276,8 +291,9 @@ impl Resource {
         state != "failed"
     }
 
-    /// Performs the recovery action. Returns whether the watchdog may still be kept alive.
-    fn fail(&mut self, host: &mut dyn Host) -> bool {
+    /// Marks the resource as failed, and requests a reboot or power-off if `recovery` says so. Returns whether the
+    /// watchdog may still be kept alive, which is false for "watchdog" and "quit".
+    fn handle_failure(&mut self, host: &mut dyn Host) -> bool {
         log!(host, LOG, Critical, "{} resource \"{}\" failed!", self.recovery, self.name);
         let healthy = !matches!(self.recovery.as_str(), "watchdog" | "quit");
         match self.recovery.as_str() {
@@ -300,9 +316,9 @@ impl Service for Wd {
     }
 
     fn start(&mut self, host: &mut dyn Host) -> Result<(), String> {
-        self.initial_timeout(host);
+        self.apply_initial_timeout(host);
         self.open_device(host);
-        self.add_existing(host);
+        self.add_existing_resources(host);
         Ok(())
     }
 
@@ -317,7 +333,7 @@ impl Service for Wd {
 
     fn timer(&mut self, host: &mut dyn Host, key: u32) {
         if key != TIMER_TICKLE {
-            return self.check(host, key);
+            return self.check_resource(host, key);
         }
         if !self.healthy {
             return log!(host, LOG, Alert, "NOT tickling the watchdog!");
@@ -328,7 +344,7 @@ impl Service for Wd {
 
     fn map_changed(&mut self, host: &mut dyn Host, change: &Change) {
         if change.key != TIMEOUT_KEY {
-            return self.resource_changed(host, change);
+            return self.handle_resource_key_change(host, change);
         }
         if change.old.is_none() || change.new.is_none() {
             return;
@@ -337,7 +353,7 @@ impl Service for Wd {
             Some(seconds) if TIMEOUTS.contains(&seconds) => self.apply_timeout(host, seconds),
             _ => {
                 log!(host, LOG, Warning, "Set watchdog_timeout is out of range (2..120).");
-                self.put_timeout(host);
+                self.publish_timeout(host);
             }
         }
     }

@@ -16,12 +16,14 @@ const VOTEQUORUM: &str = "corosync_votequorum";
 /// The length of a request with one number, in bytes. Senders may omit the padding.
 const NUMBER_END: usize = 20;
 
+/// A connection, with its API model and whether it is subscribed to changes.
 #[derive(Debug, Default)]
 struct Client {
     model: u32,
     tracking: bool,
 }
 
+/// The quorum provider's last report.
 #[derive(Debug, Default)]
 struct ProviderState {
     quorate: bool,
@@ -44,33 +46,36 @@ impl Quorum {
         Self::default()
     }
 
-    fn handle(&mut self, host: &mut dyn Host, conn: ConnId, id: u32, message: &[u8]) -> Result<(), CsError> {
+    /// Handles a request and sends the reply. Returns `InvalidParam` without a reply if the request is unknown or too
+    /// short.
+    fn handle_request(&mut self, host: &mut dyn Host, conn: ConnId, id: u32, message: &[u8]) -> Result<(), CsError> {
         let has_provider = u32::from(self.has_provider);
         match id {
             request::GET_QUORATE => {
-                number_reply(host, conn, response::GET_QUORATE, Ok(()), u32::from(self.provider.quorate));
+                send_number(host, conn, response::GET_QUORATE, Ok(()), u32::from(self.provider.quorate));
             }
             request::TRACK_START => {
-                let result = self.track_start(host, conn, number(message)?);
-                reply(host, conn, response::TRACK_START, result);
+                let result = self.track_start(host, conn, parse_number(message)?);
+                send_result(host, conn, response::TRACK_START, result);
             }
             request::TRACK_STOP => {
                 if let Some(client) = self.clients.get_mut(&conn) {
                     client.tracking = false;
                 }
                 // Like the reference, accept this without an earlier start.
-                reply(host, conn, response::TRACK_STOP, Ok(()));
+                send_result(host, conn, response::TRACK_STOP, Ok(()));
             }
-            request::GET_TYPE => number_reply(host, conn, response::GET_TYPE, Ok(()), has_provider),
+            request::GET_TYPE => send_number(host, conn, response::GET_TYPE, Ok(()), has_provider),
             request::MODEL_GET_TYPE => {
-                let result = self.set_model(host, conn, number(message)?);
-                number_reply(host, conn, response::MODEL_GET_TYPE, result, has_provider);
+                let result = self.set_model(host, conn, parse_number(message)?);
+                send_number(host, conn, response::MODEL_GET_TYPE, result, has_provider);
             }
             _ => return Err(CsError::InvalidParam),
         }
         Ok(())
     }
 
+    /// Stores the API model that selects a client's events. Returns `InvalidParam` unless it is v0 or v1.
     fn set_model(&mut self, host: &mut dyn Host, conn: ConnId, wanted: u32) -> Result<(), CsError> {
         if !matches!(wanted, model::V0 | model::V1) {
             log!(host, LOG, Error, "quorum_model_type request for unsupported model {wanted}");
@@ -82,6 +87,8 @@ impl Quorum {
         Ok(())
     }
 
+    /// Sends the current state, subscribes the client to changes, or both, as `flags` request. Returns `Exist` if the
+    /// client is subscribed already, after it has sent the state.
     fn track_start(&mut self, host: &mut dyn Host, conn: ConnId, flags: u32) -> Result<(), CsError> {
         let client = self.clients.get(&conn).ok_or(CsError::BadHandle)?;
         if flags & (track::CURRENT | track::CHANGES) != 0 {
@@ -99,6 +106,7 @@ impl Quorum {
         Ok(())
     }
 
+    /// Returns an event with the provider's last report, in the format of this API model.
     fn quorum_event(&self, model: u32) -> Vec<u8> {
         let ProviderState { quorate, members, ring } = &self.provider;
         match model {
@@ -116,6 +124,7 @@ impl Quorum {
         wire::event(&head, &nodes)
     }
 
+    /// Returns the connection and the API model of each client that is subscribed to changes.
     fn trackers(&self) -> impl Iterator<Item = (ConnId, u32)> {
         self.clients.iter().filter(|(_, client)| client.tracking).map(|(&conn, client)| (conn, client.model))
     }
@@ -152,8 +161,8 @@ impl Service for Quorum {
     }
 
     fn request(&mut self, host: &mut dyn Host, conn: ConnId, id: u32, message: &[u8]) {
-        if let Err(error) = self.handle(host, conn, id, message) {
-            reply(host, conn, id as i32, Err(error));
+        if let Err(error) = self.handle_request(host, conn, id, message) {
+            send_result(host, conn, id as i32, Err(error));
         }
     }
 
@@ -203,23 +212,26 @@ impl Service for Quorum {
     }
 }
 
+/// Logs a list of nodes under the title `what` at level notice, in several lines if it is long.
 fn log_nodes(host: &mut dyn Host, what: &str, nodes: &[NodeId]) {
     for line in format_nodes(what, nodes) {
         log!(host, LOG, Notice, "{line}");
     }
 }
 
-fn reply(host: &mut dyn Host, conn: ConnId, id: i32, result: Result<(), CsError>) {
+/// Sends a reply that contains only a result.
+fn send_result(host: &mut dyn Host, conn: ConnId, id: i32, result: Result<(), CsError>) {
     let header = ResponseHeader::new(id, size_of::<ResponseHeader>(), CsError::code(result));
     host.respond(conn, &[header.as_bytes()]);
 }
 
-fn number_reply(host: &mut dyn Host, conn: ConnId, id: i32, result: Result<(), CsError>, number: u32) {
+/// Sends a reply with a result and one number.
+fn send_number(host: &mut dyn Host, conn: ConnId, id: i32, result: Result<(), CsError>, number: u32) {
     host.respond(conn, &[NumberReply::new(id, CsError::code(result), number).as_bytes()]);
 }
 
-/// Returns the number after a request's header.
-fn number(message: &[u8]) -> Result<u32, CsError> {
+/// Returns the number after a request's header, or `InvalidParam` if the message is too short.
+fn parse_number(message: &[u8]) -> Result<u32, CsError> {
     message
         .get(NUMBER_END - 4..NUMBER_END)
         .and_then(|bytes| u32::read_from_bytes(bytes).ok())

@@ -2,6 +2,7 @@
 
 use core_types::{NodeId, RingId};
 
+/// The membership of the last started sync, and its difference to the last completed one before it.
 #[derive(Debug, Default)]
 pub(crate) struct View {
     pub(crate) ring: RingId,
@@ -23,6 +24,7 @@ impl View {
         self.ring = ring;
     }
 
+    /// Records that the sync is complete, so that the next one compares with its members.
     pub(crate) fn activate(&mut self) {
         self.last_synced.clone_from(&self.members);
     }

@@ -39,8 +39,8 @@ pub enum FlowControl {
     Required,
     /// The request needs only local state, and is always handled.
     NotRequired,
-    /// The request needs a multicast, but the client expects no reply, as negotiated with Systole's library. It and the
-    /// following requests stay in the client's ring buffer until totem has room.
+    /// The request needs a multicast, but the client expects no reply. It and the following requests stay in the
+    /// client's ring buffer during a sync and until totem has room.
     Deferrable,
 }
 
@@ -95,7 +95,7 @@ pub enum Request {
 pub trait Host {
     /// Returns the monotonic time.
     fn now(&self) -> Nanos;
-    /// Returns the nanoseconds since 1970. This is only for timestamps, not for decisions.
+    /// Returns the nanoseconds since 1970, for timestamps that other processes read or write. This clock may jump.
     fn wall_clock(&self) -> u64;
     /// Returns this node's id.
     fn nodeid(&self) -> NodeId;

@@ -5,9 +5,9 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 /// Maximum number of buffers kept for reuse.
-const KEEP: usize = 64;
+const POOLED_MAX: usize = 64;
 /// Maximum capacity of a buffer kept for reuse, in bytes. Larger ones are freed.
-const KEEP_CAPACITY: usize = 2 * 1024 * 1024;
+const POOLED_CAPACITY_MAX: usize = 2 * 1024 * 1024;
 /// Maximum number of shared buffers that are checked for readers.
 const SEARCH_DEPTH: usize = 4;
 
@@ -26,7 +26,7 @@ impl Bytes {
         Bytes { start: start.min(end), end, buffer }
     }
 
-    /// Returns a range of these bytes. Limits it to their end.
+    /// Returns the bytes from offset `from` up to `to`, without a copy. Offsets beyond the end count as the end.
     pub(crate) fn part(&self, from: usize, to: usize) -> Self {
         let end = self.end.min(self.start + to);
         Bytes { buffer: self.buffer.clone(), start: end.min(self.start + from), end }
@@ -61,8 +61,8 @@ pub(crate) struct Pool {
 }
 
 impl Pool {
-    /// Returns an empty buffer without other readers.
-    pub(crate) fn take(&mut self) -> Arc<Vec<u8>> {
+    /// Returns an empty buffer without other readers: a recycled one if possible, else a new one.
+    pub(crate) fn take_empty(&mut self) -> Arc<Vec<u8>> {
         if let Some(buffer) = self.free.pop() {
             return buffer;
         }
@@ -79,27 +79,28 @@ impl Pool {
         Arc::default()
     }
 
-    /// Returns a buffer that `fill` has filled.
+    /// Passes an empty buffer of the pool to `fill`, and returns the bytes that it wrote.
     pub(crate) fn filled(&mut self, fill: impl FnOnce(&mut Vec<u8>)) -> Bytes {
-        let mut buffer = self.take();
+        let mut buffer = self.take_empty();
         if let Some(bytes) = Arc::get_mut(&mut buffer) {
             fill(bytes);
         }
         Bytes::from(buffer, 0)
     }
 
-    /// Returns a buffer to the pool, for reuse once it has no other readers.
+    /// Returns a buffer to the pool, for reuse once it has no other readers. Frees it instead if it is very large or
+    /// the pool is full.
     pub(crate) fn recycle(&mut self, bytes: Bytes) {
         let mut buffer = bytes.buffer;
-        if buffer.capacity() > KEEP_CAPACITY {
+        if buffer.capacity() > POOLED_CAPACITY_MAX {
             return;
         }
         match Arc::get_mut(&mut buffer) {
-            Some(contents) if self.free.len() < KEEP => {
+            Some(contents) if self.free.len() < POOLED_MAX => {
                 contents.clear();
                 self.free.push(buffer);
             }
-            None if self.shared.len() < KEEP => self.shared.push_back(buffer),
+            None if self.shared.len() < POOLED_MAX => self.shared.push_back(buffer),
             _ => {}
         }
     }

@@ -95,14 +95,15 @@ impl Config {
         4 * MESSAGE_SIZE_MAX / self.net_mtu()
     }
 
-    /// Returns the heartbeat timeout in milliseconds, or `None` if heartbeats are not used.
-    pub(crate) fn heartbeat(&self) -> Option<u32> {
+    /// Returns the heartbeat timeout in milliseconds. Returns `None` if heartbeats are disabled, or if it would not be
+    /// shorter than the token timeout.
+    pub(crate) fn heartbeat_timeout(&self) -> Option<u32> {
         let timeout = self.heartbeat_failures_allowed.saturating_mul(self.token_retransmit);
         let timeout = timeout.saturating_add(self.max_network_delay);
         (self.heartbeat_failures_allowed > 0 && timeout < self.token).then_some(timeout)
     }
 }
 
-pub(crate) fn millis(ms: u32) -> Nanos {
+pub(crate) fn millis_to_nanos(ms: u32) -> Nanos {
     Nanos::from(ms) * MILLIS
 }

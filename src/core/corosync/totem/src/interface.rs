@@ -27,6 +27,7 @@ pub struct Rebind {
     pub notice: Option<String>,
 }
 
+/// The kind of address that the sockets are bound to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Bound {
     Nowhere,
@@ -54,22 +55,24 @@ impl Watch {
         self.bound == Bound::Regular
     }
 
-    /// Checks the interface every `downcheck` milliseconds. Does nothing if the ring has other members, because the token is
-    /// lost then if the interface fails.
+    /// Runs the periodic [`check`](Self::check), which the caller requests every `downcheck` milliseconds. Skips it
+    /// while the node is bound to the network and has other members, because a failure then shows as a lost token.
     pub fn tick(&mut self, interfaces: &[Interface], alone: bool) -> Option<Rebind> {
         if self.bound == Bound::Regular && !alone { None } else { self.check(interfaces, alone) }
     }
 
-    /// Checks the interface after the loss of the token. `alone` is true in a ring of one.
+    /// Returns the interface to bind to again: the configured one if it is up, else loopback. Returns `None` if the
+    /// sockets can stay as they are, or if loopback is missing. `alone` is true in a ring of one; otherwise even a
+    /// working interface is bound again.
     pub fn check(&mut self, interfaces: &[Interface], alone: bool) -> Option<Rebind> {
-        let found = find(interfaces, self.network).filter(|interface| interface.up);
+        let found = find_interface(interfaces, self.network).filter(|interface| interface.up);
         match (self.bound, found) {
             (Bound::Loopback, None) => return None,
             (Bound::Regular, Some(_)) if alone => return None,
             _ => {}
         }
         let Some(&to) = found else {
-            let to = *find(interfaces, loopback(self.network))?;
+            let to = *find_interface(interfaces, loopback_address(self.network))?;
             self.bound = Bound::Loopback;
             self.reported_up = false;
             let first = !std::mem::replace(&mut self.reported_down, true);
@@ -88,12 +91,13 @@ impl Watch {
     }
 }
 
-fn loopback(like: IpAddr) -> IpAddr {
+/// Returns the loopback address of the same IP version as `like`.
+fn loopback_address(like: IpAddr) -> IpAddr {
     if like.is_ipv4() { Ipv4Addr::LOCALHOST.into() } else { Ipv6Addr::LOCALHOST.into() }
 }
 
 /// Returns the interface with this address, or else the first one in its network.
-fn find(interfaces: &[Interface], network: IpAddr) -> Option<&Interface> {
+fn find_interface(interfaces: &[Interface], network: IpAddr) -> Option<&Interface> {
     let same_network = |interface: &&Interface| match (network, interface.address, interface.netmask) {
         (IpAddr::V4(one), IpAddr::V4(two), IpAddr::V4(mask)) => one & mask == two & mask,
         (IpAddr::V6(one), IpAddr::V6(two), IpAddr::V6(mask)) => one & mask == two & mask,
@@ -123,7 +127,8 @@ mod tests {
     #[test]
     fn an_address_or_its_network_is_found() {
         let host = host(true);
-        let found = |network: &str| find(&host, network.parse().unwrap()).map(|found| found.address.to_string());
+        let found =
+            |network: &str| find_interface(&host, network.parse().unwrap()).map(|found| found.address.to_string());
         assert_eq!(found("10.2.0.8").as_deref(), Some("10.2.0.8"));
         assert_eq!(found("10.2.0.0").as_deref(), Some("10.2.0.7"));
         assert_eq!(found("10.3.0.0"), None);

@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 pub(crate) const SPAN: u32 = 16384;
 
 /// Returns whether sequence number `a` is lower than `b`, also after they wrap around.
-pub(crate) fn before(a: u32, b: u32) -> bool {
+pub(crate) fn is_before(a: u32, b: u32) -> bool {
     (a.wrapping_sub(b) as i32) < 0
 }
 
@@ -25,8 +25,8 @@ pub(crate) struct Item {
 #[derive(Debug, Default)]
 struct Slot {
     item: Option<Item>,
-    missed: u32,
-    requests: u32,
+    missing_count: u32,
+    retransmit_requests: u32,
 }
 
 /// Slots for the numbers `head` to `head + SPAN - 1`, filled in any order and released in order.
@@ -44,19 +44,20 @@ impl SortQueue {
     }
 
     /// Returns whether the queue covers a sequence number.
-    pub(crate) fn spans(&self, seq: u32) -> bool {
+    pub(crate) fn covers(&self, seq: u32) -> bool {
         seq.wrapping_sub(self.head) < SPAN
     }
 
+    /// Returns the multicast with this sequence number, or `None` if it is missing or was released.
     pub(crate) fn get(&self, seq: u32) -> Option<&Item> {
         self.slots.get(seq.wrapping_sub(self.head) as usize)?.item.as_ref()
     }
 
-    /// Counts a retransmit request. Returns the item and its requests so far.
+    /// Counts a retransmit request. Returns the item and the number of its requests so far, or `None` if it is missing.
     pub(crate) fn get_for_retransmit(&mut self, seq: u32) -> Option<(&Item, u32)> {
         let slot = self.slots.get_mut(seq.wrapping_sub(self.head) as usize)?;
-        slot.requests = slot.requests.saturating_add(1);
-        slot.item.as_ref().map(|item| (item, slot.requests))
+        slot.retransmit_requests = slot.retransmit_requests.saturating_add(1);
+        slot.item.as_ref().map(|item| (item, slot.retransmit_requests))
     }
 
     /// Adds an item. Returns false if its number is not covered or already taken.
@@ -70,15 +71,16 @@ impl SortQueue {
         }
     }
 
-    /// Counts that an item is missing. Returns the count.
+    /// Counts a visit of the token at which this item is missing. Returns the count, or 0 if `seq` is not covered.
     pub(crate) fn record_missing(&mut self, seq: u32) -> u32 {
         self.slot(seq).map_or(0, |slot| {
-            slot.missed += 1;
-            slot.missed
+            slot.missing_count += 1;
+            slot.missing_count
         })
     }
 
-    /// Removes all items up to `seq` and passes their frames to `recycle`.
+    /// Removes all items up to and including `seq`, and passes their frames to `recycle`. Does nothing if `seq` is not
+    /// covered.
     pub(crate) fn release(&mut self, seq: u32, mut recycle: impl FnMut(Bytes)) {
         let count = seq.wrapping_sub(self.head).wrapping_add(1);
         if count > SPAN {
@@ -92,14 +94,15 @@ impl SortQueue {
         self.head = seq.wrapping_add(1);
     }
 
-    /// Returns the highest sequence number of an item.
+    /// Returns the highest sequence number of an item, or `None` if there are no items.
     pub(crate) fn last(&self) -> Option<u32> {
         let index = self.slots.iter().rposition(|slot| slot.item.is_some())?;
         Some(self.head.wrapping_add(index as u32))
     }
 
+    /// Returns the slot for `seq`, and grows the queue up to it. Returns `None` if `seq` is not covered.
     fn slot(&mut self, seq: u32) -> Option<&mut Slot> {
-        if !self.spans(seq) {
+        if !self.covers(seq) {
             return None;
         }
         let index = seq.wrapping_sub(self.head) as usize;
@@ -149,6 +152,6 @@ mod tests {
 
     #[test]
     fn order_is_kept_when_numbers_wrap() {
-        assert!(before(u32::MAX, 0) && !before(0, u32::MAX) && !before(5, 5) && before(4, 5));
+        assert!(is_before(u32::MAX, 0) && !is_before(0, u32::MAX) && !is_before(5, 5) && is_before(4, 5));
     }
 }

@@ -105,7 +105,8 @@ impl Default for SrpStats {
 }
 
 impl SrpStats {
-    pub(crate) fn token_received(&mut self, now: Nanos) {
+    /// Starts the record of a new visit of the token. Only the last [`TOKENS`] visits are kept.
+    pub(crate) fn record_token_received(&mut self, now: Nanos) {
         self.latest = (self.latest + 1) % TOKENS;
         if self.latest == self.earliest {
             self.earliest = (self.earliest + 1) % TOKENS;
@@ -113,7 +114,8 @@ impl SrpStats {
         self.visits[self.latest] = Visit { received: (now / MILLIS) as u32, sent: 0, backlog: 0 };
     }
 
-    pub(crate) fn token_sent(&mut self, now: Nanos) {
+    /// Records when the current visit of the token ended.
+    pub(crate) fn record_token_sent(&mut self, now: Nanos) {
         self.visits[self.latest].sent = (now / MILLIS) as u32;
     }
 
@@ -123,7 +125,7 @@ impl SrpStats {
     }
 
     /// Returns the milliseconds since the token arrived.
-    pub(crate) fn since_token(&self, now: Nanos) -> u32 {
+    pub(crate) fn millis_since_token(&self, now: Nanos) -> u32 {
         ((now / MILLIS) as u32).wrapping_sub(self.visits[self.latest].received)
     }
 
@@ -153,7 +155,7 @@ impl SrpStats {
             self.avg_token_workload = average(workload);
             self.avg_backlog_calc = average(backlog);
         }
-        self.time_since_token_last_received = u64::from(self.since_token(now));
+        self.time_since_token_last_received = u64::from(self.millis_since_token(now));
         let suspect = self.continuous_gather > MAX_NO_CONT_GATHER;
         self.firewall_enabled_or_nic_failure = u8::from(suspect);
         suspect

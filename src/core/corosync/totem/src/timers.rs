@@ -50,6 +50,7 @@ impl Timers {
         Timers([Nanos::MAX; ALL.len()])
     }
 
+    /// Sets a timer to expire at the time `at`. Moves it if it is armed already.
     pub(crate) fn arm(&mut self, timer: Timer, at: Nanos) {
         self.0[timer as usize] = at;
     }
@@ -58,7 +59,7 @@ impl Timers {
         self.0[timer as usize] = Nanos::MAX;
     }
 
-    pub(crate) fn armed(&self, timer: Timer) -> bool {
+    pub(crate) fn is_armed(&self, timer: Timer) -> bool {
         self.0[timer as usize] != Nanos::MAX
     }
 
@@ -68,7 +69,7 @@ impl Timers {
     }
 
     /// Disarms and returns the timer that expired first, or `None` if none has expired.
-    pub(crate) fn expired(&mut self, now: Nanos) -> Option<Timer> {
+    pub(crate) fn pop_expired(&mut self, now: Nanos) -> Option<Timer> {
         let timer = ALL.into_iter().min_by_key(|&timer| self.0[timer as usize])?;
         if self.0[timer as usize] > now {
             return None;
@@ -86,13 +87,13 @@ mod tests {
     fn timers_expire_in_order_and_once() {
         let mut timers = Timers::new();
         assert_eq!(timers.next(), None);
-        assert_eq!(timers.expired(u64::MAX - 1), None);
+        assert_eq!(timers.pop_expired(u64::MAX - 1), None);
         timers.arm(Timer::Join, 20);
         timers.arm(Timer::Consensus, 10);
         assert_eq!(timers.next(), Some(10));
-        assert_eq!(timers.expired(9), None);
-        assert_eq!(timers.expired(20), Some(Timer::Consensus));
-        assert_eq!(timers.expired(20), Some(Timer::Join));
-        assert_eq!(timers.expired(20), None);
+        assert_eq!(timers.pop_expired(9), None);
+        assert_eq!(timers.pop_expired(20), Some(Timer::Consensus));
+        assert_eq!(timers.pop_expired(20), Some(Timer::Join));
+        assert_eq!(timers.pop_expired(20), None);
     }
 }

@@ -90,7 +90,8 @@ impl Totem {
         self.srp.force_gather(now);
     }
 
-    /// Queues a message for all members, this one included.
+    /// Queues a message for all members, this one included. The message consists of the concatenated `parts`. Also
+    /// requests the release of a held token.
     pub fn multicast(
         &mut self,
         now: Nanos,
@@ -122,19 +123,19 @@ impl Totem {
         if !self.srp.sender.has_room_for(bytes) {
             return Err(Refused::TryAgain);
         }
-        let frames = self.srp.sender.frames(bytes);
+        let frames = self.srp.sender.frames_needed(bytes);
         self.reserved += frames;
         Ok(frames)
     }
 
-    /// Cancels a reservation of this many frames.
+    /// Cancels a reservation of this many frames. One frame always stays reserved.
     pub fn release(&mut self, frames: usize) {
         self.reserved = self.reserved.saturating_sub(frames).max(1);
     }
 
     /// Returns how full the outgoing queue is. Between the ranges of two levels, the last level stays.
     pub fn queue_level(&mut self) -> QueueLevel {
-        let free = self.srp.sender.available().saturating_sub(self.reserved);
+        let free = self.srp.sender.free_frames().saturating_sub(self.reserved);
         let used = 100 - free * 100 / self.srp.sender.queue_max();
         self.level = match used {
             75.. => QueueLevel::Critical,
@@ -177,12 +178,14 @@ impl Totem {
                 }
                 continue;
             }
-            if !self.srp.handle_local(now) {
+            if !self.srp.handle_local_frame(now) {
                 return None;
             }
         }
     }
 
+    /// Applies an event of the ring protocol, and returns the action for the host, if any. Unpacks a frame's messages
+    /// into `ready`, and returns only a warning if that fails.
     fn handle_event(&mut self, event: Event) -> Option<Action> {
         match event {
             Event::Frame(item) => {
@@ -214,7 +217,7 @@ impl Totem {
     /// Returns the length in bytes from which on messages are always refused (`totempg_size_limit`).
     fn size_limit(&self) -> usize {
         let sender = &self.srp.sender;
-        (sender.queue_max() - 3) * sender.frame_estimate()
+        (sender.queue_max() - 3) * sender.bytes_per_frame()
     }
 
     /// Returns the id of the current or the forming ring.
@@ -227,7 +230,8 @@ impl Totem {
         &self.srp.members
     }
 
-    /// Returns whether this node knows of another node (`totemsrp_nodestatus_get`).
+    /// Returns whether a node is a member or, during a gather, a known node, even a failed one
+    /// (`totemsrp_nodestatus_get`).
     pub fn reachable(&self, node: NodeId) -> bool {
         self.srp.procs.contains(&node)
     }
@@ -237,7 +241,7 @@ impl Totem {
         self.srp.state
     }
 
-    /// Returns the ring protocol's counters for changes.
+    /// Returns the ring protocol's counters, so that the caller can update them.
     pub fn srp_stats(&mut self) -> &mut SrpStats {
         &mut self.srp.stats
     }
@@ -249,7 +253,7 @@ impl Totem {
 
     /// Returns the packing layer's counters.
     pub fn pg_stats(&self) -> PgStats {
-        PgStats { msg_queue_avail: self.srp.sender.available() as u32, msg_reserved: self.reserved as u32 }
+        PgStats { msg_queue_avail: self.srp.sender.free_frames() as u32, msg_reserved: self.reserved as u32 }
     }
 
     /// Resets the ring protocol's counters.

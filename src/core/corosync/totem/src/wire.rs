@@ -302,30 +302,35 @@ pub fn parse(bytes: &[u8]) -> Result<Frame, BadFrame> {
     }
 }
 
+/// Parses a frame whose sender has the byte order `O`. `swapped` is whether that differs from this machine's.
 fn parse_in<O: ByteOrder + 'static>(bytes: &[u8], swapped: bool) -> Result<Frame, BadFrame> {
     let (header, _) = RawHeader::<O>::read_from_prefix(bytes).map_err(|_| BadFrame::NoHeader)?;
     if header.version != VERSION {
         return Err(BadFrame::Version(header.version));
     }
     let packet = match header.kind {
-        0 => Packet::Token(token::<O>(bytes)?),
-        1 => Packet::Mcast(mcast::<O>(bytes)?),
-        2 => merge_detect::<O>(bytes)?,
-        3 => Packet::Join(join::<O>(bytes)?),
-        4 => Packet::Commit(commit::<O>(bytes)?),
-        5 => hold_cancel::<O>(bytes)?,
+        0 => Packet::Token(parse_token::<O>(bytes)?),
+        1 => Packet::Mcast(parse_mcast::<O>(bytes)?),
+        2 => parse_merge_detect::<O>(bytes)?,
+        3 => Packet::Join(parse_join::<O>(bytes)?),
+        4 => Packet::Commit(parse_commit_token::<O>(bytes)?),
+        5 => parse_hold_cancel::<O>(bytes)?,
         other => return Err(BadFrame::Type(other)),
     };
     Ok(Frame { swapped, packet })
 }
 
-fn prefix<T: FromBytes + KnownLayout + Immutable>(bytes: &[u8], kind: &'static str) -> Result<(T, usize), BadFrame> {
+/// Returns the structure at the start of `bytes` and its length. `kind` names the frame's type in the error.
+fn read_struct<T: FromBytes + KnownLayout + Immutable>(
+    bytes: &[u8],
+    kind: &'static str,
+) -> Result<(T, usize), BadFrame> {
     let (raw, _) = T::read_from_prefix(bytes).map_err(|_| BadFrame::Short(kind))?;
     Ok((raw, size_of::<T>()))
 }
 
 /// Reads and converts `count` structures from the start of `bytes`.
-fn list<T: FromBytes + KnownLayout + Immutable, U>(
+fn read_list<T: FromBytes + KnownLayout + Immutable, U>(
     bytes: &[u8],
     count: usize,
     kind: &'static str,
@@ -339,94 +344,101 @@ fn list<T: FromBytes + KnownLayout + Immutable, U>(
         .collect())
 }
 
-fn bounded(count: u32, most: usize, kind: &'static str) -> Result<usize, BadFrame> {
+/// Returns `count`, or an error for the frame type `kind` if it is above `most`.
+fn check_count(count: u32, most: usize, kind: &'static str) -> Result<usize, BadFrame> {
     let count = count as usize;
     if count > most { Err(BadFrame::Count(kind)) } else { Ok(count) }
 }
 
-fn ring<O: ByteOrder>(raw: &RawRing<O>) -> RingId {
+fn decode_ring_id<O: ByteOrder>(raw: &RawRing<O>) -> RingId {
     RingId { representative: NodeId(raw.representative.get()), seq: raw.seq.get() }
 }
 
-fn node<O: ByteOrder>(raw: &U32<O>) -> NodeId {
+fn decode_node_id<O: ByteOrder>(raw: &U32<O>) -> NodeId {
     NodeId(raw.get())
 }
 
-fn mcast<O: ByteOrder>(bytes: &[u8]) -> Result<Mcast, BadFrame> {
-    let (raw, _) = prefix::<RawMcast<O>>(bytes, "mcast")?;
+/// Parses the header of a multicast. Does not check the contents after it.
+fn parse_mcast<O: ByteOrder>(bytes: &[u8]) -> Result<Mcast, BadFrame> {
+    let (raw, _) = read_struct::<RawMcast<O>>(bytes, "mcast")?;
     Ok(Mcast {
-        nodeid: node(&raw.header.nodeid),
-        from: node(&raw.from),
+        nodeid: decode_node_id(&raw.header.nodeid),
+        from: decode_node_id(&raw.from),
         encapsulated: raw.header.encapsulated == ENCAPSULATED,
         seq: raw.seq.get(),
         this_seqno: raw.this_seqno.get(),
-        ring: ring(&raw.ring),
+        ring: decode_ring_id(&raw.ring),
         guarantee: raw.guarantee.get(),
     })
 }
 
-fn token<O: ByteOrder>(bytes: &[u8]) -> Result<Token, BadFrame> {
+/// Parses a regular token. Refuses more than [`RETRANSMIT_ENTRIES_MAX`] retransmit requests.
+fn parse_token<O: ByteOrder>(bytes: &[u8]) -> Result<Token, BadFrame> {
     const KIND: &str = "orf_token";
-    let (raw, end) = prefix::<RawToken<O>>(bytes, KIND)?;
-    let count = bounded(raw.entries.get(), RETRANSMIT_ENTRIES_MAX, KIND)?;
+    let (raw, end) = read_struct::<RawToken<O>>(bytes, KIND)?;
+    let count = check_count(raw.entries.get(), RETRANSMIT_ENTRIES_MAX, KIND)?;
     Ok(Token {
         seq: raw.seq.get(),
         token_seq: raw.token_seq.get(),
         aru: raw.aru.get(),
-        aru_addr: node(&raw.aru_addr),
-        ring: ring(&raw.ring),
+        aru_addr: decode_node_id(&raw.aru_addr),
+        ring: decode_ring_id(&raw.ring),
         backlog: raw.backlog.get(),
         fcc: raw.fcc.get(),
         retrans_flg: raw.retrans_flg.get() != 0,
-        retransmit: list(&bytes[end..], count, KIND, |item: &RawRetransmit<O>| Retransmit {
-            ring: ring(&item.ring),
+        retransmit: read_list(&bytes[end..], count, KIND, |item: &RawRetransmit<O>| Retransmit {
+            ring: decode_ring_id(&item.ring),
             seq: item.seq.get(),
         })?,
     })
 }
 
-fn merge_detect<O: ByteOrder>(bytes: &[u8]) -> Result<Packet, BadFrame> {
-    let (raw, _) = prefix::<RawMergeDetect<O>>(bytes, "memb_merge_detect")?;
-    Ok(Packet::MergeDetect { from: node(&raw.from), ring: ring(&raw.ring) })
+/// Parses a merge detect message. Fails only if it is too short.
+fn parse_merge_detect<O: ByteOrder>(bytes: &[u8]) -> Result<Packet, BadFrame> {
+    let (raw, _) = read_struct::<RawMergeDetect<O>>(bytes, "memb_merge_detect")?;
+    Ok(Packet::MergeDetect { from: decode_node_id(&raw.from), ring: decode_ring_id(&raw.ring) })
 }
 
-fn hold_cancel<O: ByteOrder>(bytes: &[u8]) -> Result<Packet, BadFrame> {
-    let (raw, _) = prefix::<RawHoldCancel<O>>(bytes, "token_hold_cancel")?;
-    Ok(Packet::HoldCancel { ring: ring(&raw.ring) })
+/// Parses a token hold cancel message. Fails only if it is too short.
+fn parse_hold_cancel<O: ByteOrder>(bytes: &[u8]) -> Result<Packet, BadFrame> {
+    let (raw, _) = read_struct::<RawHoldCancel<O>>(bytes, "token_hold_cancel")?;
+    Ok(Packet::HoldCancel { ring: decode_ring_id(&raw.ring) })
 }
 
-fn join<O: ByteOrder>(bytes: &[u8]) -> Result<Join, BadFrame> {
+/// Parses a join or leave message. Refuses lists of more than [`PROCESSOR_COUNT_MAX`] nodes.
+fn parse_join<O: ByteOrder>(bytes: &[u8]) -> Result<Join, BadFrame> {
     const KIND: &str = "memb_join";
-    let (raw, end) = prefix::<RawJoin<O>>(bytes, KIND)?;
-    let procs = bounded(raw.proc_entries.get(), PROCESSOR_COUNT_MAX, KIND)?;
-    let failed = bounded(raw.failed_entries.get(), PROCESSOR_COUNT_MAX, KIND)?;
-    let mut nodes = list(&bytes[end..], procs + failed, KIND, |id: &U32<O>| node(id))?;
+    let (raw, end) = read_struct::<RawJoin<O>>(bytes, KIND)?;
+    let procs = check_count(raw.proc_entries.get(), PROCESSOR_COUNT_MAX, KIND)?;
+    let failed = check_count(raw.failed_entries.get(), PROCESSOR_COUNT_MAX, KIND)?;
+    let mut nodes = read_list(&bytes[end..], procs + failed, KIND, |id: &U32<O>| decode_node_id(id))?;
     let failed = nodes.split_off(procs);
     Ok(Join {
-        nodeid: node(&raw.header.nodeid),
-        from: node(&raw.from),
+        nodeid: decode_node_id(&raw.header.nodeid),
+        from: decode_node_id(&raw.from),
         procs: nodes,
         failed,
         ring_seq: raw.ring_seq.get(),
     })
 }
 
-fn commit<O: ByteOrder>(bytes: &[u8]) -> Result<CommitToken, BadFrame> {
+/// Parses a commit token. Refuses more than [`PROCESSOR_COUNT_MAX`] members, and a `memb_index` above their number.
+fn parse_commit_token<O: ByteOrder>(bytes: &[u8]) -> Result<CommitToken, BadFrame> {
     const KIND: &str = "memb_commit_token";
-    let (raw, end) = prefix::<RawCommit<O>>(bytes, KIND)?;
-    let count = bounded(raw.entries.get(), PROCESSOR_COUNT_MAX, KIND)?;
-    let memb_index = bounded(raw.memb_index.get(), count, KIND)?;
-    let members = list(&bytes[end..], count, KIND, |id: &U32<O>| node(id))?;
+    let (raw, end) = read_struct::<RawCommit<O>>(bytes, KIND)?;
+    let count = check_count(raw.entries.get(), PROCESSOR_COUNT_MAX, KIND)?;
+    let memb_index = check_count(raw.memb_index.get(), count, KIND)?;
+    let members = read_list(&bytes[end..], count, KIND, |id: &U32<O>| decode_node_id(id))?;
     let entries = &bytes[end + count * size_of::<U32<O>>()..];
-    let entries = list(entries, count, KIND, |entry: &RawCommitEntry<O>| CommitEntry {
-        ring: ring(&entry.ring),
+    let entries = read_list(entries, count, KIND, |entry: &RawCommitEntry<O>| CommitEntry {
+        ring: decode_ring_id(&entry.ring),
         aru: entry.aru.get(),
         high_delivered: entry.high_delivered.get(),
         received: entry.received_flg.get() != 0,
     })?;
     Ok(CommitToken {
         token_seq: raw.token_seq.get(),
-        ring: ring(&raw.ring),
+        ring: decode_ring_id(&raw.ring),
         retrans_flg: raw.retrans_flg.get(),
         memb_index,
         members,
@@ -434,6 +446,7 @@ fn commit<O: ByteOrder>(bytes: &[u8]) -> Result<CommitToken, BadFrame> {
     })
 }
 
+/// Returns the header that all frames start with. `nodeid` is the sender, and `target` is 0 for all nodes.
 fn raw_header<O: ByteOrder>(kind: Kind, encapsulated: u8, nodeid: NodeId, target: NodeId) -> RawHeader<O> {
     RawHeader {
         magic: MAGIC.into(),
@@ -445,7 +458,7 @@ fn raw_header<O: ByteOrder>(kind: Kind, encapsulated: u8, nodeid: NodeId, target
     }
 }
 
-fn raw_ring<O: ByteOrder>(ring: RingId) -> RawRing<O> {
+fn encode_ring_id<O: ByteOrder>(ring: RingId) -> RawRing<O> {
     RawRing { representative: ring.representative.0.into(), seq: ring.seq.into() }
 }
 
@@ -461,7 +474,7 @@ pub fn mcast_header(mcast: &Mcast) -> [u8; MCAST_HEADER] {
         from: mcast.from.0.into(),
         seq: mcast.seq.into(),
         this_seqno: mcast.this_seqno.into(),
-        ring: raw_ring(mcast.ring),
+        ring: encode_ring_id(mcast.ring),
         node_id: 0.into(),
         guarantee: mcast.guarantee.into(),
     })
@@ -475,7 +488,7 @@ pub fn put_token(out: &mut Vec<u8>, me: NodeId, target: NodeId, token: &Token) {
         token_seq: token.token_seq.into(),
         aru: token.aru.into(),
         aru_addr: token.aru_addr.0.into(),
-        ring: raw_ring(token.ring),
+        ring: encode_ring_id(token.ring),
         backlog: token.backlog.into(),
         fcc: token.fcc.into(),
         retrans_flg: u32::from(token.retrans_flg).into(),
@@ -483,7 +496,7 @@ pub fn put_token(out: &mut Vec<u8>, me: NodeId, target: NodeId, token: &Token) {
     };
     out.extend_from_slice(raw.as_bytes());
     for item in &token.retransmit {
-        let raw = RawRetransmit::<NativeEndian> { ring: raw_ring(item.ring), seq: item.seq.into() };
+        let raw = RawRetransmit::<NativeEndian> { ring: encode_ring_id(item.ring), seq: item.seq.into() };
         out.extend_from_slice(raw.as_bytes());
     }
 }
@@ -508,7 +521,7 @@ pub fn put_commit(out: &mut Vec<u8>, me: NodeId, target: NodeId, token: &CommitT
     let raw = RawCommit::<NativeEndian> {
         header: raw_header(Kind::CommitToken, 0, me, target),
         token_seq: token.token_seq.into(),
-        ring: raw_ring(token.ring),
+        ring: encode_ring_id(token.ring),
         retrans_flg: token.retrans_flg.into(),
         memb_index: (token.memb_index as u32).into(),
         entries: (token.members.len() as u32).into(),
@@ -519,7 +532,7 @@ pub fn put_commit(out: &mut Vec<u8>, me: NodeId, target: NodeId, token: &CommitT
     }
     for entry in &token.entries {
         let raw = RawCommitEntry::<NativeEndian> {
-            ring: raw_ring(entry.ring),
+            ring: encode_ring_id(entry.ring),
             aru: entry.aru.into(),
             high_delivered: entry.high_delivered.into(),
             received_flg: u32::from(entry.received).into(),
@@ -531,13 +544,13 @@ pub fn put_commit(out: &mut Vec<u8>, me: NodeId, target: NodeId, token: &CommitT
 /// Appends a merge detect message.
 pub fn put_merge_detect(out: &mut Vec<u8>, me: NodeId, ring: RingId) {
     let header = raw_header(Kind::MergeDetect, 0, me, NodeId(0));
-    let raw = RawMergeDetect::<NativeEndian> { header, from: me.0.into(), ring: raw_ring(ring) };
+    let raw = RawMergeDetect::<NativeEndian> { header, from: me.0.into(), ring: encode_ring_id(ring) };
     out.extend_from_slice(raw.as_bytes());
 }
 
 /// Appends a token hold cancel message.
 pub fn put_hold_cancel(out: &mut Vec<u8>, me: NodeId, ring: RingId) {
     let header = raw_header(Kind::HoldCancel, 0, me, NodeId(0));
-    let raw = RawHoldCancel::<NativeEndian> { header, ring: raw_ring(ring) };
+    let raw = RawHoldCancel::<NativeEndian> { header, ring: encode_ring_id(ring) };
     out.extend_from_slice(raw.as_bytes());
 }

@@ -2,7 +2,7 @@
 //!
 //! At start, a conflict is an error. At run time, it is logged, and a conflicting quorum device is disabled.
 
-use crate::state::{LAST_MAN_STANDING_WINDOW, LOG, QDEVICE_SYNC_TIMEOUT, QDEVICE_TIMEOUT, Votequorum, put};
+use crate::state::{LAST_MAN_STANDING_WINDOW, LOG, QDEVICE_SYNC_TIMEOUT, QDEVICE_TIMEOUT, Votequorum, set_key};
 use crate::votes::TieBreaker;
 use crate::wire::exec::flags;
 use core_icmap::Map;
@@ -31,12 +31,15 @@ struct Nodelist {
     expected: u32,
 }
 
+/// The configured quorum device.
 #[derive(Clone, Copy, Debug)]
 struct Device {
     /// The device's votes, if configured.
     votes: Option<u32>,
 }
 
+/// Counts the nodes and their votes in the nodelist; the default is one vote. Returns `None` if the local node's
+/// position in it is not set.
 fn read_nodelist(map: &Map) -> Option<Nodelist> {
     let local_position = map.u32("nodelist.local_node_pos")?;
     let mut nodelist = Nodelist::default();
@@ -59,7 +62,7 @@ fn read_nodelist(map: &Map) -> Option<Nodelist> {
 }
 
 /// Returns the node ids up to the first invalid one. Parses numbers like `strtol`.
-fn node_ids(text: &str) -> Vec<NodeId> {
+fn parse_node_ids(text: &str) -> Vec<NodeId> {
     let mut ids = Vec::new();
     let mut rest = text.as_bytes();
     while ids.len() < PROCESSOR_COUNT_MAX {
@@ -75,8 +78,10 @@ fn node_ids(text: &str) -> Vec<NodeId> {
     ids
 }
 
+/// Parses `auto_tie_breaker_node`: "lowest", "highest" or a list of node ids. Returns [`TieBreaker::None`] for other
+/// text.
 fn parse_tie_breaker(text: &str) -> TieBreaker {
-    match (text, node_ids(text)) {
+    match (text, parse_node_ids(text)) {
         ("lowest", _) => TieBreaker::Lowest,
         ("highest", _) => TieBreaker::Highest,
         (_, ids) if ids.is_empty() => TieBreaker::None,
@@ -84,12 +89,15 @@ fn parse_tie_breaker(text: &str) -> TieBreaker {
     }
 }
 
+/// Returns whether a key has the type `u8` and is not 0.
 fn is_set(map: &Map, key: &str) -> bool {
     map.u8(key).is_some_and(|value| value != 0)
 }
 
 impl Votequorum {
-    /// Reads the configuration. At start, `runtime` is false.
+    /// Reads, checks and applies the votes and settings. At start, `runtime` is false, and fatal conflicts return an
+    /// error. At run time, conflicts are logged; only that of the tie breaker with `last_man_standing` returns an
+    /// error.
     pub(crate) fn read_config(&mut self, host: &mut dyn Host, runtime: bool) -> Result<(), String> {
         log!(host, LOG, Debug, "Reading configuration (runtime: {})", u8::from(runtime));
         if runtime {
@@ -129,6 +137,8 @@ impl Votequorum {
         Ok(())
     }
 
+    /// Reads the quorum device's timeouts and votes, and permits its operation. Returns `None` if no model is
+    /// configured.
     fn read_device(&mut self, host: &mut dyn Host) -> Option<Device> {
         let map = host.map();
         map.text("quorum.device.model").filter(|model| !model.is_empty())?;
@@ -139,6 +149,8 @@ impl Votequorum {
         Some(Device { votes })
     }
 
+    /// Handles the conflict of `two_node` with a quorum device, which is an error at start. At run time, disables
+    /// `two_node` if the device is registered, else the device.
     fn resolve_two_node_and_device(&mut self, host: &mut dyn Host, runtime: bool) -> Result<(), String> {
         let reason = "configuration error: two_node and quorum device cannot be configured at the same time!";
         if !runtime {
@@ -169,10 +181,12 @@ impl Votequorum {
         let text = map.text("quorum.auto_tie_breaker_node").map(str::to_owned);
         self.read_tie_breaker(host, enabled, text.as_deref());
         if self.settings.ev_tracking {
-            self.load_barrier(host);
+            self.load_ev_tracking_barrier(host);
         }
     }
 
+    /// Sets the tie breaker from `auto_tie_breaker` (`enabled`) and `auto_tie_breaker_node` (`text`). The default is
+    /// the lowest node. Invalid text disables it, with a warning.
     fn read_tie_breaker(&mut self, host: &mut dyn Host, enabled: bool, text: Option<&str>) {
         self.settings.tie_breaker = match (enabled, text) {
             (true, None) => TieBreaker::Lowest,
@@ -196,7 +210,8 @@ impl Votequorum {
         self.settings.configured_tie_breaker = self.settings.tie_breaker.clone();
     }
 
-    fn load_barrier(&mut self, host: &mut dyn Host) {
+    /// Loads the highest number of votes ever expected from the state directory, or 0, and writes it back.
+    fn load_ev_tracking_barrier(&mut self, host: &mut dyn Host) {
         let stored = self.state_directory.load(BARRIER_FILE);
         let barrier = stored.and_then(|bytes| Some(u32::from_ne_bytes(*bytes.first_chunk()?))).unwrap_or(0);
         self.set_ev_tracking_barrier(host, barrier);
@@ -205,7 +220,7 @@ impl Votequorum {
     /// Stores the highest number of votes ever expected, so that it survives restarts.
     pub(crate) fn set_ev_tracking_barrier(&mut self, host: &mut dyn Host, barrier: u32) {
         self.ev_tracking_barrier = barrier;
-        put(host, "runtime.votequorum.ev_tracking_barrier", barrier);
+        set_key(host, "runtime.votequorum.ev_tracking_barrier", barrier);
         if let Err(reason) = self.state_directory.save(BARRIER_FILE, &barrier.to_ne_bytes()) {
             log!(host, "MAIN", Error, "Couldn't write {BARRIER_FILE} in the state directory: {reason}");
             log!(host, LOG, Warning, "Unable to update ev_tracking_barrier on disk data!!!");
@@ -213,7 +228,8 @@ impl Votequorum {
     }
 
     /// Disables features that conflict with the tie breaker. It excludes two_node. With an odd number of votes it needs
-    /// wait_for_all: else a partition without the tie breaking node could have quorum after a restart.
+    /// wait_for_all: else a partition without the tie breaking node could have quorum after a restart. Without that,
+    /// disables the tie breaker, or returns an error if `last_man_standing` is set.
     fn check_tie_breaker(&mut self, host: &mut dyn Host, nodelist_votes: u32) -> Result<(), String> {
         if self.settings.tie_breaker == TieBreaker::None {
             return Ok(());
@@ -223,7 +239,7 @@ impl Votequorum {
                 "two_node and auto_tie_breaker are both specified but are not compatible.",
                 "two_node has been disabled, please fix your corosync.conf",
             ];
-            critical(host, &lines);
+            log_critical(host, &lines);
             self.settings.two_node = false;
         }
         if nodelist_votes.is_multiple_of(2) || self.settings.wait_for_all {
@@ -237,7 +253,7 @@ impl Votequorum {
                 "enable wait_for_all (mandatory for ATB in odd-numbered clusters).",
                 "Due to this ambiguity, corosync will fail to start. Please fix your corosync.conf",
             ];
-            critical(host, &lines);
+            log_critical(host, &lines);
             let reason = "configuration error: auto_tie_breaker & last_man_standing not available in odd sized cluster";
             return Err(reason.into());
         }
@@ -246,13 +262,15 @@ impl Votequorum {
             "wait_for_all needs to be set for this configuration but it is missing",
             "Therefore auto_tie_breaker has been disabled. Please fix your corosync.conf",
         ];
-        critical(host, &lines);
+        log_critical(host, &lines);
         self.settings.tie_breaker = TieBreaker::None;
         self.publish_tie_breaker(host);
         Ok(())
     }
 
-    /// Checks the quorum device for conflicts with other settings. Returns its votes, or `None` if they are unknown.
+    /// Checks the quorum device for conflicts, which are an error at start and disable the device at run time. Returns
+    /// its votes, or `None` if they are unknown. The default is one less than the number of nodes, and is added to the
+    /// expected votes of `nodelist`.
     fn check_device(
         &mut self,
         host: &mut dyn Host,
@@ -296,6 +314,8 @@ impl Votequorum {
         }
     }
 
+    /// Sets the local node's votes and expected votes, and the device's votes if known. `expected` overrides the
+    /// nodelist's sum unless it is 0. With expected votes tracking, the stored barrier replaces `expected`.
     fn apply_votes(&mut self, host: &mut dyn Host, nodelist: Option<Nodelist>, expected: u32, device: Option<u32>) {
         let expected = if self.settings.ev_tracking { self.ev_tracking_barrier } else { expected };
         let local = self.nodes.local_node_mut();
@@ -311,24 +331,27 @@ impl Votequorum {
         }
     }
 
+    /// Publishes `ev_barrier` and `two_node` in the map. At start, begins to wait for all nodes if `wait_for_all` is
+    /// on. Ends the wait if it only came from `two_node`, which is now off.
     fn publish_config(&mut self, host: &mut dyn Host, runtime: bool) {
         self.set_ev_barrier(host, self.nodes.local_node().expected_votes);
-        put(host, "runtime.votequorum.two_node", u8::from(self.settings.two_node));
+        set_key(host, "runtime.votequorum.two_node", u8::from(self.settings.two_node));
         if self.settings.wait_for_all {
             if !runtime {
-                self.set_waiting(host, true);
+                self.set_wait_for_all_status(host, true);
             }
-        } else if self.settings.wait_for_all_follows && self.waiting {
-            self.set_waiting(host, false);
+        } else if self.settings.wait_for_all_follows && self.is_waiting_for_all {
+            self.set_wait_for_all_status(host, false);
         }
     }
 
+    /// Writes the tie breaker's type to `runtime.votequorum.atb_type`.
     fn publish_tie_breaker(&mut self, host: &mut dyn Host) {
-        put(host, "runtime.votequorum.atb_type", self.settings.tie_breaker.number());
+        set_key(host, "runtime.votequorum.atb_type", self.settings.tie_breaker.number());
     }
 }
 
-fn critical(host: &mut dyn Host, lines: &[&str]) {
+fn log_critical(host: &mut dyn Host, lines: &[&str]) {
     for line in lines {
         log!(host, LOG, Critical, "{line}");
     }
@@ -348,7 +371,7 @@ mod tests {
         for bad in ["", "0 1", "Lowest", "x", "99999999999999999999"] {
             assert_eq!(parse_tie_breaker(bad), TieBreaker::None, "{bad}");
         }
-        assert_eq!(node_ids(&"7 ".repeat(1000)).len(), PROCESSOR_COUNT_MAX);
+        assert_eq!(parse_node_ids(&"7 ".repeat(1000)).len(), PROCESSOR_COUNT_MAX);
     }
 
     #[test]

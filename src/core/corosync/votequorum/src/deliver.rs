@@ -10,10 +10,12 @@ use core_service::{Guarantee, Host, log};
 use core_types::{CsError, NodeId};
 use zerocopy::{FromBytes, IntoBytes};
 
+/// Multicasts a message in agreed order. Returns `TryAgain` if totem has no room.
 fn multicast(host: &mut dyn Host, id: u16, body: &[u8]) -> Result<(), CsError> {
     host.multicast(id, Guarantee::Agreed, &[body])
 }
 
+/// Multicasts the votes, expected votes and flags of a node or of the quorum device.
 pub(crate) fn send_nodeinfo(host: &mut dyn Host, node: &Node) -> Result<(), CsError> {
     let Node { id, votes, expected_votes, flags, .. } = *node;
     multicast(host, exec::NODEINFO, Nodeinfo { nodeid: id.0, votes, expected_votes, flags }.as_bytes())
@@ -24,18 +26,20 @@ pub(crate) fn send_reconfigure(host: &mut dyn Host, param: u8, node: NodeId, val
     multicast(host, exec::RECONFIGURE, Reconfigure::new(node.0, param, value).as_bytes())
 }
 
+/// Multicasts that the quorum device is registered or unregistered. Returns `InvalidParam` if the name is too long.
 pub(crate) fn send_qdevice_reg(host: &mut dyn Host, operation: u32, name: &[u8]) -> Result<(), CsError> {
     let name = name_field(name).ok_or(CsError::InvalidParam)?;
     multicast(host, exec::QDEVICE_REG, QdeviceReg::new(operation, name).as_bytes())
 }
 
+/// Multicasts the quorum device's new name. Returns `InvalidParam` if a name is too long.
 pub(crate) fn send_qdevice_rename(host: &mut dyn Host, old: &[u8], new: &[u8]) -> Result<(), CsError> {
     let (old, new) = name_field(old).zip(name_field(new)).ok_or(CsError::InvalidParam)?;
     multicast(host, exec::QDEVICE_RECONFIGURE, QdeviceReconfigure::new(old, new).as_bytes())
 }
 
 /// Returns a message's structure, or `None` if the message is too short.
-fn read<T: FromBytes>(body: &[u8]) -> Option<T> {
+fn parse_message<T: FromBytes>(body: &[u8]) -> Option<T> {
     T::read_from_prefix(body).ok().map(|(message, _)| message)
 }
 
@@ -44,22 +48,22 @@ impl Votequorum {
     pub(crate) fn handle_message(&mut self, host: &mut dyn Host, id: u16, body: &[u8], from: NodeId, swapped: bool) {
         match id {
             exec::NODEINFO => {
-                if let Some(info) = read::<Nodeinfo>(body) {
+                if let Some(info) = parse_message::<Nodeinfo>(body) {
                     self.handle_nodeinfo(host, if swapped { info.swapped() } else { info }, from);
                 }
             }
             exec::RECONFIGURE => {
-                if let Some(change) = read::<Reconfigure>(body) {
+                if let Some(change) = parse_message::<Reconfigure>(body) {
                     self.handle_reconfigure(host, if swapped { change.swapped() } else { change }, from);
                 }
             }
             exec::QDEVICE_REG => {
-                if let Some(reg) = read::<QdeviceReg>(body) {
+                if let Some(reg) = parse_message::<QdeviceReg>(body) {
                     self.handle_qdevice_reg(host, if swapped { reg.swapped() } else { reg }, from);
                 }
             }
             exec::QDEVICE_RECONFIGURE => {
-                let names = read::<QdeviceReconfigure>(body);
+                let names = parse_message::<QdeviceReconfigure>(body);
                 if let Some((old, new)) = names.as_ref().and_then(|it| field_name(&it.old).zip(field_name(&it.new))) {
                     self.handle_qdevice_rename(host, old, new, from);
                 }
@@ -68,6 +72,9 @@ impl Votequorum {
         }
     }
 
+    /// Stores the votes and flags of a node or the votes of the quorum device, and recalculates quorum if needed. An
+    /// inquorate node adopts a quorate sender's expected votes. A quorate sender that does not wait also ends
+    /// `wait_for_all`.
     fn handle_nodeinfo(&mut self, host: &mut dyn Host, info: Nodeinfo, from: NodeId) {
         let Nodeinfo { nodeid, votes, expected_votes, flags } = info;
         log!(host, LOG, Debug, "got nodeinfo message from cluster node {from}");
@@ -107,10 +114,11 @@ impl Votequorum {
         }
         let now = self.nodes.get(id).copied().unwrap_or(now);
         if self.settings.wait_for_all && !now.has(flags::WFASTATUS) && now.has(flags::QUORATE) {
-            self.set_waiting(host, false);
+            self.set_wait_for_all_status(host, false);
         }
     }
 
+    /// Applies new expected votes, a node's new votes, or the cancellation of `wait_for_all`, and recalculates quorum.
     fn handle_reconfigure(&mut self, host: &mut dyn Host, change: Reconfigure, from: NodeId) {
         let Reconfigure { nodeid, value, .. } = change;
         log!(host, LOG, Debug, "got reconfigure message from cluster node {from} for {nodeid}");
@@ -132,7 +140,7 @@ impl Votequorum {
                 self.recalculate(host, decrease);
             }
             param::CANCEL_WAIT_FOR_ALL => {
-                self.set_waiting(host, false);
+                self.set_wait_for_all_status(host, false);
                 log!(host, LOG, Info, "wait_for_all_status reset by user on node {nodeid}.");
                 self.recalculate(host, RecalculateOptions::default());
             }

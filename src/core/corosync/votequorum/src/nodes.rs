@@ -35,6 +35,7 @@ pub struct Node {
 }
 
 impl Node {
+    /// Returns a node without votes and flags.
     pub(crate) fn new(id: NodeId, state: NodeState) -> Node {
         Node { id, state, votes: 0, expected_votes: 0, flags: 0 }
     }
@@ -44,7 +45,8 @@ impl Node {
         self.flags & wanted == wanted
     }
 
-    pub(crate) fn set(&mut self, flags: u32, on: bool) {
+    /// Sets or clears these flags, and keeps the others.
+    pub(crate) fn set_flags(&mut self, flags: u32, on: bool) {
         if on {
             self.flags |= flags;
         } else {
@@ -53,7 +55,7 @@ impl Node {
     }
 
     /// Returns the quorum device's votes if this node's device casts them now.
-    pub(crate) fn casts(&self, qdevice_votes: u32) -> Option<u32> {
+    pub(crate) fn cast_qdevice_votes(&self, qdevice_votes: u32) -> Option<u32> {
         self.has(flags::QDEVICE_CAST_VOTE).then_some(qdevice_votes)
     }
 }

@@ -16,12 +16,14 @@ impl Votequorum {
         }
     }
 
+    /// Sends the ring's id and members to every tracking client.
     pub(crate) fn notify_nodelist(&self, host: &mut dyn Host) {
         for (&conn, &context) in &self.trackers {
             self.send_nodelist(host, conn, context);
         }
     }
 
+    /// Sends the local node's expected votes to every tracking client.
     pub(crate) fn notify_expected_votes(&self, host: &mut dyn Host) {
         log!(host, LOG, Debug, "Sending expected votes callback");
         for (&conn, &context) in &self.trackers {
@@ -30,6 +32,7 @@ impl Votequorum {
         }
     }
 
+    /// Sends a client an event with quorum and all nodes' states. A registered quorum device is listed as node 0.
     pub(crate) fn send_quorum(&self, host: &mut dyn Host, conn: ConnId, context: u64) {
         log!(host, LOG, Debug, "Sending quorum callback, quorate = {}", u8::from(self.quorate));
         let mut nodes = self.nodes.listed();
@@ -41,6 +44,7 @@ impl Votequorum {
         host.event(conn, &[event.as_bytes(), nodes.as_bytes()]);
     }
 
+    /// Sends a client an event with the ring's id and members. `context` is the value that the client chose.
     pub(crate) fn send_nodelist(&self, host: &mut dyn Host, conn: ConnId, context: u64) {
         log!(host, LOG, Debug, "Sending nodelist callback. ring_id = {}", self.ring);
         let nodes: Vec<u32> = self.members.iter().map(|node| node.0).collect();

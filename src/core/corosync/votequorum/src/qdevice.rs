@@ -2,8 +2,8 @@
 
 use crate::deliver::{send_qdevice_reg, send_qdevice_rename};
 use crate::recalculate::RecalculateOptions;
-use crate::requests::reply;
-use crate::state::{LOG, Votequorum, put};
+use crate::requests::send_status;
+use crate::state::{LOG, Votequorum, set_key};
 use crate::wire::exec::{QdeviceReg, REGISTER, UNREGISTER, flags};
 use crate::wire::ipc::{MasterWinsRequest, PollRequest, UpdateRequest};
 use crate::wire::{NameField, field_name};
@@ -12,18 +12,21 @@ use core_types::{ConnId, CsError, MILLIS, Nanos, NodeId};
 use std::fmt::Display;
 
 /// All flags that describe a node's quorum device.
-const ALL: u32 =
+const QDEVICE_FLAGS: u32 =
     flags::QDEVICE_REGISTERED | flags::QDEVICE_ALIVE | flags::QDEVICE_CAST_VOTE | flags::QDEVICE_MASTER_WINS;
 
-/// The quorum device's poll has timed out.
+/// The timer that expires if the quorum device does not poll in time.
 pub(crate) const TIMER_QDEVICE: u32 = 0;
-fn text(name: &[u8]) -> impl Display + '_ {
+
+/// Returns a device's name for the log, with invalid UTF-8 replaced.
+fn display_name(name: &[u8]) -> impl Display + '_ {
     String::from_utf8_lossy(name)
 }
 
 // Requests from the local device
 impl Votequorum {
-    /// Registers a device. Returns `None` if the client gets its reply later, when the registration is delivered.
+    /// Multicasts a device's registration. Returns the error for the client, or `None` if the client gets its reply
+    /// later, when the registration is delivered.
     pub(crate) fn qdevice_register(&mut self, host: &mut dyn Host, conn: ConnId, name: &NameField) -> Option<CsError> {
         if !self.qdevice.can_operate {
             let line =
@@ -44,7 +47,8 @@ impl Votequorum {
         None
     }
 
-    /// Handles a second registration. Only the same name is accepted.
+    /// Handles a registration while a device is registered. Returns `Exist` for another name, and `Access` if the
+    /// configuration disables the device.
     pub(crate) fn qdevice_reregister(&mut self, host: &mut dyn Host, name: &NameField) -> Result<(), CsError> {
         if !self.qdevice.can_operate {
             return Err(CsError::Access);
@@ -57,17 +61,19 @@ impl Votequorum {
                 LOG,
                 Warning,
                 "{line} (new: {} old: {}) is trying to re-register!",
-                text(new),
-                text(&self.qdevice.name)
+                display_name(new),
+                display_name(&self.qdevice.name)
             );
             CsError::Exist
         })
     }
 
+    /// Returns whether a quorum device is registered on the local node.
     pub(crate) fn has_qdevice(&self) -> bool {
         self.nodes.local_node().has(flags::QDEVICE_REGISTERED)
     }
 
+    /// Returns `NotExist` if no device is registered here, and `InvalidParam` if it has another name.
     fn check_registered(&self, name: &NameField) -> Result<(), CsError> {
         if !self.has_qdevice() {
             return Err(CsError::NotExist);
@@ -75,13 +81,15 @@ impl Votequorum {
         self.qdevice.check_name(name)
     }
 
+    /// Unregisters the local device: stops its timeout, clears its flags, and multicasts the change. Fails only if no
+    /// device of this name is registered.
     pub(crate) fn qdevice_unregister(&mut self, host: &mut dyn Host, name: &NameField) -> Result<(), CsError> {
         self.check_registered(name)?;
-        if self.qdevice.watched {
+        if self.qdevice.is_timer_armed {
             host.disarm(TIMER_QDEVICE);
-            (self.qdevice.watched, self.qdevice.awaited) = (false, false);
+            (self.qdevice.is_timer_armed, self.qdevice.is_poll_awaited) = (false, false);
         }
-        self.nodes.local_node_mut().set(ALL, false);
+        self.nodes.local_node_mut().set_flags(QDEVICE_FLAGS, false);
         self.send_local_node(host);
         let name = self.qdevice.name.clone();
         if send_qdevice_reg(host, UNREGISTER, &name).is_err() {
@@ -90,6 +98,8 @@ impl Votequorum {
         Ok(())
     }
 
+    /// Multicasts a new name for the registered device, which applies on delivery. If totem has no room, only logs a
+    /// warning.
     pub(crate) fn qdevice_update(&mut self, host: &mut dyn Host, request: &UpdateRequest) -> Result<(), CsError> {
         self.check_registered(&request.old)?;
         let new = field_name(&request.new).ok_or(CsError::InvalidParam)?;
@@ -100,6 +110,8 @@ impl Votequorum {
         Ok(())
     }
 
+    /// Handles a device's poll: marks it as alive, stores whether it casts its vote, and restarts its timeout.
+    /// Multicasts changed flags, and ends a sync's wait. Returns `MessageError` if the poll names another ring.
     pub(crate) fn qdevice_poll(&mut self, host: &mut dyn Host, request: &PollRequest) -> Result<(), CsError> {
         if !self.qdevice.can_operate {
             return Err(CsError::Access);
@@ -122,16 +134,18 @@ impl Votequorum {
         self.qdevice.check_name(&request.name)?;
         let local = self.nodes.local_node_mut();
         let before = local.flags;
-        local.set(flags::QDEVICE_ALIVE, true);
-        local.set(flags::QDEVICE_CAST_VOTE, request.cast_vote != 0);
+        local.set_flags(flags::QDEVICE_ALIVE, true);
+        local.set_flags(flags::QDEVICE_CAST_VOTE, request.cast_vote != 0);
         if local.flags != before {
             self.send_local_node(host);
         }
-        self.watch_qdevice(host, self.settings.qdevice_timeout);
-        self.qdevice.awaited = false;
+        self.arm_qdevice_timeout(host, self.settings.qdevice_timeout);
+        self.qdevice.is_poll_awaited = false;
         Ok(())
     }
 
+    /// Sets whether the registered device's vote alone makes a partition quorate, and multicasts a change. Returns
+    /// `Access` if the configuration disables the device.
     pub(crate) fn qdevice_master_wins(
         &mut self,
         host: &mut dyn Host,
@@ -143,57 +157,63 @@ impl Votequorum {
         self.check_registered(&request.name)?;
         let local = self.nodes.local_node_mut();
         let before = local.flags;
-        local.set(flags::QDEVICE_MASTER_WINS, request.allow != 0);
+        local.set_flags(flags::QDEVICE_MASTER_WINS, request.allow != 0);
         if local.flags != before {
             self.send_local_node(host);
         }
         // Like the reference, keep the lowest byte only.
         let allow = request.allow as u8;
         self.qdevice.master_wins = allow != 0;
-        put(host, "runtime.votequorum.qdevice_master_wins", allow);
+        set_key(host, "runtime.votequorum.qdevice_master_wins", allow);
         Ok(())
     }
 }
 
 // Messages between nodes, and timeouts
 impl Votequorum {
+    /// Permits or forbids the device's operation, and publishes that as `qdevice_can_operate`.
     pub(crate) fn allow_qdevice(&mut self, host: &mut dyn Host, allow: bool) {
         self.qdevice.can_operate = allow;
-        put(host, "runtime.votequorum.qdevice_can_operate", u8::from(allow));
+        set_key(host, "runtime.votequorum.qdevice_can_operate", u8::from(allow));
     }
 
-    fn watch_qdevice(&mut self, host: &mut dyn Host, timeout: u32) {
+    /// Restarts the time in which the device must poll. `timeout` is in milliseconds.
+    fn arm_qdevice_timeout(&mut self, host: &mut dyn Host, timeout: u32) {
         host.arm(TIMER_QDEVICE, Nanos::from(timeout) * MILLIS);
-        self.qdevice.watched = true;
+        self.qdevice.is_timer_armed = true;
     }
 
-    /// Makes the sync wait until a live device has polled for the new ring.
-    pub(crate) fn await_poll(&mut self, host: &mut dyn Host) {
-        self.qdevice.awaited = self.nodes.local_node().has(flags::QDEVICE_REGISTERED | flags::QDEVICE_ALIVE);
-        if self.qdevice.awaited {
+    /// Makes the sync wait until a live device has polled for the new ring. The wait ends after `sync_timeout` at the
+    /// latest.
+    pub(crate) fn start_waiting_for_poll(&mut self, host: &mut dyn Host) {
+        self.qdevice.is_poll_awaited = self.nodes.local_node().has(flags::QDEVICE_REGISTERED | flags::QDEVICE_ALIVE);
+        if self.qdevice.is_poll_awaited {
             let timeout = self.settings.qdevice_sync_timeout;
-            self.watch_qdevice(host, timeout);
-            let name = text(&self.qdevice.name);
+            self.arm_qdevice_timeout(host, timeout);
+            let name = display_name(&self.qdevice.name);
             log!(host, LOG, Info, "waiting for quorum device {name} poll (but maximum for {timeout} ms)");
         }
     }
 
-    pub(crate) fn awaits_poll(&self) -> bool {
-        self.has_qdevice() && self.qdevice.awaited
+    /// Returns whether the sync must still wait for the registered device's poll.
+    pub(crate) fn is_waiting_for_poll(&self) -> bool {
+        self.has_qdevice() && self.qdevice.is_poll_awaited
     }
 
+    /// Multicasts the device's name as a registration, so that new members learn it. Does nothing if no name is known.
     pub(crate) fn announce_qdevice(&self, host: &mut dyn Host) -> Result<(), CsError> {
         if self.qdevice.name.is_empty() { Ok(()) } else { send_qdevice_reg(host, REGISTER, &self.qdevice.name) }
     }
 
-    pub(crate) fn qdevice_timed_out(&mut self, host: &mut dyn Host) {
-        if !self.nodes.local_node().has(flags::QDEVICE_ALIVE) || !self.qdevice.watched {
+    /// Marks a device that did not poll in time as not alive and not voting, and multicasts that. Ends a sync's wait.
+    pub(crate) fn handle_qdevice_timeout(&mut self, host: &mut dyn Host) {
+        if !self.nodes.local_node().has(flags::QDEVICE_ALIVE) || !self.qdevice.is_timer_armed {
             return;
         }
-        self.nodes.local_node_mut().set(flags::QDEVICE_ALIVE | flags::QDEVICE_CAST_VOTE, false);
-        log!(host, LOG, Info, "lost contact with quorum device {}", text(&self.qdevice.name));
+        self.nodes.local_node_mut().set_flags(flags::QDEVICE_ALIVE | flags::QDEVICE_CAST_VOTE, false);
+        log!(host, LOG, Info, "lost contact with quorum device {}", display_name(&self.qdevice.name));
         self.send_local_node(host);
-        (self.qdevice.watched, self.qdevice.awaited) = (false, false);
+        (self.qdevice.is_timer_armed, self.qdevice.is_poll_awaited) = (false, false);
     }
 
     /// Handles a node's number of votes for the device. A quorate node's number is used if this node is not quorate.
@@ -209,19 +229,22 @@ impl Votequorum {
         }
     }
 
+    /// Applies a delivered rename if `old` is the device's current name.
     pub(crate) fn handle_qdevice_rename(&mut self, host: &mut dyn Host, old: &[u8], new: &[u8], from: NodeId) {
         let line = "Received qdevice name change req from node";
-        log!(host, LOG, Debug, "{line} {from} [from: {} to: {}]", text(old), text(new));
+        log!(host, LOG, Debug, "{line} {from} [from: {} to: {}]", display_name(old), display_name(new));
         if old == self.qdevice.name {
             log!(host, LOG, Debug, "Allowing qdevice rename");
             self.qdevice.name = new.to_vec();
         }
     }
 
+    /// Handles a delivered registration: completes the local one, or records another node's device name if none is
+    /// known. After an unregistration, forgets the name once no member has a registered device.
     pub(crate) fn handle_qdevice_reg(&mut self, host: &mut dyn Host, reg: QdeviceReg, from: NodeId) {
         let Some(name) = field_name(&reg.name) else { return };
         let line = "Received qdevice op";
-        log!(host, LOG, Debug, "{line} {} req from node {from} [{}]", reg.operation, text(name));
+        log!(host, LOG, Debug, "{line} {} req from node {from} [{}]", reg.operation, display_name(name));
         match reg.operation {
             REGISTER if from == host.nodeid() => self.complete_registration(host, name),
             REGISTER if self.qdevice.name.is_empty() => {
@@ -250,7 +273,7 @@ impl Votequorum {
         }
         let same = self.qdevice.name == name;
         if same {
-            self.nodes.local_node_mut().set(flags::QDEVICE_REGISTERED, true);
+            self.nodes.local_node_mut().set_flags(flags::QDEVICE_REGISTERED, true);
             self.send_qdevice(host);
             self.send_local_node(host);
         } else {
@@ -260,10 +283,10 @@ impl Votequorum {
                 LOG,
                 Warning,
                 "{line} (new: {} old: {}) is trying to register!",
-                text(name),
-                text(&self.qdevice.name)
+                display_name(name),
+                display_name(&self.qdevice.name)
             );
         }
-        reply(host, conn, if same { Ok(()) } else { Err(CsError::Exist) });
+        send_status(host, conn, if same { Ok(()) } else { Err(CsError::Exist) });
     }
 }

@@ -15,34 +15,35 @@ use zerocopy::{FromBytes, FromZeros, IntoBytes};
 /// The length of a request with one number, in bytes. Senders may omit the padding.
 const NUMBER_END: usize = 20;
 
-pub(crate) fn reply(host: &mut dyn Host, conn: ConnId, result: Result<(), CsError>) {
+/// Sends a reply that contains only a result.
+pub(crate) fn send_status(host: &mut dyn Host, conn: ConnId, result: Result<(), CsError>) {
     let header = ResponseHeader::new(response::STATUS, size_of::<ResponseHeader>(), CsError::code(result));
     host.respond(conn, &[header.as_bytes()]);
 }
 
 /// Returns a request's structure, or `InvalidParam` if the message is too short.
-fn read<T: FromBytes>(message: &[u8]) -> Result<T, CsError> {
+fn parse_request<T: FromBytes>(message: &[u8]) -> Result<T, CsError> {
     T::read_from_prefix(message).map(|(request, _)| request).map_err(|_| CsError::InvalidParam)
 }
 
-/// Returns the number after a request's header.
-fn number(message: &[u8]) -> Result<u32, CsError> {
-    read(message.get(NUMBER_END - 4..NUMBER_END).unwrap_or_default())
+/// Returns the number after a request's header, or `InvalidParam` if the message is too short.
+fn parse_number(message: &[u8]) -> Result<u32, CsError> {
+    parse_request(message.get(NUMBER_END - 4..NUMBER_END).unwrap_or_default())
 }
 
 impl Votequorum {
     /// Handles a request and sends the reply. A quorum device's registration gets its reply once it is delivered.
-    pub(crate) fn handle(&mut self, host: &mut dyn Host, conn: ConnId, id: u32, message: &[u8]) {
+    pub(crate) fn handle_request(&mut self, host: &mut dyn Host, conn: ConnId, id: u32, message: &[u8]) {
         let result = match id {
-            request::GET_INFO => match number(message) {
-                Ok(node) => return self.get_info(host, conn, node),
+            request::GET_INFO => match parse_number(message) {
+                Ok(node) => return self.handle_get_info(host, conn, node),
                 Err(error) => Err(error),
             },
-            request::SET_EXPECTED => number(message).and_then(|votes| self.set_expected(host, votes)),
-            request::SET_VOTES => read(message).and_then(|request| self.set_votes(host, request)),
-            request::TRACK_START => read(message).and_then(|request| self.track_start(host, conn, request)),
+            request::SET_EXPECTED => parse_number(message).and_then(|votes| self.set_expected(host, votes)),
+            request::SET_VOTES => parse_request(message).and_then(|request| self.set_votes(host, request)),
+            request::TRACK_START => parse_request(message).and_then(|request| self.track_start(host, conn, request)),
             request::TRACK_STOP => self.trackers.remove(&conn).map(drop).ok_or(CsError::NotExist),
-            request::QDEVICE_REGISTER => match read::<NameRequest>(message) {
+            request::QDEVICE_REGISTER => match parse_request::<NameRequest>(message) {
                 Ok(request) if self.has_qdevice() => self.qdevice_reregister(host, &request.name),
                 Ok(request) => match self.qdevice_register(host, conn, &request.name) {
                     None => return,
@@ -51,28 +52,33 @@ impl Votequorum {
                 Err(error) => Err(error),
             },
             request::QDEVICE_UNREGISTER => {
-                read::<NameRequest>(message).and_then(|request| self.qdevice_unregister(host, &request.name))
+                parse_request::<NameRequest>(message).and_then(|request| self.qdevice_unregister(host, &request.name))
             }
-            request::QDEVICE_UPDATE => read(message).and_then(|request| self.qdevice_update(host, &request)),
-            request::QDEVICE_POLL => read(message).and_then(|request| self.qdevice_poll(host, &request)),
-            request::QDEVICE_MASTER_WINS => read(message).and_then(|request| self.qdevice_master_wins(host, &request)),
+            request::QDEVICE_UPDATE => parse_request(message).and_then(|request| self.qdevice_update(host, &request)),
+            request::QDEVICE_POLL => parse_request(message).and_then(|request| self.qdevice_poll(host, &request)),
+            request::QDEVICE_MASTER_WINS => {
+                parse_request(message).and_then(|request| self.qdevice_master_wins(host, &request))
+            }
             _ => Err(CsError::InvalidParam),
         };
-        reply(host, conn, result);
+        send_status(host, conn, result);
     }
 
-    fn get_info(&mut self, host: &mut dyn Host, conn: ConnId, node: u32) {
+    /// Replies with a node's votes and the state of quorum, or with `NotExist` for an unknown node. Node 0 is the local
+    /// one.
+    fn handle_get_info(&mut self, host: &mut dyn Host, conn: ConnId, node: u32) {
         log!(host, LOG, Debug, "got getinfo request on {} for node {node}", conn.0);
         let id = if node == QDEVICE_NODEID { host.nodeid() } else { NodeId(node) };
         let found = self.nodes.get(id);
         let error = CsError::code(found.map(drop).ok_or(CsError::NotExist));
-        let mut info = found.map_or_else(InfoReply::new_zeroed, |node| self.info(node));
+        let mut info = found.map_or_else(InfoReply::new_zeroed, |node| self.build_info_reply(node));
         info.header = ResponseHeader::new(response::GET_INFO, size_of::<InfoReply>(), error);
         host.respond(conn, &[info.as_bytes()]);
         log!(host, LOG, Debug, "getinfo response error: {error}");
     }
 
-    fn info(&self, node: &Node) -> InfoReply {
+    /// Returns the reply to `GET_INFO` for a node, with a header of zeros.
+    fn build_info_reply(&self, node: &Node) -> InfoReply {
         let device = self.qdevice.node.votes;
         let mut info = InfoReply::new_zeroed();
         info.nodeid = node.id.0;
@@ -80,7 +86,7 @@ impl Votequorum {
         info.votes = node.votes;
         info.expected_votes = node.expected_votes;
         info.highest_expected = self.nodes.highest_expected();
-        info.total_votes = self.nodes.votes().wrapping_add(node.casts(device).unwrap_or(0));
+        info.total_votes = self.nodes.votes().wrapping_add(node.cast_qdevice_votes(device).unwrap_or(0));
         info.quorum = self.needed.into();
         info.flags = self.info_flags(node);
         info.qdevice_votes = device;
@@ -88,6 +94,8 @@ impl Votequorum {
         info
     }
 
+    /// Returns the `VOTEQUORUM_INFO_*` flags: the local settings and quorum state, and the state of the device of
+    /// `node`.
     fn info_flags(&self, node: &Node) -> u32 {
         let all = [
             (self.settings.two_node, info::TWONODE),
@@ -118,6 +126,8 @@ impl Votequorum {
             .map_err(|_| CsError::NoResources)
     }
 
+    /// Sets a node's votes and multicasts the change. Returns `NameNotFound` for an unknown node. Returns
+    /// `InvalidParam` if the needed votes would exceed the present ones or be below half of them.
     fn set_votes(&mut self, host: &mut dyn Host, request: SetVotesRequest) -> Result<(), CsError> {
         let id = NodeId(request.nodeid);
         let node = self.node_mut(id).ok_or(CsError::NameNotFound)?;
@@ -133,6 +143,8 @@ impl Votequorum {
         send_reconfigure(host, param::NODE_VOTES, id, request.votes).map_err(|_| CsError::NoResources)
     }
 
+    /// Sends the current state, subscribes the client to changes, or both, as its flags request. Returns `Exist` if the
+    /// client is subscribed already, after it has sent the state.
     fn track_start(&mut self, host: &mut dyn Host, conn: ConnId, request: TrackRequest) -> Result<(), CsError> {
         if request.flags & (track::CURRENT | track::CHANGES) != 0 {
             log!(host, LOG, Debug, "sending initial status to {}", conn.0);

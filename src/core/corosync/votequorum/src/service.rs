@@ -5,7 +5,7 @@ use crate::deliver;
 use crate::nodes::Nodes;
 use crate::qdevice::TIMER_QDEVICE;
 use crate::recalculate::RecalculateOptions;
-use crate::state::{LOG, PendingMulticasts, Votequorum, log_flags, put};
+use crate::state::{LOG, PendingMulticasts, Votequorum, log_flags, set_key};
 use crate::votes::{self, TieBreaker};
 use crate::wire::exec::{self, flags, param};
 use core_icmap::{Change, Value};
@@ -13,9 +13,9 @@ use core_service::{FlowControl, Host, Service, SyncStep, log};
 use core_types::mar::RequestHeader;
 use core_types::{ConnId, MILLIS, Nanos, NodeId, RingId, ServiceId};
 
-/// The ring did not change during last_man_standing_window.
+/// The timer that expires if the ring did not change during `last_man_standing_window`.
 const TIMER_LAST_MAN: u32 = 1;
-/// Pending multicasts can be tried again.
+/// The timer for the next attempt to send pending multicasts.
 const TIMER_RETRY: u32 = 2;
 /// The pause before another attempt when totem's queue is full.
 const RETRY_DELAY: Nanos = 10 * MILLIS;
@@ -24,9 +24,11 @@ const RELOADING: &str = "config.totemconfig_reload_in_progress";
 const CANCEL: &str = "quorum.cancel_wait_for_all";
 
 impl Votequorum {
+    /// Reads the configuration, calculates quorum for this node alone, and multicasts its state. Makes the fixed
+    /// settings read-only. The error is a fatal conflict in the configuration.
     fn initialize(&mut self, host: &mut dyn Host) -> Result<(), String> {
         self.nodes = Nodes::new(host.nodeid());
-        put(host, "runtime.votequorum.this_node_id", self.nodes.local_node().id.0);
+        set_key(host, "runtime.votequorum.this_node_id", self.nodes.local_node().id.0);
         let local = self.nodes.local_node_mut();
         local.votes = 1;
         local.flags = flags::FIRST;
@@ -45,12 +47,14 @@ impl Votequorum {
         self.send_pending(host);
     }
 
-    /// Multicasts the quorum device's votes, also with retries.
+    /// Multicasts the quorum device's votes. Retries later if totem's queue is full.
     pub(crate) fn send_qdevice(&mut self, host: &mut dyn Host) {
         self.pending.qdevice = true;
         self.send_pending(host);
     }
 
+    /// Multicasts the states of the local node and the device that are marked as pending. Arms a retry if totem has no
+    /// room.
     fn send_pending(&mut self, host: &mut dyn Host) {
         if self.pending.local {
             log_flags(host, self.nodes.local_node().flags);
@@ -77,7 +81,7 @@ impl Votequorum {
 
     /// Starts last_man_standing_window if nodes left and the partition still has quorum or may get it from the tie
     /// breaker.
-    fn watch_last_man(&mut self, host: &mut dyn Host, members: usize, some_left: bool) {
+    fn arm_last_man_if_needed(&mut self, host: &mut dyn Host, members: usize, some_left: bool) {
         let needed = usize::from(self.needed);
         let breaks = || {
             self.settings.tie_breaker != TieBreaker::None
@@ -88,6 +92,7 @@ impl Votequorum {
         }
     }
 
+    /// Starts `last_man_standing_window` anew. When it ends, a quorate partition lowers its expected votes.
     fn arm_last_man(&self, host: &mut dyn Host) {
         let window = Nanos::from(self.settings.last_man_standing_window) * MILLIS;
         host.arm(TIMER_LAST_MAN, window);
@@ -102,7 +107,9 @@ impl Votequorum {
         host.disarm(TIMER_LAST_MAN);
     }
 
-    fn refresh(&mut self, host: &mut dyn Host) {
+    /// Reads the configuration from the map again, and multicasts the states of the local node and the device. Makes
+    /// all nodes apply changed votes and expected votes.
+    fn reload_config(&mut self, host: &mut dyn Host) {
         let local = *self.nodes.local_node();
         // Conflicts are logged. A conflict that prevents a start also returns an error.
         let _ignored = self.read_config(host, true); // the running settings stay in use
@@ -122,17 +129,18 @@ impl Votequorum {
 
     /// Reads the configuration after a change. Like the reference, uses a deleted key's old value until the next
     /// change.
-    fn refresh_before_deletion(&mut self, host: &mut dyn Host, change: &Change) {
+    fn reload_config_after_change(&mut self, host: &mut dyn Host, change: &Change) {
         if change.new.is_some() {
-            return self.refresh(host);
+            return self.reload_config(host);
         }
         let now = host.map().replace_quietly(&change.key, change.old.clone());
-        self.refresh(host);
+        self.reload_config(host);
         host.map().replace_quietly(&change.key, now);
     }
 
+    /// Resets `quorum.cancel_wait_for_all`, and multicasts that all members stop waiting for all nodes.
     fn cancel_wait_for_all(&mut self, host: &mut dyn Host) {
-        put(host, CANCEL, 0u8);
+        set_key(host, CANCEL, 0u8);
         if deliver::send_reconfigure(host, param::CANCEL_WAIT_FOR_ALL, self.nodes.local_node().id, 0).is_err() {
             log!(host, LOG, Error, "Failed to send Cancel WFA message to other nodes");
         }
@@ -164,13 +172,13 @@ impl Service for Votequorum {
 
     fn stop(&mut self, host: &mut dyn Host) {
         if self.settings.allow_downscale {
-            self.nodes.local_node_mut().set(flags::LEAVING, true);
+            self.nodes.local_node_mut().set_flags(flags::LEAVING, true);
             self.send_local_node(host);
         }
     }
 
     fn request(&mut self, host: &mut dyn Host, conn: ConnId, id: u32, message: &[u8]) {
-        self.handle(host, conn, id, message);
+        self.handle_request(host, conn, id, message);
     }
 
     fn disconnected(&mut self, _host: &mut dyn Host, conn: ConnId) {
@@ -191,15 +199,15 @@ impl Service for Votequorum {
         self.syncing = true;
         self.sync_sent = false;
         if members.len() > 1 {
-            self.nodes.local_node_mut().set(flags::FIRST, false);
+            self.nodes.local_node_mut().set_flags(flags::FIRST, false);
         }
         let some_left = self.mark_dead(members);
         if self.settings.last_man_standing {
-            self.watch_last_man(host, members.len(), some_left);
+            self.arm_last_man_if_needed(host, members.len(), some_left);
         }
         self.previous = std::mem::replace(&mut self.members, members.to_vec());
         self.ring = ring;
-        self.await_poll(host);
+        self.start_waiting_for_poll(host);
     }
 
     fn sync_process(&mut self, host: &mut dyn Host) -> SyncStep {
@@ -212,7 +220,7 @@ impl Service for Votequorum {
             self.notify_nodelist(host);
             self.sync_sent = true;
         }
-        if self.awaits_poll() { SyncStep::Again } else { SyncStep::Done }
+        if self.is_waiting_for_poll() { SyncStep::Again } else { SyncStep::Done }
     }
 
     fn sync_activate(&mut self, host: &mut dyn Host) {
@@ -223,7 +231,7 @@ impl Service for Votequorum {
 
     fn timer(&mut self, host: &mut dyn Host, key: u32) {
         match key {
-            TIMER_QDEVICE => self.qdevice_timed_out(host),
+            TIMER_QDEVICE => self.handle_qdevice_timeout(host),
             // The members are unknown until the sync ends. Nodes that sent nothing yet must not count as gone.
             TIMER_LAST_MAN if self.syncing => self.arm_last_man(host),
             TIMER_LAST_MAN if self.quorate => {
@@ -242,13 +250,13 @@ impl Service for Votequorum {
             self.reloading = is_on(&change.new);
             let failed = matches!(host.map().get("config.reload_status"), Some(Value::I32(status)) if *status != 1);
             if !self.reloading && change.new.is_some() && !failed {
-                self.refresh(host);
+                self.reload_config(host);
             }
         } else if self.reloading {
         } else if key == CANCEL && is_on(&change.new) {
             self.cancel_wait_for_all(host);
         } else if key.starts_with("nodelist.") || key.starts_with("quorum.") {
-            self.refresh_before_deletion(host, change);
+            self.reload_config_after_change(host, change);
         }
     }
 }

@@ -30,15 +30,19 @@ pub struct Votequorum {
     pub(crate) needed: u8,
     pub(crate) quorate: bool,
     /// Whether quorum must wait for all nodes (`wait_for_all_status`).
-    pub(crate) waiting: bool,
+    pub(crate) is_waiting_for_all: bool,
+    /// The number below which `allow_downscale` does not lower the expected votes.
     pub(crate) ev_barrier: u32,
+    /// The highest number of votes ever expected, for `expected_votes_tracking`.
     pub(crate) ev_tracking_barrier: u32,
     /// The lowest and the highest member when the partition last had a majority.
     pub(crate) extremes: Option<(NodeId, NodeId)>,
     pub(crate) members: Vec<NodeId>,
+    /// The members of the previous ring.
     pub(crate) previous: Vec<NodeId>,
     pub(crate) ring: RingId,
     pub(crate) syncing: bool,
+    /// Whether this node has multicast its state in the current sync.
     pub(crate) sync_sent: bool,
     pub(crate) reloading: bool,
     pub(crate) pending: PendingMulticasts,
@@ -56,7 +60,7 @@ impl Votequorum {
             qdevice: Qdevice::default(),
             needed: 0,
             quorate: false,
-            waiting: false,
+            is_waiting_for_all: false,
             ev_barrier: 0,
             ev_tracking_barrier: 0,
             extremes: None,
@@ -114,6 +118,7 @@ pub(crate) struct PendingMulticasts {
     pub(crate) qdevice: bool,
 }
 
+/// The quorum device as the local node knows it.
 #[derive(Debug)]
 pub(crate) struct Qdevice {
     /// The device's votes. Other fields of the node are not used.
@@ -126,9 +131,9 @@ pub(crate) struct Qdevice {
     /// The client whose registration was multicast but not delivered yet.
     pub(crate) registering: Option<ConnId>,
     /// Whether the device must poll before a timer expires.
-    pub(crate) watched: bool,
+    pub(crate) is_timer_armed: bool,
     /// Whether the sync waits for the device's poll.
-    pub(crate) awaited: bool,
+    pub(crate) is_poll_awaited: bool,
 }
 
 impl Default for Qdevice {
@@ -139,22 +144,25 @@ impl Default for Qdevice {
             can_operate: true,
             master_wins: false,
             registering: None,
-            watched: false,
-            awaited: false,
+            is_timer_armed: false,
+            is_poll_awaited: false,
         }
     }
 }
 
 impl Qdevice {
+    /// Cancels the pending registration if it came from this connection.
     pub(crate) fn client_disconnected(&mut self, conn: ConnId) {
         self.registering = self.registering.filter(|&registering| registering != conn);
     }
 
+    /// Returns `InvalidParam` unless the field contains the device's name.
     pub(crate) fn check_name(&self, name: &NameField) -> Result<(), CsError> {
         if field_name(name) == Some(&self.name[..]) { Ok(()) } else { Err(CsError::InvalidParam) }
     }
 }
 
+/// Logs each of a node's flags as "Yes" or "No", at level debug.
 pub(crate) fn log_flags(host: &mut dyn Host, flags: u32) {
     let text = |flag| if flags & flag != 0 { "Yes" } else { "No" };
     log!(
@@ -174,7 +182,8 @@ pub(crate) fn log_flags(host: &mut dyn Host, flags: u32) {
     );
 }
 
-pub(crate) fn put(host: &mut dyn Host, key: &str, value: impl Into<Value>) {
+/// Sets a key in the map. Ignores a failure, except for an assertion in debug builds.
+pub(crate) fn set_key(host: &mut dyn Host, key: &str, value: impl Into<Value>) {
     let set: Result<(), CsError> = host.map().set(key, value);
     debug_assert!(set.is_ok(), "{key} is a valid name");
 }

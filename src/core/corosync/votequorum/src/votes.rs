@@ -41,7 +41,7 @@ pub struct Tally {
 
 /// Returns the votes and voters that count now. `qdevice_votes` is the quorum device's number of votes.
 pub fn tally(nodes: &Nodes, qdevice_votes: u32) -> Tally {
-    let cast = nodes.local_node().casts(qdevice_votes);
+    let cast = nodes.local_node().cast_qdevice_votes(qdevice_votes);
     let votes = nodes.votes().wrapping_add(cast.unwrap_or(0));
     Tally { votes, voters: nodes.members().count() as u32 + u32::from(cast.is_some()) }
 }

@@ -168,6 +168,7 @@ pub trait Decode: FromBytes + Immutable + KnownLayout + Sized {
     }
 }
 
+/// Converts each of the fields to the other byte order.
 fn swap(fields: &mut [&mut u32]) {
     for field in fields {
         **field = field.swap_bytes();

@@ -100,7 +100,7 @@ impl Sync {
         self.steps.clear();
         self.unsent = None;
         if self.phase == Phase::Process
-            && let Some(service) = self.service()
+            && let Some(service) = self.current_service()
         {
             self.steps.push_back(Step::Abort(service));
         }
@@ -127,7 +127,8 @@ impl Sync {
         });
     }
 
-    /// Handles a message of group `sync`.
+    /// Handles a member's list of services or its barrier message. Continues with the next service once all members
+    /// have sent theirs. Logs and drops invalid and outdated messages.
     pub fn deliver(&mut self, from: NodeId, message: &[u8], swapped: bool) {
         match Message::decode(message, swapped) {
             Some(Message::Services { ring, services }) if ring == self.ring && self.phase == Phase::Services => {
@@ -147,7 +148,7 @@ impl Sync {
                 if ring == self.ring && matches!(self.phase, Phase::Process | Phase::Barrier) =>
             {
                 if self.record_report(from) {
-                    self.commit();
+                    self.commit_service();
                 }
             }
             Some(Message::Services { .. }) => self.log("service build for old ring - discarding".to_owned()),
@@ -156,12 +157,13 @@ impl Sync {
         }
     }
 
-    /// Continues after the token was passed on ([`Step::AwaitToken`]).
+    /// Continues after the token was passed on ([`Step::AwaitToken`]): repeats a refused message, or else lets the
+    /// current service send its state.
     pub fn token(&mut self) {
         if let Some(message) = self.unsent.take() {
             self.steps.push_back(Step::Multicast(message));
         } else if self.phase == Phase::Process
-            && let Some(service) = self.service()
+            && let Some(service) = self.current_service()
         {
             self.steps.push_back(Step::Process(service));
         }
@@ -173,7 +175,8 @@ impl Sync {
         self.steps.push_back(Step::AwaitToken);
     }
 
-    /// Handles the result of [`Step::Process`].
+    /// Handles the result of [`Step::Process`]: multicasts the barrier message if the service is done, else waits for
+    /// the next token.
     pub fn processed(&mut self, step: SyncStep) {
         if self.phase != Phase::Process {
             return;
@@ -192,7 +195,8 @@ impl Sync {
         self.steps.pop_front()
     }
 
-    fn service(&self) -> Option<u16> {
+    /// Returns the number of the service that is being synced, or `None` after the last one.
+    fn current_service(&self) -> Option<u16> {
         self.services.get(self.current).copied()
     }
 
@@ -207,7 +211,7 @@ impl Sync {
     /// Starts the next service, or ends the sync if none is left.
     fn start_next_service(&mut self) {
         self.reported.clear();
-        if self.service().is_some() {
+        if self.current_service().is_some() {
             self.phase = Phase::Process;
             self.steps.push_back(Step::AwaitToken);
         } else {
@@ -217,8 +221,8 @@ impl Sync {
     }
 
     /// Activates the current service, which all members have finished, and starts the next one.
-    fn commit(&mut self) {
-        if let Some(service) = self.service() {
+    fn commit_service(&mut self) {
+        if let Some(service) = self.current_service() {
             let name = self.known.iter().find(|&&(id, _)| id == service).map(|&(_, name)| name.to_owned());
             let name = name.unwrap_or_else(|| format!("Unknown External Service (id = {service})"));
             self.log(format!("Committing synchronization for {name}"));
@@ -228,6 +232,7 @@ impl Sync {
         self.start_next_service();
     }
 
+    /// Queues a step that logs a line at level debug.
     fn log(&mut self, line: String) {
         self.steps.push_back(Step::Log(Level::Debug, line));
     }

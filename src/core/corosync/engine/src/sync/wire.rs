@@ -62,7 +62,8 @@ impl RawRing {
         RawRing { representative: ring.representative.0, seq: [half(0), half(4)], pad: 0 }
     }
 
-    fn get(&self, swapped: bool) -> RingId {
+    /// Returns the ring id. `swapped` is whether the sender has the other byte order.
+    fn ring_id(&self, swapped: bool) -> RingId {
         let [first, second] = self.seq.map(u32::to_ne_bytes);
         let mut seq = [0; 8];
         seq[..4].copy_from_slice(&first);
@@ -102,14 +103,14 @@ impl Message {
         match native(header.id) {
             BARRIER => {
                 let (raw, _) = RawBarrier::read_from_prefix(bytes).ok()?;
-                Some(Message::Barrier { ring: raw.ring.get(swapped) })
+                Some(Message::Barrier { ring: raw.ring.ring_id(swapped) })
             }
             SERVICES => {
                 let (raw, _) = RawServices::read_from_prefix(bytes).ok()?;
                 let entries = usize::try_from(native(raw.entries)).ok()?;
                 let services = raw.services.get(..entries)?;
                 let services: Result<Vec<u16>, _> = services.iter().map(|&id| u16::try_from(native(id))).collect();
-                Some(Message::Services { ring: raw.ring.get(swapped), services: services.ok()? })
+                Some(Message::Services { ring: raw.ring.ring_id(swapped), services: services.ok()? })
             }
             _ => None,
         }

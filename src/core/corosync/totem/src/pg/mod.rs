@@ -38,6 +38,7 @@ pub enum Group {
 }
 
 impl Group {
+    /// Returns the group's name on the wire.
     fn name(self) -> &'static [u8] {
         match self {
             Group::Services => b"a",
@@ -56,7 +57,7 @@ impl Group {
     }
 
     /// Returns a message's group and the offset of its contents. Returns `None` if it is invalid or for another group.
-    fn read(message: &[u8], swapped: bool) -> Option<(Group, usize)> {
+    fn parse_prefix(message: &[u8], swapped: bool) -> Option<(Group, usize)> {
         let short = |at: usize| {
             let value = u16::from_ne_bytes(message.get(at..at + 2)?.try_into().ok()?);
             Some(usize::from(if swapped { value.swap_bytes() } else { value }))
@@ -74,6 +75,7 @@ impl Group {
     }
 }
 
+/// Maximum length of the group prefix of a message that this node sends, in bytes.
 const PREFIX_MAX: usize = 8;
 
 #[cfg(test)]

@@ -23,7 +23,7 @@ const RESERVED_SLOTS: usize = 2;
 
 /// A frame that waits for the token.
 #[derive(Debug)]
-pub(crate) struct Waiting {
+pub(crate) struct QueuedFrame {
     /// The frame, in which the first [`MCAST_HEADER`] bytes are not written yet.
     pub(crate) frame: Bytes,
     /// The guarantee for its header.
@@ -41,9 +41,10 @@ pub enum Refused {
     TooBig,
 }
 
+/// The frames that wait for the token, and the open frame to which messages are still added.
 #[derive(Debug, Default)]
 struct SendQueue {
-    queue: VecDeque<Waiting>,
+    queue: VecDeque<QueuedFrame>,
     /// The frame that is being packed. Its blocks start at [`HEADROOM`].
     open: Option<Arc<Vec<u8>>>,
     lengths: Vec<u16>,
@@ -62,11 +63,14 @@ pub(crate) struct Sender {
 }
 
 impl Sender {
+    /// Returns empty queues of up to `queue_max` frames with `net_mtu` bytes of contents each. The sync queue is
+    /// selected.
     pub(crate) fn new(net_mtu: usize, queue_max: usize) -> Self {
         Sender { capacity: net_mtu - HEADER, queue_max, queues: Default::default(), syncing: true }
     }
 
-    /// Selects the queue for sync (from a configuration change to the sync's end), or the regular one.
+    /// Selects the queue for sync (from a configuration change to the sync's end), or the regular one. Closes the open
+    /// frame first. At the sync's end, its unsent frames move behind the regular ones.
     pub(crate) fn set_syncing(&mut self, syncing: bool) {
         if syncing == self.syncing {
             return;
@@ -84,13 +88,14 @@ impl Sender {
         self.queues[usize::from(self.syncing)].queue.len()
     }
 
+    /// Returns whether the selected queue has neither a waiting nor an open frame.
     pub(crate) fn is_idle(&self) -> bool {
         let send_queue = &self.queues[usize::from(self.syncing)];
         send_queue.queue.is_empty() && send_queue.open.is_none()
     }
 
     /// Returns the number of frames for which there is room (`totemsrp_avail`).
-    pub(crate) fn available(&self) -> usize {
+    pub(crate) fn free_frames(&self) -> usize {
         self.queue_max.saturating_sub(self.backlog() + RESERVED_SLOTS)
     }
 
@@ -99,21 +104,23 @@ impl Sender {
     }
 
     /// Returns an estimate of the bytes of messages that fit a frame.
-    pub(crate) fn frame_estimate(&self) -> usize {
+    pub(crate) fn bytes_per_frame(&self) -> usize {
         self.capacity - 16
     }
 
     /// Returns an estimate of the frames that this many bytes need.
-    pub(crate) fn frames(&self, bytes: usize) -> usize {
-        bytes / self.frame_estimate() + 1
+    pub(crate) fn frames_needed(&self, bytes: usize) -> usize {
+        bytes / self.bytes_per_frame() + 1
     }
 
     /// Returns whether there is room for a message of this many bytes.
     pub(crate) fn has_room_for(&self, bytes: usize) -> bool {
         let packed = self.queues[usize::from(self.syncing)].lengths.len();
-        self.available() >= self.frames(bytes + 2 * packed)
+        self.free_frames() >= self.frames_needed(bytes + 2 * packed)
     }
 
+    /// Adds the concatenated `parts` as one message to the selected queue, in fragments if necessary. Queues nothing if
+    /// it returns an error.
     pub(crate) fn push(
         &mut self,
         pool: &mut Pool,
@@ -131,27 +138,29 @@ impl Sender {
         }
         let capacity = self.capacity;
         let send_queue = self.send_queue();
-        send_queue.prepare(capacity, length + total, guarantee);
+        send_queue.close_if_full(capacity, length + total, guarantee);
         let mut message = MessageWriter { send_queue, pool, capacity, guarantee, length: 0, fragment: 1 };
         message.add(&prefix[..length]);
         for part in parts {
             message.add(part);
         }
-        message.end();
+        message.end_block();
         Ok(())
     }
 
-    /// Closes the open frame when the token arrives, so that it can be sent.
+    /// Closes the open frame when the token arrives, so that it can be sent. Does nothing if the queue is full.
     pub(crate) fn close_open_frame(&mut self) {
-        if self.available() > 0 {
+        if self.free_frames() > 0 {
             self.send_queue().close(0);
         }
     }
 
-    pub(crate) fn pop(&mut self) -> Option<Waiting> {
+    /// Removes and returns the selected queue's oldest frame. Never returns the open frame.
+    pub(crate) fn pop(&mut self) -> Option<QueuedFrame> {
         self.send_queue().queue.pop_front()
     }
 
+    /// Returns the selected queue: the sync queue during a sync, else the regular one.
     fn send_queue(&mut self) -> &mut SendQueue {
         &mut self.queues[usize::from(self.syncing)]
     }
@@ -159,13 +168,14 @@ impl Sender {
 
 impl SendQueue {
     /// Returns the length of the open frame's lengths and blocks, in bytes.
-    fn used(&self) -> usize {
+    fn open_frame_length(&self) -> usize {
         self.open.as_ref().map_or(0, |open| open.len() - HEADROOM + 2 * self.lengths.len())
     }
 
-    /// Closes the open frame if a message of `length` bytes should start a new one, because a fragment would save little.
-    fn prepare(&mut self, capacity: usize, length: usize, guarantee: Guarantee) {
-        let used = self.used();
+    /// Closes the open frame before a message of `length` bytes if it has [`PACKED_MAX`] messages. Also closes it if
+    /// the message does not fit and a fragment would save little.
+    fn close_if_full(&mut self, capacity: usize, length: usize, guarantee: Guarantee) {
+        let used = self.open_frame_length();
         let left = capacity.saturating_sub(used + 2);
         let whole_elsewhere = length + 2 <= capacity && 2 * used >= capacity;
         if self.lengths.len() == PACKED_MAX || (length > left && (whole_elsewhere || left < FRAGMENT_MIN)) {
@@ -173,6 +183,7 @@ impl SendQueue {
         }
     }
 
+    /// Queues the open frame like [`SendQueue::close_with`], with the guarantee "agreed".
     fn close(&mut self, fragmented: u8) {
         self.close_with(fragmented, Guarantee::Agreed);
     }
@@ -195,7 +206,7 @@ impl SendQueue {
         self.lengths.clear();
         self.continuation = fragmented;
         let frame = Bytes::from(open, lengths - HEADER - MCAST_HEADER);
-        self.queue.push_back(Waiting { frame, guarantee });
+        self.queue.push_back(QueuedFrame { frame, guarantee });
     }
 }
 
@@ -212,18 +223,19 @@ struct MessageWriter<'a> {
 }
 
 impl MessageWriter<'_> {
+    /// Appends bytes of the message to the open frame. Whenever that is full, queues it and continues in a new one.
     fn add(&mut self, mut bytes: &[u8]) {
         while !bytes.is_empty() {
-            let left = self.capacity.saturating_sub(self.send_queue.used() + 2);
+            let left = self.capacity.saturating_sub(self.send_queue.open_frame_length() + 2);
             if left == 0 {
-                self.end();
+                self.end_block();
                 self.send_queue.close_with(self.fragment, self.guarantee);
                 self.fragment = self.fragment.checked_add(1).unwrap_or(1);
                 continue;
             }
             let (now, later) = bytes.split_at(left.min(bytes.len()));
             let pool = &mut *self.pool;
-            let open = self.send_queue.open.get_or_insert_with(|| pool.take());
+            let open = self.send_queue.open.get_or_insert_with(|| pool.take_empty());
             if let Some(open) = Arc::get_mut(open) {
                 if open.is_empty() {
                     open.resize(HEADROOM, 0);
@@ -236,7 +248,7 @@ impl MessageWriter<'_> {
     }
 
     /// Stores the length of the block that was added to the open frame.
-    fn end(&mut self) {
+    fn end_block(&mut self) {
         self.send_queue.lengths.push(self.length as u16);
         self.length = 0;
     }

@@ -53,7 +53,8 @@ impl Assembler {
         }
     }
 
-    /// Unpacks a frame's contents and appends complete messages to `out`.
+    /// Unpacks a frame's contents and appends complete messages to `out`. Returns an error if the lengths do not match
+    /// the frame. Silently drops messages for unknown groups and those that lack a fragment.
     pub(crate) fn unpack(
         &mut self,
         from: NodeId,
@@ -68,6 +69,7 @@ impl Assembler {
         }
     }
 
+    /// Implements [`Assembler::unpack`] for the sender's byte order `O`.
     fn unpack_in<O: ByteOrder>(
         &mut self,
         from: NodeId,
@@ -85,7 +87,7 @@ impl Assembler {
             return Err(BadPacking);
         }
         let mut deliver = |message: Bytes| {
-            if let Some((group, start)) = Group::read(&message, swapped) {
+            if let Some((group, start)) = Group::parse_prefix(&message, swapped) {
                 let end = message.len();
                 out.push_back(Delivery { from, group, message: message.part(start, end), swapped });
             }
@@ -105,9 +107,9 @@ impl Assembler {
                 continue;
             }
             if !continues {
-                message_so_far.fragments = Some(self.pool.take());
+                message_so_far.fragments = Some(self.pool.take_empty());
             }
-            append(&mut message_so_far.fragments, &block);
+            append_fragment(&mut message_so_far.fragments, &block);
             if !goes_on && let Some(fragments) = message_so_far.fragments.take() {
                 let message = Bytes::from(fragments, 0);
                 deliver(message.clone());
@@ -122,7 +124,9 @@ impl Assembler {
     }
 }
 
-fn append(fragments: &mut Option<Arc<Vec<u8>>>, block: &[u8]) {
+/// Appends a block to a partial message. Does nothing for `None`, and sets `None` if the message would exceed
+/// [`ASSEMBLY_MAX`].
+fn append_fragment(fragments: &mut Option<Arc<Vec<u8>>>, block: &[u8]) {
     let Some(bytes) = fragments.as_mut().and_then(Arc::get_mut) else { return };
     if bytes.len() + block.len() > ASSEMBLY_MAX {
         *fragments = None;

@@ -3,14 +3,16 @@
 
 use super::{OldRing, RING_SEQ_JUMP, Srp, State};
 use crate::action::Action;
-use crate::nodes::same;
-use crate::sort_queue::before;
+use crate::nodes::is_same_set;
+use crate::sort_queue::is_before;
 use crate::timers::Timer;
 use crate::wire::{self, CommitEntry, CommitToken};
 use core_types::{Level, RingId};
 
 impl Srp {
-    pub(super) fn create_commit(&mut self) -> CommitToken {
+    /// Returns the commit token for a ring of the candidates in ascending order, with this node as the representative.
+    /// The ring's sequence number is 4 above the highest known one.
+    pub(super) fn create_commit_token(&mut self) -> CommitToken {
         self.log(Level::Debug, "Creating commit token because I am the rep.".to_owned());
         let mut members = self.candidates();
         members.sort_unstable();
@@ -22,6 +24,8 @@ impl Srp {
         }
     }
 
+    /// Enters the commit state: saves the old ring's progress, fills in this node's entry, and adopts the token's ring.
+    /// Has the ring id stored on disk before it passes the token on.
     pub(super) fn enter_commit(&mut self, mut token: CommitToken) {
         if self.old.is_none() {
             self.old = Some(OldRing { aru: self.aru, high_received: self.high_received });
@@ -29,7 +33,7 @@ impl Srp {
             let line = format!("Saving state aru {:x} high seq received {:x}", self.aru, self.high_received);
             self.log(Level::Debug, line);
         }
-        self.fill_entry(&mut token);
+        self.fill_commit_entry(&mut token);
         self.new_members.clone_from(&token.members);
         self.token_target = token.members[token.memb_index % token.members.len()];
         for timer in [Timer::Join, Timer::Consensus, Timer::SendJoin] {
@@ -44,11 +48,12 @@ impl Srp {
         self.stats.commit_entered += 1;
         self.stats.continuous_gather = 0;
         (self.trc, self.pbl, self.cbl) = (0, 0, 0);
-        self.pass_commit(token);
+        self.pass_commit_token(token);
     }
 
-    /// Fills in this node's entry. Marks members that lack messages which another member of their old ring has.
-    fn fill_entry(&mut self, token: &mut CommitToken) {
+    /// Fills in this node's entry and advances `memb_index`. Clears `received` for members of this node's old ring that
+    /// lack messages which another one has.
+    fn fill_commit_entry(&mut self, token: &mut CommitToken) {
         let index = token.memb_index;
         let old = self.old.unwrap_or_default();
         self.received_flg = self.aru == self.high_received;
@@ -59,9 +64,10 @@ impl Srp {
             received: self.received_flg,
         };
         let of_ring = token.entries[..=index].iter().filter(|entry| entry.ring == self.old_ring);
-        let high = of_ring.map(|entry| entry.aru).fold(old.aru, |high, aru| if before(high, aru) { aru } else { high });
+        let high =
+            of_ring.map(|entry| entry.aru).fold(old.aru, |high, aru| if is_before(high, aru) { aru } else { high });
         for entry in &mut token.entries[..=index] {
-            if entry.ring == self.old_ring && before(entry.aru, high) {
+            if entry.ring == self.old_ring && is_before(entry.aru, high) {
                 entry.received = false;
             }
         }
@@ -71,7 +77,7 @@ impl Srp {
 
     /// Passes the commit token on, and repeats it until another token arrives. Repeats it as often as a join message, not as
     /// the ring's token: the next node may be unreachable still, or accept it only after more join messages.
-    pub(super) fn pass_commit(&mut self, mut token: CommitToken) {
+    pub(super) fn pass_commit_token(&mut self, mut token: CommitToken) {
         token.token_seq = token.token_seq.wrapping_add(1);
         self.stats.memb_commit_token_tx += 1;
         let (me, target) = (self.me, self.token_target);
@@ -80,13 +86,16 @@ impl Srp {
         self.arm_retransmit();
     }
 
-    /// Arms the timer that sends the last token again.
+    /// Arms the timer that sends the last token again. In the commit state, the delay is at most the interval of join
+    /// messages.
     pub(super) fn arm_retransmit(&mut self) {
         let usual = self.config.token_retransmit;
         let after = if self.state == State::Commit { usual.min(self.config.join.max(1)) } else { usual };
         self.arm(Timer::TokenRetransmit, after);
     }
 
+    /// Handles a commit token. In gather, a token that this node agrees with starts the commit state. In commit, the
+    /// complete token starts recovery. In recovery, it makes the representative send the first regular token.
     pub(super) fn receive_commit(&mut self, token: CommitToken) {
         self.log(Level::Debug, "got commit token".to_owned());
         let complete = token.memb_index == token.members.len();
@@ -112,9 +121,10 @@ impl Srp {
         }
     }
 
-    /// Returns whether a commit token forms the ring that this node agreed to.
+    /// Returns whether a commit token forms the ring that this node agreed to. Its sequence number must be above the
+    /// current ring's, and within [`RING_SEQ_JUMP`] of the highest known one.
     fn agrees_with(&self, token: &CommitToken) -> bool {
-        same(&token.members, &self.candidates())
+        is_same_set(&token.members, &self.candidates())
             && token.members.contains(&token.ring.representative)
             && token.ring.seq > self.ring.seq
             && token.ring.seq.saturating_sub(self.ring_seq) <= RING_SEQ_JUMP

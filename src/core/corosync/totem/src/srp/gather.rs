@@ -1,7 +1,7 @@
 //! Gather: nodes exchange lists of the known and the failed nodes until all have the same lists.
 
 use super::{RING_SEQ_JUMP, Srp, State};
-use crate::nodes::{merge, same, subset, subtract};
+use crate::nodes::{is_same_set, is_subset, merge, subtract};
 use crate::timers::Timer;
 use crate::wire::{self, Join};
 use core_types::{Level, MILLIS, Nanos, NodeId, PROCESSOR_COUNT_MAX};
@@ -27,6 +27,7 @@ pub(super) enum GatherFrom {
 }
 
 impl GatherFrom {
+    /// Returns the reason as the log line "entering GATHER state" shows it.
     fn text(self) -> &'static str {
         match self {
             GatherFrom::ConsensusTimeout => "consensus timeout",
@@ -49,6 +50,8 @@ impl GatherFrom {
 }
 
 impl Srp {
+    /// Enters the gather state, or restarts it: sends a join message, and starts the consensus anew with its timeout.
+    /// Stops the token's timers, and discards regular tokens from now on.
     pub(super) fn enter_gather(&mut self, from: GatherFrom) {
         self.discard_tokens = true;
         self.originated = false;
@@ -72,18 +75,21 @@ impl Srp {
         }
     }
 
-    /// Returns the nodes that would form the ring.
+    /// Returns the nodes that would form the ring: all known ones that are not marked as failed.
     pub(super) fn candidates(&self) -> Vec<NodeId> {
         subtract(&self.procs, &self.failed)
     }
 
+    /// Returns whether every candidate has sent the same lists as this node. Without candidates, this is true only if
+    /// this node failed to receive.
     fn has_consensus(&self) -> bool {
         let candidates = self.candidates();
-        subset(&candidates, &self.consensus) && (self.failed_to_recv || !candidates.is_empty())
+        is_subset(&candidates, &self.consensus) && (self.failed_to_recv || !candidates.is_empty())
     }
 
-    /// Handles the consensus timeout. Marks nodes that did not agree as failed.
-    pub(super) fn consensus_expired(&mut self) {
+    /// Marks the nodes that did not agree in time as failed, and gathers again. If all agreed, resets the consensus and
+    /// waits one token timeout for the commit token.
+    pub(super) fn handle_consensus_timeout(&mut self) {
         self.stats.consensus_timeouts += 1;
         if self.has_consensus() {
             self.consensus.clear();
@@ -96,21 +102,24 @@ impl Srp {
         }
     }
 
+    /// Sends a join message: at once, or after a random delay of up to `send_join` milliseconds if that is set.
     fn send_join(&mut self) {
         if self.config.send_join == 0 {
             self.transmit_join();
-        } else if !self.timers.armed(Timer::SendJoin) {
+        } else if !self.timers.is_armed(Timer::SendJoin) {
             let delay = self.next_random() % (Nanos::from(self.config.send_join) * MILLIS);
             self.timers.arm(Timer::SendJoin, self.now + delay);
         }
     }
 
+    /// Sends the join message whose random delay has ended, if the node is still in gather or commit.
     pub(super) fn send_delayed_join(&mut self) {
         if matches!(self.state, State::Gather | State::Commit) {
             self.transmit_join();
         }
     }
 
+    /// Sends the periodic join message and arms its timer again, if the node is still in gather or commit.
     pub(super) fn repeat_join(&mut self) {
         if matches!(self.state, State::Gather | State::Commit) {
             self.send_join();
@@ -126,6 +135,7 @@ impl Srp {
         z ^ (z >> 31)
     }
 
+    /// Multicasts the lists of known and failed nodes now, and queues a copy for this node itself.
     fn transmit_join(&mut self) {
         let join = Join {
             nodeid: self.me,
@@ -137,7 +147,7 @@ impl Srp {
         self.stats.memb_join_tx += 1;
         let frame = self.pool.filled(|out| wire::put_join(out, &join));
         self.local.push_back(frame.clone());
-        self.send_everyone(frame);
+        self.send_to_all(frame);
     }
 
     /// Sends a leave message: a join message that lists this node as failed.
@@ -157,9 +167,11 @@ impl Srp {
         };
         self.stats.memb_join_tx += 1;
         let frame = self.pool.filled(|out| wire::put_join(out, &join));
-        self.send_everyone(frame);
+        self.send_to_all(frame);
     }
 
+    /// Handles a join or leave message, unless it is invalid, outdated or to be ignored. In commit and recovery, only a
+    /// member of the forming ring can make this node gather again.
     pub(super) fn receive_join(&mut self, join: &Join) {
         // A node that marks itself as failed because of its own leave message would gather for ever.
         let own_leave = join.from == self.me && join.failed.contains(&self.me);
@@ -172,9 +184,9 @@ impl Srp {
         }
         self.ring_seq = self.ring_seq.max(join.ring_seq);
         let of_new_ring = self.new_members.contains(&join.from) && join.ring_seq >= self.ring.seq;
-        let moved_on = self.state == State::Commit && self.has_moved_on(join);
+        let moved_on = self.state == State::Commit && self.knows_more_nodes(join);
         match self.state {
-            State::Operational if self.should_ignore(join) => {}
+            State::Operational if self.should_ignore_join(join) => {}
             State::Operational | State::Gather => {
                 if !self.members.contains(&join.from) {
                     self.record_gather_cause(join.from);
@@ -194,16 +206,17 @@ impl Srp {
         }
     }
 
-    /// Returns whether a member of the new ring has learnt of more nodes since it agreed. It will refuse the commit token
-    /// then. The reference waits until that token counts as lost.
-    fn has_moved_on(&self, join: &Join) -> bool {
+    /// Returns whether the sender is a member of the new ring and has learnt of more nodes since it agreed. It will
+    /// refuse the commit token then. The reference waits until that token counts as lost.
+    fn knows_more_nodes(&self, join: &Join) -> bool {
         let known = |node| self.new_members.contains(node) || self.procs.contains(node);
         self.new_members.contains(&join.from) && !join.failed.contains(&self.me) && !join.procs.iter().all(known)
     }
 
-    /// Returns whether an operational ring should ignore a join message: an outdated one, or one from a node that marked
-    /// members of this ring as failed. Such a node joins again after it has formed a ring without them.
-    fn should_ignore(&self, join: &Join) -> bool {
+    /// Returns whether an operational ring should ignore a join message: an outdated one, or one from a node that
+    /// marked members of this ring as failed. Such a node joins again after it has formed a ring without them. Also
+    /// ignores a node in backoff that does not know this node.
+    fn should_ignore_join(&self, join: &Join) -> bool {
         if join.failed.contains(&self.me) {
             return true;
         }
@@ -214,19 +227,21 @@ impl Srp {
         join.failed.iter().any(|node| self.members.contains(node)) || (!knows_me && self.is_in_backoff(join.from))
     }
 
+    /// Compares a join message's lists with this node's. Equal lists count towards consensus and may form the ring. New
+    /// nodes are merged and restart the gather. An operational node always leaves that state.
     fn process_join(&mut self, join: &Join) {
         let leaves = join.nodeid == NodeId(0);
         if leaves {
             self.record_leave(join);
         }
-        if same(&join.procs, &self.procs) && same(&join.failed, &self.failed) {
+        if is_same_set(&join.procs, &self.procs) && is_same_set(&join.failed, &self.failed) {
             if !leaves && !self.consensus.contains(&join.from) && self.consensus.len() < PROCESSOR_COUNT_MAX {
                 self.consensus.push(join.from);
             }
-            if self.has_consensus() && self.form_ring() {
+            if self.has_consensus() && self.try_form_ring() {
                 return;
             }
-        } else if subset(&join.procs, &self.procs) && subset(&join.failed, &self.failed)
+        } else if is_subset(&join.procs, &self.procs) && is_subset(&join.failed, &self.failed)
             || self.failed.contains(&join.from)
         {
             // The sender knows less than this node or is marked as failed. Its next message may contain more.
@@ -256,6 +271,7 @@ impl Srp {
         before != (self.procs.len(), self.failed.len())
     }
 
+    /// Records that the last failed node of a leave message leaves on purpose, so that it is not logged as failed.
     fn record_leave(&mut self, join: &Join) {
         let node = join.failed.last().copied().unwrap_or_default();
         self.log(Level::Debug, format!("Received LEAVE message from {node}"));
@@ -274,7 +290,7 @@ impl Srp {
     /// A node that is alone because of another node's join message waits until it repeats its own, unless that was a leave
     /// message. The reference does not wait: there, two nodes that marked each other as failed may answer each other's old
     /// messages with rings of one for ever.
-    fn form_ring(&mut self) -> bool {
+    fn try_form_ring(&mut self) -> bool {
         if self.failed_to_recv {
             self.failed_to_recv = false;
             self.procs = vec![self.me];
@@ -284,7 +300,7 @@ impl Srp {
         {
             return false;
         }
-        let token = self.create_commit();
+        let token = self.create_commit_token();
         self.enter_commit(token);
         true
     }

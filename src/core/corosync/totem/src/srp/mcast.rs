@@ -3,11 +3,13 @@
 use super::gather::GatherFrom;
 use super::{Event, Srp, State};
 use crate::nodes::merge;
-use crate::sort_queue::{Item, before};
+use crate::sort_queue::{Item, is_before};
 use crate::wire::{FRAME_SIZE_MAX, Mcast};
 use core_types::NodeId;
 
 impl Srp {
+    /// Stores a multicast in the regular or the recovery queue. In the operational state, delivers all that are now in
+    /// order. A frame from another ring may start a gather instead.
     pub(super) fn receive_mcast(&mut self, mcast: &Mcast, bytes: &[u8], swapped: bool) {
         if bytes.len() > FRAME_SIZE_MAX || mcast.nodeid == NodeId(0) {
             self.stats.rx_msg_dropped += 1;
@@ -27,10 +29,10 @@ impl Srp {
                 return;
             }
         };
-        if queue.spans(mcast.seq) && queue.get(mcast.seq).is_none() {
+        if queue.covers(mcast.seq) && queue.get(mcast.seq).is_none() {
             let frame = self.pool.filled(|out| out.extend_from_slice(bytes));
             queue.add(mcast.seq, Item { frame, from: mcast.nodeid, swapped });
-            if before(self.high_received, mcast.seq) {
+            if is_before(self.high_received, mcast.seq) {
                 self.high_received = mcast.seq;
             }
         }
@@ -41,6 +43,7 @@ impl Srp {
     }
 
     /// Handles a frame from another ring: gathers to form a ring with its sender, unless that node is in backoff.
+    /// `operational` and `gather` are the reasons to log in these states. In commit and recovery, drops the frame.
     pub(super) fn handle_foreign_sender(&mut self, node: NodeId, operational: GatherFrom, gather: GatherFrom) {
         match self.state {
             State::Operational if self.is_in_backoff(node) => self.stats.rx_msg_dropped += 1,
@@ -61,7 +64,7 @@ impl Srp {
     /// Advances `aru` to the last frame before the first gap.
     pub(super) fn update_aru(&mut self) {
         let queue = if self.state == State::Recovery { &self.recovery } else { &self.regular };
-        while before(self.aru, self.high_received) && queue.get(self.aru.wrapping_add(1)).is_some() {
+        while is_before(self.aru, self.high_received) && queue.get(self.aru.wrapping_add(1)).is_some() {
             self.aru = self.aru.wrapping_add(1);
         }
     }
@@ -69,7 +72,7 @@ impl Srp {
     /// Delivers the regular queue's multicasts up to `end` or the first gap. With `over_gaps`, skips gaps, and messages
     /// from nodes outside the transitional configuration.
     pub(super) fn deliver(&mut self, end: u32, over_gaps: bool) {
-        while before(self.high_delivered, end) {
+        while is_before(self.high_delivered, end) {
             let seq = self.high_delivered.wrapping_add(1);
             match self.regular.get(seq) {
                 Some(item) if !over_gaps || self.transitional.contains(&item.from) => {

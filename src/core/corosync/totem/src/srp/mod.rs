@@ -15,7 +15,7 @@ mod token;
 
 use crate::action::{Action, Configuration};
 use crate::buffer::{Bytes, Pool};
-use crate::config::{Config, millis};
+use crate::config::{Config, millis_to_nanos};
 use crate::pg::Sender;
 use crate::sort_queue::{Item, SortQueue};
 use crate::stats::SrpStats;
@@ -84,6 +84,7 @@ pub(crate) struct Srp {
     local: VecDeque<Bytes>,
     pub(crate) sender: Sender,
     pub(crate) pool: Pool,
+    /// Whether the host requested [`Action::TokenSent`] for the next visit of the token.
     pub(crate) notify_token: bool,
 
     /// All known nodes, including failed ones.
@@ -107,6 +108,7 @@ pub(crate) struct Srp {
 
     regular: SortQueue,
     recovery: SortQueue,
+    /// The old ring's multicasts that this node still has to send during recovery.
     retrans: VecDeque<Bytes>,
     aru: u32,
     high_received: u32,
@@ -115,8 +117,9 @@ pub(crate) struct Srp {
 
     token_target: NodeId,
     /// The last token that this node passed on, kept to send it again.
-    kept_token: Option<Bytes>,
+    stored_token: Option<Bytes>,
     discard_tokens: bool,
+    /// Whether this node, as the representative, has sent the new ring's first regular token.
     originated: bool,
     token_held: bool,
     token_seq: u32,
@@ -141,6 +144,7 @@ pub(crate) struct Srp {
     install_seq: u32,
 
     backoff: peer_backoff::PeerBackoff,
+    /// The last time at which the process was known to run.
     pause_stamp: Nanos,
     /// The earliest time of the next log line about an invalid frame.
     next_invalid_frame_log: Nanos,
@@ -148,6 +152,7 @@ pub(crate) struct Srp {
 }
 
 impl Srp {
+    /// Returns a node without members that sends nothing until [`Srp::start`]. Logs the parameters.
     pub(crate) fn new(config: Config, now: Nanos) -> Self {
         let me = config.nodeid;
         let seq = config.ring_seq.saturating_add(1);
@@ -183,7 +188,7 @@ impl Srp {
             high_delivered: 0,
             last_released: 0,
             token_target: me,
-            kept_token: None,
+            stored_token: None,
             discard_tokens: true,
             originated: false,
             token_held: false,
@@ -213,24 +218,28 @@ impl Srp {
         srp
     }
 
+    /// Starts the pause detection and the first gather.
     pub(crate) fn start(&mut self, now: Nanos) {
         self.now = now;
         self.log(Level::Debug, format!("Created or loaded sequence id {} for this ring.", self.ring));
-        self.record_running();
+        self.restart_pause_detection();
         self.enter_gather(GatherFrom::InterfaceChange);
     }
 
+    /// Starts a gather, whatever the current state is.
     pub(crate) fn interface_changed(&mut self, now: Nanos) {
         self.now = now;
         self.enter_gather(GatherFrom::InterfaceChange);
     }
 
+    /// Applies and logs new parameters. Keeps the old `nodeid`, `ring_seq`, `seed` and `mtu`.
     pub(crate) fn reconfigure(&mut self, config: &Config) {
         let Config { nodeid, ring_seq, seed, mtu, .. } = self.config;
         self.config = Config { nodeid, ring_seq, seed, mtu, ..config.clone() };
         self.log_config();
     }
 
+    /// Logs the timeouts and limits at level debug.
     fn log_config(&mut self) {
         let c = self.config.clone();
         let lines = [
@@ -263,7 +272,7 @@ impl Srp {
             format!("missed count const ({} messages)", c.miss_count_const),
             format!("heartbeat_failures_allowed ({})", c.heartbeat_failures_allowed),
             format!("max_network_delay ({} ms)", c.max_network_delay),
-            match c.heartbeat() {
+            match c.heartbeat_timeout() {
                 Some(timeout) => format!("total heartbeat_timeout ({timeout} ms)"),
                 None => "HeartBeat is Disabled. To enable set heartbeat_failures_allowed > 0".to_owned(),
             },
@@ -274,13 +283,14 @@ impl Srp {
     }
 
     /// Handles one frame from this node to itself. Returns false if there is none.
-    pub(crate) fn handle_local(&mut self, now: Nanos) -> bool {
+    pub(crate) fn handle_local_frame(&mut self, now: Nanos) -> bool {
         let Some(frame) = self.local.pop_front() else { return false };
         self.handle_frame(now, &frame);
         self.pool.recycle(frame);
         true
     }
 
+    /// Parses and handles a frame. Drops an invalid one, with at most one warning a second.
     pub(crate) fn handle_frame(&mut self, now: Nanos, bytes: &[u8]) {
         self.now = now;
         match wire::parse(bytes) {
@@ -297,6 +307,7 @@ impl Srp {
         }
     }
 
+    /// Counts a parsed frame and passes it to the handler for its type. `bytes` is the whole frame.
     fn handle_packet(&mut self, packet: Packet, bytes: &[u8], swapped: bool) {
         let stats = &mut self.stats;
         match packet {
@@ -327,45 +338,50 @@ impl Srp {
         }
     }
 
+    /// Handles all timers that have expired by `now`, the earliest first.
     pub(crate) fn handle_timeout(&mut self, now: Nanos) {
         self.now = now;
-        while let Some(timer) = self.timers.expired(now) {
-            self.expired(timer);
+        while let Some(timer) = self.timers.pop_expired(now) {
+            self.handle_timer(timer);
         }
     }
 
-    fn expired(&mut self, timer: Timer) {
+    /// Carries out the action of an expired timer. Ignores token timers in states in which they do not apply.
+    fn handle_timer(&mut self, timer: Timer) {
         match timer {
-            Timer::Pause => self.record_running(),
-            Timer::TokenLoss => self.token_lost(),
+            Timer::Pause => self.restart_pause_detection(),
+            Timer::TokenLoss => self.handle_token_loss(),
             Timer::Heartbeat => {
                 self.log(Level::Debug, "HeartBeat Timer expired Invoking token loss mechanism".to_owned());
-                self.token_lost();
+                self.handle_token_loss();
             }
             Timer::TokenWarning => {
-                let late = self.stats.since_token(self.now);
+                let late = self.stats.millis_since_token(self.now);
                 self.log(Level::Notice, format!("Token has not been received in {late} ms "));
                 self.arm_token_warning();
             }
             Timer::TokenRetransmit if self.state != State::Gather => {
-                self.resend_token();
+                self.send_stored_token();
                 self.arm_retransmit();
             }
-            Timer::TokenHold if matches!(self.state, State::Operational | State::Recovery) => self.resend_token(),
+            Timer::TokenHold if matches!(self.state, State::Operational | State::Recovery) => self.send_stored_token(),
             Timer::TokenRetransmit | Timer::TokenHold => {}
-            Timer::MergeDetect => self.detect_merge(),
+            Timer::MergeDetect => self.send_merge_detect(),
             Timer::Join => self.repeat_join(),
             Timer::SendJoin => self.send_delayed_join(),
-            Timer::Consensus => self.consensus_expired(),
+            Timer::Consensus => self.handle_consensus_timeout(),
         }
     }
 
+    /// Starts a gather as if the token were lost, with the same log lines and counters.
     pub(crate) fn force_gather(&mut self, now: Nanos) {
         self.now = now;
-        self.token_lost();
+        self.handle_token_loss();
     }
 
-    fn token_lost(&mut self) {
+    /// Logs and counts the loss of the token, and starts a gather. An operational node also requests a check of its
+    /// interface. A node in recovery restores the old ring's state first.
+    fn handle_token_loss(&mut self) {
         let consensus = self.config.consensus;
         match self.state {
             State::Operational => {
@@ -384,7 +400,7 @@ impl Srp {
             }
             State::Gather => {
                 self.log(Level::Debug, format!("The consensus timeout expired ({consensus}ms)."));
-                self.consensus_expired();
+                self.handle_consensus_timeout();
                 self.enter_gather(GatherFrom::ConsensusExpired);
                 self.stats.gather_token_lost += 1;
             }
@@ -401,65 +417,76 @@ impl Srp {
         }
     }
 
-    fn record_running(&mut self) {
+    /// Records that the process is running now, and arms the timer that does so again after a fifth of the token
+    /// timeout.
+    fn restart_pause_detection(&mut self) {
         self.pause_stamp = self.now;
-        self.timers.arm(Timer::Pause, self.now + millis(self.config.token) / 5);
+        self.timers.arm(Timer::Pause, self.now + millis_to_nanos(self.config.token) / 5);
     }
 
-    /// Detects a pause of this process after which waiting join messages are outdated. Discards them and returns true.
+    /// Returns whether this process was paused for more than half of the token timeout. If so, requests that all unread
+    /// frames are discarded, since their join messages are outdated.
     fn detect_pause(&mut self) -> bool {
         let pause = self.now.saturating_sub(self.pause_stamp);
-        if pause <= millis(self.config.token) / 2 {
+        if pause <= millis_to_nanos(self.config.token) / 2 {
             return false;
         }
         let ms = pause / core_types::MILLIS;
         self.log(Level::Notice, format!("Process pause detected for {ms} ms, flushing membership messages."));
-        self.record_running();
+        self.restart_pause_detection();
         self.out.push_back(Action::DiscardReceived);
         true
     }
 
+    /// Arms a timer to expire in `after` milliseconds. Moves it if it is armed already.
     fn arm(&mut self, timer: Timer, after: u32) {
-        self.timers.arm(timer, self.now + millis(after));
+        self.timers.arm(timer, self.now + millis_to_nanos(after));
     }
 
+    /// Restarts the token timeout, and the timer for the warning about a late token.
     fn arm_token_loss(&mut self) {
         self.arm(Timer::TokenLoss, self.config.token);
         self.arm_token_warning();
     }
 
+    /// Arms the warning for `token_warning` percent of the token timeout, or disarms it if that is 0.
     fn arm_token_warning(&mut self) {
         match self.config.token_warning {
             0 => self.timers.disarm(Timer::TokenWarning),
             percent => {
-                self.timers.arm(Timer::TokenWarning, self.now + u64::from(percent) * millis(self.config.token) / 100);
+                self.timers
+                    .arm(Timer::TokenWarning, self.now + u64::from(percent) * millis_to_nanos(self.config.token) / 100);
             }
         }
     }
 
+    /// Stops the token timeout, and the timer for the warning about a late token.
     fn disarm_token_loss(&mut self) {
         self.timers.disarm(Timer::TokenLoss);
         self.timers.disarm(Timer::TokenWarning);
     }
 
+    /// Returns whether this node is the representative of the current or the forming ring.
     fn is_representative(&self) -> bool {
         self.ring.representative == self.me
     }
 
     /// Passes a token on and keeps it for retransmits.
     fn pass_token(&mut self, frame: Bytes) {
-        self.keep_token(frame);
-        self.resend_token();
+        self.store_token(frame);
+        self.send_stored_token();
     }
 
-    fn keep_token(&mut self, frame: Bytes) {
-        if let Some(old) = self.kept_token.replace(frame) {
+    /// Stores the token that [`Srp::send_stored_token`] sends, in place of the previous one.
+    fn store_token(&mut self, frame: Bytes) {
+        if let Some(old) = self.stored_token.replace(frame) {
             self.pool.recycle(old);
         }
     }
 
-    fn resend_token(&mut self) {
-        let Some(frame) = self.kept_token.clone() else { return };
+    /// Sends the stored token, if any, to the next member. In a ring of one, queues it for this node itself.
+    fn send_stored_token(&mut self) {
+        let Some(frame) = self.stored_token.clone() else { return };
         if self.token_target == self.me {
             self.local.push_back(frame);
         } else {
@@ -467,10 +494,12 @@ impl Srp {
         }
     }
 
-    fn send_everyone(&mut self, frame: Bytes) {
+    /// Requests that a frame is sent to all other configured nodes. This node receives no copy.
+    fn send_to_all(&mut self, frame: Bytes) {
         self.out.push_back(Action::Multicast { frame });
     }
 
+    /// Queues a log line, which comes before deliveries that are still waiting.
     fn log(&mut self, level: Level, line: String) {
         self.out.push_back(Action::Log { level, line });
     }

@@ -2,11 +2,13 @@
 
 use super::{Event, Srp, State};
 use crate::action::Configuration;
-use crate::nodes::{list, subtract};
+use crate::nodes::{format_nodes, subtract};
 use core_types::Level;
 use std::mem;
 
 impl Srp {
+    /// Ends recovery and installs the new ring. Delivers the old ring's messages up to the first gap, the transitional
+    /// configuration, the remaining messages, and then the regular configuration.
     pub(super) fn enter_operational(&mut self) {
         self.originated = false;
         self.consensus.clear();
@@ -49,7 +51,7 @@ impl Srp {
         self.stats.operational_entered += 1;
         self.stats.continuous_gather = 0;
         self.received_flg = true;
-        self.record_running();
+        self.restart_pause_detection();
         self.old_ring = self.ring;
     }
 
@@ -65,10 +67,11 @@ impl Srp {
         self.high_received = self.high_received.max(self.high_delivered);
     }
 
+    /// Logs the new ring with the nodes that joined and left, and those that left without a leave message.
     fn log_membership(&mut self, left: &[core_types::NodeId], joined: &[core_types::NodeId]) {
         let named = |what: &str, nodes: &[_]| match nodes {
             [] => String::new(),
-            nodes => format!(" {what}:{}", list(nodes)),
+            nodes => format!(" {what}:{}", format_nodes(nodes)),
         };
         self.log_after_deliveries(Level::Debug, "entering OPERATIONAL state.".to_owned());
         let line = format!(

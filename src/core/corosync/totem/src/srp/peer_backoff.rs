@@ -5,7 +5,7 @@
 //! that name this node, since they show that the sender receives.
 
 use super::{Srp, State};
-use crate::config::millis;
+use crate::config::millis_to_nanos;
 use core_types::{Nanos, NodeId, PROCESSOR_COUNT_MAX};
 use std::collections::BTreeMap;
 
@@ -22,6 +22,7 @@ pub(super) struct PeerBackoff {
 }
 
 impl Srp {
+    /// Returns whether a node is ignored for now, because it caused a gather and then did not join the ring.
     pub(super) fn is_in_backoff(&self, node: NodeId) -> bool {
         self.backoff.nodes.get(&node).is_some_and(|&(_, until)| self.now < until)
     }
@@ -45,7 +46,7 @@ impl Srp {
         let nodes = &mut self.backoff.nodes;
         if nodes.len() < PROCESSOR_COUNT_MAX || nodes.contains_key(&cause) {
             let (times, until) = nodes.entry(cause).or_default();
-            *until = self.now + (millis(self.config.consensus) << (*times).min(DOUBLINGS_MAX));
+            *until = self.now + (millis_to_nanos(self.config.consensus) << (*times).min(DOUBLINGS_MAX));
             *times = times.saturating_add(1);
         }
     }

@@ -1,13 +1,15 @@
 //! Recovery: members of the same old ring retransmit its missing messages on the new ring.
 
 use super::{Srp, State};
-use crate::nodes::subset;
-use crate::sort_queue::{Item, SPAN, before};
+use crate::nodes::is_subset;
+use crate::sort_queue::{Item, SPAN, is_before};
 use crate::timers::Timer;
 use crate::wire::{self, CommitToken, MCAST_HEADER, Mcast, Packet, Token};
 use core_types::{Level, NodeId};
 
 impl Srp {
+    /// Enters the recovery state with the complete commit token, and passes that on. Determines the transitional
+    /// configuration, queues the old ring's messages that its members may lack, and resets the sequence numbers.
     pub(super) fn enter_recovery(&mut self, token: CommitToken) {
         self.log(Level::Debug, "entering RECOVERY state.".to_owned());
         self.discard_tokens = false;
@@ -26,7 +28,7 @@ impl Srp {
         self.rotation_counter = 0;
         self.state = State::Recovery;
         self.arm_token_loss();
-        self.pass_commit(token);
+        self.pass_commit_token(token);
         self.stats.recovery_entered += 1;
         self.stats.continuous_gather = 0;
     }
@@ -55,15 +57,16 @@ impl Srp {
         }
     }
 
-    /// Queues all messages that members of the old ring may lack.
+    /// Queues the old ring's messages for retransmission, from above the lowest `aru` in the transitional
+    /// configuration. Queues none if all its members have all messages.
     fn queue_old_messages(&mut self, token: &CommitToken) {
         let old = self.old.unwrap_or_default();
         let together = token.members.iter().zip(&token.entries);
-        let together = together.filter(|(node, _)| subset(&[**node], &self.transitional));
+        let together = together.filter(|(node, _)| is_subset(&[**node], &self.transitional));
         let (mut all_received, mut low) = (true, old.high_received);
         for (_, entry) in together {
             all_received &= entry.received;
-            if before(entry.aru, low) {
+            if is_before(entry.aru, low) {
                 low = entry.aru;
             }
         }
@@ -130,10 +133,10 @@ impl Srp {
         if self.retrans_flg_count == 2 {
             self.install_seq = token.seq;
         }
-        if self.retrans_flg_count >= 2 && !before(self.aru, self.install_seq) {
+        if self.retrans_flg_count >= 2 && !is_before(self.aru, self.install_seq) {
             self.received_flg = true;
         }
-        if self.retrans_flg_count >= 3 && !before(token.aru, self.install_seq) {
+        if self.retrans_flg_count >= 3 && !is_before(token.aru, self.install_seq) {
             self.rotation_counter += 1;
         } else {
             self.rotation_counter = 0;
@@ -143,7 +146,8 @@ impl Srp {
         }
     }
 
-    /// Moves the retransmitted messages into the old ring's queue.
+    /// Copies the old ring's messages that were retransmitted in recovery into the regular queue. Raises
+    /// `high_received` to the highest added one.
     pub(super) fn restore_recovered(&mut self, high_received: &mut u32) {
         let line = format!("recovery to regular 1-{:x}", self.aru);
         self.log(Level::Debug, line);
@@ -156,7 +160,7 @@ impl Srp {
                 continue;
             }
             let added = self.regular.add(seq, Item { frame: inner, from: nodeid, swapped });
-            if added && before(*high_received, seq) {
+            if added && is_before(*high_received, seq) {
                 *high_received = seq;
             }
         }

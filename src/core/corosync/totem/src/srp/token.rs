@@ -4,9 +4,9 @@ use super::gather::GatherFrom;
 use super::{Event, Srp, State};
 use crate::action::Action;
 use crate::buffer::Bytes;
-use crate::config::millis;
+use crate::config::millis_to_nanos;
 use crate::nodes::merge;
-use crate::sort_queue::{Item, SPAN, before};
+use crate::sort_queue::{Item, SPAN, is_before};
 use crate::timers::Timer;
 use crate::wire::{self, Mcast, RETRANSMIT_ENTRIES_MAX, Retransmit, Token};
 use core_types::{Guarantee, Level, NodeId};
@@ -17,21 +17,24 @@ const SINGLE_NODE_IDLE_ROTATIONS: u32 = 2;
 const ALWAYS_ANSWERED: u32 = 3;
 
 impl Srp {
+    /// Handles a visit of the regular token: retransmits requested multicasts, sends new ones as flow control allows,
+    /// updates `aru`, and passes the token on or holds it. Ignores copies, tokens of other rings, and tokens in gather
+    /// and commit.
     pub(super) fn receive_token(&mut self, mut token: Token) {
         let wanted = !self.discard_tokens && matches!(self.state, State::Operational | State::Recovery);
-        if !wanted || token.ring != self.ring || !before(self.token_seq, token.token_seq) {
+        if !wanted || token.ring != self.ring || !is_before(self.token_seq, token.token_seq) {
             return;
         }
         if token.seq.wrapping_sub(self.aru) >= SPAN {
             self.stats.rx_msg_dropped += 1;
             return;
         }
-        self.note_activity(token.seq);
+        self.update_idle_state(token.seq);
         if self.state == State::Operational {
             self.free_messages(token.aru);
             self.sender.close_open_frame();
         }
-        self.stats.token_received(self.now);
+        self.stats.record_token_received(self.now);
         let mut forward = !(self.token_held && self.is_representative());
 
         let last_aru = self.last_aru;
@@ -45,10 +48,10 @@ impl Srp {
             forward = true;
         }
         let allowed = self.limit_to_span(&token, allowed);
-        let fresh = self.send_waiting(&mut token, allowed);
+        let fresh = self.send_queued_frames(&mut token, allowed);
         self.update_flow_control(&mut token, again + fresh);
-        if self.lower_aru(&mut token, last_aru) {
-            self.fail_to_receive();
+        if self.update_token_aru(&mut token, last_aru) {
+            self.handle_failure_to_receive();
             return;
         }
         self.token_seq = token.token_seq;
@@ -56,16 +59,17 @@ impl Srp {
         if self.state == State::Recovery {
             self.update_recovery(&mut token);
         }
-        self.finish_visit(&token, forward);
+        self.finish_token_visit(&token, forward);
     }
 
-    /// Passes the token on before it delivers messages, so that the next member need not wait.
-    fn finish_visit(&mut self, token: &Token, forward: bool) {
+    /// Stores the token and, if `forward` is true, passes it on. Only then delivers messages, so that the next member
+    /// need not wait. Restarts the token's timers.
+    fn finish_token_visit(&mut self, token: &Token, forward: bool) {
         let (me, target) = (self.me, self.token_target);
         let frame = self.pool.filled(|out| wire::put_token(out, me, target, token));
-        self.keep_token(frame);
+        self.store_token(frame);
         if forward {
-            self.resend_token();
+            self.send_stored_token();
         }
         if self.state == State::Operational {
             self.deliver(self.high_received, false);
@@ -75,18 +79,19 @@ impl Srp {
         if self.is_representative() && self.token_held {
             self.arm(Timer::TokenHold, self.config.hold);
         }
-        self.stats.token_sent(self.now);
+        self.stats.record_token_sent(self.now);
         self.events.push_back(Event::TokenSent);
-        match self.config.heartbeat() {
-            Some(timeout) if forward => self.timers.arm(Timer::Heartbeat, self.now + millis(timeout)),
+        match self.config.heartbeat_timeout() {
+            Some(timeout) if forward => self.timers.arm(Timer::Heartbeat, self.now + millis_to_nanos(timeout)),
             _ => self.timers.disarm(Timer::Heartbeat),
         }
     }
 
-    /// Arms the timer for merge detection if the ring is idle, and decides whether to hold the token.
-    fn note_activity(&mut self, seq: u32) {
+    /// Counts the rotations in which the token's `seq` did not change, and decides whether to hold the token. Arms the
+    /// timer for merge detection while the ring is idle.
+    fn update_idle_state(&mut self, seq: u32) {
         if seq == self.last_seq {
-            if !self.timers.armed(Timer::MergeDetect) {
+            if !self.timers.is_armed(Timer::MergeDetect) {
                 self.arm(Timer::MergeDetect, self.config.merge);
             }
             self.seq_unchanged = self.seq_unchanged.saturating_add(1);
@@ -110,19 +115,19 @@ impl Srp {
     fn free_messages(&mut self, token_aru: u32) {
         let mut to = token_aru;
         for bound in [self.last_aru, self.high_delivered] {
-            if before(bound, to) {
+            if is_before(bound, to) {
                 to = bound;
             }
         }
-        if before(self.last_released, to) {
+        if is_before(self.last_released, to) {
             let pool = &mut self.pool;
             self.regular.release(to, |frame| pool.recycle(frame));
             self.last_released = to;
         }
     }
 
-    /// Returns the number of frames that wait to be sent in this state.
-    fn backlog(&mut self) -> u32 {
+    /// Returns the number of frames that wait to be sent in this state, and records it in the statistics.
+    fn measure_backlog(&mut self) -> u32 {
         let frames = match self.state {
             State::Operational => self.sender.backlog(),
             State::Recovery => self.retrans.len(),
@@ -136,7 +141,7 @@ impl Srp {
     fn transmits_allowed(&mut self, token: &Token) -> u32 {
         let window = self.config.window_size;
         let allowed = self.config.max_messages.min(window.saturating_sub(token.fcc));
-        self.cbl = self.backlog();
+        self.cbl = self.measure_backlog();
         let total = token.backlog.wrapping_add(self.cbl).wrapping_sub(self.pbl);
         match window.saturating_mul(self.pbl).checked_div(total) {
             Some(share) if share > 0 => allowed.min(share),
@@ -148,9 +153,11 @@ impl Srp {
     fn limit_to_span(&self, token: &Token, allowed: u32) -> u32 {
         let keep = allowed.saturating_add(self.config.window_size).min(SPAN);
         let last = self.last_released.wrapping_add(SPAN - keep);
-        if before(last, token.seq) { 0 } else { allowed }
+        if is_before(last, token.seq) { 0 } else { allowed }
     }
 
+    /// Replaces this node's share of the token's `fcc` and `backlog` by the values of this visit. `sent` counts new and
+    /// retransmitted frames.
     fn update_flow_control(&mut self, token: &mut Token, sent: u32) {
         token.fcc = token.fcc.wrapping_add(sent).wrapping_sub(self.trc);
         token.backlog = token.backlog.wrapping_add(self.cbl).wrapping_sub(self.pbl);
@@ -158,7 +165,8 @@ impl Srp {
         self.pbl = self.cbl;
     }
 
-    /// Retransmits multicasts that the token requests, and adds requests for those missing here. Returns the number sent.
+    /// Retransmits up to `allowed` multicasts that the token requests, and adds requests for those missing here.
+    /// Returns the number sent.
     fn serve_retransmits(&mut self, token: &mut Token, allowed: u32) -> u32 {
         if !token.retransmit.is_empty() {
             let wanted: String = token.retransmit.iter().map(|item| format!("{:x} ", item.seq)).collect();
@@ -183,7 +191,7 @@ impl Srp {
         let mut seq = self.aru;
         while seq != token.seq && token.retransmit.len() < RETRANSMIT_ENTRIES_MAX {
             seq = seq.wrapping_add(1);
-            if !queue.spans(seq) {
+            if !queue.covers(seq) {
                 break;
             }
             // Frames may overtake each other and the token, so they count as missing only after some visits.
@@ -197,8 +205,9 @@ impl Srp {
         sent
     }
 
-    /// Multicasts up to `allowed` waiting frames. Returns the number sent.
-    fn send_waiting(&mut self, token: &mut Token, allowed: u32) -> u32 {
+    /// Multicasts up to `allowed` queued frames and advances the token's `seq`. In recovery, these are the old ring's
+    /// frames. Returns the number sent.
+    fn send_queued_frames(&mut self, token: &mut Token, allowed: u32) -> u32 {
         let mut sent = 0;
         while sent < allowed {
             let encapsulated = self.state == State::Recovery;
@@ -220,6 +229,8 @@ impl Srp {
         sent
     }
 
+    /// Writes the header into the start of `frame`, stores the frame for delivery and retransmits, and multicasts it.
+    /// `encapsulated` marks an old ring's frame in recovery.
     fn send_mcast(&mut self, mut frame: Bytes, guarantee: Guarantee, encapsulated: bool, seq: u32) {
         let header = wire::mcast_header(&Mcast {
             nodeid: self.me,
@@ -241,10 +252,10 @@ impl Srp {
         self.out.push_back(Action::Multicast { frame });
     }
 
-    /// Lowers the token's `aru` to this node's, or raises it if this node had lowered it. Returns true if this node has
-    /// lowered it for so long that it probably cannot receive.
-    fn lower_aru(&mut self, token: &mut Token, last_aru: u32) -> bool {
-        if before(self.aru, token.aru) || token.aru_addr == self.me || token.aru_addr == NodeId(0) {
+    /// Lowers the token's `aru` to this node's, or raises it unless another node had lowered it. Returns true if this
+    /// node has held it back for more than `fail_recv_const` rotations, and so probably cannot receive.
+    fn update_token_aru(&mut self, token: &mut Token, last_aru: u32) -> bool {
+        if is_before(self.aru, token.aru) || token.aru_addr == self.me || token.aru_addr == NodeId(0) {
             token.aru = self.aru;
             token.aru_addr = if token.aru == token.seq { NodeId(0) } else { self.me };
         }
@@ -253,7 +264,8 @@ impl Srp {
         self.aru_count > self.config.fail_recv_const && token.aru_addr == self.me
     }
 
-    fn fail_to_receive(&mut self) {
+    /// Marks this node itself as failed and starts a gather, after which it forms a ring of one.
+    fn handle_failure_to_receive(&mut self) {
         self.log(Level::Error, "FAILED TO RECEIVE".to_owned());
         self.failed_to_recv = true;
         merge(&mut self.failed, &[self.me]);

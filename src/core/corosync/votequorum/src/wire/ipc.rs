@@ -68,6 +68,7 @@ pub mod info {
     pub const QDEVICE_MASTER_WINS: u32 = 512;
 }
 
+/// Returns the header of a request whose structure is `T`.
 fn request_header<T>(id: u32) -> RequestHeader {
     RequestHeader::new(id as i32, size_of::<T>())
 }
