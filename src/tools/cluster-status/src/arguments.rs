@@ -17,7 +17,7 @@ pub(crate) struct Arguments {
     #[arg(long)]
     pub(crate) serve: bool,
     /// Address of the web page. It must be a loopback address.
-    #[arg(long, value_name = "ADDRESS:PORT", default_value = "127.0.0.1:9665", value_parser = loopback)]
+    #[arg(long, value_name = "ADDRESS:PORT", default_value = "127.0.0.1:9665", value_parser = parse_loopback)]
     pub(crate) page: SocketAddr,
     /// Serve the web page on this Unix socket instead of an address.
     #[arg(long, value_name = "PATH")]
@@ -28,7 +28,7 @@ pub(crate) struct Arguments {
 }
 
 /// Parses a loopback address. The page has no login, so other hosts must not reach it.
-fn loopback(text: &str) -> Result<SocketAddr, String> {
+fn parse_loopback(text: &str) -> Result<SocketAddr, String> {
     let address: SocketAddr = text.parse().map_err(|error| format!("{error}; write it like 127.0.0.1:9665"))?;
     if address.ip().is_loopback() {
         Ok(address)

@@ -51,7 +51,7 @@ pub(crate) struct Corosync {
 }
 
 impl Corosync {
-    /// Returns whether something else than times differs.
+    /// Returns whether anything differs other than the latencies and the time of the query.
     pub(crate) fn differs_from(&self, other: &Corosync) -> bool {
         let without_times =
             |state: &Corosync| Corosync { latencies: Vec::new(), took: Duration::ZERO, ..state.clone() };
@@ -59,21 +59,23 @@ impl Corosync {
     }
 }
 
-/// Returns a number in a map.
-fn number(map: &Cmap<()>, key: &str) -> Option<u64> {
+/// Returns a cmap key's value as an unsigned number. Returns `None` if the key cannot be read or is longer than 8
+/// bytes.
+fn read_number(map: &Cmap<()>, key: &str) -> Option<u64> {
     let value = map.get(key.as_bytes(), GET_MAX).ok()?.value;
     let mut bytes = [0; 8];
     bytes.get_mut(..value.len())?.copy_from_slice(&value);
     Some(u64::from_le_bytes(bytes))
 }
 
-fn word(map: &Cmap<()>, key: &str) -> Option<String> {
+/// Returns a cmap key's value as a string. Returns `None` if the key cannot be read or is not UTF-8.
+fn read_string(map: &Cmap<()>, key: &str) -> Option<String> {
     let value = map.get(key.as_bytes(), GET_MAX).ok()?.value;
     Some(from_utf8(value.strip_suffix(&[0]).unwrap_or(&value)).ok()?.to_owned())
 }
 
-/// Returns text that ends with a NUL.
-fn field(bytes: &[u8]) -> String {
+/// Returns the text before the first NUL. Invalid UTF-8 is replaced.
+fn text_before_nul(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes.split(|byte| *byte == 0).next().unwrap_or_default()).into_owned()
 }
 
@@ -85,13 +87,13 @@ pub(crate) fn read() -> Option<Corosync> {
     let mut state = None;
     // the membership may come first
     for _ in 0..2 {
-        let take = |event| {
+        let store_quorum = |event| {
             if let Event::Quorum { quorate, ring, members } = event {
                 state = Some((quorate != 0, ring, members));
             }
             false
         };
-        quorum.dispatch(Dispatch::One, take).ok()?;
+        quorum.dispatch(Dispatch::One, store_quorum).ok()?;
         if state.is_some() {
             break;
         }
@@ -102,8 +104,8 @@ pub(crate) fn read() -> Option<Corosync> {
     let map: Cmap<()> = Cmap::connect().ok()?;
     let names: Vec<(u32, String)> = (0..)
         .map_while(|index| {
-            let id = number(&map, &format!("nodelist.node.{index}.nodeid"))?;
-            Some((u32::try_from(id).ok()?, word(&map, &format!("nodelist.node.{index}.name"))?))
+            let id = read_number(&map, &format!("nodelist.node.{index}.nodeid"))?;
+            Some((u32::try_from(id).ok()?, read_string(&map, &format!("nodelist.node.{index}.name"))?))
         })
         .collect();
     let name =
@@ -141,10 +143,10 @@ fn read_links(map: &Cmap<()>, own: u32, members: &[u32]) -> (Vec<Link>, Vec<(u32
             let is_faulty = link.connected == 0;
             match links.iter_mut().find(|known| known.number == number_of_link) {
                 Some(known) => known.is_faulty |= is_faulty,
-                None => links.push(Link { number: number_of_link, address: field(&link.source), is_faulty }),
+                None => links.push(Link { number: number_of_link, address: text_before_nul(&link.source), is_faulty }),
             }
             let key = format!("stats.knet.node{node}.link{number_of_link}.latency_ave");
-            if let Some(latency) = number(map, &key).filter(|_| has_statistics) {
+            if let Some(latency) = read_number(map, &key).filter(|_| has_statistics) {
                 latencies.push((node, number_of_link, latency));
             }
         }

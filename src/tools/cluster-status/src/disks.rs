@@ -19,9 +19,9 @@ const DRBDSETUP: &str = "/sbin/drbdsetup";
 /// Folder in which DRBD's handler for split-brain leaves a file for each volume, and how their names begin.
 const SPLIT_BRAINS: (&str, &str) = ("/var/run/drbd/splitbrain", "drbd-split-brain-detected-");
 /// Time limit for a tool. A disk that needs longer counts as broken.
-const LIMIT: Duration = Duration::from_secs(5);
+const TOOL_TIMEOUT: Duration = Duration::from_secs(5);
 /// Time for which an answer is used again, so that many requests do not start many processes.
-const FRESH: Duration = Duration::from_secs(5);
+const CACHE_TIME: Duration = Duration::from_secs(5);
 
 /// What was found, or `None` if that failed, and the time that it took.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -66,21 +66,25 @@ struct Reader {
 }
 
 impl Disks {
+    /// Returns the state of sbd's devices and of DRBD. Runs their tools only if the last result is older than
+    /// [`CACHE_TIME`].
     pub(crate) async fn state(&self) -> State {
         let mut reader = self.0.lock().await;
         if let Some((at, state)) = &reader.last
-            && at.elapsed() < FRESH
+            && at.elapsed() < CACHE_TIME
         {
             return state.clone();
         }
-        let state = State { sbd: reader.sbd().await, drbd: reader.drbd().await };
+        let state = State { sbd: reader.read_sbd().await, drbd: reader.read_drbd().await };
         reader.last = Some((Instant::now(), state.clone()));
         state
     }
 }
 
 impl Reader {
-    async fn sbd(&mut self) -> Option<Answer<Vec<Device>>> {
+    /// Reads the timeouts of each configured device with `sbd dump`. Returns `None` if sbd or its configuration is
+    /// missing. The answer is empty if this user may not open a device.
+    async fn read_sbd(&mut self) -> Option<Answer<Vec<Device>>> {
         let begin = Instant::now();
         let configuration = SBD_CONFIGURATIONS.iter().find_map(|path| std::fs::read(path).ok())?;
         if !Path::new(SBD).exists() {
@@ -92,21 +96,23 @@ impl Reader {
                 // the device may be well
                 return Some(Answer { found: None, took: begin.elapsed() });
             }
-            let header = self.run(SBD, &["-d", &path, "dump"]).await;
+            let header = self.run_tool(SBD, &["-d", &path, "dump"]).await;
             devices.push(Device { path, timeouts: header.as_deref().and_then(timeouts_in) });
         }
         Some(Answer { found: Some(devices), took: begin.elapsed() })
     }
 
-    async fn drbd(&mut self) -> Option<Answer<Drbd>> {
+    /// Reads DRBD's resources with `drbdsetup`, and the recorded split-brains. Returns `None` if the tool is not
+    /// installed.
+    async fn read_drbd(&mut self) -> Option<Answer<Drbd>> {
         let begin = Instant::now();
         if !Path::new(DRBDSETUP).exists() {
             return None;
         }
-        let status = self.run(DRBDSETUP, &["status", "--json"]).await;
+        let status = self.run_tool(DRBDSETUP, &["status", "--json"]).await;
         let mut resources = status.and_then(|status| serde_json::from_str(&status).ok());
         if resources.is_none() {
-            let events = self.run(DRBDSETUP, &["events2", "--now", "--statistics"]).await;
+            let events = self.run_tool(DRBDSETUP, &["events2", "--now", "--statistics"]).await;
             resources = events.map(|events| resources_in(&events));
         }
         let found =
@@ -114,8 +120,9 @@ impl Reader {
         Some(Answer { found, took: begin.elapsed() })
     }
 
-    /// Returns a tool's output, or `None` if it fails or does not end in time.
-    async fn run(&mut self, tool: &str, arguments: &[&str]) -> Option<String> {
+    /// Returns a tool's output, or `None` if it fails or exceeds [`TOOL_TIMEOUT`]. A tool that hangs is left running,
+    /// and the same command is not started again until it ends.
+    async fn run_tool(&mut self, tool: &str, arguments: &[&str]) -> Option<String> {
         let name = format!("{tool} {}", arguments.join(" "));
         if self.hanging.get(&name).is_some_and(|earlier| !earlier.is_finished()) {
             return None;
@@ -127,7 +134,7 @@ impl Reader {
             let output = command.output().await.ok()?;
             output.status.success().then(|| String::from_utf8_lossy(&output.stdout).into_owned())
         });
-        match timeout(LIMIT, &mut run).await {
+        match timeout(TOOL_TIMEOUT, &mut run).await {
             Ok(output) => output.ok().flatten(),
             Err(_) => {
                 self.hanging.insert(name, run);

@@ -10,7 +10,7 @@ pub(crate) fn resources_in(events: &str) -> Vec<Value> {
         let Some((kind, rest)) = line.strip_prefix("exists ").and_then(|line| line.split_once(' ')) else { continue };
         let pairs = rest.split_whitespace().filter_map(|pair| pair.split_once(':'));
         let mut fields: Map<String, Value> =
-            pairs.map(|(name, value)| (new_name(kind, name).to_owned(), json_value(value))).collect();
+            pairs.map(|(name, value)| (json_field_name(kind, name).to_owned(), json_value(value))).collect();
         let Some(resource) = fields.remove("name") else { continue };
         if kind == "resource" {
             let mut new = json!({ "name": resource, "devices": [], "connections": [] });
@@ -25,11 +25,11 @@ pub(crate) fn resources_in(events: &str) -> Vec<Value> {
                 sizes.insert(place, fields.get("size").and_then(Value::as_f64).unwrap_or(0.0));
                 // DRBD 8 needs none
                 fields.entry("quorum").or_insert(json!(true));
-                push(&mut known["devices"], fields);
+                push_object(&mut known["devices"], fields);
             }
             "connection" => {
                 fields.insert("peer_devices".to_owned(), json!([]));
-                push(&mut known["connections"], fields);
+                push_object(&mut known["connections"], fields);
             }
             "peer-device" => {
                 let missing = fields.get("out-of-sync").and_then(Value::as_f64);
@@ -40,7 +40,9 @@ pub(crate) fn resources_in(events: &str) -> Vec<Value> {
                 let connections = known["connections"].as_array_mut().into_iter().flatten();
                 let connection =
                     connections.into_iter().find(|connection| connection.get("peer-node-id") == peer.as_ref());
-                connection.into_iter().for_each(|connection| push(&mut connection["peer_devices"], fields.clone()));
+                connection
+                    .into_iter()
+                    .for_each(|connection| push_object(&mut connection["peer_devices"], fields.clone()));
             }
             _ => {}
         }
@@ -48,8 +50,8 @@ pub(crate) fn resources_in(events: &str) -> Vec<Value> {
     resources
 }
 
-/// Returns the name of a field in JSON.
-fn new_name<'a>(kind: &str, name: &'a str) -> &'a str {
+/// Returns the name that `drbdsetup status --json` uses for a field in an `events2` line about this kind of object.
+fn json_field_name<'a>(kind: &str, name: &'a str) -> &'a str {
     match (kind, name) {
         ("device", "disk") => "disk-state",
         ("connection", "role") => "peer-role",
@@ -66,7 +68,8 @@ fn json_value(value: &str) -> Value {
     }
 }
 
-fn push(list: &mut Value, fields: Map<String, Value>) {
+/// Appends `fields` as an object to a JSON array. Does nothing if `list` is no array.
+fn push_object(list: &mut Value, fields: Map<String, Value>) {
     if let Some(list) = list.as_array_mut() {
         list.push(fields.into());
     }

@@ -11,15 +11,16 @@ use std::{
 };
 
 /// Time without events after which the next one belongs to another incident.
-const QUIET: Duration = Duration::from_secs(10);
+const INCIDENT_GAP: Duration = Duration::from_secs(10);
 
-/// Attributes of a node's state that tell whether it is a member.
+/// Attributes of a node's state that show whether it is a member.
 const MEMBERSHIP: [&str; 4] = ["in_ccm", "crmd", "join", "expected"];
 
 /// An event: its kind and what is known about it.
 pub(crate) type Event = Map<String, Value>;
 
-fn event(kind: &str, details: Value) -> Event {
+/// Returns an event of this kind with those fields of the object `details` that are not null.
+fn new_event(kind: &str, details: Value) -> Event {
     let mut event = Event::from_iter([("event".to_owned(), kind.into())]);
     if let Value::Object(details) = details {
         event.extend(details.into_iter().filter(|(_, value)| !value.is_null()));
@@ -27,16 +28,17 @@ fn event(kind: &str, details: Value) -> Event {
     event
 }
 
-/// Gives all events of an incident, such as a failover, the same id. It is the version of the CIB with the first of these events.
-/// All nodes see the same versions, and therefore use the same id.
+/// The id that all events of an incident, such as a failover, share. It is the version of the CIB with the first of
+/// these events. All nodes see the same versions, and therefore use the same id.
 #[derive(Debug, Default)]
 pub(crate) struct Incidents(Option<(String, Instant)>);
 
 impl Incidents {
-    /// Returns the id for events that are found now.
+    /// Returns the current incident's id, and extends the incident. After [`INCIDENT_GAP`] without a call, `version`
+    /// becomes the id of a new one.
     pub(crate) fn id(&mut self, version: &str, now: Instant) -> String {
         let id = match self.0.take() {
-            Some((id, last)) if now < last + QUIET => id,
+            Some((id, last)) if now < last + INCIDENT_GAP => id,
             _ => version.to_owned(),
         };
         self.0 = Some((id.clone(), now));
@@ -96,10 +98,11 @@ impl Finder {
         };
         let name = field("uname")?;
         let is_new = self.members.insert(name.to_owned(), state) != Some(state);
-        is_new.then(|| event("membership", json!({ "node": name, "state": state })))
+        is_new.then(|| new_event("membership", json!({ "node": name, "state": state })))
     }
 
-    /// Adds an operation, and before it the transition that it belongs to, if it is the first one of that.
+    /// Adds the event for an `lrm_rsc_op`. Adds one for its transition before it, unless that was the last one
+    /// reported.
     fn add_operation(&mut self, patchset: &Document, node: Element, events: &mut Vec<Event>) {
         let field = |name| patchset.attribute(node, name);
         let Some((resource, task, interval)) = field("operation_key").and_then(split_operation_key) else { return };
@@ -108,12 +111,12 @@ impl Finder {
             && transition >= 0
             && self.transition.as_ref() != Some(&(transition, controller.clone()))
         {
-            events.push(event("transition", json!({ "transition": transition, "controller": controller })));
+            events.push(new_event("transition", json!({ "transition": transition, "controller": controller })));
             self.transition = Some((transition, controller));
         }
         let code = patchset.integer(node, "rc-code").unwrap_or(-1);
         let has_ended = patchset.integer(node, "op-status") != Some(-1);
-        events.push(event(
+        events.push(new_event(
             "action",
             json!({
                 "resource": resource,
@@ -139,31 +142,34 @@ fn cluster_events(patchset: &Document, node: Element, changed: &[&str], cib: &Do
     let mut events = Vec::new();
     if changed.contains(&"dc-uuid") {
         let dc = patchset.attribute(node, "dc-uuid").filter(|id| !id.is_empty());
-        events.push(event("dc", json!({ "node": dc.map(|id| node_name(cib, id)) })));
+        events.push(new_event("dc", json!({ "node": dc.map(|id| node_name(cib, id)) })));
     }
     if changed.contains(&"have-quorum") {
-        events.push(event("quorum", json!({ "quorate": patchset.attribute(node, "have-quorum") == Some("1") })));
+        events.push(new_event("quorum", json!({ "quorate": patchset.attribute(node, "have-quorum") == Some("1") })));
     }
     events
 }
 
+/// Returns the `uname` of the node with this id, or the id itself if the CIB has none.
 fn node_name(cib: &Document, id: &str) -> String {
     let states = cib.with_id(id).iter().filter_map(|element| cib.attribute(*element, "uname"));
     states.into_iter().next().unwrap_or(id).to_owned()
 }
 
+/// Returns the event for a transient attribute. The node's id comes from the change's `path`. Values that start with
+/// `lrm://` are left out.
 fn attribute_event(patchset: &Document, node: Element, path: &str, cib: &Document) -> Event {
     let holder = path.split("node_state[@id='").nth(1).and_then(|rest| rest.split('\'').next());
     let value = patchset.attribute(node, "value").filter(|value| !value.starts_with("lrm://"));
     let name = patchset.attribute(node, "name");
-    event("attribute", json!({ "node": holder.map(|id| node_name(cib, id)), "name": name, "value": value }))
+    new_event("attribute", json!({ "node": holder.map(|id| node_name(cib, id)), "name": name, "value": value }))
 }
 
 /// Returns the event that a node was fenced, or could not be.
 pub(crate) fn fencing_event(details: &Details) -> Event {
     let is_well = details.result.is_well();
     let reason = details.result.outcome.reason.as_ref().filter(|_| !is_well);
-    event(
+    new_event(
         "fencing",
         json!({
             "node": details.target,

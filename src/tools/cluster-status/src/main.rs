@@ -45,6 +45,8 @@ fn main() -> ExitCode {
     })
 }
 
+/// Serves the page, follows events, or prints one overview, as the arguments select. The overview fails if pacemaker's
+/// state cannot be read.
 async fn run(arguments: &Arguments) -> io::Result<ExitCode> {
     let (watcher, viewer) = Watcher::new()?;
     if arguments.serve {
@@ -52,7 +54,7 @@ async fn run(arguments: &Arguments) -> io::Result<ExitCode> {
     } else if arguments.follow {
         tokio::select! {
             () = watcher.run() => {}
-            () = follow(&viewer, arguments.json) => {}
+            () = print_events(&viewer, arguments.json) => {}
         }
     } else {
         let report = watcher.report_once().await;
@@ -64,7 +66,7 @@ async fn run(arguments: &Arguments) -> io::Result<ExitCode> {
 }
 
 /// Prints events for ever.
-async fn follow(viewer: &Viewer, is_json: bool) {
+async fn print_events(viewer: &Viewer, is_json: bool) {
     let mut events = viewer.events();
     loop {
         let line: Arc<str> = match events.recv().await {

@@ -14,7 +14,7 @@ use std::time::Duration;
 struct Collector(Registry);
 
 impl Collector {
-    /// Adds a metric with the values for all combinations of labels.
+    /// Adds the gauge `ha_cluster_NAME`, with one sample for each list of label values in `values`.
     fn add<const N: usize>(
         &self,
         name: &str,
@@ -30,17 +30,19 @@ impl Collector {
         let _ignored = self.0.register(Box::new(gauge)); // each name is used once
     }
 
+    /// Adds the gauge `ha_cluster_NAME` with a single value and no labels.
     fn add_one(&self, name: &str, help: &str, value: f64) {
         self.add(name, help, [], [([], value)]);
     }
 }
 
-fn flag(is_set: bool) -> f64 {
+/// Returns 1 for true and 0 for false.
+fn flag_value(is_set: bool) -> f64 {
     f64::from(u8::from(is_set))
 }
 
 /// Converts a score. Infinite ones stay infinite.
-fn score(score: i32) -> f64 {
+fn score_value(score: i32) -> f64 {
     match score {
         INFINITY.. => f64::INFINITY,
         _ if score <= -INFINITY => f64::NEG_INFINITY,
@@ -48,8 +50,9 @@ fn score(score: i32) -> f64 {
     }
 }
 
+/// Converts an integer to the value of a gauge. It is exact up to 2^53.
 #[expect(clippy::cast_precision_loss, reason = "times and sizes are far below 2^52")]
-fn number(value: i64) -> f64 {
+fn number_value(value: i64) -> f64 {
     value as f64
 }
 
@@ -86,38 +89,40 @@ fn add_scrapes(collector: &Collector, report: &Report, disks: &disks::State) {
     sources.extend(disks.drbd.as_ref().map(|drbd| ("drbd", drbd.found.is_some(), drbd.took)));
     let durations = sources.iter().map(|(name, _, took)| ([(*name).to_owned()], took.as_secs_f64()));
     collector.add("scrape_duration_seconds", "Duration of a collector scrape.", ["collector"], durations);
-    let successes = sources.iter().map(|(name, is_well, _)| ([(*name).to_owned()], flag(*is_well)));
+    let successes = sources.iter().map(|(name, is_well, _)| ([(*name).to_owned()], flag_value(*is_well)));
     collector.add("scrape_success", "Whether a collector succeeded.", ["collector"], successes);
 }
 
+/// Adds the metrics for cluster options, the CIB and location constraints. `now` is in seconds since 1970.
 fn add_cluster(collector: &Collector, report: &Report, now: i64) {
     let enabled = "Whether or not stonith is enabled";
-    collector.add_one("pacemaker_stonith_enabled", enabled, flag(report.is_fencing_enabled));
+    collector.add_one("pacemaker_stonith_enabled", enabled, flag_value(report.is_fencing_enabled));
     let maintenance = "Whether or not cluster wide maintenance-mode is enabled";
-    collector.add_one("pacemaker_maintenance_mode_enabled", maintenance, flag(report.is_in_maintenance));
+    collector.add_one("pacemaker_maintenance_mode_enabled", maintenance, flag_value(report.is_in_maintenance));
     if let Some(at) = report.configured_at {
         let help = "The timestamp of the last change of the cluster configuration";
-        collector.add_one("pacemaker_config_last_change", help, number(at));
+        collector.add_one("pacemaker_config_last_change", help, number_value(at));
     }
     if let Some(at) = report.last_result_at {
         let help = "Time since the last result of an operation of a transition";
-        collector.add_one("pacemaker_last_transition_age_seconds", help, number((now - at).max(0)));
+        collector.add_one("pacemaker_last_transition_age_seconds", help, number_value((now - at).max(0)));
     }
     let size = i64::try_from(report.cib_size).unwrap_or(i64::MAX);
-    collector.add_one("pacemaker_cib_size_bytes", "Size of the CIB as text", number(size));
+    collector.add_one("pacemaker_cib_size_bytes", "Size of the CIB as text", number_value(size));
     let locations = report.locations.iter().map(|location| {
         let labels = [&location.id, &location.node, &location.resource, &location.role].map(Clone::clone);
-        (labels, score(location.score))
+        (labels, score_value(location.score))
     });
     let help = "Resource location constraints. The value indicates the score.";
     collector.add("pacemaker_location_constraints", help, ["constraint", "node", "resource", "role"], locations);
 }
 
+/// Adds a sample for each status flag and each attribute of each node.
 fn add_nodes(collector: &Collector, report: &Report) {
     let states = |node: &Node| {
         let (name, kind) = (node.name.clone(), node.kind.clone());
         let flags = node.flags.clone().into_iter();
-        flags.map(move |(state, is_set)| ([name.clone(), kind.clone(), state.to_owned()], flag(is_set)))
+        flags.map(move |(state, is_set)| ([name.clone(), kind.clone(), state.to_owned()], flag_value(is_set)))
     };
     let help = "The status of each node in the cluster; 1 means the node is in that status, 0 otherwise";
     collector.add("pacemaker_nodes", help, ["node", "type", "status"], report.nodes.iter().flat_map(states));
@@ -134,13 +139,14 @@ fn add_nodes(collector: &Collector, report: &Report) {
     );
 }
 
+/// Adds a sample for each status flag of each resource, and the fail counts and migration thresholds.
 fn add_resources(collector: &Collector, report: &Report) {
     let states = |resource: &Resource| {
         let Resource { id, agent, role, node, is_managed, group, clone, flags, .. } = resource.clone();
         flags.into_iter().map(move |(state, is_set)| {
             let (role, managed) = (role.to_ascii_lowercase(), is_managed.to_string());
             let labels = [&node, &id, &role, &managed, state, &agent, &group, &clone].map(str::to_owned);
-            (labels, flag(is_set))
+            (labels, flag_value(is_set))
         })
     };
     let help = "The status of each resource in the cluster; 1 means the resource is in that status, 0 otherwise";
@@ -151,14 +157,15 @@ fn add_resources(collector: &Collector, report: &Report) {
     };
     let labels = ["node", "resource"];
     let help = "The Fail count number per node and resource id";
-    collector.add("pacemaker_fail_count", help, labels, of(|count| score(count.count)));
+    collector.add("pacemaker_fail_count", help, labels, of(|count| score_value(count.count)));
     let help = "The migration_threshold number per node and resource id";
     collector.add("pacemaker_migration_threshold", help, labels, of(|count| f64::from(count.threshold)));
 }
 
+/// Adds the metrics for quorum, votes, links and latencies. Adds none if corosync could not be read.
 fn add_corosync(collector: &Collector, report: &Report) {
     let Some(corosync) = &report.corosync else { return };
-    collector.add_one("corosync_quorate", "Whether or not the cluster is quorate", flag(corosync.is_quorate));
+    collector.add_one("corosync_quorate", "Whether or not the cluster is quorate", flag_value(corosync.is_quorate));
     let votes = corosync.votes.iter().map(|(kind, votes)| ([(*kind).to_owned()], f64::from(*votes)));
     collector.add("corosync_quorum_votes", "Cluster quorum votes; one line per type", ["type"], votes);
     let members = corosync.members.iter().map(|member| {
@@ -169,20 +176,21 @@ fn add_corosync(collector: &Collector, report: &Report) {
     collector.add("corosync_member_votes", help, ["node_id", "node", "local"], members);
     let links = corosync.links.iter().map(|link| {
         let labels = [corosync.ring.clone(), corosync.node.to_string(), link.number.to_string(), link.address.clone()];
-        (labels, flag(!link.is_faulty))
+        (labels, flag_value(!link.is_faulty))
     });
     let help = "The status of each Corosync ring; 1 means healthy, 0 means faulty.";
     collector.add("corosync_rings", help, ["ring_id", "node_id", "number", "address"], links);
     let faulty = corosync.links.iter().filter(|link| link.is_faulty).count();
-    let faulty = number(i64::try_from(faulty).unwrap_or(i64::MAX));
+    let faulty = number_value(i64::try_from(faulty).unwrap_or(i64::MAX));
     collector.add_one("corosync_ring_errors", "The total number of faulty corosync rings", faulty);
     let latencies = corosync.latencies.iter().map(|(node, link, latency)| {
-        ([node.to_string(), link.to_string()], number(i64::try_from(*latency).unwrap_or(i64::MAX)) / 1e6)
+        ([node.to_string(), link.to_string()], number_value(i64::try_from(*latency).unwrap_or(i64::MAX)) / 1e6)
     });
     let help = "Average time in which another node answers on a link";
     collector.add("corosync_link_latency_seconds", help, ["node_id", "number"], latencies);
 }
 
+/// Adds the health and timeouts of sbd's devices. A device whose timeouts cannot be read is unhealthy.
 fn add_sbd(collector: &Collector, devices: &[Device]) {
     let states = devices.iter().map(|device| {
         let state = if device.timeouts.is_some() { "healthy" } else { "unhealthy" };
@@ -216,11 +224,12 @@ const PEER_FIGURES: [(&str, &str, &str); 5] = [
     ("drbd_connections_unacked", "unacked", "Unacked value per connection"),
 ];
 
+/// Adds the states and counters of DRBD's local and peer volumes, and the split-brains.
 fn add_drbd(collector: &Collector, drbd: &Drbd) {
     let list = |value: &Value, field: &str| value[field].as_array().cloned().unwrap_or_default();
     let label = |value: &Value, field: &str| value[field].as_str().map_or(value[field].to_string(), str::to_owned);
     let state = |value: &Value, field: &str| label(value, field).to_lowercase();
-    let figure = |value: &Value| value.as_f64().unwrap_or(flag(value.as_bool() == Some(true)));
+    let figure = |value: &Value| value.as_f64().unwrap_or(flag_value(value.as_bool() == Some(true)));
 
     let (mut volumes, mut peers) = (Vec::new(), Vec::new());
     for resource in &drbd.resources {

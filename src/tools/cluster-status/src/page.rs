@@ -10,7 +10,7 @@ use maud::{DOCTYPE, Markup, html};
 /// Fencing operations that are shown.
 const FENCING_MAX: usize = 20;
 
-/// Returns the whole page around some content.
+/// Returns a whole HTML page around `content`. With `is_live`, it loads the script that updates it.
 pub(crate) fn page(title: &str, content: &Markup, is_live: bool) -> String {
     html! {
         (DOCTYPE)
@@ -32,12 +32,13 @@ pub(crate) fn page(title: &str, content: &Markup, is_live: bool) -> String {
     .into_string()
 }
 
-/// Returns the state of the cluster. It is only written once for all viewers.
+/// Returns the overview as HTML. It is rendered once per report and shared by all viewers.
 pub(crate) fn content(report: &Report) -> &str {
-    report.html.get_or_init(|| overview(report).into_string())
+    report.html.get_or_init(|| render_overview(report).into_string())
 }
 
-fn overview(report: &Report) -> Markup {
+/// Renders the warnings and the state of the cluster. Empty sections are left out.
+fn render_overview(report: &Report) -> Markup {
     let warnings = report.warnings();
     let (online, all) = report.node_counts("online");
     html! {
@@ -58,15 +59,16 @@ fn overview(report: &Report) -> Markup {
             h2 { "Planned" }
             ul { @for change in &report.planned { li { (plain(change)) } } }
         }
-        @if !report.failures.is_empty() { (failures(report)) }
-        @if !report.resources.is_empty() { (resources(&report.resources)) }
-        @if !report.nodes.is_empty() { (nodes(report)) }
-        (corosync(report))
-        @if !report.fencing.is_empty() { (fencing(&report.fencing)) }
+        @if !report.failures.is_empty() { (render_failures(report)) }
+        @if !report.resources.is_empty() { (render_resources(&report.resources)) }
+        @if !report.nodes.is_empty() { (render_nodes(report)) }
+        (render_corosync(report))
+        @if !report.fencing.is_empty() { (render_fencing(&report.fencing)) }
     }
 }
 
-fn table(title: &str, columns: &[&str], rows: &Markup) -> Markup {
+/// Renders a heading and a table with these column titles around `rows`.
+fn render_table(title: &str, columns: &[&str], rows: &Markup) -> Markup {
     html! {
         h2 { (title) }
         div.scroll {
@@ -78,34 +80,40 @@ fn table(title: &str, columns: &[&str], rows: &Markup) -> Markup {
     }
 }
 
-fn state(text: &str, is_good: bool) -> Markup {
+/// Renders a text with the CSS class `good` or `bad`.
+fn render_state(text: &str, is_good: bool) -> Markup {
     html! { span.good[is_good].bad[!is_good] { (plain(text)) } }
 }
 
-fn failures(report: &Report) -> Markup {
+/// Renders the table of failed operations, with their nodes, exit reasons and times.
+fn render_failures(report: &Report) -> Markup {
     let rows = html! {
         @for failure in &report.failures {
             tr {
                 th scope="row" { (plain(&failure.operation)) }
                 td { (plain(&failure.node)) }
-                td { (state(failure.result, false)) @if !failure.reason.is_empty() { ": " (plain(&failure.reason)) } }
+                td {
+                    (render_state(failure.result, false))
+                    @if !failure.reason.is_empty() { ": " (plain(&failure.reason)) }
+                }
                 td { (failure.at.map(time).unwrap_or_default()) }
             }
         }
     };
-    table("Failures", &["Operation", "Node", "Result", "Time"], &rows)
+    render_table("Failures", &["Operation", "Node", "Result", "Time"], &rows)
 }
 
-fn resources(resources: &[Resource]) -> Markup {
+/// Renders the table of resources. Each id links to the page that explains its scores.
+fn render_resources(resources: &[Resource]) -> Markup {
     let rows = html! {
         @for resource in resources {
             tr {
                 th scope="row" {
-                    a href=(format!("/resource/{}", encoded(&resource.id))) { (plain(&resource.id)) }
+                    a href=(format!("/resource/{}", percent_encode(&resource.id))) { (plain(&resource.id)) }
                     @if !resource.description.is_empty() { br; span.note { (plain(&resource.description)) } }
                 }
                 td {
-                    @if resource.has_failed() { (state("failed", false)) ", " }
+                    @if resource.has_failed() { (render_state("failed", false)) ", " }
                     (plain(&resource.role))
                     @if !resource.is_managed { ", not managed" }
                 }
@@ -115,23 +123,25 @@ fn resources(resources: &[Resource]) -> Markup {
             }
         }
     };
-    table("Resources", &["Resource", "State", "Node", "Part of", "Agent"], &rows)
+    render_table("Resources", &["Resource", "State", "Node", "Part of", "Agent"], &rows)
 }
 
-fn nodes(report: &Report) -> Markup {
+/// Renders the table of nodes, with their states and numbers of resources.
+fn render_nodes(report: &Report) -> Markup {
     let rows = html! {
         @for node in &report.nodes {
             tr {
                 th scope="row" { (plain(&node.name)) @if node.flags["dc"] { " (DC)" } }
-                td { (state(node.state, node.state == "online")) }
+                td { (render_state(node.state, node.state == "online")) }
                 td { (node.resource_count) }
             }
         }
     };
-    table("Nodes", &["Node", "State", "Resources"], &rows)
+    render_table("Nodes", &["Node", "State", "Resources"], &rows)
 }
 
-fn corosync(report: &Report) -> Markup {
+/// Renders corosync's links and votes. Renders nothing if corosync could not be read.
+fn render_corosync(report: &Report) -> Markup {
     let Some(corosync) = &report.corosync else { return html! {} };
     let [expected, _, total, quorum] = corosync.votes.map(|(_, votes)| votes);
     let rows = html! {
@@ -139,7 +149,7 @@ fn corosync(report: &Report) -> Markup {
             tr {
                 th scope="row" { "Link " (link.number) }
                 td { (plain(&link.address)) }
-                td { (state(if link.is_faulty { "down" } else { "connected" }, !link.is_faulty)) }
+                td { (render_state(if link.is_faulty { "down" } else { "connected" }, !link.is_faulty)) }
                 td {
                     @for (node, _, latency) in corosync.latencies.iter().filter(|(_, number, _)| *number == link.number) {
                         @let name = corosync.members.iter().find(|member| member.id == *node).map(|member| plain(&member.name));
@@ -150,28 +160,29 @@ fn corosync(report: &Report) -> Markup {
         }
     };
     html! {
-        (table("Network", &["Link", "Address", "State", "Latency"], &rows))
+        (render_table("Network", &["Link", "Address", "State", "Latency"], &rows))
         p {
-            (state(if corosync.is_quorate { "Quorum" } else { "No quorum" }, corosync.is_quorate))
+            (render_state(if corosync.is_quorate { "Quorum" } else { "No quorum" }, corosync.is_quorate))
             ": " (total) " of " (expected) " votes, " (quorum) " needed. Ring " (corosync.ring) "."
         }
     }
 }
 
-fn fencing(history: &[HistoryEntry]) -> Markup {
+/// Renders the first [`FENCING_MAX`] entries of the fencing history as a table.
+fn render_fencing(history: &[HistoryEntry]) -> Markup {
     let rows = html! {
         @for entry in history.iter().take(FENCING_MAX) {
             @let result = match entry.state { State::Done => "ok", State::Failed => "failed", _ => "in progress" };
             tr {
                 th scope="row" { (plain(&entry.target)) }
                 td { (plain(&entry.action)) }
-                td { (state(result, entry.state != State::Failed)) }
+                td { (render_state(result, entry.state != State::Failed)) }
                 td { (plain(entry.delegate.as_deref().unwrap_or_default())) }
                 td { @if entry.ended.0 > 0 { (time(entry.ended.0)) } }
             }
         }
     };
-    table("Fencing", &["Node", "Action", "Result", "By", "Time"], &rows)
+    render_table("Fencing", &["Node", "Action", "Result", "By", "Time"], &rows)
 }
 
 /// Returns the page about a resource. `explanation` says why it is where it is.
@@ -185,7 +196,7 @@ pub(crate) fn resource(id: &str, explanation: &str) -> Markup {
 }
 
 /// Encodes a name as a part of a URL.
-fn encoded(name: &str) -> String {
+fn percent_encode(name: &str) -> String {
     let encode = |byte: u8| match byte {
         b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'_' | b'.' => char::from(byte).to_string(),
         _ => format!("%{byte:02X}"),
@@ -200,7 +211,7 @@ mod tests {
 
     #[test]
     fn texts_of_users_are_no_markup() {
-        let text = overview(&report()).into_string();
+        let text = render_overview(&report()).into_string();
         assert!(text.contains("&lt;b&gt;web&lt;/b&gt;") && !text.contains("<b>web"), "{text}");
         assert!(text.contains("no \u{fffd}[31mdisk"), "{text}");
         assert!(!text.contains("secret"), "{text}");

@@ -47,7 +47,7 @@ pub(crate) struct Resource {
 }
 
 impl Resource {
-    /// Returns whether users should look at the resource.
+    /// Returns whether the resource is failed or blocked.
     pub(crate) fn has_failed(&self) -> bool {
         ["failed", "blocked"].iter().any(|flag| self.flags.get(flag) == Some(&true))
     }
@@ -121,12 +121,13 @@ pub(crate) struct Report {
 }
 
 impl Report {
-    /// Creates a report that only says why there is no other.
+    /// Creates an empty report with the reason why pacemaker's state is not available.
     pub(crate) fn of_problem(problem: impl Into<String>) -> Report {
         Report { problem: Some(problem.into()), ..Report::default() }
     }
 
-    /// Reads a CIB in the newest schema.
+    /// Creates a report from a CIB in the newest schema. Runs the scheduler if operations are pending. The caller adds
+    /// the fencing history and corosync's state.
     pub(crate) fn of(cib: Document, now: DateTime) -> Report {
         let cib_size = cib.text(cib.root(), Form::Compact).len();
         let mut status = Status::read(Input::new(cib, now));
@@ -156,23 +157,23 @@ impl Report {
             cib_size,
             configured_at: field("cib-last-written").and_then(|text| parse_time(text, &now)),
             last_result_at: operations.filter_map(leading_integer).map(|(time, _)| time).max(),
-            nodes: nodes(&status, &shown),
-            resources: resources(&shown, cib),
+            nodes: read_nodes(&status, &shown),
+            resources: read_resources(&shown, cib),
             planned: Vec::new(),
             running,
-            failures: failures(&status),
-            fail_counts: fail_counts(&shown),
-            locations: locations(cib),
+            failures: read_failures(&status),
+            fail_counts: read_fail_counts(&shown),
+            locations: read_locations(cib),
             fencing: Vec::new(),
             corosync: None,
             took: Duration::ZERO,
             html: OnceLock::new(),
         };
-        let planned = if report.running.is_empty() { Vec::new() } else { planned(status) };
+        let planned = if report.running.is_empty() { Vec::new() } else { planned_changes(status) };
         Report { planned, ..report }
     }
 
-    /// Returns the number of nodes in a state, and of all.
+    /// Returns the number of nodes that have a flag such as `online`, and the number of all nodes.
     pub(crate) fn node_counts(&self, flag: &str) -> (usize, usize) {
         (self.nodes.iter().filter(|node| node.flags.get(flag) == Some(&true)).count(), self.nodes.len())
     }
@@ -215,12 +216,13 @@ fn parse_time(text: &str, now: &DateTime) -> Option<i64> {
     DateTime::parse(&format!("{year}-{month:02}-{day:0>2} {time}"), now).map(|time| time.timestamp())
 }
 
-fn text(document: &Document, node: Element, name: &str) -> String {
+/// Returns an element's attribute, or an empty string if it is missing.
+fn attribute_text(document: &Document, node: Element, name: &str) -> String {
     document.attribute(node, name).unwrap_or_default().to_owned()
 }
 
-/// Returns flags by their names for users, from attributes with the same or another name.
-fn flags<const N: usize>(
+/// Returns for each pair in `names` whether the attribute with the second name is `true`, under the first name.
+fn read_flags<const N: usize>(
     document: &Document,
     node: Element,
     names: [(&'static str, &str); N],
@@ -228,67 +230,74 @@ fn flags<const N: usize>(
     names.into_iter().map(|(name, attribute)| (name, document.attribute(node, attribute) == Some("true"))).collect()
 }
 
-fn section(document: &Document, name: &str) -> impl Iterator<Item = Element> {
+/// Returns the elements in the root's child with this name. Returns none if that child is missing.
+fn section_elements(document: &Document, name: &str) -> impl Iterator<Item = Element> {
     document.child(document.root(), Some(name)).into_iter().flat_map(|section| document.elements(section))
 }
 
 /// Returns the changes that the scheduler plans now.
-fn planned(status: Status) -> Vec<String> {
+fn planned_changes(status: Status) -> Vec<String> {
     let mut plan = schedule(status, Settings::default());
     let _graph = plan.write_graph(0); // the summary depends on it
     // the lines are aligned for a terminal
     plan.summary().iter().map(|line| line.split_whitespace().collect::<Vec<_>>().join(" ")).collect()
 }
 
-fn nodes(status: &Status, shown: &Document) -> Vec<Node> {
+/// Returns all nodes with their flags and attributes. `shown` is the state of the cluster as `crm_mon` prints it in
+/// XML.
+fn read_nodes(status: &Status, shown: &Document) -> Vec<Node> {
     let attributes_of = |name: &str| -> Vec<(String, String)> {
-        let of_node = section(shown, "node_attributes").filter(|node| shown.attribute(*node, "name") == Some(name));
+        let of_node =
+            section_elements(shown, "node_attributes").filter(|node| shown.attribute(*node, "name") == Some(name));
         let attributes = of_node.flat_map(|node| shown.elements(node));
-        attributes.map(|attribute| (text(shown, attribute, "name"), text(shown, attribute, "value"))).collect()
+        attributes
+            .map(|attribute| (attribute_text(shown, attribute, "name"), attribute_text(shown, attribute, "value")))
+            .collect()
     };
     let read = |node: Element| {
-        let name = text(shown, node, "name");
+        let name = attribute_text(shown, node, "name");
         let names =
             ["online", "standby", "standby_onfail", "maintenance", "pending", "unclean", "shutdown", "expected_up"];
-        let mut flags = flags(shown, node, names.map(|name| (name, name)));
+        let mut flags = read_flags(shown, node, names.map(|name| (name, name)));
         flags.insert("dc", shown.attribute(node, "is_dc") == Some("true"));
         Node {
             state: status.find_node(&name).map_or("unknown", |node| status.node_state(node)),
             attributes: attributes_of(&name),
-            kind: text(shown, node, "type"),
-            resource_count: text(shown, node, "resources_running"),
+            kind: attribute_text(shown, node, "type"),
+            resource_count: attribute_text(shown, node, "resources_running"),
             name,
             flags,
         }
     };
-    section(shown, "nodes").map(read).collect()
+    section_elements(shown, "nodes").map(read).collect()
 }
 
 /// Returns all primitives. `shown` is the state of the cluster as `crm_mon` prints it. Interchangeable instances of a clone that
 /// do not run are listed once.
-fn resources(shown: &Document, cib: &Document) -> Vec<Resource> {
+fn read_resources(shown: &Document, cib: &Document) -> Vec<Resource> {
     let mut found: Vec<Resource> = Vec::new();
     let mut pending: Vec<(Element, String, String)> =
-        section(shown, "resources").map(|element| (element, String::new(), String::new())).collect();
+        section_elements(shown, "resources").map(|element| (element, String::new(), String::new())).collect();
     pending.reverse();
     while let Some((element, group, clone)) = pending.pop() {
-        let id = text(shown, element, "id");
+        let id = attribute_text(shown, element, "id");
         let (group, clone) = match shown.name(element) {
             Some("resource") => {
                 let names = ["active", "orphaned", "blocked", "failed", "failure_ignored"].map(|name| (name, name));
                 let described = cib.with_id(&id).first().and_then(|element| cib.attribute(*element, "description"));
                 let resource = Resource {
-                    agent: text(shown, element, "resource_agent"),
-                    role: text(shown, element, "role"),
+                    agent: attribute_text(shown, element, "resource_agent"),
+                    role: attribute_text(shown, element, "role"),
                     is_managed: shown.attribute(element, "managed") == Some("true"),
-                    flags: flags(shown, element, names),
+                    flags: read_flags(shown, element, names),
                     description: described.unwrap_or_default().to_owned(),
                     node: String::new(),
                     id,
                     group,
                     clone,
                 };
-                let nodes: Vec<String> = shown.elements(element).map(|node| text(shown, node, "name")).collect();
+                let nodes: Vec<String> =
+                    shown.elements(element).map(|node| attribute_text(shown, node, "name")).collect();
                 for node in if nodes.is_empty() { vec![String::new()] } else { nodes } {
                     let resource = Resource { node, ..resource.clone() };
                     if !found.contains(&resource) {
@@ -307,7 +316,8 @@ fn resources(shown: &Document, cib: &Document) -> Vec<Resource> {
     found
 }
 
-fn failures(status: &Status) -> Vec<Failure> {
+/// Returns the failed operations, without probes that could not run on their node.
+fn read_failures(status: &Status) -> Vec<Failure> {
     let shown = status.failures.iter().filter(|failure| !failure.entry.is_impossible_probe());
     let read = |failure: &core_status::Failure| Failure {
         operation: failure.entry.key.clone(),
@@ -319,29 +329,32 @@ fn failures(status: &Status) -> Vec<Failure> {
     shown.map(read).collect()
 }
 
-fn fail_counts(shown: &Document) -> Vec<FailCount> {
-    let nodes = section(shown, "node_history").flat_map(|node| {
-        let name = text(shown, node, "name");
+/// Returns the fail count and migration threshold of each resource in each node's history. Missing values are 0.
+fn read_fail_counts(shown: &Document) -> Vec<FailCount> {
+    let nodes = section_elements(shown, "node_history").flat_map(|node| {
+        let name = attribute_text(shown, node, "name");
         shown.elements(node).map(move |resource| (name.clone(), resource))
     });
     let read = |(node, resource)| FailCount {
         node,
-        resource: text(shown, resource, "id"),
+        resource: attribute_text(shown, resource, "id"),
         count: shown.integer(resource, "fail-count").unwrap_or(0),
         threshold: shown.integer(resource, "migration-threshold").unwrap_or(0),
     };
     nodes.map(read).collect()
 }
 
-fn locations(cib: &Document) -> Vec<Location> {
+/// Returns all `rsc_location` constraints. Rules and sets are not evaluated: missing attributes are empty, and a
+/// missing score is 0.
+fn read_locations(cib: &Document) -> Vec<Location> {
     let configuration = cib.child(cib.root(), Some("configuration"));
     let constraints = configuration.and_then(|configuration| cib.child(configuration, Some("constraints")));
     let elements = constraints.into_iter().flat_map(|constraints| cib.elements(constraints));
     let read = |element: Element| Location {
-        id: text(cib, element, "id"),
-        node: text(cib, element, "node"),
-        resource: text(cib, element, "rsc"),
-        role: text(cib, element, "role").to_ascii_lowercase(),
+        id: attribute_text(cib, element, "id"),
+        node: attribute_text(cib, element, "node"),
+        resource: attribute_text(cib, element, "rsc"),
+        role: attribute_text(cib, element, "role").to_ascii_lowercase(),
         score: cib.attribute(element, "score").map_or(0, parse_score),
     };
     elements.filter(|element| cib.is_named(*element, "rsc_location")).map(read).collect()

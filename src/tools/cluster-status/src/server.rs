@@ -32,25 +32,26 @@ const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; c
 #[derive(Clone)]
 struct Shared {
     viewer: Viewer,
-    places: Arc<Semaphore>,
+    slots: Arc<Semaphore>,
 }
 
 impl Shared {
-    /// Reserves a place for a viewer that stays connected. Returns an error if there are too many.
-    fn place(&self) -> Result<OwnedSemaphorePermit, (StatusCode, &'static str)> {
-        let place = self.places.clone().try_acquire_owned();
-        place.map_err(|_| (StatusCode::SERVICE_UNAVAILABLE, "Too many viewers. Close other pages of this cluster.\n"))
+    /// Reserves one of [`VIEWERS_MAX`] slots for a viewer that stays connected. Returns the response 503 if all are in
+    /// use.
+    fn reserve_slot(&self) -> Result<OwnedSemaphorePermit, (StatusCode, &'static str)> {
+        let slot = self.slots.clone().try_acquire_owned();
+        slot.map_err(|_| (StatusCode::SERVICE_UNAVAILABLE, "Too many viewers. Close other pages of this cluster.\n"))
     }
 }
 
-/// Returns what is served on loopback and Unix sockets.
+/// Returns the routes for the page, events and metrics. They accept only requests that name the local host.
 pub(crate) fn pages(viewer: Viewer) -> Router {
-    let shared = Shared { viewer: viewer.clone(), places: Arc::new(Semaphore::new(VIEWERS_MAX)) };
+    let shared = Shared { viewer: viewer.clone(), slots: Arc::new(Semaphore::new(VIEWERS_MAX)) };
     Router::new()
-        .route("/", get(overview))
-        .route("/resource/{id}", get(resource))
-        .route("/updates", get(updates))
-        .route("/events", get(events))
+        .route("/", get(serve_overview))
+        .route("/resource/{id}", get(serve_resource))
+        .route("/updates", get(stream_updates))
+        .route("/events", get(stream_events))
         .route("/style.css", get(|| async { ([(header::CONTENT_TYPE, "text/css")], include_str!("page.css")) }))
         .route("/script.js", get(|| async { ([(header::CONTENT_TYPE, "text/javascript")], include_str!("page.js")) }))
         .with_state(shared)
@@ -58,7 +59,7 @@ pub(crate) fn pages(viewer: Viewer) -> Router {
         .layer(middleware::from_fn(check_host))
 }
 
-/// Returns what may be served on other addresses, too.
+/// Returns the route `/metrics` alone, which may be served on any address.
 pub(crate) fn only_metrics(viewer: Viewer) -> Router {
     let answer = |State(viewer): State<Viewer>| async move {
         let report = viewer.reports.borrow().clone();
@@ -89,13 +90,15 @@ fn is_local(host: &str) -> bool {
     name.eq_ignore_ascii_case("localhost") || address.is_ok_and(|address| address.is_loopback())
 }
 
-async fn overview(State(shared): State<Shared>) -> Html<String> {
+/// Responds with the main page for the newest report.
+async fn serve_overview(State(shared): State<Shared>) -> Html<String> {
     let report = shared.viewer.reports.borrow().clone();
     let title = if report.name.is_empty() { "Cluster" } else { &report.name };
     Html(page::page(title, &PreEscaped(page::content(&report).to_owned()), true))
 }
 
-async fn resource(State(shared): State<Shared>, Path(id): Path<String>) -> Response {
+/// Responds with the explanation of a resource's scores, or with 404 if none is available.
+async fn serve_resource(State(shared): State<Shared>, Path(id): Path<String>) -> Response {
     match shared.viewer.explain(&id).await {
         Some(explanation) => Html(page::page(&id, &page::resource(&id, &explanation), false)).into_response(),
         None => (StatusCode::NOT_FOUND, "There is no such resource.\n").into_response(),
@@ -103,26 +106,26 @@ async fn resource(State(shared): State<Shared>, Path(id): Path<String>) -> Respo
 }
 
 /// Sends the content of the page after each change. A slow viewer gets only the newest one.
-async fn updates(State(shared): State<Shared>) -> Response {
-    let place = match shared.place() {
-        Ok(place) => place,
+async fn stream_updates(State(shared): State<Shared>) -> Response {
+    let slot = match shared.reserve_slot() {
+        Ok(slot) => slot,
         Err(refusal) => return refusal.into_response(),
     };
     let reports = WatchStream::new(shared.viewer.reports).map(move |report| {
-        let _held = &place;
+        let _held = &slot;
         Ok::<_, Infallible>(Event::default().data(page::content(&report)))
     });
     Sse::new(reports).keep_alive(KeepAlive::default()).into_response()
 }
 
 /// Sends each event as a line of JSON.
-async fn events(State(shared): State<Shared>) -> Response {
-    let place = match shared.place() {
-        Ok(place) => place,
+async fn stream_events(State(shared): State<Shared>) -> Response {
+    let slot = match shared.reserve_slot() {
+        Ok(slot) => slot,
         Err(refusal) => return refusal.into_response(),
     };
     let lines = BroadcastStream::new(shared.viewer.events()).map(move |event| {
-        let _held = &place;
+        let _held = &slot;
         Ok::<_, Infallible>(Bytes::from(match event {
             Ok(event) => format!("{event}\n"),
             Err(BroadcastStreamRecvError::Lagged(count)) => missed_events(count) + "\n",
@@ -131,7 +134,7 @@ async fn events(State(shared): State<Shared>) -> Response {
     ([(header::CONTENT_TYPE, "application/x-ndjson")], Body::from_stream(lines)).into_response()
 }
 
-/// Returns the event that tells a slow viewer how many others it has missed.
+/// Returns the JSON event that reports to a slow viewer how many events it has missed.
 pub(crate) fn missed_events(count: u64) -> String {
     serde_json::json!({ "event": "missed", "count": count }).to_string()
 }

@@ -11,49 +11,54 @@ use std::fmt::Write as _;
 struct Colours(bool);
 
 impl Colours {
+    /// Wraps a text in the ANSI escape sequence with this code. Returns it unchanged if colours are off.
     fn paint(self, code: &str, text: &str) -> String {
         if self.0 { format!("\u{1b}[{code}m{text}\u{1b}[0m") } else { text.to_owned() }
     }
 
+    /// Returns the text in bold, if colours are on.
     fn title(self, text: &str) -> String {
         self.paint("1", text)
     }
 
+    /// Returns the text in green, if colours are on.
     fn good(self, text: &str) -> String {
         self.paint("32", text)
     }
 
+    /// Returns the text in bold red, if colours are on.
     fn bad(self, text: &str) -> String {
         self.paint("1;31", text)
     }
 }
 
-/// Returns the overview.
+/// Returns the warnings, nodes, resources, pending actions and failures as text for a terminal.
 pub(crate) fn overview(report: &Report, has_colours: bool) -> String {
     let colours = Colours(has_colours);
+    // results of `writeln!` are ignored, because writing to a string cannot fail
     let mut text = String::new();
     let warnings = report.warnings();
     if report.problem.is_none() {
         let (online, all) = report.node_counts("online");
         let dc = report.dc.as_deref().unwrap_or("none");
-        let _ =
+        let _ignored =
             writeln!(text, "{}: {online} of {all} nodes online, DC {}", colours.title(&plain(&report.name)), plain(dc));
     }
     for warning in &warnings {
-        let _ = writeln!(text, "{} {}", colours.bad("!"), plain(warning));
+        let _ignored = writeln!(text, "{} {}", colours.bad("!"), plain(warning));
     }
     if warnings.is_empty() {
-        let _ = writeln!(text, "{}", colours.good("Everything is well"));
+        let _ignored = writeln!(text, "{}", colours.good("Everything is well"));
     }
     if !report.nodes.is_empty() {
-        let _ = writeln!(text, "\n{}", colours.title("Nodes"));
+        let _ignored = writeln!(text, "\n{}", colours.title("Nodes"));
     }
     for node in &report.nodes {
         let state = if node.state == "online" { colours.good(node.state) } else { colours.bad(node.state) };
-        let _ = writeln!(text, "  {:<20} {state}, {} resources", plain(&node.name), node.resource_count);
+        let _ignored = writeln!(text, "  {:<20} {state}, {} resources", plain(&node.name), node.resource_count);
     }
     if !report.resources.is_empty() {
-        let _ = writeln!(text, "\n{}", colours.title("Resources"));
+        let _ignored = writeln!(text, "\n{}", colours.title("Resources"));
     }
     for resource in &report.resources {
         let role = if resource.has_failed() {
@@ -64,22 +69,22 @@ pub(crate) fn overview(report: &Report, has_colours: bool) -> String {
         let holder = [&resource.group, &resource.clone].map(|name| plain(name)).join(" ");
         let holder = if holder.trim().is_empty() { String::new() } else { format!(" ({})", holder.trim()) };
         let name = plain(&resource.id) + &holder;
-        let _ = writeln!(text, "  {name:<32} {role} {}", plain(&resource.node));
+        let _ignored = writeln!(text, "  {name:<32} {role} {}", plain(&resource.node));
     }
     for (task, resource, node) in &report.running {
-        let _ = writeln!(text, "  now: {task} of {} on {}", plain(resource), plain(node));
+        let _ignored = writeln!(text, "  now: {task} of {} on {}", plain(resource), plain(node));
     }
     for change in &report.planned {
-        let _ = writeln!(text, "  next: {}", plain(change));
+        let _ignored = writeln!(text, "  next: {}", plain(change));
     }
     if !report.failures.is_empty() {
-        let _ = writeln!(text, "\n{}", colours.title("Failures"));
+        let _ignored = writeln!(text, "\n{}", colours.title("Failures"));
     }
     for failure in &report.failures {
         let at = failure.at.map(time).unwrap_or_default();
         let reason = if failure.reason.is_empty() { String::new() } else { format!(": {}", plain(&failure.reason)) };
         let (operation, node) = (plain(&failure.operation), plain(&failure.node));
-        let _ = writeln!(text, "  {at} {operation} on {node}: {}{reason}", colours.bad(failure.result));
+        let _ignored = writeln!(text, "  {at} {operation} on {node}: {}{reason}", colours.bad(failure.result));
     }
     text
 }

@@ -5,7 +5,8 @@ pub(crate) fn plain(text: &str) -> String {
     text.chars().map(|character| if character.is_control() { '\u{fffd}' } else { character }).collect()
 }
 
-/// Returns a time in this node's time zone, such as `2026-12-24 06:01:02`.
+/// Formats seconds since 1970 in this node's time zone, such as `2026-12-24 06:01:02`. Returns an empty string for
+/// negative times.
 pub(crate) fn time(seconds: i64) -> String {
     u64::try_from(seconds).map_or_else(|_| String::new(), |seconds| sys_os::format_time("%Y-%m-%d %H:%M:%S", seconds))
 }

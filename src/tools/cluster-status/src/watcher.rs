@@ -40,16 +40,16 @@ const BUFFER: usize = 512 << 10;
 /// Delay before the next attempt to connect.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Ratio of the pause after a report to the time that it took to make.
-const REST_FACTOR: u32 = 120;
+const REPORT_PAUSE_FACTOR: u32 = 120;
 /// Interval at which corosync's state is read.
 const COROSYNC_INTERVAL: Duration = Duration::from_secs(2);
 /// Number of events that wait for a slow viewer. It misses older ones.
 const EVENTS_MAX: usize = 1000;
 /// Number of explanations that can be requested at the same time.
-const QUESTIONS_MAX: usize = 16;
+const EXPLAIN_REQUESTS_MAX: usize = 16;
 
 /// A request to explain the place of a resource, and the channel for the answer.
-type Question = (String, oneshot::Sender<Option<String>>);
+type ExplainRequest = (String, oneshot::Sender<Option<String>>);
 
 /// What viewers use. Clones share the same cluster.
 #[derive(Clone, Debug)]
@@ -57,7 +57,7 @@ pub(crate) struct Viewer {
     pub(crate) reports: watch::Receiver<Arc<Report>>,
     pub(crate) disks: Arc<Disks>,
     events: broadcast::Sender<Arc<str>>,
-    questions: mpsc::Sender<Question>,
+    explain_requests: mpsc::Sender<ExplainRequest>,
 }
 
 impl Viewer {
@@ -66,11 +66,11 @@ impl Viewer {
         self.events.subscribe()
     }
 
-    /// Returns why a resource is where it is. Returns `None` if there is no such resource, or too many
-    /// viewers ask.
+    /// Requests the explanation of a resource's scores from the watcher. Returns `None` if there is no such resource or
+    /// no CIB, or if too many requests are waiting.
     pub(crate) async fn explain(&self, resource: &str) -> Option<String> {
         let (answer, explanation) = oneshot::channel();
-        self.questions.try_send((resource.to_owned(), answer)).ok()?;
+        self.explain_requests.try_send((resource.to_owned(), answer)).ok()?;
         explanation.await.ok().flatten()
     }
 }
@@ -80,7 +80,7 @@ pub(crate) struct Watcher {
     schemas: Schemas<Folder>,
     reports: watch::Sender<Arc<Report>>,
     events: broadcast::Sender<Arc<str>>,
-    questions: RefCell<mpsc::Receiver<Question>>,
+    explain_requests: RefCell<mpsc::Receiver<ExplainRequest>>,
     cib: RefCell<Follower>,
     fencing: RefCell<Vec<HistoryEntry>>,
     corosync: RefCell<Option<corosync::Corosync>>,
@@ -99,14 +99,14 @@ impl Watcher {
     /// Pacemaker's schemas cannot be read.
     pub(crate) fn new() -> io::Result<(Rc<Watcher>, Viewer)> {
         let (reports, receiver) = watch::channel(Arc::new(Report::of_problem("Connecting to the cluster")));
-        let (questions, asked) = mpsc::channel(QUESTIONS_MAX);
+        let (explain_requests, request_receiver) = mpsc::channel(EXPLAIN_REQUESTS_MAX);
         let events = broadcast::channel(EVENTS_MAX).0;
-        let viewer = Viewer { reports: receiver, disks: Arc::default(), events: events.clone(), questions };
+        let viewer = Viewer { reports: receiver, disks: Arc::default(), events: events.clone(), explain_requests };
         let watcher = Watcher {
             schemas: Folder::open(&sys_xml::schema_folder())?,
             reports,
             events,
-            questions: RefCell::new(asked),
+            explain_requests: RefCell::new(request_receiver),
             cib: RefCell::default(),
             fencing: RefCell::default(),
             corosync: RefCell::default(),
@@ -122,13 +122,14 @@ impl Watcher {
     /// Returns a report of the cluster as it is now.
     pub(crate) async fn report_once(&self) -> Report {
         let Some(cib) = Cib::connect(NAME, BUFFER).await else { return Report::of_problem(NOT_RUNNING) };
-        let (whole, fencing, corosync) = tokio::join!(cib.whole(), history(), spawn_blocking(corosync::read));
+        let (whole, fencing, corosync) =
+            tokio::join!(cib.whole(), fetch_fencing_history(), spawn_blocking(corosync::read));
         match whole {
             Ok(whole) => {
                 self.cib.borrow_mut().replace(whole);
                 self.fencing.replace(fencing.unwrap_or_default());
                 self.corosync.replace(corosync.ok().flatten());
-                self.report()
+                self.make_report()
             }
             Err(code) => Report::of_problem(format!("The CIB manager did not send the CIB (error {code})")),
         }
@@ -141,10 +142,12 @@ impl Watcher {
             self.follow_fencing(),
             self.poll_corosync(),
             self.publish_reports(),
-            self.answer_questions()
+            self.answer_explain_requests()
         );
     }
 
+    /// Keeps the copy of the CIB current for ever. Requests the whole CIB after connecting and after a missed change,
+    /// and reconnects after errors.
     async fn follow_cib(&self) {
         loop {
             if let Some(cib) = Cib::connect(NAME, BUFFER).await
@@ -200,11 +203,12 @@ impl Watcher {
         }
     }
 
-    /// Reads the fencing history at the start and after each fencing.
+    /// Keeps the fencing history current for ever, and sends an event for each fencing. Reconnects to the fencer after
+    /// errors.
     async fn follow_fencing(&self) {
         loop {
             if let Some((connection, token)) = connect_to_fencer().await
-                && let Some(history) = history_of(&connection, &token).await
+                && let Some(history) = query_fencing_history(&connection, &token).await
             {
                 self.fencing.replace(history);
                 self.changed.notify_one();
@@ -222,7 +226,7 @@ impl Watcher {
                 let refresh = async {
                     loop {
                         fenced.notified().await;
-                        let Some(history) = history_of(&connection, &token).await else { return };
+                        let Some(history) = query_fencing_history(&connection, &token).await else { return };
                         self.fencing.replace(history);
                         self.changed.notify_one();
                     }
@@ -257,13 +261,14 @@ impl Watcher {
         loop {
             self.changed.notified().await;
             let begin = Instant::now();
-            let report = if self.has_cib.get() { self.report() } else { Report::of_problem(NOT_RUNNING) };
+            let report = if self.has_cib.get() { self.make_report() } else { Report::of_problem(NOT_RUNNING) };
             self.reports.send_replace(Arc::new(report));
-            sleep(begin.elapsed() * REST_FACTOR).await;
+            sleep(begin.elapsed() * REPORT_PAUSE_FACTOR).await;
         }
     }
 
-    /// Returns the CIB in the newest schema.
+    /// Returns a copy of the CIB, upgraded to the newest schema if necessary and possible. Returns `None` while there
+    /// is no CIB.
     fn upgraded_cib(&self) -> Option<Document> {
         let follower = self.cib.borrow();
         let cib = follower.cib()?;
@@ -273,7 +278,8 @@ impl Watcher {
         }
     }
 
-    fn report(&self) -> Report {
+    /// Creates a report from the current CIB, fencing history and state of corosync. Without a CIB, it only says that.
+    fn make_report(&self) -> Report {
         let begin = Instant::now();
         let Some(cib) = self.upgraded_cib() else { return Report::of_problem("The CIB is being read") };
         let fencing = self.fencing.borrow().clone();
@@ -283,14 +289,15 @@ impl Watcher {
 
     /// Explains resources to viewers, one after the other.
     #[expect(clippy::await_holding_refcell_ref, reason = "only this function uses the receiver")]
-    async fn answer_questions(&self) {
-        let mut questions = self.questions.borrow_mut();
-        while let Some((resource, answer)) = questions.recv().await {
+    async fn answer_explain_requests(&self) {
+        let mut explain_requests = self.explain_requests.borrow_mut();
+        while let Some((resource, answer)) = explain_requests.recv().await {
             let _ignored = answer.send(self.explain(&resource)); // the viewer is gone
         }
     }
 
-    /// Returns why a resource is where it is. Returns `None` if there is no such resource.
+    /// Runs the scheduler, and returns the explanation of a resource's scores as text. Returns `None` if there is no
+    /// such resource or no CIB.
     fn explain(&self, name: &str) -> Option<String> {
         let status = Status::read(Input::new(self.upgraded_cib()?, sys_cib::now()));
         let settings = Settings { show_scores: true, explain: true, sort_names: true, ..Settings::default() };
@@ -313,8 +320,9 @@ async fn connect_to_fencer() -> Option<(Connection, String)> {
     Some((connection, token))
 }
 
-/// Returns the fencing history, newest first.
-async fn history_of(connection: &Connection, token: &str) -> Option<Vec<HistoryEntry>> {
+/// Requests the fencing history, and sorts it newest first. `token` is the client's id. Returns `None` if the call
+/// fails.
+async fn query_fencing_history(connection: &Connection, token: &str) -> Option<Vec<HistoryEntry>> {
     let request = Request::History { target: None };
     let call = Call { request, options: Options::SYNCHRONOUS, timeout: 5 };
     let reply = connection.call(3, &call.document(token, 3), CALL_TIMEOUT).await.ok()?;
@@ -323,11 +331,11 @@ async fn history_of(connection: &Connection, token: &str) -> Option<Vec<HistoryE
     Some(history)
 }
 
-/// Connects to the fencer and returns its history. Returns `None` without a fencer.
-async fn history() -> Option<Vec<HistoryEntry>> {
+/// Connects to the fencer and returns its history. Returns `None` if that fails or takes longer than [`RETRY_DELAY`].
+async fn fetch_fencing_history() -> Option<Vec<HistoryEntry>> {
     let read = async {
         let (connection, token) = connect_to_fencer().await?;
-        history_of(&connection, &token).await
+        query_fencing_history(&connection, &token).await
     };
     timeout(RETRY_DELAY, read).await.ok().flatten()
 }

@@ -208,7 +208,7 @@ pub fn parse(arguments: impl Iterator<Item = OsString>) -> Command {
 }
 
 impl Sections {
-    /// Adds what an option wants to see.
+    /// Raises the depth and enables the section that the option `letter` requires. Ignores other options.
     fn add(&mut self, letter: u8) {
         let depth = match letter {
             b'R' | b's' | b'U' | b'G' | b'D' | EXPLAIN => Depth::Plan,
@@ -227,6 +227,7 @@ impl Sections {
     }
 }
 
+/// Stores the value of an option that injects an event, such as `--node-down`. Ignores other options.
 fn add_event(events: &mut Events, letter: u8, value: Option<String>) {
     let list = match letter {
         b'q' => return events.quorum = value,

@@ -65,7 +65,7 @@ impl Reader {
         Ok(Reader { schemas: Folder::open(&sys_xml::schema_folder())? })
     }
 
-    /// Reads and checks the CIB from a source.
+    /// Reads a CIB from a source, upgrades it if its schema is old, and validates it.
     ///
     /// # Errors
     /// See [`InputError`].
@@ -92,6 +92,7 @@ impl Reader {
     }
 }
 
+/// Reads an XML file, or standard input for `-`. The error names the source.
 fn read_file(path: &Path) -> Result<Document, InputError> {
     let name = if path == Path::new("-") { "standard input".to_owned() } else { path.display().to_string() };
     read_plain(path).map_err(|error| InputError::File(name, error))

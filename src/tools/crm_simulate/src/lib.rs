@@ -50,6 +50,7 @@ pub fn plan_explained(cib: Document, date: Option<&str>, clock: &DateTime) -> Pl
     plan_status(Status::read(Input::new(cib, now)), settings)
 }
 
+/// Runs the scheduler with nodes sorted by name, so that the output is reproducible.
 fn plan_status(status: Status, settings: Settings) -> Plan {
     schedule(status, Settings { sort_names: true, ..settings })
 }

@@ -26,22 +26,24 @@ fn main() -> ExitCode {
             sys_os::print_error(format_args!("{refusal}\n"));
             if matches!(refusal, Refusal::Format(_)) { exit::NO_SUCH_OBJECT } else { exit::USAGE }
         }
-        Command::Version(options) => print(version(&options, &request), exit::OK, &options),
+        Command::Version(options) => print_output(version(&options, &request), exit::OK, &options),
         Command::Show(options) => run(&options, &request).unwrap_or_else(|(code, reason)| {
             sys_os::print_error(format_args!("crm_simulate: {reason}\n"));
-            print(Output::new(&options, &request), code, &options)
+            print_output(Output::new(&options, &request), code, &options)
         }),
     };
     ExitCode::from(code)
 }
 
+/// Profiles a folder or simulates one CIB, writes the requested files, and prints the output. Returns the exit code.
+/// Fails before any output if the input cannot be read or the output CIB cannot be created.
 fn run(options: &Options, request: &str) -> Result<u8, Failure> {
     let reader = Reader::open().map_err(|error| (exit::ERROR, format!("Could not read the schemas: {error}")))?;
     let clock = sys_cib::now();
     if let Some(folder) = &options.profile {
         let output = profile(folder, options, &reader, &clock, request)
             .map_err(|error| (exit::NO_SUCH_OBJECT, format!("Could not read {}: {error}", folder.display())))?;
-        return Ok(print(output, exit::OK, options));
+        return Ok(print_output(output, exit::OK, options));
     }
     let cib = reader.read(&options.source).map_err(|error| (error.code(), error.to_string()))?;
     // a schema in memory is larger than all that a small cluster needs
@@ -50,7 +52,7 @@ fn run(options: &Options, request: &str) -> Result<u8, Failure> {
     if let Some(path) = &options.output {
         // a long simulation would be in vain
         let opened = fs::OpenOptions::new().append(true).create(true).open(path);
-        opened.map_err(|error| (exit::NO_SUCH_OBJECT, cannot_write(path, &error)))?;
+        opened.map_err(|error| (exit::NO_SUCH_OBJECT, describe_write_error(path, &error)))?;
     }
     let report = report(cib, options, &clock, request);
     print_log(&report.log, options.verbosity);
@@ -64,11 +66,11 @@ fn run(options: &Options, request: &str) -> Result<u8, Failure> {
     let Report { text, output, graph, plan, .. } = report;
     // the program is about to end, which releases large clusters faster
     std::mem::forget((output, graph, plan));
-    Ok(print(text, code, options))
+    Ok(print_output(text, code, options))
 }
 
 /// Prints to standard output or a file, and to standard error. Returns the exit code, which is another one if this fails.
-fn print(output: Output, code: u8, options: &Options) -> u8 {
+fn print_output(output: Output, code: u8, options: &Options) -> u8 {
     let text = output.finish(code);
     sys_os::print_error(&text.errors);
     let Some(path) = &options.output_to else {
@@ -78,7 +80,7 @@ fn print(output: Output, code: u8, options: &Options) -> u8 {
     match fs::write(path, &text.output) {
         Ok(()) => code,
         Err(error) => {
-            sys_os::print_error(format_args!("crm_simulate: {}\n", cannot_write(path, &error)));
+            sys_os::print_error(format_args!("crm_simulate: {}\n", describe_write_error(path, &error)));
             exit::NO_SUCH_OBJECT
         }
     }
@@ -93,6 +95,7 @@ fn print_log(log: &[LogLine], verbosity: u8) {
     }
 }
 
+/// Writes the CIBs, the graph and the drawing that the options request. Stops at the first error.
 fn write_files(report: &Report, options: &Options) -> Result<(), Failure> {
     let text = |document: &Document| document.text(document.root(), Form::Formatted);
     // a large CIB becomes a text only if it is wanted
@@ -100,7 +103,7 @@ fn write_files(report: &Report, options: &Options) -> Result<(), Failure> {
         None => Ok(()),
         Some(path) => match content() {
             None => Ok(()),
-            Some(content) => fs::write(path, content).map_err(|error| (code, cannot_write(path, &error))),
+            Some(content) => fs::write(path, content).map_err(|error| (code, describe_write_error(path, &error))),
         },
     };
     write(&options.output, &|| Some(text(&report.output.cib)), exit::NO_SUCH_OBJECT)?;
@@ -109,7 +112,8 @@ fn write_files(report: &Report, options: &Options) -> Result<(), Failure> {
     write(&options.dot, &|| report.dot.clone(), exit::IO)
 }
 
-fn cannot_write(path: &Path, error: &io::Error) -> String {
+/// Returns the message that a file could not be created, with the system's text for the error.
+fn describe_write_error(path: &Path, error: &io::Error) -> String {
     let reason =
         error.raw_os_error().map_or_else(|| error.to_string(), |number| Errno::from_raw(number).desc().to_owned());
     format!("Could not create '{}': {reason}", path.display())

@@ -52,7 +52,7 @@ pub fn report(cib: Document, options: &Options, clock: &DateTime, request: &str)
         dot: None,
         plan: None,
     };
-    let output = run.show(cib);
+    let output = run.simulate_cluster(cib);
     let Run { output: text, log, code, input, graph, dot, plan, .. } = run;
     Report { text, code, log, input, output, graph, dot, plan }
 }
@@ -71,17 +71,18 @@ struct Run<'a> {
 }
 
 impl Run<'_> {
-    /// Returns the cluster after the transition.
-    fn show(&mut self, cib: Document) -> Arc<Input> {
+    /// Shows the current status, injects events, and plans the transition if the options require it. Returns the CIB
+    /// after the last of these steps that ran, or after the simulation.
+    fn simulate_cluster(&mut self, cib: Document) -> Arc<Input> {
         let options = self.options;
-        let mut status = self.read(cib);
+        let mut status = self.read_status(cib);
         self.output.add(Item::Status(Phase::Current, &mut status));
         if options.events != Default::default() {
             match inject(&status, status.input.cib.clone(), &options.events, self.clock.timestamp()) {
                 Ok((cib, steps)) => {
                     self.output.add(Item::Events(&steps));
                     self.output.add_errors(&steps);
-                    status = self.read(cib);
+                    status = self.read_status(cib);
                 }
                 Err(unknown) => {
                     self.fail(exit::NO_SUCH_OBJECT, &unknown.to_string());
@@ -139,7 +140,7 @@ impl Run<'_> {
                 self.output.add_error("An invalid transition was produced");
                 self.code = exit::ERROR;
             }
-            let mut status = self.read(simulation.cib);
+            let mut status = self.read_status(simulation.cib);
             self.output.add(Item::Status(Phase::Revised, &mut status));
             output = status.input;
         }
@@ -152,13 +153,14 @@ impl Run<'_> {
         output
     }
 
+    /// Adds an error to the output and sets the exit code. The run continues.
     fn fail(&mut self, code: u8, reason: &str) {
         self.output.add_error(reason);
         self.code = code;
     }
 
     /// Reads the state of the cluster, and shows the time for which it is evaluated unless that is now.
-    fn read(&mut self, cib: Document) -> Status {
+    fn read_status(&mut self, cib: Document) -> Status {
         let date = self.options.date.as_deref();
         let (now, is_recorded) = time_of(&cib, date, self.clock);
         if let Some(date) = date {

@@ -39,6 +39,7 @@ pub struct Action {
 }
 
 impl Action {
+    /// Reads an action's element. Returns `None` for an unknown kind of element, or without a numeric id.
     fn read(graph: &Document, element: Element, priority: i32) -> Option<Action> {
         let kind = match graph.name(element)? {
             "pseudo_event" => ActionKind::Pseudo,
@@ -135,7 +136,8 @@ impl Transition {
         transition
     }
 
-    /// Starts an action. Returns `None` if none can start, at least not before another one ends.
+    /// Returns the next action whose inputs are complete, for the caller to run. Returns `None` if none can start
+    /// before another one ends.
     pub fn start_next(&mut self) -> Option<Action> {
         self.start_allowed(|_| true)
     }
@@ -163,7 +165,8 @@ impl Transition {
         self.starting.pop_front()
     }
 
-    /// Prevents actions with a lower priority from starting.
+    /// Prevents synapses with a lower priority from starting, except those with only pseudo-actions. A later call
+    /// cannot lower the priority.
     pub fn abort(&mut self, priority: i32) {
         self.abort_priority = self.abort_priority.max(priority);
     }
@@ -173,7 +176,8 @@ impl Transition {
         self.synapses.iter().flat_map(|synapse| &synapse.actions)
     }
 
-    /// Records the end of an action. The caller aborts the transition after a failure, unless others may continue.
+    /// Records the end of an action, so that synapses that wait for it can start. After a failure, only those with
+    /// priority `INFINITY` can; after a refusal, none. The caller decides whether to abort the transition.
     pub fn finish(&mut self, action: &Action, outcome: Outcome) {
         if outcome == Outcome::Refused {
             return;

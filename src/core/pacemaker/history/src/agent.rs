@@ -82,8 +82,9 @@ impl AgentMetadata {
         self.reload == Reload::Legacy
     }
 
-    /// Returns the attributes for an operation that ran with these parameters.
-    pub(crate) fn attributes(
+    /// Returns the restart and secure parameter lists and their digests for an `lrm_rsc_op`. The restart list is only
+    /// for non-recurring operations of agents that can reload; the secure list needs private parameters.
+    pub(crate) fn history_attributes(
         &self,
         interval: u32,
         parameters: &BTreeMap<String, String>,
@@ -95,13 +96,13 @@ impl AgentMetadata {
             Reload::Agent => !parameter.is_reloadable,
         };
         if interval == 0 && self.reload != Reload::No {
-            let (list, names) = self.list(requires_restart);
+            let (list, names) = self.parameter_names(requires_restart);
             let digested = parameters.iter().filter(|(name, _)| names.contains(&name.as_str()));
             let digested = digested.map(|(name, value)| (name.clone(), value.clone())).collect();
             attributes.push(("op-force-restart", list));
             attributes.push(("op-restart-digest", parameters_digest(&digested).to_string()));
         }
-        let (list, names) = self.list(|parameter| parameter.is_private);
+        let (list, names) = self.parameter_names(|parameter| parameter.is_private);
         if !names.is_empty() {
             let mut public = digested_parameters(parameters);
             public.retain(|name, _| !names.contains(&name.as_str()));
@@ -112,7 +113,7 @@ impl AgentMetadata {
     }
 
     /// Returns the names of some parameters, as a text and as a list. The scheduler searches the text for names between spaces.
-    fn list(&self, is_listed: impl Fn(&Parameter) -> bool) -> (String, Vec<&str>) {
+    fn parameter_names(&self, is_listed: impl Fn(&Parameter) -> bool) -> (String, Vec<&str>) {
         let listed = self.parameters.iter().filter(|parameter| is_listed(parameter));
         let names: Vec<&str> = listed.map(|parameter| parameter.name.as_str()).collect();
         let text = if names.is_empty() { String::new() } else { format!("  {}  ", names.join(" ")) };
@@ -145,7 +146,7 @@ mod tests {
     fn lists(metadata: &AgentMetadata, interval: u32) -> Vec<(&'static str, String)> {
         let parameters = [("state", "/s"), ("level", "3"), ("passwd", "secret"), ("CRM_meta_timeout", "20000")];
         let parameters = parameters.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
-        let mut attributes = metadata.attributes(interval, &parameters);
+        let mut attributes = metadata.history_attributes(interval, &parameters);
         attributes.retain(|(name, _)| !name.ends_with("digest"));
         attributes
     }

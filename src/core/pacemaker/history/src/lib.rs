@@ -77,6 +77,7 @@ impl Record<'_> {
         has_failed(self.status, self.code, self.expected_code)
     }
 
+    /// Returns a parameter that the agent received. Returns `None` if it is missing, or if parameters are unknown.
     fn parameter(&self, name: &str) -> Option<&str> {
         self.parameters?.get(name).map(String::as_str)
     }
@@ -129,6 +130,8 @@ struct Entry<'a> {
 }
 
 impl Entry<'_> {
+    /// Creates or updates the `lrm_rsc_op` with this entry's id in `history`. Makes up a transition key if the record
+    /// has none.
     fn write(&self, cib: &mut Document, history: Element, exit_reason: &str) {
         let record = self.record;
         let is_same = |entry: &Element| cib.name(*entry) == Some("lrm_rsc_op") && cib.id(*entry) == Some(&self.id);
@@ -175,7 +178,9 @@ impl Entry<'_> {
         if let Some(parameters) = record.parameters {
             cib.set_attribute(entry, "op-digest", &recorded_digest(parameters));
             let agent = record.run.and_then(|run| run.agent);
-            for (name, value) in agent.map(|agent| agent.attributes(record.interval, parameters)).unwrap_or_default() {
+            for (name, value) in
+                agent.map(|agent| agent.history_attributes(record.interval, parameters)).unwrap_or_default()
+            {
                 cib.set_attribute(entry, name, &value);
             }
         }

@@ -35,34 +35,38 @@ struct Audit {
 }
 
 impl Audit {
+    /// Adds a remark that counts as a problem. See [`Remark::once`] for `once`.
     fn add(&mut self, line: LogLine, once: Option<&'static str>) {
         self.remarks.push(Remark { line, once, is_harmless: false });
     }
 
+    /// Adds an error about the configuration. `function` is the reference's function that logs it.
     fn error(&mut self, function: &'static str, text: String) {
         self.add(LogLine::new(Level::Error, function, text), None);
     }
 
+    /// Adds a warning about the configuration. `function` is the reference's function that logs it.
     fn warn(&mut self, function: &'static str, text: String) {
         self.add(LogLine::new(Level::Warning, function, text), None);
     }
 
-    /// Adds a warning that is the same for all users of a setting.
-    fn deprecate(&mut self, name: &'static str, function: &'static str, text: &str) {
+    /// Adds a warning unless one with this `name` was added before.
+    fn warn_once(&mut self, name: &'static str, function: &'static str, text: &str) {
         if self.reported.insert(name) {
             self.add(LogLine::new(Level::Warning, function, text), Some(name));
         }
     }
 
-    /// Adds a warning about a setting that users can replace.
+    /// Warns once per `name` that support for `subject` is deprecated. `replacement` is appended to the text as it is.
     fn deprecate_setting(&mut self, name: &'static str, function: &'static str, subject: &str, replacement: &str) {
         let text = format!("Support for {subject} is deprecated and will be removed in a future release{replacement}");
-        self.deprecate(name, function, &text);
+        self.warn_once(name, function, &text);
     }
 }
 
 impl Plan {
-    /// Returns remarks about the configuration.
+    /// Returns remarks about deprecated and invalid options, nodes, resources and constraints, and about active
+    /// orphans.
     #[must_use]
     pub fn audit(&self) -> Vec<Remark> {
         let mut audit = Audit::default();
@@ -81,13 +85,15 @@ impl Plan {
         audit.remarks
     }
 
-    /// Returns whether a problem of this level was found while planning that also is a problem of the configuration.
+    /// Returns whether planning reported a problem of exactly this level that the configuration causes. Remarks of
+    /// [`Plan::audit`] do not count.
     #[must_use]
     pub fn has_config_problem(&self, level: Level) -> bool {
         let mut problems = self.status.problems.iter();
         problems.any(|line| line.level == level && !NOT_OF_CONFIGURATION.contains(&line.function))
     }
 
+    /// Reports invalid and deprecated cluster options, disabled schema validation, and fencing without a device.
     fn audit_options(&self, audit: &mut Audit) {
         let options = &self.status.options;
         let cib = &self.status.input.cib;
@@ -127,6 +133,7 @@ impl Plan {
         }
     }
 
+    /// Reports duplicate node names, unknown and deprecated node types, and states of nodes that are not configured.
     fn audit_nodes(&self, audit: &mut Audit) {
         let input = &self.status.input;
         let cib = &input.cib;
@@ -157,6 +164,7 @@ impl Plan {
         }
     }
 
+    /// Adds a warning for each node on which a resource that is no longer configured is still active.
     fn audit_orphan(&self, rsc: RscId, audit: &mut Audit) {
         let resource = &self.status[rsc];
         for node in &resource.running_on {
@@ -173,6 +181,7 @@ impl Plan {
         }
     }
 
+    /// Reports invalid and deprecated meta-attributes of a resource, and groups without members.
     fn audit_resource(&self, rsc: RscId, audit: &mut Audit) {
         let resource = &self.status[rsc];
         let id = &self.status.definition(rsc).id;
@@ -209,7 +218,7 @@ impl Plan {
         }
         if meta("migration-threshold").is_some_and(|value| !is_one_of(value, &["default"]) && parse_score(value) < 0) {
             let text = "migration-threshold must be non-negative, using 1 instead";
-            audit.deprecate("migration-threshold", "pe__unpack_resource", text);
+            audit.warn_once("migration-threshold", "pe__unpack_resource", text);
         }
         if resource.is_group() {
             for option in ["ordered", "collocated"] {
@@ -225,6 +234,8 @@ impl Plan {
         }
     }
 
+    /// Reports duplicate operations, intervals of actions that cannot recur, invalid `on-fail` values, and
+    /// `role_after_failure`.
     fn audit_operations(&self, rsc: RscId, audit: &mut Audit) {
         const NEVER_RECUR: [&str; 7] =
             ["stop", "start", "demote", "promote", "reload-agent", "migrate_to", "migrate_from"];
@@ -261,6 +272,7 @@ impl Plan {
         }
     }
 
+    /// Reports constraints that name unknown resources or tags, or that have invalid or deprecated attributes.
     fn audit_constraints(&self, audit: &mut Audit) {
         let cib = &self.status.input.cib;
         let Some(section) = self.status.input.section("constraints") else { return };
@@ -283,12 +295,13 @@ impl Plan {
                 let text = format!("Ignoring resource sets for constraint '{id}' because a resource or tag is missing");
                 audit.error("pcmk__expand_tags_in_sets", text);
             }
-            self.audit_values(element, id, audit);
+            self.audit_constraint_values(element, id, audit);
             self.audit_deprecated_attributes(element, audit);
         }
     }
 
-    fn audit_values(&self, element: Element, id: &str, audit: &mut Audit) {
+    /// Reports invalid values in a colocation or ordering constraint, and colocations of two tags.
+    fn audit_constraint_values(&self, element: Element, id: &str, audit: &mut Audit) {
         let cib = &self.status.input.cib;
         let field = |name| cib.attribute(element, name);
         if cib.is_named(element, "rsc_colocation") {
@@ -315,6 +328,7 @@ impl Plan {
         }
     }
 
+    /// Warns about deprecated attributes of a constraint, once for each kind of attribute.
     fn audit_deprecated_attributes(&self, element: Element, audit: &mut Audit) {
         let cib = &self.status.input.cib;
         let has = |name| cib.attribute(element, name).is_some();
@@ -343,6 +357,7 @@ impl Plan {
     }
 }
 
+/// Returns whether `value` equals one of `words`, ignoring ASCII case.
 fn is_one_of(value: &str, words: &[&str]) -> bool {
     words.iter().any(|word| word.eq_ignore_ascii_case(value))
 }

@@ -14,7 +14,7 @@ use rustc_hash::FxHashMap;
 const DEFINITION_CHANGE: &str = "resource definition change";
 
 /// A primitive that a name in the history stands for. A name can have many, and each is visited for each node.
-struct Namesake {
+struct HistoryMatch {
     rsc: RscId,
     definition: DefinitionId,
     /// The only node on which its history matters while its agent is unchanged, if there is exactly one.
@@ -22,11 +22,12 @@ struct Namesake {
 }
 
 impl Plan {
-    /// Schedules what changed definitions require (`pcmk__handle_rsc_config_changes()`).
+    /// Compares the history of each node with the configuration, and schedules restarts, reloads and cancellations
+    /// (`pcmk__handle_rsc_config_changes()`). Skips nodes that cannot run resources, unless they are in maintenance.
     pub(crate) fn apply_changed_definitions(&mut self) {
         let input = self.status.input.clone();
         // most nodes have a history of the same resources
-        let mut known_names: FxHashMap<&str, Vec<Namesake>> = FxHashMap::default();
+        let mut known_names: FxHashMap<&str, Vec<HistoryMatch>> = FxHashMap::default();
         let has_history = |node: &NodeId| self.status[*node].maintenance || self.is_usable(*node);
         for node in self.status.nodes().filter(has_history).collect::<Vec<_>>() {
             for element in self.status.recorded_resources(node) {
@@ -34,10 +35,10 @@ impl Plan {
                     continue;
                 }
                 let Some(id) = input.cib.id(element) else { continue };
-                let found = known_names.entry(id).or_insert_with(|| self.namesakes(id));
+                let found = known_names.entry(id).or_insert_with(|| self.primitives_with_history_name(id));
                 // instances of a clone share their definition
                 let mut known = None;
-                for &Namesake { rsc, definition, only_node } in &*found {
+                for &HistoryMatch { rsc, definition, only_node } in &*found {
                     if !self.status.spend(rsc, 50) {
                         return;
                     }
@@ -54,36 +55,36 @@ impl Plan {
         }
     }
 
-    /// Returns the primitives that a name in the history stands for.
-    fn namesakes(&self, name: &str) -> Vec<Namesake> {
-        let namesake = |rsc: RscId| {
+    /// Returns the primitives that a name in the history stands for, such as all instances of an anonymous clone.
+    fn primitives_with_history_name(&self, name: &str) -> Vec<HistoryMatch> {
+        let history_match = |rsc: RscId| {
             let resource = &self.status[rsc];
             let only_node = match resource.running_on[..] {
                 [node] if !resource.is(RscFlags::ORPHAN) => Some(node),
                 _ => None,
             };
-            resource.is_primitive().then_some(Namesake { rsc, definition: resource.definition, only_node })
+            resource.is_primitive().then_some(HistoryMatch { rsc, definition: resource.definition, only_node })
         };
-        self.status.find_resources(name).into_iter().filter_map(namesake).collect()
+        self.status.find_resources(name).into_iter().filter_map(history_match).collect()
     }
 
-    /// Checks a resource's history on a node (`process_rsc_history()`). A resource whose agent changed stops
-    /// (`pcmk__rsc_agent_changed()`).
+    /// Compares a resource's history on a node with its definition (`process_rsc_history()`). Cleans up orphans, and
+    /// stops a resource whose agent changed (`pcmk__rsc_agent_changed()`). Cancels recurring operations in maintenance.
     fn check_history(&mut self, rsc: RscId, node: NodeId, element: Element, has_agent_changed: bool) {
         if self.status[rsc].is(RscFlags::ORPHAN) {
             if !self.status[self.status.top(rsc)].is_anonymous_clone() {
-                self.clean_up(rsc, node, false);
+                self.schedule_cleanup(rsc, node, false);
             }
             return;
         }
         let is_active = self.status[rsc].running_on.contains(&node);
         if has_agent_changed {
-            self.unfence(Some(rsc), Some(node), "Device definition changed");
+            self.schedule_unfencing(Some(rsc), Some(node), "Device definition changed");
             if is_active {
-                self.operation(rsc, Task::Stop, Some(node), false);
+                self.ensure_operation(rsc, Task::Stop, Some(node), false);
                 self.status[rsc].flags |= RscFlags::START_PENDING;
             }
-            self.clean_up(rsc, node, false);
+            self.schedule_cleanup(rsc, node, false);
         }
         if !is_active {
             return;
@@ -95,7 +96,7 @@ impl Plan {
         for entry in history.entries.into_iter().skip(history.start.unwrap_or(0)) {
             let is_recurring = entry.interval > 0;
             if is_recurring && (self.status[rsc].is(RscFlags::MAINTENANCE) || self.status[node].maintenance) {
-                self.cancel(rsc, &entry, node);
+                self.schedule_cancel(rsc, &entry, node);
             } else if is_recurring
                 || matches!(entry.task, Task::Monitor | Task::Start | Task::Promote | Task::MigrateFrom)
             {
@@ -109,7 +110,8 @@ impl Plan {
         }
     }
 
-    /// Makes the comparisons that had to wait until all nodes were chosen.
+    /// Compares the parameters that could not be compared before resources were assigned to nodes. Repeats changed
+    /// operations, and clears the fail counts of changed resources.
     pub(crate) fn apply_deferred_checks(&mut self) {
         for check in std::mem::take(&mut self.status.deferred_checks).into_iter().rev() {
             if !check.is_failure {
@@ -123,7 +125,8 @@ impl Plan {
         }
     }
 
-    /// Repeats an operation if its definition changed. A changed resource gets a new chance.
+    /// Compares an operation of an active resource with the configuration. If it changed, schedules what that requires
+    /// and clears the resource's fail count on the node.
     fn check_active(&mut self, rsc: RscId, entry: &HistoryEntry, node: NodeId) {
         if self.check_operation(rsc, entry, node)
             && self.status.fail_count(node, rsc, Failures::Effective, None).count != 0
@@ -140,13 +143,15 @@ impl Plan {
         fields.into_iter().any(|(name, value)| cib.attribute(element, name) != value.as_deref())
     }
 
-    /// Compares an operation with the configuration (`pcmk__check_action_config()`). Returns whether something must be done.
+    /// Compares a recorded operation with the configuration (`pcmk__check_action_config()`). Schedules a restart, a
+    /// reload or a new monitor, or cancels a monitor that was removed. Returns whether the operation changed or was
+    /// removed.
     fn check_operation(&mut self, rsc: RscId, entry: &HistoryEntry, node: NodeId) -> bool {
         let input = self.status.input.clone();
         let interval = entry.interval;
         if interval > 0 && self.status.find_operation(rsc, entry.task.name(), interval, false).is_none() {
             if self.status.options.cancel_orphan_operations {
-                self.cancel(rsc, entry, node);
+                self.schedule_cancel(rsc, entry, node);
             }
             return true;
         }
@@ -173,45 +178,48 @@ impl Plan {
             }
             Change::None => return false,
             Change::Any | Change::Unknown if interval > 0 => {
-                self.unfence(Some(rsc), Some(node), "Device parameters changed (reschedule)");
-                let operation = self.action(rsc, Key::Operation(task.clone(), interval), &task, Some(node), true);
+                self.schedule_unfencing(Some(rsc), Some(node), "Device parameters changed (reschedule)");
+                let operation =
+                    self.ensure_action(rsc, Key::Operation(task.clone(), interval), &task, Some(node), true);
                 self[operation].flags |= ActionFlags::RESCHEDULE;
             }
             Change::Any | Change::Unknown if field("op-restart-digest").is_some() => {
-                self.unfence(Some(rsc), Some(node), "Device parameters changed (reload)");
-                self.reload(rsc, node);
+                self.schedule_unfencing(Some(rsc), Some(node), "Device parameters changed (reload)");
+                self.schedule_reload(rsc, node);
             }
             _ => {
-                let operation = self.action(rsc, Key::Operation(task.clone(), interval), &task, None, false);
+                let operation = self.ensure_action(rsc, Key::Operation(task.clone(), interval), &task, None, false);
                 self[operation].set_reason(Some(Reason::Text(DEFINITION_CHANGE.into())), true);
-                self.unfence(Some(rsc), Some(node), "Device parameters changed");
+                self.schedule_unfencing(Some(rsc), Some(node), "Device parameters changed");
             }
         }
         true
     }
 
-    /// Makes an agent use changed parameters without a restart (`schedule_reload()`).
-    fn reload(&mut self, rsc: RscId, node: NodeId) {
+    /// Schedules `reload-agent` for changed parameters (`schedule_reload()`). Does nothing for unmanaged or failed
+    /// resources, and schedules a stop instead while a start is pending.
+    fn schedule_reload(&mut self, rsc: RscId, node: NodeId) {
         let resource = &self.status[rsc];
         if !resource.is(RscFlags::MANAGED) || resource.is(RscFlags::FAILED) {
             return;
         }
         if resource.is(RscFlags::START_PENDING) {
-            self.operation(rsc, Task::Stop, Some(node), false);
+            self.ensure_operation(rsc, Task::Stop, Some(node), false);
             return;
         }
         self.status[rsc].flags |= RscFlags::RELOAD;
-        let reload = self.operation(rsc, Task::ReloadAgent, Some(node), false);
+        let reload = self.ensure_operation(rsc, Task::ReloadAgent, Some(node), false);
         self[reload].set_reason(Some(Reason::Text(DEFINITION_CHANGE.into())), false);
         let kinds = Kinds::OPTIONAL | Kinds::THEN_CANCELS_FIRST;
         self.order_before(reload, rsc, &Task::Stop, kinds);
         self.order_before(reload, rsc, &Task::Demote, kinds);
     }
 
-    /// Cancels a recurring operation that should not run any more (`pcmk__schedule_cancel()`).
-    fn cancel(&mut self, rsc: RscId, entry: &HistoryEntry, node: NodeId) {
+    /// Schedules the cancellation of a recurring operation from the history, after any stop of its resource
+    /// (`pcmk__schedule_cancel()`).
+    fn schedule_cancel(&mut self, rsc: RscId, entry: &HistoryEntry, node: NodeId) {
         let call = self.status.input.cib.attribute(entry.element, "call-id").map(str::to_owned);
-        let cancel = self.cancel_action(rsc, &entry.task, entry.interval, node);
+        let cancel = self.ensure_cancel_action(rsc, &entry.task, entry.interval, node);
         if let Some(call) = call {
             self[cancel].add_meta("call-id", call);
         }
@@ -219,8 +227,8 @@ impl Plan {
     }
 
     /// Creates the cancellation of a recurring operation (`pcmk__new_cancel_action()`). It replaces the operation.
-    pub(crate) fn cancel_action(&mut self, rsc: RscId, task: &Task, interval: u32, node: NodeId) -> ActionId {
-        let cancel = self.action(rsc, Key::Operation(task.clone(), interval), &Task::Cancel, Some(node), false);
+    pub(crate) fn ensure_cancel_action(&mut self, rsc: RscId, task: &Task, interval: u32, node: NodeId) -> ActionId {
+        let cancel = self.ensure_action(rsc, Key::Operation(task.clone(), interval), &Task::Cancel, Some(node), false);
         let action = &mut self[cancel];
         action.task = Task::Cancel;
         action.cancelled = Some(task.clone());
@@ -228,8 +236,9 @@ impl Plan {
         cancel
     }
 
-    /// Removes a resource from a node's executor after it stopped (`pcmk__schedule_cleanup()`).
-    pub(crate) fn clean_up(&mut self, rsc: RscId, node: NodeId, is_optional: bool) {
+    /// Schedules the removal of a resource from a node's executor, between its stop and its start
+    /// (`pcmk__schedule_cleanup()`). Does nothing if the resource failed, or if the node is offline or unclean.
+    pub(crate) fn schedule_cleanup(&mut self, rsc: RscId, node: NodeId, is_optional: bool) {
         let state = &self.status[node];
         if self.status[rsc].is(RscFlags::FAILED) || state.unclean || !state.online {
             return;
@@ -238,7 +247,7 @@ impl Plan {
             format!("Scheduling clean-up of {} on {}", status[rsc].id, status[node].name)
         });
         let kinds = if is_optional { Kinds::IMPLIES_THEN } else { Kinds::OPTIONAL };
-        self.operation(rsc, Task::Delete, Some(node), is_optional);
+        self.ensure_operation(rsc, Task::Delete, Some(node), is_optional);
         self.order_tasks(rsc, &Task::Stop, rsc, &Task::Delete, kinds);
         self.order_tasks(rsc, &Task::Delete, rsc, &Task::Start, kinds);
     }

@@ -11,7 +11,7 @@ impl Plan {
         let mut lines: Vec<LogLine> = remarks.iter().map(|remark| remark.line.clone()).collect();
         lines.extend_from_slice(&self.status.notes);
         lines.extend_from_slice(&self.status.problems);
-        lines.extend(self.stuck_shutdowns());
+        lines.extend(self.describe_blocked_shutdowns());
         // the summary leaves out changes of nodes that have no reason
         let changes = self.node_changes().into_iter().filter(|change| change.reason.is_none());
         lines.extend(changes.map(|NodeChange { task, node, .. }| {
@@ -22,8 +22,9 @@ impl Plan {
         lines
     }
 
-    /// Describes each stop that cannot run and keeps a node from shutting down.
-    fn stuck_shutdowns(&self) -> Vec<LogLine> {
+    /// Returns a log line for each required but unrunnable stop on a node that is shutting down. Returns none without
+    /// quorum, unless `no-quorum-policy` is `ignore`.
+    fn describe_blocked_shutdowns(&self) -> Vec<LogLine> {
         let options = &self.status.options;
         if !options.has_quorum && options.no_quorum_policy != NoQuorumPolicy::Ignore {
             return Vec::new();

@@ -128,7 +128,7 @@ impl Plan {
         }
     }
 
-    /// Drops all actions if the CIB needed too much work, because some may be missing. Returns whether it did.
+    /// Drops all actions if planning exceeded its limit of steps, because some may be missing. Returns whether it did.
     pub(crate) fn drop_if_too_complex(&mut self) -> bool {
         if !self.status.is_too_complex() {
             return false;
@@ -143,8 +143,8 @@ impl Plan {
         true
     }
 
-    /// Chooses a node for each resource (`allocate_resources()`). Connections come first, because other resources may run behind
-    /// them.
+    /// Chooses a node for each resource (`allocate_resources()`). Connections to remote nodes come first, because other
+    /// resources may run on those nodes.
     fn assign_resources(&mut self) {
         if self.status.options.placement != PlacementStrategy::Default {
             self.sort_resources();
@@ -166,10 +166,12 @@ impl Plan {
         self.record_capacities("Remaining");
     }
 
+    /// Returns the actions, colocations and other data that the plan holds for a resource.
     pub(crate) fn rsc(&self, rsc: RscId) -> &RscPlan {
         &self.rscs[rsc.index()]
     }
 
+    /// Returns the same as [`Plan::rsc`], for changes.
     pub(crate) fn rsc_mut(&mut self, rsc: RscId) -> &mut RscPlan {
         &mut self.rscs[rsc.index()]
     }
@@ -185,7 +187,8 @@ impl Plan {
         found
     }
 
-    /// Returns the only node to which a resource is assigned.
+    /// Returns the node to which a resource is assigned. Returns `None` if it has none, or its children have different
+    /// ones.
     pub(crate) fn assigned_node(&self, rsc: RscId) -> Option<NodeId> {
         if self.status[rsc].children.is_empty() {
             return self.status[rsc].assigned;

@@ -75,7 +75,8 @@ pub struct NodeChange {
 }
 
 impl Plan {
-    /// Returns the text of an action's reason.
+    /// Returns why an action is required or unrunnable, such as `required web start`. Returns `None` if no reason was
+    /// recorded.
     #[must_use]
     pub fn reason(&self, action: ActionId) -> Option<String> {
         let (word, other) = match self[action].reason.as_ref()? {
@@ -115,7 +116,8 @@ impl Plan {
         changes
     }
 
-    /// Returns what happens to resources (`pcmk__output_resource_actions()`).
+    /// Returns the starts, stops, moves and other changes of all primitives, for the transition summary
+    /// (`pcmk__output_resource_actions()`).
     pub fn resource_changes(&mut self) -> Vec<ResourceChange> {
         let mut changes = Vec::new();
         for top in self.status.resource_order.clone() {
@@ -126,7 +128,8 @@ impl Plan {
         changes
     }
 
-    /// Returns what happens to a primitive (`rsc_action_default()`).
+    /// Returns how the transition changes a primitive (`rsc_action_default()`): at most one change, or a stop for each
+    /// node where it is active. Returns nothing for unmanaged resources.
     fn changes_of(&mut self, rsc: RscId) -> Vec<ResourceChange> {
         let current = self.status.current_node(rsc);
         let next = self.status[rsc].assigned;
@@ -152,7 +155,7 @@ impl Plan {
         let only = |change: Option<ResourceChange>| change.into_iter().collect();
         if resource.role == resource.next_role {
             let Some(node) = next else { return Vec::new() };
-            let migration = self.find_on(rsc, &Key::once(Task::MigrateFrom), node);
+            let migration = self.find_actions_on(rsc, &Key::once(Task::MigrateFrom), node);
             let migrates = migration.first().is_some_and(|id| self[*id].is(ActionFlags::RUNNABLE));
             return only(if migrates && current.is_some() {
                 item(Change::Migrate, next, start, None)
@@ -195,12 +198,16 @@ impl Plan {
         })
     }
 
+    /// Returns a resource's oldest non-recurring action with a task, on `node` if given. See [`Plan::find_actions`] for
+    /// the side effect.
     fn first_action(&mut self, rsc: RscId, task: Task, node: Option<NodeId>) -> Option<ActionId> {
-        self.find_all(rsc, &Key::once(task), node).first().copied()
+        self.find_actions(rsc, &Key::once(task), node).first().copied()
     }
 
+    /// Describes a resource's stop on a node, with the reason of `start` if the stop has none. Returns `None` if there
+    /// is no stop.
     fn describe_stop(&self, rsc: RscId, node: NodeId, start: Option<ActionId>) -> Option<ResourceChange> {
-        let stop = self.find_on(rsc, &Key::once(Task::Stop), node).first().copied();
+        let stop = self.find_actions_on(rsc, &Key::once(Task::Stop), node).first().copied();
         let source = stop.filter(|stop| self[*stop].reason.is_some()).or(start);
         self.describe_change(rsc, Change::Stop, (Some(node), None), stop, source)
     }
@@ -221,8 +228,9 @@ impl Plan {
         Some(ResourceChange { change, rsc, origin, destination, reason, is_blocked })
     }
 
-    /// Returns where a resource is and will be, with its roles if it can be promoted (`rsc_action_item()`).
-    fn details(&self, change: &ResourceChange) -> String {
+    /// Returns the text in a summary line's brackets, such as `node1 -> node2` (`rsc_action_item()`). Promotable
+    /// resources also show their roles.
+    fn describe_nodes_and_roles(&self, change: &ResourceChange) -> String {
         let resource = &self.status[change.rsc];
         let name = |node: NodeId| &self.status[node].name;
         let (role, next) = (resource.role.name(), resource.next_role.name());
@@ -261,10 +269,10 @@ impl Plan {
             if length > id_width {
                 id_width = length + 2;
             }
-            details_width = details_width.max(self.details(change).len());
+            details_width = details_width.max(self.describe_nodes_and_roles(change).len());
         }
         for change in changes {
-            let (id, details) = (&self.status[change.rsc].id, self.details(&change));
+            let (id, details) = (&self.status[change.rsc].id, self.describe_nodes_and_roles(&change));
             let reason = match (&change.reason, change.is_blocked) {
                 (Some(reason), true) => format!("  due to {reason} (blocked)"),
                 (Some(reason), false) => format!("  due to {reason}"),

@@ -23,11 +23,13 @@ pub(super) struct Group {
     entries: &'static [Entry],
 }
 
-const fn flag(short: u8, long: &'static str, help: &'static str) -> Entry {
+/// Returns the entry for an option without a value.
+const fn flag_option(short: u8, long: &'static str, help: &'static str) -> Entry {
     Entry(Known { short, long: Some(long), takes_value: false, help }, "")
 }
 
-const fn value(short: u8, long: &'static str, value: &'static str, help: &'static str) -> Entry {
+/// Returns the entry for an option with a value, which the help text calls `value`.
+const fn value_option(short: u8, long: &'static str, value: &'static str, help: &'static str) -> Entry {
     Entry(Known { short, long: Some(long), takes_value: true, help }, value)
 }
 
@@ -36,79 +38,93 @@ pub(super) const GROUPS: [Group; 7] = [
         name: "all",
         title: "General options",
         entries: &[
-            flag(b'h', "help", "Describe all options and exit"),
-            flag(b'$', "version", "Print the version and exit"),
-            flag(b'V', "verbose", "Print errors of the configuration; repeat it for warnings and notices"),
-            flag(b'Q', "quiet", "Print only what other options ask for"),
+            flag_option(b'h', "help", "Describe all options and exit"),
+            flag_option(b'$', "version", "Print the version and exit"),
+            flag_option(b'V', "verbose", "Print errors of the configuration; repeat it for warnings and notices"),
+            flag_option(b'Q', "quiet", "Print only what other options ask for"),
         ],
     },
     Group {
         name: "output",
         title: "Output",
         entries: &[
-            value(OUTPUT_AS, "output-as", "FORMAT", "Print text (the default) or xml"),
-            value(OUTPUT_TO, "output-to", "FILE", "Print to a file; - is standard output"),
-            flag(TEXT_FANCY, "text-fancy", "Print titles and indentation also with scores or utilization"),
+            value_option(OUTPUT_AS, "output-as", "FORMAT", "Print text (the default) or xml"),
+            value_option(OUTPUT_TO, "output-to", "FILE", "Print to a file; - is standard output"),
+            flag_option(TEXT_FANCY, "text-fancy", "Print titles and indentation also with scores or utilization"),
         ],
     },
     Group {
         name: "operations",
         title: "What to show",
         entries: &[
-            flag(b'R', "run", "Show what the cluster would do"),
-            flag(b'S', "simulate", "Also carry that out in a simulation, and show the state afterwards"),
-            flag(b'X', "in-place", "Like --simulate, and write the state afterwards into the file of --xml-file"),
-            flag(b'A', "show-attrs", "Show attributes of nodes"),
-            flag(b'c', "show-failcounts", "Show how often resources failed, and the failed operations"),
-            flag(b's', "show-scores", "Show the scores of resources on nodes"),
-            flag(b'U', "show-utilization", "Show the capacity of nodes, and what resources use of it"),
-            value(
+            flag_option(b'R', "run", "Show what the cluster would do"),
+            flag_option(b'S', "simulate", "Also carry that out in a simulation, and show the state afterwards"),
+            flag_option(
+                b'X',
+                "in-place",
+                "Like --simulate, and write the state afterwards into the file of --xml-file",
+            ),
+            flag_option(b'A', "show-attrs", "Show attributes of nodes"),
+            flag_option(b'c', "show-failcounts", "Show how often resources failed, and the failed operations"),
+            flag_option(b's', "show-scores", "Show the scores of resources on nodes"),
+            flag_option(b'U', "show-utilization", "Show the capacity of nodes, and what resources use of it"),
+            value_option(
                 EXPLAIN,
                 "explain",
                 "RESOURCE",
                 "Show what its scores consist of, and why actions on it are necessary",
             ),
-            value(ON, "on", "NODE", "With --explain: show the smallest change that moves the resource to this node"),
-            value(b'P', "profile", "FOLDER", "Measure how long it takes to plan each CIB in a folder"),
-            value(b'N', "repeat", "COUNT", "With --profile: plan each CIB this many times"),
+            value_option(
+                ON,
+                "on",
+                "NODE",
+                "With --explain: show the smallest change that moves the resource to this node",
+            ),
+            value_option(b'P', "profile", "FOLDER", "Measure how long it takes to plan each CIB in a folder"),
+            value_option(b'N', "repeat", "COUNT", "With --profile: plan each CIB this many times"),
         ],
     },
     Group {
         name: "synthetic",
         title: "Events before the cluster acts",
         entries: &[
-            value(b'u', "node-up", "NODE", "A node joins"),
-            value(b'd', "node-down", "NODE", "A node leaves"),
-            value(b'f', "node-fail", "NODE", "A node is lost"),
-            value(b'i', "op-inject", "OPERATION", "An operation had this result, such as web_monitor_10000@node1=7"),
-            value(b'F', "op-fail", "OPERATION", "An operation will have this result in the simulation"),
-            value(b't', "set-datetime", "TIME", "The time is another one (ISO 8601)"),
-            value(b'q', "quorum", "BOOLEAN", "The cluster has quorum, or does not"),
-            value(b'w', "watchdog", "BOOLEAN", "The cluster has a watchdog, or does not"),
-            value(b'g', "ticket-grant", "TICKET", "The site gets a ticket"),
-            value(b'r', "ticket-revoke", "TICKET", "The site loses a ticket"),
-            value(b'b', "ticket-standby", "TICKET", "The site must not use a ticket for now"),
-            value(b'e', "ticket-activate", "TICKET", "The site may use a ticket again"),
+            value_option(b'u', "node-up", "NODE", "A node joins"),
+            value_option(b'd', "node-down", "NODE", "A node leaves"),
+            value_option(b'f', "node-fail", "NODE", "A node is lost"),
+            value_option(
+                b'i',
+                "op-inject",
+                "OPERATION",
+                "An operation had this result, such as web_monitor_10000@node1=7",
+            ),
+            value_option(b'F', "op-fail", "OPERATION", "An operation will have this result in the simulation"),
+            value_option(b't', "set-datetime", "TIME", "The time is another one (ISO 8601)"),
+            value_option(b'q', "quorum", "BOOLEAN", "The cluster has quorum, or does not"),
+            value_option(b'w', "watchdog", "BOOLEAN", "The cluster has a watchdog, or does not"),
+            value_option(b'g', "ticket-grant", "TICKET", "The site gets a ticket"),
+            value_option(b'r', "ticket-revoke", "TICKET", "The site loses a ticket"),
+            value_option(b'b', "ticket-standby", "TICKET", "The site must not use a ticket for now"),
+            value_option(b'e', "ticket-activate", "TICKET", "The site may use a ticket again"),
         ],
     },
     Group {
         name: "artifact",
         title: "Files to write",
         entries: &[
-            value(b'I', "save-input", "FILE", "Write the CIB after the events"),
-            value(b'O', "save-output", "FILE", "Write the CIB after the simulation"),
-            value(b'G', "save-graph", "FILE", "Write the transition graph as XML"),
-            value(b'D', "save-dotfile", "FILE", "Write the transition graph as a drawing for dot(1)"),
-            flag(b'a', "all-actions", "Draw unnecessary actions, too"),
+            value_option(b'I', "save-input", "FILE", "Write the CIB after the events"),
+            value_option(b'O', "save-output", "FILE", "Write the CIB after the simulation"),
+            value_option(b'G', "save-graph", "FILE", "Write the transition graph as XML"),
+            value_option(b'D', "save-dotfile", "FILE", "Write the transition graph as a drawing for dot(1)"),
+            flag_option(b'a', "all-actions", "Draw unnecessary actions, too"),
         ],
     },
     Group {
         name: "source",
         title: "Where the CIB comes from (by default, standard input)",
         entries: &[
-            flag(b'L', "live-check", "The running cluster"),
-            value(b'x', "xml-file", "FILE", "A file, which can be compressed"),
-            flag(b'p', "xml-pipe", "Standard input"),
+            flag_option(b'L', "live-check", "The running cluster"),
+            value_option(b'x', "xml-file", "FILE", "A file, which can be compressed"),
+            flag_option(b'p', "xml-pipe", "Standard input"),
         ],
     },
     Group { name: "", title: "", entries: &HIDDEN },
@@ -116,9 +132,9 @@ pub(super) const GROUPS: [Group; 7] = [
 
 /// Accepted for scripts that were written for older versions of the reference.
 const HIDDEN: [Entry; 4] = [
-    flag(b'j', "pending", ""),
-    flag(IGNORED, "xml-simple-list", ""),
-    flag(IGNORED, "xml-substitute", ""),
+    flag_option(b'j', "pending", ""),
+    flag_option(IGNORED, "xml-simple-list", ""),
+    flag_option(IGNORED, "xml-substitute", ""),
     Entry(Known { short: b'?', long: None, takes_value: false, help: "" }, ""),
 ];
 

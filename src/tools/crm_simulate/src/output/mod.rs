@@ -129,7 +129,7 @@ pub fn version(options: &Options, request: &str) -> Output {
 }
 
 /// Returns what is shown of a cluster's state. Operations that have not ended are only known before a simulation.
-fn show(sections: Sections, phase: Phase) -> Show {
+fn status_options(sections: Sections, phase: Phase) -> Show {
     const FORMAT: TimeFormat = TimeFormat { readable: sys_os::text_of_time, iso: format_iso };
     Show {
         pending: phase == Phase::Current,
@@ -138,10 +138,12 @@ fn show(sections: Sections, phase: Phase) -> Show {
     }
 }
 
+/// Converts seconds since 1970 to local time. Negative times count as 0.
 fn local_time(seconds: i64) -> sys_os::LocalTime {
     sys_os::local_time_at(u64::try_from(seconds).unwrap_or(0))
 }
 
+/// Formats seconds since 1970 as local time, such as `2026-12-24 06:01:02 +01:00`. UTC ends with `Z`.
 fn format_iso(seconds: i64) -> String {
     let time = local_time(seconds);
     let zone = match time.offset / 60 {

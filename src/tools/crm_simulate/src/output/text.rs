@@ -1,6 +1,6 @@
 //! Writes the output as text.
 
-use super::{Item, Phase, SYSTOLE_VERSION, show};
+use super::{Item, Phase, SYSTOLE_VERSION, status_options};
 use crate::Sections;
 use core_scheduler::Step;
 use core_status::{Outline, Status};
@@ -15,11 +15,13 @@ pub(super) struct TextWriter {
 }
 
 impl TextWriter {
+    /// Creates an empty text. Without `is_fancy`, it has no titles and no indentation.
     pub(super) fn new(sections: Sections, is_fancy: bool) -> TextWriter {
         let outline = if is_fancy { Outline::new() } else { Outline::plain() };
         TextWriter { sections, outline, has_section: false }
     }
 
+    /// Adds an item. With `--quiet`, leaves out the time, the status, the summary and the steps.
     pub(super) fn add(&mut self, item: Item<'_>) {
         let Sections { is_quiet, scores, utilization, .. } = self.sections;
         match item {
@@ -69,6 +71,7 @@ impl TextWriter {
         }
     }
 
+    /// Returns the text of all items that were added.
     pub(super) fn finish(self) -> String {
         self.outline.into_text()
     }
@@ -81,6 +84,7 @@ impl TextWriter {
         self.has_section = true;
     }
 
+    /// Adds a section with the steps of a simulation. With `--quiet`, the section is empty.
     fn add_steps(&mut self, title: &str, steps: &[Step]) {
         self.begin_section();
         if !self.sections.is_quiet {
@@ -90,6 +94,8 @@ impl TextWriter {
         }
     }
 
+    /// Adds the section with the cluster's status. Before the current status, notes maintenance mode and disabled or
+    /// blocked resources.
     fn add_status(&mut self, phase: Phase, status: &mut Status) {
         let title = match phase {
             Phase::Current => {
@@ -100,7 +106,7 @@ impl TextWriter {
         };
         self.begin_section();
         self.outline.begin(title);
-        status.print(show(self.sections, phase), &mut self.outline);
+        status.print(status_options(self.sections, phase), &mut self.outline);
         self.outline.end();
     }
 

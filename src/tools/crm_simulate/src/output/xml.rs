@@ -1,6 +1,6 @@
 //! Writes the output as XML, by the schemas in the folder `api` of pacemaker's schemas.
 
-use super::{Item, Phase, SYSTOLE_VERSION, show};
+use super::{Item, Phase, SYSTOLE_VERSION, status_options};
 use crate::{Sections, exit};
 use core_status::Markup;
 use core_types::PACEMAKER_VERSION;
@@ -17,6 +17,7 @@ pub(super) struct XmlWriter {
 }
 
 impl XmlWriter {
+    /// Opens the root element `pacemaker-result`. `request` is the command line.
     pub(super) fn new(sections: Sections, request: &str) -> XmlWriter {
         let mut markup = Markup::new();
         markup.begin("pacemaker-result").attribute("api-version", API_VERSION).attribute("request", request);
@@ -30,7 +31,7 @@ impl XmlWriter {
             Item::Time(_) => return,
             Item::Status(phase, status) => {
                 markup.begin(if phase == Phase::Current { "cluster_status" } else { "revised_cluster_status" });
-                status.write(show(self.sections, phase), markup);
+                status.write(status_options(self.sections, phase), markup);
             }
             Item::Events(steps) => {
                 markup.begin("modifications");
@@ -82,10 +83,12 @@ impl XmlWriter {
         markup.end();
     }
 
+    /// Stores an error for the element `status`, which [`XmlWriter::finish`] writes.
     pub(super) fn add_error(&mut self, error: &str) {
         self.errors.push(error.to_owned());
     }
 
+    /// Appends the element `status` with the exit code and the errors, and returns the whole document.
     pub(super) fn finish(self, code: u8) -> String {
         let XmlWriter { mut markup, errors, has_timings, .. } = self;
         if has_timings {

@@ -23,7 +23,7 @@ impl Plan {
         }
         if self.status.options.stop_orphans {
             for rsc in self.status.resource_order.clone() {
-                self.forget_orphan_failures(rsc);
+                self.clear_orphan_fail_counts(rsc);
             }
         }
         for rsc in self.status.resource_order.clone() {
@@ -32,7 +32,7 @@ impl Plan {
     }
 
     /// Resets the fail counts of a resource that is no longer configured (`clear_failcounts_if_orphaned()`).
-    fn forget_orphan_failures(&mut self, rsc: RscId) {
+    fn clear_orphan_fail_counts(&mut self, rsc: RscId) {
         if !self.status[rsc].is(RscFlags::ORPHAN) {
             return;
         }
@@ -76,8 +76,8 @@ impl Plan {
                     self.create_actions(content);
                     if self.status[content].is(RscFlags::PROMOTABLE) {
                         for (task, done) in [(Task::Promote, Task::Promoted), (Task::Demote, Task::Demoted)] {
-                            self.pseudo_action(rsc, task, true, true);
-                            let done = self.pseudo_action(rsc, done, true, true);
+                            self.ensure_pseudo_action(rsc, task, true, true);
+                            let done = self.ensure_pseudo_action(rsc, done, true, true);
                             self[done].priority = INFINITY;
                         }
                     }
@@ -86,9 +86,10 @@ impl Plan {
         }
     }
 
-    /// Creates a pseudo-action of a collective (`pe__new_rsc_pseudo_action()`).
-    fn pseudo_action(&mut self, rsc: RscId, task: Task, is_optional: bool, is_runnable: bool) -> ActionId {
-        let action = self.operation(rsc, task, None, is_optional);
+    /// Returns a collective's pseudo-action for a task, or creates it (`pe__new_rsc_pseudo_action()`). `is_runnable`
+    /// can only set that flag, not clear it.
+    fn ensure_pseudo_action(&mut self, rsc: RscId, task: Task, is_optional: bool, is_runnable: bool) -> ActionId {
+        let action = self.ensure_operation(rsc, task, None, is_optional);
         self[action].flags |= ActionFlags::PSEUDO;
         if is_runnable {
             self[action].flags |= ActionFlags::RUNNABLE;
@@ -96,13 +97,14 @@ impl Plan {
         action
     }
 
+    /// Creates a group's optional pseudo-actions for starting and stopping, and for role changes if it is promotable.
     fn create_group_pseudo_actions(&mut self, group: RscId) {
         let mut tasks = vec![Task::Start, Task::Started, Task::Stop, Task::Stopped];
         if self.status.meta(group, "promotable").is_some_and(core_values::is_true) {
             tasks.extend([Task::Demote, Task::Demoted, Task::Promote, Task::Promoted]);
         }
         for task in tasks {
-            self.pseudo_action(group, task, true, true);
+            self.ensure_pseudo_action(group, task, true, true);
         }
     }
 
@@ -111,27 +113,28 @@ impl Plan {
         let (mut all, mut is_any_moving) = (Activity::default(), false);
         for part in parts {
             self.create_actions(*part);
-            let activity = self.activity(*part);
+            let activity = self.activity_of(*part);
             is_any_moving |= activity.starts && activity.stops;
             all.is_active |= activity.is_active;
             all.starts |= activity.starts;
             all.stops |= activity.stops;
         }
-        let start = self.pseudo_action(rsc, Task::Start, !all.starts, true);
-        let started = self.pseudo_action(rsc, Task::Started, !all.starts, all.is_active || all.starts);
+        let start = self.ensure_pseudo_action(rsc, Task::Start, !all.starts, true);
+        let started = self.ensure_pseudo_action(rsc, Task::Started, !all.starts, all.is_active || all.starts);
         self[started].priority = INFINITY;
-        self.add_notification(rsc, &Task::Start, start, started);
-        let stop = self.pseudo_action(rsc, Task::Stop, !all.stops, true);
-        let stopped = self.pseudo_action(rsc, Task::Stopped, !all.stops, true);
+        self.add_notification_pseudo_actions(rsc, &Task::Start, start, started);
+        let stop = self.ensure_pseudo_action(rsc, Task::Stop, !all.stops, true);
+        let stopped = self.ensure_pseudo_action(rsc, Task::Stopped, !all.stops, true);
         self[stopped].priority = INFINITY;
         if !is_any_moving {
             self[stop].flags |= ActionFlags::MIGRATABLE;
         }
-        self.add_notification(rsc, &Task::Stop, stop, stopped);
+        self.add_notification_pseudo_actions(rsc, &Task::Stop, stop, stopped);
     }
 
-    /// Finds out what a part does (`clone_update_pseudo_status()`).
-    fn activity(&self, part: RscId) -> Activity {
+    /// Returns whether any primitive of an instance is active, will start, or will stop
+    /// (`clone_update_pseudo_status()`).
+    fn activity_of(&self, part: RscId) -> Activity {
         let mut activity = Activity::default();
         for rsc in self.status.primitives(part) {
             activity.is_active |= !self.status[rsc].running_on.is_empty();
@@ -168,9 +171,9 @@ impl Plan {
         }
     }
 
-    /// Returns a resource's required action with a task. Returns `None` if there are several.
+    /// Returns a resource's only required action with a task. Returns `None` if there is none or there are several.
     fn find_only_required(&mut self, rsc: RscId, task: &Task) -> Option<ActionId> {
-        let mut actions = self.find_all(rsc, &Key::once(task.clone()), None);
+        let mut actions = self.find_actions(rsc, &Key::once(task.clone()), None);
         actions.retain(|action| !self[*action].is(ActionFlags::OPTIONAL));
         match actions[..] {
             [action] => Some(action),
@@ -195,10 +198,10 @@ impl Plan {
         for (task, done, is_needed) in
             [(Task::Promote, Task::Promoted, promotes), (Task::Demote, Task::Demoted, demotes)]
         {
-            let begin = self.pseudo_action(clone, task.clone(), !is_needed, true);
-            let end = self.pseudo_action(clone, done, !is_needed, true);
+            let begin = self.ensure_pseudo_action(clone, task.clone(), !is_needed, true);
+            let end = self.ensure_pseudo_action(clone, done, !is_needed, true);
             self[end].priority = INFINITY;
-            self.add_notification(clone, &task, begin, end);
+            self.add_notification_pseudo_actions(clone, &task, begin, end);
         }
         let priority = self.status[clone].priority;
         for instance in self.status[clone].children.clone() {

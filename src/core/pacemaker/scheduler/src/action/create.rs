@@ -6,7 +6,7 @@ use core_status::{Demand, Needs, NodeId, RscFlags, RscId, Task, Verdict};
 use smallvec::SmallVec;
 
 impl Plan {
-    /// Creates the actions that the cluster's state requires.
+    /// Creates the actions that the status has requested since the last call, such as stops after failures and fencing.
     pub(crate) fn create_demanded(&mut self) {
         for demand in self.status.take_demands() {
             match demand {
@@ -22,15 +22,15 @@ impl Plan {
                     self.last_demanded = Some(action);
                 }
                 Demand::DropStop(rsc, node) => {
-                    for stop in self.find_all(rsc, &Key::once(Task::Stop), Some(node)) {
+                    for stop in self.find_actions(rsc, &Key::once(Task::Stop), Some(node)) {
                         self[stop].flags |= ActionFlags::OPTIONAL;
                     }
                 }
                 Demand::Fence { node, reason, has_delay } => {
-                    self.fence_action(node, None, true, Some(reason.into()), has_delay);
+                    self.ensure_fence_action(node, None, true, Some(reason.into()), has_delay);
                 }
                 Demand::AfterFencing(node) => {
-                    let fence = self.fence_action(node, None, true, None, false);
+                    let fence = self.ensure_fence_action(node, None, true, None, false);
                     if let Some(action) = self.last_demanded {
                         self.link(fence, action, crate::Kinds::IMPLIES_THEN);
                     }
@@ -39,8 +39,9 @@ impl Plan {
         }
     }
 
-    /// Returns the action on a resource with this key, or creates it (`custom_action()`).
-    pub(crate) fn action(
+    /// Returns the action on a resource with this key and node, or creates it (`custom_action()`). Makes it required
+    /// unless `is_optional`, and updates whether it is runnable. Schedules fencing if an unrunnable stop requires that.
+    pub(crate) fn ensure_action(
         &mut self,
         rsc: RscId,
         key: Key,
@@ -69,12 +70,19 @@ impl Plan {
         action
     }
 
-    /// Returns an operation that does not recur, or creates it.
-    pub(crate) fn operation(&mut self, rsc: RscId, task: Task, node: Option<NodeId>, is_optional: bool) -> ActionId {
-        self.action(rsc, Key::once(task.clone()), &task, node, is_optional)
+    /// Returns or creates a non-recurring action, like [`Plan::ensure_action`].
+    pub(crate) fn ensure_operation(
+        &mut self,
+        rsc: RscId,
+        task: Task,
+        node: Option<NodeId>,
+        is_optional: bool,
+    ) -> ActionId {
+        self.ensure_action(rsc, Key::once(task.clone()), &task, node, is_optional)
     }
 
-    /// Makes a new or known action required unless `is_optional`. Actions on unmanaged resources are always optional.
+    /// Makes an action required unless `is_optional`. Makes it optional if it is a real, non-recurring action on a node
+    /// for an unmanaged resource.
     fn apply_optional(&mut self, action: ActionId, is_optional: bool, is_managed: bool) {
         let action = &mut self[action];
         let is_once_on_node = action.node.is_some() && !action.is(ActionFlags::PSEUDO) && action.key.interval() == 0;
@@ -98,7 +106,7 @@ impl Plan {
 
     /// Returns the action on a resource with this key, or creates it without checking whether it can run.
     fn find_or_add(&mut self, rsc: RscId, key: Key, task: &Task, node: Option<NodeId>, is_optional: bool) -> ActionId {
-        if let Some(known) = self.find_all(rsc, &key, node).first() {
+        if let Some(known) = self.find_actions(rsc, &key, node).first() {
             return *known;
         }
         let mut flags = ActionFlags::RUNNABLE;
@@ -111,6 +119,7 @@ impl Plan {
         action
     }
 
+    /// Appends a new action to the plan. The caller adds it to its resource or to the cluster's actions.
     fn add_action(
         &mut self,
         rsc: Option<RscId>,
@@ -141,8 +150,8 @@ impl Plan {
         id
     }
 
-    /// Returns an action of the cluster or on a node, or creates it. New ones are optional.
-    pub(crate) fn cluster_action(&mut self, key: &str, task: Task, node: Option<NodeId>) -> ActionId {
+    /// Returns the action without a resource that has this key, or creates it. New ones are optional and runnable.
+    pub(crate) fn ensure_cluster_action(&mut self, key: &str, task: Task, node: Option<NodeId>) -> ActionId {
         if let Some(known) = self.cluster_actions.get(key) {
             return *known;
         }
@@ -153,14 +162,15 @@ impl Plan {
     }
 
     /// Returns a pseudo-action of the cluster, or creates it (`get_pseudo_op()`).
-    pub(crate) fn cluster_pseudo_action(&mut self, name: &str) -> ActionId {
-        let action = self.cluster_action(name, Task::of(name), None);
+    pub(crate) fn ensure_cluster_pseudo_action(&mut self, name: &str) -> ActionId {
+        let action = self.ensure_cluster_action(name, Task::of(name), None);
         self[action].flags |= ActionFlags::PSEUDO;
         action
     }
 
-    /// Returns a resource's actions with a key, oldest first (`find_actions()`). Those without a node are fixed to this one.
-    pub(crate) fn find_all(&mut self, rsc: RscId, key: &Key, node: Option<NodeId>) -> ActionIds {
+    /// Returns a resource's actions with a key, oldest first (`find_actions()`). With `node`, returns only those on
+    /// that node. As a side effect, matching actions without a node are assigned to `node`.
+    pub(crate) fn find_actions(&mut self, rsc: RscId, key: &Key, node: Option<NodeId>) -> ActionIds {
         let mut found = ActionIds::new();
         for index in 0..self.rsc(rsc).actions.len() {
             let id = self.rsc(rsc).actions[index];
@@ -181,12 +191,12 @@ impl Plan {
     }
 
     /// Returns a resource's actions with a key on a node, oldest first (`find_actions_exact()`).
-    pub(crate) fn find_on(&self, rsc: RscId, key: &Key, node: NodeId) -> Vec<ActionId> {
+    pub(crate) fn find_actions_on(&self, rsc: RscId, key: &Key, node: NodeId) -> Vec<ActionId> {
         let is_match = |action: &ActionId| self[*action].key == *key && self[*action].node == Some(node);
         self.rsc(rsc).actions.iter().copied().filter(is_match).collect()
     }
 
-    /// Returns a resource's newest action with a task (`find_first_action()`).
+    /// Returns a resource's newest action with a task, on `node` if one is given (`find_first_action()`).
     #[must_use]
     pub fn find_newest(&self, rsc: RscId, task: &Task, node: Option<NodeId>) -> Option<ActionId> {
         let is_match =
@@ -204,15 +214,16 @@ impl Plan {
         (0..self.actions.len()).rev().map(ActionId::of_index)
     }
 
-    /// Requires that a fail count is reset (`pe__clear_failcount()`).
+    /// Schedules clearing a resource's fail count on a node, and returns the action (`pe__clear_failcount()`). `reason`
+    /// is for the log.
     pub(crate) fn clear_fail_count(&mut self, rsc: RscId, node: NodeId, reason: &str) -> ActionId {
         self.status.note_reset(rsc, node, reason);
-        let action = self.operation(rsc, Task::ClearFailCount, Some(node), false);
+        let action = self.ensure_operation(rsc, Task::ClearFailCount, Some(node), false);
         self[action].add_meta("op_no_wait", "true");
         action
     }
 
-    /// Marks a node as unsafe and creates the action that fences it (`pe_fence_node()`).
+    /// Marks a node as unclean or in need of a reset, and creates the actions that this requires (`pe_fence_node()`).
     pub(crate) fn fence_node(&mut self, node: NodeId, reason: &str) {
         self.status.fence_node(node, reason, false);
         self.create_demanded();

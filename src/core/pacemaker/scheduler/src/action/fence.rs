@@ -10,9 +10,10 @@ use std::borrow::Cow;
 const PLANNER: &str = "schedule_fencing_and_shutdowns";
 
 impl Plan {
-    /// Returns the action that fences a node, or creates it (`pe_fence_op()`). `action` is the fence device's action, by default
-    /// the cluster's.
-    pub(crate) fn fence_action(
+    /// Returns the action that fences or unfences a node, or creates it (`pe_fence_op()`). `action` defaults to
+    /// `stonith-action`. If the node can be fenced, the action is required unless `is_optional`; changed parameters of
+    /// unfencing devices require it, too. `has_delay` applies `priority-fencing-delay`.
+    pub(crate) fn ensure_fence_action(
         &mut self,
         node: NodeId,
         action: Option<&str>,
@@ -24,7 +25,7 @@ impl Plan {
         let name = self.status[node].name.clone();
         let key = format!("stonith-{name}-{method}");
         let is_new = !self.cluster_actions.contains_key(&key);
-        let fence = self.cluster_action(&key, Task::Fence, Some(node));
+        let fence = self.ensure_cluster_action(&key, Task::Fence, Some(node));
         let mut is_optional = is_optional;
         if is_new {
             let id = self.status[node].id.clone();
@@ -48,7 +49,8 @@ impl Plan {
         fence
     }
 
-    /// Records the parameters of devices that unfence nodes. Returns whether they changed since the node was unfenced.
+    /// Adds the digests of all unfencing devices to a fence action. Returns whether parameters that are not private
+    /// changed since the node was unfenced.
     fn add_device_digests(&mut self, fence: ActionId, node: NodeId) -> bool {
         let mut devices = Vec::new();
         for rsc in self.status.resource_order.iter().flat_map(|rsc| self.status.primitives(*rsc)) {
@@ -102,8 +104,10 @@ impl Plan {
         if is_lost_member && !has_majority && is_important { status.options.priority_fencing_delay } else { 0 }
     }
 
-    /// Unfences a node for a resource that needs it, or all nodes where a fence device may run (`trigger_unfencing()`).
-    pub(crate) fn unfence(&mut self, rsc: Option<RscId>, node: Option<NodeId>, reason: &str) {
+    /// Requires unfencing of `node` (`trigger_unfencing()`). If that is missing, offline, unclean or shutting down,
+    /// unfences the nodes in the node table of `rsc` that are none of these. Does nothing if the cluster uses no
+    /// unfencing, or if `rsc` is given and is no fence device.
+    pub(crate) fn schedule_unfencing(&mut self, rsc: Option<RscId>, node: Option<NodeId>, reason: &str) {
         let is_device = |rsc: RscId| self.status[rsc].is(RscFlags::FENCE_DEVICE);
         if !self.status.options.unfencing || !rsc.is_none_or(is_device) {
             return;
@@ -118,7 +122,7 @@ impl Plan {
             (None, None) => Vec::new(),
         };
         for node in nodes {
-            self.fence_action(node, Some("on"), false, Some(reason.to_owned().into()), false);
+            self.ensure_fence_action(node, Some("on"), false, Some(reason.to_owned().into()), false);
         }
     }
 
@@ -127,17 +131,18 @@ impl Plan {
         self.status[node].attribute("#node-unfenced").is_some_and(|time| time != "0")
     }
 
-    /// Orders an action after unfencing its node if the resource needs that (`pcmk__order_vs_unfence()`).
+    /// Orders an action after the unfencing of a node, for fence devices and resources that require unfencing
+    /// (`pcmk__order_vs_unfence()`). Requires the unfencing if the node was not unfenced yet.
     pub(crate) fn order_after_unfencing(&mut self, rsc: RscId, node: NodeId, action: ActionId, kinds: Kinds) {
         let is_device = self.status[rsc].is(RscFlags::FENCE_DEVICE) && self.status.options.unfencing;
         if !is_device && !self.status[rsc].is(RscFlags::NEEDS_UNFENCING) {
             return;
         }
-        let unfence = self.fence_action(node, Some("on"), true, None, false);
+        let unfence = self.ensure_fence_action(node, Some("on"), true, None, false);
         self.link(unfence, action, kinds);
         if !self.is_unfenced(node) {
             let reason = format!("required by {} {}", self.status[rsc].id, self[action].task);
-            self.unfence(None, Some(node), &reason);
+            self.schedule_unfencing(None, Some(node), &reason);
         }
     }
 
@@ -173,7 +178,7 @@ impl Plan {
             if is_unclean && can_fence {
                 let text = format!("Scheduling node {} for fencing", self.status[node].name);
                 self.status.report(Level::Warning, "schedule_fencing", text);
-                let fence = self.fence_action(node, None, false, Some("node is unclean".into()), false);
+                let fence = self.ensure_fence_action(node, None, false, Some("node is unclean".into()), false);
                 self.order_around_fencing(fence, node);
                 if is_dc {
                     dc_action = Some(fence);
@@ -184,7 +189,7 @@ impl Plan {
                     fences.push(fence);
                 }
             } else if must_shut_down && !self.status.is_guest_or_remote(node) {
-                let shutdown = self.shutdown_action(node);
+                let shutdown = self.create_shutdown_action(node);
                 if is_dc {
                     dc_action = Some(shutdown);
                 } else {
@@ -214,9 +219,9 @@ impl Plan {
     }
 
     /// Creates the shutdown of a node, after all stops on it (`pcmk__new_shutdown_action()`).
-    fn shutdown_action(&mut self, node: NodeId) -> ActionId {
+    fn create_shutdown_action(&mut self, node: NodeId) -> ActionId {
         let key = format!("do_shutdown-{}", self.status[node].name);
-        let shutdown = self.cluster_action(&key, Task::Shutdown, Some(node));
+        let shutdown = self.ensure_cluster_action(&key, Task::Shutdown, Some(node));
         self[shutdown].flags.remove(ActionFlags::OPTIONAL);
         for stop in self.newest_first() {
             let action = &self[stop];
@@ -229,26 +234,27 @@ impl Plan {
                 continue;
             }
             self[stop].flags.remove(ActionFlags::OPTIONAL);
-            self.order(stop, shutdown, Kinds::OPTIONAL | Kinds::NEEDS_FIRST);
+            self.order_actions(stop, shutdown, Kinds::OPTIONAL | Kinds::NEEDS_FIRST);
         }
         self[shutdown].add_meta("op_no_wait", "true");
         shutdown
     }
 
-    /// Records that a guest is restarted with its container (`pcmk__fence_guest()`).
+    /// Creates the pseudo-action that stands for fencing a guest node (`pcmk__fence_guest()`). It follows the stop of
+    /// the guest's container, or the fencing of its host, or else the stop of its connection.
     fn fence_guest(&mut self, node: NodeId) {
         let container = self.status.guest_container(node);
         let find = |plan: &Plan, rsc: Option<RscId>, task| plan.find_newest(rsc?, &task, None);
         let stop = find(self, container, Task::Stop);
         let method = if find(self, container, Task::Start).is_some() { "reboot" } else { "off" };
-        let fence = self.fence_action(node, Some(method), false, Some("guest is unclean".into()), false);
+        let fence = self.ensure_fence_action(node, Some(method), false, Some("guest is unclean".into()), false);
         self[fence].flags |= ActionFlags::PSEUDO | ActionFlags::RUNNABLE;
         let needs_stop = Kinds::NEEDS_FIRST | Kinds::IMPLIES_THEN;
         match stop {
             Some(stop) if self[stop].is(ActionFlags::PSEUDO) => {
                 // the container stops because its own node is fenced
                 if let Some(host) = self[stop].node {
-                    let parent = self.fence_action(host, None, false, None, false);
+                    let parent = self.ensure_fence_action(host, None, false, None, false);
                     self.link(parent, fence, needs_stop);
                 }
             }
@@ -274,6 +280,8 @@ impl Plan {
         }
     }
 
+    /// Orders those actions of a resource after `fence` that require fencing. Starts that only require quorum wait if
+    /// the resource's state on the fenced node is unknown.
     fn order_start_after_fencing(&mut self, rsc: RscId, fence: ActionId, node: NodeId) {
         for action in self.rsc(rsc).actions.clone().into_iter().rev() {
             match self[action].needs {
@@ -290,6 +298,7 @@ impl Plan {
         }
     }
 
+    /// Returns whether the state of a resource, or of its anonymous clone, is known on a node.
     fn is_known_on(&self, rsc: RscId, node: NodeId) -> bool {
         let resource = &self.status[rsc];
         let clone = resource.parent.map(|parent| &self.status[parent]).filter(|parent| parent.is_anonymous_clone());
@@ -301,7 +310,7 @@ impl Plan {
     fn replace_stops_by_fencing(&mut self, rsc: RscId, fence: ActionId, node: NodeId) {
         let is_bundled = self.status.is_bundled(rsc);
         let is_implied = self.status[rsc].is(RscFlags::NEEDS_FENCING) || self.status.is_guest(node);
-        let stops = self.find_all(rsc, &Key::once(Task::Stop), Some(node));
+        let stops = self.find_actions(rsc, &Key::once(Task::Stop), Some(node));
         let top = self.status.top(rsc);
         let parent_stop = if is_implied && !stops.is_empty() { self.find_newest(top, &Task::Stop, None) } else { None };
         for stop in stops {
@@ -326,7 +335,7 @@ impl Plan {
             }
         }
         let has_failed = self.status[rsc].is(RscFlags::FAILED);
-        for demote in self.find_all(rsc, &Key::once(Task::Demote), Some(node)) {
+        for demote in self.find_actions(rsc, &Key::once(Task::Demote), Some(node)) {
             if !self.status[node].online || self.status[node].unclean || has_failed {
                 self[demote].flags |= ActionFlags::PSEUDO | ActionFlags::RUNNABLE;
                 if is_implied && !is_bundled {

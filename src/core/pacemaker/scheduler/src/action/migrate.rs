@@ -15,14 +15,15 @@ impl Plan {
             && is_clean(resource.assigned)
     }
 
-    /// Creates the actions of a migration (`pcmk__create_migration_actions()`). The start is done when the resource arrives.
+    /// Creates and orders `migrate_to` and `migrate_from` (`pcmk__create_migration_actions()`). The start becomes a
+    /// pseudo-action. A partial migration needs no `migrate_to`.
     pub(super) fn create_migration(&mut self, rsc: RscId, current: NodeId) {
         let Some(target) = self.status[rsc].assigned else { return };
         let is_new = self.status[rsc].partial_migration.is_none();
-        let start = self.operation(rsc, Task::Start, Some(target), true);
-        let stop = self.operation(rsc, Task::Stop, Some(current), true);
-        let to = is_new.then(|| self.operation(rsc, Task::MigrateTo, Some(current), true));
-        let from = self.operation(rsc, Task::MigrateFrom, Some(target), true);
+        let start = self.ensure_operation(rsc, Task::Start, Some(target), true);
+        let stop = self.ensure_operation(rsc, Task::Stop, Some(current), true);
+        let to = is_new.then(|| self.ensure_operation(rsc, Task::MigrateTo, Some(current), true));
+        let from = self.ensure_operation(rsc, Task::MigrateFrom, Some(target), true);
         for action in [Some(start), Some(stop), Some(from), to].into_iter().flatten() {
             self[action].flags |= ActionFlags::MIGRATABLE;
         }
@@ -39,26 +40,27 @@ impl Plan {
         self.order_tasks(rsc, &Task::MigrateFrom, rsc, &Task::Stop, implied);
         self.order_tasks(rsc, &Task::MigrateFrom, rsc, &Task::Start, implied | Kinds::REPLACES_PSEUDO);
         if let Some(to) = to {
-            self.add_migration_ends(to, current, target);
+            self.add_migration_meta(to, current, target);
             if !self.status[rsc].is_connection {
                 self[to].set_meta("record-pending", "true");
             }
         }
-        self.add_migration_ends(from, current, target);
+        self.add_migration_meta(from, current, target);
     }
 
-    fn add_migration_ends(&mut self, action: ActionId, source: NodeId, target: NodeId) {
+    /// Adds the meta-attributes `migrate_source` and `migrate_target` to an action, unless it has them.
+    fn add_migration_meta(&mut self, action: ActionId, source: NodeId, target: NodeId) {
         let [source, target] = [source, target].map(|node| self.status[node].name.clone());
         self[action].add_meta("migrate_source", source);
         self[action].add_meta("migrate_target", target);
     }
 
     /// Stops a resource on the source of a migration that was interrupted (`pcmk__abort_dangling_migration()`).
-    pub(super) fn finish_migration(&mut self, rsc: RscId, source: NodeId) {
-        let stop = self.operation(rsc, Task::Stop, Some(source), false);
+    pub(super) fn abort_dangling_migration(&mut self, rsc: RscId, source: NodeId) {
+        let stop = self.ensure_operation(rsc, Task::Stop, Some(source), false);
         self[stop].flags |= ActionFlags::DANGLING;
         if self.status.options.remove_after_stop {
-            self.clean_up(rsc, source, false);
+            self.schedule_cleanup(rsc, source, false);
         }
     }
 }

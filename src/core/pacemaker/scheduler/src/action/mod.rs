@@ -32,10 +32,12 @@ impl ActionId {
         self.0 + 1
     }
 
+    /// Returns the action's index in the plan, from 0.
     pub(crate) fn index(self) -> usize {
         self.0 as usize
     }
 
+    /// Returns the id of the action at an index in the plan. Panics if the index does not fit into 32 bits.
     pub(crate) fn of_index(index: usize) -> ActionId {
         ActionId(u32::try_from(index).expect("fewer than 2^32 actions fit into memory"))
     }
@@ -97,7 +99,8 @@ impl Key {
         }
     }
 
-    /// Returns the key's text for a resource's name.
+    /// Returns the operation key for the resource `name`, such as `web_monitor_10000`. Keys without a resource ignore
+    /// `name`.
     #[must_use]
     pub fn text(&self, name: &str) -> String {
         match self {
@@ -107,7 +110,7 @@ impl Key {
         }
     }
 
-    /// Returns whether the text ends with `_TASK_0`.
+    /// Returns whether the key is that of a non-recurring `task`, or of a notification about `task`.
     pub(crate) fn is_once(&self, task: &Task) -> bool {
         matches!(self, Key::Operation(own, 0) if own == task)
             || matches!(self, Key::Notification(_, own) if own == task)
@@ -167,7 +170,8 @@ impl Action {
         self.flags.contains(flags)
     }
 
-    /// Returns an own meta-attribute.
+    /// Returns a meta-attribute that the scheduler set on this action. Those of the configured operation are not
+    /// included.
     #[must_use]
     pub fn meta(&self, name: &str) -> Option<&str> {
         self.meta.iter().find(|(key, _)| key == name).map(|(_, value)| value.as_str())

@@ -34,7 +34,7 @@ struct NotifyData {
 }
 
 /// Returns the index of a task's notification in [`crate::plan::RscPlan::notifications`].
-fn index_of(task: &Task) -> usize {
+fn notification_index(task: &Task) -> usize {
     match task {
         Task::Start => 0,
         Task::Stop => 1,
@@ -68,18 +68,27 @@ impl NotifyData {
 }
 
 impl Plan {
-    /// Creates the pseudo-actions around a clone's notifications about a task (`pe__clone_notif_pseudo_ops()`). `begin` and `end`
-    /// are the clone's pseudo-actions around the task.
-    pub(super) fn add_notification(&mut self, clone: RscId, task: &Task, begin: ActionId, end: ActionId) {
-        if !self.status[clone].is_clone() || self.rsc(clone).notifications[index_of(task)].is_some() {
+    /// Creates the pseudo-actions around a clone's notifications about a task (`pe__clone_notif_pseudo_ops()`). `begin`
+    /// and `end` are the clone's pseudo-actions around the task. Does nothing if they exist, or for anything but a
+    /// clone with `notify`.
+    pub(super) fn add_notification_pseudo_actions(
+        &mut self,
+        clone: RscId,
+        task: &Task,
+        begin: ActionId,
+        end: ActionId,
+    ) {
+        if !self.status[clone].is_clone() || self.rsc(clone).notifications[notification_index(task)].is_some() {
             return;
         }
         let Some(notification) = self.create_notification(clone, task, Some(begin), end) else { return };
-        self.rsc_mut(clone).notifications[index_of(task)] = Some(notification);
-        let last =
-            |plan: &Plan, task: Task| plan.rsc(clone).notifications[index_of(&task)].as_ref()?.post.map(|post| post[1]);
-        let first =
-            |plan: &Plan, task: Task| plan.rsc(clone).notifications[index_of(&task)].as_ref()?.pre.map(|pre| pre[0]);
+        self.rsc_mut(clone).notifications[notification_index(task)] = Some(notification);
+        let last = |plan: &Plan, task: Task| {
+            plan.rsc(clone).notifications[notification_index(&task)].as_ref()?.post.map(|post| post[1])
+        };
+        let first = |plan: &Plan, task: Task| {
+            plan.rsc(clone).notifications[notification_index(&task)].as_ref()?.pre.map(|pre| pre[0])
+        };
         let orders: &[(Task, Task)] = match task {
             Task::Stop => &[(Task::Stop, Task::Start)],
             Task::Demote => &[
@@ -112,13 +121,13 @@ impl Plan {
         }
         let pre = begin.map(|begin| {
             let pre = [(Task::Notify, "pre"), (Task::Notified, "confirmed-pre")]
-                .map(|(kind, when)| self.notification_pseudo_action(rsc, begin, kind, when, "pre", task));
+                .map(|(kind, when)| self.create_notify_pseudo_action(rsc, begin, kind, when, "pre", task));
             self.link(pre[0], pre[1], Kinds::OPTIONAL);
             self.link(pre[1], begin, Kinds::OPTIONAL);
             pre
         });
         let post = [(Task::Notify, "post"), (Task::Notified, "confirmed-post")]
-            .map(|(kind, when)| self.notification_pseudo_action(rsc, end, kind, when, "post", task));
+            .map(|(kind, when)| self.create_notify_pseudo_action(rsc, end, kind, when, "post", task));
         let is_runnable = self[end].is(ActionFlags::RUNNABLE);
         for action in post {
             self[action].priority = INFINITY;
@@ -133,7 +142,7 @@ impl Plan {
     }
 
     /// Creates a pseudo-action around notifications. `about` is the clone's pseudo-action that they precede or follow.
-    fn notification_pseudo_action(
+    fn create_notify_pseudo_action(
         &mut self,
         rsc: RscId,
         about: ActionId,
@@ -144,7 +153,7 @@ impl Plan {
     ) -> ActionId {
         let about_task = self[about].task.clone();
         let is_optional = self[about].is(ActionFlags::OPTIONAL);
-        let id = self.action(rsc, Key::Notification(when, about_task.clone()), &kind, None, is_optional);
+        let id = self.ensure_action(rsc, Key::Notification(when, about_task.clone()), &kind, None, is_optional);
         let action = &mut self[id];
         action.flags |= ActionFlags::PSEUDO | ActionFlags::RUNNABLE;
         action.add_meta("notify_key_type", when);
@@ -157,9 +166,11 @@ impl Plan {
     /// Creates the notifications of a clone's instances (`pe__create_notifications()`). The flags of all actions must be final.
     pub(crate) fn create_notifications(&mut self, clone: RscId) {
         for task in [Task::Start, Task::Stop, Task::Promote, Task::Demote] {
-            let Some(notification) = self.rsc_mut(clone).notifications[index_of(&task)].take() else { continue };
+            let Some(notification) = self.rsc_mut(clone).notifications[notification_index(&task)].take() else {
+                continue;
+            };
             let mut data = self.collect_notify_data(clone, true);
-            self.add_variables(clone, &mut data);
+            self.set_notify_variables(clone, &mut data);
             let is_needed = match task {
                 Task::Stop => data.stops.iter().any(|(_, node)| node.is_some()),
                 _ => data.has_action(&task),
@@ -173,7 +184,8 @@ impl Plan {
         }
     }
 
-    /// Notifies instances of a clone about a stop that fencing implies (`pe__order_notifs_after_fencing()`).
+    /// Creates the post-stop notifications for the clone of `rsc`, whose `stop` is implied by `fence`
+    /// (`pe__order_notifs_after_fencing()`).
     pub(super) fn notify_after_fencing(&mut self, stop: ActionId, rsc: RscId, fence: ActionId) {
         let Some(notification) = self.create_notification(rsc, &Task::Stop, None, fence) else { return };
         let mut data = self.collect_notify_data(rsc, false);
@@ -218,8 +230,9 @@ impl Plan {
         data
     }
 
-    /// Sets the agents' variables (`add_notif_keys()`).
-    fn add_variables(&self, clone: RscId, data: &mut NotifyData) {
+    /// Fills `data.variables` with the `notify_*` lists of instances and nodes that agents receive
+    /// (`add_notif_keys()`).
+    fn set_notify_variables(&self, clone: RscId, data: &mut NotifyData) {
         let mut variables = Vec::new();
         for (resources, nodes, entries) in [
             ("notify_stop_resource", "notify_stop_uname", &data.stops),
@@ -267,7 +280,8 @@ impl Plan {
         entries.into_iter().map(|(rsc, node)| (self.status[rsc].id.as_str(), name(node))).collect()
     }
 
-    /// Creates the notifications of instances (`create_notify_actions()`).
+    /// Creates the notify actions of all primitives in `outer` (`create_notify_actions()`). Also adds the `notify_*`
+    /// variables to their required starts, stops and role changes.
     fn notify_instances(&mut self, outer: RscId, notification: &Notification, data: &NotifyData) {
         // each instance gets a list of all
         let length: usize = data.variables.iter().map(|(_, value)| value.len()).sum();
@@ -343,8 +357,8 @@ impl Plan {
         }
     }
 
-    /// Creates a notification of an instance between two pseudo-actions (`new_notify_action()`). Returns `None` if it is
-    /// impossible.
+    /// Creates a notify action for an instance between the two pseudo-actions in `around` (`new_notify_action()`).
+    /// Returns `None` without them, if the first is unrunnable, or if the node is offline.
     fn create_notify_action(
         &mut self,
         rsc: RscId,
@@ -360,7 +374,7 @@ impl Plan {
         let about = Task::of(self[begin].meta("notify_operation")?);
         let is_optional = self[begin].is(ActionFlags::OPTIONAL);
         let variables = self[begin].meta.clone();
-        let notify = self.action(rsc, Key::Notification(when, about), &Task::Notify, Some(node), is_optional);
+        let notify = self.ensure_action(rsc, Key::Notification(when, about), &Task::Notify, Some(node), is_optional);
         for (name, value) in variables {
             self[notify].add_meta(name, value);
         }

@@ -32,6 +32,7 @@ fn next_step(from: Role, to: Role) -> (Role, Option<Step>) {
 }
 
 impl Plan {
+    /// Reports as an error that a resource may be active on several nodes, and what its `multiple-active` policy does.
     fn report_multiply_active(&mut self, rsc: RscId, nodes: usize) {
         let reaction = match self.status[rsc].recovery {
             Recovery::StopStart => "attempting recovery",
@@ -48,7 +49,8 @@ impl Plan {
         });
     }
 
-    /// Creates the actions of a primitive (`pcmk__primitive_create_actions()`).
+    /// Creates all actions that bring an assigned primitive to its next role and node
+    /// (`pcmk__primitive_create_actions()`). This includes recovery, recurring operations and live migration.
     pub(super) fn create_primitive_actions(&mut self, rsc: RscId) {
         let assigned = self.status[rsc].assigned;
         if self.status[rsc].next_role == Role::Unknown {
@@ -56,7 +58,7 @@ impl Plan {
         }
         let active = self.status.active(rsc);
         for source in self.status[rsc].dangling_migrations.clone() {
-            self.finish_migration(rsc, source);
+            self.abort_dangling_migration(rsc, source);
         }
         let is_moving = active.node.is_some()
             && assigned.is_some()
@@ -87,7 +89,7 @@ impl Plan {
         }
         if self.status[rsc].is(RscFlags::START_PENDING) {
             // users see that the start is repeated
-            let start = self.operation(rsc, Task::Start, assigned, true);
+            let start = self.ensure_operation(rsc, Task::Start, assigned, true);
             self[start].flags |= ActionFlags::PRINTED;
         }
         let mut needs_promotion = false;
@@ -99,7 +101,7 @@ impl Plan {
             } else if resource.is(RscFlags::BLOCKED) {
                 needs_stop = true;
             } else if resource.role > Role::Started && active.node.is_some() && assigned.is_some() {
-                let start = self.operation(rsc, Task::Start, assigned, true);
+                let start = self.ensure_operation(rsc, Task::Start, assigned, true);
                 needs_stop |= !self[start].is(ActionFlags::OPTIONAL);
             }
         }
@@ -147,8 +149,8 @@ impl Plan {
             (Step::Stop, _) => self.stop_everywhere(rsc, is_optional),
             (Step::Demote, _) => {
                 for node in self.status[rsc].running_on.clone() {
-                    if !self.is_expected(rsc, node) {
-                        self.operation(rsc, Task::Demote, Some(node), is_optional);
+                    if !self.is_expected_node(rsc, node) {
+                        self.ensure_operation(rsc, Task::Demote, Some(node), is_optional);
                     }
                 }
             }
@@ -159,22 +161,24 @@ impl Plan {
     }
 
     /// Returns whether a multiply active resource may stay active on a node (`is_expected_node()`).
-    fn is_expected(&self, rsc: RscId, node: NodeId) -> bool {
+    fn is_expected_node(&self, rsc: RscId, node: NodeId) -> bool {
         let resource = &self.status[rsc];
         resource.is(RscFlags::STOP_UNEXPECTED | RscFlags::RESTARTING)
             && resource.next_role > Role::Stopped
             && resource.assigned == Some(node)
     }
 
+    /// Creates a stop on each node where a resource is active, ordered before unfencing if the resource requires that.
+    /// Skips the expected node of a multiply active resource, and the target of a partial migration that continues.
     fn stop_everywhere(&mut self, rsc: RscId, is_optional: bool) {
         for node in self.status[rsc].running_on.clone() {
             let resource = &self.status[rsc];
             let target = resource.partial_migration.map(|(_, target)| target);
-            if self.is_expected(rsc, node) || (target == Some(node) && resource.assigned == target) {
+            if self.is_expected_node(rsc, node) || (target == Some(node) && resource.assigned == target) {
                 continue;
             }
             let is_optional = is_optional && target.is_none();
-            let stop = self.operation(rsc, Task::Stop, Some(node), is_optional);
+            let stop = self.ensure_operation(rsc, Task::Stop, Some(node), is_optional);
             let resource = &self.status[rsc];
             let (is_managed, needs_unfencing) =
                 (resource.is(RscFlags::MANAGED), resource.is(RscFlags::NEEDS_UNFENCING));
@@ -192,36 +196,39 @@ impl Plan {
                 self[stop].flags.remove(ActionFlags::RUNNABLE);
             }
             if self.status.options.remove_after_stop {
-                self.clean_up(rsc, node, is_optional);
+                self.schedule_cleanup(rsc, node, is_optional);
             }
             if needs_unfencing {
-                let unfence = self.fence_action(node, Some("on"), true, None, false);
+                let unfence = self.ensure_fence_action(node, Some("on"), true, None, false);
                 self.link(stop, unfence, Kinds::IMPLIES_FIRST);
             }
         }
     }
 
+    /// Creates a start on a node, after any unfencing. It is required if it is runnable and not `is_optional`. On the
+    /// expected node of a multiply active resource, it is a pseudo-action.
     fn start_on(&mut self, rsc: RscId, node: NodeId, is_optional: bool) {
-        let start = self.operation(rsc, Task::Start, Some(node), true);
+        let start = self.ensure_operation(rsc, Task::Start, Some(node), true);
         self.order_after_unfencing(rsc, node, start, Kinds::IMPLIES_THEN);
         if self[start].is(ActionFlags::RUNNABLE) && !is_optional {
             self[start].flags.remove(ActionFlags::OPTIONAL);
         }
-        if self.is_expected(rsc, node) {
+        if self.is_expected_node(rsc, node) {
             self[start].flags |= ActionFlags::PSEUDO;
         }
     }
 
+    /// Creates a promotion on a node. If a start there is unrunnable, makes existing promotions unrunnable instead.
     fn promote_on(&mut self, rsc: RscId, node: NodeId, is_optional: bool) {
-        let starts = self.find_on(rsc, &Key::once(Task::Start), node);
+        let starts = self.find_actions_on(rsc, &Key::once(Task::Start), node);
         if starts.into_iter().all(|start| self[start].is(ActionFlags::RUNNABLE)) {
-            let promote = self.operation(rsc, Task::Promote, Some(node), is_optional);
-            if self.is_expected(rsc, node) {
+            let promote = self.ensure_operation(rsc, Task::Promote, Some(node), is_optional);
+            if self.is_expected_node(rsc, node) {
                 self[promote].flags |= ActionFlags::PSEUDO;
             }
             return;
         }
-        for promote in self.find_on(rsc, &Key::once(Task::Promote), node) {
+        for promote in self.find_actions_on(rsc, &Key::once(Task::Promote), node) {
             self[promote].flags.remove(ActionFlags::RUNNABLE);
         }
     }

@@ -21,7 +21,7 @@ impl Plan {
             }
             if state.attribute("probe_complete").is_some_and(|value| !is_true(value)) {
                 let key = format!("probe_again-{}", state.name);
-                let reprobe = self.cluster_action(&key, Task::Reprobe, Some(node));
+                let reprobe = self.ensure_cluster_action(&key, Task::Reprobe, Some(node));
                 self[reprobe].flags.remove(ActionFlags::OPTIONAL);
                 self[reprobe].add_meta("op_no_wait", "true");
                 continue;
@@ -30,30 +30,33 @@ impl Plan {
                 if !self.status.spend(rsc, 50) {
                     return;
                 }
-                self.probe(rsc, node);
+                self.probe_resource(rsc, node);
             }
         }
     }
 
     /// Creates the probes of a resource on a node (`create_probe()`). Returns whether there are any.
-    fn probe(&mut self, rsc: RscId, node: NodeId) -> bool {
+    fn probe_resource(&mut self, rsc: RscId, node: NodeId) -> bool {
         match self.status[rsc].kind {
-            Kind::Primitive | Kind::Group(_) => self.probe_simple(rsc, node),
+            Kind::Primitive | Kind::Group(_) => self.probe_primitive_or_group(rsc, node),
             Kind::Clone(_) => self.probe_clone(rsc, node),
             Kind::Bundle(_) => self.probe_bundle(rsc, node),
         }
     }
 
+    /// Creates the probes of several resources on a node. Returns whether any was created.
     fn probe_all(&mut self, rscs: Vec<RscId>, node: NodeId) -> bool {
         let mut found = false;
         for rsc in rscs {
-            found |= self.probe(rsc, node);
+            found |= self.probe_resource(rsc, node);
         }
         found
     }
 
-    /// Creates the probe of a primitive, or those of a group's members (`pcmk__probe_rsc_on_node()`).
-    fn probe_simple(&mut self, rsc: RscId, node: NodeId) -> bool {
+    /// Creates the probe of a primitive, or those of a group's members, and orders starts after them
+    /// (`pcmk__probe_rsc_on_node()`). Returns false if none is needed or possible, for example if the state is known or
+    /// `resource-discovery` forbids it.
+    fn probe_primitive_or_group(&mut self, rsc: RscId, node: NodeId) -> bool {
         let resource = &self.status[rsc];
         let is_guest = self.status.is_guest(node);
         if self.status.is_guest_or_remote(node)
@@ -95,7 +98,8 @@ impl Plan {
         true
     }
 
-    /// Returns whether resources can be probed on a guest. Otherwise, their start waits for its container.
+    /// Returns whether a guest's container is running and will not stop. If not, orders the start of `top` after the
+    /// container's stop, or after its probe if that is still needed.
     fn can_probe_guest(&mut self, node: NodeId, container: RscId, top: RscId) -> bool {
         let guest = &self.status[container];
         let will_stop = self.status[node].requires_reset
@@ -115,8 +119,10 @@ impl Plan {
         !will_stop
     }
 
+    /// Creates a required probe, after any unfencing. It expects the result that matches the resource's known state on
+    /// the node.
     fn create_probe(&mut self, rsc: RscId, node: NodeId) -> ActionId {
-        let probe = self.operation(rsc, Task::Monitor, Some(node), false);
+        let probe = self.ensure_operation(rsc, Task::Monitor, Some(node), false);
         self[probe].flags.remove(ActionFlags::OPTIONAL);
         self.order_after_unfencing(rsc, node, probe, Kinds::OPTIONAL);
         if !self.status[rsc].running_on.contains(&node) {
@@ -127,7 +133,9 @@ impl Plan {
         probe
     }
 
-    /// Creates the probes of a clone (`clone_create_probe()`). One is enough if instances are interchangeable.
+    /// Creates the probes of a clone on a node (`clone_create_probe()`): one for an anonymous clone, or else one per
+    /// instance. Returns whether any was created. Removes the node from the clone's table if exclusive discovery
+    /// excludes it.
     fn probe_clone(&mut self, clone: RscId, node: NodeId) -> bool {
         self.sort_by_number(clone);
         let resource = &self.status[clone];
@@ -146,21 +154,22 @@ impl Plan {
         let is_placed = |instance: &RscId| self.assigned_node(*instance) == Some(node);
         let find = |condition: &dyn Fn(&RscId) -> bool| instances.iter().copied().find(|instance| condition(instance));
         let instance = find(&is_known).or_else(|| find(&is_placed)).or(instances.first().copied());
-        instance.is_some_and(|instance| self.probe(instance, node))
+        instance.is_some_and(|instance| self.probe_resource(instance, node))
     }
 
-    /// Creates the probes of a bundle (`pcmk__bundle_create_probe()`).
+    /// Creates and orders the probes for all parts of a bundle's replicas on a node (`pcmk__bundle_create_probe()`).
+    /// Returns whether any was created.
     fn probe_bundle(&mut self, rsc: RscId, node: NodeId) -> bool {
         let Some(bundle) = self.status[rsc].bundle() else { return false };
         let (replicas, per_host) = (bundle.replicas.clone(), bundle.per_host);
         let mut found = false;
         for replica in &replicas {
             let container = replica.container;
-            found |= replica.ip.is_some_and(|ip| self.probe(ip, node));
+            found |= replica.ip.is_some_and(|ip| self.probe_resource(ip, node));
             if let Some(child) = replica.child.filter(|_| replica.node == Some(node)) {
-                found |= self.probe(child, node);
+                found |= self.probe_resource(child, node);
             }
-            if self.probe(container, node) {
+            if self.probe_resource(container, node) {
                 found = true;
                 // a container that is found must not start a second time
                 for other in replicas.iter().filter(|other| per_host == 1 && other.container != container) {
@@ -168,10 +177,11 @@ impl Plan {
                     self.order_tasks(container, &Task::Monitor, other.container, &Task::Start, kinds);
                 }
             }
-            let Some(connection) = replica.connection.filter(|connection| self.probe(*connection, node)) else {
+            let Some(connection) = replica.connection.filter(|connection| self.probe_resource(*connection, node))
+            else {
                 continue;
             };
-            let probes = self.find_on(connection, &Key::once(Task::Monitor), node);
+            let probes = self.find_actions_on(connection, &Key::once(Task::Monitor), node);
             if let Some(probe) = probes.last() {
                 found = true;
                 self.order_after(container, &Task::Start, *probe, Kinds::PROBE);

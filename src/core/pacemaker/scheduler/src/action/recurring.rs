@@ -14,6 +14,7 @@ struct Recurring {
 }
 
 impl Recurring {
+    /// Returns the key of the operation's actions: its task and interval.
     fn key(&self) -> Key {
         Key::Operation(self.task.clone(), self.interval)
     }
@@ -29,16 +30,16 @@ impl Plan {
         let assigned = resource.assigned;
         let may_run = resource.next_role != Role::Stopped || !resource.is(RscFlags::MANAGED);
         let node = assigned.filter(|node| may_run && !self.status[*node].maintenance);
-        let start = node.map(|node| (self.operation(rsc, Task::Start, Some(node), true), node));
+        let start = node.map(|node| (self.ensure_operation(rsc, Task::Start, Some(node), true), node));
         for operation in self.recurring_operations(rsc) {
             if !self.status.spend(rsc, 20 * self.rsc(rsc).actions.len()) {
                 return;
             }
             if let Some((start, node)) = start {
-                self.create_for_active(rsc, start, node, &operation);
+                self.create_recurring_for_active(rsc, start, node, &operation);
             }
             if operation.role == Role::Stopped && self.status[rsc].is(RscFlags::UNIQUE) {
-                self.create_for_inactive(rsc, assigned, &operation);
+                self.create_recurring_for_inactive(rsc, assigned, &operation);
             }
         }
     }
@@ -70,12 +71,13 @@ impl Plan {
             .collect()
     }
 
-    /// Creates an operation where the resource will run (`recurring_op_for_active()`).
-    fn create_for_active(&mut self, rsc: RscId, start: ActionId, node: NodeId, operation: &Recurring) {
+    /// Creates a recurring operation on the node where the resource will run, ordered after its start
+    /// (`recurring_op_for_active()`). If the operation is for another role, cancels it instead if it is running.
+    fn create_recurring_for_active(&mut self, rsc: RscId, start: ActionId, node: NodeId, operation: &Recurring) {
         if operation.role == Role::Stopped {
             return;
         }
-        let running = self.find_on(rsc, &operation.key(), node);
+        let running = self.find_actions_on(rsc, &operation.key(), node);
         let is_running = self[start].is(ActionFlags::OPTIONAL)
             && !running.is_empty()
             && !running.into_iter().any(|action| self[action].is(ActionFlags::RESCHEDULE));
@@ -90,7 +92,7 @@ impl Plan {
             }
             return;
         }
-        let monitor = self.action(rsc, operation.key(), &operation.task, Some(node), is_running);
+        let monitor = self.ensure_action(rsc, operation.key(), &operation.task, Some(node), is_running);
         let state = &self.status[node];
         if !self[start].is(ActionFlags::RUNNABLE) || !state.online || state.unclean {
             self[monitor].flags.remove(ActionFlags::RUNNABLE);
@@ -116,7 +118,7 @@ impl Plan {
 
     /// Cancels an operation before the resource gets another role.
     fn cancel_for_role_change(&mut self, rsc: RscId, node: NodeId, operation: &Recurring) {
-        let cancel = self.cancel_action(rsc, &operation.task, operation.interval, node);
+        let cancel = self.ensure_cancel_action(rsc, &operation.task, operation.interval, node);
         let change = match (self.status[rsc].role, self.status[rsc].next_role) {
             (Role::Unpromoted | Role::Started, Role::Promoted) => Task::Promote,
             (Role::Unpromoted | Role::Started, Role::Stopped) => Task::Stop,
@@ -126,28 +128,29 @@ impl Plan {
         self.order_before(cancel, rsc, &change, Kinds::NEEDS_FIRST);
     }
 
-    /// Creates an operation for the stopped role on all nodes where the resource will not run (`recurring_op_for_inactive()`).
-    fn create_for_inactive(&mut self, rsc: RscId, assigned: Option<NodeId>, operation: &Recurring) {
+    /// Creates an operation for the stopped role on all nodes where the resource will not run
+    /// (`recurring_op_for_inactive()`). Cancels it on the assigned node.
+    fn create_recurring_for_inactive(&mut self, rsc: RscId, assigned: Option<NodeId>, operation: &Recurring) {
         let is_managed = self.status[rsc].is(RscFlags::MANAGED);
         for node in self.status.nodes().collect::<Vec<_>>() {
-            let is_running = !self.find_on(rsc, &operation.key(), node).is_empty();
+            let is_running = !self.find_actions_on(rsc, &operation.key(), node).is_empty();
             if assigned == Some(node) {
                 if is_running {
-                    let cancel = self.cancel_action(rsc, &operation.task, operation.interval, node);
+                    let cancel = self.ensure_cancel_action(rsc, &operation.task, operation.interval, node);
                     if matches!(self.status[rsc].next_role, Role::Started | Role::Unpromoted) {
                         self.order_before(cancel, rsc, &Task::Start, Kinds::NEEDS_FIRST);
                     }
                 }
                 continue;
             }
-            let monitor = self.action(rsc, operation.key(), &operation.task, Some(node), is_running);
+            let monitor = self.ensure_action(rsc, operation.key(), &operation.task, Some(node), is_running);
             self[monitor].set_meta("op_target_rc", "7");
             if is_managed {
-                for probe in self.find_all(rsc, &Key::once(Task::Monitor), Some(node)) {
+                for probe in self.find_actions(rsc, &Key::once(Task::Monitor), Some(node)) {
                     self.link(probe, monitor, Kinds::NEEDS_FIRST);
                 }
             }
-            for stop in self.find_on(rsc, &Key::once(Task::Stop), node) {
+            for stop in self.find_actions_on(rsc, &Key::once(Task::Stop), node) {
                 if !self[stop].is(ActionFlags::OPTIONAL) && !is_managed {
                     self[monitor].flags |= ActionFlags::OPTIONAL;
                 }
@@ -155,7 +158,7 @@ impl Plan {
                     self[monitor].flags.remove(ActionFlags::RUNNABLE);
                 }
                 if is_managed {
-                    self.order(stop, monitor, Kinds::IMPLIES_THEN | Kinds::NEEDS_FIRST);
+                    self.order_actions(stop, monitor, Kinds::IMPLIES_THEN | Kinds::NEEDS_FIRST);
                 }
             }
             if !self.status[node].online || self.status[node].unclean {

@@ -18,6 +18,7 @@ enum Connection {
 }
 
 impl Plan {
+    /// Returns the state of a remote node's connection, from its current host, its failures and its next role.
     fn connection_state(&self, node: NodeId, connection: RscId) -> Connection {
         let resource = &self.status[connection];
         let host = self.status.current_node(connection).map(|host| &self.status[host]);
@@ -48,7 +49,8 @@ impl Plan {
         connection.is_some_and(|connection| self.connection_state(node, connection) == Connection::Failed)
     }
 
-    /// Orders all actions behind connections (`pcmk__order_remote_connection_actions()`).
+    /// Orders all actions on remote and guest nodes relative to the starts and stops of their connections
+    /// (`pcmk__order_remote_connection_actions()`).
     pub(crate) fn order_remote_actions(&mut self) {
         for id in self.newest_first() {
             let action = &self[id];
@@ -77,15 +79,19 @@ impl Plan {
         }
     }
 
+    /// Orders an action after the start of `connection`, without which it cannot run. `kinds` are additional flags.
     fn order_after_connection(&mut self, connection: RscId, action: ActionId, kinds: Kinds) {
         self.order_after(connection, &Task::Start, action, Kinds::PRESERVE | Kinds::NEEDS_FIRST | kinds);
     }
 
+    /// Orders an action before the stop of `connection`. `kinds` are additional flags.
     fn order_before_disconnection(&mut self, action: ActionId, connection: RscId, kinds: Kinds) {
         self.order_before(action, connection, &Task::Stop, Kinds::PRESERVE | kinds);
     }
 
-    /// Orders an action on a remote node (`apply_remote_ordering()`).
+    /// Orders an action on a remote node after the start or before the stop of its connection
+    /// (`apply_remote_ordering()`). Fences the node if a stop, migration or probe needs a connection that cannot be
+    /// recovered.
     fn order_on_remote(&mut self, id: ActionId, node: NodeId, connection: RscId) {
         let state = self.connection_state(node, connection);
         let will_stop = self.status[connection].next_role == Role::Stopped;
@@ -122,7 +128,8 @@ impl Plan {
         }
     }
 
-    /// Orders an action on a guest (`apply_container_ordering()`).
+    /// Orders an action on a guest node relative to its connection and container (`apply_container_ordering()`). Fences
+    /// the guest if the container failed.
     fn order_on_guest(&mut self, id: ActionId, node: NodeId, connection: RscId, container: RscId) {
         let has_failed = self.status[container].is(RscFlags::FAILED);
         if has_failed {

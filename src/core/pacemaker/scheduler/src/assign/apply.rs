@@ -2,7 +2,7 @@
 
 use crate::{
     Plan,
-    constraint::{Affected, Colocation, ColocationId},
+    constraint::{Colocation, ColocationEffect, ColocationId},
 };
 use core_status::{Entry, Kind, NodeId, Role, RscFlags, RscId};
 use core_values::{INFINITY, add_scores};
@@ -28,15 +28,17 @@ impl Plan {
         }
     }
 
+    /// Applies a colocation to a single dependent, as the kind of `primary` requires. Does nothing if `primary` is a
+    /// group, clone or bundle that is not assigned yet.
     fn apply_to_primitive(&mut self, dependent: RscId, primary: RscId, id: ColocationId) {
         let colocation = self.colocation(id).clone();
         let resource = &self.status[primary];
         let is_open = resource.is(RscFlags::PROVISIONAL);
         match &resource.kind {
-            Kind::Primitive => match self.affected(dependent, primary, &colocation, false) {
-                Affected::Nothing => {}
-                Affected::Role => self.apply_to_priority(dependent, primary, &colocation),
-                Affected::Location => self.apply_to_scores(dependent, primary, &colocation),
+            Kind::Primitive => match self.colocation_effect(dependent, primary, &colocation, false) {
+                ColocationEffect::Nothing => {}
+                ColocationEffect::Role => self.apply_to_priority(dependent, primary, &colocation),
+                ColocationEffect::Location => self.apply_to_scores(dependent, primary, &colocation),
             },
             _ if is_open => {}
             Kind::Group(group) => {
@@ -49,23 +51,31 @@ impl Plan {
                 };
                 decisive.into_iter().for_each(|member| self.apply_to_primitive(dependent, member, id));
             }
-            Kind::Clone(_) => self.apply_clone(dependent, primary, id, &colocation),
+            Kind::Clone(_) => self.apply_colocation_with_clone(dependent, primary, id, &colocation),
             Kind::Bundle(_) if self.status[colocation.dependent].rank() > 1 => {
-                self.apply_to_instance(dependent, primary, id);
+                self.apply_colocation_with_instance(dependent, primary, id);
             }
-            Kind::Bundle(_) => self.apply_bundle(dependent, primary, id, &colocation),
+            Kind::Bundle(_) => self.apply_colocation_with_bundle(dependent, primary, id, &colocation),
         }
     }
 
-    /// Applies a colocation with a clone (`pcmk__clone_apply_coloc_score()`).
-    fn apply_clone(&mut self, dependent: RscId, primary: RscId, id: ColocationId, colocation: &Colocation) {
+    /// Applies a colocation whose primary is a clone (`pcmk__clone_apply_coloc_score()`). Depending on roles and
+    /// `interleave`, the dependent follows the instances in a role, one instance, or any instance.
+    fn apply_colocation_with_clone(
+        &mut self,
+        dependent: RscId,
+        primary: RscId,
+        id: ColocationId,
+        colocation: &Colocation,
+    ) {
         if self.status[primary].is(RscFlags::PROMOTABLE) && colocation.primary_role != Role::Unknown {
             if self.status[dependent].is(RscFlags::PROVISIONAL) {
-                self.apply_promoted(dependent, primary, colocation);
+                self.apply_colocation_with_role(dependent, primary, colocation);
                 return;
             }
             if colocation.dependent_role == Role::Promoted {
-                let is_near = self.find_compatible(dependent, primary, colocation.primary_role, false).is_some();
+                let is_near =
+                    self.find_compatible_instance(dependent, primary, colocation.primary_role, false).is_some();
                 let priority = &mut self.status[dependent].priority;
                 if is_near {
                     *priority = add_scores(*priority, colocation.score);
@@ -80,7 +90,7 @@ impl Plan {
             && self.is_interleaved(outer)
             && self.copies_per_node(outer) == self.copies_per_node(colocation.primary)
         {
-            self.apply_to_instance(dependent, primary, id);
+            self.apply_colocation_with_instance(dependent, primary, id);
             return;
         }
         let instances = self.status[primary].children.clone();
@@ -92,13 +102,20 @@ impl Plan {
         let places: Vec<Location> = instances
             .into_iter()
             .filter(|instance| !is_blocked(*instance))
-            .filter_map(|instance| self.location(instance))
+            .filter_map(|instance| self.assigned_location(instance))
             .collect();
-        self.restrict_to(dependent, &places, false);
+        self.ban_other_nodes(dependent, &places, false);
     }
 
-    /// Applies a colocation with a bundle (`pcmk__bundle_apply_coloc_score()`).
-    fn apply_bundle(&mut self, dependent: RscId, primary: RscId, id: ColocationId, colocation: &Colocation) {
+    /// Applies a colocation whose primary is a bundle (`pcmk__bundle_apply_coloc_score()`). A mandatory one bans the
+    /// dependent from nodes without a suitable container.
+    fn apply_colocation_with_bundle(
+        &mut self,
+        dependent: RscId,
+        primary: RscId,
+        id: ColocationId,
+        colocation: &Colocation,
+    ) {
         let replicas = self.status[primary].bundle().map_or_else(Vec::new, |bundle| bundle.replicas.clone());
         let mut places = Vec::new();
         for replica in replicas {
@@ -108,32 +125,35 @@ impl Plan {
             } else if !self.status.has_flag_inside(replica.container, RscFlags::BLOCKED)
                 && (colocation.primary_role < Role::Promoted || is_promoted())
             {
-                places.extend(self.location(replica.container));
+                places.extend(self.assigned_location(replica.container));
             }
         }
         if colocation.is_mandatory() {
-            self.restrict_to(dependent, &places, false);
+            self.ban_other_nodes(dependent, &places, false);
         }
     }
 
-    /// Applies a colocation with the instance on the dependent's node.
-    fn apply_to_instance(&mut self, dependent: RscId, primary: RscId, colocation: ColocationId) {
-        match self.find_compatible(dependent, primary, Role::Unknown, false) {
+    /// Applies a colocation with the instance of `primary` that [`Plan::find_compatible_instance`] selects. Without
+    /// one, a mandatory colocation stops the dependent.
+    fn apply_colocation_with_instance(&mut self, dependent: RscId, primary: RscId, colocation: ColocationId) {
+        match self.find_compatible_instance(dependent, primary, Role::Unknown, false) {
             Some(instance) => self.apply_colocation(dependent, instance, colocation),
             None if self.colocation(colocation).is_mandatory() => drop(self.assign_nowhere(dependent)),
             None => {}
         }
     }
 
-    /// Returns the node to which a resource is assigned, with its score.
-    fn location(&self, rsc: RscId) -> Option<Location> {
+    /// Returns the node to which a resource is assigned, with its score there. Returns `None` unless there is exactly
+    /// one node.
+    fn assigned_location(&self, rsc: RscId) -> Option<Location> {
         let node = self.assigned_node(rsc)?;
         let first = self.status.primitives(rsc).into_iter().find(|rsc| self.status[*rsc].assigned.is_some())?;
         Some((node, self.rsc(first).assigned_score))
     }
 
-    /// Forbids all nodes but these (`node_list_exclude()`).
-    fn restrict_to(&mut self, rsc: RscId, places: &[Location], adds_scores: bool) {
+    /// Bans a resource from all nodes except `places` (`node_list_exclude()`). With `adds_scores`, adds the scores of
+    /// `places` to its own. Places that the resource was not allowed on are added as banned.
+    fn ban_other_nodes(&mut self, rsc: RscId, places: &[Location], adds_scores: bool) {
         for (node, entry) in self.status[rsc].allowed.iter_mut() {
             match places.iter().rev().find(|(place, _)| *place == node) {
                 None => entry.score = -INFINITY,
@@ -149,30 +169,31 @@ impl Plan {
         }
     }
 
-    /// Applies a colocation with instances in a role (`pcmk__update_dependent_with_promotable()`).
-    fn apply_promoted(&mut self, dependent: RscId, primary: RscId, colocation: &Colocation) {
+    /// Applies a colocation with those instances of a promotable clone that will have the primary's role
+    /// (`pcmk__update_dependent_with_promotable()`).
+    fn apply_colocation_with_role(&mut self, dependent: RscId, primary: RscId, colocation: &Colocation) {
         let mut places = Vec::new();
         for instance in self.status[primary].children.clone() {
-            let Some(place) = self.location(instance) else { continue };
+            let Some(place) = self.assigned_location(instance) else { continue };
             if self.status.role(instance, false) != colocation.primary_role {
                 continue;
             }
             places.push(place);
             if !colocation.is_mandatory() {
-                self.add_where_equal(dependent, place.0, colocation);
+                self.add_score_on_matching_nodes(dependent, place.0, colocation);
             }
         }
         let is_both_promoted = colocation.dependent_role == Role::Promoted && colocation.primary_role == Role::Promoted;
         if colocation.is_mandatory() && !is_both_promoted {
-            self.restrict_to(dependent, &places, true);
+            self.ban_other_nodes(dependent, &places, true);
         }
     }
 
-    /// Adds a colocation's score on all nodes that match another one.
-    fn add_where_equal(&mut self, rsc: RscId, node: NodeId, colocation: &Colocation) {
+    /// Adds a colocation's score on `node`, or on all nodes with the same value of the colocation's `node-attribute`.
+    fn add_score_on_matching_nodes(&mut self, rsc: RscId, node: NodeId, colocation: &Colocation) {
         let attribute = colocation.attribute.as_deref();
         let matching: Vec<NodeId> =
-            self.status[rsc].allowed.nodes().filter(|other| self.is_same(*other, node, attribute)).collect();
+            self.status[rsc].allowed.nodes().filter(|other| self.is_matching_node(*other, node, attribute)).collect();
         for node in matching {
             if let Some(entry) = self.status[rsc].allowed.get_mut(node) {
                 entry.score = add_scores(entry.score, colocation.score);
@@ -181,7 +202,7 @@ impl Plan {
     }
 
     /// Returns whether two nodes are the same, or have the same value of an attribute. Nodes without it match each other.
-    fn is_same(&self, one: NodeId, other: NodeId, attribute: Option<&str>) -> bool {
+    fn is_matching_node(&self, one: NodeId, other: NodeId, attribute: Option<&str>) -> bool {
         let Some(name) = attribute else { return one == other };
         match (self.status[one].attribute(name), self.status[other].attribute(name)) {
             (Some(one), Some(other)) => one.eq_ignore_ascii_case(other),
@@ -189,7 +210,8 @@ impl Plan {
         }
     }
 
-    /// Applies a colocation with a primitive to the dependent's scores (`pcmk__apply_coloc_to_weights()`).
+    /// Applies a colocation with a primitive to the dependent's node scores (`pcmk__apply_coloc_to_weights()`). Changes
+    /// nothing if a finite score would leave the dependent without a usable node.
     fn apply_to_scores(&mut self, dependent: RscId, primary: RscId, colocation: &Colocation) {
         let place = self.status[primary].assigned;
         if place.is_none() && colocation.score < 0 {
@@ -197,7 +219,8 @@ impl Plan {
         }
         let mut scores = self.status[dependent].allowed.uncounted();
         for (node, entry) in scores.iter_mut() {
-            let is_same = place.is_some_and(|place| self.is_same(node, place, colocation.attribute.as_deref()));
+            let is_same =
+                place.is_some_and(|place| self.is_matching_node(node, place, colocation.attribute.as_deref()));
             if is_same && !colocation.is_mandatory() {
                 entry.score = add_scores(colocation.score, entry.score);
             } else if place.is_none() || (!is_same && colocation.is_mandatory()) {
@@ -214,7 +237,7 @@ impl Plan {
     fn apply_to_priority(&mut self, dependent: RscId, primary: RscId, colocation: &Colocation) {
         let (Some(own), Some(other)) = (self.status[dependent].assigned, self.status[primary].assigned) else { return };
         let is_promoted = colocation.dependent_role == Role::Promoted;
-        let is_near = self.is_same(own, other, colocation.attribute.as_deref());
+        let is_near = self.is_matching_node(own, other, colocation.attribute.as_deref());
         let is_in_role =
             colocation.primary_role == Role::Unknown || colocation.primary_role == self.status[primary].next_role;
         let sign = if colocation.dependent_role == Role::Unpromoted { -1 } else { 1 };
@@ -228,6 +251,6 @@ impl Plan {
 
     /// Returns whether a colocation decides where its dependent runs, before the primary is placed.
     pub(super) fn affects_location(&self, dependent: RscId, primary: RscId, colocation: ColocationId) -> bool {
-        self.affected(dependent, primary, self.colocation(colocation), true) == Affected::Location
+        self.colocation_effect(dependent, primary, self.colocation(colocation), true) == ColocationEffect::Location
     }
 }

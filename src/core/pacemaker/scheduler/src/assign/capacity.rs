@@ -10,7 +10,8 @@ use std::{
 
 type Capacity = BTreeMap<String, i32>;
 
-fn add(sum: &mut Capacity, values: &Capacity) {
+/// Adds each utilization value to the one with the same name in `sum`. Sums saturate.
+fn add_capacity(sum: &mut Capacity, values: &Capacity) {
     for (name, value) in values {
         let known = sum.entry(name.clone()).or_insert(0);
         *known = known.saturating_add(*value);
@@ -28,7 +29,7 @@ impl Plan {
         balance.cmp(&0)
     }
 
-    /// Subtracts what a resource needs from its node.
+    /// Subtracts a resource's utilization from a node's free capacity.
     pub(super) fn consume_capacity(&mut self, node: NodeId, rsc: RscId) {
         let needed = self.status.definition(rsc).utilization.clone();
         for (name, value) in needed {
@@ -38,19 +39,21 @@ impl Plan {
         }
     }
 
+    /// Adds a resource's utilization to a node's free capacity again.
     pub(super) fn release_capacity(&mut self, node: NodeId, rsc: RscId) {
         let needed = self.status.definition(rsc).utilization.clone();
-        add(&mut self.status[node].utilization, &needed);
+        add_capacity(&mut self.status[node].utilization, &needed);
     }
 
-    /// Forbids nodes that cannot take a resource together with those that must run on the same node
-    /// (`pcmk__ban_insufficient_capacity()`). Returns the node with the most capacity if none suffices for all of them.
+    /// Bans a resource from nodes that lack the capacity for it and the resources that must run with it
+    /// (`pcmk__ban_insufficient_capacity()`). If no node has enough for all, only the resource's own utilization
+    /// counts, and the node with the most capacity is returned. Does nothing with the default `placement-strategy`.
     pub(super) fn ban_insufficient_capacity(&mut self, rsc: RscId) -> Option<NodeId> {
         if self.status.options.placement == PlacementStrategy::Default {
             return None;
         }
         let together = self.colocated_resources(rsc);
-        let needed = self.sum_needs(&together);
+        let needed = self.sum_utilization(&together);
         let allowed = &self.status[rsc].allowed;
         let mut nodes = allowed.in_table_order(|node| &self.status[node].id);
         nodes.retain(|node| allowed.score(*node).is_some_and(|score| score >= 0) && self.is_usable(*node));
@@ -70,7 +73,7 @@ impl Plan {
                 self.status.add_location(rsc, Some(node), -INFINITY);
             }
         }
-        self.note(rsc, Cause::Capacity);
+        self.record_cause(rsc, Cause::Capacity);
         best.filter(|_| !is_any_enough)
     }
 
@@ -115,8 +118,9 @@ impl Plan {
         found
     }
 
-    /// Returns the capacity that is needed by those resources that have no node yet.
-    fn sum_needs(&self, resources: &[RscId]) -> Capacity {
+    /// Returns the total utilization of those `resources` that are not assigned yet. A clone or bundle counts as one
+    /// instance.
+    fn sum_utilization(&self, resources: &[RscId]) -> Capacity {
         let listed: HashSet<RscId> = resources.iter().copied().collect();
         let mut sum = Capacity::new();
         let is_open = |rsc: RscId| self.status[rsc].is(RscFlags::PROVISIONAL);
@@ -127,7 +131,7 @@ impl Plan {
                 continue;
             }
             match &resource.kind {
-                Kind::Primitive => add(&mut sum, &self.status.definition(rsc).utilization),
+                Kind::Primitive => add_capacity(&mut sum, &self.status.definition(rsc).utilization),
                 Kind::Group(group) => {
                     let is_instance = resource.parent.is_some_and(|parent| self.status[parent].is_clone());
                     let count = if group.is_colocated || is_instance { resource.children.len() } else { 1 };
@@ -158,7 +162,7 @@ impl Plan {
     /// Returns the pseudo-action after which the capacity of everything that leaves a node is free.
     fn load_stopped_action(&mut self, node: NodeId) -> ActionId {
         let name = format!("load_stopped_{}", self.status[node].name);
-        let action = self.cluster_pseudo_action(&name);
+        let action = self.ensure_cluster_pseudo_action(&name);
         if self[action].node.is_none() {
             self[action].node = Some(node);
             self[action].flags.remove(ActionFlags::OPTIONAL);

@@ -52,7 +52,7 @@ pub enum PlacementDetail {
 }
 
 impl Plan {
-    /// Records a remark about the configuration for users who see other details.
+    /// Records a remark among the placement details. `text` only runs if scores or utilization are shown.
     pub(crate) fn add_remark(&mut self, text: impl FnOnce(&Plan) -> String) {
         if self.settings.show_scores || self.settings.show_utilization {
             let text = text(self);
@@ -62,7 +62,7 @@ impl Plan {
 
     /// Records the scores of a resource and of everything inside it for users (`pe__show_node_weights()`).
     pub(super) fn record_scores(&mut self, step: &'static str, rsc: RscId) {
-        self.note_shown(rsc);
+        self.snapshot_scores(rsc);
         if !self.settings.show_scores {
             return;
         }
@@ -81,6 +81,7 @@ impl Plan {
         }
     }
 
+    /// Records an instance's promotion score and node among the placement details, if scores are shown.
     pub(super) fn record_promotion_score(&mut self, rsc: RscId) {
         if self.settings.show_scores {
             let (node, score) = (self.assigned_node(rsc), self.rsc(rsc).sort_index);
@@ -97,6 +98,7 @@ impl Plan {
         }
     }
 
+    /// Records among the placement details that a resource uses a node's capacity, if utilization is shown.
     pub(super) fn record_utilization(&mut self, rsc: RscId, node: NodeId) {
         if self.settings.show_utilization {
             self.placement_details.push(PlacementDetail::Utilization { rsc, node });

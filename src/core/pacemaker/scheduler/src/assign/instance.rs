@@ -1,6 +1,6 @@
 //! Distributes the instances of clones, and the containers of bundles.
 
-use super::{Step, preference::Select};
+use super::{Step, preference::MergeOptions};
 use crate::{Plan, constraint::ColocationId, explain::Cause};
 use core_status::{Entry, NodeId, Role, RscFlags, RscId, Scores, sort::sort_list};
 use core_values::{INFINITY, add_scores};
@@ -21,10 +21,11 @@ pub(super) struct Distribution {
     /// Whether all colocations count for the instances, and not only those that can forbid nodes.
     counts_all: bool,
     /// The instance that was being placed.
-    waiting: Option<Waiting>,
+    waiting: Option<PendingInstance>,
 }
 
-struct Waiting {
+/// An instance whose node is being chosen.
+struct PendingInstance {
     instance: RscId,
     prefer: Option<NodeId>,
     /// The scores, in case that the instance does not get the preferred node.
@@ -36,14 +37,15 @@ pub(super) struct InstanceOrder {
     colocated: HashMap<RscId, i32>,
 }
 
-/// Returns the number at the end of an instance's id.
-fn number_of(id: &str) -> i64 {
+/// Returns the number after the last `:` in an id, or else after the last `-`. Returns 0 if there is none.
+fn instance_number(id: &str) -> i64 {
     let number = id.rsplit_once(':').or_else(|| id.rsplit_once('-')).map_or("", |(_, number)| number);
     core_types::leading_integer(number).map_or(0, |(number, _)| number)
 }
 
 impl InstanceOrder {
-    /// Compares two instances (`pcmk__cmp_instance()`). This is no total order.
+    /// Compares two instances: the one that should be assigned first is less (`pcmk__cmp_instance()`). Healthy
+    /// instances that can stay on their node come first. This is no total order.
     pub(super) fn compare(&mut self, plan: &mut Plan, one: RscId, other: RscId) -> Ordering {
         let rscs = [one, other];
         let active = rscs.map(|rsc| plan.status.active(rsc));
@@ -62,7 +64,7 @@ impl InstanceOrder {
         };
         let is_usable = [first, second].map(|node| plan.is_usable(node));
         let order = order.then(is_usable[1].cmp(&is_usable[0]));
-        let entries = [(one, first), (other, second)].map(|(rsc, node)| plan.top_scores(rsc).get(node).copied());
+        let entries = [(one, first), (other, second)].map(|(rsc, node)| plan.parent_scores(rsc).get(node).copied());
         let order = order.then(entries[1].is_some().cmp(&entries[0].is_some()));
         let [Some(first), Some(second)] = entries else { return order };
         let has_failed = rscs.map(|rsc| plan.status.has_flag_inside(rsc, RscFlags::FAILED));
@@ -72,7 +74,8 @@ impl InstanceOrder {
             .then_with(|| plan.compare_numbers(one, other))
     }
 
-    /// Returns the score of an instance's node that its clone's colocations give (`cmp_instance_by_colocation()`).
+    /// Returns the score that the colocations of an instance's clone give its current node
+    /// (`cmp_instance_by_colocation()`). Returns 0 for an inactive instance. Results are cached.
     fn colocated_score(&mut self, plan: &mut Plan, instance: RscId) -> i32 {
         if let Some(known) = self.colocated.get(&instance) {
             return *known;
@@ -84,13 +87,13 @@ impl InstanceOrder {
         scores.insert(node, plan.status.default_entry(node));
         for colocation in plan.rsc(parent).this_with.clone() {
             let primary = plan.colocation(colocation).primary;
-            scores = plan.add_preferences(scores, primary, colocation, Select::default());
+            scores = plan.add_colocated_scores(scores, primary, colocation, MergeOptions::default());
         }
         for colocation in plan.rsc(parent).with_this.clone() {
             if plan.has_influence(plan.colocation(colocation), Some(instance)) {
                 let dependent = plan.colocation(colocation).dependent;
-                let select = Select { nonnegative: true, ..Select::default() };
-                scores = plan.add_preferences(scores, dependent, colocation, select);
+                let select = MergeOptions { nonnegative: true, ..MergeOptions::default() };
+                scores = plan.add_colocated_scores(scores, dependent, colocation, select);
             }
         }
         let score = scores.score(node).unwrap_or(0);
@@ -100,6 +103,7 @@ impl InstanceOrder {
 }
 
 impl Plan {
+    /// Returns a comparator for instances with an empty cache of scores.
     pub(super) fn instance_order(&self) -> InstanceOrder {
         InstanceOrder { colocated: HashMap::new() }
     }
@@ -114,7 +118,7 @@ impl Plan {
 
     /// Compares instances by number (`pcmk__cmp_instance_number()`).
     pub(crate) fn compare_numbers(&self, one: RscId, other: RscId) -> Ordering {
-        number_of(&self.status[one].id).cmp(&number_of(&self.status[other].id))
+        instance_number(&self.status[one].id).cmp(&instance_number(&self.status[other].id))
     }
 
     /// Sorts a clone's instances by number.
@@ -124,6 +128,8 @@ impl Plan {
         self.status[clone].children = instances;
     }
 
+    /// Prepares the assignment of at most `max` instances, `node_max` per node. Resets the counts of instances in the
+    /// node table of `outer`, their clone or bundle.
     pub(super) fn new_distribution(
         &mut self,
         outer: RscId,
@@ -152,10 +158,11 @@ impl Plan {
         }
     }
 
-    /// Places instances until one must wait for another resource.
+    /// Continues to assign instances: first active ones to their current nodes, then the others. Returns after pushing
+    /// the steps for one instance and for its own continuation. Bans instances beyond the maximum.
     pub(super) fn distribute(&mut self, mut state: Box<Distribution>, steps: &mut Vec<Step>) {
         if let Some(waiting) = state.waiting.take() {
-            state.placed += u32::from(self.finish_instance(waiting));
+            state.placed += u32::from(self.confirm_instance(waiting));
         }
         loop {
             let is_full = state.placed >= state.max;
@@ -175,12 +182,12 @@ impl Plan {
                 let Some(node) = self.node_to_keep(instance, state.share) else { continue };
                 Some(node)
             } else if is_full {
-                self.ban(instance, Cause::Surplus);
+                self.ban_everywhere(instance, Cause::Surplus);
                 continue;
             } else {
                 None
             };
-            if let Some(waiting) = self.start_instance(instance, prefer, &state) {
+            if let Some(waiting) = self.prepare_instance(instance, prefer, &state) {
                 state.waiting = Some(waiting);
                 steps.push(Step::Distribute(state));
                 steps.push(Step::Place(instance, prefer));
@@ -189,16 +196,23 @@ impl Plan {
         }
     }
 
-    /// Returns the node of an active instance if it should stay there.
+    /// Returns an instance's current node if it can stay there. Returns `None` if it is inactive or failed, or if the
+    /// node is unusable or already has `share` instances.
     fn node_to_keep(&self, instance: RscId, share: u32) -> Option<NodeId> {
         let resource = &self.status[instance];
         let node = self.status.current_node(instance).filter(|_| !resource.is(RscFlags::FAILED))?;
-        let is_full = self.top_scores(instance).get(node).is_some_and(|entry| entry.count >= share);
+        let is_full = self.parent_scores(instance).get(node).is_some_and(|entry| entry.count >= share);
         (self.is_usable(node) && self.status[node].score >= 0 && !is_full).then_some(node)
     }
 
-    /// Prepares an instance for placement (`allocate_instance()`). Returns `None` if it cannot have the preferred node.
-    fn start_instance(&mut self, instance: RscId, prefer: Option<NodeId>, state: &Distribution) -> Option<Waiting> {
+    /// Passes the clone's colocations to an instance, and bans it from nodes without room (`allocate_instance()`).
+    /// Returns `None` if it is being assigned already, or may not run on the preferred node.
+    fn prepare_instance(
+        &mut self,
+        instance: RscId,
+        prefer: Option<NodeId>,
+        state: &Distribution,
+    ) -> Option<PendingInstance> {
         if self.status[instance].is(RscFlags::ASSIGNING) {
             return None;
         }
@@ -216,8 +230,8 @@ impl Plan {
                 }
             }
         }
-        self.note(instance, Cause::NoRoom);
-        Some(Waiting { instance, prefer, backup: self.status[instance].allowed.uncounted() })
+        self.record_cause(instance, Cause::NoRoom);
+        Some(PendingInstance { instance, prefer, backup: self.status[instance].allowed.uncounted() })
     }
 
     /// Makes an instance consider its clone's colocations (`append_parent_colocation()`).
@@ -238,17 +252,19 @@ impl Plan {
         }
     }
 
-    /// Returns whether a node can take another instance (`can_run_instance()`).
+    /// Returns whether a node is usable, allowed for the clone, and has fewer than `node_max` instances
+    /// (`can_run_instance()`). Returns false for orphans.
     fn has_room(&self, instance: RscId, node: NodeId, node_max: u32) -> bool {
         let has_room = |entry: &Entry| entry.score >= 0 && entry.count < node_max;
         self.is_usable(node)
             && !self.status[instance].is(RscFlags::ORPHAN)
-            && self.top_scores(instance).get(node).is_some_and(has_room)
+            && self.parent_scores(instance).get(node).is_some_and(has_room)
     }
 
-    /// Counts an instance that was placed. Returns whether it has a node.
-    fn finish_instance(&mut self, waiting: Waiting) -> bool {
-        let Waiting { instance, prefer, backup } = waiting;
+    /// Counts an assigned instance on its node, and returns true. Returns false if it has no node. If it did not get
+    /// the preferred node, also undoes the assignment and returns false.
+    fn confirm_instance(&mut self, waiting: PendingInstance) -> bool {
+        let PendingInstance { instance, prefer, backup } = waiting;
         let chosen = match self.status[instance].kind {
             core_status::Kind::Group(group) if !group.is_colocated => None,
             _ => self.status.primitives(instance).into_iter().find_map(|rsc| self.status[rsc].assigned),
@@ -256,7 +272,7 @@ impl Plan {
         let Some(node) = chosen else { return false };
         if prefer.is_some_and(|prefer| prefer != node) {
             self.status[instance].allowed = backup;
-            self.note(instance, Cause::Restored);
+            self.record_cause(instance, Cause::Restored);
             self.unassign(instance);
             return false;
         }
@@ -267,9 +283,16 @@ impl Plan {
         true
     }
 
-    /// Returns the instance of the clone or bundle `outer` on the same node as the resource `near` (`find_compatible_child()`).
-    /// If that has no node, returns the instance on the best possible node for it.
-    pub(crate) fn find_compatible(&self, near: RscId, outer: RscId, role: Role, is_current: bool) -> Option<RscId> {
+    /// Returns the instance of the clone or bundle `outer` that has `role` and shares a node with `near`
+    /// (`find_compatible_child()`). Compares current nodes if `is_current`, or else assigned ones. If `near` has no
+    /// single node, tries its allowed nodes, the best first.
+    pub(crate) fn find_compatible_instance(
+        &self,
+        near: RscId,
+        outer: RscId,
+        role: Role,
+        is_current: bool,
+    ) -> Option<RscId> {
         let nodes = match self.only_node(near, is_current) {
             Some(node) => vec![node],
             None => self.sort_nodes(&self.status[near].allowed, None),
@@ -285,7 +308,8 @@ impl Plan {
         nodes.into_iter().find_map(find)
     }
 
-    /// Returns the only node on which a resource is active, or to which it is assigned.
+    /// Returns the node on which a resource is active if `is_current`, or else the one it is assigned to. Returns
+    /// `None` unless there is exactly one.
     fn only_node(&self, rsc: RscId, is_current: bool) -> Option<NodeId> {
         if !is_current {
             return self.assigned_node(rsc);

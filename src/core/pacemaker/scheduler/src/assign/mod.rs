@@ -20,7 +20,7 @@ use crate::{Plan, constraint::ColocationId, explain::Cause};
 use core_status::{Kind, NodeId, Role, RscFlags, RscId, Scores, sort::sort_list};
 use core_values::INFINITY;
 use instance::Distribution;
-use preference::Select;
+use preference::MergeOptions;
 
 /// A part of the assignment that is left to do. The last one on the list is done next.
 enum Step {
@@ -63,13 +63,13 @@ impl Plan {
                 Step::Place(rsc, prefer) => self.place(rsc, prefer, &mut steps),
                 Step::Primitive(rsc, prefer) => self.place_primitive(rsc, prefer, &mut steps),
                 Step::Follow(rsc, colocation) => {
-                    let archive = self.archive_for(rsc, colocation);
+                    let archive = self.backup_scores_for(rsc, colocation);
                     steps.push(Step::Apply(rsc, colocation, archive));
                     steps.push(Step::Place(self.colocation(colocation).primary, None));
                 }
                 Step::Apply(rsc, colocation, archive) => {
-                    self.apply_with_archive(rsc, colocation, archive);
-                    self.note(rsc, Cause::Colocation(colocation));
+                    self.apply_colocation_or_restore(rsc, colocation, archive);
+                    self.record_cause(rsc, Cause::Colocation(colocation));
                 }
                 Step::Choose(rsc, prefer) => self.choose_node(rsc, prefer),
                 Step::EndGroup(group) => {
@@ -82,14 +82,14 @@ impl Plan {
                 Step::EndClone(clone) => {
                     if self.status[clone].is(RscFlags::PROMOTABLE) {
                         self.set_instance_roles(clone);
-                        self.note(clone, Cause::Promotion);
+                        self.record_cause(clone, Cause::Promotion);
                     }
                     self.status[clone].flags.remove(RscFlags::ASSIGNING | RscFlags::PROVISIONAL);
                 }
                 Step::Connection(bundle, index, prefer) => self.place_connection(bundle, index, prefer, &mut steps),
-                Step::Content(bundle, index) => self.place_content(bundle, index, &mut steps),
+                Step::Content(bundle, index) => self.place_bundled_instance(bundle, index, &mut steps),
                 Step::EndContent(clone) => self.status[clone].flags.remove(RscFlags::ASSIGNING),
-                Step::Contents(bundle, prefer) => self.place_contents(bundle, prefer, &mut steps),
+                Step::Contents(bundle, prefer) => self.place_bundled_clone(bundle, prefer, &mut steps),
                 Step::EndBundle(bundle) => {
                     self.status[bundle].flags.remove(RscFlags::ASSIGNING | RscFlags::PROVISIONAL);
                 }
@@ -97,6 +97,8 @@ impl Plan {
         }
     }
 
+    /// Pushes the steps that assign a resource: a primitive after its parent, a clone after its primaries. Skips groups
+    /// and clones that are assigned or being assigned.
     fn place(&mut self, rsc: RscId, prefer: Option<NodeId>, steps: &mut Vec<Step>) {
         let is_open = self.status[rsc].is(RscFlags::PROVISIONAL) && !self.status[rsc].is(RscFlags::ASSIGNING);
         match self.status[rsc].kind {
@@ -109,7 +111,7 @@ impl Plan {
             Kind::Clone(_) if is_open => {
                 if self.status[rsc].is(RscFlags::PROMOTABLE) {
                     self.add_promotion_scores(rsc);
-                    self.note(rsc, Cause::Promotion);
+                    self.record_cause(rsc, Cause::Promotion);
                 }
                 self.status[rsc].flags |= RscFlags::ASSIGNING;
                 steps.push(Step::Instances(rsc));
@@ -137,8 +139,9 @@ impl Plan {
         steps.extend(members.into_iter().rev().map(|member| Step::Place(member, prefer)));
     }
 
-    /// Passes a group's colocations on to its members (`expand_group_colocations()`): the others follow the first one, and the
-    /// last one is the one that all others allow.
+    /// Moves a group's colocations to its members (`expand_group_colocations()`). The first member gets those in which
+    /// the group is the dependent, the last member the others. Members after an unmanaged one also get the mandatory
+    /// ones of the first kind.
     fn pass_colocations_to_members(&mut self, group: RscId, members: &[RscId]) {
         let this_with = std::mem::take(&mut self.rsc_mut(group).this_with);
         let with_this = std::mem::take(&mut self.rsc_mut(group).with_this);
@@ -159,12 +162,13 @@ impl Plan {
         }
     }
 
-    /// Starts to place a clone's instances (`pcmk__clone_allocate()`).
+    /// Adds the scores of a clone's dependents to its own, sorts its instances, and pushes the steps that assign them
+    /// (`pcmk__clone_allocate()`).
     fn place_instances(&mut self, clone: RscId, steps: &mut Vec<Step>) {
         for colocation in self.rsc(clone).with_this.clone() {
             if self.has_influence(self.colocation(colocation), None) {
-                let select = Select { this_with: false, active: true, nonnegative: true };
-                self.add_preferences_of_dependent(clone, colocation, select);
+                let select = MergeOptions { this_with: false, active: true, nonnegative: true };
+                self.add_dependent_scores(clone, colocation, select);
             }
         }
         self.record_scores("pcmk__clone_allocate", clone);
@@ -196,6 +200,8 @@ impl Plan {
         steps.push(Step::Distribute(Box::new(self.new_distribution(rsc, containers, count, per_host))));
     }
 
+    /// Pushes the step that assigns the connection of a bundle's replica. If the container runs on a remote or guest
+    /// node, colocates the connection with that node's own.
     fn place_connection(&mut self, bundle: RscId, index: usize, prefer: Option<NodeId>, steps: &mut Vec<Step>) {
         let Some(replica) = self.status[bundle].bundle().map(|bundle| &bundle.replicas[index]) else { return };
         let Some(connection) = replica.connection else { return };
@@ -203,12 +209,14 @@ impl Plan {
         if let Some(outer) = host.filter(|host| self.status.is_guest_or_remote(*host))
             && let Some(outer) = self.status[outer].connection
         {
-            self.colocate(connection, outer, INFINITY, true);
+            self.add_internal_colocation(connection, outer, INFINITY, true);
         }
         steps.push(Step::Place(connection, prefer));
     }
 
-    fn place_content(&mut self, bundle: RscId, index: usize, steps: &mut Vec<Step>) {
+    /// Restricts the bundled resource's instance in a replica to that replica's guest node, and pushes the steps that
+    /// assign it.
+    fn place_bundled_instance(&mut self, bundle: RscId, index: usize, steps: &mut Vec<Step>) {
         let Some(replica) = self.status[bundle].bundle().map(|bundle| &bundle.replicas[index]) else { return };
         let (Some(content), Some(node)) = (replica.child, replica.node) else { return };
         let may_run = core_placement::is_threshold_reached(&mut self.status, content, node).is_none();
@@ -219,26 +227,27 @@ impl Plan {
                 entry.score = INFINITY;
             }
         }
-        self.note(content, Cause::Container);
+        self.record_cause(content, Cause::Container);
         let Some(clone) = self.status[content].parent else { return };
         self.status[clone].flags |= RscFlags::ASSIGNING;
         steps.push(Step::EndContent(clone));
         steps.push(Step::Place(content, Some(node)));
     }
 
-    fn place_contents(&mut self, rsc: RscId, prefer: Option<NodeId>, steps: &mut Vec<Step>) {
+    /// Restricts the clone of a bundle's resource to the bundle's guest nodes, and pushes the step that assigns it.
+    fn place_bundled_clone(&mut self, rsc: RscId, prefer: Option<NodeId>, steps: &mut Vec<Step>) {
         let Some(bundle) = self.status[rsc].bundle() else { return };
         let Some(clone) = bundle.child else { return };
         let own: Vec<NodeId> = bundle.replicas.iter().filter_map(|replica| replica.node).collect();
         for (node, entry) in self.status[clone].allowed.iter_mut() {
             entry.score = if own.contains(&node) { 0 } else { -INFINITY };
         }
-        self.note(clone, Cause::Container);
+        self.record_cause(clone, Cause::Container);
         steps.push(Step::Place(clone, prefer));
     }
 
-    /// Makes a resource stop (`pe__set_next_role()`).
-    fn stop(&mut self, rsc: RscId) {
+    /// Sets a resource's next role to `Stopped` (`pe__set_next_role()`). Creates no action.
+    fn set_next_role_stopped(&mut self, rsc: RscId) {
         self.status[rsc].next_role = Role::Stopped;
     }
 }

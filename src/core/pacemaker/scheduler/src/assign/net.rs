@@ -1,8 +1,8 @@
-//! Sums the preferences of a net of colocated resources, in which many paths lead to the same resource.
+//! Sums the node scores of colocated resources where many chains of colocations lead to the same resource.
 //!
-//! The sums behind each resource are computed once. See `preference` for what "behind" means.
+//! The sums for each resource are computed once. See `preference` for what "reachable" means.
 
-use super::preference::{Request, Select};
+use super::preference::{MergeInput, MergeOptions};
 use crate::Plan;
 use core_status::{RscFlags, RscId, Scores};
 use core_values::INFINITY;
@@ -23,11 +23,13 @@ struct Sum {
 }
 
 impl Sum {
+    /// Returns the sum of a single score. `-INFINITY` bans the node instead of adding to the total.
     fn of(score: i32) -> Sum {
         let total = if score <= -INFINITY { 0 } else { i64::from(score) };
         Sum { total, low: total.min(0), high: total.max(0), is_forbidden: score <= -INFINITY }
     }
 
+    /// Appends the additions in `next`, and updates the lowest and highest intermediate sum.
     fn add(&mut self, next: &Sum) {
         self.low = self.low.min(self.total.saturating_add(next.low));
         self.high = self.high.max(self.total.saturating_add(next.high));
@@ -39,33 +41,34 @@ impl Sum {
 /// Sums by the index of the node.
 type Sums = Vec<Sum>;
 
+/// Appends the additions in `next` to `sums`, node by node.
 fn add_all(sums: &mut Sums, next: &[Sum]) {
     sums.iter_mut().zip(next).for_each(|(sum, next)| sum.add(next));
 }
 
-/// A resource, and whether the preferences behind it count with the opposite sign.
+/// A resource, and whether the scores of the resources that are reachable from it count with the opposite sign.
 type Source = (RscId, bool);
 
-/// A resource for which the sums behind it are being computed.
+/// A resource for which the scores of reachable resources are being summed.
 struct PendingSum {
     source: Source,
-    /// What the sums consist of, in this order: scores of a resource, and the sums behind some sources.
+    /// What the sums consist of, in this order: scores of a resource, and the sums for some sources.
     parts: Vec<(Sums, Vec<Source>)>,
     /// Index of the first source whose sums may be missing.
     next: usize,
 }
 
 impl Plan {
-    /// Adds the preferences of a resource and of all behind it to scores. Returns `None` if the result depends on the order of
-    /// the additions, or if a resource is behind itself.
-    pub(super) fn sum_preferences(&self, request: &Request) -> Option<Scores> {
+    /// Computes the result of [`Plan::merge_colocated_scores`] from sums that are cached for each resource. Returns
+    /// `None` if the result could differ, for example in a cycle of colocations or if the order of additions matters.
+    pub(super) fn merge_by_sums(&self, request: &MergeInput) -> Option<Scores> {
         let mut scores = request.scores.clone()?;
         let is_inverse = request.factor < 0.0;
-        let (own, behind) = self.addends_of(request.rsc, request.attribute.as_deref(), request.factor, is_inverse);
+        let (own, sources) = self.addends_of(request.rsc, request.attribute.as_deref(), request.factor, is_inverse);
         let mut known: HashMap<Source, Option<Rc<Sums>>> = HashMap::new();
         let mut sums = own;
-        for source in behind {
-            self.sum_behind(source, request.select, &mut known)?;
+        for source in sources {
+            self.sum_reachable(source, request.select, &mut known)?;
             add_all(&mut sums, known.get(&source)?.as_ref()?);
         }
         // with such a node, no part is left out
@@ -92,7 +95,8 @@ impl Plan {
         is_always_usable.then_some(scores)
     }
 
-    /// Returns a resource's own scores as sums, and the sources whose sums must be added. The first member stands for a group.
+    /// Returns a resource's own weighted scores as sums, and the resources whose colocations must be summed as well.
+    /// The first member stands for a group.
     fn addends_of(&self, rsc: RscId, attribute: Option<&str>, factor: f32, is_inverse: bool) -> (Sums, Vec<Source>) {
         let mut sources = vec![(rsc, is_inverse)];
         let mut member = rsc;
@@ -106,8 +110,14 @@ impl Plan {
         (own, sources)
     }
 
-    /// Adds the sums behind a resource to `known`. Returns `None` if a resource is behind itself, or the CIB needs too much work.
-    fn sum_behind(&self, source: Source, select: Select, known: &mut HashMap<Source, Option<Rc<Sums>>>) -> Option<()> {
+    /// Stores in `known` the summed scores of all resources that are reachable from `source`. Returns `None` for a
+    /// cycle of colocations, or if planning exceeded its limit of steps.
+    fn sum_reachable(
+        &self,
+        source: Source,
+        select: MergeOptions,
+        known: &mut HashMap<Source, Option<Rc<Sums>>>,
+    ) -> Option<()> {
         let mut open = Vec::new();
         if let Entry::Vacant(entry) = known.entry(source) {
             entry.insert(None);
@@ -130,7 +140,7 @@ impl Plan {
             current.next += skipped;
             let source = *current.parts.iter().flat_map(|(_, sources)| sources).nth(current.next)?;
             if known.insert(source, None).is_some() {
-                // the resource is being summed: it is behind itself
+                // the resource is being summed: its colocations form a cycle
                 return None;
             }
             open.push(current);
@@ -139,14 +149,15 @@ impl Plan {
         Some(())
     }
 
-    /// Lists what the sums behind a resource consist of. Returns `None` if that is impossible.
-    fn begin_sum(&self, (rsc, is_inverse): Source, select: Select) -> Option<PendingSum> {
-        let work = (1 + self.colocations_behind(rsc, select).len()) * (50 + 10 * self.assigned_counts.len());
+    /// Lists the addends for each colocation of a resource. Returns `None` if the resource's scores are being merged
+    /// already, or if planning exceeded its limit of steps.
+    fn begin_sum(&self, (rsc, is_inverse): Source, select: MergeOptions) -> Option<PendingSum> {
+        let work = (1 + self.colocations_to_merge(rsc, select).len()) * (50 + 10 * self.assigned_counts.len());
         if self.status[rsc].is(RscFlags::MERGING) || !self.status.spend(rsc, work) {
             return None;
         }
         let sign = if is_inverse { -1.0 } else { 1.0 };
-        let parts = self.colocations_behind(rsc, select).into_iter().map(|id| {
+        let parts = self.colocations_to_merge(rsc, select).into_iter().map(|id| {
             let colocation = self.colocation(id);
             let other = if select.this_with { colocation.primary } else { colocation.dependent };
             let factor = sign * colocation.factor();
@@ -202,12 +213,12 @@ mod tests {
         plan
     }
 
-    fn request(plan: &Plan) -> Request {
+    fn request(plan: &Plan) -> MergeInput {
         let rsc = plan.status.find_resource("a1").unwrap();
         let first = plan.status.find_resource("a0").unwrap();
         let scores = Some(plan.status[first].allowed.clone());
-        let select = Select { active: true, ..Select::default() };
-        Request { rsc, scores, attribute: None, factor: 0.5, select }
+        let select = MergeOptions { active: true, ..MergeOptions::default() };
+        MergeInput { rsc, scores, attribute: None, factor: 0.5, select }
     }
 
     #[test]
@@ -219,8 +230,12 @@ mod tests {
             for layers in 2..9 {
                 let mut plan = plan(layers, scores);
                 let request = request(&plan);
-                let Some(sums) = plan.sum_preferences(&request) else { continue };
-                assert_eq!(plan.follow_paths(request, usize::MAX), Some(Some(sums)), "{layers} layers with {scores:?}");
+                let Some(sums) = plan.merge_by_sums(&request) else { continue };
+                assert_eq!(
+                    plan.merge_along_paths(request, usize::MAX),
+                    Some(Some(sums)),
+                    "{layers} layers with {scores:?}"
+                );
                 compared += 1;
             }
         }
@@ -231,6 +246,6 @@ mod tests {
     fn many_paths_take_little_time() {
         let mut plan = plan(60, &[10, 700, 300, 40]);
         let request = request(&plan);
-        assert!(plan.preferences(request).is_some());
+        assert!(plan.merge_colocated_scores(request).is_some());
     }
 }

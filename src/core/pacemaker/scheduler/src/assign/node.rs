@@ -6,7 +6,8 @@ use core_values::INFINITY;
 use std::cmp::Ordering;
 
 impl Plan {
-    /// Returns whether a node can run resources.
+    /// Returns whether a node can run resources: it is online, clean, and not shutting down, in standby or in
+    /// maintenance.
     pub(crate) fn is_usable(&self, node: NodeId) -> bool {
         core_placement::is_available(&self.status, node)
     }
@@ -22,12 +23,13 @@ impl Plan {
         scores.iter().any(|(node, entry)| entry.score >= 0 && self.is_usable(node))
     }
 
-    /// Returns the scores of the resource that contains an instance, or its own if there is none (`pcmk__top_allowed_node()`).
-    pub(super) fn top_scores(&self, rsc: RscId) -> &Scores {
+    /// Returns the node scores of a resource's parent, or its own if it has no parent (`pcmk__top_allowed_node()`).
+    pub(super) fn parent_scores(&self, rsc: RscId) -> &Scores {
         &self.status[self.status[rsc].parent.unwrap_or(rsc)].allowed
     }
 
-    /// Returns the nodes in a resource's table (`allowed_nodes_as_list()`).
+    /// Returns all nodes in a resource's node table, banned ones included (`allowed_nodes_as_list()`). They are sorted
+    /// by name if the settings say so, or else in the reference's order.
     pub(crate) fn allowed_nodes(&self, rsc: RscId) -> Vec<NodeId> {
         let allowed = &self.status[rsc].allowed;
         if self.settings.sort_names {
@@ -39,7 +41,8 @@ impl Plan {
         }
     }
 
-    /// Returns a table's nodes, the best first (`pcmk__sort_nodes()`).
+    /// Returns the nodes of a score table, the best first (`pcmk__sort_nodes()`). `active` is the resource's current
+    /// node, which wins among otherwise equal nodes.
     pub(crate) fn sort_nodes(&self, scores: &Scores, active: Option<NodeId>) -> Vec<NodeId> {
         let order = NodeOrder::new(self, scores, active);
         let mut nodes: Vec<NodeId> = scores.nodes().collect();
@@ -80,7 +83,7 @@ impl<'a> NodeOrder<'a> {
         NodeOrder { plan, scores, active }
     }
 
-    /// Compares two nodes. The better one is less.
+    /// Compares two nodes by score, then by load, then by name. The better one is less.
     fn compare(&self, one: NodeId, other: NodeId) -> Ordering {
         let status = &self.plan.status;
         self.scores[other.index()]
@@ -89,6 +92,8 @@ impl<'a> NodeOrder<'a> {
             .then_with(|| status[one].name.cmp(&status[other].name))
     }
 
+    /// Compares nodes by free capacity (only for `balanced`), then by the number of assigned resources, then prefers
+    /// the current node. All nodes are equal for the `placement-strategy` `minimal`.
     fn compare_load(&self, one: NodeId, other: NodeId) -> Ordering {
         let by_capacity = match self.plan.status.options.placement {
             PlacementStrategy::Minimal => return Ordering::Equal,

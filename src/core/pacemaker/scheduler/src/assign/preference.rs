@@ -1,6 +1,7 @@
-//! Adds the preferences of colocated resources to the scores of the one that is being placed.
+//! Adds the node scores of colocated resources to those of the resource that is being assigned.
 //!
-//! The resources that are colocated with a resource, directly or over others, are *behind* it.
+//! A resource is *reachable* from another one if a chain of colocations leads to it. All steps of a chain go from
+//! primary to dependent, or all go the other way.
 
 use crate::{Plan, constraint::ColocationId, explain::Cause};
 use core_status::{NodeId, RscFlags, RscId, Scores};
@@ -10,93 +11,105 @@ use std::{collections::HashMap, sync::Arc};
 /// Score of a node that colocated resources would forbid but must not. It becomes 1 at the end.
 const SPARED: i32 = -100 * INFINITY;
 
-/// Number of visits after which summing the preferences may take less time than following all paths.
+/// Number of visits after which summing the scores may take less time than following all paths.
 const STEPS_MAX: usize = 2000;
 
-/// Which preferences count.
+/// Options for adding the node scores of colocated resources (`enum pcmk__coloc_select`).
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Select {
-    /// Those of the resources that this one follows, instead of those that follow it.
+pub(super) struct MergeOptions {
+    /// Whether colocations are followed from dependent to primary, instead of from primary to dependent.
     pub(super) this_with: bool,
-    /// Only those that leave a usable node.
+    /// Whether scores are discarded if adding them leaves no usable node.
     pub(super) active: bool,
-    /// Only those that do not forbid a node.
+    /// Whether added scores are kept from making a node's score negative.
     pub(super) nonnegative: bool,
 }
 
-/// A resource whose preferences are to be added to scores.
+/// A resource whose node scores are to be multiplied by `factor` and added to `scores`.
 #[derive(Clone)]
-pub(super) struct Request {
+pub(super) struct MergeInput {
     pub(super) rsc: RscId,
     /// The scores so far. `None` before the first ones.
     pub(super) scores: Option<Scores>,
     pub(super) attribute: Option<Arc<str>>,
     pub(super) factor: f32,
-    pub(super) select: Select,
+    pub(super) select: MergeOptions,
 }
 
-/// A resource whose preferences are being added, with those of the resources behind it.
+/// A resource whose node scores are being added, with those of the resources that are reachable from it.
 struct Visit {
     rsc: RscId,
-    select: Select,
+    select: MergeOptions,
     sign: f32,
     scores: Option<Scores>,
     /// For groups: the request for the member that stands for them, until it is made.
-    member: Option<Request>,
-    /// Colocations that are left, the next one last. `None` until the resource's own preferences are added.
+    member: Option<MergeInput>,
+    /// Colocations that are left, the next one last. `None` until the resource's own scores are added.
     left: Option<Vec<ColocationId>>,
 }
 
 impl Plan {
-    /// Adds the preferences of a colocation's dependent to the scores of a resource.
-    pub(super) fn add_preferences_of_dependent(&mut self, rsc: RscId, colocation: ColocationId, select: Select) {
-        self.add_preferences_to(rsc, self.colocation(colocation).dependent, colocation, select);
+    /// Adds the node scores of a colocation's dependent to those of `rsc`, like [`Plan::add_colocated_scores_to`].
+    pub(super) fn add_dependent_scores(&mut self, rsc: RscId, colocation: ColocationId, select: MergeOptions) {
+        self.add_colocated_scores_to(rsc, self.colocation(colocation).dependent, colocation, select);
     }
 
-    /// Adds the preferences of `other` to the scores of a resource, weighted by a colocation.
-    pub(super) fn add_preferences_to(&mut self, rsc: RscId, other: RscId, colocation: ColocationId, select: Select) {
+    /// Replaces the node scores of `rsc` by the result of [`Plan::add_colocated_scores`], and records the colocation as
+    /// the cause.
+    pub(super) fn add_colocated_scores_to(
+        &mut self,
+        rsc: RscId,
+        other: RscId,
+        colocation: ColocationId,
+        select: MergeOptions,
+    ) {
         let scores = self.status[rsc].allowed.clone();
-        self.status[rsc].allowed = self.add_preferences(scores, other, colocation, select);
-        self.note(rsc, Cause::Preferences(colocation));
+        self.status[rsc].allowed = self.add_colocated_scores(scores, other, colocation, select);
+        self.record_cause(rsc, Cause::Preferences(colocation));
     }
 
-    /// Adds the preferences of a colocation's other end to scores.
-    pub(super) fn add_preferences(
+    /// Returns `scores` plus the node scores of `other` and of the resources that are reachable from it. The scores of
+    /// `other` are multiplied by the colocation's score divided by `INFINITY`. Returns `scores` unchanged if
+    /// [`Plan::merge_colocated_scores`] returns `None`.
+    pub(super) fn add_colocated_scores(
         &mut self,
         scores: Scores,
         other: RscId,
         colocation: ColocationId,
-        select: Select,
+        select: MergeOptions,
     ) -> Scores {
         let colocation = self.colocation(colocation);
         let (attribute, factor) = (colocation.attribute.clone(), colocation.factor());
-        let request = Request { rsc: other, scores: Some(scores.clone()), attribute, factor, select };
-        self.preferences(request).unwrap_or(scores)
+        let request = MergeInput { rsc: other, scores: Some(scores.clone()), attribute, factor, select };
+        self.merge_colocated_scores(request).unwrap_or(scores)
     }
 
-    /// Returns a resource's own scores with the preferences of those that it follows.
+    /// Returns a resource's node scores plus those of the primaries that it is colocated with. Returns `None` for an
+    /// empty group.
     pub(super) fn scores_with_primaries(&mut self, rsc: RscId) -> Option<Scores> {
-        let select = Select { this_with: true, ..Select::default() };
-        self.preferences(Request { rsc, scores: None, attribute: None, factor: 1.0, select })
+        let select = MergeOptions { this_with: true, ..MergeOptions::default() };
+        self.merge_colocated_scores(MergeInput { rsc, scores: None, attribute: None, factor: 1.0, select })
     }
 
-    /// Adds preferences to scores (`pcmk__add_colocated_node_scores()`). Returns `None` if they do not count.
+    /// Returns the given scores plus those of a resource and of all that are reachable from it
+    /// (`pcmk__add_colocated_node_scores()`). Returns `None` if the resource is being merged already or is an empty
+    /// group, or if `active` is set and no usable node is left.
     ///
-    /// The reference follows every path from resource to resource. Their number grows exponentially with the size of a net of
-    /// colocations. After many visits, the preferences of each resource are therefore summed only once, if that gives the same
-    /// result.
-    pub(super) fn preferences(&mut self, request: Request) -> Option<Scores> {
-        match self.follow_paths(request.clone(), STEPS_MAX) {
+    /// The reference follows every path of colocations, and their number can grow exponentially. After [`STEPS_MAX`]
+    /// visits, the scores of each resource are therefore summed only once, if that gives the same result.
+    pub(super) fn merge_colocated_scores(&mut self, request: MergeInput) -> Option<Scores> {
+        match self.merge_along_paths(request.clone(), STEPS_MAX) {
             Some(result) => result,
-            None => match self.sum_preferences(&request) {
+            None => match self.merge_by_sums(&request) {
                 Some(scores) => Some(scores),
-                None => self.follow_paths(request, usize::MAX).flatten(),
+                None => self.merge_along_paths(request, usize::MAX).flatten(),
             },
         }
     }
 
-    /// Does the same as [`Plan::preferences`] by following all paths. Returns `None` after `steps_max` visits.
-    pub(super) fn follow_paths(&mut self, request: Request, steps_max: usize) -> Option<Option<Scores>> {
+    /// Computes the result of [`Plan::merge_colocated_scores`] by following every path of colocations. The outer `None`
+    /// means more than `steps_max` visits, or that planning exceeded its limit of steps.
+    pub(super) fn merge_along_paths(&mut self, request: MergeInput, steps_max: usize) -> Option<Option<Scores>> {
         let mut visits = Vec::new();
         let mut result = None;
         let mut steps = 0;
@@ -110,7 +123,7 @@ impl Plan {
                 return None;
             }
             visit.scores = result.take().or(visit.scores);
-            match self.next_request(&mut visit) {
+            match self.next_merge_input(&mut visit) {
                 Some(request) => {
                     visits.push(visit);
                     visits.extend(self.begin_visit(request));
@@ -129,9 +142,10 @@ impl Plan {
         Some(result)
     }
 
-    /// Adds a resource's own preferences, and begins the visit of those behind it. Returns `None` if it is being visited already.
-    fn begin_visit(&mut self, request: Request) -> Option<Visit> {
-        let Request { rsc, scores, attribute, factor, select } = request;
+    /// Marks a resource as being merged, and adds its own weighted scores; for a group, a member's are added later.
+    /// Returns `None` if it is being merged already or is an empty group.
+    fn begin_visit(&mut self, request: MergeInput) -> Option<Visit> {
+        let MergeInput { rsc, scores, attribute, factor, select } = request;
         let resource = &self.status[rsc];
         let is_first = scores.is_none();
         if resource.is(RscFlags::MERGING) || (resource.is_group() && resource.children.is_empty()) {
@@ -143,7 +157,7 @@ impl Plan {
         if resource.is_group() {
             let member = if is_first { resource.children.last() } else { resource.children.first() };
             let scores = visit.scores.clone();
-            visit.member = member.map(|member| Request { rsc: *member, scores, attribute, factor, select });
+            visit.member = member.map(|member| MergeInput { rsc: *member, scores, attribute, factor, select });
         } else {
             match &mut visit.scores {
                 Some(scores) => {
@@ -157,14 +171,16 @@ impl Plan {
         Some(visit)
     }
 
-    /// Returns the request for the next resource behind this one. Returns `None` after the last one.
-    fn next_request(&self, visit: &mut Visit) -> Option<Request> {
+    /// Returns the next resource whose scores a visit must add, or `None` after the last one. If no usable node is
+    /// left, skips all colocations and, with `active`, discards the visit's scores.
+    fn next_merge_input(&self, visit: &mut Visit) -> Option<MergeInput> {
         if let Some(member) = visit.member.take() {
             return Some(member);
         }
         if visit.left.is_none() {
             let is_usable = self.has_usable_node(visit.scores.as_ref()?);
-            let mut colocations = if is_usable { self.colocations_behind(visit.rsc, visit.select) } else { Vec::new() };
+            let mut colocations =
+                if is_usable { self.colocations_to_merge(visit.rsc, visit.select) } else { Vec::new() };
             colocations.reverse();
             visit.left = Some(colocations);
             if !is_usable && visit.select.active {
@@ -173,17 +189,18 @@ impl Plan {
         }
         let colocation = self.colocation(visit.left.as_mut()?.pop()?);
         let other = if visit.select.this_with { colocation.primary } else { colocation.dependent };
-        Some(Request {
+        Some(MergeInput {
             rsc: other,
             scores: visit.scores.clone(),
             attribute: colocation.attribute.clone(),
             factor: visit.sign * colocation.factor(),
-            select: Select { active: true, ..visit.select },
+            select: MergeOptions { active: true, ..visit.select },
         })
     }
 
-    /// Returns the colocations with the resources that are directly behind this one.
-    pub(super) fn colocations_behind(&self, rsc: RscId, select: Select) -> Vec<ColocationId> {
+    /// Returns a resource's colocations with its primaries if `this_with` is selected, or else those with dependents
+    /// that have influence. For dependents, the last member stands for a group.
+    pub(super) fn colocations_to_merge(&self, rsc: RscId, select: MergeOptions) -> Vec<ColocationId> {
         if select.this_with {
             return self.rsc(rsc).this_with.clone();
         }
@@ -215,14 +232,15 @@ impl Plan {
             };
             let score = score.unwrap_or(-INFINITY).max(-INFINITY);
             if factor >= 0.0 || score >= 0 {
-                weighted[node.index()] = weigh(score, factor);
+                weighted[node.index()] = scale_score(score, factor);
             }
         }
         weighted
     }
 }
 
-/// Adds preferences to scores. With `nonnegative`, they cannot forbid a node.
+/// Adds `weighted`, indexed by node, to `scores`. With `nonnegative`, a positive score that would become negative
+/// becomes [`SPARED`]. A score of 0 never decreases then.
 fn add_weighted(scores: &mut Scores, weighted: &[i32], nonnegative: bool) {
     for (node, entry) in scores.iter_mut().filter(|(_, entry)| entry.score != SPARED) {
         let sum = add_scores(weighted[node.index()], entry.score);
@@ -234,9 +252,10 @@ fn add_weighted(scores: &mut Scores, weighted: &[i32], nonnegative: bool) {
     }
 }
 
-/// Multiplies a score, but never down to 0.
+/// Multiplies a score by a factor and rounds it. A product that would round to 0 becomes 1 or -1, with the sign of
+/// `factor`, unless an operand is 0.
 #[expect(clippy::cast_precision_loss, clippy::cast_possible_truncation, reason = "scores are less than 2^24")]
-fn weigh(score: i32, factor: f32) -> i32 {
+fn scale_score(score: i32, factor: f32) -> i32 {
     let product = f64::from(factor * score as f32);
     let rounded = (product + 0.5_f64.copysign(product)) as i32;
     if rounded == 0 && score != 0 && factor != 0.0 { factor.signum() as i32 } else { rounded }
@@ -244,14 +263,14 @@ fn weigh(score: i32, factor: f32) -> i32 {
 
 #[cfg(test)]
 mod tests {
-    use super::weigh;
+    use super::scale_score;
 
     #[test]
     fn preferences_are_rounded_but_never_vanish() {
         for (score, factor, result) in
             [(5, 0.5, 3), (-5, 0.5, -3), (1, 0.0001, 1), (-1, 0.0001, 1), (1, -0.0001, -1), (0, 1.0, 0), (7, 0.0, 0)]
         {
-            assert_eq!(weigh(score, factor), result, "{score} * {factor}");
+            assert_eq!(scale_score(score, factor), result, "{score} * {factor}");
         }
     }
 }

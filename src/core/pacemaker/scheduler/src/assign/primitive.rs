@@ -1,12 +1,13 @@
 //! Chooses a node for a primitive, and records the choice.
 
-use super::{Step, preference::Select};
+use super::{Step, preference::MergeOptions};
 use crate::{ActionFlags, Plan, constraint::ColocationId, explain::Cause};
 use core_status::{NoQuorumPolicy, NodeId, Role, RscFlags, RscId, Scores, Task};
 use core_values::INFINITY;
 
 impl Plan {
-    /// Starts to place a primitive (`pcmk__primitive_assign()`).
+    /// Pushes the steps that assign a primitive's primaries, apply its colocations and choose its node
+    /// (`pcmk__primitive_assign()`). Does nothing if it is assigned or being assigned.
     pub(super) fn place_primitive(&mut self, rsc: RscId, prefer: Option<NodeId>, steps: &mut Vec<Step>) {
         let resource = &self.status[rsc];
         if !resource.is(RscFlags::PROVISIONAL) || resource.is(RscFlags::ASSIGNING) {
@@ -17,15 +18,21 @@ impl Plan {
         steps.extend(self.rsc(rsc).this_with.iter().rev().map(|colocation| Step::Follow(rsc, *colocation)));
     }
 
-    /// Returns a copy of the scores if a colocation may have to be undone.
-    pub(super) fn archive_for(&self, rsc: RscId, colocation: ColocationId) -> Option<Scores> {
+    /// Returns a copy of a resource's node scores if the colocation may have to be undone. That is so for the promoted
+    /// role and for finite negative scores.
+    pub(super) fn backup_scores_for(&self, rsc: RscId, colocation: ColocationId) -> Option<Scores> {
         let colocation = self.colocation(colocation);
         let is_soft_ban = colocation.score < 0 && colocation.score > -INFINITY;
         (colocation.dependent_role >= Role::Promoted || is_soft_ban).then(|| self.status[rsc].allowed.uncounted())
     }
 
     /// Applies a colocation. Restores the scores in `archive` if it leaves no usable node.
-    pub(super) fn apply_with_archive(&mut self, rsc: RscId, colocation: ColocationId, archive: Option<Scores>) {
+    pub(super) fn apply_colocation_or_restore(
+        &mut self,
+        rsc: RscId,
+        colocation: ColocationId,
+        archive: Option<Scores>,
+    ) {
         let primary = self.colocation(colocation).primary;
         self.apply_colocation(rsc, primary, colocation);
         if let Some(archive) = archive.filter(|_| !self.has_usable_node(&self.status[rsc].allowed)) {
@@ -33,18 +40,19 @@ impl Plan {
         }
     }
 
-    /// Adds the preferences of the resources that follow a primitive to its scores, and chooses its node.
+    /// Adds the node scores of a primitive's dependents to its own, and assigns it to a node or to none. An unmanaged
+    /// primitive stays on its current node.
     pub(super) fn choose_node(&mut self, rsc: RscId, prefer: Option<NodeId>) {
         for colocation in self.rsc(rsc).with_this.clone() {
             if self.has_influence(self.colocation(colocation), None) {
-                let select = Select { active: true, ..Select::default() };
-                self.add_preferences_of_dependent(rsc, colocation, select);
+                let select = MergeOptions { active: true, ..MergeOptions::default() };
+                self.add_dependent_scores(rsc, colocation, select);
             }
         }
         let (role, next_role) = (self.status[rsc].role, self.status[rsc].next_role);
         let options = &self.status.options;
         if next_role == Role::Stopped {
-            self.ban(rsc, Cause::Stopped);
+            self.ban_everywhere(rsc, Cause::Stopped);
         } else if next_role > role && !options.has_quorum && options.no_quorum_policy == NoQuorumPolicy::Freeze {
             self.status[rsc].next_role = role;
         }
@@ -56,9 +64,9 @@ impl Plan {
         }
         if !self.status[rsc].is(RscFlags::MANAGED) {
             self.status[rsc].next_role = role;
-            self.finalize(rsc, self.status.current_node(rsc), true);
+            self.finalize_assignment(rsc, self.status.current_node(rsc), true);
         } else if stops_all {
-            self.finalize(rsc, None, true);
+            self.finalize_assignment(rsc, None, true);
         } else {
             self.choose_best_node(rsc, prefer);
         }
@@ -68,21 +76,22 @@ impl Plan {
         }
     }
 
-    /// Forbids a resource on every node.
-    pub(super) fn ban(&mut self, rsc: RscId, cause: Cause) {
+    /// Bans a resource from every node and clears its assigned node. `cause` is recorded for explanations.
+    pub(super) fn ban_everywhere(&mut self, rsc: RscId, cause: Cause) {
         self.status.add_location(rsc, None, -INFINITY);
-        self.note(rsc, cause);
+        self.record_cause(rsc, cause);
         self.status[rsc].assigned = None;
     }
 
-    /// Chooses the usable node with the highest score (`assign_best_node()`).
+    /// Assigns a primitive to the usable node with the highest score, or to none (`assign_best_node()`). Among equal
+    /// scores, `prefer` wins. So does the current node if the score is positive, except for instances of unique clones.
     fn choose_best_node(&mut self, rsc: RscId, prefer: Option<NodeId>) {
         let prefer = prefer.or(self.ban_insufficient_capacity(rsc));
         let current = self.status.current_node(rsc);
         let allowed = &self.status[rsc].allowed;
         let score = |node: NodeId| allowed.score(node).unwrap_or(-INFINITY);
         let Some(best) = self.best_node(allowed, current) else {
-            self.finalize(rsc, None, false);
+            self.finalize_assignment(rsc, None, false);
             return;
         };
         let preferred = prefer.filter(|node| {
@@ -99,11 +108,12 @@ impl Plan {
                 && self.status[*node].score >= 0
                 && score(*node) == score(best)
         });
-        self.finalize(rsc, preferred.or(stays).or(Some(best)), false);
+        self.finalize_assignment(rsc, preferred.or(stays).or(Some(best)), false);
     }
 
-    /// Records the choice of a node (`pcmk__finalize_assignment()`). With `force`, the node need not be usable.
-    fn finalize(&mut self, rsc: RscId, chosen: Option<NodeId>, force: bool) {
+    /// Assigns a primitive to `chosen` and consumes that node's capacity (`pcmk__finalize_assignment()`). Without a
+    /// node, or with a banned or unusable one, the primitive will stop. With `force`, any node is accepted.
+    fn finalize_assignment(&mut self, rsc: RscId, chosen: Option<NodeId>, force: bool) {
         let score_on = |node: NodeId| match self.status[rsc].allowed.score(node) {
             Some(score) if !force => score,
             _ => self.status[node].score,
@@ -122,7 +132,7 @@ impl Plan {
                 self.record_utilization(rsc, node);
             }
             None => {
-                self.stop(rsc);
+                self.set_next_role_stopped(rsc);
                 self.disable_actions(rsc);
             }
         }
@@ -143,7 +153,7 @@ impl Plan {
         }
     }
 
-    /// Takes back the choice of a node (`pcmk__unassign_resource()`).
+    /// Undoes a primitive's assignment, if any, and releases the node's capacity (`pcmk__unassign_resource()`).
     pub(super) fn unassign(&mut self, rsc: RscId) {
         if let Some(node) = self.status[rsc].assigned.take() {
             self.status[rsc].flags |= RscFlags::PROVISIONAL;
@@ -152,17 +162,19 @@ impl Plan {
         }
     }
 
-    /// Decides that a resource and everything inside it run nowhere (`pcmk__assign_resource()`). Returns whether that is new.
+    /// Assigns a resource and everything inside it to no node, so that they stop (`pcmk__assign_resource()`). Returns
+    /// whether any had a node before.
     pub(crate) fn assign_nowhere(&mut self, rsc: RscId) -> bool {
         let mut has_changed = false;
         for rsc in self.status.primitives(rsc) {
             has_changed |= self.status[rsc].assigned.is_some();
-            self.finalize(rsc, None, true);
+            self.finalize_assignment(rsc, None, true);
         }
         has_changed
     }
 
-    /// Updates the node behind a connection that was placed (`remote_connection_assigned()`).
+    /// Marks a remote or guest node as online if its connection will run, or else as shutting down
+    /// (`remote_connection_assigned()`).
     fn update_connected_node(&mut self, connection: RscId) {
         let Some(node) = self.status.find_node(&self.status[connection].id) else { return };
         if self.status[connection].assigned.is_some() && self.status[connection].next_role != Role::Stopped {

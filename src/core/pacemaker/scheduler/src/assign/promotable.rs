@@ -1,14 +1,14 @@
 //! Decides which instances of a clone are promoted.
 
-use super::{instance::InstanceOrder, preference::Select};
+use super::{instance::InstanceOrder, preference::MergeOptions};
 use crate::Plan;
 use core_status::{NoQuorumPolicy, NodeId, Role, RscFlags, RscId, sort::sort_list, without_instance};
 use core_values::{INFINITY, add_scores};
 use std::cmp::Ordering;
 
 impl Plan {
-    /// Adds what agents say about promotion to the scores of instances (`pcmk__add_promotion_scores()`), so that they run where
-    /// they can be promoted.
+    /// Adds positive promotion scores to the node scores of a clone's instances (`pcmk__add_promotion_scores()`), so
+    /// that they run where they can be promoted. Also raises their priorities. Runs once per clone.
     pub(super) fn add_promotion_scores(&mut self, clone: RscId) {
         if std::mem::replace(&mut self.rsc_mut(clone).has_promotion_scores, true) {
             return;
@@ -31,7 +31,7 @@ impl Plan {
     fn promotion_score(&self, instance: RscId, node: NodeId) -> Option<i32> {
         let scores = self.status.primitives(instance).into_iter().filter_map(|rsc| {
             let resource = &self.status[rsc];
-            if !self.has_promotion_score(rsc, node) {
+            if !self.can_use_promotion_score(rsc, node) {
                 return None;
             }
             let name = resource.history_name.as_ref().unwrap_or(&resource.id);
@@ -45,7 +45,7 @@ impl Plan {
     }
 
     /// Returns whether a node's promotion score is meant for this instance (`promotion_score_applies()`).
-    fn has_promotion_score(&self, rsc: RscId, node: NodeId) -> bool {
+    fn can_use_promotion_score(&self, rsc: RscId, node: NodeId) -> bool {
         let resource = &self.status[rsc];
         let clone = self.status.top(rsc);
         let id = without_instance(&resource.id);
@@ -133,15 +133,15 @@ impl Plan {
         for colocation in self.rsc(clone).this_with.clone() {
             let (role, score) = (self.colocation(colocation).dependent_role, self.colocation(colocation).score);
             if role == Role::Promoted {
-                let select = Select { active: score < INFINITY, ..Select::default() };
-                self.add_preferences_to(clone, self.colocation(colocation).primary, colocation, select);
+                let select = MergeOptions { active: score < INFINITY, ..MergeOptions::default() };
+                self.add_colocated_scores_to(clone, self.colocation(colocation).primary, colocation, select);
             }
         }
         for colocation in self.rsc(clone).with_this.clone() {
-            let terms = self.colocation(colocation);
-            if terms.primary_role == Role::Promoted && self.has_influence(terms, None) {
-                let select = Select { active: true, nonnegative: true, this_with: false };
-                self.add_preferences_of_dependent(clone, colocation, select);
+            let constraint = self.colocation(colocation);
+            if constraint.primary_role == Role::Promoted && self.has_influence(constraint, None) {
+                let select = MergeOptions { active: true, nonnegative: true, this_with: false };
+                self.add_dependent_scores(clone, colocation, select);
             }
         }
         self.require_promotion_tickets(clone);
@@ -163,13 +163,16 @@ impl Plan {
         self.status[clone].flags.remove(RscFlags::MERGING);
     }
 
+    /// Compares instances by promotion priority, then by current role, then by `order`. The one to promote first is
+    /// less.
     fn compare_promotions(&mut self, order: &mut InstanceOrder, one: RscId, other: RscId) -> Ordering {
         let index = |rsc: RscId| self.rsc(rsc).sort_index;
         let role = |rsc: RscId| self.status.role(rsc, true);
         index(other).cmp(&index(one)).then(role(other).cmp(&role(one))).then_with(|| order.compare(self, one, other))
     }
 
-    /// Sets the desired role of an instance (`set_instance_role()`).
+    /// Sets an instance's next role to promoted if possible, or else to unpromoted or stopped (`set_instance_role()`).
+    /// `count` is the number of instances chosen for promotion so far, and is updated.
     fn set_instance_role(&mut self, instance: RscId, clone: RscId, count: &mut u32) {
         self.record_promotion_score(instance);
         let maximum = self.status[clone].clone_kind().map_or(0, |kind| kind.promoted_max);
@@ -198,7 +201,9 @@ impl Plan {
         *count += 1;
     }
 
-    /// Returns the node on which an instance can be promoted (`node_to_be_promoted_on()`).
+    /// Returns an instance's assigned node if it can be promoted there (`node_to_be_promoted_on()`). Returns `None` for
+    /// a negative priority, an unusable node, or a node that reached `promoted-node-max`. An unmanaged instance only
+    /// needs to be promoted already.
     fn node_for_promotion(&self, rsc: RscId, clone: RscId) -> Option<NodeId> {
         let resource = &self.status[rsc];
         if resource.children.iter().any(|child| self.node_for_promotion(*child, clone).is_none()) {

@@ -34,25 +34,27 @@ pub(crate) struct Colocation {
 
 /// What a colocation changes for its dependent (`enum pcmk__coloc_affects`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Affected {
+pub(crate) enum ColocationEffect {
     Nothing,
     Location,
     Role,
 }
 
 impl Colocation {
-    /// Returns the score as a factor for the scores of other resources.
+    /// Returns the score divided by `INFINITY`, from -1 to 1. Scores of colocated resources are multiplied by it.
     #[expect(clippy::cast_precision_loss, reason = "scores are less than 2^24")]
     pub(crate) fn factor(&self) -> f32 {
         self.score as f32 / INFINITY as f32
     }
 
+    /// Returns whether the score is `INFINITY`. A score of `-INFINITY` does not count.
     pub(crate) fn is_mandatory(&self) -> bool {
         self.score >= INFINITY
     }
 }
 
-/// Parses a role in a constraint. `Started` means any role.
+/// Parses a role in a constraint. Returns [`Role::Unknown`], which means any role, for `Started` and for missing or
+/// invalid roles.
 pub(super) fn parse_role(role: Option<&str>) -> Role {
     role.and_then(Role::parse).filter(|role| *role != Role::Started).unwrap_or_default()
 }
@@ -62,7 +64,8 @@ impl Plan {
         &self.colocations[id.0 as usize]
     }
 
-    /// Adds a colocation (`pcmk__new_colocation()`).
+    /// Adds a colocation to both of its resources (`pcmk__new_colocation()`). Ignores a score of 0. With `-INFINITY`,
+    /// also orders each resource's stop before the other's start.
     pub(crate) fn add_colocation(&mut self, colocation: Colocation) {
         let (followers, followed) =
             (&self.rsc(colocation.primary).with_this, &self.rsc(colocation.dependent).this_with);
@@ -76,13 +79,19 @@ impl Plan {
         self.add_this_with(dependent, id);
         self.add_with_this(primary, id);
         if score <= -INFINITY {
-            self.order_apart((dependent, dependent_role), (primary, primary_role));
-            self.order_apart((primary, primary_role), (dependent, dependent_role));
+            self.order_anti_colocation((dependent, dependent_role), (primary, primary_role));
+            self.order_anti_colocation((primary, primary_role), (dependent, dependent_role));
         }
     }
 
-    /// Adds a colocation that the cluster needs itself. It holds for all roles.
-    pub(crate) fn colocate(&mut self, dependent: RscId, primary: RscId, score: i32, has_influence: bool) {
+    /// Adds an implicit colocation, such as one between members of a group. It holds for all roles.
+    pub(crate) fn add_internal_colocation(
+        &mut self,
+        dependent: RscId,
+        primary: RscId,
+        score: i32,
+        has_influence: bool,
+    ) {
         let (dependent_role, primary_role) = (Role::Unknown, Role::Unknown);
         let colocation = Colocation {
             dependent,
@@ -97,23 +106,31 @@ impl Plan {
         self.add_colocation(colocation);
     }
 
-    /// Makes a resource consider a colocation with another one (`pcmk__add_this_with()`).
+    /// Adds a colocation to those in which `rsc` is the dependent, sorted by the priority of their primaries
+    /// (`pcmk__add_this_with()`).
     pub(crate) fn add_this_with(&mut self, rsc: RscId, colocation: ColocationId) {
         let mut list = std::mem::take(&mut self.rsc_mut(rsc).this_with);
         let primary = |id: &ColocationId| self.colocation(*id).primary;
-        insert_sorted(&mut list, colocation, |one, other| self.compare_importance(primary(one), primary(other)));
+        insert_sorted(&mut list, colocation, |one, other| {
+            self.compare_colocation_priority(primary(one), primary(other))
+        });
         self.rsc_mut(rsc).this_with = list;
     }
 
-    /// Makes a resource consider the preferences of one that follows it (`pcmk__add_with_this()`).
+    /// Adds a colocation to those in which `rsc` is the primary, sorted by the priority of their dependents
+    /// (`pcmk__add_with_this()`).
     pub(crate) fn add_with_this(&mut self, rsc: RscId, colocation: ColocationId) {
         let mut list = std::mem::take(&mut self.rsc_mut(rsc).with_this);
         let dependent = |id: &ColocationId| self.colocation(*id).dependent;
-        insert_sorted(&mut list, colocation, |one, other| self.compare_importance(dependent(one), dependent(other)));
+        insert_sorted(&mut list, colocation, |one, other| {
+            self.compare_colocation_priority(dependent(one), dependent(other))
+        });
         self.rsc_mut(rsc).with_this = list;
     }
 
-    fn compare_importance(&self, one: RscId, other: RscId) -> Ordering {
+    /// Compares resources for the order in which their colocations apply. Higher priority comes first, then bundles
+    /// before clones, groups and primitives, then promotable clones, then the lower id.
+    fn compare_colocation_priority(&self, one: RscId, other: RscId) -> Ordering {
         let key = |rsc: RscId| {
             let resource = &self.status[rsc];
             let is_promotable = resource.is_clone() && resource.is(RscFlags::PROMOTABLE);
@@ -122,8 +139,9 @@ impl Plan {
         key(one).cmp(&key(other)).then_with(|| self.status[one].id.cmp(&self.status[other].id))
     }
 
-    /// Makes a resource leave a node before one starts that must not run there, too (`anti_colocation_order()`).
-    fn order_apart(&mut self, (first, first_role): (RscId, Role), (then, then_role): (RscId, Role)) {
+    /// Orders the actions with which `first` leaves its role before those with which `then` enters its role
+    /// (`anti_colocation_order()`).
+    fn order_anti_colocation(&mut self, (first, first_role): (RscId, Role), (then, then_role): (RscId, Role)) {
         let first_tasks: &[Task] = match first_role {
             Role::Promoted => &[Task::Demote],
             Role::Unpromoted => &[Task::Stop, Task::Promote],
@@ -179,7 +197,7 @@ impl Plan {
                         primary_role: parse_role(roles.1),
                         score,
                         attribute: field("node-attribute").map(Arc::from),
-                        has_influence: self.influence(influence, dependent),
+                        has_influence: self.resolve_influence(influence, dependent),
                     });
                     return;
                 }
@@ -202,7 +220,8 @@ impl Plan {
         }
     }
 
-    /// Returns the instance of a clone that a constraint names, or the resource itself.
+    /// Returns the instance of a clone with this number, or the resource itself without a number. Returns `None` if
+    /// there is no such instance.
     pub(super) fn instance_of(&self, rsc: RscId, instance: Option<&str>) -> Option<RscId> {
         match instance {
             Some(number) => self.status.find_instance(rsc, number),
@@ -210,7 +229,8 @@ impl Plan {
         }
     }
 
-    fn influence(&self, configured: Option<bool>, dependent: RscId) -> bool {
+    /// Returns a colocation's `influence`: the configured value, or else the dependent's `critical` meta-attribute.
+    fn resolve_influence(&self, configured: Option<bool>, dependent: RscId) -> bool {
         configured.unwrap_or(self.status[dependent].is(RscFlags::CRITICAL))
     }
 
@@ -230,7 +250,7 @@ impl Plan {
                 primary_role: role,
                 score,
                 attribute: None,
-                has_influence: plan.influence(influence, dependent),
+                has_influence: plan.resolve_influence(influence, dependent),
             });
         };
         let follows_previous = set.attribute("ordering").is_none_or(|word| word.eq_ignore_ascii_case("group"));
@@ -286,42 +306,43 @@ impl Plan {
                     primary_role: roles.1,
                     score,
                     attribute: None,
-                    has_influence: self.influence(influence, dependent),
+                    has_influence: self.resolve_influence(influence, dependent),
                 });
             }
         }
     }
 
-    /// Returns what a colocation changes for its dependent (`pcmk__colocation_affects()`). A preview is made before the primary
-    /// has a node.
-    pub(crate) fn affected(
+    /// Returns whether a colocation affects the dependent's location, its role, or nothing
+    /// (`pcmk__colocation_affects()`). With `is_preview`, it does not matter for the location whether the two are
+    /// assigned yet.
+    pub(crate) fn colocation_effect(
         &self,
         dependent: RscId,
         primary: RscId,
         colocation: &Colocation,
         is_preview: bool,
-    ) -> Affected {
+    ) -> ColocationEffect {
         let (dependent, primary) = (&self.status[dependent], &self.status[primary]);
         if !is_preview && primary.is(RscFlags::PROVISIONAL) {
-            return Affected::Nothing;
+            return ColocationEffect::Nothing;
         }
         let is_provisional = dependent.is(RscFlags::PROVISIONAL);
         let is_instance = dependent.parent.is_some_and(|parent| self.status[parent].is(RscFlags::PROMOTABLE));
         if colocation.dependent_role >= Role::Unpromoted && is_instance && !is_provisional {
-            return Affected::Role;
+            return ColocationEffect::Role;
         }
         if !is_preview && !is_provisional {
-            return Affected::Nothing;
+            return ColocationEffect::Nothing;
         }
         let roles = [(colocation.dependent_role, dependent), (colocation.primary_role, primary)];
         let is_void = roles.into_iter().filter(|(role, _)| *role != Role::Unknown).any(|(role, rsc)| {
             // negative colocations work the wrong way round, as in the reference
             (colocation.score > 0) != (role == rsc.next_role)
         });
-        if is_void { Affected::Nothing } else { Affected::Location }
+        if is_void { ColocationEffect::Nothing } else { ColocationEffect::Location }
     }
 
-    /// Returns whether two clones are colocated instance by instance.
+    /// Returns whether a resource's `interleave` meta-attribute is true.
     pub(crate) fn is_interleaved(&self, rsc: RscId) -> bool {
         self.status.meta(rsc, "interleave").is_some_and(core_values::is_true)
     }

@@ -7,15 +7,16 @@ use core_values::INFINITY;
 /// Preference of a connection for the node of its container, if it may run behind another connection.
 const NEAR_CONTAINER: i32 = 10_000;
 
-/// What is known about the members of a group before the current one.
+/// The previous member of a group, and the last one before the current member that is active.
 #[derive(Default)]
-struct Before {
+struct EarlierMembers {
     member: Option<RscId>,
     active: Option<RscId>,
 }
 
 impl Plan {
-    /// Adds what a resource and everything inside it need (`internal_constraints()`).
+    /// Adds the implicit orderings and colocations of a resource and of everything inside it
+    /// (`internal_constraints()`).
     pub(crate) fn add_internal_constraints(&mut self, rsc: RscId) {
         match self.status[rsc].kind {
             Kind::Primitive => self.constrain_primitive(rsc),
@@ -25,15 +26,19 @@ impl Plan {
         }
     }
 
+    /// Orders the start of `first` before the start of `then`.
     fn order_starts(&mut self, first: RscId, then: RscId, kinds: Kinds) {
         self.order_tasks(first, &Task::Start, then, &Task::Start, kinds);
     }
 
+    /// Orders the stop of `first` before the stop of `then`.
     fn order_stops(&mut self, first: RscId, then: RscId, kinds: Kinds) {
         self.order_tasks(first, &Task::Stop, then, &Task::Stop, kinds);
     }
 
-    /// Adds the constraints of a primitive (`pcmk__primitive_internal_constraints()`).
+    /// Adds the implicit constraints of a managed primitive (`pcmk__primitive_internal_constraints()`). They cover
+    /// restarts, promotion, unfencing, utilization and its container, and ban fence devices and connections from remote
+    /// nodes.
     fn constrain_primitive(&mut self, rsc: RscId) {
         let resource = &self.status[rsc];
         if !resource.is(RscFlags::MANAGED) {
@@ -63,27 +68,29 @@ impl Plan {
             self.order_by_capacity(rsc, &allowed);
         }
         if let Some(container) = self.status[rsc].container {
-            self.constrain_filler(rsc, container);
+            self.constrain_to_container(rsc, container);
         }
         if is_device || self.status[rsc].is_connection {
-            self.avoid_remote_nodes(rsc);
+            self.ban_from_remote_nodes(rsc);
         }
     }
 
     /// Makes a resource stop before a node is unfenced, and start afterwards (`pcmk__order_restart_vs_unfence()`).
     fn order_restart_around_unfencing(&mut self, rsc: RscId, node: NodeId) {
-        let unfence = self.fence_action(node, Some("on"), true, None, false);
+        let unfence = self.ensure_fence_action(node, Some("on"), true, None, false);
         self.order_after(rsc, &Task::Stop, unfence, Kinds::OPTIONAL | Kinds::SAME_NODE);
         self.order_before(unfence, rsc, &Task::Start, Kinds::IMPLIES_THEN_ON_NODE | Kinds::SAME_NODE);
     }
 
-    /// Adds what a resource needs that runs inside another one.
-    fn constrain_filler(&mut self, rsc: RscId, container: RscId) {
+    /// Orders and colocates a resource with its `container`. If that is a remote node's connection or a guest node's
+    /// container, bans the resource from all other nodes instead. A guest's own connection is always ordered and
+    /// colocated.
+    fn constrain_to_container(&mut self, rsc: RscId, container: RscId) {
         let may_be_remote = self.status[rsc].is(RscFlags::REMOTE_ON_REMOTE);
         let mut connection = None;
         if self.status[rsc].is_connection {
             if !may_be_remote {
-                self.avoid_remote_nodes(container);
+                self.ban_from_remote_nodes(container);
             }
             self.order_tasks(container, &Task::Monitor, rsc, &Task::Stop, Kinds::OPTIONAL);
         } else if self.status[container].is_connection {
@@ -93,16 +100,16 @@ impl Plan {
         }
         if let Some(connection) = connection {
             // the resource runs on the guest itself
-            self.forbid(rsc, |other| other != Some(connection));
+            self.ban_by_connection(rsc, |other| other != Some(connection));
             return;
         }
         self.order_starts(container, rsc, Kinds::IMPLIES_THEN | Kinds::NEEDS_FIRST);
         self.order_stops(rsc, container, Kinds::IMPLIES_FIRST);
-        self.colocate(rsc, container, if may_be_remote { NEAR_CONTAINER } else { INFINITY }, true);
+        self.add_internal_colocation(rsc, container, if may_be_remote { NEAR_CONTAINER } else { INFINITY }, true);
     }
 
-    /// Forbids a resource on nodes with certain connections.
-    fn forbid(&mut self, rsc: RscId, is_forbidden: impl Fn(Option<RscId>) -> bool) {
+    /// Bans a resource from the nodes whose connection resource satisfies `is_forbidden`. Cluster nodes have `None`.
+    fn ban_by_connection(&mut self, rsc: RscId, is_forbidden: impl Fn(Option<RscId>) -> bool) {
         let allowed = &self.status[rsc].allowed;
         let nodes: Vec<NodeId> = allowed.nodes().filter(|node| is_forbidden(self.status[*node].connection)).collect();
         for node in nodes {
@@ -110,19 +117,21 @@ impl Plan {
                 entry.score = -INFINITY;
             }
         }
-        self.note(rsc, Cause::Container);
+        self.record_cause(rsc, Cause::Container);
     }
 
-    fn avoid_remote_nodes(&mut self, rsc: RscId) {
-        self.forbid(rsc, |connection| connection.is_some());
+    /// Bans a resource from all remote and guest nodes.
+    fn ban_from_remote_nodes(&mut self, rsc: RscId) {
+        self.ban_by_connection(rsc, |connection| connection.is_some());
     }
 
-    /// Adds the constraints of a group (`pcmk__group_internal_constraints()`).
+    /// Orders a group's pseudo-actions, and adds the orderings and colocations of its members
+    /// (`pcmk__group_internal_constraints()`).
     fn constrain_group(&mut self, rsc: RscId, group: Group) {
         self.order_tasks(rsc, &Task::Stop, rsc, &Task::Stopped, Kinds::NEEDS_FIRST);
         self.order_tasks(rsc, &Task::Stopped, rsc, &Task::Start, Kinds::OPTIONAL);
         self.order_tasks(rsc, &Task::Start, rsc, &Task::Started, Kinds::NEEDS_FIRST);
-        let mut before = Before::default();
+        let mut before = EarlierMembers::default();
         for member in self.status[rsc].children.clone() {
             self.add_internal_constraints(member);
             self.constrain_member(rsc, group, member, &before);
@@ -137,8 +146,9 @@ impl Plan {
         }
     }
 
-    /// Orders a member relative to its group and to the member before it (`member_internal_constraints()`).
-    fn constrain_member(&mut self, rsc: RscId, group: Group, member: RscId, before: &Before) {
+    /// Orders a member relative to its group and to the member before it, and colocates it with that member
+    /// (`member_internal_constraints()`).
+    fn constrain_member(&mut self, rsc: RscId, group: Group, member: RscId, before: &EarlierMembers) {
         let is_promotable = self.status[self.status.top(rsc)].is(RscFlags::PROMOTABLE);
         let is_first = before.member.is_none();
         let (down, after_down) = if is_first && group.is_ordered {
@@ -147,7 +157,7 @@ impl Plan {
             (Kinds::SHOWS_FIRST, Kinds::SHOWS_THEN)
         };
         if let Some(previous) = before.member.filter(|_| group.is_colocated) {
-            self.colocate(member, previous, INFINITY, self.status[member].is(RscFlags::CRITICAL));
+            self.add_internal_colocation(member, previous, INFINITY, self.status[member].is(RscFlags::CRITICAL));
         }
         let after_up = Kinds::NEEDS_FIRST | Kinds::IMPLIES_THEN | Kinds::SHOWS_THEN;
         if is_promotable {
@@ -179,7 +189,8 @@ impl Plan {
         }
     }
 
-    /// Adds the constraints of a clone (`clone_internal_constraints()`).
+    /// Orders the starts, stops and role changes of a clone's instances between the clone's pseudo-actions
+    /// (`clone_internal_constraints()`). Instances of an ordered clone start by ascending number and stop in reverse.
     fn constrain_clone(&mut self, rsc: RscId) {
         self.order_tasks(rsc, &Task::Stopped, rsc, &Task::Start, Kinds::OPTIONAL);
         self.order_tasks(rsc, &Task::Start, rsc, &Task::Started, Kinds::NEEDS_FIRST);
@@ -249,7 +260,8 @@ impl Plan {
         }
     }
 
-    /// Adds the constraints of a bundle (`pcmk__bundle_internal_constraints()`).
+    /// Orders a bundle's containers and bundled resource between the bundle's pseudo-actions
+    /// (`pcmk__bundle_internal_constraints()`). Also orders and colocates each IP address with its container.
     fn constrain_bundle(&mut self, rsc: RscId) {
         let Some(bundle) = self.status[rsc].bundle() else { return };
         let (content, replicas) = (bundle.child, bundle.replicas.clone());
@@ -274,7 +286,7 @@ impl Plan {
                 self.add_internal_constraints(ip);
                 self.order_starts(ip, container, Kinds::NEEDS_FIRST | Kinds::PRESERVE);
                 self.order_stops(container, ip, Kinds::IMPLIES_FIRST | Kinds::PRESERVE);
-                self.colocate(ip, container, INFINITY, true);
+                self.add_internal_colocation(ip, container, INFINITY, true);
             }
             if let Some(connection) = replica.connection {
                 self.add_internal_constraints(connection);

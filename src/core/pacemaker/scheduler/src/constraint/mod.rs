@@ -9,7 +9,7 @@ mod ticket;
 use crate::Plan;
 use core_placement::is_in_effect;
 
-pub(crate) use colocation::{Affected, Colocation, ColocationId};
+pub(crate) use colocation::{Colocation, ColocationEffect, ColocationId};
 pub(crate) use order::{End, Order};
 pub(crate) use ticket::TicketConstraint;
 

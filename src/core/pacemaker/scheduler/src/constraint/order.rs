@@ -25,7 +25,7 @@ pub(crate) struct Order {
     pub(crate) source: Option<Element>,
 }
 
-/// How strict a configured order is.
+/// The `kind` of an ordering constraint.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Strictness {
     Optional,
@@ -52,7 +52,8 @@ impl Strictness {
         }
     }
 
-    /// Returns the kinds of an order (`ordering_flags_for_kind()`).
+    /// Returns the ordering flags for a constraint of this `kind` whose first action is `first`
+    /// (`ordering_flags_for_kind()`).
     pub(super) fn kinds(self, first: &Task, symmetry: Symmetry) -> Kinds {
         Kinds::OPTIONAL
             | match (self, symmetry) {
@@ -83,7 +84,7 @@ impl Symmetry {
     }
 }
 
-/// Returns the opposite of a task (`invert_action()`).
+/// Returns the opposite of a task, such as `stop` for `start` (`invert_action()`). Returns `None` if there is none.
 pub(super) fn invert(task: &Task) -> Option<Task> {
     Some(match task {
         Task::Start => Task::Stop,
@@ -118,7 +119,8 @@ impl End {
 }
 
 impl Plan {
-    /// Adds an order (`pcmk__new_ordering()`), with others that it means for live migrations.
+    /// Adds an ordering (`pcmk__new_ordering()`), and the equivalent ones for live migrations. [`Plan::apply_orders`]
+    /// applies them when all actions exist.
     pub(crate) fn add_order(&mut self, first: End, then: End, kinds: Kinds) {
         if !self.status.spend(first.rsc(self), 500) {
             return;
@@ -128,8 +130,8 @@ impl Plan {
         self.order_migrations(&order);
     }
 
-    /// Orders two actions.
-    pub(crate) fn order(&mut self, first: ActionId, then: ActionId, kinds: Kinds) {
+    /// Adds an ordering between two existing actions. Unlike [`Plan::link`], it takes effect in [`Plan::apply_orders`].
+    pub(crate) fn order_actions(&mut self, first: ActionId, then: ActionId, kinds: Kinds) {
         self.add_order(End::Action(first), End::Action(then), kinds);
     }
 
@@ -211,7 +213,9 @@ impl Plan {
         self.order_sets(&sets, strictness, symmetry, field("symmetrical"));
     }
 
-    /// Orders two resources (`unpack_simple_rsc_order()`).
+    /// Adds the ordering of an `rsc_order` without sets, and its inverse if it is symmetrical
+    /// (`unpack_simple_rsc_order()`). With `clone-min` or `require-all=false`, `then` waits for enough instances of
+    /// `first` only.
     fn unpack_simple_order(
         &mut self,
         element: Element,
@@ -233,7 +237,7 @@ impl Plan {
         let minimum = self.minimum_instances(first, field("require-all"));
         if minimum > 0 {
             let id = input.cib.id(element).unwrap_or_default();
-            let enough = self.cluster_pseudo_action(&format!("clone-one-or-more:{id}"));
+            let enough = self.ensure_cluster_pseudo_action(&format!("clone-one-or-more:{id}"));
             self[enough].runnable_before.1 = minimum;
             self[enough].flags |= crate::ActionFlags::REQUIRES_ANY;
             for instance in self.status[first].children.clone() {

@@ -7,7 +7,8 @@ use core_status::{RscId, Task};
 use core_values::is_true;
 
 impl Plan {
-    /// Orders the members of each set, and each set after the one before it.
+    /// Orders the members of each set, and each set after the one before it. Stops at the first set that cannot be
+    /// ordered; orderings that were added stay.
     pub(super) fn order_sets(
         &mut self,
         sets: &[ResourceSet],
@@ -34,7 +35,8 @@ impl Plan {
         }
     }
 
-    /// Orders the members of a set (`unpack_order_set()`). Returns `None` if one is not known.
+    /// Orders the members of a sequential or serialized set (`unpack_order_set()`). Returns `None` if a member is
+    /// unknown, or if planning exceeded its limit of steps.
     fn order_members(&mut self, set: &ResourceSet, outer: Strictness, symmetrical: Option<&str>) -> Option<()> {
         let members = set.members.iter().copied().collect::<Option<Vec<RscId>>>()?;
         let field = |name: &str| set.attribute(name);
@@ -72,7 +74,8 @@ impl Plan {
         Some(())
     }
 
-    /// Orders one set after another (`order_rsc_sets()`). Returns `None` if a needed member is not known.
+    /// Orders the set `then` after the set `first` (`order_rsc_sets()`). Returns `None` if a needed member is unknown,
+    /// an action has no inverse, or planning exceeded its limit of steps.
     fn order_two_sets(
         &mut self,
         first: &ResourceSet,
@@ -89,7 +92,7 @@ impl Plan {
         let needs_all = first.flag("require-all") != Some(false) || matches!(first_task, Task::Stop | Task::Demote);
         let kinds = strictness.kinds(&then_task, symmetry);
         if !needs_all {
-            let any = self.cluster_pseudo_action(&format!("one-or-more:{}", first.id));
+            let any = self.ensure_cluster_pseudo_action(&format!("one-or-more:{}", first.id));
             self[any].flags |= ActionFlags::REQUIRES_ANY;
             for rsc in &first.members {
                 self.order_after((*rsc)?, &first_task, any, Kinds::ONE_OR_MORE | Kinds::SHOWS_THEN);

@@ -53,7 +53,8 @@ impl Plan {
         }
     }
 
-    /// Makes a resource depend on a ticket (`rsc_ticket_new()`).
+    /// Makes a resource depend on a ticket (`rsc_ticket_new()`). Applies the `loss-policy` at once if the ticket is not
+    /// granted or in standby.
     fn add_ticket(&mut self, rsc: RscId, ticket: &str, role: Option<&str>, policy: Option<&str>) {
         let role = parse_role(role);
         let policy = match policy.map(str::to_ascii_lowercase).as_deref() {
@@ -73,7 +74,9 @@ impl Plan {
         }
     }
 
-    /// Applies a ticket that is not granted or in standby (`constraints_for_ticket()`).
+    /// Applies the `loss-policy` of a ticket that is not granted or in standby (`constraints_for_ticket()`). Bans the
+    /// primitive everywhere, freezes it, or fences its nodes. Bans of the promoted role alone are left to
+    /// [`Plan::require_promotion_tickets`].
     fn apply_missing_ticket(&mut self, rsc: RscId, is_granted: bool, role: Role, policy: LossPolicy) {
         let is_lost = !is_granted && !self.status[rsc].running_on.is_empty();
         let is_role = role == Role::Unknown || role == self.status[rsc].role;
@@ -89,7 +92,7 @@ impl Plan {
         };
         if must_stop {
             self.status.add_location(rsc, None, -INFINITY);
-            self.note(rsc, Cause::Ticket);
+            self.record_cause(rsc, Cause::Ticket);
         }
         if is_lost && policy == LossPolicy::Fence {
             for node in self.status[rsc].running_on.clone() {
@@ -104,7 +107,7 @@ impl Plan {
             let is_usable = self.status.tickets.get(&constraint.ticket).is_some_and(core_status::Ticket::is_usable);
             if constraint.role == Role::Promoted && !is_usable {
                 self.status.add_location(clone, None, -INFINITY);
-                self.note(clone, Cause::Ticket);
+                self.record_cause(clone, Cause::Ticket);
             }
         }
     }

@@ -1,7 +1,8 @@
 //! Records what the scores of resources consist of, for users.
 //!
-//! Code that changes scores calls [`Plan::note`] afterwards. The difference to the last known scores is what the cause
-//! contributed, so that contributions always add up. Without [`crate::Settings::explain`], nothing is compared or stored.
+//! Code that changes scores calls [`Plan::record_cause`] afterwards. The difference to the last known scores is what
+//! the cause contributed, so that contributions always add up. Without [`crate::Settings::explain`], nothing is
+//! compared or stored.
 
 mod advice;
 mod text;
@@ -30,7 +31,7 @@ pub(crate) enum Cause {
     Container,
     /// A colocation with a resource that has its node.
     Colocation(ColocationId),
-    /// The preferences of a resource at the other end of a colocation, and of those behind it.
+    /// The preferences of a resource at the other end of a colocation, and of those colocated with it.
     Preferences(ColocationId),
     /// Promotion scores and what else decides which instances are promoted.
     Promotion,
@@ -43,7 +44,7 @@ pub(crate) enum Cause {
     Capacity,
     /// The scores are again those from before an instance was placed tentatively.
     Restored,
-    /// A change without a note.
+    /// A change whose cause was not recorded.
     Unknown,
 }
 
@@ -77,12 +78,13 @@ struct Table {
 }
 
 impl Table {
+    /// Attributes each difference between the known and the new `scores` to `cause`, and stores the new ones.
     fn update(&mut self, status: &Status, scores: &Scores, cause: &Cause) {
         for node in status.nodes() {
             let (old, new) = (self.scores.score(node), scores.score(node));
             match new {
                 _ if old == new => {}
-                Some(new) => self.explain(node, old.unwrap_or(0), new, cause),
+                Some(new) => self.record_change(node, old.unwrap_or(0), new, cause),
                 None => self.parts.retain(|part| part.node != node),
             }
         }
@@ -91,11 +93,13 @@ impl Table {
         }
     }
 
-    fn explain(&mut self, node: NodeId, old: i32, new: i32, cause: &Cause) {
+    /// Records that `cause` changed a node's score from `old` to `new`. If no addition explains that, returns to an
+    /// earlier sum or replaces all parts.
+    fn record_change(&mut self, node: NodeId, old: i32, new: i32, cause: &Cause) {
         let score = if new.abs() >= INFINITY { new } else { new - old };
         if *cause == Cause::Restored || add_scores(old, score) != new {
             // no addition leads there, so that the score is an earlier one or has nothing to do with the old one
-            if !self.return_to(node, new) {
+            if !self.revert_to(node, new) {
                 self.parts.retain(|part| part.node != node);
                 self.parts.push(Part { node, score: new, cause: cause.clone() });
             }
@@ -105,7 +109,7 @@ impl Table {
     }
 
     /// Drops the newest parts of a node's score so that the others add up to an earlier one. Returns false if it never was that.
-    fn return_to(&mut self, node: NodeId, score: i32) -> bool {
+    fn revert_to(&mut self, node: NodeId, score: i32) -> bool {
         let (mut sum, mut kept) = (0, (score == 0).then_some(0));
         for (index, part) in self.parts.iter().enumerate().filter(|(_, part)| part.node == node) {
             sum = add_scores(sum, part.score);
@@ -128,6 +132,7 @@ impl Table {
 pub(crate) struct Explanations(Vec<Table>);
 
 impl Explanations {
+    /// Records the initial scores of all resources, with [`Cause::State`] as their cause.
     pub(crate) fn new(status: &Status) -> Explanations {
         let mut explanations = Explanations(vec![Table::default(); status.resources().count()]);
         for rsc in &status.resource_order {
@@ -145,16 +150,18 @@ impl Explanations {
 }
 
 impl Plan {
-    /// Records why the scores of a resource, or of anything inside it, changed.
-    pub(crate) fn note(&mut self, rsc: RscId, cause: Cause) {
+    /// Attributes to `cause` how the scores of a resource and of everything inside it changed since the last call. Does
+    /// nothing unless explanations are enabled.
+    pub(crate) fn record_cause(&mut self, rsc: RscId, cause: Cause) {
         if let Some(explanations) = &mut self.explanations {
             explanations.record(&self.status, rsc, &cause);
         }
     }
 
-    /// Records that users see the current scores of a resource and of everything inside it.
-    pub(crate) fn note_shown(&mut self, rsc: RscId) {
-        self.note(rsc, Cause::Unknown);
+    /// Saves the current scores of a resource and of everything inside it as those that explanations show. Skips
+    /// orphans.
+    pub(crate) fn snapshot_scores(&mut self, rsc: RscId) {
+        self.record_cause(rsc, Cause::Unknown);
         if let Some(explanations) = &mut self.explanations {
             let tree = self.status.tree(rsc);
             for rsc in tree.into_iter().filter(|rsc| !self.status[*rsc].is(RscFlags::ORPHAN)) {
@@ -164,7 +171,8 @@ impl Plan {
         }
     }
 
-    /// Applies everything that does not depend on other resources to the scores.
+    /// Applies location constraints, stickiness, fail counts, exclusive discovery and shutdown locks to the node
+    /// scores.
     pub(crate) fn apply_criteria(&mut self) {
         let Plan { status, locations, explanations, .. } = self;
         match explanations {
@@ -185,7 +193,7 @@ mod tests {
         let node = NodeId::new(0).unwrap();
         let (mut table, mut old) = (Table::default(), 0);
         for (new, cause) in changes {
-            table.explain(node, old, *new, cause);
+            table.record_change(node, old, *new, cause);
             old = *new;
         }
         let sum = table.parts.iter().fold(0, |sum, part| add_scores(sum, part.score));

@@ -98,7 +98,7 @@ impl Plan {
             }
             Cause::Promotion => "choice of instances to promote",
             Cause::NoRoom if !core_placement::is_available(&self.status, part.node) => "the node cannot run resources",
-            Cause::NoRoom if self.is_forbidden_outside(rsc, part.node) => "the clone may not run there",
+            Cause::NoRoom if self.is_top_level_banned(rsc, part.node) => "the clone may not run there",
             Cause::NoRoom => "enough instances there",
             Cause::Surplus => "enough instances run elsewhere",
             Cause::Stopped => "should be stopped",
@@ -109,12 +109,14 @@ impl Plan {
         Some(text.to_owned())
     }
 
-    /// Returns whether the outermost resource around this one may not run on a node.
-    fn is_forbidden_outside(&self, rsc: RscId, node: NodeId) -> bool {
+    /// Returns whether the top-level group or clone of a resource may not run on a node. Bundles do not count as
+    /// top-level.
+    fn is_top_level_banned(&self, rsc: RscId, node: NodeId) -> bool {
         let outer = self.status[self.status.top(rsc)].allowed.score(node);
         outer.is_none_or(|score| score < 0)
     }
 
+    /// Returns `colocation ID` for a configured constraint, or else `internal colocation`.
     fn describe_colocation(&self, colocation: ColocationId) -> String {
         let id = self.colocation(colocation).source.and_then(|element| self.status.input.cib.id(element));
         id.map_or_else(|| "internal colocation".to_owned(), |id| format!("colocation {id}"))
@@ -127,7 +129,7 @@ impl Plan {
         let explain_action = |rsc: RscId, action: ActionId| ExplainedAction {
             key: self.key_text(action),
             node: self[action].node.map(|node| self.status[node].name.clone()),
-            reason: self.describe_need(action, rsc),
+            reason: self.describe_why_required(action, rsc),
         };
         let explain = |rsc: RscId| {
             let necessary = self.rsc(rsc).actions.iter().filter(|action| self[**action].is(ActionFlags::IN_GRAPH));
@@ -189,8 +191,9 @@ impl Plan {
         }
     }
 
-    /// Returns the order or change that requires an action.
-    fn describe_need(&self, id: ActionId, rsc: RscId) -> String {
+    /// Returns why an action is required: its recorded reason, or else one that is derived from its task and the
+    /// resource's state.
+    fn describe_why_required(&self, id: ActionId, rsc: RscId) -> String {
         let action = &self[id];
         if let Some(reason) = self.reason_with_order(id) {
             return reason;
@@ -224,11 +227,12 @@ impl Plan {
         }
     }
 
-    /// Returns an action's reason with the configured order behind it.
+    /// Returns an action's recorded reason. If that is another action, appends the id of an `rsc_order` between their
+    /// resources, if there is one. Returns `None` without a reason.
     fn reason_with_order(&self, id: ActionId) -> Option<String> {
         let reason = self.reason(id)?;
         let order = match self[id].reason {
-            Some(Reason::Required(other) | Reason::Unrunnable(other)) => self.order_between(id, other),
+            Some(Reason::Required(other) | Reason::Unrunnable(other)) => self.find_order_constraint(id, other),
             _ => None,
         };
         Some(match order {
@@ -237,8 +241,9 @@ impl Plan {
         })
     }
 
-    /// Returns the id of a configured order between the resources of two actions.
-    fn order_between(&self, one: ActionId, other: ActionId) -> Option<&str> {
+    /// Returns the id of the first constraint that orders the top-level resources of two actions, in either direction.
+    /// The constraint need not name these actions. Returns `None` if there is none, or if an action has no resource.
+    fn find_order_constraint(&self, one: ActionId, other: ActionId) -> Option<&str> {
         let top = |rsc: Option<RscId>| rsc.map(|rsc| self.status.top(rsc));
         let (one, other) = (top(self[one].rsc)?, top(self[other].rsc)?);
         let source = self.orders.iter().filter(|order| order.source.is_some()).find(|order| {

@@ -32,10 +32,13 @@ impl Attributes {
         self.insert(|text| text.push_str(name), value, false);
     }
 
+    /// Sets an attribute, and replaces an existing value.
     fn set(&mut self, name: &str, value: &str) {
         self.insert(|text| text.push_str(name), value, true);
     }
 
+    /// Stores a value under the name that `write_name` appends to the text. An existing value stays unless `replaces`
+    /// is set.
     fn insert(&mut self, write_name: impl Fn(&mut String), value: &str, replaces: bool) {
         let start = self.text.len();
         write_name(&mut self.text);
@@ -52,7 +55,7 @@ impl Attributes {
         }
     }
 
-    /// Appends to the text. Returns the place.
+    /// Appends `part` to the text. Returns its range of bytes.
     fn push(&mut self, part: &str) -> Range<usize> {
         let start = self.text.len();
         self.text.push_str(part);
@@ -69,13 +72,14 @@ impl Attributes {
         }
     }
 
-    /// Adds a meta-attribute unless there is one. Agents get it as an environment variable.
+    /// Adds a meta-attribute as `CRM_meta_NAME`, unless it exists. Ignores names that contain `#` or `:`.
     fn add_meta(&mut self, name: &str, value: &str) {
         if !name.contains(['#', ':']) {
             self.insert(|text| push_meta_name(text, name), value, false);
         }
     }
 
+    /// Sets a meta-attribute as `CRM_meta_NAME`, and replaces an existing value.
     fn set_meta(&mut self, name: &str, value: &str) {
         self.insert(|text| push_meta_name(text, name), value, true);
     }
@@ -86,18 +90,22 @@ impl Attributes {
     }
 }
 
+/// Appends `CRM_meta_` and `name`, with underscores for hyphens.
 fn push_meta_name(text: &mut String, name: &str) {
     text.push_str("CRM_meta");
     name.split('-').for_each(|part| text.extend(["_", part]));
 }
 
 /// Returns the fields that have a value.
-fn given<'a>(fields: impl IntoIterator<Item = (&'a str, Option<&'a str>)>) -> impl Iterator<Item = (&'a str, &'a str)> {
+fn present_fields<'a>(
+    fields: impl IntoIterator<Item = (&'a str, Option<&'a str>)>,
+) -> impl Iterator<Item = (&'a str, &'a str)> {
     fields.into_iter().filter_map(|(name, value)| Some((name, value?)))
 }
 
 impl Plan {
-    /// Writes an action (`create_graph_action()`). One that another action waits for is written without details.
+    /// Appends an action's element to `parent` (`create_graph_action()`). Without `with_details`, leaves out its
+    /// resource and attributes, as the inputs of a synapse do.
     pub(super) fn write_action(&self, graph: &mut Document, parent: Element, id: ActionId, with_details: bool) {
         let action = &self[id];
         let is_pseudo = action.is(crate::ActionFlags::PSEUDO);
@@ -124,7 +132,7 @@ impl Plan {
             ("on_node_uuid", node.map(|node| &*self.status[node].id)),
             ("router_node", router.map(|router| &*self.status[router].name)),
         ];
-        let element = graph.append_element_with(parent, name, given(fields));
+        let element = graph.append_element_with(parent, name, present_fields(fields));
         if !with_details {
             return;
         }
@@ -145,7 +153,7 @@ impl Plan {
         }
         if self.is_maintenance_update(id) {
             let list = graph.append_element(element, "maintenance");
-            for node in self.changed_maintenance() {
+            for node in self.nodes_with_changed_maintenance() {
                 let entry = append_node(graph, list, &self.status[node].id);
                 let value = if self.status[node].maintenance { "1" } else { "0" };
                 graph.set_attribute(entry, "node_in_maintenance", value);
@@ -153,7 +161,7 @@ impl Plan {
         }
     }
 
-    /// Returns the text of an action's key.
+    /// Returns an action's operation key, such as `web_start_0`.
     pub(crate) fn key_text(&self, action: ActionId) -> String {
         let name = self[action].rsc.map_or("", |rsc| &self.status[rsc].id);
         self[action].key.text(name)
@@ -192,7 +200,7 @@ impl Plan {
         };
         let agent = ["class", "provider", "type"].map(|name| (name, self.status.meta(rsc, name)));
         let fields = [("id", Some(id)), ("long-id", long_id)].into_iter().chain(agent);
-        graph.append_element_with(element, &definition.element, given(fields));
+        graph.append_element_with(element, &definition.element, present_fields(fields));
     }
 
     /// Returns the parameters and meta-attributes for an action's agent or the controller (`add_action_attributes()`).

@@ -5,8 +5,8 @@ use core_status::{RscFlags, Task, operation_key};
 use std::fmt::Write as _;
 
 impl Plan {
-    /// Returns the graph in the language of Graphviz (`write_sim_dotfile()`), after [`Plan::write_graph`]. With `all`, also
-    /// optional actions.
+    /// Returns the graph in the language of Graphviz (`write_sim_dotfile()`), after [`Plan::write_graph`]. `all`
+    /// includes optional and unmanaged actions, and `with_ids` adds the number of each action.
     #[must_use]
     pub fn write_dot(&self, all: bool, with_ids: bool) -> String {
         let mut text = String::from(" digraph \"g\" {\n");

@@ -25,8 +25,9 @@ impl Plan {
         self[action].before = links;
     }
 
-    /// Returns whether an action is in the graph (`should_add_action_to_graph()`).
-    pub(super) fn is_in_graph(&self, action: ActionId) -> bool {
+    /// Returns whether an action should be written to the graph (`should_add_action_to_graph()`). It must be runnable,
+    /// required or marked as printed, and possible on its node.
+    pub(super) fn belongs_in_graph(&self, action: ActionId) -> bool {
         let action = &self[action];
         let is_wanted = !action.is(ActionFlags::OPTIONAL) || action.is(ActionFlags::PRINTED);
         let is_managed = action.rsc.is_none_or(|rsc| self.status[rsc].is(RscFlags::MANAGED));
@@ -43,8 +44,8 @@ impl Plan {
         action.is(ActionFlags::ON_DC) || is_coming_guest || (state.online && !state.unclean)
     }
 
-    /// Returns whether an action waits for another one in the graph (`should_add_input_to_graph()`). Links that turn out to be
-    /// irrelevant lose their meaning.
+    /// Returns whether a link's first action should be an input of `then` in the graph (`should_add_input_to_graph()`).
+    /// Disables `LOAD` and `ANTI_COLOCATION` links that turn out to be irrelevant.
     pub(crate) fn is_input(&mut self, then: ActionId, id: LinkId) -> bool {
         let link = self.get_link(id);
         let (first, kinds) = (&self[link.first], link.kinds);
@@ -89,6 +90,6 @@ impl Plan {
         }
         !is_optional
             || first.flags.intersects(ActionFlags::PRINTED | ActionFlags::IN_GRAPH)
-            || self.is_in_graph(link.first)
+            || self.belongs_in_graph(link.first)
     }
 }

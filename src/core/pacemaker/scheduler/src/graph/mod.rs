@@ -11,8 +11,9 @@ use core_types::leading_integer;
 use core_xml::{Document, NodeId as Element};
 
 impl Plan {
-    /// Writes the transition graph (`pcmk__create_graph()`), with the number of the transition. The graph is empty if the CIB
-    /// needs too much work.
+    /// Returns the transition graph (`pcmk__create_graph()`), with `transition` as its number. Also creates
+    /// notifications and marks the actions that are in the graph. The graph is empty if planning exceeded its limit of
+    /// steps.
     #[must_use]
     pub fn write_graph(&mut self, transition: u32) -> Document {
         let mut graph = Document::new("transition_graph");
@@ -43,8 +44,8 @@ impl Plan {
         for rsc in self.status.resource_order.clone() {
             self.write_resource(&mut graph, rsc);
         }
-        if !self.changed_maintenance().is_empty() {
-            let update = self.cluster_pseudo_action(MAINTENANCE);
+        if !self.nodes_with_changed_maintenance().is_empty() {
+            let update = self.ensure_cluster_pseudo_action(MAINTENANCE);
             self[update].flags |= ActionFlags::PRINTED;
         }
         for action in self.newest_first() {
@@ -89,7 +90,7 @@ impl Plan {
     /// Writes an action with what it waits for, unless it is written or not needed (`add_action_to_graph()`).
     fn write_synapse(&mut self, graph: &mut Document, action: ActionId) {
         self.merge_links(action);
-        if self[action].is(ActionFlags::IN_GRAPH) || !self.is_in_graph(action) || self.status.is_too_complex() {
+        if self[action].is(ActionFlags::IN_GRAPH) || !self.belongs_in_graph(action) || self.status.is_too_complex() {
             return;
         }
         self[action].flags |= ActionFlags::IN_GRAPH;
@@ -115,7 +116,7 @@ impl Plan {
     }
 
     /// Returns the remote nodes and guests that enter or leave maintenance and do not know it yet.
-    fn changed_maintenance(&self) -> Vec<NodeId> {
+    fn nodes_with_changed_maintenance(&self) -> Vec<NodeId> {
         let has_changed = |node: &NodeId| {
             self.status.is_guest_or_remote(*node)
                 && self.status[*node].maintenance != self.status[*node].knows_maintenance
@@ -129,7 +130,7 @@ impl Plan {
     }
 }
 
-/// Adds an element for a node.
+/// Appends an element `node` with this id to `parent`, and returns it.
 fn append_node(graph: &mut Document, parent: Element, id: &str) -> Element {
     let element = graph.append_element(parent, "node");
     graph.set_attribute(element, "id", id);

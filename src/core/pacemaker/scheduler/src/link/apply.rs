@@ -25,7 +25,7 @@ impl Plan {
         self.block_dependents();
         self.order_probes();
         self.propagate_flags();
-        self.drop_invalid_links();
+        self.disable_invalid_links();
     }
 
     /// Returns the actions that an order puts first (`rsc_order_first()`). If there are none, creates an optional one for others
@@ -35,21 +35,21 @@ impl Plan {
             End::Action(action) => return smallvec![*action],
             End::Key(rsc, key) => (*rsc, key),
         };
-        let found = self.find_all(rsc, key, None);
+        let found = self.find_actions(rsc, key, None);
         if !found.is_empty() || order.then.rsc(self) == Some(rsc) {
             return found;
         }
         let Key::Operation(task, _) = key else { return found };
         let role = self.status.role(rsc, true);
         let is_done = matches!((task, role), (Task::Stop, Role::Stopped) | (Task::Demote, Role::Unpromoted));
-        if is_done { ActionIds::new() } else { smallvec![self.action(rsc, key.clone(), task, None, true)] }
+        if is_done { ActionIds::new() } else { smallvec![self.ensure_action(rsc, key.clone(), task, None, true)] }
     }
 
     /// Links an action with those that an order puts after it (`order_resource_actions_after()`).
     fn link_order(&mut self, first: ActionId, order: &Order) {
         let then_actions = match &order.then {
             End::Action(action) => smallvec![*action],
-            End::Key(rsc, key) => self.find_all(*rsc, key, None),
+            End::Key(rsc, key) => self.find_actions(*rsc, key, None),
         };
         let then_rsc = order.then.rsc(self);
         let mut kinds = order.kinds;
@@ -61,19 +61,20 @@ impl Plan {
         }
     }
 
-    /// Removes the meaning of links that would make the transition impossible (`pcmk__disable_invalid_orderings()`).
-    fn drop_invalid_links(&mut self) {
+    /// Clears the flags of links that would make the transition impossible (`pcmk__disable_invalid_orderings()`).
+    fn disable_invalid_links(&mut self) {
         for action in self.newest_first() {
             for link in self[action].before.clone().into_iter().rev() {
-                if self.is_invalid(action, link) {
+                if self.is_invalid_link(action, link) {
                     self.link_mut(link).kinds = Kinds::empty();
                 }
             }
         }
     }
 
-    /// Returns whether a link is between a guest's container and something on the guest, or makes a migration wait for itself.
-    fn is_invalid(&mut self, action: ActionId, id: LinkId) -> bool {
+    /// Returns whether a link makes an action on a guest's container wait for one inside that guest, without
+    /// `PRESERVE`. Also returns true for a `LOAD` link that makes a `migrate_to` wait for itself.
+    fn is_invalid_link(&mut self, action: ActionId, id: LinkId) -> bool {
         let link = self.get_link(id);
         let Some(rsc) = self[action].rsc else { return false };
         let container = self[link.first].node.and_then(|node| self.status[self.status[node].connection?].container);
@@ -120,16 +121,19 @@ impl Plan {
         }
     }
 
+    /// Assigns `next` to a primitive's start, promote, demote and `migrate_from` actions that have no node. Assigns
+    /// `current` to such stops if the start is runnable.
     fn set_missing_nodes_of(&mut self, rsc: RscId, current: Option<NodeId>, next: Option<NodeId>) {
-        let mut find = |task: Task, node: Option<NodeId>| self.find_all(rsc, &Key::once(task), node).first().copied();
+        let mut find =
+            |task: Task, node: Option<NodeId>| self.find_actions(rsc, &Key::once(task), node).first().copied();
         let start = find(Task::Start, next);
         for task in [Task::Promote, Task::Demote] {
             find(task, next);
         }
         let can_start = start.is_some_and(|start| self[start].is(ActionFlags::RUNNABLE));
-        self.find_all(rsc, &Key::once(Task::Stop), current.filter(|_| can_start));
+        self.find_actions(rsc, &Key::once(Task::Stop), current.filter(|_| can_start));
         if self.status[rsc].role == self.status[rsc].next_role {
-            self.find_all(rsc, &Key::once(Task::MigrateFrom), next);
+            self.find_actions(rsc, &Key::once(Task::MigrateFrom), next);
         }
     }
 

@@ -30,8 +30,9 @@ pub(super) struct Effect {
 }
 
 impl Plan {
-    /// Removes flags from an action because of another one, which becomes the reason.
-    pub(super) fn remove_because(&mut self, action: ActionId, flag: ActionFlags, reason: ActionId) {
+    /// Clears a flag of an action. If it was set and the action `reason` is on another resource, records that action as
+    /// the reason.
+    pub(super) fn clear_flag_because(&mut self, action: ActionId, flag: ActionFlags, reason: ActionId) {
         if !self[action].is(flag) {
             return;
         }
@@ -43,7 +44,8 @@ impl Plan {
         }
     }
 
-    /// Applies an effect to two actions (`pcmk__update_ordered_actions()`). Returns whether the second one changed.
+    /// Updates the optional, runnable and migratable flags of two ordered actions from each other
+    /// (`pcmk__update_ordered_actions()`). Returns whether the flags of `then` changed.
     pub(super) fn apply_effect(&mut self, effect: Effect) -> bool {
         use ActionFlags as Flags;
         let Effect { first, then, flags, filter, kind, .. } = effect;
@@ -55,10 +57,10 @@ impl Plan {
         }
         if kind.contains(Kinds::IMPLIES_FIRST) && is_required {
             if may_change(Flags::OPTIONAL) && !flags.contains(Flags::OPTIONAL) {
-                self.remove_because(first, Flags::OPTIONAL, then);
+                self.clear_flag_because(first, Flags::OPTIONAL, then);
             }
             if flags.contains(Flags::MIGRATABLE) && !self[then].is(Flags::MIGRATABLE) {
-                self.remove_because(first, Flags::MIGRATABLE, then);
+                self.clear_flag_because(first, Flags::MIGRATABLE, then);
             }
         }
         let is_promoted = self[then].rsc.is_some_and(|rsc| self.status[rsc].role == Role::Promoted);
@@ -67,21 +69,21 @@ impl Plan {
             && may_change(Flags::OPTIONAL)
             && !self[then].is(Flags::OPTIONAL)
         {
-            self.remove_because(first, Flags::OPTIONAL, then);
+            self.clear_flag_because(first, Flags::OPTIONAL, then);
             if !self[then].is(Flags::MIGRATABLE) {
-                self.remove_because(first, Flags::MIGRATABLE, then);
+                self.clear_flag_because(first, Flags::MIGRATABLE, then);
             }
         }
         if kind.contains(Kinds::IMPLIES_FIRST_MIGRATION) && may_change(Flags::OPTIONAL) {
             if !self[then].is(Flags::MIGRATABLE | Flags::RUNNABLE) {
-                self.remove_because(first, Flags::RUNNABLE, then);
+                self.clear_flag_because(first, Flags::RUNNABLE, then);
             }
             if !self[then].is(Flags::OPTIONAL) {
-                self.remove_because(first, Flags::OPTIONAL, then);
+                self.clear_flag_because(first, Flags::OPTIONAL, then);
             }
         }
         if kind.contains(Kinds::REPLACES_PSEUDO) && may_change(Flags::OPTIONAL) && !self[first].is(Flags::RUNNABLE) {
-            self.remove_because(then, Flags::MIGRATABLE, first);
+            self.clear_flag_because(then, Flags::MIGRATABLE, first);
             self[then].flags.remove(Flags::PSEUDO);
         }
         if kind.contains(Kinds::NEEDS_FIRST)
@@ -89,15 +91,15 @@ impl Plan {
             && self[then].is(Flags::RUNNABLE)
             && !flags.contains(Flags::RUNNABLE)
         {
-            self.remove_because(then, Flags::RUNNABLE, first);
-            self.remove_because(then, Flags::MIGRATABLE, first);
+            self.clear_flag_because(then, Flags::RUNNABLE, first);
+            self.clear_flag_because(then, Flags::MIGRATABLE, first);
         }
         if kind.contains(Kinds::IMPLIES_THEN)
             && may_change(Flags::OPTIONAL)
             && !flags.contains(Flags::OPTIONAL)
             && !self[first].is(Flags::MIGRATABLE)
         {
-            self.remove_because(then, Flags::OPTIONAL, first);
+            self.clear_flag_because(then, Flags::OPTIONAL, first);
         }
         if kind.contains(Kinds::RESTART) {
             self.apply_restart(first, then, filter);
@@ -105,7 +107,9 @@ impl Plan {
         old_flags != self[then].flags
     }
 
-    /// Applies an order without an inverse (`handle_asymmetric_ordering()`).
+    /// Applies an asymmetric ordering (`handle_asymmetric_ordering()`): if `first` is unrunnable, `then` becomes
+    /// required and unrunnable. Does nothing if the resource of `then` is already stopped or started as `then`
+    /// requires.
     pub(super) fn apply_asymmetric(&mut self, first: ActionId, then: ActionId) {
         let action = &self[then];
         let Some(rsc) = action.rsc else { return };
@@ -120,12 +124,13 @@ impl Plan {
             _ => false,
         };
         if !is_done && !self[first].is(ActionFlags::RUNNABLE) {
-            self.remove_because(then, ActionFlags::OPTIONAL, first);
-            self.remove_because(then, ActionFlags::RUNNABLE, first);
+            self.clear_flag_because(then, ActionFlags::OPTIONAL, first);
+            self.clear_flag_because(then, ActionFlags::RUNNABLE, first);
         }
     }
 
-    /// Applies the link between the stop and the start of a restart (`handle_restart_ordering()`).
+    /// Applies the ordering of a restart (`handle_restart_ordering()`). A required or unrunnable start can make the
+    /// stop `first` required. A required but unrunnable stop makes the start `then` unrunnable.
     pub(super) fn apply_restart(&mut self, first: ActionId, then: ActionId, filter: ActionFlags) {
         let is_managed = self[then].rsc.is_some_and(|rsc| self.status[rsc].is(RscFlags::MANAGED));
         let is_required = !self[then].is(ActionFlags::OPTIONAL);
@@ -136,13 +141,13 @@ impl Plan {
             return;
         }
         if self[first].is(ActionFlags::RUNNABLE) || is_required {
-            self.remove_because(first, ActionFlags::OPTIONAL, then);
+            self.clear_flag_because(first, ActionFlags::OPTIONAL, then);
         }
         if !self[then].is(ActionFlags::MIGRATABLE) {
-            self.remove_because(first, ActionFlags::MIGRATABLE, then);
+            self.clear_flag_because(first, ActionFlags::MIGRATABLE, then);
         }
         if !self[first].flags.intersects(ActionFlags::OPTIONAL | ActionFlags::RUNNABLE) {
-            self.remove_because(then, ActionFlags::RUNNABLE, first);
+            self.clear_flag_because(then, ActionFlags::RUNNABLE, first);
         }
     }
 
@@ -158,21 +163,22 @@ impl Plan {
     }
 
     /// Returns the resource inside a container of the bundle `outer`, if `node` is the node inside that container.
-    pub(super) fn content_of(&self, outer: RscId, container: RscId, node: Option<NodeId>) -> Option<RscId> {
+    pub(super) fn bundled_instance_of(&self, outer: RscId, container: RscId, node: Option<NodeId>) -> Option<RscId> {
         let mut replicas = self.status[outer].bundle()?.replicas.iter();
         replicas.find(|replica| replica.container == container && replica.node == node && node.is_some())?.child
     }
 
-    /// Returns the actions of two instances that stand behind the linked actions of their collectives.
-    pub(super) fn actions_of_parts(
+    /// Returns the actions of two interleaved instances that correspond to the ordered actions of their clones or
+    /// bundles. Each pair of arguments is a clone or bundle, and its instance.
+    pub(super) fn actions_of_instances(
         &self,
         effect: Effect,
         (first_outer, first): (RscId, RscId),
         (then_outer, then): (RscId, RscId),
     ) -> [Option<ActionId>; 2] {
-        let first_task = self.task_of_part(effect.first, first_outer);
+        let first_task = self.task_of_child(effect.first, first_outer);
         let then_task = &self[effect.then].task;
-        let content = |outer, part| self.content_of(outer, part, effect.node).unwrap_or(part);
+        let content = |outer, part| self.bundled_instance_of(outer, part, effect.node).unwrap_or(part);
         // a container stops after its content, and only content is promoted
         let stops = matches!(self[effect.first].task, Task::Stop | Task::Stopped);
         let first = if stops { content(first_outer, first) } else { first };
@@ -189,8 +195,9 @@ impl Plan {
         }
     }
 
-    /// Returns the action that the link's second action must wait for: its first one, or the end of that one's collective.
-    /// Returns `None` if the link does not count.
+    /// Returns the action that `then` must wait for: the link's `first`, or the pseudo-action that completes it for a
+    /// collective. Disables a `SAME_NODE` link between different nodes, and returns `None`. Applies
+    /// `THEN_CANCELS_FIRST`.
     pub(super) fn prepare_link(&mut self, id: LinkId) -> Option<ActionId> {
         let Link { first, then, kinds, .. } = self.get_link(id);
         if kinds.contains(Kinds::SAME_NODE)
@@ -220,7 +227,8 @@ impl Plan {
         (link, first_flags, then_flags)
     }
 
-    /// Applies an effect to an action without a resource.
+    /// Applies one ordering flag where the affected action has no resource, such as fencing. Returns which of the two
+    /// actions changed.
     pub(super) fn apply_without_resource(&mut self, effect: Effect) -> Changed {
         let Effect { first, then, flags, kind, .. } = effect;
         let is_required = !flags.contains(ActionFlags::OPTIONAL);
@@ -248,7 +256,8 @@ impl Plan {
         Changed::empty()
     }
 
-    /// Decides which optional actions are shown because of a link, and whether a blocked stop keeps others from running.
+    /// Applies `SHOWS_FIRST` and `SHOWS_THEN`, which put optional actions into the graph. Makes `then` unrunnable if it
+    /// depends on the stop of a blocked, unmanaged resource. Returns `THEN` in that case only.
     pub(super) fn finish_link(&mut self, id: LinkId, first_flags: ActionFlags, then_flags: ActionFlags) -> Changed {
         let Link { first, then, kinds, .. } = self.get_link(id);
         if self[first].is(ActionFlags::RUNNABLE)
@@ -273,8 +282,9 @@ impl Plan {
         Changed::empty()
     }
 
-    /// Returns an action's resource, and the dependents with the tasks that cannot run because the action cannot. Returns `None`
-    /// if the action can run, or if another instance can replace it.
+    /// Returns the resource of an unrunnable start or promotion, and its mandatory dependents with the task that each
+    /// cannot run. Returns `None` for other actions, without dependents, or if a child of the top-level resource can
+    /// still run the task.
     pub(super) fn blocked_dependents(&self, id: ActionId) -> Option<(RscId, Vec<(RscId, Task)>)> {
         let action = &self[id];
         if action.is(ActionFlags::RUNNABLE) || !matches!(action.task, Task::Start | Task::Promote) {

@@ -26,10 +26,11 @@ fn end_task(task: &Task) -> Option<Task> {
 }
 
 impl Plan {
-    /// Returns the flags of an action as far as they concern a node, and updates the action (`action_flags()`).
+    /// Returns an action's flags; for a collective, they are derived from its children's actions, on `node` if given
+    /// (`action_flags()`). May clear the optional and runnable flags of the collective's action.
     ///
-    /// Each part of a collective has links with its pseudo-actions, so that the same flags are needed many times. They are cached
-    /// until any action changes.
+    /// Each child has links with the collective's pseudo-actions, so that the same flags are needed many times. Without
+    /// `node`, they are cached until any action changes.
     pub(crate) fn combined_flags(&mut self, action: ActionId, node: Option<NodeId>) -> ActionFlags {
         let Some(rsc) = self[action].rsc.filter(|rsc| !self.status[*rsc].is_primitive()) else {
             return self[action].flags;
@@ -42,7 +43,7 @@ impl Plan {
             Kind::Primitive | Kind::Group(_) => self.group_flags(action, rsc, node),
             Kind::Clone(_) => {
                 let instances = self.status[rsc].children.clone();
-                self.flags_of_parts(action, rsc, &instances, node)
+                self.flags_of_instances(action, rsc, &instances, node)
             }
             Kind::Bundle(bundle) => {
                 use Task::{Fence, Monitor, Shutdown, Start, Started, Stop, Stopped};
@@ -52,7 +53,7 @@ impl Plan {
                     Some(content) => self.status[content].children.clone(),
                     None => self.instances(rsc),
                 };
-                self.flags_of_parts(action, rsc, &parts, node)
+                self.flags_of_instances(action, rsc, &parts, node)
             }
         };
         if node.is_none() {
@@ -79,8 +80,9 @@ impl Plan {
         self.combined_flags(action, node) | (flags & ActionFlags::RUNNABLE)
     }
 
-    /// Returns the task of the parts' actions that stand behind a collective's action (`clone_child_action()`).
-    pub(super) fn task_of_part(&self, action: ActionId, collective: RscId) -> Task {
+    /// Returns the task of a child's action that corresponds to a collective's action, such as `start` for `running`
+    /// (`clone_child_action()`).
+    pub(super) fn task_of_child(&self, action: ActionId, collective: RscId) -> Task {
         let task = match &self[action].key {
             Key::Notification(_, task) => task,
             _ => &self[action].task,
@@ -90,7 +92,9 @@ impl Plan {
         if is_primitive { task_of_pseudo_action(task) } else { task.clone() }
     }
 
-    /// Returns the flags of a group's pseudo-action (`pcmk__group_action_flags()`).
+    /// Returns the flags of a group's pseudo-action, derived from its members' actions (`pcmk__group_action_flags()`).
+    /// Makes the action required if a member's is. Makes a completion such as `running` unrunnable if a member's action
+    /// is.
     fn group_flags(&mut self, action: ActionId, group: RscId, node: Option<NodeId>) -> ActionFlags {
         let mut flags = ActionFlags::OPTIONAL | ActionFlags::RUNNABLE | ActionFlags::PSEUDO;
         let task = task_of_pseudo_action(&self[action].task);
@@ -115,14 +119,22 @@ impl Plan {
         flags
     }
 
-    /// Returns the flags of a pseudo-action of a clone or bundle (`summary_action_flags()`). It can run if one part's action can.
-    fn flags_of_parts(&mut self, action: ActionId, rsc: RscId, parts: &[RscId], node: Option<NodeId>) -> ActionFlags {
+    /// Returns the flags of a pseudo-action of a clone or bundle (`summary_action_flags()`). It is required if any
+    /// instance's action is, and runnable if any is. Clears the action's own flags to match, the runnable one only
+    /// without `node`.
+    fn flags_of_instances(
+        &mut self,
+        action: ActionId,
+        rsc: RscId,
+        parts: &[RscId],
+        node: Option<NodeId>,
+    ) -> ActionFlags {
         let mut flags = ActionFlags::OPTIONAL | ActionFlags::RUNNABLE | ActionFlags::PSEUDO;
         let mut parts = parts;
         if !self.status.spend(rsc, 5 * parts.len()) {
             parts = &[];
         }
-        let task = self.task_of_part(action, rsc);
+        let task = self.task_of_child(action, rsc);
         let mut is_any_runnable = false;
         for part in parts {
             let near = node.filter(|_| self.status[*part].children.is_empty());

@@ -1,4 +1,4 @@
-//! Links between actions: what one means for the other.
+//! Links, which are orderings between existing actions, and how they make actions required or unrunnable.
 
 mod apply;
 mod call;
@@ -59,11 +59,12 @@ bitflags! {
     }
 }
 
-/// A link.
+/// The index of a [`Link`] in the plan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct LinkId(u32);
 
-/// A link between two actions.
+/// An ordering between two existing actions (`pe_action_wrapper_t`). Each configured or implicit ordering becomes
+/// links.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Link {
     pub(crate) first: ActionId,
@@ -77,7 +78,9 @@ pub(crate) struct Link {
 }
 
 impl Plan {
-    /// Links two actions (`order_actions()`). Returns false if an older link shares one of its kinds, and then does nothing.
+    /// Orders two actions at once (`order_actions()`). Returns false and does nothing if `kinds` is empty, the actions
+    /// are the same, or an older link between them shares a flag. The same holds once planning exceeded its limit of
+    /// steps.
     pub(crate) fn link(&mut self, first: ActionId, then: ActionId, kinds: Kinds) -> bool {
         if kinds.is_empty() || first == then || !self.status.spend(self[then].rsc, 200) {
             return false;
@@ -94,6 +97,7 @@ impl Plan {
         true
     }
 
+    /// Returns a copy of a link. Use [`Plan::link_mut`] to change it.
     pub(crate) fn get_link(&self, link: LinkId) -> Link {
         self.links[link.0 as usize]
     }

@@ -13,7 +13,7 @@ struct Marks {
 }
 
 impl Marks {
-    /// Returns whether the action is visited for the first time.
+    /// Marks an action. Returns false if the current search has marked it before.
     fn visit(&mut self, action: ActionId) -> bool {
         let index = action.index();
         if self.marks.len() <= index {
@@ -29,20 +29,20 @@ impl Plan {
         let mut marks = Marks::default();
         for top in self.status.resource_order.clone() {
             for rsc in self.status.primitives(top) {
-                for probe in self.find_all(rsc, &Key::once(Task::Monitor), None) {
+                for probe in self.find_actions(rsc, &Key::once(Task::Monitor), None) {
                     for link in self[probe].after.clone().into_iter().rev() {
                         marks.current += 1;
                         let after = self.get_link(link).then;
-                        self.order_before_restarts(probe, after, &mut marks);
+                        self.order_probe_before_restarts(probe, after, &mut marks);
                     }
                 }
             }
         }
-        self.order_before_stops();
+        self.order_probes_like_stops();
     }
 
     /// Orders a probe before the stops of resources that restart if the probed one starts (`add_restart_orderings_for_probe()`).
-    fn order_before_restarts(&mut self, probe: ActionId, after: ActionId, marks: &mut Marks) {
+    fn order_probe_before_restarts(&mut self, probe: ActionId, after: ActionId, marks: &mut Marks) {
         let Some(probed) = self[probe].rsc.filter(|_| self[probe].task == Task::Monitor) else { return };
         let mut left = vec![after];
         while let Some(after) = left.pop() {
@@ -54,14 +54,14 @@ impl Plan {
             }
             let rsc = self[after].rsc;
             if let Some(rsc) = rsc.filter(|rsc| self.status[*rsc].is_primitive() && *rsc != probed) {
-                self.order_before_restart(probe, after, rsc);
+                self.order_probe_before_stop(probe, after, rsc);
             }
             let interleaved = rsc.filter(|rsc| self.is_interleaved_collective(*rsc));
-            let near = interleaved.and_then(|rsc| self.find_compatible(probed, rsc, Role::Unknown, false));
+            let near = interleaved.and_then(|rsc| self.find_compatible_instance(probed, rsc, Role::Unknown, false));
             let is_next = |link: &super::LinkId| {
                 let link = self.get_link(*link);
                 link.original.contains(Kinds::IMPLIES_THEN)
-                    || rsc.is_some_and(|rsc| self.is_start_of_member(link.then, rsc, probed))
+                    || rsc.is_some_and(|rsc| self.is_action_of_child(link.then, rsc, probed))
                         && (interleaved.is_none() || (near.is_some() && near == self[link.then].rsc))
             };
             let next: Vec<ActionId> =
@@ -75,21 +75,24 @@ impl Plan {
         self.is_clone_or_bundle(rsc) && self.status.meta(rsc, "interleave").is_some_and(is_true)
     }
 
-    /// Returns whether an action belongs to a member of a collective, unless the probed resource is a member of it, too.
-    fn is_start_of_member(&self, action: ActionId, collective: RscId, probed: RscId) -> bool {
+    /// Returns whether an action belongs to a primitive or group that is a direct child of `collective`. Returns false
+    /// if `probed` is a direct child of it, too.
+    fn is_action_of_child(&self, action: ActionId, collective: RscId, probed: RscId) -> bool {
         let part = self[action].rsc.filter(|part| !self.is_clone_or_bundle(*part));
         !self.status[collective].is_primitive()
             && self.status[probed].parent != Some(collective)
             && part.is_some_and(|part| self.status[part].parent == Some(collective))
     }
 
-    fn order_before_restart(&mut self, probe: ActionId, after: ActionId, rsc: RscId) {
+    /// Orders a probe before the stops of `rsc` if `after` is a start, or before its demotions if `after` is a
+    /// promotion. Skips pseudo-actions.
+    fn order_probe_before_stop(&mut self, probe: ActionId, after: ActionId, rsc: RscId) {
         let opposite = match self[after].task {
             Task::Start => Task::Stop,
             Task::Promote => Task::Demote,
             _ => return,
         };
-        for then in self.find_all(rsc, &Key::once(opposite), None) {
+        for then in self.find_actions(rsc, &Key::once(opposite), None) {
             if !self[then].is(ActionFlags::PSEUDO) {
                 self.link(probe, then, Kinds::OPTIONAL);
             }
@@ -97,7 +100,7 @@ impl Plan {
     }
 
     /// Orders probes before everything that comes after a stop of the same resource (`add_probe_orderings_for_stops()`).
-    fn order_before_stops(&mut self) {
+    fn order_probes_like_stops(&mut self) {
         let orders = std::mem::take(&mut self.orders);
         for order in &orders {
             let is_stop = |plan: &Plan, end: &End| match end {
@@ -117,13 +120,13 @@ impl Plan {
                 Kinds::ANTI_COLOCATION | Kinds::LOAD => order.kinds,
                 kinds => Kinds::OPTIONAL | (kinds & (Kinds::NOT_IF_MIGRATING | Kinds::SAME_NODE)),
             };
-            let probes = self.find_all(first, &Key::once(Task::Monitor), None);
+            let probes = self.find_actions(first, &Key::once(Task::Monitor), None);
             if probes.is_empty() {
                 continue;
             }
             let then_actions = match &order.then {
                 End::Action(action) => vec![*action],
-                End::Key(rsc, key) => self.find_all(*rsc, key, None).into_vec(),
+                End::Key(rsc, key) => self.find_actions(*rsc, key, None).into_vec(),
             };
             for probe in probes {
                 for then in &then_actions {

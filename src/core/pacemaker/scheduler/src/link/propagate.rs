@@ -37,8 +37,8 @@ impl Plan {
         self.run_for_actions(Call::BlockDependents, |plan, action| plan.blocked_dependents(action).is_some());
     }
 
-    /// Counts the work of an update. Returns false if the CIB needed too much.
-    fn can_update(&self, action: ActionId) -> bool {
+    /// Counts the steps that updating an action takes. Returns false if planning exceeded its limit of steps.
+    fn count_update_steps(&self, action: ActionId) -> bool {
         self.status.spend(self[action].rsc, 50 + 50 * self[action].before.len())
     }
 
@@ -55,16 +55,18 @@ impl Plan {
 }
 
 impl<'a> Propagation<'a> {
+    /// Borrows the plan. The borrow must end before the next `await` or the next borrow.
     fn plan(&self) -> RefMut<'_, &'a mut Plan> {
         self.plan.borrow_mut()
     }
 
-    /// Returns the resources and nodes of actions.
-    fn places(&self, actions: [ActionId; 2]) -> [(Option<RscId>, Option<NodeId>); 2] {
+    /// Returns the resource and the node of each of two actions.
+    fn resources_and_nodes(&self, actions: [ActionId; 2]) -> [(Option<RscId>, Option<NodeId>); 2] {
         let plan = self.plan();
         actions.map(|action| (plan[action].rsc, plan[action].node))
     }
 
+    /// Runs the function that a call names. Returns which actions changed, which only [`Call::Apply`] reports.
     async fn perform(&self, call: Call) -> Changed {
         match call {
             Call::Update(action) => self.update(action).await,
@@ -86,9 +88,10 @@ impl<'a> Propagation<'a> {
         }
     }
 
-    /// Updates an action from those before it. If something changed, updates the linked actions as well.
+    /// Updates an action's flags from the actions before it, and updates linked actions if anything changed. Always
+    /// returns `None`.
     async fn update(&self, then: ActionId) -> Option<Changed> {
-        if !self.plan().can_update(then) {
+        if !self.plan().count_update_steps(then) {
             return None;
         }
         let old_flags = self.plan()[then].flags;
@@ -131,11 +134,12 @@ impl<'a> Propagation<'a> {
         None
     }
 
-    /// Applies a link's kinds, one after the other (`update_action_for_ordering_flags()`).
+    /// Applies each ordering flag of a link to its two actions (`update_action_for_ordering_flags()`). Returns which of
+    /// them changed.
     async fn apply_link(&self, link: LinkId) -> Changed {
         let (own, first_flags, then_flags) = self.plan().flags_of_ends(link);
         let (first, then) = (own.first, own.then);
-        let [(first_rsc, first_node), (then_rsc, mut node)] = self.places([first, then]);
+        let [(first_rsc, first_node), (then_rsc, mut node)] = self.resources_and_nodes([first, then]);
         if own.kinds.contains(Kinds::IMPLIES_THEN_ON_NODE) {
             self.plan().link_mut(link).kinds.toggle(Kinds::IMPLIES_THEN_ON_NODE | Kinds::IMPLIES_THEN);
             node = first_node;
@@ -176,7 +180,9 @@ impl<'a> Propagation<'a> {
         self.plan().finish_link(link, first_flags, then_flags) | changed
     }
 
-    /// Applies an effect to actions of resources, and to their parts (`update_ordered_actions()`).
+    /// Applies an effect to two actions, and to the children's actions if `by` is a collective
+    /// (`update_ordered_actions()`). The kind of the resource `by` decides how. Returns which actions changed; `None`
+    /// means neither.
     async fn apply(&self, by: RscId, effect: Effect) -> Option<Changed> {
         let is_simple = self.plan().status[by].is_primitive();
         let is_group = self.plan().status[by].is_group();
@@ -222,7 +228,7 @@ impl<'a> Propagation<'a> {
     /// Applies an effect to each instance and the other collective's instance on its node (`multi_update_interleave_actions()`).
     async fn apply_interleaved(&self, effect: Effect) -> Option<Changed> {
         let Effect { first, then, node, kind, .. } = effect;
-        let [(first_rsc, _), (then_rsc, _)] = self.places([first, then]);
+        let [(first_rsc, _), (then_rsc, _)] = self.resources_and_nodes([first, then]);
         let (first_rsc, then_rsc) = (first_rsc?, then_rsc?);
         let is_current = {
             let plan = self.plan();
@@ -231,7 +237,7 @@ impl<'a> Propagation<'a> {
         let mut changed = Changed::empty();
         let instances = self.plan().instances(then_rsc);
         for then_part in instances {
-            let near = self.plan().find_compatible(then_part, first_rsc, Role::Unknown, is_current);
+            let near = self.plan().find_compatible_instance(then_part, first_rsc, Role::Unknown, is_current);
             let Some(first_part) = near else {
                 let is_needed = kind.intersects(Kinds::NEEDS_FIRST | Kinds::IMPLIES_THEN);
                 if !is_current && is_needed && self.plan().assign_nowhere(then_part) {
@@ -240,7 +246,7 @@ impl<'a> Propagation<'a> {
                 continue;
             };
             let [first_action, then_action] =
-                self.plan().actions_of_parts(effect, (first_rsc, first_part), (then_rsc, then_part));
+                self.plan().actions_of_instances(effect, (first_rsc, first_part), (then_rsc, then_part));
             let (Some(first_action), Some(then_action)) = (first_action, then_action) else { continue };
             if self.plan().link(first_action, then_action, kind) {
                 changed |= Changed::FIRST | Changed::THEN;
@@ -254,7 +260,7 @@ impl<'a> Propagation<'a> {
 
     /// Keeps the dependents of a resource from starting if an action that they need cannot run.
     async fn block_dependents_of(&self, action: ActionId) -> Option<Changed> {
-        if !self.plan().can_update(action) {
+        if !self.plan().count_update_steps(action) {
             return None;
         }
         let (rsc, blocked) = self.plan().blocked_dependents(action)?;

@@ -119,6 +119,8 @@ impl Injector<'_> {
         self.status.find_node(name).map_or_else(|| name.to_owned(), |node| self.status[node].id.clone())
     }
 
+    /// Makes nodes join, leave or fail. Unknown nodes that join are added to the configuration; nodes that leave lose
+    /// their history and transient attributes.
     fn change_nodes(&mut self, events: &Events) {
         for name in &events.up {
             self.steps.push(Step::Membership(NodeEvent::Up, name.clone()));
@@ -130,7 +132,7 @@ impl Injector<'_> {
         for name in &events.down {
             self.steps.push(Step::Membership(NodeEvent::Down, name.clone()));
             self.section.set_membership(name, &self.node_id(name), false);
-            self.section.forget(name);
+            self.section.erase_node_status(name);
         }
         for name in &events.failed {
             self.steps.push(Step::Membership(NodeEvent::Failure, name.clone()));
@@ -158,11 +160,13 @@ impl Injector<'_> {
         self.section.count_change();
     }
 
+    /// Sets a cluster option, and counts that as a change of the CIB.
     fn set_option(&mut self, name: &str, value: &str) {
         set_cluster_option(&mut self.section.cib, name, value);
         self.section.count_change();
     }
 
+    /// Sets an attribute of a ticket's state. Creates the `ticket_state` if it is missing.
     fn set_ticket(&mut self, ticket: &str, attribute: &str, value: &str) {
         let cib = &mut self.section.cib;
         let mut parent = cib.root();
@@ -179,7 +183,8 @@ impl Injector<'_> {
         self.section.count_change();
     }
 
-    /// Adds the result of an operation to the history (`inject_action()`).
+    /// Adds a result such as `web_monitor_10000@node1=7` to the history, and updates the fail count
+    /// (`inject_action()`). The error is a text for users.
     fn add_result(&mut self, text: &str) -> Result<(), String> {
         let specification = Specification::parse(text)
             .map_err(|fields| format!("Invalid operation spec: {text}.  Only found {fields} fields"))?;
@@ -191,10 +196,10 @@ impl Injector<'_> {
             provider: definition.provider.as_deref(),
             name: definition.agent.as_deref(),
         };
-        let state = self.section.node(specification.node, &self.node_id(specification.node));
+        let state = self.section.ensure_node_state(specification.node, &self.node_id(specification.node));
         let operation = (rsc, task, interval);
         record_failure(&mut self.section, &mut self.steps, state, operation, specification.code, self.now);
-        let history = self.section.history(specification.node, [rsc, rsc], agent)?;
+        let history = self.section.ensure_history(specification.node, [rsc, rsc], agent)?;
         let name = self.section.cib.id(history).unwrap_or(rsc).to_owned();
         let record = Record {
             rsc: &name,

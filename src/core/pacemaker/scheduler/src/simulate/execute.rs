@@ -47,7 +47,7 @@ impl Plan {
         let mut simulator = Simulator { status: &self.status, graph, section, steps: Vec::new(), failing, now };
         let mut transition = Transition::read(graph);
         while let Some(action) = transition.start_next() {
-            let outcome = simulator.run(&action);
+            let outcome = simulator.simulate_action(&action);
             transition.finish(&action, outcome);
             if outcome != Outcome::Done {
                 transition.abort(INFINITY);
@@ -59,7 +59,8 @@ impl Plan {
 }
 
 impl Simulator<'_> {
-    fn run(&mut self, action: &Action) -> Outcome {
+    /// Simulates an action and records it as a step. Only actions on resources can fail or be refused.
+    fn simulate_action(&mut self, action: &Action) -> Outcome {
         let (graph, element) = (self.graph, action.element);
         let text = |name| graph.attribute(element, name).unwrap_or_default().to_owned();
         match action.kind {
@@ -71,26 +72,28 @@ impl Simulator<'_> {
                 let rsc = graph.child(element, Some("primitive")).and_then(|rsc| graph.id(rsc)).map(str::to_owned);
                 self.steps.push(Step::Cluster { task: text("operation"), node: text("on_node"), rsc });
             }
-            ActionKind::Fencing => self.fence(element, text("on_node")),
-            ActionKind::Resource => return self.run_agent(action),
+            ActionKind::Fencing => self.simulate_fencing(element, text("on_node")),
+            ActionKind::Resource => return self.simulate_resource_action(action),
         }
         Outcome::Done
     }
 
-    fn fence(&mut self, element: Element, node: String) {
+    /// Marks a node as down, and removes its history and transient attributes. Unfencing is only recorded as a step.
+    fn simulate_fencing(&mut self, element: Element, node: String) {
         let parameters = parameters_of(self.graph, element);
         let action = parameters.get("CRM_meta_stonith_action").cloned().unwrap_or_default();
         if !action.eq_ignore_ascii_case("on") {
             let id = self.status.find_node(&node).map_or(node.as_str(), |node| &self.status[node].id);
             let state = self.section.set_membership(&node, id, false);
             self.section.cib.set_attribute(state, "crm-debug-origin", "simulate_fencing_action");
-            self.section.forget(&node);
+            self.section.erase_node_status(&node);
         }
         self.steps.push(Step::Fencing { node, action });
     }
 
-    /// Runs an operation of a resource (`simulate_resource_action()`).
-    fn run_agent(&mut self, action: &Action) -> Outcome {
+    /// Records an operation in the history with its expected result, or with the failure that the user injected
+    /// (`simulate_resource_action()`). Refuses an action whose resource or agent is incomplete or invalid.
+    fn simulate_resource_action(&mut self, action: &Action) -> Outcome {
         let (graph, element) = (self.graph, action.element);
         let text = |element: Element, name: &str| graph.attribute(element, name);
         let task = text(element, "operation").unwrap_or_default();
@@ -119,13 +122,13 @@ impl Simulator<'_> {
             return Outcome::Done;
         }
         let node_id = text(element, "on_node_uuid").filter(|_| text(element, "router_node").is_none());
-        let state = self.section.node(node, node_id.unwrap_or(node));
+        let state = self.section.ensure_node_state(node, node_id.unwrap_or(node));
         let agent = Agent {
             class: text(primitive, "class"),
             provider: text(primitive, "provider"),
             name: text(primitive, "type"),
         };
-        let history = match self.section.history(node, [rsc, id], agent) {
+        let history = match self.section.ensure_history(node, [rsc, id], agent) {
             Ok(history) => history,
             Err(reason) => {
                 self.steps.push(Step::Error(reason));
@@ -184,7 +187,8 @@ impl Simulator<'_> {
     }
 }
 
-/// Counts a failure of an operation on a node (`pcmk__inject_failcount()`). A probe may find that a resource is stopped.
+/// Increments the fail count and sets the time of the last failure (`pcmk__inject_failcount()`). Does nothing for exit
+/// code 0, or for 7 (not running) from a non-recurring operation.
 pub(super) fn record_failure(
     section: &mut StatusSection,
     steps: &mut Vec<Step>,

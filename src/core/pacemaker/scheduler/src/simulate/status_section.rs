@@ -39,7 +39,7 @@ fn child_or_new(cib: &mut Document, parent: Element, name: &str) -> Element {
 }
 
 impl StatusSection {
-    /// Starts to change a CIB.
+    /// Indexes the node states and resource histories of a CIB. Adds the section `status` if it is missing.
     pub(super) fn new(mut cib: Document) -> StatusSection {
         let root = cib.root();
         let section = child_or_new(&mut cib, root, "status");
@@ -54,7 +54,7 @@ impl StatusSection {
         StatusSection { cib, section, nodes, changes: 0 }
     }
 
-    /// Returns the changed CIB.
+    /// Returns the changed CIB, with `num_updates` increased by the number of changes.
     pub(super) fn finish(mut self) -> Document {
         if self.changes > 0 {
             let root = self.cib.root();
@@ -64,12 +64,13 @@ impl StatusSection {
         self.cib
     }
 
+    /// Counts a change that the caller made to the CIB, so that [`StatusSection::finish`] increases `num_updates`.
     pub(super) fn count_change(&mut self) {
         self.changes += 1;
     }
 
     /// Returns the state of a node. Adds it if it is missing (`pcmk__inject_node()`).
-    pub(super) fn node(&mut self, name: &str, id: &str) -> Element {
+    pub(super) fn ensure_node_state(&mut self, name: &str, id: &str) -> Element {
         if let Some(known) = self.nodes.get(name) {
             return known.element;
         }
@@ -83,7 +84,7 @@ impl StatusSection {
 
     /// Makes a node join or leave the cluster (`pcmk__inject_node_state_change()`).
     pub(super) fn set_membership(&mut self, name: &str, id: &str, is_member: bool) -> Element {
-        let element = self.node(name, id);
+        let element = self.ensure_node_state(name, id);
         let (controller, join) = if is_member { ("online", "member") } else { ("offline", "down") };
         for (name, value) in [
             ("in_ccm", if is_member { "true" } else { "false" }),
@@ -99,7 +100,7 @@ impl StatusSection {
     }
 
     /// Removes the history and the transient attributes of a node, as the controller does if a node leaves.
-    pub(super) fn forget(&mut self, name: &str) {
+    pub(super) fn erase_node_status(&mut self, name: &str) {
         let Some(state) = self.nodes.get_mut(name) else { return };
         state.histories.clear();
         for part in ["lrm", "transient_attributes"] {
@@ -112,7 +113,7 @@ impl StatusSection {
 
     /// Returns the history of a resource on a node, which has one of two names. Adds it under the second one if it is missing
     /// (`pcmk__inject_resource_history()`). The error is a text for users.
-    pub(super) fn history(&mut self, node: &str, names: [&str; 2], agent: Agent<'_>) -> Result<Element, String> {
+    pub(super) fn ensure_history(&mut self, node: &str, names: [&str; 2], agent: Agent<'_>) -> Result<Element, String> {
         let [name, new_name] = names;
         let Some(state) = self.nodes.get_mut(node) else { return Err(format!("Node {node} has no state")) };
         if let Some(known) = names.iter().find_map(|name| state.histories.get(*name)) {

@@ -97,6 +97,7 @@ pub enum TicketEvent {
 }
 
 impl NodeEvent {
+    /// Returns the `action` attribute of `modify_node` in XML output.
     fn name(self) -> &'static str {
         match self {
             NodeEvent::Up => "Online",
@@ -107,6 +108,7 @@ impl NodeEvent {
 }
 
 impl TicketEvent {
+    /// Returns the `action` attribute of `modify_ticket` in XML output. Text output uses it as a verb.
     fn name(self) -> &'static str {
         match self {
             TicketEvent::Grant => "Granting",

@@ -28,28 +28,30 @@ pub(super) struct Candidate {
 }
 
 impl Plan {
-    /// Returns what can be changed so that a resource gets to a node.
+    /// Returns the changes that could move a resource to a node: of roles, failures, stickiness, constraints and
+    /// capacity. Covers colocated resources as well.
     pub(super) fn candidates(&mut self, rsc: RscId, node: NodeId) -> Vec<Candidate> {
         let mut candidates = Vec::new();
-        let related = self.related(rsc);
+        let related = self.related_resources(rsc);
         for top in &related {
             let parts = self.status.tree(*top);
             // a constraint for a member counts for the whole group
             let constrained = if *top == self.status.top(rsc) { rsc } else { *top };
-            self.add_states(&parts, node, &mut candidates);
+            self.add_state_candidates(&parts, node, &mut candidates);
             let id = self.status[constrained].id.clone();
             candidates.push(Candidate { limit: INFINITY, ..Candidate::new(ChangeKind::AddLocation, id, None) });
-            self.add_locations(&parts, node, &mut candidates);
+            self.add_location_candidates(&parts, node, &mut candidates);
         }
-        self.add_colocations(&related, &mut candidates);
+        self.add_colocation_candidates(&related, &mut candidates);
         if self.status.options.placement != PlacementStrategy::Default {
-            self.add_capacities(rsc, node, &mut candidates);
+            self.add_capacity_candidates(rsc, node, &mut candidates);
         }
         candidates
     }
 
-    /// Returns the outermost resource around another one, and those that are colocated with it, the nearest first.
-    fn related(&self, rsc: RscId) -> Vec<RscId> {
+    /// Returns the top-level resource of `rsc`, and those that configured colocations connect with it, the nearest
+    /// first. Returns at most [`RELATED_MAX`].
+    fn related_resources(&self, rsc: RscId) -> Vec<RscId> {
         let mut related = vec![self.status.top(rsc)];
         let mut next = 0;
         while next < related.len() && related.len() < RELATED_MAX {
@@ -70,8 +72,9 @@ impl Plan {
         related
     }
 
-    /// Adds what keeps resources from running on the node, or from leaving another one.
-    fn add_states(&mut self, parts: &[RscId], node: NodeId, candidates: &mut Vec<Candidate>) {
+    /// Adds candidates for each of `parts`: a stopped `target-role`, failures on the node, and stickiness on other
+    /// nodes.
+    fn add_state_candidates(&mut self, parts: &[RscId], node: NodeId, candidates: &mut Vec<Candidate>) {
         let candidate =
             |kind, id: &str, old, limit| Candidate { old, limit, ..Candidate::new(kind, id.to_owned(), None) };
         for part in parts.iter().copied() {
@@ -97,7 +100,7 @@ impl Plan {
     }
 
     /// Adds location constraints that keep resources from the node or prefer others.
-    fn add_locations(&self, parts: &[RscId], node: NodeId, candidates: &mut Vec<Candidate>) {
+    fn add_location_candidates(&self, parts: &[RscId], node: NodeId, candidates: &mut Vec<Candidate>) {
         for location in parts.iter().flat_map(|part| self.locations.of(*part)) {
             let score_here = location.nodes.iter().find(|(own, _)| *own == node).map(|(_, score)| *score);
             let best = location.nodes.iter().map(|(_, score)| *score).max();
@@ -109,24 +112,24 @@ impl Plan {
                 _ => continue,
             };
             if old != limit {
-                self.add_constraint(&location.id, old, limit, candidates);
+                self.add_constraint_candidate(&location.id, old, limit, candidates);
             }
         }
     }
 
-    /// Adds colocations between resources.
-    fn add_colocations(&self, related: &[RscId], candidates: &mut Vec<Candidate>) {
+    /// Adds a candidate for each configured colocation whose two resources are both in `related`.
+    fn add_colocation_candidates(&self, related: &[RscId], candidates: &mut Vec<Candidate>) {
         for colocation in &self.colocations {
             let is_related = |end| related.contains(&self.status.top(end));
             let id = colocation.source.and_then(|element| self.status.input.cib.id(element));
             if let Some(id) = id.filter(|_| is_related(colocation.dependent) && is_related(colocation.primary)) {
-                self.add_constraint(id, colocation.score, 0, candidates);
+                self.add_constraint_candidate(id, colocation.score, 0, candidates);
             }
         }
     }
 
-    /// Adds a constraint or a rule, unless its score comes from elsewhere.
-    fn add_constraint(&self, id: &str, old: i32, limit: i32, candidates: &mut Vec<Candidate>) {
+    /// Adds the constraint or rule with this id as a candidate, unless it is one already or has no `score` attribute.
+    fn add_constraint_candidate(&self, id: &str, old: i32, limit: i32, candidates: &mut Vec<Candidate>) {
         let input = &self.status.input;
         let Some(section) = input.section("constraints") else { return };
         let element = input.cib.walk(section).nodes().find(|element| input.cib.id(*element) == Some(id));
@@ -138,8 +141,9 @@ impl Plan {
         }
     }
 
-    /// Adds the kinds of capacity that the resource needs.
-    fn add_capacities(&self, rsc: RscId, node: NodeId, candidates: &mut Vec<Candidate>) {
+    /// Adds a candidate for each utilization attribute that the top-level resource of `rsc` uses. Its limit is enough
+    /// capacity for all resources.
+    fn add_capacity_candidates(&self, rsc: RscId, node: NodeId, candidates: &mut Vec<Candidate>) {
         let capacity = self.status.input.section("nodes").and_then(|nodes| {
             let cib = &self.status.input.cib;
             cib.elements(nodes).find(|element| cib.id(*element) == Some(&self.status[node].id))
@@ -163,12 +167,13 @@ impl Candidate {
         Candidate { kind, id, element, is_removable: false, old: 0, limit: 0 }
     }
 
-    /// Returns whether smaller changes of the value are better.
-    pub(super) fn is_score(&self) -> bool {
+    /// Returns whether the candidate changes a number, such as a score or a capacity. Clean-ups and `target-role` have
+    /// none.
+    pub(super) fn has_number(&self) -> bool {
         !matches!(self.kind, ChangeKind::CleanUp | ChangeKind::Enable)
     }
 
-    /// Returns by how much a value changes scores.
+    /// Returns the distance between `value` and the current value. Changes of capacity cost 0.
     pub(super) fn cost(&self, value: i32) -> u32 {
         if self.kind == ChangeKind::SetCapacity { 0 } else { value.abs_diff(self.old) }
     }
@@ -176,12 +181,12 @@ impl Candidate {
     /// Describes the change to a value.
     pub(super) fn proposal(&self, value: i32) -> ProposedChange {
         let kind = if self.is_removed(value) { ChangeKind::RemoveConstraint } else { self.kind };
-        let old = (self.is_score() && kind != ChangeKind::AddLocation).then_some(self.old);
-        let new = (self.is_score() && kind != ChangeKind::RemoveConstraint).then_some(value);
+        let old = (self.has_number() && kind != ChangeKind::AddLocation).then_some(self.old);
+        let new = (self.has_number() && kind != ChangeKind::RemoveConstraint).then_some(value);
         ProposedChange { kind, id: self.id.clone(), old, new }
     }
 
-    /// Returns whether a constraint has no effect with a value.
+    /// Returns whether this value removes the constraint, which a score of 0 does except for rules.
     fn is_removed(&self, value: i32) -> bool {
         self.is_removable && value == 0
     }
@@ -193,7 +198,7 @@ impl Candidate {
             (ChangeKind::SetScore, Some(element)) if self.is_removed(value) => cib.remove(element),
             (ChangeKind::SetScore, Some(element)) => cib.set_attribute(element, "score", &score),
             (ChangeKind::AddLocation, _) => {
-                let Some(section) = configuration(cib, "constraints") else { return };
+                let Some(section) = configuration_section(cib, "constraints") else { return };
                 let constraint = cib.append_element(section, "rsc_location");
                 let id = format!("location-{}-{node}-proposed", self.id);
                 for (name, value) in [("id", id.as_str()), ("rsc", &self.id), ("node", node), ("score", &score)] {
@@ -203,7 +208,7 @@ impl Candidate {
             (ChangeKind::SetStickiness, _) => set_meta(cib, &self.id, "resource-stickiness", &score),
             (ChangeKind::Enable, _) => set_meta(cib, &self.id, "target-role", "Started"),
             (ChangeKind::SetCapacity, Some(element)) => {
-                set_pair(cib, element, "utilization", &self.id, &value.to_string());
+                set_nvpair(cib, element, "utilization", &self.id, &value.to_string());
             }
             (ChangeKind::CleanUp, _) => clean_up(cib, &self.id, node),
             _ => {}
@@ -211,21 +216,22 @@ impl Candidate {
     }
 }
 
-fn configuration(cib: &Document, section: &str) -> Option<Element> {
+/// Returns the child of the CIB's `configuration` with this name, if there is one.
+fn configuration_section(cib: &Document, section: &str) -> Option<Element> {
     cib.child(cib.child(cib.root(), Some("configuration"))?, Some(section))
 }
 
 /// Sets a meta-attribute of a resource.
 fn set_meta(cib: &mut Document, rsc: &str, name: &str, value: &str) {
-    let Some(section) = configuration(cib, "resources") else { return };
+    let Some(section) = configuration_section(cib, "resources") else { return };
     let element = cib.walk(section).nodes().find(|element| cib.id(*element) == Some(rsc));
     if let Some(element) = element {
-        set_pair(cib, element, "meta_attributes", name, value);
+        set_nvpair(cib, element, "meta_attributes", name, value);
     }
 }
 
-/// Sets a value in the sets of an element, or in a new one.
-fn set_pair(cib: &mut Document, element: Element, kind: &str, name: &str, value: &str) {
+/// Sets every `nvpair` with this name in an element's sets of type `kind`. Adds a new set if there is no such pair.
+fn set_nvpair(cib: &mut Document, element: Element, kind: &str, name: &str, value: &str) {
     let sets: Vec<Element> = cib.elements(element).filter(|set| cib.name(*set) == Some(kind)).collect();
     let pairs = sets.iter().flat_map(|set| cib.elements(*set));
     let known: Vec<Element> = pairs.filter(|pair| cib.attribute(*pair, "name") == Some(name)).collect();

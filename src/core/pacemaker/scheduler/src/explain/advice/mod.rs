@@ -139,13 +139,13 @@ impl Plan {
             Some(values) => Ok(search.advice(&values)),
             None => {
                 let (rsc_id, node) = (search.id, search.node);
-                Err(Obstacle::Nothing { rsc: rsc_id, node, cause: self.ban_on(rsc, target) })
+                Err(Obstacle::Nothing { rsc: rsc_id, node, cause: self.describe_ban(rsc, target) })
             }
         }
     }
 
     /// Returns what rules a node out for a resource, in brackets. Returns an empty text if that is not known.
-    fn ban_on(&self, rsc: RscId, node: NodeId) -> String {
+    fn describe_ban(&self, rsc: RscId, node: NodeId) -> String {
         let parts = self.explained_scores(rsc).into_iter().filter(|explained| explained.node == node);
         let mut bans = parts.flat_map(|explained| explained.contributions).filter(|part| part.score <= -INFINITY);
         bans.find_map(|ban| ban.cause).map_or_else(String::new, |cause| format!(" ({cause})"))
@@ -208,7 +208,7 @@ impl Search<'_> {
             let values = self.limits_of(&combination);
             let Some(limit) = best.as_ref().map_or(Some(u32::MAX), |(cost, _)| cost.checked_sub(1)) else { break };
             if self.is_sufficient(&values)
-                && let Some(values) = self.weaken(values, limit)
+                && let Some(values) = self.minimize_changes(values, limit)
             {
                 best = Some((self.cost(&values), values));
             }
@@ -216,7 +216,8 @@ impl Search<'_> {
         best.map(|(_, values)| values)
     }
 
-    /// Changes everything, and then drops what is not necessary.
+    /// Applies all candidates, drops each one that is not necessary, and minimizes the rest. Returns `None` if all
+    /// together do not suffice.
     fn reduce_all(&mut self) -> Option<Values> {
         let all: Vec<usize> = (0..self.candidates.len()).collect();
         let mut values = self.limits_of(&all);
@@ -229,7 +230,7 @@ impl Search<'_> {
                 values = fewer;
             }
         }
-        self.weaken(values, u32::MAX)
+        self.minimize_changes(values, u32::MAX)
     }
 
     /// Returns the values with which these candidates help most.
@@ -243,10 +244,10 @@ impl Search<'_> {
     }
 
     /// Brings each value as near to the old one as possible. Returns `None` if the scores still change by more than `limit`.
-    fn weaken(&mut self, mut values: Values, limit: u32) -> Option<Values> {
+    fn minimize_changes(&mut self, mut values: Values, limit: u32) -> Option<Values> {
         for place in 0..values.len() {
             let (index, strongest) = values[place];
-            let (old, is_score) = (self.candidates[index].old, self.candidates[index].is_score());
+            let (old, is_score) = (self.candidates[index].old, self.candidates[index].has_number());
             let at = |distance: u32| {
                 if strongest < old { old - distance.cast_signed() } else { old + distance.cast_signed() }
             };
@@ -284,6 +285,7 @@ impl Search<'_> {
         is_placed(&schedule(status, settings), &self.id, &self.node)
     }
 
+    /// Returns the changes for these values, with the CIB that results from them.
     fn advice(&self, values: &Values) -> Advice {
         let changes = values.iter().map(|(index, value)| self.candidates[*index].proposal(*value)).collect();
         Advice { node: self.node.clone(), changes, cib: self.changed_cib(values) }
