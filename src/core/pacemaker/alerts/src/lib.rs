@@ -80,7 +80,7 @@ pub enum Event<'a> {
 }
 
 impl Event<'_> {
-    /// Returns the kind of event.
+    /// Returns the kind of event as the variable `CRM_alert_kind` names it.
     #[must_use]
     pub fn kind(self) -> &'static str {
         match self {
@@ -162,7 +162,7 @@ struct Selection {
 }
 
 impl Alert {
-    /// Returns whether the agent is notified of an event.
+    /// Returns whether the agent is notified of an event. It is never notified of a probe with the expected result.
     #[must_use]
     pub fn is_for(&self, event: Event<'_>) -> bool {
         let Selection { attributes, nodes, fencing, resources } = &self.selection;
@@ -172,14 +172,15 @@ impl Alert {
                 .is_some_and(|names| names.is_empty() || names.iter().any(|selected| selected == name)),
             Event::Node { .. } => *nodes,
             Event::Fencing { .. } => *fencing,
-            // a probe with the expected result is no news
+            // a probe with the expected result is not reported
             Event::Resource { task, interval, expected_code, code, .. } => {
                 *resources && !(interval == 0 && task == "monitor" && code == expected_code)
             }
         }
     }
 
-    /// Returns the agent's variables. `format_time` formats the event's time as strftime(3) does.
+    /// Returns the agent's environment: the event's fields as `CRM_notify_*` and `CRM_alert_*`, then the configured
+    /// instance attributes. `format_time` formats the event's time as strftime(3) does.
     #[must_use]
     pub fn variables(
         &self,
@@ -192,7 +193,7 @@ impl Alert {
             ("kind", event.kind().to_owned()),
             ("version", PACEMAKER_VERSION.to_owned()),
             ("recipient", self.recipient.clone()),
-            ("timestamp", format_time(&with_fraction(&self.time_format, at.micros))),
+            ("timestamp", format_time(&expand_fraction(&self.time_format, at.micros))),
             ("timestamp_epoch", at.seconds.to_string()),
             ("timestamp_usec", format!("{:06}", at.micros)),
         ]);
@@ -201,8 +202,9 @@ impl Alert {
         fields.chain(self.variables.clone()).collect()
     }
 
-    /// Reads the settings of an alert or recipient. Those of the recipient override those of its alert.
-    fn read(&mut self, document: &Document, node: NodeId, now: &DateTime) {
+    /// Reads the instance attributes, meta-attributes and `select` of an alert or recipient. They override earlier
+    /// settings, so the alert must be read before its recipient.
+    fn read_settings(&mut self, document: &Document, node: NodeId, now: &DateTime) {
         let child = |name: &str| document.child(node, Some(name));
         let pairs = child("instance_attributes").into_iter().flat_map(|set| document.elements(set));
         for pair in pairs.filter(|pair| document.name(*pair) == Some("nvpair")) {
@@ -235,7 +237,8 @@ impl Alert {
     }
 }
 
-/// Reads the element with all alerts. `now` is for rules.
+/// Returns one [`Alert`] for each recipient in `<alerts>`, and one for each alert without recipients. Skips alerts
+/// without `id` or `path`. Rules are evaluated for `now`.
 #[must_use]
 pub fn alerts_in(document: &Document, alerts: NodeId, now: &DateTime) -> Vec<Alert> {
     let mut found = Vec::new();
@@ -250,12 +253,12 @@ pub fn alerts_in(document: &Document, alerts: NodeId, now: &DateTime) -> Vec<Ale
             variables: BTreeMap::new(),
             selection: Selection { attributes: None, nodes: true, fencing: true, resources: true },
         };
-        alert.read(document, node, now);
+        alert.read_settings(document, node, now);
         let before = found.len();
         for recipient in document.elements(node).filter(|node| document.name(*node) == Some("recipient")) {
             let value = document.attribute(recipient, "value").unwrap_or_default().to_owned();
             let mut alert = Alert { recipient: value, ..alert.clone() };
-            alert.read(document, recipient, now);
+            alert.read_settings(document, recipient, now);
             found.push(alert);
         }
         if found.len() == before {
@@ -271,8 +274,9 @@ pub fn is_relevant(notification: &Document) -> bool {
     concerns(notification, PATH)
 }
 
-/// Replaces `%3N` by three digits of the fraction of a second, which strftime(3) does not know (`pcmk__time_format_hr()`).
-fn with_fraction(format: &str, micros: u32) -> String {
+/// Replaces `%1N` to `%6N` in a time format by that many digits of the fraction of a second (`pcmk__time_format_hr()`).
+/// Leaves other specifiers to strftime(3).
+fn expand_fraction(format: &str, micros: u32) -> String {
     let mut result = String::new();
     let mut rest = format;
     while let Some((text, specifier)) = rest.split_once('%') {
@@ -367,7 +371,7 @@ mod tests {
         for (format, expected) in
             [("%3N", "012"), ("%N", ""), ("%%3N%9Nx", "%%3N012345x"), ("%", "%"), ("%5d %H", "%5d %H")]
         {
-            assert_eq!(with_fraction(format, 12_345), expected, "{format}");
+            assert_eq!(expand_fraction(format, 12_345), expected, "{format}");
         }
     }
 }

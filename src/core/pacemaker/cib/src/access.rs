@@ -61,7 +61,7 @@ impl Access {
         !matches!(user, "" | "root" | core_messages::DAEMON_USER)
     }
 
-    /// Reads a user's rules and those of its groups.
+    /// Reads a user's rules and those of its groups. The user has no rules unless the CIB has exactly one `<acls>`.
     #[must_use]
     pub fn of(cib: &Document, user: &str, is_in_group: &dyn Fn(&str) -> bool) -> Access {
         let mut access = Access { user: user.to_owned(), rules: Vec::new(), decisions: RefCell::default() };
@@ -104,7 +104,7 @@ impl Access {
                 Some("deny") => Marks::DENY,
                 _ => continue,
             };
-            if let Some(text) = selection(cib, child) {
+            if let Some(text) = permission_xpath(cib, child) {
                 self.rules.push((marks, XPath::parse(&text).ok()));
             }
         }
@@ -115,6 +115,7 @@ impl Access {
         self.decisions.take()
     }
 
+    /// Records a decision for [`Access::take_decisions`], unless there are already [`DECISIONS_MAX`].
     fn trace(&self, function: &'static str, text: impl FnOnce() -> String) {
         let mut decisions = self.decisions.borrow_mut();
         if decisions.len() < DECISIONS_MAX {
@@ -127,7 +128,12 @@ impl Access {
     ///
     /// # Errors
     /// [`CibError::Denied`]
-    pub(crate) fn allows_new(&self, cib: &Document, parent: NodeId, (data, top): Data<'_>) -> Result<(), CibError> {
+    pub(crate) fn check_new_element(
+        &self,
+        cib: &Document,
+        parent: NodeId,
+        (data, top): Data<'_>,
+    ) -> Result<(), CibError> {
         let Some(first) = data.walk(top).nodes().find(|node| data.attributes(*node).next().is_some()) else {
             return Ok(());
         };
@@ -143,8 +149,9 @@ impl Access {
         Err(CibError::Denied)
     }
 
-    /// Checks the changes of a user without rules, who may only add elements without attributes.
-    fn allows_without_rules(&self, cib: &Document, touched: &[Touched]) -> Result<(), CibError> {
+    /// Checks the changes of a user without rules. Returns [`CibError::Denied`] unless they only add elements without
+    /// attributes outside `<acls>`.
+    fn check_changes_without_rules(&self, cib: &Document, touched: &[Touched]) -> Result<(), CibError> {
         let created = |touched: &Touched| if let Touched::Created(node) = touched { Some(*node) } else { None };
         let new: HashSet<NodeId> = touched.iter().filter_map(created).collect();
         // The reference refuses the attributes of a new element. Its path therefore has no ids.
@@ -179,10 +186,12 @@ impl Access {
         if allowed { Ok(()) } else { Err(CibError::Denied) }
     }
 
+    /// Traces that access to a path is denied because the user has no rules.
     fn trace_missing_rules(&self, path: impl FnOnce() -> String) {
         self.trace(CHECK, || format!("User '{}' without ACLs denied read/write access to {}", self.user, path()));
     }
 
+    /// Traces that an element may be created without a rule (see [`is_scaffolding`]).
     fn trace_scaffolding(&self, name: &str, id: Option<&str>) {
         let id = id.unwrap_or("<unset>");
         self.trace(CREATION, || format!("Creation of <{name}> scaffolding with id=\"{id}\" is implicitly allowed"));
@@ -193,11 +202,13 @@ impl Access {
     /// # Errors
     /// [`CibError::Denied`] if the evaluation of a rule costs too much.
     pub(crate) fn evaluate<'a>(&'a self, cib: &Document) -> Result<Allowed<'a>, CibError> {
-        let marks = self.marks(cib)?;
+        let marks = self.mark_elements(cib)?;
         Ok(Allowed { access: self, marks, known: cib.walk(cib.root()).nodes().collect() })
     }
 
-    fn marks(&self, cib: &Document) -> Result<HashMap<NodeId, Marks>, CibError> {
+    /// Returns the elements that the rules select, each with the kinds of its rules. Skips invalid XPaths. Returns
+    /// [`CibError::Denied`] if an XPath costs too much.
+    fn mark_elements(&self, cib: &Document) -> Result<HashMap<NodeId, Marks>, CibError> {
         let mut marks: HashMap<NodeId, Marks> = HashMap::new();
         for (mode, xpath) in &self.rules {
             let Some(xpath) = xpath else { continue };
@@ -211,8 +222,9 @@ impl Access {
     }
 }
 
-/// Returns the XPath of a permission.
-fn selection(cib: &Document, permission: NodeId) -> Option<String> {
+/// Returns the XPath of a permission, or builds one from its object type, reference and attribute. Returns `None` if it
+/// has no XPath, object type or reference.
+fn permission_xpath(cib: &Document, permission: NodeId) -> Option<String> {
     let attribute = |names: [&str; 2]| names.into_iter().find_map(|name| cib.attribute(permission, name));
     if let Some(xpath) = cib.attribute(permission, "xpath") {
         return Some(xpath.to_owned());
@@ -271,12 +283,13 @@ impl Allowed<'_> {
         Some(copy)
     }
 
-    /// Checks whether the user may make the changes that the CIB's document tracks.
-    pub(crate) fn allows_changes(mut self, cib: &Document) -> Result<(), CibError> {
-        let later = self.access.marks(cib)?;
+    /// Checks the changes that the CIB's document tracks. Returns [`CibError::Denied`] if the user may not make all of
+    /// them.
+    pub(crate) fn check_changes(mut self, cib: &Document) -> Result<(), CibError> {
+        let later = self.access.mark_elements(cib)?;
         let touched = cib.touched();
         if self.access.rules.is_empty() {
-            return self.access.allows_without_rules(cib, &touched);
+            return self.access.check_changes_without_rules(cib, &touched);
         }
         for (node, marks) in &later {
             if !self.known.contains(node) {
@@ -326,6 +339,7 @@ impl Allowed<'_> {
         if allowed { Ok(()) } else { Err(CibError::Denied) }
     }
 
+    /// Returns whether a new element is scaffolding or writable for the user. Traces the decision.
     fn can_create(&self, cib: &Document, node: NodeId) -> bool {
         let name = cib.name(node).unwrap_or("comment");
         if is_scaffolding(cib, node) {
@@ -354,7 +368,7 @@ impl Allowed<'_> {
         });
     }
 
-    /// Returns whether an element's own marks allow writing, if they decide it.
+    /// Returns whether an element's own marks allow writing; `None` if it has neither a `write` nor a `deny` mark.
     fn own_decision(&self, node: NodeId) -> Option<bool> {
         match self.marks.get(&node) {
             Some(marks) if marks.contains(Marks::DENY) => Some(false),
@@ -363,11 +377,12 @@ impl Allowed<'_> {
         }
     }
 
-    /// Returns the decision of the nearest marked element from `from` upwards.
+    /// Returns whether the nearest `write` or `deny` mark from `from` upwards allows writing; `None` if there is none.
     fn nearest_decision(&self, cib: &Document, from: NodeId) -> Option<bool> {
         successors(Some(from), |node| cib.parent(*node)).find_map(|node| self.own_decision(node))
     }
 
+    /// Returns whether the user may change an element. Without a mark on it or an ancestor, the user may not.
     fn can_write(&self, cib: &Document, from: NodeId) -> bool {
         self.nearest_decision(cib, from).unwrap_or(false)
     }

@@ -94,7 +94,8 @@ pub trait Schemas {
     /// Returns whether a CIB matches the schema that it names. A CIB that names none is valid.
     fn is_valid(&self, cib: &Document) -> bool;
 
-    /// Returns the same for a CIB that matched this schema before the changes that its document tracks.
+    /// Returns whether a CIB still matches its schema. It must have matched before the changes that its document
+    /// tracks.
     fn is_still_valid(&self, cib: &Document) -> bool {
         self.is_valid(cib)
     }
@@ -107,7 +108,7 @@ pub trait Schemas {
         FEATURE_SET
     }
 
-    /// Upgrades a CIB to the newest schema, at most `newest`. Returns `None` if it is there.
+    /// Upgrades a CIB to the newest schema, at most `newest`. Returns `None` if there is nothing to upgrade.
     ///
     /// # Errors
     /// [`CibError::Schema`] or [`CibError::Transform`].
@@ -160,6 +161,8 @@ impl Cib {
         done
     }
 
+    /// Runs `perform`, checks its changes against the user's access rules, and completes them with [`Cib::finish`].
+    /// Reverts the CIB if any step fails.
     fn perform_and_finish(
         &mut self,
         request: &Request<'_>,
@@ -172,14 +175,14 @@ impl Cib {
         self.document.track();
         let done = perform(self).and_then(|()| {
             if let Some(allowed) = allowed {
-                allowed.allows_changes(&self.document)?;
+                allowed.check_changes(&self.document)?;
             }
             self.finish(request, versioning, schemas, &before)
         });
         match done {
             Ok(change) => {
                 self.document.accept();
-                self.name_schema(request);
+                self.set_default_schema(request);
                 Ok(change)
             }
             Err(failure) => {
@@ -189,6 +192,8 @@ impl Cib {
         }
     }
 
+    /// Applies the request's operation to the document. Does not revert after a failure. Operations that do not change
+    /// a CIB fail with [`CibError::Invalid`].
     fn perform(&mut self, request: &Request<'_>, schemas: &dyn Schemas) -> Result<(), Failure> {
         let by_xpath = request.options.contains(CallOptions::XPATH);
         match request.operation {
@@ -203,7 +208,7 @@ impl Cib {
             }
             // Creation does not support XPaths. It uses one as the name of a section, which does not exist.
             Operation::Modify | Operation::Replace | Operation::Delete if by_xpath => {
-                self.at_xpath(request)?;
+                self.perform_at_xpath(request)?;
             }
             Operation::Modify => self.modify(request)?,
             Operation::Create => self.create(request)?,
@@ -214,7 +219,9 @@ impl Cib {
         Ok(())
     }
 
-    /// Completes a change: refuses older versions, sets the new version and checks the schema.
+    /// Completes a change: sets the new version, computes the patchset and records the origin. Refuses a newer feature
+    /// set or an older epoch. Checks the schema unless the request is for the status. `before` holds the root's
+    /// attributes before the change.
     fn finish(
         &mut self,
         request: &Request<'_>,
@@ -268,7 +275,8 @@ impl Cib {
         }
     }
 
-    /// Returns whether a changed CIB matches its schema, and remembers a match.
+    /// Returns whether a changed CIB matches its schema. Remembers the schema after a match, so that later changes can
+    /// use [`Schemas::is_still_valid`].
     fn is_valid(&mut self, schemas: &dyn Schemas, before: &Document) -> bool {
         let schema = self.document.attribute(self.document.root(), "validate-with");
         let was_valid = schema.is_some()
@@ -327,14 +335,16 @@ impl Cib {
         }
     }
 
-    /// Sets the schema to `none` if the CIB names none. Patches omit it, so each node does it.
-    fn name_schema(&mut self, request: &Request<'_>) {
+    /// Sets `validate-with` to `none` if it is missing, unless the request is for the status. Patches omit this change,
+    /// so each node makes it.
+    fn set_default_schema(&mut self, request: &Request<'_>) {
         let root = self.document.root();
         if request.section != Some("status") && self.document.attribute(root, "validate-with").is_none() {
             self.document.set_attribute(root, "validate-with", "none");
         }
     }
 
+    /// Returns a `<cib>` with the root's attributes and without children.
     fn copy_root(&self) -> Document {
         let mut root = Document::new("cib");
         let top = root.root();
@@ -344,7 +354,7 @@ impl Cib {
         root
     }
 
-    /// Increments a part of the version (`cib_update_counter()`).
+    /// Increments a part of the version, such as `epoch` (`cib_update_counter()`). A missing part becomes 1.
     fn increment(&mut self, field: &str) {
         let root = self.document.root();
         let next = self.document.integer(root, field).map_or(1, |value| value.saturating_add(1));
@@ -362,6 +372,8 @@ impl Cib {
         self.increment("admin_epoch");
     }
 
+    /// Upgrades the CIB to a newer schema, increments `admin_epoch`, and sets `epoch` and `num_updates` to 1. Changes
+    /// nothing if there is nothing to upgrade.
     fn upgrade(&mut self, request: &Request<'_>, schemas: &dyn Schemas) -> Result<(), CibError> {
         let Some(upgraded) = schemas.upgrade(&self.document, request.newest_schema)? else { return Ok(()) };
         if let Some(transformed) = &upgraded.transformed {
@@ -377,18 +389,22 @@ impl Cib {
         Ok(())
     }
 
+    /// Merges the request's data into its section, and creates a missing section. With `MIXED_UPDATE`, then deletes all
+    /// elements that have the attribute `__delete__`.
     fn modify(&mut self, request: &Request<'_>) -> Result<(), CibError> {
         let data = request.data.ok_or(CibError::Invalid)?;
         let section = self.section_or_new(request.section).ok_or(CibError::Invalid)?;
         self.merge_or_create(section, data, request.options)?;
         if request.options.contains(CallOptions::MIXED_UPDATE) {
             for marked in self.find_xpath("//@__delete__").unwrap_or_default() {
-                self.remove_once(marked);
+                self.remove_if_attached(marked);
             }
         }
         Ok(())
     }
 
+    /// Merges the data into the matching element from `top` down. Without a match, appends it to `top` if `CAN_CREATE`
+    /// is set, and otherwise returns [`CibError::NotFound`].
     fn merge_or_create(&mut self, top: NodeId, data: Data<'_>, options: CallOptions) -> Result<(), CibError> {
         if merge_into_match(&mut self.document, top, data) {
             Ok(())
@@ -400,6 +416,8 @@ impl Cib {
         }
     }
 
+    /// Adds the request's element to its section, or its children if it is the section itself. Stops at the first
+    /// error, which `<failed>` describes. A request for the whole CIB is handled as a modification.
     fn create(&mut self, request: &Request<'_>) -> Result<(), Failure> {
         let (data, element) = request.data.ok_or(CibError::Invalid)?;
         let name = data.name(element).unwrap_or_default();
@@ -412,15 +430,19 @@ impl Cib {
         for element in added {
             let outcome = section.and_then(|section| {
                 add(&mut self.document, section, (data, element))?;
-                request.access.map_or(Ok(()), |access| access.allows_new(&self.document, section, (data, element)))
+                request
+                    .access
+                    .map_or(Ok(()), |access| access.check_new_element(&self.document, section, (data, element)))
             });
             if let Err(error) = outcome {
-                return Err(Failure { answer: Some(Box::new(failed((data, element), error))), ..error.into() });
+                return Err(Failure { answer: Some(Box::new(failure_report((data, element), error))), ..error.into() });
             }
         }
         Ok(())
     }
 
+    /// Replaces the whole CIB, or the first element that matches the request's data. Returns [`CibError::OldData`] for
+    /// a whole CIB with an older version or a wrong digest, and [`CibError::NotFound`] without a match.
     fn replace(&mut self, request: &Request<'_>) -> Result<(), CibError> {
         let (data, element) = request.data.ok_or(CibError::Invalid)?;
         let name = data.name(element).unwrap_or_default();
@@ -444,7 +466,8 @@ impl Cib {
         Ok(())
     }
 
-    /// Deletes the matching elements. Missing elements are no error.
+    /// Deletes the first element that matches the request's data. If the data is the section itself, does so for each
+    /// of its children. Missing elements are no error.
     fn delete(&mut self, request: &Request<'_>) -> Result<(), CibError> {
         let (data, element) = request.data.ok_or(CibError::Invalid)?;
         let section = section::find(&self.document, request.section);
@@ -459,8 +482,9 @@ impl Cib {
         Ok(())
     }
 
-    /// Performs the operation on the first element that an XPath finds, or with `MULTIPLE` on all.
-    fn at_xpath(&mut self, request: &Request<'_>) -> Result<(), CibError> {
+    /// Modifies, replaces or deletes the first element that the request's XPath finds, or with `MULTIPLE` all. No match
+    /// is an error, except for a deletion. The root cannot be replaced or deleted.
+    fn perform_at_xpath(&mut self, request: &Request<'_>) -> Result<(), CibError> {
         let multiple = request.options.contains(CallOptions::MULTIPLE);
         let found = match self.find_xpath(request.section.unwrap_or_default()) {
             Err(CibError::NotFound) if request.operation == Operation::Delete => return Ok(()),
@@ -471,7 +495,7 @@ impl Cib {
         for element in found {
             match (request.operation, request.data) {
                 (Operation::Delete | Operation::Replace, _) if element == root => return Err(CibError::Invalid),
-                (Operation::Delete, _) => self.remove_once(element),
+                (Operation::Delete, _) => self.remove_if_attached(element),
                 (Operation::Modify, Some(data)) => {
                     if !merge_into_match(&mut self.document, element, data) {
                         outcome = Err(CibError::NotFound);
@@ -489,7 +513,7 @@ impl Cib {
     }
 
     /// Deletes an element, unless it was deleted together with its parent.
-    fn remove_once(&mut self, element: NodeId) {
+    fn remove_if_attached(&mut self, element: NodeId) {
         if self.document.is_attached(element) {
             self.document.remove(element);
         }
@@ -505,12 +529,13 @@ impl Cib {
     }
 }
 
+/// Returns the version in an element's attributes. Missing parts are 0.
 fn version(document: &Document, node: NodeId) -> Version {
     Version::of(document, node, Version::default())
 }
 
 /// Creates `<failed>` with the rejected element and the reason.
-fn failed((data, element): Data<'_>, error: CibError) -> Document {
+fn failure_report((data, element): Data<'_>, error: CibError) -> Document {
     let mut failed = Document::new("failed");
     let update = failed.append_element(failed.root(), "failed_update");
     failed.insert_copy(update, None, data, element);

@@ -13,7 +13,7 @@ pub enum Update {
     Status,
     /// The configuration.
     Configuration,
-    /// The change does not fit to the copy. The caller must request the whole CIB and pass it to [`Follower::replace`].
+    /// The change cannot be applied. The caller must request the whole CIB and pass it to [`Follower::replace`].
     Lost,
 }
 
@@ -26,13 +26,14 @@ pub struct Follower {
 }
 
 impl Follower {
-    /// Returns the CIB, once it is there.
+    /// Returns the copy; `None` before [`Follower::replace`], and after a patchset could not be applied.
     #[must_use]
     pub fn cib(&self) -> Option<&Document> {
         self.cib.as_ref()
     }
 
-    /// Replaces the copy by the manager's CIB. Returns [`Update::Lost`] if later changes do not fit to it.
+    /// Replaces the copy by the manager's CIB and applies the patchsets that arrived earlier. Returns [`Update::Lost`]
+    /// if one cannot be applied, and otherwise [`Update::Configuration`].
     pub fn replace(&mut self, cib: Document) -> Update {
         self.cib = Some(cib);
         let early = std::mem::take(&mut self.early);
@@ -40,7 +41,8 @@ impl Follower {
         if is_lost { Update::Lost } else { Update::Configuration }
     }
 
-    /// Handles the notification of a change.
+    /// Applies the patchset in a notification. While there is no copy, queues it and returns [`Update::Status`], or
+    /// [`Update::Lost`] if the queue is full.
     pub fn follow(&mut self, notification: &Document) -> Update {
         let Some(patchset) = patchset_in(notification) else { return Update::Status };
         if self.cib.is_some() {
@@ -54,6 +56,8 @@ impl Follower {
         Update::Status
     }
 
+    /// Applies a patchset to the copy, and ignores one for an older version. After any other error, drops the copy and
+    /// returns [`Update::Lost`].
     fn apply(&mut self, patchset: &Document) -> Update {
         let Some(cib) = &mut self.cib else { return Update::Status };
         let before = configuration_version(cib);
@@ -68,7 +72,7 @@ impl Follower {
     }
 }
 
-/// Returns the part of the version that each change of the configuration increments.
+/// Returns `admin_epoch` and `epoch`, which change with the configuration but not with the status.
 fn configuration_version(cib: &Document) -> (i32, i32) {
     let version = Version::of(cib, cib.root(), Version::default());
     (version.admin_epoch, version.epoch)

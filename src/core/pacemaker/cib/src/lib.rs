@@ -80,8 +80,8 @@ impl Cib {
         Cib { document, valid_schema: None }
     }
 
-    /// Sets the last part of the version, the number of changes of the status. Returns the former one.
-    pub(crate) fn set_updates(&mut self, updates: &str) -> String {
+    /// Sets `num_updates`, the last part of the version. Returns its former value, by default 0.
+    pub(crate) fn set_num_updates(&mut self, updates: &str) -> String {
         let root = self.document.root();
         let before = self.document.attribute(root, "num_updates").unwrap_or("0").to_owned();
         self.document.set_attribute(root, "num_updates", updates);

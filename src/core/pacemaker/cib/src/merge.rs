@@ -48,6 +48,7 @@ fn identity(data: &Document, element: NodeId) -> Option<(&'static str, &str)> {
     ["id", "id-ref"].into_iter().find_map(|name| data.attribute(element, name).map(|value| (name, value)))
 }
 
+/// Returns the first child with this element name and, if `identity` is given, with this attribute and value.
 fn matching_child(
     cib: &Document,
     parent: NodeId,

@@ -32,7 +32,7 @@ impl Cib {
         }
         let element = section::find(&self.document, section).ok_or(CibError::NotFound)?;
         Ok(if options.contains(CallOptions::NO_CHILDREN) {
-            Answer::Made(self.without_children(element))
+            Answer::Made(self.copy_without_children(element))
         } else {
             Answer::Element(element)
         })
@@ -52,18 +52,24 @@ impl Cib {
         }
     }
 
+    /// Returns the only match of an XPath, or several in `<xpath-query>`. `NO_CHILDREN` leaves out their children.
+    /// Otherwise, `XPATH_ADDRESS` returns their paths instead, always in `<xpath-query>`.
     fn query_xpath(&self, xpath: &str, options: CallOptions) -> Result<Answer, CibError> {
         let found = self.find_xpath(xpath)?;
         let shallow = options.contains(CallOptions::NO_CHILDREN);
         let paths = options.contains(CallOptions::XPATH_ADDRESS) && !shallow;
         if let ([element], false) = (found.as_slice(), paths) {
-            return Ok(if shallow { Answer::Made(self.without_children(*element)) } else { Answer::Element(*element) });
+            return Ok(if shallow {
+                Answer::Made(self.copy_without_children(*element))
+            } else {
+                Answer::Element(*element)
+            });
         }
         let mut answer = Document::new("xpath-query");
         let root = answer.root();
         for element in found {
             if shallow {
-                let copy = self.without_children(element);
+                let copy = self.copy_without_children(element);
                 answer.insert_copy(root, None, &copy, copy.root());
             } else if paths {
                 let path = answer.append_element(root, "xpath-query-path");
@@ -75,7 +81,8 @@ impl Cib {
         Ok(Answer::Made(answer))
     }
 
-    fn without_children(&self, element: NodeId) -> Document {
+    /// Returns a document with only an element's name and attributes.
+    fn copy_without_children(&self, element: NodeId) -> Document {
         let mut shallow = Document::new(self.document.name(element).unwrap_or_default());
         let root = shallow.root();
         for attribute in self.document.attributes(element) {

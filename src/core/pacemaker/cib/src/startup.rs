@@ -73,6 +73,7 @@ pub fn select_cib(folder: &mut impl Folder, discard_status: bool, latest: &str) 
     Ok(Selected { cib, can_write })
 }
 
+/// Reads the most recently changed backup that is usable, and logs each attempt. Returns `None` if there is none.
 fn newest_backup(folder: &mut impl Folder) -> Option<Document> {
     const FUNCTION: &str = "readCibXmlFile";
     let text = format!("Primary configuration corrupt or unusable, trying backups in {}", folder.path().display());
@@ -93,6 +94,7 @@ fn newest_backup(folder: &mut impl Folder) -> Option<Document> {
     None
 }
 
+/// Logs that the CIB file `name` is about to be read.
 fn log_read(folder: &mut impl Folder, function: &'static str, name: &str) {
     let path = folder.path().join(name).display().to_string();
     let text = format!("Reading cluster configuration file {path} (digest: {path}.sig)");

@@ -85,7 +85,8 @@ pub fn verify(content: Vec<u8>, digest: Digest<'_>) -> Result<Document, LoadErro
     }
 }
 
-/// Completes a CIB from disk for a start. Returns whether its version was incomplete.
+/// Prepares a CIB from disk for a start: adds a missing status and missing parts of the version, and removes `dc-uuid`.
+/// Empties the status if `discard_status` is set. Returns whether `admin_epoch` was missing.
 pub fn complete(document: &mut Document, discard_status: bool) -> bool {
     let root = document.root();
     let status = document.child(root, Some("status"));
@@ -118,7 +119,7 @@ pub fn next_backup(last: Option<&str>) -> u32 {
     last.and_then(|text| digits(text).parse().ok()).unwrap_or(0)
 }
 
-/// Returns the content of `cib.last` after the backup with this number.
+/// Returns the content of `cib.last` after the backup with this number: the next number, or 0 after the last one.
 #[must_use]
 pub fn after_backup(number: u32) -> String {
     let next = number.saturating_add(1);

@@ -12,7 +12,7 @@ pub const QUEUE_MAX: usize = 500;
 /// Maximum size of the queued events of a client in bytes.
 const BYTES_MAX: usize = 64 << 20;
 /// Maximum number of events that one flush sends.
-const AT_ONCE: usize = 100;
+const EVENTS_PER_FLUSH_MAX: usize = 100;
 
 /// The result of an attempt to send an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -81,12 +81,14 @@ impl EventQueue {
         self.limit = limit;
     }
 
-    /// Sends waiting events until the client's buffer is full.
+    /// Sends at most 100 events, until the client's buffer is full, and drops those that can never be sent. Sends
+    /// nothing before the time that the last flush returned. Returns when to flush again, or that the client must be
+    /// disconnected.
     pub fn flush(&mut self, now: Duration, mut send: impl FnMut(&[u8]) -> Sent) -> Flushed {
         if let Some(result) = self.check_before_sending(now) {
             return result;
         }
-        for _ in 0..AT_ONCE {
+        for _ in 0..EVENTS_PER_FLUSH_MAX {
             let Some(event) = self.events.front() else { break };
             if send(event) == Sent::Full {
                 break;
@@ -108,7 +110,8 @@ impl EventQueue {
         self.check_before_sending(now).unwrap_or_else(|| self.check_backlog(now))
     }
 
-    /// Returns a result if nothing can be sent now.
+    /// Returns the result of a flush that must not send: the queue exceeds [`BYTES_MAX`], or a pause has not ended.
+    /// Returns `None` if events may be sent.
     fn check_before_sending(&mut self, now: Duration) -> Option<Flushed> {
         if self.bytes > BYTES_MAX {
             return Some(Flushed::Evict(self.len()));
@@ -117,7 +120,8 @@ impl EventQueue {
         self.next.map(Flushed::At)
     }
 
-    /// Checks whether too many events are still waiting.
+    /// Starts a pause of 1.1 to 1.5 s if events are still waiting. Returns [`Flushed::Evict`] if their number exceeds
+    /// the limit and is neither new nor decreasing.
     fn check_backlog(&mut self, now: Duration) -> Flushed {
         let waiting = self.len();
         let before = std::mem::replace(&mut self.backlog, waiting);

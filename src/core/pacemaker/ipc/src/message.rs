@@ -134,6 +134,7 @@ pub(crate) fn add_flags(message: &[u8], flags: Flags) -> Vec<u8> {
     changed
 }
 
+/// Returns the text in `rest`, the bytes after the header. Refuses a newer version of the format.
 fn text_of(header: &Header, rest: &[u8], text_max: usize) -> Result<String, DecodeError> {
     if header.version > VERSION {
         return Err(DecodeError::Version(header.version));
@@ -141,7 +142,8 @@ fn text_of(header: &Header, rest: &[u8], text_max: usize) -> Result<String, Deco
     read_text(rest, header.size_uncompressed as usize, header.size_compressed as usize, text_max)
 }
 
-/// Reads a text of `length` bytes, compressed to `packed` bytes unless that is 0.
+/// Reads a text of `length` bytes with its NUL byte, compressed to `packed` bytes unless that is 0. Refuses a length
+/// above `text_max`.
 pub(crate) fn read_text(rest: &[u8], length: usize, packed: usize, text_max: usize) -> Result<String, DecodeError> {
     if length > text_max {
         return Err(DecodeError::TooLong(text_max));
@@ -149,6 +151,7 @@ pub(crate) fn read_text(rest: &[u8], length: usize, packed: usize, text_max: usi
     as_c_text(read_bytes(rest, length, packed)?)
 }
 
+/// Returns the first `length` bytes of `rest`. If `packed` is not 0, decompresses them from that many bytes.
 fn read_bytes(rest: &[u8], length: usize, packed: usize) -> Result<Vec<u8>, DecodeError> {
     match packed {
         0 => Ok(rest.get(..length).ok_or(DecodeError::Length { claimed: length, there: rest.len() })?.to_vec()),

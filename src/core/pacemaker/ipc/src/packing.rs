@@ -48,7 +48,7 @@ pub fn pack(text: &[u8], limit: usize, message: &mut Vec<u8>) -> Option<()> {
 /// Converts a C string: cuts the text at the first NUL byte. Replaces bytes that are not UTF-8 by stand-in characters.
 ///
 /// # Errors
-/// [`DecodeError::NoEnd`] without it.
+/// [`DecodeError::NoEnd`] if the last byte is not NUL.
 pub fn as_c_text(mut text: Vec<u8>) -> Result<String, DecodeError> {
     if text.last() != Some(&0) {
         return Err(DecodeError::NoEnd);

@@ -56,7 +56,7 @@ impl Format {
         }
         let flags = Flags::from_bits_retain(header.flags);
         self.is_proxy |= flags.contains(Flags::PROXIED);
-        let added = self.add(&header, flags, text);
+        let added = self.append_part(&header, flags, text);
         if added && flags.contains(Flags::PART) && !flags.contains(Flags::LAST_PART) {
             return false;
         }
@@ -68,8 +68,9 @@ impl Format {
         true
     }
 
-    /// Adds a part to the text. Returns false if it is invalid.
-    fn add(&mut self, header: &Header, flags: Flags, text: &[u8]) -> bool {
+    /// Appends a part to the unfinished message; part 0 begins a new one. Returns false if the part is out of sequence
+    /// or malformed, or the text would reach [`TEXT_MAX`].
+    fn append_part(&mut self, header: &Header, flags: Flags, text: &[u8]) -> bool {
         let is_first = header.part == 0;
         if is_first {
             self.begun = Some((header.qb.id, flags));
@@ -84,7 +85,7 @@ impl Format {
         true
     }
 
-    /// Returns a reply as the event that a client wants which passes it on to another host. `None` for other clients.
+    /// Converts a reply into an event if the client is a proxy for another host. Returns `None` for other clients.
     #[must_use]
     pub fn as_event(&self, reply: &[u8]) -> Option<Vec<u8>> {
         self.is_proxy.then(|| add_flags(reply, Flags::SERVER_EVENT | Flags::PROXIED_RELAY_RESPONSE))

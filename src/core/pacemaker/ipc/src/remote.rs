@@ -94,7 +94,7 @@ impl StreamDecoder {
     /// [`RemoteError`] if the stream is unreadable from here on.
     pub fn next_text(&mut self) -> Result<Option<String>, RemoteError> {
         let Some(header) = self.bytes.first_chunk::<HEADER_SIZE>() else { return Ok(None) };
-        let sizes = sizes(header, self.text_max)?;
+        let sizes = read_sizes(header, self.text_max)?;
         if self.bytes.len() < sizes.size {
             return Ok(None);
         }
@@ -112,7 +112,9 @@ struct Sizes {
     text: usize,
 }
 
-fn sizes(header: &[u8; HEADER_SIZE], text_max: usize) -> Result<Sizes, RemoteError> {
+/// Reads the sizes from a header in either byte order. Fails for an unknown byte order, a message that is too long for
+/// `text_max`, or a text outside the message.
+fn read_sizes(header: &[u8; HEADER_SIZE], text_max: usize) -> Result<Sizes, RemoteError> {
     let word = |at: usize| u32::from_ne_bytes([header[at], header[at + 1], header[at + 2], header[at + 3]]);
     let mark = word(0);
     let swapped = mark == MARK.swap_bytes();

@@ -75,6 +75,8 @@ pub fn is_available(status: &Status, node: NodeId) -> bool {
     node.online && !node.shutdown && !node.unclean && !node.standby && !node.maintenance
 }
 
+/// Adds a positive stickiness to the score of a managed resource that is active on exactly one node. In an asymmetric
+/// cluster, the resource must already be allowed there.
 fn add_stickiness(status: &mut Status, rsc: RscId) {
     let resource = &status[rsc];
     let [node] = resource.running_on[..] else { return };
@@ -86,7 +88,9 @@ fn add_stickiness(status: &mut Status, rsc: RscId) {
     }
 }
 
-/// Returns the resource that must leave a node because a primitive failed too often there (`pcmk__threshold_reached()`).
+/// Returns the resource that must leave a node because a primitive reached its `migration-threshold` there
+/// (`pcmk__threshold_reached()`). That is the whole clone for an anonymous instance. Returns `None` below the
+/// threshold, or if a failure was ignored.
 pub fn is_threshold_reached(status: &mut Status, rsc: RscId, node: NodeId) -> Option<RscId> {
     let threshold = status[rsc].migration_threshold;
     if threshold == 0 || status[rsc].is(RscFlags::FAILURE_IGNORED) {
@@ -107,7 +111,8 @@ pub fn is_threshold_reached(status: &mut Status, rsc: RscId, node: NodeId) -> Op
     Some(banned)
 }
 
-/// Bans a primitive, or the clone that contains it, from a node where it failed too often. Returns what was banned.
+/// Bans a primitive, or its anonymous clone, from a node where it failed too often. Returns the banned resource; `None`
+/// if the threshold is not reached or the fail count will be reset.
 fn ban_after_failures(status: &mut Status, rsc: RscId, node: NodeId) -> Option<RscId> {
     if status.will_reset_fail_count(rsc, node) {
         return None;
@@ -117,7 +122,8 @@ fn ban_after_failures(status: &mut Status, rsc: RscId, node: NodeId) -> Option<R
     Some(banned)
 }
 
-/// Bans a resource with exclusive discovery from all other nodes (`apply_exclusive_discovery()`). Returns whether it has that.
+/// Bans a resource with exclusive discovery from `node`, unless that is one of its exclusive nodes
+/// (`apply_exclusive_discovery()`). Does the same for its children. Returns whether its discovery is exclusive.
 fn restrict_to_exclusive(status: &mut Status, rsc: RscId, node: NodeId) -> bool {
     if !status[rsc].exclusive_discovery && !status[status.top(rsc)].exclusive_discovery {
         return false;
@@ -133,7 +139,9 @@ fn restrict_to_exclusive(status: &mut Status, rsc: RscId, node: NodeId) -> bool 
     true
 }
 
-/// Keeps a resource on a node that shut down (`pcmk__primitive_shutdown_lock()`).
+/// Locks a primitive to its node if that is shutting down, and bans a locked one from all other nodes
+/// (`pcmk__primitive_shutdown_lock()`). Removes an earlier lock if the primitive is active again. Skips fence devices
+/// and connections to remote nodes.
 fn lock_to_node(status: &mut Status, rsc: RscId) {
     let has_class = status.definition(rsc).class.is_some();
     if !has_class || status[rsc].is(RscFlags::FENCE_DEVICE) || status.is_remote_connection(rsc) {

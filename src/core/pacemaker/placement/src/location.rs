@@ -31,16 +31,17 @@ pub struct Locations {
     of_resource: HashMap<RscId, Vec<Rc<Location>>>,
 }
 
-/// Settings of a constraint that hold for each of its resources.
+/// The settings that a resource gets from its set or from the constraint's pattern.
 #[derive(Clone, Copy, Default)]
-struct Terms<'a> {
+struct ResourceSettings<'a> {
     role: Option<&'a str>,
     score: Option<&'a str>,
     /// Parts of the resource's id that the constraint's pattern captured.
     captures: &'a [Option<&'a str>],
 }
 
-/// Evaluates the obsolete `lifetime` of a constraint (`evaluate_lifetime()`).
+/// Returns whether the obsolete `lifetime` of a constraint is missing or in effect (`evaluate_lifetime()`). Records
+/// when the result may change.
 #[must_use]
 pub fn is_in_effect(status: &mut Status, constraint: Element) -> bool {
     let input = status.input.clone();
@@ -86,6 +87,7 @@ impl Locations {
         }
     }
 
+    /// Stores a constraint without applying its scores. Marks its resource if the constraint makes discovery exclusive.
     fn add(&mut self, status: &mut Status, location: Location) {
         if location.discovery == Discovery::Exclusive {
             status[location.rsc].exclusive_discovery = true;
@@ -100,27 +102,31 @@ impl Locations {
         self.of_resource.get(&rsc).into_iter().flatten().rev().map(Rc::as_ref)
     }
 
-    /// Adds the constraint in an element `rsc_location` (`pcmk__unpack_location()`).
+    /// Adds a constraint for each resource that an `rsc_location` names by id, tag, set or pattern
+    /// (`pcmk__unpack_location()`). Stops at the first unknown resource.
     pub fn unpack(&mut self, status: &mut Status, element: Element) {
         let input = status.input.clone();
         let field = |name| input.cib.attribute(element, name);
         let Some(sets) = sets_of(status, element) else { return };
         if !sets.is_empty() {
             for set in sets {
-                let terms = Terms { role: set.attribute("role"), score: set.attribute("score"), captures: &[] };
+                let settings =
+                    ResourceSettings { role: set.attribute("role"), score: set.attribute("score"), captures: &[] };
                 for member in &set.members {
                     let Some(rsc) = *member else { return };
-                    self.unpack_for(status, element, rsc, terms);
+                    self.unpack_for_resource(status, element, rsc, settings);
                 }
             }
             return;
         }
         match field("rsc").map(|name| resolve(status, name)) {
-            Some(Some(Target::Resource(rsc))) => self.unpack_for(status, element, rsc, Terms::default()),
+            Some(Some(Target::Resource(rsc))) => {
+                self.unpack_for_resource(status, element, rsc, ResourceSettings::default());
+            }
             Some(Some(Target::Tag(members))) => {
                 for rsc in members {
                     let Some(rsc) = rsc else { return };
-                    self.unpack_for(status, element, rsc, Terms::default());
+                    self.unpack_for_resource(status, element, rsc, ResourceSettings::default());
                 }
                 return;
             }
@@ -149,16 +155,28 @@ impl Locations {
                 Some(captures) if !is_inverted => {
                     let captures: Vec<Option<&str>> =
                         captures.iter().map(|part| part.map(|part| part.as_str())).collect();
-                    self.unpack_for(status, element, rsc, Terms { captures: &captures, ..Terms::default() });
+                    self.unpack_for_resource(
+                        status,
+                        element,
+                        rsc,
+                        ResourceSettings { captures: &captures, ..ResourceSettings::default() },
+                    );
                 }
-                None if is_inverted => self.unpack_for(status, element, rsc, Terms::default()),
+                None if is_inverted => self.unpack_for_resource(status, element, rsc, ResourceSettings::default()),
                 _ => {}
             }
         }
     }
 
-    /// Adds a constraint for one resource (`unpack_rsc_location()`).
-    fn unpack_for(&mut self, status: &mut Status, element: Element, rsc: RscId, terms: Terms<'_>) {
+    /// Adds the constraint in `element` for one resource: its node and score, or else each of its rules
+    /// (`unpack_rsc_location()`). Ignores an unknown node.
+    fn unpack_for_resource(
+        &mut self,
+        status: &mut Status,
+        element: Element,
+        rsc: RscId,
+        settings: ResourceSettings<'_>,
+    ) {
         let input = status.input.clone();
         let cib = &input.cib;
         let field = |name| cib.attribute(element, name);
@@ -167,14 +185,14 @@ impl Locations {
             Some("exclusive") => Discovery::Exclusive,
             _ => Discovery::Always,
         };
-        let (Some(node), Some(score)) = (field("node"), terms.score.or_else(|| field("score"))) else {
+        let (Some(node), Some(score)) = (field("node"), settings.score.or_else(|| field("score"))) else {
             for rule in cib.elements(element).filter(|rule| cib.is_named(*rule, "rule")) {
-                self.unpack_rule(status, rule, rsc, discovery, terms);
+                self.unpack_rule(status, rule, rsc, discovery, settings);
             }
             return;
         };
         let Some(node) = status.find_node(node) else { return };
-        let role = terms.role.or_else(|| field("role")).map_or(Some(Role::Unknown), Role::parse);
+        let role = settings.role.or_else(|| field("role")).map_or(Some(Role::Unknown), Role::parse);
         // an invalid role makes the constraint hold for all of them
         let role = role.filter(|role| matches!(role, Role::Stopped | Role::Promoted)).unwrap_or_default();
         let id = field("id").unwrap_or_default().to_owned();
@@ -182,8 +200,16 @@ impl Locations {
         self.add(status, Location { id, rsc, role, discovery, nodes });
     }
 
-    /// Adds the nodes that match a rule (`generate_location_rule()`).
-    fn unpack_rule(&mut self, status: &mut Status, rule: Element, rsc: RscId, discovery: Discovery, terms: Terms<'_>) {
+    /// Adds a constraint with a score for each node that matches a rule (`generate_location_rule()`). A node that lacks
+    /// the rule's `score-attribute` gets `-INFINITY`. Ignores a rule with an invalid role.
+    fn unpack_rule(
+        &mut self,
+        status: &mut Status,
+        rule: Element,
+        rsc: RscId,
+        discovery: Discovery,
+        settings: ResourceSettings<'_>,
+    ) {
         let input = status.input.clone();
         let cib = &input.cib;
         let Some(rule) = referenced(cib, rule) else { return };
@@ -195,7 +221,8 @@ impl Locations {
         };
         let is_any = field("boolean-op").is_some_and(|word| word.eq_ignore_ascii_case("or"));
         let attribute = field("score").is_none().then(|| field("score-attribute")).flatten();
-        let attribute = attribute.map(|name| expand_captures(name, terms.captures).unwrap_or_else(|| name.to_owned()));
+        let attribute =
+            attribute.map(|name| expand_captures(name, settings.captures).unwrap_or_else(|| name.to_owned()));
         let next_change = Cell::new(None);
         let mut nodes = Vec::new();
         if !status.spend(rsc, 100 * status.nodes().count()) {
@@ -208,7 +235,7 @@ impl Locations {
                 location: Some(RuleLocation {
                     parameters: &parameters,
                     meta: &status.definition(rsc).meta,
-                    captures: terms.captures,
+                    captures: settings.captures,
                 }),
                 next_change: Some(&next_change),
                 ..Context::at(&input.now)
@@ -284,6 +311,8 @@ impl Locations {
     }
 }
 
+/// Adds the scores in `nodes` to one resource, and applies the constraint's discovery where it is stricter. Does
+/// nothing if the constraint is for a role other than the resource's next role.
 fn add_to_scores(status: &mut Status, rsc: RscId, location: &Location, nodes: &[(NodeId, i32)]) {
     if location.role > Role::Unknown && location.role != status[rsc].next_role {
         return;

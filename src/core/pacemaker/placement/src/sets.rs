@@ -25,7 +25,8 @@ impl Target {
     }
 }
 
-/// Finds what a name in a constraint stands for (`pcmk__valid_resource_or_tag()`).
+/// Returns the resource, tag or template that a name in a constraint refers to (`pcmk__valid_resource_or_tag()`).
+/// Returns `None` for an unknown name, or a tag or template without members.
 #[must_use]
 pub fn resolve(status: &Status, name: &str) -> Option<Target> {
     if let Some(rsc) = status.find_constrained(name) {
@@ -58,7 +59,7 @@ impl ResourceSet {
         ResourceSet { id: id.to_owned(), members, names: vec![id.to_owned()], attributes }
     }
 
-    /// Adds an attribute that the constraint has for this set.
+    /// Sets an attribute of the set, unless `value` is `None`.
     #[must_use]
     pub fn with(mut self, name: &str, value: Option<&str>) -> ResourceSet {
         self.attributes.extend(value.map(|value| (name.to_owned(), value.to_owned())));

@@ -51,8 +51,8 @@ impl<'a> Context<'a> {
         Context { now, node: None, agent: None, operation: None, location: None, next_change: None }
     }
 
-    /// Records a time at which the result may change.
-    pub(crate) fn expect_change(&self, time: DateTime) {
+    /// Lowers [`Context::next_change`] to `time`, at which the result of a rule may change.
+    pub(crate) fn record_next_change(&self, time: DateTime) {
         if let Some(next) = self.next_change
             && next.get().is_none_or(|known| time < known)
         {
@@ -60,7 +60,8 @@ impl<'a> Context<'a> {
         }
     }
 
-    /// Evaluates an expression about the agent (`pe__eval_rsc_expr()`).
+    /// Returns whether an `rsc_expression` matches the agent (`pe__eval_rsc_expr()`). A missing class or type matches
+    /// any, but a missing provider matches only agents without one.
     pub(crate) fn matches_agent(&self, document: &Document, expression: NodeId) -> bool {
         let Some(agent) = self.agent else { return false };
         let field = |name| document.attribute(expression, name);
@@ -70,14 +71,16 @@ impl<'a> Context<'a> {
             && is_match(field("type"), agent.name)
     }
 
-    /// Evaluates an expression about the operation (`pe__eval_op_expr()`).
+    /// Returns whether an `op_expression` names the operation and, if it has an interval, that too
+    /// (`pe__eval_op_expr()`).
     pub(crate) fn matches_operation(&self, document: &Document, expression: NodeId) -> bool {
         let Some((name, interval)) = self.operation else { return false };
         let wanted = document.attribute(expression, "interval").map(core_values::parse_interval);
         wanted.is_none_or(|wanted| wanted == Some(interval)) && document.attribute(expression, "name") == Some(name)
     }
 
-    /// Evaluates an expression about an attribute of the node (`pe__eval_attr_expr()`).
+    /// Returns whether an `expression` about a node attribute is true (`pe__eval_attr_expr()`). In a location
+    /// constraint, the expected value can come from a parameter or meta-attribute of the resource.
     pub(crate) fn matches_node(&self, document: &Document, expression: NodeId) -> bool {
         let field = |name| document.attribute(expression, name);
         let (Some(node), Some(name)) = (self.node, field("attribute")) else { return false };
@@ -95,7 +98,7 @@ impl<'a> Context<'a> {
             };
         }
         let value = node.get(expanded.as_deref().unwrap_or(name)).map(String::as_str);
-        accepts(value, wanted, field("type"), field("operation").unwrap_or_default())
+        is_comparison_true(value, wanted, field("type"), field("operation").unwrap_or_default())
     }
 }
 
@@ -122,7 +125,9 @@ pub fn expand_captures(text: &str, captures: &[Option<&str>]) -> Option<String> 
     Some(result).filter(|result| !result.is_empty())
 }
 
-fn accepts(value: Option<&str>, wanted: Option<&str>, kind: Option<&str>, operation: &str) -> bool {
+/// Returns whether an attribute's `value` and the rule's `wanted` value satisfy an operation such as `defined`, `eq` or
+/// `lt`. `kind` is the expression's `type`. Unknown operations are false.
+fn is_comparison_true(value: Option<&str>, wanted: Option<&str>, kind: Option<&str>, operation: &str) -> bool {
     let operation = operation.to_ascii_lowercase();
     match (operation.as_str(), value, wanted) {
         ("defined", value, _) => value.is_some(),
@@ -146,7 +151,8 @@ fn accepts(value: Option<&str>, wanted: Option<&str>, kind: Option<&str>, operat
     }
 }
 
-/// Compares two values by a type. Without one, `lt` and its like compare numbers, and others compare texts without regard to case.
+/// Compares two values as the type `kind`. Without a type, `eq` and `ne` compare text and the other operations numbers.
+/// Text ignores case, invalid numbers are compared as text, and an unknown type makes all values equal.
 fn compare(one: &str, other: &str, kind: Option<&str>, operation: &str) -> Ordering {
     let as_text = || one.to_ascii_lowercase().cmp(&other.to_ascii_lowercase());
     let kind = match kind {
@@ -213,7 +219,11 @@ mod tests {
             (None, "lt", Some("x"), None, false),
             (None, "not_defined", None, None, true),
         ] {
-            assert_eq!(accepts(value, wanted, kind, operation), expected, "{value:?} {operation} {wanted:?}");
+            assert_eq!(
+                is_comparison_true(value, wanted, kind, operation),
+                expected,
+                "{value:?} {operation} {wanted:?}"
+            );
         }
     }
 }

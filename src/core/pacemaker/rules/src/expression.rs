@@ -7,7 +7,7 @@ use core_xml::{Document, NodeId};
 /// Returns whether an expression is true (`pe_eval_subexpr()`). Expressions about a role are false, because no caller knows one.
 pub(crate) fn holds(document: &Document, expression: NodeId, context: &Context<'_>) -> bool {
     match document.name(expression) {
-        Some("date_expression") => is_time(document, expression, context),
+        Some("date_expression") => matches_date(document, expression, context),
         Some("rsc_expression") => context.matches_agent(document, expression),
         Some("op_expression") => context.matches_operation(document, expression),
         Some("expression") if document.attribute(expression, "attribute") != Some("#role") => {
@@ -17,8 +17,9 @@ pub(crate) fn holds(document: &Document, expression: NodeId, context: &Context<'
     }
 }
 
-/// Returns whether a date expression is true (`pe__eval_date_expr()`). Without a needed attribute, it is false.
-fn is_time(document: &Document, expression: NodeId, context: &Context<'_>) -> bool {
+/// Returns whether a date expression is true (`pe__eval_date_expr()`). Without a needed attribute, it is false. Records
+/// when the result changes, except for a `date_spec`.
+fn matches_date(document: &Document, expression: NodeId, context: &Context<'_>) -> bool {
     let now = context.now;
     let moment = |name| document.attribute(expression, name).and_then(|text| DateTime::parse(text, now));
     let second_after = |mut time: DateTime| {
@@ -34,13 +35,13 @@ fn is_time(document: &Document, expression: NodeId, context: &Context<'_>) -> bo
     let operation = document.attribute(expression, "operation").map(str::to_ascii_lowercase);
     match (operation.as_deref(), start, end) {
         (None | Some("in_range"), Some(start), _) if *now < start => {
-            context.expect_change(start);
+            context.record_next_change(start);
             false
         }
         (None | Some("in_range"), _, Some(end)) => {
             let has_ended = *now > end;
             if !has_ended {
-                context.expect_change(second_after(end));
+                context.record_next_change(second_after(end));
             }
             !has_ended
         }
@@ -48,14 +49,14 @@ fn is_time(document: &Document, expression: NodeId, context: &Context<'_>) -> bo
         (Some("gt"), Some(start), _) => {
             let has_begun = *now > start;
             if !has_begun {
-                context.expect_change(second_after(start));
+                context.record_next_change(second_after(start));
             }
             has_begun
         }
         (Some("lt"), _, Some(end)) => {
             let is_before = *now < end;
             if is_before {
-                context.expect_change(end);
+                context.record_next_change(end);
             }
             is_before
         }

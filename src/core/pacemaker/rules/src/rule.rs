@@ -40,8 +40,9 @@ pub fn referenced(document: &Document, node: NodeId) -> Option<NodeId> {
     found.next().is_none().then_some(*first)
 }
 
-/// Returns whether a rule is true (`pe_eval_expr()`). All of its parts must be true, or only one with `or`. An empty rule is
-/// true, but not with `or`.
+/// Returns whether a rule is true (`pe_eval_expr()`): all of its parts, or with `or` at least one. A rule whose
+/// `id-ref` cannot be resolved is true. A rule is false once `depth` or `left`, the remaining levels and rules, is used
+/// up.
 fn holds(document: &Document, rule: NodeId, context: &Context<'_>, depth: usize, left: &mut usize) -> bool {
     let (Some(depth), Some(remaining)) = (depth.checked_sub(1), left.checked_sub(1)) else { return false };
     *left = remaining;

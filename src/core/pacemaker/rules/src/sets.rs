@@ -9,14 +9,16 @@ use std::collections::BTreeMap;
 /// Id of the set of cluster options that comes before all others.
 pub const FIRST_OPTION_SET: &str = "cib-bootstrap-options";
 
-/// Returns the sets in an element by descending score. The set with the id `first` comes before all others. Sets override earlier
-/// ones.
+/// Returns the children of `parent` with the name `element`, with `id-ref` resolved. The set with the id `first` comes
+/// first, then the others by descending score. Does not evaluate rules; the caller decides whether earlier or later
+/// sets take precedence.
 #[must_use]
 pub fn sets_in(document: &Document, parent: NodeId, element: &str, first: &str) -> Vec<NodeId> {
     sets_among(document, document.elements(parent), element, first)
 }
 
-/// Returns the same for sets among any elements, such as the children of a resource and of its template.
+/// Selects and sorts sets as [`sets_in`] does, but among any elements, such as the children of a resource and of its
+/// template.
 #[must_use]
 pub fn sets_among(
     document: &Document,
@@ -35,7 +37,7 @@ pub fn sets_among(
     sets
 }
 
-/// Returns the values in those sets that are in effect at a time. Sets override earlier ones.
+/// Returns the values in those sets that are in effect at a time. Later sets override earlier ones.
 #[must_use]
 pub fn effective_values(document: &Document, sets: &[NodeId], now: &DateTime) -> BTreeMap<String, String> {
     let mut found = BTreeMap::new();
@@ -44,7 +46,8 @@ pub fn effective_values(document: &Document, sets: &[NodeId], now: &DateTime) ->
 }
 
 impl Context<'_> {
-    /// Adds the values of those sets that are in effect (`pe_eval_nvpairs()`). Known values are kept unless `overwrite` is set.
+    /// Adds the values of those sets that are in effect to `found` (`pe_eval_nvpairs()`). Known values are kept unless
+    /// `overwrite` is set. The value `#default` always removes a known one.
     pub fn merge_sets(
         &self,
         document: &Document,

@@ -33,6 +33,7 @@ impl Range {
         }
     }
 
+    /// Returns whether a value is in the range, including its bounds.
     fn contains(self, value: i64) -> bool {
         match self {
             Range { low, high } if low == high => value == low,

@@ -19,13 +19,15 @@ impl Status {
     }
 }
 
+/// Appends an element with these attributes to `parent` and returns it.
 fn add_element(cib: &mut Document, parent: Element, name: &str, attributes: &[(&str, &str)]) -> Element {
     let element = cib.append_element(parent, name);
     attributes.iter().for_each(|(name, value)| cib.set_attribute(element, name, value));
     element
 }
 
-/// Adds a set of attributes unless it would be empty.
+/// Appends a set of the element name `kind` with those pairs that have a value, unless there are none. The ids begin
+/// with `id`.
 fn add_set(cib: &mut Document, parent: Element, (id, kind): (&str, &str), pairs: &[(&str, Option<&str>)]) {
     let pairs: Vec<(&str, &str)> = pairs.iter().filter_map(|(name, value)| Some((*name, (*value)?))).collect();
     if pairs.is_empty() {

@@ -93,12 +93,13 @@ impl Status {
         self.cleared.contains(&(rsc, node))
     }
 
-    /// Requires an action that is not optional.
+    /// Queues a mandatory action without an interval for the scheduler.
     pub fn require(&mut self, rsc: RscId, task: Task, node: NodeId) {
         self.demand(rsc, task, 0, node, false);
     }
 
-    /// Requires an action on a resource.
+    /// Queues an action on a resource for the scheduler, with whether it can run. `interval` is in milliseconds.
+    /// Updates the resource's flags, and fences an offline node on which a managed resource must stop.
     pub(crate) fn demand(&mut self, rsc: RscId, task: Task, interval: u32, node: NodeId, is_optional: bool) {
         let needs = Needs::of(&task, self[rsc].flags);
         let verdict = self.check_runnable(rsc, &task, Some(node), needs, true);
@@ -124,8 +125,9 @@ impl Status {
         }
     }
 
-    /// Checks whether an action on a resource can run (`update_resource_action_runnable()`). Only a real action can require that
-    /// its node is fenced.
+    /// Returns whether an action can run, given its node's state and the quorum (`update_resource_action_runnable()`).
+    /// Only with `is_real` can the verdict require fencing. Under `no-quorum-policy=demote`, may lower the resource's
+    /// next role.
     pub fn check_runnable(
         &mut self,
         rsc: RscId,
@@ -159,8 +161,9 @@ impl Status {
         }
     }
 
-    /// Returns what the lack of quorum means for a resource (`effective_quorum_policy()`). With `demote`, active instances stay
-    /// but are not promoted.
+    /// Returns the `no-quorum-policy` that applies to a resource; `Ignore` with quorum (`effective_quorum_policy()`).
+    /// With `demote`, limits the next role of a promoted or unpromoted instance to unpromoted, and returns `Stop` for
+    /// other resources.
     fn quorum_policy(&mut self, rsc: RscId) -> NoQuorumPolicy {
         let policy = self.options.no_quorum_policy;
         if self.options.has_quorum {
@@ -176,7 +179,8 @@ impl Status {
         }
     }
 
-    /// Marks a node as unsafe and requires that it is fenced (`pe_fence_node()`). A guest is fenced by restarting its container.
+    /// Marks a node as unclean and requires that it is fenced (`pe_fence_node()`). A guest is fenced by restarting its
+    /// container, if that is managed. `has_delay` applies `priority-fencing-delay` to a cluster node.
     pub fn fence_node(&mut self, node: NodeId, reason: &str, has_delay: bool) {
         const FENCE: &str = "pe_fence_node";
         let connection = self[node].connection;

@@ -87,7 +87,8 @@ fn is_for_fencer(name: &str) -> bool {
 }
 
 impl Status {
-    /// Compares a recorded operation with the configuration (`rsc_action_digest_cmp()`).
+    /// Returns the digests of an operation's configured parameters, with how they differ from the recorded ones
+    /// (`rsc_action_digest_cmp()`). Caches the result.
     pub fn compare_digests(&mut self, rsc: RscId, entry: &HistoryEntry, node: NodeId) -> Digests {
         let input = self.input.clone();
         let field = |name| input.cib.attribute(entry.element, name);
@@ -182,14 +183,14 @@ impl Status {
             if let Some(list) = recorded("op-force-restart") {
                 restart.retain(|name, _| is_in(list, name));
             }
-            self.digest(restart)
+            self.cached_digest(restart)
         });
         let change = if interval == 0 && !extra.is_empty() { Change::Restart } else { Change::None };
-        Digests { change, all: self.digest(all), public: self.digest(public), restart }
+        Digests { change, all: self.cached_digest(all), public: self.cached_digest(public), restart }
     }
 
     /// Returns the digest of parameters. Caches it, because many operations have the same parameters.
-    fn digest(&self, parameters: Parameters) -> Arc<str> {
+    fn cached_digest(&self, parameters: Parameters) -> Arc<str> {
         self.known_digests.borrow_mut().entry(parameters).or_insert_with_key(parameters_digest).clone()
     }
 

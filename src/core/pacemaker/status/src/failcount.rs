@@ -31,13 +31,14 @@ pub enum Failures {
 }
 
 impl Status {
-    /// Returns the failures of a resource on a node (`pe_get_failcount()`). `entry` is the failed operation if it is known.
+    /// Returns the failures of a resource on a node (`pe_get_failcount()`). `entry` is the failed operation if it is
+    /// known. Turns off the resource's `failure-timeout` if an operation with `on-fail="block"` failed.
     pub fn fail_count(&mut self, node: NodeId, rsc: RscId, which: Failures, entry: Option<&HistoryEntry>) -> FailCount {
         let mut found = self.recorded_failures(node, rsc);
         if found.count <= 0 {
             found.last = 0;
         }
-        if found.count > 0 && self[rsc].failure_timeout != 0 && self.must_block(node, rsc, entry) {
+        if found.count > 0 && self[rsc].failure_timeout != 0 && self.has_blocking_failure(node, rsc, entry) {
             // a failure that blocks the resource must not be forgotten
             let (timeout, id) = (self[rsc].failure_timeout, &self[rsc].id);
             let text = format!("Ignoring failure timeout {timeout} for {id} because it conflicts with on-fail=block");
@@ -60,7 +61,8 @@ impl Status {
         found
     }
 
-    /// Returns the recorded failures. Failures of anonymous instances are recorded without or with a number.
+    /// Returns the sum of a resource's fail counts in a node's attributes, and the time of the last failure. Failures
+    /// of anonymous instances count with or without an instance number.
     fn recorded_failures(&self, node: NodeId, rsc: RscId) -> FailCount {
         let name = self.fail_name(rsc);
         let is_unique = self[rsc].is(RscFlags::UNIQUE);
@@ -80,8 +82,9 @@ impl Status {
                     Some((recorded, operation)) => (recorded, Some(operation)),
                     None => (rest, None),
                 };
-                let is_form = if is_old { operation.is_none() } else { operation.is_some_and(is_operation) };
-                is_form && (is_same(recorded, name) || (!is_unique && is_same(without_instance(recorded), name)))
+                let is_form = if is_old { operation.is_none() } else { operation.is_some_and(is_operation_suffix) };
+                is_form
+                    && (matches_name(recorded, name) || (!is_unique && matches_name(without_instance(recorded), name)))
             })
         };
         let count = matching(FAIL_COUNT).fold(0, |sum, (_, value)| add_scores(sum, parse_score(value)));
@@ -89,8 +92,9 @@ impl Status {
         FailCount { count, last: last.unwrap_or(0) }
     }
 
-    /// Returns whether an operation with `on-fail="block"` has failed (`block_failure()`).
-    fn must_block(&self, node: NodeId, rsc: RscId, entry: Option<&HistoryEntry>) -> bool {
+    /// Returns whether an operation with `on-fail="block"` has failed (`block_failure()`). Checks only `entry` if it is
+    /// given, and otherwise the resource's history on the node.
+    fn has_blocking_failure(&self, node: NodeId, rsc: RscId, entry: Option<&HistoryEntry>) -> bool {
         let name = without_instance(&self[rsc].id);
         let operations = self.definition(rsc).operations.iter();
         let mut blocking = operations.filter(|operation| operation.attribute("on-fail") == Some("block")).peekable();
@@ -119,13 +123,13 @@ fn with_prefix(attributes: &BTreeMap<String, String>, prefix: String) -> impl It
 }
 
 /// Returns whether a recorded name matches a pattern in which a point stands for any character.
-fn is_same(recorded: &str, pattern: &str) -> bool {
+fn matches_name(recorded: &str, pattern: &str) -> bool {
     recorded.chars().count() == pattern.chars().count()
         && recorded.chars().zip(pattern.chars()).all(|(recorded, wanted)| wanted == '.' || wanted == recorded)
 }
 
 /// Returns whether a text has the form `monitor_10000`.
-fn is_operation(text: &str) -> bool {
+fn is_operation_suffix(text: &str) -> bool {
     text.rsplit_once('_').is_some_and(|(name, interval)| {
         !name.is_empty() && !interval.is_empty() && interval.bytes().all(|byte| byte.is_ascii_digit())
     })
@@ -137,14 +141,14 @@ mod tests {
 
     #[test]
     fn points_in_names_match_every_character() {
-        assert!(is_same("aXb", "a.b"));
-        assert!(!is_same("aXXb", "a.b"));
-        assert!(!is_same("a.b", "aXb"));
+        assert!(matches_name("aXb", "a.b"));
+        assert!(!matches_name("aXXb", "a.b"));
+        assert!(!matches_name("a.b", "aXb"));
     }
 
     #[test]
     fn operations_have_an_interval() {
         let texts = ["monitor_10000", "my_op_0", "_5", "monitor_", "monitor"];
-        assert_eq!(texts.map(is_operation), [true, true, false, false, false]);
+        assert_eq!(texts.map(is_operation_suffix), [true, true, false, false, false]);
     }
 }

@@ -90,7 +90,7 @@ impl Input {
         Input { cib, now, steps_max: work::STEPS_MAX, time_text: None, configuration }
     }
 
-    /// Returns a section of the configuration, such as `constraints`.
+    /// Returns a section of the configuration, such as `constraints`; `None` if it is missing.
     #[must_use]
     pub fn section(&self, name: &str) -> Option<Element> {
         self.cib.child(self.configuration?, Some(name))

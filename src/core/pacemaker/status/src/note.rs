@@ -5,7 +5,8 @@ use core_agents::ocf;
 use core_types::{Level, LogLine};
 
 impl Status {
-    /// Adds a line to [`Status::notes`] if the log is wanted, with the name of the reference's function that logs it.
+    /// Adds a line to [`Status::notes`], with the name of the reference's function that logs it. Does nothing without
+    /// [`crate::Input::time_text`].
     pub fn note(&mut self, level: Level, function: &'static str, text: impl FnOnce(&Status) -> String) {
         if self.input.time_text.is_some() {
             let text = text(self);
@@ -13,7 +14,7 @@ impl Status {
         }
     }
 
-    /// Notes options and a lack of quorum that change much.
+    /// Notes disabled startup probes, an unusual `no-quorum-policy`, and a lack of quorum.
     pub(crate) fn note_options(&mut self) {
         const OPTIONS: &str = "unpack_config";
         let Options { startup_probes, fencing_enabled, has_quorum, no_quorum_policy, .. } = self.options;
@@ -36,7 +37,8 @@ impl Status {
         }
     }
 
-    /// Notes an action that cannot run because of its node's state.
+    /// Notes that an action cannot run if the verdict names an offline or pending node. `action` returns the action's
+    /// key.
     pub fn note_obstacle(&mut self, node: NodeId, verdict: Verdict, action: impl FnOnce(&Status) -> String) {
         let Some(obstacle) = verdict.obstacle else { return };
         self.note(Level::Warning, "update_resource_action_runnable", |status| {
@@ -78,7 +80,7 @@ impl Status {
         });
     }
 
-    /// Notes that a resource cannot start on a node, or without one on any node, until an administrator has solved a problem.
+    /// Notes that a hard failure bans a resource from a node, or with `None` that a fatal one bans it from all nodes.
     pub(crate) fn note_ban(&mut self, banned: RscId, node: Option<NodeId>, entry: &HistoryEntry, code: i32) {
         let level = if node.is_some() && code == ocf::NOT_INSTALLED { Level::Notice } else { Level::Error };
         self.note(level, "unpack_rsc_op", |status| {
@@ -117,7 +119,8 @@ impl Status {
         });
     }
 
-    /// Returns the time of an operation for the log, without the day of the week.
+    /// Returns the time of an operation for the log, without the day of the week; `unknown time` if it is not
+    /// available.
     pub(crate) fn time_of(&self, entry: &HistoryEntry) -> String {
         let text = entry.changed.zip(self.input.time_text).map(|(time, text)| text(time));
         let date = text.as_ref().and_then(|text| text.split_once(' ')).map(|(_, date)| date);

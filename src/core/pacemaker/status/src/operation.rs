@@ -57,7 +57,8 @@ pub fn is_probe(task: &str, interval: u32) -> bool {
 }
 
 impl Status {
-    /// Returns the configured operation with a name and an interval (`find_rsc_op_entry_helper()`).
+    /// Returns the configured operation with a name and an interval in milliseconds (`find_rsc_op_entry_helper()`).
+    /// Falls back to `migrate` for migrations and to `notify` for notifications.
     #[must_use]
     pub fn find_operation(&self, rsc: RscId, name: &str, interval: u32, with_disabled: bool) -> Option<&Operation> {
         let operations = &self.definition(rsc).operations;
@@ -91,7 +92,7 @@ impl Status {
         let configured = self.find_operation(rsc, name, interval, true);
         let meta = self.operation_meta(rsc, name, interval, task);
         let mut settings = Settings { meta, ..Settings::default() };
-        self.set_reaction(rsc, configured, interval, task, &mut settings);
+        self.set_on_fail(rsc, configured, interval, task, &mut settings);
         settings
     }
 
@@ -112,6 +113,9 @@ impl Status {
         meta
     }
 
+    /// Computes an operation's meta-attributes from `op_defaults` and its configuration, with times in milliseconds. A
+    /// probe's default timeout is that of the most frequent monitor. A fence device's start and probe prefer
+    /// `pcmk_monitor_timeout`.
     fn read_operation_meta(&self, rsc: RscId, name: &str, interval: u32, task: &Task) -> BTreeMap<String, String> {
         let cib = &self.input.cib;
         let definition = self.definition(rsc);
@@ -156,8 +160,10 @@ impl Status {
         meta
     }
 
-    /// Returns the configured reaction if it is possible for the task (`unpack_operation_on_fail()`).
-    fn valid_reaction(
+    /// Returns the `on-fail` value in lower case; `None` if it is missing or not allowed for the task
+    /// (`unpack_operation_on_fail()`). A demotion without one uses that of the promoted role's monitor. Deleting
+    /// history always uses `ignore`.
+    fn valid_on_fail(
         &self,
         rsc: RscId,
         configured: Option<&Operation>,
@@ -190,9 +196,9 @@ impl Status {
         }
     }
 
-    /// Sets the reaction to a failure, and the role afterwards. `configured` is the operation in the configuration, if it is
-    /// there.
-    fn set_reaction(
+    /// Sets `on_fail` and `role_after_failure` in `settings` from its meta-attributes, or to the defaults for the task
+    /// and resource. `configured` is the operation in the configuration, if any.
+    fn set_on_fail(
         &self,
         rsc: RscId,
         configured: Option<&Operation>,
@@ -203,7 +209,7 @@ impl Status {
         let resource = &self[rsc];
         let is_managed = resource.is(RscFlags::MANAGED);
         let value = settings.meta.get("on-fail").map(String::as_str);
-        let value = self.valid_reaction(rsc, configured, task, value);
+        let value = self.valid_on_fail(rsc, configured, task, value);
         let mut role = Role::Unknown;
         let mut reaction = match value.as_deref() {
             Some("block") => {
@@ -287,7 +293,7 @@ fn set_start_delay(meta: &mut BTreeMap<String, String>, interval: u32, now: &Dat
     meta.insert("start-delay".to_owned(), delay.to_string());
 }
 
-/// Parses a number that is at least `minimum` (`pcmk__scan_min_int()`).
+/// Parses a number (`pcmk__scan_min_int()`). Returns `minimum` if the text is missing, invalid or a smaller number.
 #[must_use]
 pub fn parse_at_least(text: Option<&str>, minimum: i32) -> i32 {
     let number = text.and_then(leading_integer).map_or(i64::from(minimum), |(number, _)| number);

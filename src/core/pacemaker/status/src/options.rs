@@ -149,6 +149,7 @@ pub(crate) const KNOWN: [(&str, Kind, &str); 30] = [
     ("placement-strategy", Kind::Word(STRATEGIES), "default"),
 ];
 
+/// Returns whether a value has the syntax of an option's type. A number may be followed by other text.
 fn is_valid(kind: Kind, value: &str) -> bool {
     match kind {
         Kind::Boolean => parse_boolean(value).is_some(),
@@ -257,27 +258,29 @@ pub fn default_option(name: &str) -> Option<&'static str> {
 /// Returns whether a resource needs or provides unfencing. The reference decides this before it applies templates and rules.
 fn uses_unfencing(cib: &Document) -> bool {
     let is_unfencing = |pair: NodeId| {
-        document_name_is(cib, pair, "nvpair")
+        has_element_name(cib, pair, "nvpair")
             && matches!(cib.attribute(pair, "name"), Some("provides" | "requires"))
             && cib.attribute(pair, "value") == Some("unfencing")
     };
     let Some(configuration) = cib.child(cib.root(), Some("configuration")) else { return false };
     let sections = cib.elements(configuration);
     sections.filter(|section| matches!(cib.name(*section), Some("resources" | "rsc_defaults"))).any(|section| {
-        let is_resources = document_name_is(cib, section, "resources");
+        let is_resources = has_element_name(cib, section, "resources");
         cib.walk(section).nodes().any(|set| {
-            document_name_is(cib, set, "meta_attributes")
+            has_element_name(cib, set, "meta_attributes")
                 && (is_resources || cib.parent(set) == Some(section))
                 && cib.elements(set).any(is_unfencing)
         })
     })
 }
 
-fn document_name_is(document: &Document, node: NodeId, name: &str) -> bool {
+/// Returns whether an XML node is an element with exactly this name.
+fn has_element_name(document: &Document, node: NodeId, name: &str) -> bool {
     document.name(node) == Some(name)
 }
 
-/// Sets a cluster option in a CIB, wherever it is set now.
+/// Sets a cluster option in the first pair with its name, in document order. Without one, adds it to
+/// `cib-bootstrap-options`, which is created if necessary.
 pub fn set_cluster_option(cib: &mut Document, name: &str, value: &str) {
     let mut options = cib.root();
     for section in ["configuration", "crm_config"] {

@@ -55,18 +55,18 @@ impl FromIterator<(NodeId, Entry)> for Scores {
 }
 
 impl Scores {
-    /// Returns a node's entry.
+    /// Returns a node's entry; `None` if the resource is not allowed there.
     #[must_use]
     pub fn get(&self, node: NodeId) -> Option<&Entry> {
         self.entries.get(node.index())?.as_ref()
     }
 
-    /// Returns a node's entry for changes.
+    /// Returns a mutable reference to a node's entry; `None` if the resource is not allowed there.
     pub fn get_mut(&mut self, node: NodeId) -> Option<&mut Entry> {
         self.entries.get_mut(node.index())?.as_mut()
     }
 
-    /// Returns a node's score.
+    /// Returns a node's score; `None` if it has no entry.
     #[must_use]
     pub fn score(&self, node: NodeId) -> Option<i32> {
         self.get(node).map(|entry| entry.score)
@@ -101,22 +101,23 @@ impl Scores {
         }
     }
 
-    /// Returns the nodes with their entries.
+    /// Returns the nodes that have entries, with these entries, in the order of their [`NodeId`].
     pub fn iter(&self) -> impl Iterator<Item = (NodeId, &Entry)> {
         self.entries.iter().enumerate().filter_map(|(index, entry)| Some((NodeId::new(index)?, entry.as_ref()?)))
     }
 
-    /// Returns the nodes with their entries for changes.
+    /// Returns the same as [`Scores::iter`], with mutable references to the entries.
     pub fn iter_mut(&mut self) -> impl Iterator<Item = (NodeId, &mut Entry)> {
         self.entries.iter_mut().enumerate().filter_map(|(index, entry)| Some((NodeId::new(index)?, entry.as_mut()?)))
     }
 
-    /// Returns the nodes.
+    /// Returns the nodes that have entries, including those with negative scores.
     pub fn nodes(&self) -> impl Iterator<Item = NodeId> + '_ {
         self.iter().map(|(node, _)| node)
     }
 
-    /// Returns a copy in which no instances are counted (`pcmk__copy_node_table()`).
+    /// Returns a copy in which each [`Entry::count`] is 0 (`pcmk__copy_node_table()`). As in the reference, copying can
+    /// change [`Scores::in_table_order`].
     #[must_use]
     pub fn uncounted(&self) -> Scores {
         let mut copy = self.clone();

@@ -5,17 +5,17 @@ use std::cmp::Ordering;
 /// Sorts a list as GLib does: by merging halves, of which the first is the shorter one. Some of the scheduler's comparisons are
 /// no total order, so another algorithm would give other results, and `slice::sort_by()` may panic.
 pub fn sort_list<T: Copy>(items: &mut [T], mut compare: impl FnMut(&T, &T) -> Ordering) {
-    sort_part(items, &mut Vec::with_capacity(items.len()), &mut compare);
+    merge_sort(items, &mut Vec::with_capacity(items.len()), &mut compare);
 }
 
-/// The depth of this recursion is the logarithm of the length.
-fn sort_part<T: Copy>(items: &mut [T], merged: &mut Vec<T>, compare: &mut impl FnMut(&T, &T) -> Ordering) {
+/// Sorts `items` stably, with `merged` as scratch space. The depth of the recursion is the logarithm of the length.
+fn merge_sort<T: Copy>(items: &mut [T], merged: &mut Vec<T>, compare: &mut impl FnMut(&T, &T) -> Ordering) {
     if items.len() < 2 {
         return;
     }
     let middle = items.len() / 2;
-    sort_part(&mut items[..middle], merged, compare);
-    sort_part(&mut items[middle..], merged, compare);
+    merge_sort(&mut items[..middle], merged, compare);
+    merge_sort(&mut items[middle..], merged, compare);
     merged.clear();
     let (mut left, mut right) = (&items[..middle], &items[middle..]);
     while let (Some(one), Some(other)) = (left.first(), right.first()) {
@@ -43,7 +43,9 @@ pub fn compare_names(one: &str, other: &str) -> Ordering {
             (Some(first), Some(second)) if first.is_ascii_digit() && second.is_ascii_digit() => {
                 let digits = |text: &[u8]| text.iter().take_while(|byte| byte.is_ascii_digit()).count();
                 let lengths = (digits(one), digits(other));
-                let order = number(&one[..lengths.0]).cmp(&number(&other[..lengths.1])).then(lengths.0.cmp(&lengths.1));
+                let order = parse_digits(&one[..lengths.0])
+                    .cmp(&parse_digits(&other[..lengths.1]))
+                    .then(lengths.0.cmp(&lengths.1));
                 if order.is_ne() {
                     return order;
                 }
@@ -61,7 +63,8 @@ pub fn compare_names(one: &str, other: &str) -> Ordering {
     }
 }
 
-fn number(digits: &[u8]) -> i64 {
+/// Converts ASCII digits to a number, at most `i64::MAX`.
+fn parse_digits(digits: &[u8]) -> i64 {
     digits.iter().fold(0, |sum: i64, digit| sum.saturating_mul(10).saturating_add(i64::from(digit - b'0')))
 }
 

@@ -41,8 +41,8 @@ impl<K: Copy> Table<K> {
         (hash.wrapping_mul(11) % prime) as usize
     }
 
-    /// Returns the first bucket for a hash that is free.
-    fn find(&self, hash: u32, is_free: impl Fn(usize) -> bool) -> usize {
+    /// Returns the first bucket for a hash that `is_free` accepts, with GLib's quadratic probing.
+    fn find_free_bucket(&self, hash: u32, is_free: impl Fn(usize) -> bool) -> usize {
         let mut bucket = self.first_bucket(hash);
         for step in 1.. {
             if is_free(bucket) {
@@ -53,8 +53,9 @@ impl<K: Copy> Table<K> {
         bucket
     }
 
+    /// Puts a new key into its first free bucket, and grows the table if it is almost full.
     fn insert(&mut self, hash: u32, key: K) {
-        let bucket = self.find(hash, |bucket| self.buckets[bucket].is_none());
+        let bucket = self.find_free_bucket(hash, |bucket| self.buckets[bucket].is_none());
         self.buckets[bucket] = Some((hash, key));
         self.count += 1;
         if self.size <= self.count + self.count / 16 {
@@ -62,6 +63,7 @@ impl<K: Copy> Table<K> {
         }
     }
 
+    /// Removes the first key that `is_meant` accepts, and shrinks the table if less than a quarter is in use.
     fn remove(&mut self, is_meant: impl Fn(K) -> bool) {
         let Some(bucket) = self.buckets.iter_mut().find(|bucket| bucket.is_some_and(|(_, key)| is_meant(key))) else {
             return;
@@ -79,21 +81,22 @@ impl<K: Copy> Table<K> {
         let needed = self.count * 1333 / 1000;
         self.size = (needed + 1).next_power_of_two().max(BUCKETS_MIN);
         self.buckets.resize(self.size.max(old_size), None);
-        let mut is_settled = vec![false; self.buckets.len()];
+        let mut is_placed = vec![false; self.buckets.len()];
         for bucket in 0..old_size {
-            if is_settled[bucket] {
+            if is_placed[bucket] {
                 continue;
             }
             let mut moving = self.buckets[bucket].take();
             while let Some((hash, key)) = moving {
-                let target = self.find(hash, |bucket| !is_settled[bucket]);
-                is_settled[target] = true;
+                let target = self.find_free_bucket(hash, |bucket| !is_placed[bucket]);
+                is_placed[target] = true;
                 moving = self.buckets[target].replace((hash, key));
             }
         }
         self.buckets.truncate(self.size);
     }
 
+    /// Returns the keys in the order of their buckets, in which GLib iterates.
     fn keys(&self) -> Vec<K> {
         self.buckets.iter().flatten().map(|(_, key)| *key).collect()
     }

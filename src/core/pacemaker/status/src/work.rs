@@ -19,8 +19,8 @@ pub(crate) struct Work {
 }
 
 impl Status {
-    /// Counts steps for a resource. Returns false if the CIB needed too many. The caller must then return at once. Its result can be
-    /// incomplete, because it will not be used.
+    /// Adds steps to the work for this CIB. Returns false if the total exceeds [`crate::Input::steps_max`], and records
+    /// `rsc` as the cause the first time. The caller must then return at once; its result will not be used.
     #[must_use]
     pub fn spend(&self, rsc: impl Into<Option<RscId>>, steps: usize) -> bool {
         let total = self.work.steps.get().saturating_add(steps as u64);

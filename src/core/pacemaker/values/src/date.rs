@@ -40,7 +40,7 @@ impl DateTime {
     pub fn parse(text: &str, now: &DateTime) -> Option<DateTime> {
         let bytes = text.as_bytes();
         if bytes.first() == Some(&b'T') || bytes.get(2) == Some(&b':') {
-            return DateTime { seconds: 0, ..*now }.at(text.strip_prefix('T').unwrap_or(text), now);
+            return DateTime { seconds: 0, ..*now }.with_time(text.strip_prefix('T').unwrap_or(text), now);
         }
         let epoch = bytes.get(..5).is_some_and(|word| word.eq_ignore_ascii_case(b"epoch"));
         if epoch && bytes.get(5).is_none_or(|byte| byte.is_ascii_whitespace() || *byte == b'/') {
@@ -49,13 +49,14 @@ impl DateTime {
         let date = DateTime { date: parse_date(text)?, seconds: 0, offset: 0 };
         let behind = text.trim_start_matches(|c: char| c.is_ascii_digit() || matches!(c, '-' | 'W'));
         match behind.strip_prefix([' ', 'T']) {
-            Some(time) => date.at(time, now),
+            Some(time) => date.with_time(time, now),
             None => Some(date),
         }
     }
 
-    /// Returns the same day at another time, with an optional offset.
-    fn at(self, text: &str, now: &DateTime) -> Option<DateTime> {
+    /// Returns the same day at the time in `text`; `None` if that is invalid. Without an offset in the text, uses that
+    /// of `now`.
+    fn with_time(self, text: &str, now: &DateTime) -> Option<DateTime> {
         let seconds = parse_time(text)?;
         let offset = match (text.contains('Z'), text.split_once(' ')) {
             (true, _) => 0,
@@ -94,7 +95,7 @@ impl DateTime {
         self.date = self.date.checked_add(Duration::seconds(hours.saturating_mul(3600))).unwrap_or(end);
     }
 
-    /// Adds months, up to the last day of the result.
+    /// Adds months. A day that the resulting month lacks becomes its last day.
     pub fn add_months(&mut self, count: i64) {
         let (year, month, day) = self.date.to_calendar_date();
         let all = (i64::from(year) * 12 + i64::from(u8::from(month)) - 1).saturating_add(count);
@@ -125,11 +126,11 @@ impl DateTime {
     /// Returns the seconds since 1970 in UTC.
     #[must_use]
     pub fn timestamp(&self) -> i64 {
-        self.absolute() - DateTime::EPOCH.absolute()
+        self.julian_seconds() - DateTime::EPOCH.julian_seconds()
     }
 
-    /// Returns the seconds since a fixed moment.
-    fn absolute(&self) -> i64 {
+    /// Returns the seconds in UTC since the midnight before Julian day 0.
+    fn julian_seconds(&self) -> i64 {
         i64::from(self.date.to_julian_day()) * i64::from(DAY) + i64::from(self.seconds) - i64::from(self.offset)
     }
 }
@@ -150,7 +151,7 @@ impl PartialOrd for DateTime {
 
 impl Ord for DateTime {
     fn cmp(&self, other: &DateTime) -> Ordering {
-        self.absolute().cmp(&other.absolute())
+        self.julian_seconds().cmp(&other.julian_seconds())
     }
 }
 
@@ -158,7 +159,7 @@ impl Ord for DateTime {
 const ANY: usize = usize::MAX;
 
 /// Reads numbers as sscanf(3) does, each with a prefix and a maximum width. Stops at the first mismatch.
-fn scan(mut text: &str, fields: [(&str, usize); 3]) -> Vec<i32> {
+fn scan_numbers(mut text: &str, fields: [(&str, usize); 3]) -> Vec<i32> {
     let mut found = Vec::new();
     for (before, width) in fields {
         let Some(rest) = text.strip_prefix(before) else { break };
@@ -172,19 +173,21 @@ fn scan(mut text: &str, fields: [(&str, usize); 3]) -> Vec<i32> {
     found
 }
 
+/// Parses a leading calendar date (`2005-05-01`, `20050501`), ordinal date (`2005-121`) or week date (`2005-W17-7`).
+/// Returns `None` if it is invalid.
 fn parse_date(text: &str) -> Option<Date> {
-    let mut calendar = scan(text, [("", ANY), ("-", ANY), ("-", ANY)]);
+    let mut calendar = scan_numbers(text, [("", ANY), ("-", ANY), ("-", ANY)]);
     if calendar.len() == 1 {
-        calendar = scan(text, [("", 4), ("", 2), ("", 2)]);
+        calendar = scan_numbers(text, [("", 4), ("", 2), ("", 2)]);
     }
     if let [year, month, day] = calendar[..] {
         let month = Month::try_from(u8::try_from(month).ok()?).ok()?;
         return Date::from_calendar_date(year, month, u8::try_from(day).ok()?).ok();
     }
-    if let [year, day, ..] = scan(text, [("", ANY), ("-", ANY), ("-", ANY)])[..] {
+    if let [year, day, ..] = scan_numbers(text, [("", ANY), ("-", ANY), ("-", ANY)])[..] {
         return Date::from_ordinal_date(year, u16::try_from(day).ok()?).ok();
     }
-    match scan(text, [("", ANY), ("-W", ANY), ("-", ANY)])[..] {
+    match scan_numbers(text, [("", ANY), ("-W", ANY), ("-", ANY)])[..] {
         [year, week, day] => {
             let days = [
                 Weekday::Monday,
@@ -204,9 +207,9 @@ fn parse_date(text: &str) -> Option<Date> {
 
 /// Parses a time of day, up to 24:00:00, in seconds.
 fn parse_time(text: &str) -> Option<i32> {
-    let mut fields = scan(text, [("", ANY), (":", ANY), (":", ANY)]);
+    let mut fields = scan_numbers(text, [("", ANY), (":", ANY), (":", ANY)]);
     if fields.len() == 1 {
-        fields = scan(text, [("", 2), ("", 2), ("", 2)]);
+        fields = scan_numbers(text, [("", 2), ("", 2), ("", 2)]);
     }
     let field = |index: usize| fields.get(index).copied().unwrap_or(0);
     let (hour, minute, second) = (*fields.first()?, field(1), field(2));
@@ -214,7 +217,8 @@ fn parse_time(text: &str) -> Option<i32> {
     (is_valid || (hour, minute, second) == (24, 0, 0)).then_some((hour * 60 + minute) * 60 + second)
 }
 
-/// Parses an offset; other text is 0.
+/// Parses an offset from UTC such as `+01:00`, in seconds. Returns `None` for an invalid time, and 0 if the text begins
+/// with neither a sign nor a digit.
 fn parse_offset(text: &str) -> Option<i32> {
     match text.bytes().next() {
         Some(b'-') => parse_time(&text[1..]).map(|seconds| -seconds),

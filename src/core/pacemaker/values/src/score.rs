@@ -6,6 +6,7 @@ use std::borrow::Cow;
 /// Highest score (`CRM_SCORE_INFINITY`).
 pub const INFINITY: i32 = 1_000_000;
 
+/// Returns whether a text is `INFINITY` or `+INFINITY`, in upper case.
 fn is_infinity(text: &str) -> bool {
     matches!(text, "INFINITY" | "+INFINITY")
 }
@@ -17,7 +18,7 @@ pub fn parse_score(text: &str) -> i32 {
     match text {
         text if is_infinity(text) => INFINITY,
         "-INFINITY" => -INFINITY,
-        _ => clip(leading_integer(text).map(|(number, _)| number)),
+        _ => clamp_score(leading_integer(text).map(|(number, _)| number)),
     }
 }
 
@@ -45,7 +46,8 @@ pub fn format_score(score: i32) -> Cow<'static, str> {
 
 const MINUS_INFINITY: i32 = -INFINITY;
 
-fn clip(number: Option<i64>) -> i32 {
+/// Limits a number to ±[`INFINITY`]. `None` becomes 0.
+fn clamp_score(number: Option<i64>) -> i32 {
     let bound = i64::from(INFINITY);
     // strtoll() refuses larger numbers, and the reference uses 0.
     i32::try_from(number.unwrap_or(0).clamp(-bound, bound)).expect("within the bounds")

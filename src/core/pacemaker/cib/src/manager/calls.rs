@@ -55,8 +55,8 @@ struct Query {
 }
 
 impl Calls {
-    /// Returns whether a change up to that number is still open.
-    fn has_change(&self, up_to: u64) -> bool {
+    /// Returns whether a change with a call number of at most `up_to` is still unanswered.
+    fn has_open_change(&self, up_to: u64) -> bool {
         self.sent.iter().take_while(|sent| sent.number <= up_to).any(|sent| sent.is_change)
     }
 
@@ -69,7 +69,7 @@ impl Calls {
     /// Removes and returns the first query if it no longer has to wait.
     fn next_query(&mut self, now: u64) -> Option<Query> {
         let query = self.queries.front()?;
-        if query.due > now && self.has_change(query.after) {
+        if query.due > now && self.has_open_change(query.after) {
             return None;
         }
         self.queries.pop_front()
@@ -105,7 +105,8 @@ impl Manager {
         calls.sent.remove(index).map(|sent| sent.caller)
     }
 
-    /// Queues a query if earlier changes of its client are open. Returns it otherwise.
+    /// Queues an asynchronous query while earlier changes of its client are unanswered, and returns `None`. Returns any
+    /// other request, which the caller must perform now.
     pub(super) fn hold_query(&mut self, caller: Caller, request: Document, now: Now<'_>) -> Option<Document> {
         let options = messages::call_options(&request);
         let is_query = request.attribute(request.root(), messages::OPERATION) == Some(Operation::Query.name());
@@ -114,7 +115,7 @@ impl Manager {
         }
         let Some(client) = self.clients.get_mut(&caller.client) else { return Some(request) };
         let calls = &mut client.calls;
-        if !calls.has_change(calls.last) || calls.queries.len() >= QUERIES_MAX {
+        if !calls.has_open_change(calls.last) || calls.queries.len() >= QUERIES_MAX {
             return Some(request);
         }
         let request = messages::without_data(&request);
@@ -139,7 +140,7 @@ impl Manager {
         let due: Vec<ClientId> =
             self.clients.iter().filter(|(_, client)| is_due(&client.calls)).map(|(id, _)| *id).collect();
         for id in due {
-            while let Some(lost) = self.next_lost_call(id, now) {
+            while let Some(lost) = self.pop_expired_call(id, now) {
                 let of_request = |name| lost.request.attribute(lost.request.root(), name).unwrap_or("(null)");
                 let (operation, call) = (of_request(messages::OPERATION), of_request(messages::CALL_ID));
                 let text = format!("No reply to {operation} operation within {ANSWER_TIMEOUT} s (call {call})");
@@ -150,7 +151,8 @@ impl Manager {
         }
     }
 
-    fn next_lost_call(&mut self, client: ClientId, now: u64) -> Option<Sent> {
+    /// Removes and returns a client's oldest call if it has timed out at `now`, in seconds.
+    fn pop_expired_call(&mut self, client: ClientId, now: u64) -> Option<Sent> {
         let sent = &mut self.clients.get_mut(&client)?.calls.sent;
         if sent.front()?.fails_at <= now { sent.pop_front() } else { None }
     }

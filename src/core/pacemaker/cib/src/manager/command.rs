@@ -19,16 +19,19 @@ struct Outcome {
     result: Result<(), CibError>,
     output: Option<Output>,
     /// Whether a later message replies to the request.
-    answered_later: bool,
+    is_answered_later: bool,
 }
 
+/// The data of a reply.
 enum Output {
+    /// An element of another document.
     Of(Document, NodeId),
     /// An element of the CIB itself.
     Element(NodeId),
 }
 
 impl Output {
+    /// Returns an output that consists of a whole document.
     fn whole(document: Document) -> Output {
         let root = document.root();
         Output::Of(document, root)
@@ -37,12 +40,13 @@ impl Output {
 
 impl From<Result<(), CibError>> for Outcome {
     fn from(result: Result<(), CibError>) -> Outcome {
-        Outcome { result, output: None, answered_later: false }
+        Outcome { result, output: None, is_answered_later: false }
     }
 }
 
 impl Manager {
-    /// Handles a request from a client, or from a peer if `from` is `None`.
+    /// Routes a request or reply, and forwards, performs or ignores it accordingly. `from` is the local client, or
+    /// `None` for a message from a peer.
     pub(super) fn process(&mut self, from: Option<Caller>, mut request: Document, system: System<'_>) {
         let root = request.root();
         let Some(operation) = request.attribute(root, messages::OPERATION).and_then(Operation::named) else {
@@ -63,7 +67,7 @@ impl Manager {
                 }
                 self.forward(request);
             }
-            Route::Pong => self.compare(&request, system.now),
+            Route::Pong => self.handle_ping_reply(&request, system.now),
             Route::PassOn => {
                 if let Some(rc) = request.attribute(root, messages::UPGRADE_RC).map(str::to_owned) {
                     request.set_attribute(root, messages::RC, &rc);
@@ -106,7 +110,8 @@ impl Manager {
         }
     }
 
-    /// Returns whether the sender may write. Peers always may: they do not say which socket a request came from.
+    /// Returns whether the sender may use privileged operations. Peers always may, because their messages do not name
+    /// the client's endpoint.
     fn is_privileged(&self, from: Option<Caller>) -> bool {
         from.is_none_or(|caller| self.clients.get(&caller.client).is_some_and(|client| client.identity.writer))
     }
@@ -120,7 +125,7 @@ impl Manager {
         }
     }
 
-    /// Performs a request and replies to it.
+    /// Performs a request on this node and replies to `targets`. If the CIB is broken, replies with that error instead.
     pub(super) fn perform(
         &mut self,
         request: &Document,
@@ -144,16 +149,17 @@ impl Manager {
             self.log_completion(context, outcome.result);
             outcome
         };
-        if outcome.answered_later {
+        if outcome.is_answered_later {
             return;
         }
         let closed = if from.is_none() && targets.client { self.close_call(request) } else { None };
-        self.answer(context, &outcome, targets, from.or(closed));
+        self.send_reply(context, &outcome, targets, from.or(closed));
         if let Some(caller) = closed {
             self.answer_queries(caller.client, system);
         }
     }
 
+    /// Passes a request to the handler of its operation. Denies privileged operations unless `privileged` is set.
     fn perform_operation(&mut self, context: &RequestContext<'_>, privileged: bool) -> Outcome {
         if context.operation.is_privileged() && !privileged {
             return Err(CibError::Denied).into();
@@ -165,8 +171,8 @@ impl Manager {
                 self.schedule_digest_check(context.system.now);
                 self.set_primary(true)
             }
-            operation if operation.modifies() => self.change(context),
-            _ => self.read(context),
+            operation if operation.modifies() => self.perform_change(context),
+            _ => self.perform_read_only(context),
         }
     }
 
@@ -179,7 +185,7 @@ impl Manager {
                 let text = format!("Upgrade request from {origin} verified");
                 self.log(Level::Notice, "cib_process_upgrade_server", text);
                 self.send_to_peers(None, messages::upgrade(context.request, origin, Ok(&schema)));
-                return Outcome { answered_later: true, ..Ok(()).into() };
+                return Outcome { is_answered_later: true, ..Ok(()).into() };
             }
             Ok(_) => CibError::SchemaUnchanged,
             Err(error) => error,
@@ -191,7 +197,7 @@ impl Manager {
         }
         let access = self.access(context);
         let rejected = (error == CibError::Schema).then(|| Box::new(self.cib.document().clone()));
-        self.refused(Failure { rejected, ..error.into() }, access.as_ref())
+        self.refusal_outcome(Failure { rejected, ..error.into() }, access.as_ref())
     }
 
     /// Returns the access rules of a request's user; `None` if none apply.
@@ -201,7 +207,9 @@ impl Manager {
         needed.then(|| Access::of(self.cib.document(), user, &|group| host.is_in_group(user, group)))
     }
 
-    fn read(&mut self, context: &RequestContext<'_>) -> Outcome {
+    /// Performs an operation that does not change the CIB: a query, ping, sync, shutdown or request for schemas, or one
+    /// about the primary role. Denies it if the user may read nothing.
+    fn perform_read_only(&mut self, context: &RequestContext<'_>) -> Outcome {
         let readable = match self.access(context).map(|access| self.cib.readable_by(&access)).transpose() {
             Err(error) => return Err(error).into(),
             Ok(Some(None)) => return Err(CibError::Denied).into(),
@@ -224,7 +232,7 @@ impl Manager {
                     }
                 }
             }
-            Operation::Ping => self.pong(context),
+            Operation::Ping => self.answer_ping(context),
             Operation::SyncToAll | Operation::SyncToOne => {
                 // a node that missed a patch requests all CIBs, also its own
                 let is_own = context.operation == Operation::SyncToOne && context.origin == self.setup.host;
@@ -251,6 +259,7 @@ impl Manager {
         }
     }
 
+    /// Makes this manager the primary or a secondary, and logs a change of the role. Always succeeds.
     fn set_primary(&mut self, primary: bool) -> Outcome {
         match (self.primary, primary) {
             (false, true) => self.log(Level::Info, "cib_process_readwrite", "We are now in R/W mode".to_owned()),
@@ -261,7 +270,8 @@ impl Manager {
         Ok(()).into()
     }
 
-    fn pong(&mut self, context: &RequestContext<'_>) -> Outcome {
+    /// Returns the reply to a ping, with the digest of the local CIB. Records which node sent the ping.
+    fn answer_ping(&mut self, context: &RequestContext<'_>) -> Outcome {
         let sequence = context.request.attribute(context.request.root(), messages::PING_ID);
         let (pong, digest) = messages::pong(self.cib.document(), sequence);
         let text = format!("Reporting our current digest to {}: {digest} for {}", context.origin, self.version());
@@ -270,7 +280,9 @@ impl Manager {
         Outcome { output: Some(Output::whole(pong)), ..Ok(()).into() }
     }
 
-    fn change(&mut self, context: &RequestContext<'_>) -> Outcome {
+    /// Performs a request that changes the CIB, and reports the result to the log and the subscribers. A dry run
+    /// changes only a copy. A patch for a newer CIB makes a secondary request the whole CIB.
+    fn perform_change(&mut self, context: &RequestContext<'_>) -> Outcome {
         let is_repair = self.is_repair_with_fewer_updates(context.request, context.origin);
         self.invalidate_ping();
         if context.operation == Operation::ApplyPatch && self.should_skip_patch() {
@@ -279,7 +291,7 @@ impl Manager {
             return Err(CibError::DiffResync).into();
         }
         let access = self.access(context);
-        let request = context.change(access.as_ref());
+        let request = context.change_request(access.as_ref());
         let transacted = (context.operation == Operation::CommitTransaction).then(|| self.perform_transaction(context));
         let perform = |cib: &mut Cib, versioning| match &transacted {
             Some(Err(error)) => Err((*error).into()),
@@ -292,19 +304,20 @@ impl Manager {
         if context.options.contains(CallOptions::DRY_RUN) {
             return match perform(&mut self.cib.clone(), versioning) {
                 Ok(_) => Ok(()).into(),
-                Err(failure) => self.refused(failure, access.as_ref()),
+                Err(failure) => self.refusal_outcome(failure, access.as_ref()),
             };
         }
         let replaced = (context.operation == Operation::Replace).then(|| section_digests(&self.cib));
         let before = self.version();
         let is_whole =
             context.operation == Operation::Replace && request.data.is_some_and(|(data, top)| is_cib(data, top));
-        // the changes of an incomplete or deviating status do not make it newer than that of the other nodes
-        let updates = (is_whole && has_version && (self.is_from_disk || is_repair)).then(|| self.cib.set_updates("0"));
+        // the changes of an incomplete or different status do not make it newer than that of the other nodes
+        let updates =
+            (is_whole && has_version && (self.is_from_disk || is_repair)).then(|| self.cib.set_num_updates("0"));
         let result = perform(&mut self.cib, versioning);
         match (&result, updates) {
             (Ok(_), _) => self.is_from_disk &= !is_whole,
-            (Err(_), Some(updates)) => drop(self.cib.set_updates(&updates)),
+            (Err(_), Some(updates)) => drop(self.cib.set_num_updates(&updates)),
             (Err(_), None) => {}
         }
         match result {
@@ -317,7 +330,7 @@ impl Manager {
                     self.finish_resync(context.request, &before);
                 }
                 self.schedule_digest_check(context.system.now);
-                self.publish(context, change, replaced, data);
+                self.publish_change(context, change, replaced, data);
                 if transacted.is_some() {
                     self.send_cib_to_old_peers(context);
                 }
@@ -329,13 +342,13 @@ impl Manager {
                 }
                 self.log_failure(&failure);
                 self.notify_refusal(context, &failure, request.data);
-                self.refused(failure, access.as_ref())
+                self.refusal_outcome(failure, access.as_ref())
             }
         }
     }
 
     /// Returns the reply to a refused request: the element that could not be created, or the readable parts of the rejected CIB.
-    fn refused(&self, failure: Failure, access: Option<&Access>) -> Outcome {
+    fn refusal_outcome(&self, failure: Failure, access: Option<&Access>) -> Outcome {
         let rejected = failure.rejected.and_then(|rejected| match access {
             None => Some(*rejected),
             Some(access) => Cib::new(*rejected).ok()?.readable_by(access).ok()?.map(|cib| cib.document().clone()),
@@ -377,8 +390,9 @@ impl Manager {
         }
     }
 
-    /// Reports a change to the log and the subscribers, and schedules a write to disk.
-    fn publish(
+    /// Reports a change to the log and the subscribers. Schedules a write to disk and reads the options again if
+    /// necessary. `replaced` holds the result of [`section_digests`] before a replacement.
+    fn publish_change(
         &mut self,
         context: &RequestContext<'_>,
         change: Change,
@@ -417,6 +431,7 @@ impl Manager {
         }
     }
 
+    /// Logs a replacement and notifies its subscribers. `sections` has a bit for each section that changed.
     fn notify_replacement(&mut self, diff: &Document, sections: u32, origin: &str) {
         let (from, to) = patch_versions(diff);
         let text = if from.num_updates == to.num_updates {
@@ -429,7 +444,9 @@ impl Manager {
         self.notify(Notification::Replace, &message);
     }
 
-    fn answer(
+    /// Sends the outcome of a request to the local client, the requesting peer, or both. With `DISCARD_REPLY`, only a
+    /// synchronous client gets a reply, without data.
+    fn send_reply(
         &mut self,
         context: &RequestContext<'_>,
         outcome: &Outcome,
@@ -463,8 +480,9 @@ impl Manager {
         self.answer_client(&messages::error(request, error), messages::call_options(request), Some(caller));
     }
 
-    /// Sends a reply to the local client that it names. If `caller` is `None`, the client no longer waits for a synchronous
-    /// reply.
+    /// Sends a reply to the local client that it names, as an event if the call is asynchronous. Drops a synchronous
+    /// IPC reply if `caller` is `None`, because the client no longer waits. Replaces a reply that is too long by an
+    /// error.
     fn answer_client(&mut self, reply: &Document, options: CallOptions, caller: Option<Caller>) {
         let uuid = reply.attribute(reply.root(), messages::CLIENT_ID).unwrap_or_default();
         let sync = options.contains(CallOptions::SYNC_CALL);
@@ -488,6 +506,7 @@ impl Manager {
         }
     }
 
+    /// Logs that a request is forwarded to the node `to`, or to all nodes if it is `None`.
     fn log_forwarding(&mut self, context: &RequestContext<'_>, to: Option<&str>) {
         let text = format!(
             "Forwarding {} operation for section {} to {} (origin=local/{}/{})",
@@ -501,6 +520,7 @@ impl Manager {
         self.log(level, "cib_process_request", text);
     }
 
+    /// Logs the result of a request: a change at level info, a failed change as a warning, and all others as a trace.
     fn log_completion(&mut self, context: &RequestContext<'_>, result: Result<(), CibError>) {
         let level = match result {
             _ if !context.operation.modifies() => Level::Trace,
@@ -521,6 +541,7 @@ impl Manager {
         self.log(level, "cib_process_request", text);
     }
 
+    /// Returns the CIB's version for the log, as `admin_epoch.epoch.num_updates`.
     pub(super) fn version(&self) -> String {
         let cib = self.cib.document();
         let field = |name| cib.attribute(cib.root(), name).unwrap_or("(null)");
@@ -528,11 +549,13 @@ impl Manager {
     }
 }
 
+/// Returns whether a patchset has the attribute `format="1"`, which marks the legacy format.
 fn is_format_1(diff: &Document) -> bool {
     diff.attribute(diff.root(), "format") == Some("1")
 }
 
-/// Adds the CIB's digest to its patch if one is due.
+/// Adds the CIB's digest to its patch if the time `due` is reached, and then sets `due` to [`DIGEST_INTERVAL`] from
+/// now.
 fn add_digest(diff: &mut Document, cib: &Document, due: &mut u64, now: Now<'_>) {
     if now.seconds >= *due {
         *due = now.seconds + DIGEST_INTERVAL;
@@ -540,6 +563,7 @@ fn add_digest(diff: &mut Document, cib: &Document, due: &mut u64, now: Now<'_>) 
     }
 }
 
+/// Returns whether a request's data is a whole CIB: its element is `<cib>`, ignoring case.
 fn is_cib(data: &Document, top: NodeId) -> bool {
     data.name(top).is_some_and(|name| name.eq_ignore_ascii_case("cib"))
 }
@@ -550,6 +574,7 @@ fn section_digests(cib: &Cib) -> [Option<String>; 3] {
     messages::SECTIONS.map(|(name, _)| section::find(document, Some(name)).map(|node| cib_digest(document, node)))
 }
 
+/// Returns a bit for each of `messages::SECTIONS` whose digest changed.
 fn changed_sections(before: &[Option<String>; 3], after: &[Option<String>; 3]) -> u32 {
     let pairs = messages::SECTIONS.iter().zip(before.iter().zip(after));
     pairs.filter(|(_, (before, after))| before != after).map(|((_, bit), _)| bit).sum()

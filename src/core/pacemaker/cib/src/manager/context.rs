@@ -20,13 +20,15 @@ pub(super) struct RequestContext<'a> {
 }
 
 impl<'a> RequestContext<'a> {
+    /// Reads the section, options and sender from a request's attributes.
     pub(super) fn of(request: &'a Document, operation: Operation, system: System<'a>) -> RequestContext<'a> {
         let RequestFields { section, options, origin, client, call, user } = RequestFields::of(request);
         RequestContext { request, operation, section, options, origin, client, call, user, system }
     }
 
-    /// Returns the change that the request asks for.
-    pub(super) fn change<'b>(&'b self, access: Option<&'b Access>) -> Request<'b> {
+    /// Converts the message into a [`Request`] for the CIB. If its data is a whole CIB, selects the part for its
+    /// section.
+    pub(super) fn change_request<'b>(&'b self, access: Option<&'b Access>) -> Request<'b> {
         let data = messages::call_data(self.request);
         let data = if self.operation == Operation::ApplyPatch {
             data
@@ -51,7 +53,8 @@ impl<'a> RequestContext<'a> {
         }
     }
 
-    /// Returns whether the reference would change the CIB in place, as it does for the status. The reply says so.
+    /// Returns whether the reference would change the CIB in place: the request changes the section `status` and is no
+    /// dry run.
     pub(super) fn is_in_place(&self) -> bool {
         self.operation.modifies()
             && self.section.is_some_and(|section| section.eq_ignore_ascii_case("status"))
@@ -73,6 +76,7 @@ impl<'a> RequestContext<'a> {
     }
 }
 
+/// Returns whether an operation takes its input from the request's data.
 fn uses_data(operation: Operation) -> bool {
     matches!(
         operation,

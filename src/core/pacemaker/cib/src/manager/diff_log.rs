@@ -22,14 +22,15 @@ pub fn lines(diff: &Document) -> Vec<String> {
     } else {
         for (half, sign) in [("diff-removed", "--"), ("diff-added", "++")] {
             let tops = diff.child(diff.root(), Some(half)).into_iter().flat_map(|half| diff.elements(half));
-            tops.for_each(|top| add_half(diff, top, sign, &mut lines));
+            tops.for_each(|top| add_format_1_lines(diff, top, sign, &mut lines));
         }
     }
     lines
 }
 
-/// Adds the lines of elements that are empty, removed or added as a whole, indented by their depth.
-fn add_half(diff: &Document, top: NodeId, sign: &str, lines: &mut Vec<String>) {
+/// Adds the lines for one element of a format 1 patchset's `diff-removed` or `diff-added`, each after `sign`. Shows
+/// only elements that are empty, or removed or added as a whole, indented by their depth.
+fn add_format_1_lines(diff: &Document, top: NodeId, sign: &str, lines: &mut Vec<String>) {
     let mut depth = 0;
     let mut walk = diff.walk(top);
     while let Some(step) = walk.next() {
@@ -49,6 +50,7 @@ fn add_half(diff: &Document, top: NodeId, sign: &str, lines: &mut Vec<String>) {
     }
 }
 
+/// Adds the lines for one `<change>` of a format 2 patchset: a creation, move, deletion or modification.
 fn add_change(diff: &Document, change: NodeId, lines: &mut Vec<String>) {
     let path = diff.attribute(change, "path").unwrap_or_default();
     let position = diff.attribute(change, "position");
@@ -74,6 +76,7 @@ fn add_change(diff: &Document, change: NodeId, lines: &mut Vec<String>) {
     }
 }
 
+/// Adds one line for the attributes that a modification sets, and one for those that it removes.
 fn add_attributes(diff: &Document, change: NodeId, path: &str, lines: &mut Vec<String>) {
     let Some(list) = diff.child(change, Some("change-list")) else { return };
     let (mut set, mut unset) = (Vec::new(), Vec::new());

@@ -142,6 +142,7 @@ pub struct Setup {
     pub user: String,
 }
 
+/// A connected client.
 #[derive(Clone, Debug)]
 struct Client {
     identity: ClientIdentity,
@@ -268,7 +269,8 @@ impl Manager {
         }
     }
 
-    /// Handles a local client's message.
+    /// Handles a local client's message. First sets the client's id, name and user in it. Raises the event queue limit
+    /// of a trusted cluster daemon.
     pub fn receive(&mut self, from: ClientId, envelope: Envelope, mut request: Document, system: System<'_>) {
         let root = request.root();
         let Some(client) = self.clients.get_mut(&from) else { return };
@@ -289,7 +291,8 @@ impl Manager {
         self.dispatch(from, envelope, request, system);
     }
 
-    /// Handles a client's message after its sender was identified.
+    /// Handles a registration, subscription or request of an identified client. Without a cluster, then handles the
+    /// messages that the manager sent to itself.
     fn dispatch(&mut self, from: ClientId, envelope: Envelope, mut request: Document, system: System<'_>) {
         let root = request.root();
         match request.attribute(root, messages::OPERATION) {
@@ -320,6 +323,7 @@ impl Manager {
         self.process(None, message, system);
     }
 
+    /// Replies to a registration with the client's uuid, if the client waits for a reply.
     fn register(&mut self, from: ClientId, envelope: Envelope) {
         let Some(client) = self.clients.get(&from) else { return };
         if envelope.flags.contains(Flags::CLIENT_RESPONSE) {
@@ -328,6 +332,7 @@ impl Manager {
         }
     }
 
+    /// Turns one kind of notification on or off for a client. An unknown kind is acknowledged as invalid.
     fn subscribe(&mut self, from: ClientId, envelope: Envelope, request: &Document) {
         let Some(client) = self.clients.get_mut(&from) else { return };
         let Subscription { event, enabled } = Subscription::of(request);
@@ -348,6 +353,7 @@ impl Manager {
         self.acknowledge(from, envelope, if known.is_some() { &messages::ACK } else { &messages::ACK_INVALID });
     }
 
+    /// Sends an acknowledgement if the client waits for a reply.
     fn acknowledge(&mut self, to: ClientId, envelope: Envelope, ack: &messages::Acknowledgement) {
         if envelope.flags.contains(Flags::CLIENT_RESPONSE) {
             self.send(to, envelope.id, &ack.document(), envelope.flags);
@@ -362,7 +368,7 @@ impl Manager {
             return true;
         };
         let is_event = flags.contains(Flags::SERVER_EVENT);
-        let id = if is_event { self.next_event() } else { id };
+        let id = if is_event { self.next_event_id() } else { id };
         let text = message.text(message.root(), core_xml::Form::Compact);
         self.longest = self.longest.max(text.len());
         match core_pcmk_ipc::encode(&text, id, flags | Flags::SERVER_FREE, buffer) {
@@ -398,7 +404,7 @@ impl Manager {
         if to.is_empty() {
             return;
         }
-        let id = self.next_event();
+        let id = self.next_event_id();
         match core_pcmk_ipc::encode(&text, id, Flags::SERVER_EVENT, buffer) {
             Ok(bytes) => {
                 let bytes: Rc<[u8]> = bytes.into();
@@ -412,11 +418,13 @@ impl Manager {
         }
     }
 
-    fn next_event(&mut self) -> i32 {
+    /// Increments and returns the id for events. It wraps around.
+    fn next_event_id(&mut self) -> i32 {
         self.events = self.events.wrapping_add(1);
         self.events
     }
 
+    /// Queues a line for the log, under the name of the reference's function.
     fn log(&mut self, level: Level, function: &'static str, text: String) {
         self.actions.push(Action::Log(LogLine { level, function, text }));
     }

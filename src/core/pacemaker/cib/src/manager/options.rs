@@ -23,7 +23,7 @@ impl Options {
     /// Reads the options that are in effect at a time.
     #[must_use]
     pub fn of(cib: &Document, now: &DateTime) -> Options {
-        let sets = sets(cib);
+        let sets = property_sets(cib);
         let properties = effective_values(cib, &sets, now);
         let number = |text: &str| text.trim().parse().ok().filter(|limit| *limit > 0);
         let limit = properties.get(IPC_LIMIT.name).and_then(|text| number(text));
@@ -36,8 +36,8 @@ impl Options {
     }
 }
 
-/// Returns the sets of cluster properties. Later sets override earlier ones.
-fn sets(cib: &Document) -> Vec<NodeId> {
+/// Returns the sets of cluster properties in the order of [`sets_in`]; none if `crm_config` is missing.
+fn property_sets(cib: &Document) -> Vec<NodeId> {
     let config = section::find(cib, Some("crm_config"));
     config.map_or_else(Vec::new, |config| sets_in(cib, config, "cluster_property_set", FIRST_OPTION_SET))
 }
@@ -45,7 +45,7 @@ fn sets(cib: &Document) -> Vec<NodeId> {
 /// Returns all cluster properties that are in effect at a time.
 #[must_use]
 pub fn properties(cib: &Document, now: &DateTime) -> BTreeMap<String, String> {
-    effective_values(cib, &sets(cib), now)
+    effective_values(cib, &property_sets(cib), now)
 }
 
 #[cfg(test)]

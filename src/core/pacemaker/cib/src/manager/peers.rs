@@ -31,7 +31,7 @@ pub(super) struct Peers {
     shutdown_deadline: Option<u64>,
 }
 
-/// Returns whether a CIB is newer than another one only by its number of changes of the status.
+/// Returns whether `version` is newer than `other` only by `num_updates`.
 fn has_only_more_updates(version: Version, other: Version) -> bool {
     version > other && version == (Version { num_updates: version.num_updates, ..other })
 }
@@ -89,7 +89,8 @@ impl Manager {
         self.send_to_peers(None, request);
     }
 
-    /// Returns whether to skip a patch, as a whole CIB is expected.
+    /// Returns whether a secondary must skip a patch because it waits for a whole CIB, and counts the skipped patch.
+    /// The wait ends after [`SKIPPED_PATCHES_MAX`] patches.
     pub(super) fn should_skip_patch(&mut self) -> bool {
         if self.peers.syncing > SKIPPED_PATCHES_MAX {
             self.peers.syncing = 0;
@@ -108,7 +109,7 @@ impl Manager {
         CibError::DiffResync
     }
 
-    /// Records that a whole CIB replaced the one of version `before`.
+    /// Ends the wait for a whole CIB, and logs that it replaced the one of version `before`.
     pub(super) fn finish_resync(&mut self, request: &Document, before: &str) {
         const FUNCTION: &str = "cib_process_replace";
         self.peers.syncing = 0;
@@ -125,8 +126,8 @@ impl Manager {
         (self.peers.changed, self.peers.pinged_by) = (true, None);
     }
 
-    /// Returns whether a message has the primary's CIB in reply to the local digest, and that CIB counts fewer updates. The
-    /// reference's primary does not raise its count, so the nodes would never agree.
+    /// Returns whether a message is the primary's CIB in reply to the local digest, and is older only by `num_updates`.
+    /// The reference's primary does not raise its count, so the nodes would never agree.
     pub(super) fn is_repair_with_fewer_updates(&self, message: &Document, origin: &str) -> bool {
         let version = |cib: &Document, root| Version::of(cib, root, Version::default());
         let own = self.cib.document();
@@ -148,7 +149,7 @@ impl Manager {
         [self.peers.digests_due, self.peers.shutdown_deadline].into_iter().flatten().chain(calls).min()
     }
 
-    /// Performs the scheduled work that is due.
+    /// Handles the timers that are due: unanswered calls, the primary's request for digests, and the shutdown timeout.
     pub fn tick(&mut self, system: System<'_>) {
         self.expire_calls(system);
         let is_due = |due: Option<u64>| due.is_some_and(|due| due <= system.now.seconds);
@@ -173,8 +174,9 @@ impl Manager {
         self.send_to_peers(None, ping);
     }
 
-    /// Handles a node's reply to a ping. If its CIB differs, sends it the local one.
-    pub(super) fn compare(&mut self, reply: &Document, now: Now<'_>) {
+    /// Handles a node's reply to the last ping, unless the local CIB may have changed since. If the digests differ,
+    /// sends the local CIB to that node. First raises the local `num_updates` if only that makes the node's CIB newer.
+    pub(super) fn handle_ping_reply(&mut self, reply: &Document, now: Now<'_>) {
         let Some(pong) = messages::call_data(reply) else { return };
         let sequence = reply.attribute(pong, messages::PING_ID).and_then(|text| text.trim().parse::<u64>().ok());
         let Some(peer_digest) = reply.attribute(pong, messages::DIGEST) else { return };
@@ -195,9 +197,9 @@ impl Manager {
         // a CIB with more changes would be kept, and the nodes would never agree
         let own = Version::of(self.cib.document(), self.cib.document().root(), Version::default());
         let missing = Version { admin_epoch: -1, epoch: -1, num_updates: -1 };
-        let theirs = root.map_or(missing, |cib| Version::of(reply, cib, missing));
-        if has_only_more_updates(theirs, own) {
-            self.cib.set_updates(&theirs.num_updates.to_string());
+        let peer_cib_version = root.map_or(missing, |cib| Version::of(reply, cib, missing));
+        if has_only_more_updates(peer_cib_version, own) {
+            self.cib.set_num_updates(&peer_cib_version.num_updates.to_string());
             self.peers.changed = true;
             self.schedule_digest_check(now);
         }
@@ -217,7 +219,7 @@ impl Manager {
         self.send_to_peers(None, leaving);
     }
 
-    /// Ends a shutdown if there is no other node left in the group.
+    /// Completes a shutdown in progress if no other node is left. `active` is the number of nodes in the CPG group.
     pub fn count_peers(&mut self, active: usize) {
         if self.is_leaving() && active < 2 {
             self.log(Level::Info, "cib_peer_update_callback", "No more peers".to_owned());
@@ -241,6 +243,8 @@ impl Manager {
         Ok(())
     }
 
+    /// Ends the shutdown timer and queues [`Action::Exit`]. `caller` is the name of the reference's function, for the
+    /// log.
     fn exit(&mut self, caller: &str, how: Exit) {
         self.peers.shutdown_deadline = None;
         let suffix = if how == Exit::Done { " from mainloop" } else { " fast" };

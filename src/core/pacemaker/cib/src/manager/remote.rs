@@ -43,7 +43,8 @@ impl Manager {
         self.send_remote(&[client], &welcome.text(welcome.root(), Form::Compact));
     }
 
-    /// Handles a message from a client on another host.
+    /// Handles a message from a client on another host. Replaces the attributes that identify its sender, and removes
+    /// its target node. Ignores messages that are not commands.
     pub fn receive_remote(&mut self, from: ClientId, mut request: Document, system: System<'_>) {
         let root = request.root();
         let Some(client) = self.clients.get_mut(&from) else { return };

@@ -52,6 +52,7 @@ pub(super) struct RoutingFields<'a> {
 }
 
 impl<'a> RoutingFields<'a> {
+    /// Reads the fields from a message's root. An empty host counts as none.
     pub(super) fn of(message: &'a Document) -> RoutingFields<'a> {
         let of = |name| message.attribute(message.root(), name);
         RoutingFields {
@@ -65,14 +66,15 @@ impl<'a> RoutingFields<'a> {
     }
 }
 
-fn is_node(name: Option<&str>, own: &str) -> bool {
+/// Returns whether `name` is `own`, the name of this node. Ignores case.
+fn is_local_node(name: Option<&str>, own: &str) -> bool {
     name.is_some_and(|name| name.eq_ignore_ascii_case(own))
 }
 
 /// Returns the route of a client's message.
 pub(super) fn of_client(operation: Operation, fields: RoutingFields<'_>, own: &str) -> Route {
     let is_for_all = operation.modifies() && operation != Operation::Primary;
-    let is_for_peer = operation != Operation::Primary && fields.host.is_some() && !is_node(fields.host, own);
+    let is_for_peer = operation != Operation::Primary && fields.host.is_some() && !is_local_node(fields.host, own);
     if is_for_all || is_for_peer {
         return Route::Forward;
     }
@@ -81,7 +83,7 @@ pub(super) fn of_client(operation: Operation, fields: RoutingFields<'_>, own: &s
 
 /// Returns the route of a message from a node, including this one.
 pub(super) fn of_peer(operation: Operation, fields: RoutingFields<'_>, own: &str, primary: bool) -> Route {
-    let is_reply = is_node(fields.reply_to, own);
+    let is_reply = is_local_node(fields.reply_to, own);
     let mut delegated = fields.delegated;
     match operation {
         // a whole CIB: the node that requested it replies to its client
@@ -99,9 +101,9 @@ pub(super) fn of_peer(operation: Operation, fields: RoutingFields<'_>, own: &str
         _ if is_reply => return Route::PassOn,
         _ => {}
     }
-    let client = is_node(delegated, own);
+    let client = is_local_node(delegated, own);
     let peer = match fields.host {
-        Some(host) if !is_node(Some(host), own) => return Route::Ignore,
+        Some(host) if !is_local_node(Some(host), own) => return Route::Ignore,
         Some(_) => true,
         None => operation == Operation::Ping,
     };

@@ -25,7 +25,8 @@ pub(super) fn is_daemon(name: &str) -> bool {
     DAEMONS.contains(&name)
 }
 
-/// Sets the user whose access rules apply to a request.
+/// Sets the user whose access rules apply to a request, as [`acting_user`] selects it. `own` is the daemon's user and
+/// `peer` the client's.
 pub(super) fn set_user(request: &mut Document, own: &str, peer: &str) {
     let root = request.root();
     let requested = request.attribute(root, ACL_USER).or(request.attribute(root, USER));

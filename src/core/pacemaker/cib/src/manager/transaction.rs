@@ -11,7 +11,7 @@ use std::cmp::Ordering;
 const FIRST_FEATURE_SET: &str = "3.19.0";
 
 impl Manager {
-    /// Performs a transaction's requests on a copy of the CIB.
+    /// Performs a transaction's requests on a copy of the CIB and returns the copy. Stops at the first error.
     pub(super) fn perform_transaction(&mut self, context: &RequestContext<'_>) -> Result<Cib, CibError> {
         let message = context.request;
         let transaction =
@@ -19,13 +19,15 @@ impl Manager {
         let mut cib = self.cib.clone();
         for request in message.children(transaction.ok_or(CibError::Invalid)?) {
             if message.name(request) == Some(messages::COMMAND) {
-                self.perform_part(&mut cib, context, &message.extract(request))?;
+                self.perform_in_transaction(&mut cib, context, &message.extract(request))?;
             }
         }
         Ok(cib)
     }
 
-    fn perform_part(
+    /// Performs one request of a transaction on `cib`, and logs a failure. Refuses upgrades, requests that name a node,
+    /// and operations that transactions do not support.
+    fn perform_in_transaction(
         &mut self,
         cib: &mut Cib,
         context: &RequestContext<'_>,
@@ -42,7 +44,7 @@ impl Manager {
             }
             let part = RequestContext::of(request, operation, context.system);
             let access = self.access(&part);
-            let changed = cib.change(&part.change(access.as_ref()), Versioning::Managed, context.system.host);
+            let changed = cib.change(&part.change_request(access.as_ref()), Versioning::Managed, context.system.host);
             changed.map(drop).map_err(|failure| failure.error)
         });
         result.inspect_err(|error| {
@@ -53,13 +55,14 @@ impl Manager {
         })
     }
 
-    /// Sends the CIB to all nodes after a transaction if some may not know transactions. The node that received it does this.
+    /// Sends the CIB to all nodes after a transaction if its feature set is older than transactions. Only the node that
+    /// received the request from its client does this.
     pub(super) fn send_cib_to_old_peers(&mut self, context: &RequestContext<'_>) {
         let cib = self.cib.document();
         let feature_set = cib.attribute(cib.root(), "crm_feature_set").unwrap_or_default();
         let is_old = compare_versions(feature_set, FIRST_FEATURE_SET) == Ordering::Less;
         if is_old && !self.setup.alone && context.origin == self.setup.host {
-            // without a cluster there are no peers
+            // cannot fail: there is an origin and a cluster
             let _ignored = self.send_cib(context.request, true);
         }
     }

@@ -95,7 +95,8 @@ impl HistoryEntry {
         }
     }
 
-    /// Compares operations of which one has not ended.
+    /// Compares two operations by their transition numbers, for when one has not ended. Within one transition or
+    /// between different controllers, the pending one is newer. Returns `Equal` without valid `transition-magic`.
     fn compare_transitions(&self, other: &HistoryEntry, cib: &Document) -> Ordering {
         let key = |entry: &HistoryEntry| {
             let (_, key) = cib.attribute(entry.element, "transition-magic")?.split_once(';')?;
@@ -158,7 +159,8 @@ impl History {
     }
 }
 
-/// Finds the start and the last stop (`calculate_active_ops()`). Without a start, a promotion or a good monitor counts.
+/// Returns the indexes of the last start and the last successful stop (`calculate_active_ops()`). Without a start or
+/// `migrate_from`, the last promotion or demotion counts, or else a monitor that found the resource active.
 fn active_range(entries: &[HistoryEntry]) -> (Option<usize>, Option<usize>) {
     let (mut start, mut stop) = (None, None);
     let (mut good_monitor, mut role_change) = (None, None);

@@ -8,8 +8,9 @@ use core_agents::ocf;
 pub const PARAMETER_CHANGE: &str = "resource parameters have changed";
 
 impl Status {
-    /// Returns whether a failed operation is forgotten (`check_operation_expiry()`). Requires that its fail count is reset when
-    /// this is so, or when the resource's parameters changed.
+    /// Returns whether an operation's result has expired by `failure-timeout` (`check_operation_expiry()`). A probe
+    /// that found a definite state never expires. Requires that the fail count is reset if it expired, or if the
+    /// resource's parameters changed since its last failure.
     pub(super) fn check_expiry(&mut self, rsc: RscId, node: NodeId, entry: &HistoryEntry) -> bool {
         let now = self.input.now.timestamp();
         let is_last_failure = entry.id.ends_with("_last_failure_0");
@@ -60,7 +61,9 @@ impl Status {
             && self.find_node(&self[rsc].id).is_some_and(|remote| !self[remote].was_fenced)
     }
 
-    /// Returns whether the resource's parameters changed since an operation failed (`should_clear_for_param_change()`).
+    /// Returns whether the resource's parameters changed since a start or monitor failed
+    /// (`should_clear_for_param_change()`). If they depend on a container's node, queues a [`DeferredCheck`] and
+    /// returns false.
     fn has_changed_since(&mut self, rsc: RscId, node: NodeId, entry: &HistoryEntry) -> bool {
         if !matches!(entry.task, Task::Start | Task::Monitor) {
             return false;
@@ -73,7 +76,8 @@ impl Status {
         !matches!(self.compare_digests(rsc, entry, node).change, Change::None | Change::Unknown)
     }
 
-    /// Records a time at which the result may change (`pe__update_recheck_time()`).
+    /// Records a time in seconds since 1970 at which the result may change (`pe__update_recheck_time()`). Keeps the
+    /// earliest one in the future.
     pub fn recheck_at(&mut self, time: i64) {
         if time > self.input.now.timestamp() {
             self.recheck_by = Some(self.recheck_by.map_or(time, |known| known.min(time)));

@@ -7,7 +7,7 @@ use std::cmp::Ordering;
 
 impl Status {
     /// Returns the names of a migration's source and target.
-    pub(super) fn migration_ends(&self, entry: &HistoryEntry) -> (Option<String>, Option<String>) {
+    pub(super) fn migration_nodes(&self, entry: &HistoryEntry) -> (Option<String>, Option<String>) {
         let field = |name| self.input.cib.attribute(entry.element, name).map(str::to_owned);
         (field("migrate_source"), field("migrate_target"))
     }
@@ -16,7 +16,7 @@ impl Status {
     /// several matches there is no result, as in the reference.
     fn find_recorded(&self, rsc: &str, node: &str, task: &Task, peer: Option<&str>) -> Option<HistoryEntry> {
         let is_match = |entry: &HistoryEntry| {
-            let (source, target) = self.migration_ends(entry);
+            let (source, target) = self.migration_nodes(entry);
             let other = if *task == Task::MigrateTo { target } else { source };
             entry.task == *task && peer.is_none_or(|peer| other.as_deref() == Some(peer))
         };
@@ -25,6 +25,7 @@ impl Status {
         found.next().is_none().then_some(first)
     }
 
+    /// Returns the result of [`Status::find_recorded`] if the operation completed with the exit code `code`.
     fn find_successful(
         &self,
         rsc: &str,
@@ -36,7 +37,8 @@ impl Status {
         self.find_recorded(rsc, node, task, peer).filter(|entry| entry.code == code && entry.status == 0)
     }
 
-    /// Returns whether the result of any operation on a node is recorded (`unknown_on_node()`).
+    /// Returns whether any operation of a resource on a node has a known exit code (the opposite of
+    /// `unknown_on_node()`).
     fn has_result(&self, rsc: &str, node: &str) -> bool {
         let unknown = ocf::UNKNOWN.to_string();
         let code = |entry: &HistoryEntry| self.input.cib.attribute(entry.element, "rc-code");
@@ -52,10 +54,11 @@ impl Status {
         })
     }
 
-    /// Returns whether the state on a node is newer than a migration (`newer_state_after_migrate()`).
+    /// Returns whether the resource was started, stopped, migrated or found stopped on a node after a migration
+    /// (`newer_state_after_migrate()`). `to` and `from` are the migration's `migrate_to` and `migrate_from`.
     fn has_newer_state(&self, rsc: &str, node: &str, to: Option<&HistoryEntry>, from: Option<&HistoryEntry>) -> bool {
         let Some(known) = from.or(to) else { return false };
-        let (source, target) = self.migration_ends(known);
+        let (source, target) = self.migration_nodes(known);
         let is_node = |name: Option<String>| name.is_some_and(|name| name.eq_ignore_ascii_case(node));
         let (entry, same_node) = if is_node(target) {
             (known, from.is_some())
@@ -70,9 +73,10 @@ impl Status {
                 .is_some_and(|monitor| monitor.compare(entry, &self.input.cib, same_node) == Ordering::Greater)
     }
 
-    /// Applies a successful `migrate_to` (`unpack_migrate_to_success()`).
+    /// Applies a successful `migrate_to` (`unpack_migrate_to_success()`). Depending on the target's `migrate_from`,
+    /// records a dangling or partial migration, marks the resource as active on the target, or requires a restart.
     pub(super) fn apply_migration(&mut self, rsc: RscId, node: NodeId, entry: &HistoryEntry) {
-        let (Some(source), Some(target)) = self.migration_ends(entry) else { return };
+        let (Some(source), Some(target)) = self.migration_nodes(entry) else { return };
         if source != self[node].name {
             return;
         }
@@ -120,7 +124,7 @@ impl Status {
 
     /// Applies a failed `migrate_to` (`unpack_migrate_to_failure()`). The resource may be active on both nodes.
     pub(super) fn apply_failed_migration_to(&mut self, rsc: RscId, node: NodeId, entry: &HistoryEntry) {
-        let (Some(source), Some(target)) = self.migration_ends(entry) else { return };
+        let (Some(source), Some(target)) = self.migration_nodes(entry) else { return };
         if source != self[node].name {
             return;
         }
@@ -136,9 +140,10 @@ impl Status {
         }
     }
 
-    /// Applies a failed `migrate_from` (`unpack_migrate_from_failure()`).
+    /// Applies a failed `migrate_from` (`unpack_migrate_from_failure()`). The resource also counts as active on the
+    /// source if that is online and has a known state that is not newer.
     pub(super) fn apply_failed_migration_from(&mut self, rsc: RscId, node: NodeId, entry: &HistoryEntry) {
-        let (Some(source), Some(target)) = self.migration_ends(entry) else { return };
+        let (Some(source), Some(target)) = self.migration_nodes(entry) else { return };
         if target != self[node].name {
             return;
         }

@@ -64,7 +64,8 @@ impl Status {
         }
     }
 
-    /// Reads the history of nodes whose state is known (`unpack_node_history()`). Returns whether there were any.
+    /// Reads the unread histories of nodes whose state is known, or with `must_fence` of all nodes
+    /// (`unpack_node_history()`). Returns whether there were any.
     fn unpack_histories(&mut self, section: Element, must_fence: bool) -> bool {
         let input = self.input.clone();
         let cib = &input.cib;
@@ -86,7 +87,9 @@ impl Status {
         found
     }
 
-    /// Returns whether everything is known that the history of a node depends on.
+    /// Returns whether a node's history can be read now. A guest needs its container and connection started, a remote
+    /// node its connection or `shutdown-lock`. A cluster node must be online, unless fencing or `shutdown-lock` is
+    /// enabled.
     fn is_history_ready(&self, node: NodeId) -> bool {
         let is_started = |rsc: Option<RscId>| rsc.is_some_and(|rsc| self[rsc].role == Role::Started);
         let connection = self[node].connection;
@@ -116,7 +119,8 @@ impl Status {
         }
     }
 
-    /// Reads the history of a resource on a node (`unpack_lrm_resource()`).
+    /// Replays the history of a resource on a node and applies the result (`unpack_lrm_resource()`). Creates an orphan
+    /// for a resource that is not configured. Returns the resource, or `None` if the history was skipped.
     fn unpack_resource_history(&mut self, node: NodeId, element: Element) -> Option<RscId> {
         let input = self.input.clone();
         let id = input.cib.id(element)?;
@@ -148,7 +152,8 @@ impl Status {
         Some(rsc)
     }
 
-    /// Reads a lock of a resource to a node that shut down (`unpack_shutdown_lock()`).
+    /// Reads a lock of a resource to a node that shut down (`unpack_shutdown_lock()`). If the lock has expired,
+    /// requires that the resource's history there is deleted.
     fn unpack_lock(&mut self, rsc: RscId, node: NodeId, element: Element) {
         let text = self.input.cib.attribute(element, "shutdown-lock");
         let Some(time) = text.and_then(leading_integer).map(|(time, _)| time).filter(|time| *time != 0) else { return };
@@ -160,7 +165,8 @@ impl Status {
         }
     }
 
-    /// Keeps recurring operations that still run (`process_recurring()`).
+    /// Queues an optional action for each recurring operation since the resource's last start or stop
+    /// (`process_recurring()`). Skips pending operations and offline nodes.
     fn resume_recurring_operations(&mut self, rsc: RscId, node: NodeId, history: &History) {
         if !self[node].online {
             return;
@@ -217,7 +223,8 @@ impl Status {
             .collect()
     }
 
-    /// Records a failure for users, unless the same operation is known (`record_failed_op()`).
+    /// Adds an operation to [`Status::failures`], unless its node is offline or already has a failure with the same key
+    /// (`record_failed_op()`).
     pub(crate) fn record_failure(&mut self, rsc: RscId, node: NodeId, entry: &HistoryEntry) {
         let input = self.input.clone();
         // old entries have no key and count as the same operation

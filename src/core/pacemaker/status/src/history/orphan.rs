@@ -6,8 +6,9 @@ use core_xml::NodeId as Element;
 use std::collections::BTreeMap;
 
 impl Status {
-    /// Returns the resource that the history of a node knows by a name (`unpack_find_resource()`). Anonymous instances are
-    /// interchangeable, so the name's number says nothing.
+    /// Returns the primitive that a name in a node's history refers to (`unpack_find_resource()`). For an anonymous
+    /// clone, selects or creates an instance regardless of the name's number. Records the name if it differs from the
+    /// id.
     pub(super) fn find_recorded_resource(&mut self, node: crate::NodeId, name: &str) -> Option<RscId> {
         let base = without_instance(name);
         let mut found = match self.find_resource(name) {
@@ -33,8 +34,9 @@ impl Status {
         Some(found)
     }
 
-    /// Returns the part of a clone's instance that a node's history is about (`find_anonymous_clone()`): of an instance that is
-    /// active on the node, else of the first one that is inactive, else of a new one.
+    /// Returns the primitive `id` in the clone instance to which a node's history is assigned
+    /// (`find_anonymous_clone()`). Prefers an instance that is active on the node, then the first inactive one.
+    /// Otherwise creates an orphaned instance.
     fn find_anonymous_instance(&mut self, node: crate::NodeId, clone: RscId, id: &str) -> Option<RscId> {
         if !self.spend(clone, 5 * self[clone].children.len()) {
             return None;
@@ -73,7 +75,9 @@ impl Status {
         self.find_in_instance(orphan, id)
     }
 
-    /// Creates a resource that is only known from the history (`process_orphan_resource()`).
+    /// Creates a resource that is only known from the history (`process_orphan_resource()`). It is banned from all
+    /// nodes with `stop-orphan-resources`, and otherwise unmanaged. An orphaned connection gets a node that is shutting
+    /// down.
     pub(super) fn create_orphan(&mut self, id: &str, element: Element) -> Option<RscId> {
         let input = self.input.clone();
         let field = |name| input.cib.attribute(element, name).map(str::to_owned);

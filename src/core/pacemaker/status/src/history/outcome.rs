@@ -10,7 +10,7 @@ impl Status {
         self.fence_lost_host(rsc, node);
         // a node that will be fenced needs no other recovery
         let reaction = if self[node].unclean { OnFail::Ignore } else { on_fail };
-        self.react(rsc, node, reaction);
+        self.apply_on_fail(rsc, node, reaction);
         if self[rsc].is(RscFlags::FAILED)
             && self[rsc].is_connection
             && let Some(remote) = self.find_node(&self[rsc].id)
@@ -53,7 +53,8 @@ impl Status {
         }
     }
 
-    /// Fences a node that is offline although a resource is active there.
+    /// Fences a node that is offline although a managed resource is active there. Skips nodes in maintenance, and all
+    /// but guests if fencing is disabled.
     fn fence_lost_host(&mut self, rsc: RscId, node: NodeId) {
         let state = &self[node];
         let is_lost = !state.online && !state.maintenance;
@@ -77,8 +78,9 @@ impl Status {
         self.fence_node(node, &reason, false);
     }
 
-    /// Requires what `on-fail` configures for a failure that is not resolved.
-    fn react(&mut self, rsc: RscId, node: NodeId, reaction: OnFail) {
+    /// Applies the `on-fail` reaction to an unresolved failure. It can require a stop or demotion, block or ban the
+    /// resource, fence the node, or put the node in standby.
+    fn apply_on_fail(&mut self, rsc: RscId, node: NodeId, reaction: OnFail) {
         let failed = RscFlags::FAILED | RscFlags::NEEDS_STOP;
         let is_active = !matches!(self[rsc].role, Role::Stopped | Role::Unknown);
         match reaction {

@@ -34,6 +34,7 @@ pub(super) struct Replay {
 }
 
 impl HistoryEntry {
+    /// Returns whether the operation is a monitor without an interval.
     pub(crate) fn is_probe(&self) -> bool {
         is_probe(self.task.name(), self.interval)
     }
@@ -53,7 +54,8 @@ impl Replay {
         Replay { rsc, node, on_fail: OnFail::Ignore, last_failure: None }
     }
 
-    /// Applies an operation (`unpack_rsc_op()`).
+    /// Updates the resource's role, failures and bans for one operation of its history (`unpack_rsc_op()`). Skips
+    /// notifications, `meta-data`, unknown statuses and expired failures.
     pub(super) fn apply(&mut self, cluster: &mut Status, entry: &HistoryEntry) {
         let (rsc, node) = (self.rsc, self.node);
         let is_known_status = (PENDING..=status::NO_SECRETS).contains(&entry.status);
@@ -63,7 +65,7 @@ impl Replay {
         let banned = if cluster[rsc].is(RscFlags::UNIQUE) { rsc } else { cluster.top(rsc) };
         let is_expired = entry.status != status::NOT_INSTALLED && cluster.check_expiry(rsc, node, entry);
         let expected = entry.expected_code.unwrap_or(-1);
-        let (code, status) = self.interpret(cluster, entry, expected);
+        let (code, status) = self.remap_result(cluster, entry, expected);
         let is_impossible = !cluster.is_bundled(rsc) && entry.is_impossible_probe();
         if is_expired && is_impossible && entry.code != expected {
             if cluster[rsc].role <= Role::Stopped {
@@ -163,7 +165,8 @@ impl Replay {
         }
     }
 
-    /// Applies an operation that has not ended.
+    /// Applies an operation that has not ended: a start or promotion sets the role, and a migration from an unclean
+    /// node requires a stop on its target. Records the first pending operation that is no probe.
     fn apply_pending(&self, cluster: &mut Status, entry: &HistoryEntry) {
         let (rsc, node) = (self.rsc, self.node);
         match entry.task {
@@ -173,7 +176,7 @@ impl Replay {
             }
             Task::Promote => cluster[rsc].role = Role::Promoted,
             Task::MigrateTo if cluster[node].unclean => {
-                let target = cluster.migration_ends(entry).1.and_then(|target| cluster.find_node(&target));
+                let target = cluster.migration_nodes(entry).1.and_then(|target| cluster.find_node(&target));
                 if let Some(target) = target {
                     cluster.demand(rsc, Task::Stop, 0, target, false);
                 }
@@ -185,9 +188,10 @@ impl Replay {
         }
     }
 
-    /// Returns the exit code and status that count for the operation (`remap_operation()`). Updates the role if the code shows
-    /// it.
-    fn interpret(&mut self, cluster: &mut Status, entry: &HistoryEntry, expected: i32) -> (i32, i32) {
+    /// Returns the exit code and status that count for the operation (`remap_operation()`). Updates the role if the
+    /// code shows it. Records a degraded monitor as a failure, and blocks the resource after a hard stop failure if its
+    /// node cannot be fenced.
+    fn remap_result(&mut self, cluster: &mut Status, entry: &HistoryEntry, expected: i32) -> (i32, i32) {
         let (rsc, node) = (self.rsc, self.node);
         let (mut code, mut status) = (entry.code, entry.status);
         if entry.task == Task::Monitor && matches!(code, ocf::DEGRADED | ocf::DEGRADED_PROMOTED) {
@@ -247,7 +251,8 @@ impl Replay {
         (code, status)
     }
 
-    /// Applies a result that counts as good (`update_resource_state()`).
+    /// Sets the role after an operation that counts as successful (`update_resource_state()`). Clears the reaction to
+    /// earlier failures if the operation resolves them.
     fn update_role(&mut self, cluster: &mut Status, entry: &HistoryEntry, code: i32) {
         let rsc = self.rsc;
         let is_impossible = !cluster.is_bundled(rsc) && entry.is_impossible_probe();
@@ -287,7 +292,8 @@ impl Replay {
         }
     }
 
-    /// Forgets the reaction to earlier failures, unless a later success does not resolve them.
+    /// Resets the pending `on-fail` reaction and the next role after a success. Keeps `stop`, `fence`, `migrate` and
+    /// `standby`, and the reset of a remote node with a reconnect interval.
     fn clear_failure(&mut self, cluster: &mut Status) {
         match self.on_fail {
             OnFail::Stop | OnFail::Fence | OnFail::Migrate | OnFail::Standby => return,
@@ -298,11 +304,13 @@ impl Replay {
         cluster[self.rsc].next_role = Role::Unknown;
     }
 
-    /// Applies a failure (`unpack_rsc_op_failure()`).
+    /// Records a failed operation and keeps the most severe `on-fail` reaction (`unpack_rsc_op_failure()`). Sets the
+    /// role that the failure leaves. Bans the resource from the node after a failed stop, and from all nodes if it must
+    /// stay stopped.
     fn apply_failure(&mut self, cluster: &mut Status, entry: &HistoryEntry, code: i32) {
         let (rsc, node) = (self.rsc, self.node);
         self.last_failure = Some(entry.key.clone());
-        // without resources everywhere by default, an agent need not be installed everywhere
+        // in an asymmetric cluster, an agent need not be installed on every node
         if cluster.options.is_symmetric || code != ocf::NOT_INSTALLED {
             cluster.note_failure(rsc, node, entry, code);
             cluster.record_failure(rsc, node, entry);

@@ -142,7 +142,9 @@ impl Status {
         self.is_guest(node) && self[node].connection.is_some_and(|connection| self.is_bundled(connection))
     }
 
-    /// Returns whether a node can be fenced (`pe_can_fence()`). The nodes on which a guest runs count for the guest.
+    /// Returns whether a node can be fenced (`pe_can_fence()`). A guest can if each host of its container is online or
+    /// can be fenced. Other nodes need fencing enabled and a fence device, and offline ones also quorum or
+    /// `no-quorum-policy=ignore`.
     #[must_use]
     pub fn can_fence(&self, node: NodeId) -> bool {
         if let Some(container) = self.guest_container(node) {
@@ -156,7 +158,7 @@ impl Status {
             && (options.has_quorum || options.no_quorum_policy == crate::NoQuorumPolicy::Ignore || self[node].online)
     }
 
-    /// Returns nodes sorted by name, as all lists show them.
+    /// Sorts nodes by name, with numbers in names compared by value.
     pub fn sort_nodes_by_name(&self, nodes: &mut [NodeId]) {
         crate::sort::sort_list(nodes, |one, other| compare_names(&self[*one].name, &self[*other].name));
     }

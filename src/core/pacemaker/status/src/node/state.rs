@@ -44,7 +44,8 @@ impl Status {
         }
     }
 
-    /// Finds out whether a cluster node is online (`determine_online_status()`).
+    /// Sets whether a cluster node is online, shutting down and expected up (`determine_online_status()`). May fence
+    /// the node. Gives it the score `-INFINITY` if it is offline or shutting down.
     fn update_member(&mut self, node: NodeId, membership: &Membership) {
         self[node].shutdown = self[node].requests_shutdown();
         self[node].expected_up = !self[node].shutdown && membership.expected.as_deref() == Some("member");
@@ -52,9 +53,9 @@ impl Status {
             self[node].unclean = false;
             false
         } else if self.options.fencing_enabled {
-            self.is_online_with_fencing(node, membership)
+            self.check_online_with_fencing(node, membership)
         } else {
-            self.is_online_without_fencing(node, membership)
+            self.check_online_without_fencing(node, membership)
         };
         self[node].online |= is_online;
         if !is_online || self[node].shutdown {
@@ -66,7 +67,9 @@ impl Status {
         }
     }
 
-    fn is_online_without_fencing(&mut self, node: NodeId, membership: &Membership) -> bool {
+    /// Returns whether a node is a member whose controller has joined, for clusters with fencing disabled. Marks a
+    /// member as unclean if its controller is unexpectedly down.
+    fn check_online_without_fencing(&mut self, node: NodeId, membership: &Membership) -> bool {
         if membership.is_member != Some(true) {
             return false;
         }
@@ -76,7 +79,9 @@ impl Status {
         membership.has_controller && membership.join == "member"
     }
 
-    fn is_online_with_fencing(&mut self, node: NodeId, membership: &Membership) -> bool {
+    /// Returns whether a node is a member, or during its shutdown whether its controller runs. Fences a node that was
+    /// lost or must be terminated. Marks a node that is still joining as pending and in standby.
+    fn check_online_with_fencing(&mut self, node: NodeId, membership: &Membership) -> bool {
         let terminate = self[node].attribute("terminate").unwrap_or_default();
         let must_end = is_true(terminate) || terminate.starts_with(|first: char| matches!(first, '1'..='9'));
         let is_member = membership.is_member == Some(true);
@@ -115,7 +120,8 @@ impl Status {
         is_member
     }
 
-    /// Finds out from its connection whether a remote node or guest is online (`determine_remote_online_status()`).
+    /// Sets from its connection and container whether a remote node or guest is online, shutting down or must be reset
+    /// (`determine_remote_online_status()`).
     pub(crate) fn update_remote_node(&mut self, node: NodeId) {
         let Some(connection) = self[node].connection else {
             self[node].online = false;
@@ -160,7 +166,7 @@ impl Status {
         self[node].standby |= self[node].is_set("standby");
         self[node].maintenance |= self[node].is_set("maintenance") || is_unmanaged;
         let disables_probes = self[node].attribute("resource-discovery-enabled").is_some_and(|value| !is_true(value));
-        // without fencing, nobody else makes sure that a resource is not active on a remote node
+        // without fencing, only a probe makes sure that a resource is not active on a remote node
         if disables_probes && (self.options.fencing_enabled || !self.is_remote(node)) {
             self[node].probes_enabled = false;
         }

@@ -62,7 +62,7 @@ impl Status {
             };
             let score = field("score").map_or(0, parse_score);
             let Some(node) = self.create_node(id, field("uname").unwrap_or_default(), kind, score) else { return };
-            self.expect_node(node);
+            self.mark_unseen(node);
             self.add_node_attributes(node, Some(element), false);
             let context = Context { next_change: Some(&self.next_change), ..Context::at(&input.now) };
             let mut utilization = BTreeMap::new();
@@ -71,8 +71,9 @@ impl Status {
         }
     }
 
-    /// Marks a node as unseen until its state is read (`handle_startup_fencing()`).
-    pub(crate) fn expect_node(&mut self, node: NodeId) {
+    /// Marks a node as unseen, and with `startup-fencing` as unclean, until its state is read
+    /// (`handle_startup_fencing()`). Skips remote nodes without a connection.
+    pub(crate) fn mark_unseen(&mut self, node: NodeId) {
         if self[node].kind == NodeKind::Remote && self[node].connection.is_none() {
             return;
         }
@@ -80,7 +81,9 @@ impl Status {
         self[node].unseen = true;
     }
 
-    /// Adds the attributes in an element to a node's (`add_node_attrs()`).
+    /// Adds the built-in attributes such as `#uname`, and the instance attributes in `element`, to a node
+    /// (`add_node_attrs()`). Keeps known instance attributes unless `overwrite` is set. Records the node as the DC if
+    /// the CIB names it.
     pub(crate) fn add_node_attributes(&mut self, node: NodeId, element: Option<Element>, overwrite: bool) {
         let input = self.input.clone();
         let cluster_name = self.options.text("cluster-name").map(str::to_owned);

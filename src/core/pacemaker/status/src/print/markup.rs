@@ -31,7 +31,7 @@ impl Markup {
     /// Adds an attribute to the element that was begun last.
     pub fn attribute(&mut self, name: &str, value: impl Display) -> &mut Markup {
         self.text.extend([" ", name, "=\""]);
-        self.escape(&value.to_string(), true);
+        self.write_escaped(&value.to_string(), true);
         self.text.push('"');
         self
     }
@@ -60,7 +60,7 @@ impl Markup {
     pub fn text_element(&mut self, name: &str, content: impl Display) {
         self.begin_line();
         self.text.extend(["<", name, ">"]);
-        self.escape(&content.to_string(), false);
+        self.write_escaped(&content.to_string(), false);
         self.text.extend(["</", name, ">\n"]);
     }
 
@@ -73,6 +73,7 @@ impl Markup {
         self.text
     }
 
+    /// Closes an unfinished start tag, and indents the next line by the number of open elements.
     fn begin_line(&mut self) {
         if self.is_in_tag {
             self.text.push_str(">\n");
@@ -81,8 +82,9 @@ impl Markup {
         self.text.extend(std::iter::repeat_n("  ", self.open.len()));
     }
 
-    /// Adds a value in ASCII, as libxml2 does for documents without an encoding.
-    fn escape(&mut self, value: &str, is_attribute: bool) {
+    /// Appends a value with XML escapes in ASCII, as libxml2 does for documents without an encoding. Drops characters
+    /// that XML does not allow.
+    fn write_escaped(&mut self, value: &str, is_attribute: bool) {
         for character in value.chars() {
             match character {
                 '"' | '\t' | '\n' if !is_attribute => self.text.push(character),
@@ -99,6 +101,7 @@ impl Markup {
         }
     }
 
+    /// Appends formatted text without escaping it.
     fn write(&mut self, text: std::fmt::Arguments<'_>) {
         self.text.write_fmt(text).expect("writing to a string cannot fail");
     }

@@ -18,6 +18,7 @@ pub(super) enum Health {
 }
 
 impl Health {
+    /// Returns the colour in lower case, as the XML output shows it.
     pub(super) fn name(self) -> &'static str {
         match self {
             Health::Green => "green",
@@ -54,7 +55,7 @@ impl Status {
             return false;
         }
         outline.begin("Node List");
-        let (special, normal): (Vec<NodeId>, Vec<NodeId>) = self.nodes().partition(|node| self.is_special(*node));
+        let (special, normal): (Vec<NodeId>, Vec<NodeId>) = self.nodes().partition(|node| self.needs_own_line(*node));
         for node in special {
             outline.item(self.describe_node(node));
         }
@@ -76,7 +77,8 @@ impl Status {
         true
     }
 
-    fn is_special(&self, id: NodeId) -> bool {
+    /// Returns whether a node is unclean, pending, in standby, in maintenance or not healthy.
+    fn needs_own_line(&self, id: NodeId) -> bool {
         let node = &self[id];
         node.unclean
             || node.pending
@@ -86,6 +88,7 @@ impl Status {
             || self.health(id) > Health::Green
     }
 
+    /// Returns the label of a node's type: `GuestNode`, `RemoteNode` or `Node`.
     fn kind_name(&self, node: NodeId) -> &'static str {
         if self.is_guest(node) {
             "GuestNode"
@@ -116,6 +119,7 @@ impl Status {
         }
     }
 
+    /// Returns a node's line in the node list, such as `Node n1: standby (health is RED)`.
     fn describe_node(&self, id: NodeId) -> String {
         let (node, state) = (&self[id], self.node_state(id));
         let health = match self.health(id) {

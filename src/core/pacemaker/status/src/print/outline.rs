@@ -71,6 +71,7 @@ impl Outline {
         self.text
     }
 
+    /// Appends a line. Inside a list, indents it and adds a bullet, unless the text is plain.
     fn write_line(&mut self, text: fmt::Arguments<'_>) {
         if self.is_plain || self.depth == 0 {
             self.write(format_args!("{text}\n"));
@@ -79,6 +80,7 @@ impl Outline {
         }
     }
 
+    /// Appends formatted text without indentation or a line break.
     fn write(&mut self, text: fmt::Arguments<'_>) {
         self.text.write_fmt(text).expect("writing to a string cannot fail");
     }

@@ -22,11 +22,14 @@ impl Status {
     /// Returns the outermost resources, except orphans that are not active.
     pub(super) fn shown_resources(&self) -> impl Iterator<Item = RscId> + '_ {
         let is_inactive_orphan = |rsc: RscId| self[rsc].is(RscFlags::ORPHAN) && !self.is_active(rsc, true);
-        self.resource_order.iter().copied().filter(move |rsc| !is_inactive_orphan(*rsc) && !self.is_misplaced(*rsc))
+        self.resource_order
+            .iter()
+            .copied()
+            .filter(move |rsc| !is_inactive_orphan(*rsc) && !self.is_active_without_node(*rsc))
     }
 
-    /// Returns whether a resource is active, but on no known node. It is not shown then.
-    pub(super) fn is_misplaced(&self, rsc: RscId) -> bool {
+    /// Returns whether a resource has an active part but no node of its own. Such a resource is not shown.
+    pub(super) fn is_active_without_node(&self, rsc: RscId) -> bool {
         self[rsc].running_on.is_empty() && self.is_active(rsc, false)
     }
 
@@ -44,12 +47,13 @@ impl Status {
         }
     }
 
+    /// Shows a group with its members. Returns false for an empty group, which is not shown.
     fn print_group(&self, rsc: RscId, show: Show, outline: &mut Outline) -> bool {
         let members = &self[rsc].children;
         if members.is_empty() {
             return false;
         }
-        let remarks = self.remarks(rsc, &[]);
+        let remarks = self.collective_remarks(rsc, &[]);
         outline.begin(format_args!("Resource Group: {}{remarks}", self[rsc].id));
         for member in members {
             self.print_resource(*member, show, outline);
@@ -58,8 +62,9 @@ impl Status {
         true
     }
 
-    /// Returns these remarks on a collective in brackets, and whether it is unmanaged or disabled.
-    fn remarks(&self, rsc: RscId, remarks: &[&'static str]) -> String {
+    /// Returns `remarks` in brackets, with `unmanaged` and `disabled` added if they apply to a group or clone. Returns
+    /// an empty text if there are none.
+    fn collective_remarks(&self, rsc: RscId, remarks: &[&'static str]) -> String {
         let mut remarks = remarks.to_vec();
         remarks.extend((!self[rsc].is(RscFlags::MANAGED)).then_some("unmanaged"));
         remarks.extend(self.is_disabled(rsc).then_some("disabled"));
@@ -73,17 +78,17 @@ impl Status {
         let flags = [(RscFlags::PROMOTABLE, "promotable"), (RscFlags::UNIQUE, "unique")];
         let special: Vec<&str> = flags.into_iter().filter(|(flag, _)| clone.is(*flag)).map(|(_, word)| word).collect();
         let content = self.input.cib.id(kind.child).unwrap_or_default();
-        outline.begin(format_args!("Clone Set: {} [{content}]{}", clone.id, self.remarks(rsc, &special)));
+        outline.begin(format_args!("Clone Set: {} [{content}]{}", clone.id, self.collective_remarks(rsc, &special)));
         let (mut promoted, mut started, mut stopped) = (Vec::new(), Vec::new(), Vec::new());
-        for instance in clone.children.iter().copied().filter(|instance| !self.is_misplaced(*instance)) {
-            match self.instance_place(rsc, instance, show) {
-                Place::Own => {
+        for instance in clone.children.iter().copied().filter(|instance| !self.is_active_without_node(*instance)) {
+            match self.instance_display(rsc, instance, show) {
+                InstanceDisplay::Own => {
                     self.print_resource(instance, show, outline);
                 }
-                Place::Promoted(node) => promoted.push(node),
-                Place::Started(node) => started.push(node),
-                Place::Stopped => stopped.push(self[instance].id.as_str()),
-                Place::Hidden => {}
+                InstanceDisplay::Promoted(node) => promoted.push(node),
+                InstanceDisplay::Started(node) => started.push(node),
+                InstanceDisplay::Stopped => stopped.push(self[instance].id.as_str()),
+                InstanceDisplay::Hidden => {}
             }
         }
         let count = promoted.len() + started.len();
@@ -101,7 +106,7 @@ impl Status {
         if clone.is(RscFlags::UNIQUE) || kind.max as usize <= count {
             by_state.insert("Stopped".to_owned(), stopped);
         } else {
-            for node in self.nodes_without(rsc) {
+            for node in self.inactive_nodes(rsc) {
                 by_state.entry(self.stopped_state(rsc, node)).or_default().push(self[node].name.as_str());
             }
         }
@@ -113,18 +118,22 @@ impl Status {
         true
     }
 
-    /// Decides how an instance of a clone is shown.
-    fn instance_place(&self, clone: RscId, instance: RscId, show: Show) -> Place {
+    /// Returns whether an instance of a clone gets a line of its own, is listed by its state, or is hidden.
+    fn instance_display(&self, clone: RscId, instance: RscId, show: Show) -> InstanceDisplay {
         let is_active = self.is_active(instance, false);
         if self[clone].is(RscFlags::UNIQUE) {
             let is_shown = is_active || !self[clone].is(RscFlags::ORPHAN);
-            return if is_shown { Place::Own } else { Place::Hidden };
+            return if is_shown { InstanceDisplay::Own } else { InstanceDisplay::Hidden };
         }
         if show.pending && self[instance].pending.is_some() {
-            return Place::Own;
+            return InstanceDisplay::Own;
         }
         if !is_active {
-            return if self[instance].is(RscFlags::ORPHAN) { Place::Hidden } else { Place::Stopped };
+            return if self[instance].is(RscFlags::ORPHAN) {
+                InstanceDisplay::Hidden
+            } else {
+                InstanceDisplay::Stopped
+            };
         }
         let is_unusual = self.has_flag_inside(instance, RscFlags::ORPHAN)
             || self.has_flag_inside(instance, RscFlags::FAILED)
@@ -133,14 +142,14 @@ impl Status {
         match self.locations(instance, When::Now)[..] {
             [node] if !is_unusual && (self[node].online || !self[node].unclean) => {
                 let is_promoted = self.role(instance, true) > Role::Unpromoted;
-                if is_promoted { Place::Promoted(node) } else { Place::Started(node) }
+                if is_promoted { InstanceDisplay::Promoted(node) } else { InstanceDisplay::Started(node) }
             }
-            _ => Place::Own,
+            _ => InstanceDisplay::Own,
         }
     }
 
     /// Returns the nodes on which a clone could be active but is not.
-    fn nodes_without(&self, clone: RscId) -> Vec<NodeId> {
+    fn inactive_nodes(&self, clone: RscId) -> Vec<NodeId> {
         let resource = &self[clone];
         let mut nodes: Vec<NodeId> = resource.allowed.nodes().collect();
         if nodes.is_empty() {
@@ -151,6 +160,8 @@ impl Status {
         nodes
     }
 
+    /// Returns the label for a node on which a clone is stopped. It includes the result of a failed probe, or else
+    /// `disabled` if that applies.
     fn stopped_state(&self, clone: RscId, node: NodeId) -> String {
         match self.failed_probe(clone, Some(node)) {
             Some(code) => format!("Stopped ({})", ocf::describe(code)),
@@ -159,6 +170,7 @@ impl Status {
         }
     }
 
+    /// Returns the `target-role` of a clone, or else of its first instance; `None` if it is missing or invalid.
     fn configured_role(&self, clone: RscId) -> Option<Role> {
         self.configured_role_name(clone).and_then(Role::parse)
     }
@@ -169,9 +181,11 @@ impl Status {
         self.meta(clone, "target-role").or_else(of_instance)
     }
 
+    /// Shows a bundle with one line for each replica. Returns false if there is no replica to show.
     fn print_bundle(&self, rsc: RscId, show: Show, outline: &mut Outline) -> bool {
         let Some(bundle) = self[rsc].bundle() else { return false };
-        let mut replicas = bundle.replicas.iter().filter(|replica| !self.is_misplaced(replica.container)).peekable();
+        let mut replicas =
+            bundle.replicas.iter().filter(|replica| !self.is_active_without_node(replica.container)).peekable();
         if replicas.peek().is_none() {
             return false;
         }
@@ -223,7 +237,7 @@ impl Status {
                 text += &format!(" {}", role.name());
             }
         } else {
-            let pending = resource.pending.as_ref().filter(|_| show.pending).and_then(|(task, _)| progress(task));
+            let pending = resource.pending.as_ref().filter(|_| show.pending).and_then(|(task, _)| pending_state(task));
             text += &format!(" {}", pending.unwrap_or(role.name()));
         }
         if let Some(node) = node {
@@ -234,7 +248,7 @@ impl Status {
         {
             text += &format!(" ({}) ", ocf::describe(code));
         }
-        text += &self.restrictions(rsc, node, show);
+        text += &self.primitive_remarks(rsc, node, show);
         if has_several_nodes {
             if let Some(description) = &definition.description {
                 text += &format!(" {description}");
@@ -245,8 +259,9 @@ impl Status {
         text
     }
 
-    /// Returns what keeps the cluster from changing a primitive, in brackets.
-    fn restrictions(&self, rsc: RscId, node: Option<NodeId>, show: Show) -> String {
+    /// Returns the remarks after a primitive's state in brackets, such as `UNCLEAN`, `disabled` or `unmanaged`. Returns
+    /// an empty text if there are none.
+    fn primitive_remarks(&self, rsc: RscId, node: Option<NodeId>, show: Show) -> String {
         let resource = &self[rsc];
         let is_promotable = self[self.top(rsc)].is(RscFlags::PROMOTABLE);
         let target = self.meta(rsc, "target-role").unwrap_or_default();
@@ -270,7 +285,7 @@ impl Status {
         in_brackets(&remarks)
     }
 
-    /// Returns the role as users know it: promotable instances that run are not just started.
+    /// Returns the current role for display: a started instance of a promotable clone is shown as unpromoted.
     pub(super) fn shown_role(&self, rsc: RscId) -> Role {
         match self[rsc].role {
             Role::Started if self[self.top(rsc)].is(RscFlags::PROMOTABLE) => Role::Unpromoted,
@@ -305,7 +320,7 @@ impl Status {
 }
 
 /// How an instance of a clone is shown.
-enum Place {
+enum InstanceDisplay {
     /// With a line of its own.
     Own,
     /// In the list of nodes with a promoted instance.
@@ -318,8 +333,8 @@ enum Place {
     Hidden,
 }
 
-/// Returns the state of a resource while an operation runs. Monitors do not change it.
-pub(super) fn progress(task: &Task) -> Option<&'static str> {
+/// Returns the state that is shown while an operation runs, such as `Starting`; `None` for monitors and other tasks.
+pub(super) fn pending_state(task: &Task) -> Option<&'static str> {
     Some(match task {
         Task::Start => "Starting",
         Task::Stop => "Stopping",
@@ -330,10 +345,12 @@ pub(super) fn progress(task: &Task) -> Option<&'static str> {
     })
 }
 
+/// Returns remarks as ` (a, b)`, or an empty text if there are none.
 fn in_brackets(remarks: &[&str]) -> String {
     if remarks.is_empty() { String::new() } else { format!(" ({})", remarks.join(", ")) }
 }
 
+/// Adds the item `label: [ a b ]`, unless there are no names.
 fn print_names(label: &str, names: &[&str], outline: &mut Outline) {
     if !names.is_empty() {
         outline.item(format_args!("{label}: [ {} ]", names.join(" ")));

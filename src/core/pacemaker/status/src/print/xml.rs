@@ -1,6 +1,6 @@
 //! Shows the state of a cluster to programs (`cluster_status_xml()`).
 
-use super::{Markup, Show, TimeFormat, failure::ResourceFailures, resource::progress};
+use super::{Markup, Show, TimeFormat, failure::ResourceFailures, resource::pending_state};
 use crate::{Kind, NodeId, NodeKind, RscFlags, RscId, Status, Task};
 use core_agents::{ExecStatus, ocf};
 use core_xml::escaped;
@@ -11,7 +11,8 @@ const FEATURE_SET: &str = "#feature-set";
 const OLD_FEATURE_SET: &str = "<3.15.1";
 
 impl Status {
-    /// Adds the state of the cluster to a document.
+    /// Writes nodes and resources as XML. Adds node attributes, fail counts and failed operations if `show` selects
+    /// them.
     pub fn write(&mut self, show: Show, markup: &mut Markup) {
         markup.begin("nodes");
         self.nodes().for_each(|node| self.write_node(node, markup));
@@ -26,6 +27,7 @@ impl Status {
         }
     }
 
+    /// Writes a `<node>` with the node's state.
     fn write_node(&self, id: NodeId, markup: &mut Markup) {
         let node = &self[id];
         let kind = match node.kind {
@@ -57,6 +59,7 @@ impl Status {
         markup.end();
     }
 
+    /// Writes `<resources>`, unless there are none to show.
     fn write_resources(&self, show: Show, markup: &mut Markup) {
         let mut shown = self.shown_resources().peekable();
         if shown.peek().is_some() {
@@ -66,11 +69,12 @@ impl Status {
         }
     }
 
+    /// Writes a resource with everything inside it. Leaves out groups, clones and bundles that have nothing to show.
     fn write_resource(&self, rsc: RscId, show: Show, markup: &mut Markup) {
         let resource = &self[rsc];
         let is = |flag| resource.is(flag);
         let visible = |children: &[RscId]| -> Vec<RscId> {
-            children.iter().copied().filter(|child| !self.is_misplaced(*child)).collect()
+            children.iter().copied().filter(|child| !self.is_active_without_node(*child)).collect()
         };
         match &resource.kind {
             Kind::Primitive => self.write_primitive(rsc, show, markup),
@@ -105,7 +109,7 @@ impl Status {
             }
             Kind::Bundle(bundle) => {
                 let mut replicas =
-                    bundle.replicas.iter().filter(|replica| !self.is_misplaced(replica.container)).peekable();
+                    bundle.replicas.iter().filter(|replica| !self.is_active_without_node(replica.container)).peekable();
                 if replicas.peek().is_none() {
                     return;
                 }
@@ -136,7 +140,7 @@ impl Status {
         let class = definition.class.as_deref().unwrap_or("unknown");
         let agent = definition.agent.as_deref().unwrap_or("unknown");
         let pending = resource.pending.as_ref().filter(|_| show.pending).map(|(task, _)| task);
-        let role = pending.and_then(progress).unwrap_or(self.shown_role(rsc).name());
+        let role = pending.and_then(pending_state).unwrap_or(self.shown_role(rsc).name());
         markup
             .begin("resource")
             .attribute("id", self.printable_id(rsc))
@@ -165,6 +169,7 @@ impl Status {
         markup.end();
     }
 
+    /// Writes `<node_attributes>` for online nodes, unless there are none to show.
     fn write_attributes(&self, markup: &mut Markup) {
         let nodes = self.shown_attributes();
         if nodes.is_empty() {
@@ -182,6 +187,7 @@ impl Status {
         markup.end();
     }
 
+    /// Writes `<node_history>` with the fail counts on online nodes. Writes nothing if no node is online.
     fn write_fail_counts(&mut self, format: TimeFormat, markup: &mut Markup) {
         let nodes = self.shown_fail_counts();
         if nodes.is_empty() {

@@ -58,6 +58,7 @@ pub struct Replica {
     pub node: Option<NodeId>,
 }
 
+/// A path of the host that is mounted in a bundle's containers.
 #[derive(Clone, Debug)]
 struct Mount {
     source: String,
@@ -67,7 +68,8 @@ struct Mount {
     has_subfolders: bool,
 }
 
-/// Returns the address after another one (`next_ip()`).
+/// Returns the IPv4 address after another one, without 255 and 0 as its last part (`next_ip()`). Returns `None` for
+/// invalid text, or if the third part is above 253.
 fn next_address(address: &str) -> Option<String> {
     let parts: Vec<u32> = address.split('.').map(str::parse).collect::<Result<_, _>>().ok()?;
     match parts[..] {
@@ -79,6 +81,8 @@ fn next_address(address: &str) -> Option<String> {
 }
 
 impl Bundle {
+    /// Reads a bundle's container, network and storage settings, without creating replicas. Returns `None` if it has no
+    /// `docker`, `rkt` or `podman` element.
     fn read(cib: &Document, element: Element) -> Option<Bundle> {
         let text = |node: Element, name| cib.attribute(node, name).map(str::to_owned);
         let technology = ["docker", "rkt", "podman"].into_iter().find_map(|name| cib.child(element, Some(name)))?;
@@ -117,15 +121,16 @@ impl Bundle {
         Some(bundle)
     }
 
-    /// Returns whether the executor in the containers can be reached (`valid_network()`).
-    fn has_network(&mut self) -> bool {
+    /// Returns whether the executor in the containers can be reached by an address range or a control port
+    /// (`valid_network()`). With only a control port, limits the replicas to one per host.
+    fn validate_network(&mut self) -> bool {
         if self.first_address.is_none() && self.control_port.is_some() {
             self.per_host = 1;
         }
         self.first_address.is_some() || self.control_port.is_some()
     }
 
-    /// Adds what the executor in the containers needs.
+    /// Adds what `pacemaker-remoted` needs in the containers: mounts for its key and log folder, and its port.
     fn add_executor_access(&mut self) {
         let has_log = self.mounts.iter().any(|mount| mount.target == "/var/log");
         let mount = |source: &str, target: &str, has_subfolders| Mount {
@@ -202,13 +207,14 @@ impl Bundle {
     }
 }
 
-/// Parameters of a resource that the cluster adds.
-fn pairs<const N: usize>(pairs: [(&str, &str); N]) -> BTreeMap<String, String> {
+/// Converts names and values into a map of parameters or meta-attributes.
+fn to_map<const N: usize>(pairs: [(&str, &str); N]) -> BTreeMap<String, String> {
     pairs.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
 }
 
 impl Status {
-    /// Creates the resources of a bundle (`pe__unpack_bundle()`).
+    /// Creates the resources of a bundle (`pe__unpack_bundle()`). Returns `None` if it is invalid, such as with a
+    /// primitive but no network.
     pub(super) fn unpack_bundle(&mut self, rsc: RscId, element: Element) -> Option<()> {
         let input = self.input.clone();
         let cib = &input.cib;
@@ -221,7 +227,7 @@ impl Status {
         }
         let primitive = cib.child(element, Some("primitive"));
         if let Some(primitive) = primitive {
-            if !bundle.has_network() {
+            if !bundle.validate_network() {
                 return None;
             }
             bundle.child = Some(self.clone_primitive(rsc, &bundle, primitive)?);
@@ -267,19 +273,20 @@ impl Status {
         Some(())
     }
 
-    /// Creates the clone of a bundle's primitive.
+    /// Creates the clone of a bundle's primitive, with one instance for each replica. It is promotable if the bundle
+    /// has a `promoted-max`.
     fn clone_primitive(&mut self, rsc: RscId, bundle: &Bundle, primitive: Element) -> Option<RscId> {
         let suffix = if bundle.promoted_max > 0 { "master" } else { "clone" };
         let is_unique = (bundle.per_host > 1).to_string();
         let (max, per_host) = (bundle.replica_count.to_string(), bundle.per_host.to_string());
-        let mut meta = pairs([
+        let mut meta = to_map([
             ("ordered", "true"),
             ("clone-max", &max),
             ("clone-node-max", &per_host),
             ("globally-unique", &is_unique),
         ]);
         if bundle.promoted_max > 0 {
-            meta.append(&mut pairs([("promotable", "true"), ("promoted-max", &bundle.promoted_max.to_string())]));
+            meta.append(&mut to_map([("promotable", "true"), ("promoted-max", &bundle.promoted_max.to_string())]));
         }
         let id = format!("{}-{suffix}", self[rsc].id);
         let definition = Definition { inheritable: meta.clone(), meta, ..Definition::default() };
@@ -302,7 +309,8 @@ impl Status {
         Some(clone)
     }
 
-    /// Creates a resource that is not in the CIB.
+    /// Creates a resource that is not in the CIB, with what it inherits from `parent` and the defaults. `element` is
+    /// its kind, such as `primitive`. `content` is the element that a clone contains.
     pub(crate) fn create_generated(
         &mut self,
         parent: Option<RscId>,
@@ -320,7 +328,7 @@ impl Status {
         ] {
             definition.meta.extend(value.map(|value| (name.to_owned(), value.clone())));
         }
-        self.complete(&mut definition, &[], parent.map(|parent| self.definition(parent)));
+        self.complete_definition(&mut definition, &[], parent.map(|parent| self.definition(parent)));
         let definition = self.add_definition(definition)?;
         self.create_resource(definition, parent, None, content)
     }
@@ -360,7 +368,7 @@ impl Status {
         }
         // an empty list of hosts still adds a blank, as in the reference
         options += &format!(" {host_options}");
-        let mut parameters = pairs([
+        let mut parameters = to_map([
             ("image", &bundle.image),
             ("allow_pull", "true"),
             ("force_kill", "false"),
@@ -382,11 +390,13 @@ impl Status {
         Some(container)
     }
 
+    /// Creates the `IPaddr2` resource for a replica's address and adds it to the bundle `rsc`. `element` is the
+    /// bundle's.
     fn create_address(&mut self, rsc: RscId, element: Element, address: &str) -> Option<RscId> {
         let input = self.input.clone();
         let network = input.cib.child(element, Some("network"))?;
         let setting = |name| input.cib.attribute(network, name);
-        let mut parameters = pairs([("ip", address), ("cidr_netmask", setting("host-netmask").unwrap_or("32"))]);
+        let mut parameters = to_map([("ip", address), ("cidr_netmask", setting("host-netmask").unwrap_or("32"))]);
         parameters.extend(setting("host-interface").map(|interface| ("nic".to_owned(), interface.to_owned())));
         let id = sanitize_id(&format!("{}-ip-{address}", self[rsc].id));
         let definition = Definition { agent: Some("IPaddr2".to_owned()), ..heartbeat_agent(&id, parameters) };
@@ -462,6 +472,7 @@ impl Status {
     }
 }
 
+/// Returns the definition of an `ocf:heartbeat` resource with a monitor every 60 s. The caller sets the agent's name.
 fn heartbeat_agent(id: &str, parameters: BTreeMap<String, String>) -> Definition {
     Definition {
         class: Some("ocf".to_owned()),

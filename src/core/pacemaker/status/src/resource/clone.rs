@@ -26,7 +26,8 @@ impl Status {
         self.create_instances(clone, child)
     }
 
-    /// Creates the instances of a clone from the element that is cloned.
+    /// Reads a clone's limits and creates `clone-max` instances of the element `child`, at least one. Sets the default
+    /// stickiness to 1.
     fn create_instances(&mut self, clone: RscId, child: Element) -> Option<()> {
         let node_count = u32::try_from(self.node_order.len()).unwrap_or(u32::MAX);
         let is_unique = self[clone].is(RscFlags::UNIQUE);
@@ -73,7 +74,8 @@ impl Status {
         Some(instance)
     }
 
-    /// Makes instances interchangeable, because their agent knows no instances (`pe__force_anon()`).
+    /// Makes a unique clone anonymous, because the agent class of `instance` does not support unique clones
+    /// (`pe__force_anon()`). Limits it to one instance per node and reports a warning.
     pub(super) fn make_anonymous(&mut self, clone: RscId, instance: RscId) {
         let (clone_id, id) = (&self[clone].id, &self[instance].id);
         let class = self.definition(instance).class.as_deref().unwrap_or_default();
@@ -92,7 +94,7 @@ impl Status {
         }
     }
 
-    /// Returns whether a clone has an instance for every node (`pe__is_universal_clone()`).
+    /// Returns whether `clone-max` equals the number of nodes (`pe__is_universal_clone()`).
     pub(crate) fn is_universal(&self, clone: RscId) -> bool {
         self[clone].clone_kind().is_some_and(|kind| kind.max as usize == self.node_order.len())
     }

@@ -122,6 +122,7 @@ impl Status {
         self.parameters_of(self.definition(rsc), node)
     }
 
+    /// Returns what [`Status::parameters`] does, for a definition that may have no resource yet.
     pub(crate) fn parameters_of<'a>(
         &self,
         definition: &'a Definition,
@@ -141,14 +142,15 @@ impl Status {
         Cow::Owned(found)
     }
 
-    /// Adds a definition.
+    /// Stores a definition and returns its id; `None` if there are too many.
     pub(crate) fn add_definition(&mut self, definition: Definition) -> Option<DefinitionId> {
         let id = DefinitionId::new(self.definitions.len())?;
         self.definitions.push(definition);
         Some(id)
     }
 
-    /// Reads the definition of a resource (`get_meta_attributes()` and others). Instances of a clone share it.
+    /// Returns the id of an element's definition, and reads it on first use (`get_meta_attributes()` and others).
+    /// Instances of a clone share it. Returns `None` if it is invalid.
     pub(crate) fn define(&mut self, element: Element, parent: Option<RscId>) -> Option<DefinitionId> {
         if let Some(known) = self.known_definitions.get(&element) {
             return Some(*known);
@@ -159,6 +161,8 @@ impl Status {
         Some(id)
     }
 
+    /// Reads a resource's agent, meta-attributes, operations and utilization, with what it inherits. Returns `None` if
+    /// it has no id or names an unknown template.
     fn read_definition(&self, element: Element, parent: Option<RscId>) -> Option<Definition> {
         let input = &self.input;
         let cib = &input.cib;
@@ -173,14 +177,14 @@ impl Status {
             ..Definition::default()
         };
         // the template's attributes count, except for its id
-        for attribute in cib.attributes(parts.attributes_of()).filter(|attribute| attribute.name() != "id") {
+        for attribute in cib.attributes(parts.attribute_source()).filter(|attribute| attribute.name() != "id") {
             definition.meta.insert(attribute.name().to_owned(), attribute.value().to_owned());
         }
         definition.meta.insert("id".to_owned(), definition.id.clone());
         let meta = |name: &str| definition.meta.get(name).cloned();
         (definition.class, definition.provider, definition.agent) = (meta("class"), meta("provider"), meta("type"));
         definition.description = meta("description");
-        self.complete(&mut definition, &sets("meta_attributes"), outer);
+        self.complete_definition(&mut definition, &sets("meta_attributes"), outer);
         let mut utilization = BTreeMap::new();
         Context { next_change: Some(&self.next_change), ..Context::at(&input.now) }.merge_sets(
             cib,
@@ -192,9 +196,14 @@ impl Status {
         Some(definition)
     }
 
-    /// Adds what a definition inherits: from its own sets of meta-attributes, its parents, and the defaults. The first value
-    /// counts.
-    pub(crate) fn complete(&self, definition: &mut Definition, meta_sets: &[Element], outer: Option<&Definition>) {
+    /// Adds meta-attributes to a definition from `meta_sets`, its parent `outer` and `rsc_defaults`. The first value
+    /// counts. Also appends the parameter sets of its parent or of the defaults.
+    pub(crate) fn complete_definition(
+        &self,
+        definition: &mut Definition,
+        meta_sets: &[Element],
+        outer: Option<&Definition>,
+    ) {
         let cib = &self.input.cib;
         let mut meta = std::mem::take(&mut definition.meta);
         let mut inheritable = std::mem::take(&mut definition.inheritable);
@@ -228,6 +237,7 @@ impl Status {
     }
 }
 
+/// Copies those entries of `from` whose names are not in `table`.
 fn add_missing(table: &mut BTreeMap<String, String>, from: &BTreeMap<String, String>) {
     for (name, value) in from {
         if !table.contains_key(name) {

@@ -9,14 +9,14 @@ impl Status {
     pub fn find_resource(&self, name: &str) -> Option<RscId> {
         match self.names.get(name)?[..] {
             [only] => Some(only),
-            ref several => self.in_order(several).first().copied(),
+            ref several => self.in_tree_order(several).first().copied(),
         }
     }
 
     /// Returns all resources with this id or this name in the history, the last one first (`pcmk__rscs_matching_id()`).
     #[must_use]
     pub fn find_resources(&self, name: &str) -> Vec<RscId> {
-        let mut found = self.names.get(name).map_or_else(Vec::new, |found| self.in_order(found));
+        let mut found = self.names.get(name).map_or_else(Vec::new, |found| self.in_tree_order(found));
         found.reverse();
         found
     }
@@ -37,7 +37,7 @@ impl Status {
     }
 
     /// Returns resources in the order of the list of all resources, in which parents come before their children.
-    fn in_order(&self, rscs: &[RscId]) -> Vec<RscId> {
+    fn in_tree_order(&self, rscs: &[RscId]) -> Vec<RscId> {
         if rscs.len() < 2 {
             return rscs.to_vec();
         }
@@ -65,13 +65,14 @@ impl Status {
         found
     }
 
-    /// Makes a resource known by its id.
+    /// Adds a resource's id to the index that [`Status::find_resource`] uses.
     pub(crate) fn register_name(&mut self, rsc: RscId) {
         let id = self[rsc].id.clone();
         self.names.entry(id).or_default().push(rsc);
     }
 
-    pub(crate) fn forget_names(&mut self, rsc: RscId) {
+    /// Removes a resource's id and its name in the history from the index that [`Status::find_resource`] uses.
+    pub(crate) fn unregister_names(&mut self, rsc: RscId) {
         let resource = &self[rsc];
         let names = [Some(resource.id.clone()), resource.history_name.clone()];
         for name in names.into_iter().flatten() {
@@ -86,7 +87,7 @@ impl Status {
 
     /// Sets or removes the name under which the history knows a resource.
     pub(crate) fn set_history_name(&mut self, rsc: RscId, name: Option<&str>) {
-        self.forget_names(rsc);
+        self.unregister_names(rsc);
         self[rsc].history_name = name.map(str::to_owned);
         self.register_name(rsc);
         if let Some(name) = name.filter(|name| *name != self[rsc].id) {

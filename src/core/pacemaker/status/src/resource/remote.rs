@@ -22,6 +22,7 @@ pub(crate) struct Guest {
 }
 
 impl Guest {
+    /// Returns the guest's `remote-connect-timeout`, by default 60 s.
     pub(crate) fn start_timeout(&self) -> &str {
         self.connect_timeout.as_deref().unwrap_or(CONNECT_TIMEOUT)
     }
@@ -83,13 +84,15 @@ impl Status {
         }
     }
 
+    /// Creates a remote node whose id is its name, unless a node has this name.
     fn create_remote_node(&mut self, name: &str) {
         if self.find_node(name).is_none() {
             self.create_node(name, name, NodeKind::Remote, 0);
         }
     }
 
-    /// Reads the guest in a resource (`expand_remote_rsc_meta()`). The last value of each attribute counts, whatever rules say.
+    /// Reads the guest node that a resource's meta-attributes describe; `None` without `remote-node`
+    /// (`expand_remote_rsc_meta()`). The last value of each attribute counts, and rules are ignored.
     fn read_guest(&self, element: Element) -> Option<Guest> {
         let cib = &self.input.cib;
         let mut name = None;
@@ -124,7 +127,8 @@ impl Status {
         }
     }
 
-    /// Links a resource with the one that contains it (`setup_container()`).
+    /// Links each primitive in a resource with the resource that its meta-attribute `container` names
+    /// (`setup_container()`).
     pub(super) fn link_container(&mut self, rsc: RscId) {
         for rsc in self.primitives(rsc) {
             let Some(name) = self.meta(rsc, "container").filter(|name| !name.eq_ignore_ascii_case(&self[rsc].id))
@@ -139,7 +143,8 @@ impl Status {
         }
     }
 
-    /// Links a connection with its node (`link_rsc2remotenode()`).
+    /// Links a connection with its node (`link_rsc2remotenode()`). Marks a remote node as unseen, and sets a guest's
+    /// `#kind`. Does nothing for other resources.
     pub(crate) fn link_remote_node(&mut self, rsc: RscId) {
         if !self[rsc].is_connection {
             return;
@@ -147,7 +152,7 @@ impl Status {
         let Some(node) = self.find_node(&self[rsc].id) else { return };
         self[node].connection = Some(rsc);
         if self[rsc].container.is_none() {
-            self.expect_node(node);
+            self.mark_unseen(node);
         } else {
             self[node].attributes.insert("#kind".to_owned(), "container".to_owned());
         }

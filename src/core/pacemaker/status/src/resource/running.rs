@@ -4,14 +4,14 @@ use super::{Kind, Recovery, RscFlags};
 use crate::{NodeId, Role, RscId, Status};
 use core_values::INFINITY;
 
-/// The nodes on which a resource is active (`pe__find_active_on()`).
+/// A resource's current node, and two counts of the nodes on which it is active (`pe__find_active_on()`).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Active {
-    /// The node that counts as the current one.
+    /// The node that counts as the current one; `None` if the resource is not active.
     pub node: Option<NodeId>,
-    /// Number of all nodes.
+    /// Number of nodes on which the resource is active.
     pub all: usize,
-    /// Number of nodes that are online and clean.
+    /// Number of those nodes that are online and clean.
     pub clean: usize,
 }
 
@@ -25,7 +25,9 @@ pub enum When {
 }
 
 impl Status {
-    /// Returns the nodes on which a resource is active.
+    /// Counts the nodes on which a resource is active, and selects one as its current node. That is the source of a
+    /// partial migration, or the first online and clean node if the resource needs no fencing. Otherwise it is the
+    /// first node.
     #[must_use]
     pub fn active(&self, rsc: RscId) -> Active {
         let resource = &self[rsc];
@@ -45,20 +47,22 @@ impl Status {
         active
     }
 
-    /// Returns the node on which a resource is active (`pe__current_node()`).
+    /// Returns the node that [`Status::active`] selects; `None` if the resource is not active (`pe__current_node()`).
     #[must_use]
     pub fn current_node(&self, rsc: RscId) -> Option<NodeId> {
         self.active(rsc).node
     }
 
-    /// Returns whether a resource is active on several nodes, of which lost ones only count if they must be fenced.
+    /// Returns whether a primitive is active on several nodes. Offline and unclean nodes count only if it requires
+    /// fencing.
     fn is_multiply_active(&self, rsc: RscId) -> bool {
         let active = self.active(rsc);
         let count = if self[rsc].is(RscFlags::NEEDS_FENCING) { active.all } else { active.clean };
         self[rsc].is_primitive() && count > 1
     }
 
-    /// Returns whether a resource is active (`active()`): with `all`, every part of it.
+    /// Returns whether any part of a resource is active, or with `all` every part (`active()`). A managed primitive
+    /// does not count as active on a node that is cleanly offline.
     #[must_use]
     pub fn is_active(&self, rsc: RscId, all: bool) -> bool {
         let resource = &self[rsc];
@@ -84,7 +88,8 @@ impl Status {
         }
     }
 
-    /// Returns the current role, or the desired one (`state()`). A collective has the highest role of its parts.
+    /// Returns the current role, or the next one if `is_current` is false (`state()`). A group or clone has the highest
+    /// role of its parts. A bundle's role is unknown.
     #[must_use]
     pub fn role(&self, rsc: RscId, is_current: bool) -> Role {
         let resource = &self[rsc];
@@ -122,7 +127,9 @@ impl Status {
         resource.children.iter().find_map(|child| self.first_location(*child))
     }
 
-    /// Records that a resource is active on a node (`native_add_running()`).
+    /// Records that a resource and its parents are active on a node (`native_add_running()`). Gives an unmanaged
+    /// resource the score `INFINITY` there, and applies `multiple-active`. Unless `has_failed` is set, adds its
+    /// priority to the node.
     pub(crate) fn add_running(&mut self, rsc: RscId, node: NodeId, has_failed: bool) {
         let (mut rsc, mut has_failed) = (rsc, has_failed);
         while !self[rsc].running_on.contains(&node) {
@@ -174,7 +181,7 @@ impl Status {
         }
     }
 
-    /// Forbids a resource on every node.
+    /// Replaces a resource's scores by `-INFINITY` on every node. Does not change those of its children.
     pub(crate) fn ban_everywhere(&mut self, rsc: RscId) {
         let mut scores = crate::Scores::default();
         for node in self.nodes() {

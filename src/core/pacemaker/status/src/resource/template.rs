@@ -12,8 +12,8 @@ pub(super) struct Parts {
 }
 
 impl Parts {
-    /// Returns the element whose attributes count.
-    pub(super) fn attributes_of(&self) -> Element {
+    /// Returns the element whose attributes count: the template if there is one, else the resource.
+    pub(super) fn attribute_source(&self) -> Element {
         self.template.unwrap_or(self.own)
     }
 
@@ -24,7 +24,8 @@ impl Parts {
 }
 
 impl Status {
-    /// Finds a resource's template (`unpack_template()`). Returns `None` if there is no such template.
+    /// Returns a resource's element together with its template, if it names one (`unpack_template()`). Returns `None`
+    /// if the named template does not exist.
     pub(super) fn with_template(&self, element: Element) -> Option<Parts> {
         let cib = &self.input.cib;
         let Some(name) = cib.attribute(element, "template") else {

@@ -55,7 +55,8 @@ impl Status {
         Some(rsc)
     }
 
-    /// Creates a resource with everything inside it. Resources that the cluster adds itself have no element.
+    /// Creates a resource with everything inside it. Resources that the cluster adds itself have no element. Returns
+    /// `None` and discards them all if the resource is invalid or the CIB is too complex.
     pub(crate) fn create_resource(
         &mut self,
         definition: DefinitionId,
@@ -99,12 +100,14 @@ impl Status {
     fn discard_resources(&mut self, first: RscId) {
         for index in first.index()..self.resources.len() {
             if let Some(rsc) = RscId::new(index) {
-                self.forget_names(rsc);
+                self.unregister_names(rsc);
             }
         }
         self.resources.truncate(first.index());
     }
 
+    /// Returns a stopped resource with the flags and settings from its definition's meta-attributes. It is a primitive
+    /// without children until the caller unpacks its kind.
     fn read_resource(&self, definition: DefinitionId, parent: Option<RscId>, instance: Option<u32>) -> Resource {
         let options = &self.options;
         let from = &self.definitions[definition.index()];
@@ -183,7 +186,8 @@ impl Status {
         }
     }
 
-    /// Returns what a resource needs before it starts (`unpack_requires()`).
+    /// Returns the `NEEDS_*` flags for the meta-attribute `requires`, or the default for a missing or invalid one
+    /// (`unpack_requires()`).
     fn requirements(&self, requires: Option<&str>, flags: RscFlags, is_connection: bool) -> RscFlags {
         let options = &self.options;
         let is_device = flags.contains(RscFlags::FENCE_DEVICE);
@@ -203,7 +207,8 @@ impl Status {
         }
     }
 
-    /// Returns the role that the configuration limits a resource to (`get_target_role()`).
+    /// Returns the role that `target-role` limits a resource to: stopped, or unpromoted in a promotable clone
+    /// (`get_target_role()`). Returns `None` for other values.
     fn target_role(&self, rsc: RscId) -> Option<Role> {
         let text = self.meta(rsc, "target-role")?;
         match Role::parse(text)? {
@@ -226,6 +231,7 @@ impl Status {
         (is_ocf || !is_promotable).then_some(())
     }
 
+    /// Reads a group's options and creates its members. Skips invalid members, and never returns `None`.
     fn unpack_group(&mut self, group: RscId, element: Element) -> Option<()> {
         let is_unset_or_true = |value: Option<&str>| value.and_then(parse_boolean) != Some(false);
         self[group].kind = Kind::Group(Group {
@@ -275,6 +281,7 @@ impl Status {
         }
     }
 
+    /// Adds to one resource's score on a node. A missing entry starts from [`Status::default_entry`].
     fn add_score(&mut self, rsc: RscId, node: NodeId, score: i32) {
         let default = self.default_entry(node);
         self[rsc].allowed.add(node, score, default);
