@@ -33,7 +33,7 @@ pub struct ValueChange {
     pub value: Option<String>,
 }
 
-/// The local node's values from before a restart of its daemon.
+/// The local node's values from before a restart of its daemon, by their source.
 #[derive(Clone, Debug)]
 pub enum Recovered {
     /// From [`crate::values_in_backup`].
@@ -110,7 +110,8 @@ impl Attributes {
         }
     }
 
-    /// Introduces this daemon to the others. After a crash, `recovered` has the local node's former values.
+    /// Announces this daemon's protocol version, reads the CIB and writes the backup. After a crash, `recovered` has
+    /// the local node's former values, which are sent to all members.
     pub fn start(&mut self, recovered: Option<Recovered>) {
         self.add_action(Action::ReadStatus);
         let protocol = Change {
@@ -136,7 +137,7 @@ impl Attributes {
         self.back_up_all();
     }
 
-    /// Returns what to do, in this order.
+    /// Removes and returns the actions that the daemon must carry out, in order.
     pub fn take_actions(&mut self) -> Vec<Action> {
         std::mem::take(&mut self.actions)
     }
@@ -146,17 +147,19 @@ impl Attributes {
         self.actions.push(action);
     }
 
+    /// Adds a log line to the actions. `function` is the reference's function that logs it.
     pub(crate) fn log(&mut self, level: Level, function: &'static str, text: impl Into<String>) {
         self.add_action(Action::Log(LogLine::new(level, function, text)));
     }
 
-    /// Sends a message of an attribute daemon to a member or to all.
+    /// Sends a message to a member, or to all for `None`. Adds this daemon's standing in the election to it.
     pub(crate) fn send(&mut self, to: Option<&str>, mut message: Document) {
         attributes::sign(&mut message, self.election.standing() as u32);
         self.add_action(Action::Send(to.map(str::to_owned), message));
     }
 
-    pub(crate) fn is_own(&self, host: &str) -> bool {
+    /// Returns whether `host` is the name of this node, ignoring case.
+    pub(crate) fn is_local_node(&self, host: &str) -> bool {
         host.eq_ignore_ascii_case(&self.own.name)
     }
 
@@ -166,8 +169,8 @@ impl Attributes {
         self.election.standing() == Standing::Won
     }
 
-    /// Returns the lowest version of the protocol among the members.
-    pub(crate) fn protocol(&self) -> u32 {
+    /// Returns the lowest version of the protocol among the members. An unknown version counts as 1.
+    pub(crate) fn min_protocol_version(&self) -> u32 {
         let version =
             |member: &Host| self.table.value(PROTOCOL_ATTRIBUTE, &member.name)?.current.as_deref()?.parse().ok();
         self.members.iter().map(|member| version(member).unwrap_or(1)).min().unwrap_or(1)
@@ -188,7 +191,7 @@ impl Attributes {
             let text = format!("{} did not become the attribute writer", self.writer.take().unwrap_or_default());
             self.log(Level::Warning, "attrd_start_election_if_needed", text);
             self.writer_due = None;
-            self.elect(clocks);
+            self.start_election_if_needed(clocks);
         }
         if let Some((_, names)) = self.strays.take_if(|(due, _)| *due <= clocks.now) {
             self.remove_strays(names);
@@ -199,7 +202,8 @@ impl Attributes {
         names.iter().for_each(|name| self.write_or_elect(name, clocks));
     }
 
-    /// Handles a change of the group's members.
+    /// Removes the values of members that left, and starts an election if the writer was among them. The writer sends
+    /// its table to new members.
     pub fn handle_members(&mut self, members: &[Host], clocks: Clocks) {
         let before = std::mem::replace(&mut self.members, members.to_vec());
         let left = before.iter().filter(|host| members.iter().all(|member| member.node != host.node));
@@ -219,7 +223,7 @@ impl Attributes {
             let writer = self.writer.take().unwrap_or_default();
             self.writer_due = None;
             self.log(Level::Notice, "attrd_remove_voter", format!("Lost attribute writer {writer}"));
-            self.elect(clocks);
+            self.start_election_if_needed(clocks);
         }
         if self.is_writer() {
             let is_new = |host: &&Host| !before.contains(host) && !host.name.is_empty();

@@ -32,7 +32,7 @@ pub fn values_in_backup(text: &str) -> Vec<Change> {
 }
 
 /// Returns the line for a value. `#attrd-protocol` has none, because each daemon sets its own.
-fn line(change: Change) -> Option<String> {
+fn backup_line(change: Change) -> Option<String> {
     (change.name.as_deref() != Some(PROTOCOL_ATTRIBUTE)).then(|| {
         let update = attributes::update(&[Change { task: Some(Task::Update), ..change }]);
         format!("{}\n", update.text(update.root(), Form::Compact).as_str().trim_end())
@@ -42,14 +42,14 @@ fn line(change: Change) -> Option<String> {
 impl Attributes {
     /// Writes the backup anew.
     pub(crate) fn back_up_all(&mut self) {
-        let text: String = self.table.changes(Some(&self.own.name)).into_iter().filter_map(line).collect();
+        let text: String = self.table.changes(Some(&self.own.name)).into_iter().filter_map(backup_line).collect();
         self.backup_room = text.len() + GROWTH;
         self.add_action(Action::Backup(Backup::Replace(text)));
     }
 
-    /// Adds the local node's value of an attribute to the backup.
+    /// Appends the local node's value of an attribute to the backup. Writes the backup anew if it has grown too much.
     pub(crate) fn back_up(&mut self, name: &str) {
-        let Some(text) = self.table.change(name, &self.own.name).and_then(line) else { return };
+        let Some(text) = self.table.change(name, &self.own.name).and_then(backup_line) else { return };
         let Some(room) = self.backup_room.checked_sub(text.len()) else { return self.back_up_all() };
         self.backup_room = room;
         self.add_action(Action::Backup(Backup::Append(text)));

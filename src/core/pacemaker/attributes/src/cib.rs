@@ -24,6 +24,7 @@ pub(crate) struct Node {
     pub(crate) is_remote: bool,
 }
 
+/// Creates an XPath query of the local CIB.
 fn query(path: String, options: CallOptions) -> Command {
     let options = options | CallOptions::XPATH | CallOptions::SCOPE_LOCAL;
     Command { operation: Operation::Query.name().to_owned(), section: Some(path), options, ..Command::default() }
@@ -56,12 +57,13 @@ pub fn wipe(host: &str) -> Option<Command> {
     path_of(host).map(delete)
 }
 
+/// Creates the command that deletes the element at an XPath. It does not need quorum.
 fn delete(path: String) -> Command {
     let options = CallOptions::XPATH | CallOptions::QUORUM_OVERRIDE;
     Command { operation: Operation::Delete.name().to_owned(), section: Some(path), options, ..Command::default() }
 }
 
-/// Returns the command that removes one of a node's values.
+/// Returns the command that removes one of a node's values. `None` if a name contains a single quote.
 pub(crate) fn delete_value(host: &str, name: &str) -> Option<Command> {
     let path = path_of(host).filter(|_| !name.contains('\''))?;
     Some(delete(format!("{path}/{SET}/{PAIR}[@name='{name}']")))
@@ -122,10 +124,12 @@ fn found_in(result: &Document, element: &str) -> Vec<NodeId> {
     if result.name(root) == Some(element) { vec![root] } else { result.elements(root).collect() }
 }
 
+/// Returns the default id of a node's `instance_attributes`, `status-<node id>`.
 fn set_id(node: &str) -> String {
     sanitize_id(&format!("{STATUS}-{node}"))
 }
 
+/// Returns the default id of an attribute's `nvpair`, `<set id>-<name>`.
 fn pair_id(set: &str, name: &str) -> String {
     sanitize_id(&format!("{set}-{name}"))
 }

@@ -14,7 +14,7 @@ use core_values::{format_millis, parse_interval, parse_millis};
 use core_xml::Document;
 use std::{collections::BTreeMap, time::Duration};
 
-/// Returns whether two values are the same to all members. Those of the reference ignore case.
+/// Returns whether two values are equal, ignoring case as the reference's daemons do.
 fn is_equal(one: Option<&str>, other: Option<&str>) -> bool {
     match (one, other) {
         (Some(one), Some(other)) => one.eq_ignore_ascii_case(other),
@@ -22,8 +22,9 @@ fn is_equal(one: Option<&str>, other: Option<&str>) -> bool {
     }
 }
 
-/// Returns whether an attribute is about one of the failures.
-fn is_failure(failures: &Failures, name: &str) -> bool {
+/// Returns whether `name` is a `fail-count` or `last-failure` attribute of the resource and operation that `failures`
+/// selects.
+fn matches_failures(failures: &Failures, name: &str) -> bool {
     let Some(rest) = name.strip_prefix(FAIL_COUNT).or_else(|| name.strip_prefix(LAST_FAILURE)) else {
         return false;
     };
@@ -55,7 +56,9 @@ impl Attributes {
         };
         match task {
             Task::Update if attributes::is_recovered(message) => {
-                attributes::changes_in(message).into_iter().for_each(|change| self.correct(from, change, clocks));
+                attributes::changes_in(message)
+                    .into_iter()
+                    .for_each(|change| self.handle_correction(from, change, clocks));
             }
             Task::Update | Task::UpdateBoth | Task::UpdateDelay => {
                 for change in attributes::changes_in(message) {
@@ -76,7 +79,7 @@ impl Attributes {
                     self.log(Level::Notice, "attrd_peer_remove", text);
                     self.table.remove_host(host);
                     self.former.remove(&key(host));
-                    if self.is_own(host) {
+                    if self.is_local_node(host) {
                         self.back_up_all();
                     }
                 }
@@ -90,7 +93,7 @@ impl Attributes {
 
     /// Returns the changes that remove recorded failures.
     pub(crate) fn removals_of(&self, failures: &Failures) -> Vec<Change> {
-        let names = self.table.0.keys().filter(|name| is_failure(failures, name));
+        let names = self.table.0.keys().filter(|name| matches_failures(failures, name));
         let change = |name: &String| Change {
             task: Some(Task::Update),
             name: Some(name.clone()),
@@ -101,7 +104,8 @@ impl Attributes {
         names.map(change).collect()
     }
 
-    /// Changes an attribute's value on one node or on all, and its dampening.
+    /// Applies an update to the table: the value on one node or on all, the dampening, or both. Creates a missing
+    /// attribute, unless only its dampening is to change.
     fn apply_change(&mut self, from: &str, change: &Change, clocks: Clocks) {
         const FUNCTION: &str = "attrd_peer_update_one";
         let Some(name) = &change.name else {
@@ -113,11 +117,11 @@ impl Attributes {
                 return self.log(Level::Warning, FUNCTION, format!("Could not update {name}: attribute not found"));
             }
             let mut attribute = Attribute::new(change);
-            attribute.dampening = dampening(change).unwrap_or_default();
+            attribute.dampening = parse_dampening(change).unwrap_or_default();
             self.table.0.insert(name.clone(), attribute);
         }
         if change.task != Some(Task::Update) {
-            let Some(dampening) = dampening(change) else {
+            let Some(dampening) = parse_dampening(change) else {
                 let text = format!("Could not update {name}: peer {from} did not specify a valid value for delay");
                 return self.log(Level::Warning, FUNCTION, text);
             };
@@ -157,7 +161,7 @@ impl Attributes {
             return;
         }
         let old = std::mem::replace(&mut value.current, change.value.clone());
-        value.is_recovered = false;
+        value.is_unconfirmed = false;
         // values in a table have no task, and do not say who has set them
         value.is_foreign = change.task.is_some() && !from.eq_ignore_ascii_case(host);
         let delay = match attribute.dampening {
@@ -171,7 +175,7 @@ impl Attributes {
         let (old, new) = (old.as_deref().unwrap_or("(unset)"), change.value.as_deref().unwrap_or("(unset)"));
         let text = format!("Setting {name}[{host}]: {old} -> {new} | from {from} with {delay} write delay");
         self.log(Level::Notice, "update_attr_on_host", text);
-        if self.is_own(host) {
+        if self.is_local_node(host) {
             self.back_up(name);
         }
         if !is_waiting {
@@ -179,31 +183,32 @@ impl Attributes {
         }
     }
 
-    /// Handles values of another member. Each member decides about the values of its own node: it sends those that differ, and
-    /// those that the writer does not have.
+    /// Applies the values in another member's table. For the local node, its own values win, except for unconfirmed
+    /// ones from before a restart. Sends all members those that differ, and those that the writer lacks.
     fn handle_sync(&mut self, from: &str, message: &Document, clocks: Clocks) {
         let is_writer = self.check_writer(from, message, clocks);
-        if self.is_own(from) {
+        if self.is_local_node(from) {
             return;
         }
         let mut missing = if is_writer { self.own_values() } else { BTreeMap::new() };
         let mut differing = Vec::new();
         for change in attributes::changes_in(message) {
             let (Some(name), Some(host)) = (&change.name, &change.host) else { continue };
-            if !self.is_own(host) {
+            if !self.is_local_node(host) {
                 self.apply_change(from, &change, clocks);
                 continue;
             }
             missing.remove(name);
             let value = self.table.value(name, host);
             let current = value.and_then(|value| value.current.clone());
-            if is_equal(current.as_deref(), change.value.as_deref()) || value.is_some_and(|value| value.is_recovered) {
+            if is_equal(current.as_deref(), change.value.as_deref()) || value.is_some_and(|value| value.is_unconfirmed)
+            {
                 self.apply_change(from, &change, clocks);
                 continue;
             }
-            let theirs = change.value.as_deref().unwrap_or("(unset)").to_owned();
-            let ours = current.as_deref().unwrap_or("(unset)");
-            let text = format!("{name}[{host}]: local value '{ours}' takes priority over '{theirs}' from {from}");
+            let received = change.value.as_deref().unwrap_or("(unset)").to_owned();
+            let local = current.as_deref().unwrap_or("(unset)");
+            let text = format!("{name}[{host}]: local value '{local}' takes priority over '{received}' from {from}");
             self.log(Level::Notice, "update_attr_on_host", text);
             // the attribute's settings are those of the others
             self.apply_change(from, &Change { value: current.clone(), ..change.clone() }, clocks);
@@ -221,42 +226,44 @@ impl Attributes {
     /// Returns the local node's values by name, except for those that others have just received after a restart.
     fn own_values(&self) -> BTreeMap<String, Change> {
         let host = &self.own.name;
-        let is_recovered = |name: &str| self.table.value(name, host).is_some_and(|value| value.is_recovered);
+        let is_unconfirmed = |name: &str| self.table.value(name, host).is_some_and(|value| value.is_unconfirmed);
         let values = self.table.changes(Some(host)).into_iter();
         let named = values.filter_map(|change| Some((change.name.clone()?, change)));
-        named.filter(|(name, _)| !is_recovered(name)).collect()
+        named.filter(|(name, _)| !is_unconfirmed(name)).collect()
     }
 
     /// Ends the phase after a restart in which a writer's values for the local node have precedence over the recovered ones.
     pub(crate) fn confirm_own_values(&mut self) {
         let own = key(&self.own.name);
         let values = self.table.0.values_mut().filter_map(|attribute| attribute.values.get_mut(&own));
-        values.for_each(|value| value.is_recovered = false);
+        values.for_each(|value| value.is_unconfirmed = false);
     }
 
-    /// Adds a node's values to the table that its restarted daemon has recovered.
+    /// Stores the values that a restarted daemon has read from its backup or from the CIB. They count as being in the
+    /// CIB, and those of the local node as unconfirmed.
     pub(crate) fn use_recovered_values(&mut self, recovered: &[Change]) {
         for change in recovered {
             let (Some(name), Some(host)) = (&change.name, &change.host) else { continue };
-            let is_recovered = self.is_own(host);
+            let is_unconfirmed = self.is_local_node(host);
             let attribute = self.table.0.entry(name.clone()).or_insert_with(|| Attribute::new(change));
             let (current, stored) = (change.value.clone(), change.value.clone());
-            let value = Value { host: host.clone(), current, stored, is_recovered, ..Value::default() };
+            let value = Value { host: host.clone(), current, stored, is_unconfirmed, ..Value::default() };
             attribute.values.insert(key(host), value);
         }
     }
 
-    /// Handles the values that a restarted daemon has recovered. If others know newer ones, they are sent to all: by the
-    /// writer, or by all members if there is none.
+    /// Stores the values that another member has read from its backup or from the CIB after a restart. If this daemon
+    /// knows newer ones, sends corrections to all, unless another member is the writer.
     fn handle_recovered(&mut self, from: &str, message: &Document) {
-        if self.is_own(from) {
+        if self.is_local_node(from) {
             return;
         }
         let mut recovered = attributes::changes_in(message);
         recovered.retain(|change| change.name.is_some());
         let text = format!("{from} continues with {} recovered attributes", recovered.len());
         self.log(Level::Notice, "attrd_peer_sync_response", text);
-        let mut known = self.known_values(from, attributes::is_restored(message));
+        let is_from_backup = attributes::is_restored(message);
+        let mut known = self.take_known_values(from, is_from_backup);
         self.use_recovered_values(&recovered);
         known.retain(|change| {
             let value = change.name.as_deref().and_then(|name| self.table.value(name, from));
@@ -267,9 +274,10 @@ impl Attributes {
         }
     }
 
-    /// Notes that a client has changed the local node's value.
+    /// Marks the local node's value as set since the daemon started, if the change applies to it. Late corrections do
+    /// not replace such a value.
     fn mark_fresh(&mut self, change: &Change) {
-        let is_own = change.host.as_deref().is_none_or(|host| self.is_own(host));
+        let is_own = change.host.as_deref().is_none_or(|host| self.is_local_node(host));
         let attribute = change.name.as_ref().and_then(|name| self.table.0.get_mut(name));
         if let Some(value) = attribute.and_then(|attribute| attribute.values.get_mut(&key(&self.own.name))) {
             value.is_fresh |= is_own && change.task != Some(Task::UpdateDelay);
@@ -278,7 +286,7 @@ impl Attributes {
 
     /// Handles the correction of a value that a restarted daemon has recovered. If a client has changed the value since the
     /// restart, the correction is too late, and that daemon undoes it.
-    fn correct(&mut self, from: &str, change: Change, clocks: Clocks) {
+    fn handle_correction(&mut self, from: &str, change: Change, clocks: Clocks) {
         let (Some(name), Some(host)) = (&change.name, &change.host) else { return };
         let Some(fresh) = self.table.value(name, host).filter(|value| value.is_fresh) else {
             return self.apply_change(from, &change, clocks);
@@ -293,7 +301,7 @@ impl Attributes {
     /// then.
     ///
     /// A backup can only have missed changes by other nodes. The rest may be newer there, if this daemon was in another partition.
-    fn known_values(&mut self, host: &str, has_backup: bool) -> Vec<Change> {
+    fn take_known_values(&mut self, host: &str, has_backup: bool) -> Vec<Change> {
         let former = self.former.remove(&key(host)).unwrap_or_default().into_iter();
         let former = former.filter(|value| value.is_foreign || !has_backup).map(|value| value.update);
         let mut later = self.table.changes(Some(host));
@@ -305,7 +313,7 @@ impl Attributes {
 
     /// Sends changes to all members, in one message if all can read it. `message` creates the messages.
     pub(crate) fn broadcast(&mut self, changes: Vec<Change>, message: fn(&[Change]) -> Document) {
-        if self.protocol() >= attributes::HAS_LISTS && changes.len() > 1 {
+        if self.min_protocol_version() >= attributes::HAS_LISTS && changes.len() > 1 {
             self.send(None, message(&changes));
         } else {
             for change in changes {
@@ -321,7 +329,7 @@ impl Attributes {
 }
 
 /// Returns the dampening in a message, or `None` if it has no valid one.
-fn dampening(change: &Change) -> Option<Duration> {
+fn parse_dampening(change: &Change) -> Option<Duration> {
     let millis = parse_millis(change.dampening.as_deref()?)?;
     Some(Duration::from_millis(u64::try_from(millis).ok()?).min(DAMPENING_MAX))
 }

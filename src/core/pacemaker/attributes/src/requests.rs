@@ -28,7 +28,7 @@ impl Attributes {
             }
             Ok(Task::ClearFailure) => {
                 let failures = Failures::of(message);
-                if self.protocol() >= attributes::CLEARS_FAILURES {
+                if self.min_protocol_version() >= attributes::CLEARS_FAILURES {
                     self.send(None, failures.document());
                 } else {
                     let changes = self.removals_of(&failures);
@@ -39,7 +39,7 @@ impl Attributes {
             Ok(Task::Refresh) => {
                 self.log(Level::Info, "attrd_client_refresh", "Updating all attributes");
                 let names: Vec<String> = self.table.0.keys().cloned().collect();
-                names.iter().for_each(|name| self.write(name, true));
+                names.iter().for_each(|name| self.write_attribute(name, true));
             }
             Ok(Task::Query) => return self.answer_query(message),
             Ok(Task::Sync | Task::SyncResponse | Task::Flush) | Err(_) => {
@@ -57,7 +57,7 @@ impl Attributes {
         for mut change in attributes::changes_in(message) {
             change.user = Some(acting_user(DAEMON_USER, user, change.user.as_deref()).to_owned());
             match (&change.name, change.pattern.take()) {
-                (Some(_), _) => changes.push(self.complete(change)?),
+                (Some(_), _) => changes.push(self.validate_and_complete(change)?),
                 (None, Some(pattern)) => {
                     let regex =
                         Regex::new(&pattern).map_err(|_| format!("'{pattern}' is no valid regular expression"))?;
@@ -82,8 +82,9 @@ impl Attributes {
         self.broadcast(changes, attributes::update);
     }
 
-    /// Checks a change of one attribute and adds the node and the result of an increment.
-    fn complete(&mut self, mut change: Change) -> Result<Change, String> {
+    /// Returns a client's change with this node as the default, and with an increment such as `value++` evaluated. An
+    /// error is the reason to refuse it: a limit is exceeded, or the attribute is missing.
+    fn validate_and_complete(&mut self, mut change: Change) -> Result<Change, String> {
         let name = change.name.clone().unwrap_or_default();
         if name.is_empty() || name.len() > NAME_MAX {
             return Err(format!("the attribute's name has {} bytes, 1 to {NAME_MAX} are allowed", name.len()));
@@ -112,10 +113,11 @@ impl Attributes {
         Ok(change)
     }
 
-    /// Handles the return of a change that this daemon sent.
+    /// Stops tracking a change that this daemon sent, once the group has delivered it. Ignores changes of other
+    /// members.
     pub(crate) fn confirm_sent(&mut self, from: &str, change: &Change) {
         let (Some(name), Some(host)) = (&change.name, &change.host) else { return };
-        if !self.is_own(from) {
+        if !self.is_local_node(from) {
             return;
         }
         let sent = (name.clone(), key(host));

@@ -21,8 +21,8 @@ pub(crate) struct Value {
     /// The value in the CIB, as far as known.
     pub(crate) stored: Option<String>,
     pub(crate) is_remote: bool,
-    /// Whether the daemon has recovered the value after a restart, and no writer has confirmed it yet.
-    pub(crate) is_recovered: bool,
+    /// Whether the value was read from the backup or the CIB after a restart, and no writer has confirmed it yet.
+    pub(crate) is_unconfirmed: bool,
     /// Whether a client has set the value since the daemon started.
     pub(crate) is_fresh: bool,
     /// Whether another node has made the last change, as the DC does with fail counts.
@@ -98,6 +98,7 @@ pub(crate) fn key(host: &str) -> String {
 pub(crate) struct Table(pub(crate) BTreeMap<String, Attribute>);
 
 impl Table {
+    /// Returns the entry of an attribute on a node, which may be unset; `None` if there is no entry.
     pub(crate) fn value(&self, name: &str, host: &str) -> Option<&Value> {
         self.0.get(name)?.values.get(&key(host))
     }

@@ -23,7 +23,7 @@ const STRAY_DELAY: Duration = Duration::from_secs(5);
 
 impl Attributes {
     /// Starts an election unless the writer is known or an election is in progress.
-    pub(crate) fn elect(&mut self, clocks: Clocks) {
+    pub(crate) fn start_election_if_needed(&mut self, clocks: Clocks) {
         if self.writer.is_none() && self.election.standing() != Standing::Voting {
             let text = "Starting an election to determine the writer";
             self.log(Level::Info, "attrd_start_election_if_needed", text);
@@ -32,7 +32,8 @@ impl Attributes {
         }
     }
 
-    /// Sends the vote that an election requires, or becomes the writer if this daemon has won.
+    /// Sends the vote or no-vote that an election requires. After a win, becomes the writer, sends its table to all and
+    /// reads the CIB.
     pub(crate) fn apply_election_step(&mut self, step: Option<Step>, clocks: Clocks) {
         match step {
             None => {}
@@ -74,13 +75,14 @@ impl Attributes {
         }
     }
 
-    /// Returns whether a member that sent its table is the writer. If this daemon is the writer as well, starts an election.
+    /// Returns whether the sender of a table claims to be the writer, and records it as such outside of elections. If
+    /// this daemon is the writer as well, starts an election.
     pub(crate) fn check_writer(&mut self, from: &str, message: &Document, clocks: Clocks) -> bool {
         const FUNCTION: &str = "attrd_check_for_new_writer";
         if attributes::standing_of(message) != Some(Standing::Won as i32) {
             return false;
         }
-        if self.is_writer() && !self.is_own(from) {
+        if self.is_writer() && !self.is_local_node(from) {
             let text = format!("Detected another attribute writer ({from}), starting new election");
             self.log(Level::Notice, FUNCTION, text);
             let step = self.election.start(clocks);
@@ -97,15 +99,17 @@ impl Attributes {
         true
     }
 
-    /// Handles a changed value that need not wait any longer.
+    /// Writes an attribute's changed values if this daemon is the writer. Otherwise, starts an election if no writer is
+    /// known.
     pub(crate) fn write_or_elect(&mut self, name: &str, clocks: Clocks) {
         if self.is_writer() {
-            self.write(name, false);
+            self.write_attribute(name, false);
         } else {
-            self.elect(clocks);
+            self.start_election_if_needed(clocks);
         }
     }
 
+    /// Returns the member of the group with this name, ignoring case.
     fn member(&self, host: &str) -> Option<&Host> {
         self.members.iter().find(|member| member.name.eq_ignore_ascii_case(host))
     }
@@ -122,9 +126,9 @@ impl Attributes {
         }
     }
 
-    /// Writes an attribute's values that differ from those in the CIB, or all of them. One change for each attribute is made at a
-    /// time.
-    pub(crate) fn write(&mut self, name: &str, all: bool) {
+    /// Writes an attribute's values that differ from those in the CIB, and sends alerts. With `all`, writes every value
+    /// and ignores the dampening. Does nothing for a private attribute, or while a write of it is unanswered.
+    pub(crate) fn write_attribute(&mut self, name: &str, all: bool) {
         let Some(attribute) = self.table.0.get(name) else { return };
         let is_waiting = attribute.writing.is_some() || (attribute.due.is_some() && !all);
         if attribute.is_private || is_waiting {
@@ -159,7 +163,8 @@ impl Attributes {
         alerts.into_iter().for_each(|alert| self.add_action(alert));
     }
 
-    /// Handles the result of [`Action::Write`] for an attribute. An error is a negative errno or code of pacemaker.
+    /// Handles the result of [`Action::Write`] for an attribute. An error is a negative errno or code of pacemaker. A
+    /// failed write is repeated after a delay.
     pub fn written(&mut self, name: &str, result: Result<(), i32>, clocks: Clocks) {
         let Some(attribute) = self.table.0.get_mut(name) else { return };
         let written = attribute.writing.take().unwrap_or_default();
@@ -215,7 +220,9 @@ impl Attributes {
         self.written.clear();
     }
 
-    /// Handles the results of [`crate::status_queries`], in their order. `None` stands for an empty result.
+    /// Handles the results of [`crate::status_queries`], in their order. `None` stands for an empty result. Updates the
+    /// known nodes and stored values, and schedules the removal of stale local values. The writer then writes the
+    /// differences.
     pub fn handle_status(&mut self, values: Option<&Document>, nodes: Option<&Document>, clocks: Clocks) {
         self.nodes = nodes.map(nodes_in).unwrap_or_default();
         // a node that was lost starts without values, also if its daemon crashes at once

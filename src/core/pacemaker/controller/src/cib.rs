@@ -14,7 +14,7 @@ pub(crate) const NODE_STATE: &str = "node_state";
 /// Attribute that marks the state of a node with pacemaker_remote.
 pub(crate) const IS_REMOTE: &str = "remote_node";
 /// Options of changes that the DC makes. They do not need quorum.
-pub(crate) const AS_LEADER: CallOptions = CallOptions::SCOPE_LOCAL.union(CallOptions::QUORUM_OVERRIDE);
+pub(crate) const AS_DC: CallOptions = CallOptions::SCOPE_LOCAL.union(CallOptions::QUORUM_OVERRIDE);
 
 bitflags! {
     /// The attributes of a node's state that a change writes.
@@ -22,11 +22,11 @@ bitflags! {
     pub(crate) struct Fields: u8 {
         /// Whether corosync counts it as a member.
         const CLUSTER = 1;
-        /// Whether its controller is there.
+        /// `crmd`: whether its controller is in the group.
         const PEER = 2;
         /// Whether it has joined.
         const JOIN = 4;
-        /// What it should be.
+        /// `expected`: the state that the cluster expects of it.
         const EXPECTED = 8;
     }
 }
@@ -55,7 +55,7 @@ pub(crate) enum Call {
 }
 
 impl Call {
-    /// Returns whether the scheduler has to wait for the answer.
+    /// Returns whether the request changes the CIB. The scheduler must not read the CIB before such requests are done.
     fn is_change(&self) -> bool {
         matches!(self, Call::Write(_) | Call::Delete(_) | Call::Synchronize(_) | Call::Join(_))
     }
@@ -79,33 +79,33 @@ impl Calls {
         self.open.remove(&number)
     }
 
-    /// Stops waiting for the requests of a kind. Their answers will be ignored.
+    /// Stops waiting for the requests that match `is_meant`. Their answers will be ignored.
     pub(crate) fn abandon(&mut self, is_meant: impl Fn(&Call) -> bool) {
         self.open.retain(|_, call| !is_meant(call));
     }
 
-    /// Returns whether all changes up to a request are done.
-    pub(crate) fn are_done(&self, until: u32) -> bool {
+    /// Returns whether all changes up to and including the request with number `until` were answered.
+    pub(crate) fn are_changes_done(&self, until: u32) -> bool {
         !self.open.range(..=until).any(|(_, call)| call.is_change())
     }
 
-    /// Returns whether a request of a kind is open.
+    /// Returns whether an unanswered request matches `is_meant`.
     pub(crate) fn has(&self, is_meant: impl Fn(&Call) -> bool) -> bool {
         self.open.values().any(is_meant)
     }
 }
 
 impl Controller {
-    /// Sends a request to the CIB manager.
-    pub(crate) fn call(&mut self, call: Call, command: Command) {
+    /// Sends a request to the CIB manager. `call` decides how [`Controller::cib_answered`] handles the answer.
+    pub(crate) fn call_cib(&mut self, call: Call, command: Command) {
         self.calls.last = self.calls.last.wrapping_add(1);
         self.calls.open.insert(self.calls.last, call);
-        self.act(Action::Cib(self.calls.last, command));
+        self.add_action(Action::Cib(self.calls.last, command));
     }
 
     /// Handles the answer to [`Action::Cib`]. An error is a negative number.
     pub fn cib_answered(&mut self, number: u32, result: Result<Option<Document>, i32>, now: Now) {
-        self.handle(now, |controller| {
+        self.handle_event(now, |controller| {
             let Some(call) = controller.calls.take(number) else { return };
             let failed = result.as_ref().err().copied();
             match call {
@@ -118,7 +118,7 @@ impl Controller {
                 Call::Options => controller.handle_options(result),
                 Call::Version(join) => {
                     if let Ok(Some(cib)) = result {
-                        controller.handle_own_version(join, &cib);
+                        controller.send_join_request(join, &cib);
                     }
                 }
                 Call::Synchronize(from) => controller.handle_synchronized(&from, result.map(drop)),
@@ -140,17 +140,18 @@ impl Controller {
         });
     }
 
-    /// Changes the CIB.
-    pub(crate) fn write(&mut self, what: impl Into<String>, command: Command) {
-        self.call(Call::Write(what.into()), command);
+    /// Sends a change to the CIB manager. A failure is only logged, with the description `what`.
+    pub(crate) fn write_cib(&mut self, what: impl Into<String>, command: Command) {
+        self.call_cib(Call::Write(what.into()), command);
     }
 
-    /// Deletes what an XPath finds.
-    pub(crate) fn delete(&mut self, what: impl Into<String>, path: String, options: CallOptions) {
-        self.call(Call::Delete(what.into()), delete(path, options));
+    /// Deletes all elements that match an XPath. A failure is only logged, with the description `what`.
+    pub(crate) fn delete_from_cib(&mut self, what: impl Into<String>, path: String, options: CallOptions) {
+        self.call_cib(Call::Delete(what.into()), delete(path, options));
     }
 
-    /// Deletes what the CIB knows about a node's resources and attributes. Locks of resources that wait for the node stay.
+    /// Deletes a node's resource history and transient attributes in the CIB. With `shutdown-lock`, the entries of
+    /// locked resources stay.
     pub(crate) fn delete_state(&mut self, host: &str, options: CallOptions) {
         let path = state_path(host);
         let all = if self.options.locks_at_shutdown {
@@ -158,7 +159,7 @@ impl Controller {
         } else {
             format!("{path}/*")
         };
-        self.delete(format!("all state for node {host}"), all, options);
+        self.delete_from_cib(format!("all state for node {host}"), all, options);
     }
 
     /// Writes the state of some nodes. A node whose state is unknown only gets one if a controller has written one before.
@@ -172,7 +173,7 @@ impl Controller {
             append_state(&mut status, root, id, peer, fields, origin);
         }
         if status.first_child(root).is_some() {
-            self.write("the state of nodes", modify(STATUS, status, AS_LEADER | CallOptions::CAN_CREATE));
+            self.write_cib("the state of nodes", modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));
         }
         for id in lost {
             let Some(peer) = self.peers.0.get(&id).cloned() else { continue };
@@ -181,19 +182,22 @@ impl Controller {
             let state = append_state(&mut status, root, id, &peer, fields, origin);
             // attribute daemons add nodes, too
             let path = format!("//{NODE_STATE}[@id='{id}'][@in_ccm]");
-            let options = AS_LEADER | CallOptions::XPATH;
+            let options = AS_DC | CallOptions::XPATH;
             if peer.is_unaccounted() && !peer.is_online {
                 // corosync may have reported the node before its controller. That state says that nothing runs there
                 let mut unclean = status.extract(state);
                 unclean.set_attribute(unclean.root(), "expected", "member");
-                self.write("the state of a lost node", modify(&format!("{path}[not(@expected)]"), unclean, options));
+                self.write_cib(
+                    "the state of a lost node",
+                    modify(&format!("{path}[not(@expected)]"), unclean, options),
+                );
             }
-            self.write("the state of a lost node", modify(&path, status.extract(state), options));
+            self.write_cib("the state of a lost node", modify(&path, status.extract(state), options));
         }
     }
 }
 
-/// Appends the element with a node's state.
+/// Appends a `node_state` element with the chosen `fields` of a node, and returns it.
 pub(crate) fn append_state(
     document: &mut Document,
     parent: NodeId,
@@ -227,7 +231,7 @@ pub(crate) fn append_history(document: &mut Document, state: NodeId, id: &str) -
     append(document, history, "lrm_resources", &[])
 }
 
-/// Appends an element with attributes.
+/// Appends an element with attributes to `parent`, and returns it.
 pub(crate) fn append(document: &mut Document, parent: NodeId, name: &str, attributes: &[(&str, &str)]) -> NodeId {
     let node = document.append_element(parent, name);
     for (name, value) in attributes {
@@ -247,7 +251,7 @@ pub(crate) fn modify(section: &str, data: Document, options: CallOptions) -> Com
     }
 }
 
-/// Creates the removal of what an XPath finds.
+/// Creates the command that deletes all elements that match an XPath. It does not need quorum.
 pub(crate) fn delete(path: String, options: CallOptions) -> Command {
     let options = options | CallOptions::XPATH | CallOptions::MULTIPLE | CallOptions::QUORUM_OVERRIDE;
     Command { operation: Operation::Delete.name().to_owned(), section: Some(path), options, ..Command::default() }
@@ -265,7 +269,7 @@ pub(crate) fn request(operation: Operation, options: CallOptions) -> Command {
     Command { operation: operation.name().to_owned(), options, ..Command::default() }
 }
 
-/// Returns the XPath of a node's state. Names in a path have no quotation marks.
+/// Returns the XPath of a node's `node_state`. Removes single quotes from the name.
 pub(crate) fn state_path(host: &str) -> String {
     format!("//{NODE_STATE}[@uname='{}']", host.replace('\'', ""))
 }

@@ -53,9 +53,9 @@ impl Controller {
     pub fn new(own: Host, settings: Settings, now: Now) -> Controller {
         let mut peers = Peers::default();
         for host in &settings.nodes {
-            peers.learn(host);
+            peers.get_or_add(host);
         }
-        peers.learn(&own).is_online = true;
+        peers.get_or_add(&own).is_online = true;
         let mut election = Election::new(own.clone());
         election.set_can_win(false);
         Controller {
@@ -86,9 +86,10 @@ impl Controller {
         }
     }
 
-    /// Reads the cluster's options, with which everything begins.
+    /// Requests the cluster's options; the answer ends the startup. After a restart, also clears the node's `shutdown`
+    /// attribute.
     pub fn start(&mut self, now: Now) {
-        self.handle(now, |controller| {
+        self.handle_event(now, |controller| {
             if controller.settings.is_restarted {
                 // the attribute daemon keeps the request if only the controller has stopped
                 controller.withdraw_stop_request(&controller.own.name.clone());
@@ -109,21 +110,24 @@ impl Controller {
         self.leads
     }
 
-    /// Returns what to do, in this order.
+    /// Removes and returns the actions that the daemon must carry out, in order.
     pub fn take_actions(&mut self) -> Vec<Action> {
         std::mem::take(&mut self.actions)
     }
 
-    pub(crate) fn act(&mut self, action: Action) {
+    /// Adds an action for [`Controller::take_actions`].
+    pub(crate) fn add_action(&mut self, action: Action) {
         self.actions.push(action);
     }
 
+    /// Adds a log line to the actions. `function` is the reference's function that logs it.
     pub(crate) fn log(&mut self, level: Level, function: &'static str, text: impl Into<String>) {
-        self.act(Action::Log(LogLine::new(level, function, text)));
+        self.add_action(Action::Log(LogLine::new(level, function, text)));
     }
 
-    /// Handles an event. Afterwards, handles messages to this controller itself and continues what waited.
-    pub(crate) fn handle<T>(&mut self, now: Now, handle: impl FnOnce(&mut Controller) -> T) -> T {
+    /// Sets the time and runs the handler of an event. Then routes messages to this controller itself, starts ready
+    /// actions of the transition, and continues a request for a new transition.
+    pub(crate) fn handle_event<T>(&mut self, now: Now, handle: impl FnOnce(&mut Controller) -> T) -> T {
         self.now = now;
         let result = handle(self);
         loop {
@@ -138,32 +142,35 @@ impl Controller {
         }
     }
 
-    /// Creates a message for a part of a controller, on a node or on all.
-    pub(crate) fn message(&mut self, task: &str, to: &str, from: &str, host: Option<&str>) -> Document {
+    /// Creates a request with a unique reference. `to` and `from` are subsystems or clients. `host` is the receiving
+    /// node; `None` stands for all nodes.
+    pub(crate) fn new_message(&mut self, task: &str, to: &str, from: &str, host: Option<&str>) -> Document {
         self.sent = self.sent.wrapping_add(1);
         let reference = format!("{task}-{from}-{}-{}", self.now.epoch, self.sent);
         Request { task, to, from, host, reference: &reference }.document("create_request")
     }
 
-    /// Sends a message. Those to this node arrive at the end of the current event.
+    /// Sends a message to the node in its header, or to all. One for this node only is handled at the end of the
+    /// current event.
     pub(crate) fn send(&mut self, mut message: Document) {
         let host = controller::Header::of(&message).and_then(|header| header.host).map(str::to_owned);
-        if host.as_ref().is_some_and(|host| self.is_own(host)) {
+        if host.as_ref().is_some_and(|host| self.is_local_node(host)) {
             controller::set_sender(&mut message, &self.own.name);
             self.inbox.push_back(message);
         } else {
-            self.act(Action::Send(host, message));
+            self.add_action(Action::Send(host, message));
         }
     }
 
     /// Sends all controllers a message without data.
     pub(crate) fn broadcast(&mut self, task: &str) {
         let from = if self.leads { part::LEADER } else { part::CONTROLLER };
-        let message = self.message(task, part::CONTROLLER, from, None);
+        let message = self.new_message(task, part::CONTROLLER, from, None);
         self.send(message);
     }
 
-    pub(crate) fn is_own(&self, host: &str) -> bool {
+    /// Returns whether `host` is the name of this node, ignoring case.
+    pub(crate) fn is_local_node(&self, host: &str) -> bool {
         host.eq_ignore_ascii_case(&self.own.name)
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::{
     Action, Alert, Controller, Now, State,
-    cib::{AS_LEADER, Fields},
+    cib::{AS_DC, Fields},
     peers::Progress,
     transition::Next,
 };
@@ -29,26 +29,28 @@ pub(crate) struct Fencing {
 }
 
 impl Fencing {
+    /// Resets the count of failed attempts to fence a node.
     pub(crate) fn forget_failures(&mut self, host: &str) {
         self.failures.remove(&host.to_ascii_lowercase());
     }
 
-    /// Forgets that a node was fenced: it is back.
+    /// Removes a node that has returned from the fenced former DCs, so that it is not recorded as down later.
     pub(crate) fn cancel_cleanup(&mut self, host: &str) {
         self.former_leaders.retain(|name| !name.eq_ignore_ascii_case(host));
     }
 
-    pub(crate) fn forget_former_leader(&mut self) {
+    /// Clears the list of fenced former DCs. Called when this node has joined another DC.
+    pub(crate) fn forget_former_leaders(&mut self) {
         self.former_leaders.clear();
     }
 }
 
 impl Controller {
-    /// Has the fencer carry out an action of the transition.
-    pub(crate) fn fence(&mut self, action: &GraphAction) {
+    /// Sends a fencing action of the transition to the fencer. An incomplete action fails and aborts the transition.
+    pub(crate) fn request_fencing(&mut self, action: &GraphAction) {
         let Some(order) = self.fencing_order(action) else {
             self.finish_fencing_action(action, true);
-            return self.abort("Stonith failed");
+            return self.abort_transition("Stonith failed");
         };
         let text = format!(
             "Requesting fencing ({}) of node {} | action={} timeout={}s",
@@ -62,13 +64,14 @@ impl Controller {
         let request = Request::Fence { target, action: name, tolerance: 0, delay };
         self.fencing.last = self.fencing.last.wrapping_add(1);
         self.fencing.open.insert(self.fencing.last, (self.run.number(), *action));
-        self.act(Action::Fence(self.fencing.last, Call { request, options, timeout: order.timeout }));
+        self.add_action(Action::Fence(self.fencing.last, Call { request, options, timeout: order.timeout }));
     }
 
-    /// Handles the fencer's result of [`Action::Fence`]. `None` stands for a fencer that was lost.
+    /// Handles the fencer's result of [`Action::Fence`]. `None` stands for a fencer that was lost. A success is
+    /// recorded, and a failure aborts the transition. Results of former transitions are ignored.
     pub fn fencing_ended(&mut self, number: u32, result: Option<&FenceResult>, now: Now) {
         const FUNCTION: &str = "tengine_stonith_callback";
-        self.handle(now, |controller| {
+        self.handle_event(now, |controller| {
             let Some((transition, action)) = controller.fencing.open.remove(&number) else { return };
             let is_current = controller.leads && transition == controller.run.number() && !controller.run.is_over();
             let order = if is_current { controller.fencing_order(&action) } else { None };
@@ -84,7 +87,7 @@ impl Controller {
                 );
                 controller.fencing.forget_failures(&order.target);
                 if order.action.eq_ignore_ascii_case("on") {
-                    controller.note_unfenced(&order.target, &action);
+                    controller.record_unfenced(&order.target, &action);
                 } else {
                     controller.record_fenced(&order.target);
                 }
@@ -104,16 +107,19 @@ impl Controller {
                 controller.log(Level::Warning, "too_many_st_failures", text);
             }
             controller.finish_fencing_action(&action, true);
-            controller.abort_with(next, INFINITY, "Stonith failed");
+            controller.abort_transition_with(next, INFINITY, "Stonith failed");
         });
     }
 
     /// Handles the fencer's notification that a node was fenced, or could not be.
     pub fn handle_fencing(&mut self, details: &Details, now: Now) {
-        self.handle(now, |controller| controller.note_fencing(details));
+        self.handle_event(now, |controller| controller.process_fencing_notification(details));
     }
 
-    fn note_fencing(&mut self, details: &Details) {
+    /// Sends alerts and logs the result of any fencing. If this node was fenced, exits or resets it, unless it can
+    /// continue. The DC records fencing that other clients requested. Other nodes count failures and remember a fenced
+    /// DC.
+    fn process_fencing_notification(&mut self, details: &Details) {
         const FUNCTION: &str = "handle_fence_notification";
         let text = |text: &Option<String>, default: &str| text.clone().unwrap_or_else(|| default.to_owned());
         let (target, action) = (text(&details.target, ""), text(&details.action, ""));
@@ -128,13 +134,13 @@ impl Controller {
             text(&details.fencing, "")
         );
         let rc = -errno::of(outcome);
-        self.act(Action::Alert(Alert::Fencing { host: target.clone(), description, rc }));
+        self.add_action(Action::Alert(Alert::Fencing { host: target.clone(), description, rc }));
         if action == "on" {
             let verb = if is_done { "was" } else { "could not be" };
             let text = format!("{target} {verb} unfenced by {delegate} at the request of {client}@{origin}{reason}");
             return self.log(if is_done { Level::Notice } else { Level::Error }, FUNCTION, text);
         }
-        if is_done && self.is_own(&target) && self.survives(details) {
+        if is_done && self.is_local_node(&target) && self.can_continue_after_fencing(details) {
             self.log(Level::Notice, FUNCTION, "This node was fenced before it started");
             // the DC now records that this node has not joined
             if self.state == State::Member {
@@ -142,11 +148,11 @@ impl Controller {
             }
             return;
         }
-        if is_done && self.is_own(&target) {
+        if is_done && self.is_local_node(&target) {
             let text = format!("We were allegedly just fenced by {delegate} for {origin}!");
             self.log(Level::Critical, FUNCTION, text);
             if self.options.resets_when_fenced {
-                self.act(Action::Reset(FUNCTION));
+                self.add_action(Action::Reset(FUNCTION));
             }
             return self.exit(FATAL);
         }
@@ -164,7 +170,7 @@ impl Controller {
                 let text = format!("External fencing operation from {client} fenced {target}");
                 self.log(Level::Info, FUNCTION, text);
                 self.record_fenced(&target);
-                self.abort("External Fencing Operation");
+                self.abort_transition("External Fencing Operation");
             }
             return;
         }
@@ -186,17 +192,18 @@ impl Controller {
         }
     }
 
-    /// Returns whether this node goes on after the report that it was fenced. A reboot can be faster than its result. The
-    /// cluster now believes that nothing runs here, so that must be true.
-    fn survives(&self, fencing: &Details) -> bool {
+    /// Returns whether a report that this node was fenced is about its previous boot, so that the controller need not
+    /// exit. That holds if the node has not joined yet, or was absent when the fencing began and runs no resources. It
+    /// never holds for a controller that was restarted after a crash.
+    fn can_continue_after_fencing(&self, fencing: &Details) -> bool {
         let own = &self.own.name;
         let changes = self.executor.pending_numbers(|operation| operation.node == *own && operation.task != "monitor");
         let is_idle = changes.is_empty() && self.active_resources().is_empty();
         !self.settings.is_restarted && (!self.join.has_joined() || (fencing.was_absent && is_idle))
     }
 
-    /// Records the fencing of former DCs, as the new one.
-    pub(crate) fn finish_fencing_of_former_leader(&mut self) {
+    /// Records in the CIB that former DCs were fenced. Called when this node becomes the DC.
+    pub(crate) fn record_fenced_former_leaders(&mut self) {
         for name in std::mem::take(&mut self.fencing.former_leaders) {
             let text = format!("Marking {name}, target of a previous stonith action, as clean");
             self.log(Level::Notice, "execute_stonith_cleanup", text);
@@ -204,7 +211,8 @@ impl Controller {
         }
     }
 
-    /// Records that a node is down: nothing runs there any more.
+    /// Records in the CIB that a node was fenced, and deletes its history and transient attributes. Repeats the offer
+    /// to a node that was joining.
     fn record_fenced(&mut self, host: &str) {
         if let Some((node, _)) = self.remotes.find(host) {
             let node = node.to_owned();
@@ -219,10 +227,10 @@ impl Controller {
             Fields::CLUSTER | Fields::PEER | Fields::JOIN | Fields::EXPECTED,
             "send_stonith_update",
         );
-        self.delete_state(host, AS_LEADER);
+        self.delete_state(host, AS_DC);
         // the node can be back before the result arrives
         if was_joining && matches!(self.state, State::Integrating | State::Finalizing) {
-            self.offer_to_new();
+            self.send_join_offers();
         }
     }
 }

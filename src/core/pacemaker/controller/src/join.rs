@@ -5,7 +5,7 @@
 
 use crate::{
     Controller, State,
-    cib::{AS_LEADER, Call, Fields, STATUS, append, append_history, delete, modify, query, state_path},
+    cib::{AS_DC, Call, Fields, STATUS, append, append_history, delete, modify, query, state_path},
     peers::Progress,
     stop,
     timers::Timer,
@@ -57,48 +57,53 @@ fn can_join(leader: &str, member: &str) -> bool {
 }
 
 impl Controller {
-    /// Offers all nodes to join, after an election.
+    /// Starts a new join round, as the DC: resets the progress of all nodes and sends offers. `input` names the reason
+    /// in the log.
     pub(crate) fn start_join(&mut self, input: &str) {
-        self.enter(State::Integrating, input);
+        self.enter_state(State::Integrating, input);
         self.start_timer(Timer::Integration, self.options.integration_timeout);
         self.join.number = self.join.number.wrapping_add(1).max(1);
         (self.join.newest, self.join.unreadable) = (None, Vec::new());
         self.leader = None;
         self.peers.0.values_mut().for_each(|peer| peer.progress = Progress::None);
-        self.offer_to_new();
+        self.send_join_offers();
     }
 
-    /// Offers nodes to join that have no offer yet.
-    pub(crate) fn offer_to_new(&mut self) {
+    /// Sends join offers to the active nodes that have none, and to this node, and enters `S_INTEGRATION`. Without such
+    /// nodes, only checks whether the join can continue.
+    pub(crate) fn send_join_offers(&mut self) {
         let is_new = |peer: &crate::peers::Peer| peer.is_active() && peer.progress == Progress::None;
         let new = self.peers.0.values().filter(|peer| is_new(peer) && !peer.name.is_empty());
         let names: Vec<String> = new.map(|peer| peer.name.clone()).collect();
         if names.is_empty() {
-            return self.check_join();
+            return self.continue_join();
         }
         if self.state != State::Integrating {
-            self.enter(State::Integrating, "I_NODE_JOIN");
+            self.enter_state(State::Integrating, "I_NODE_JOIN");
             self.start_timer(Timer::Integration, self.options.integration_timeout);
-            self.abort("Node join");
+            self.abort_transition("Node join");
         }
         // this node's CIB takes part in each comparison
         let own = self.own.name.clone();
-        self.offer(&own);
+        self.send_join_offer(&own);
         for name in names.iter().filter(|name| !name.eq_ignore_ascii_case(&own)) {
-            self.offer(name);
+            self.send_join_offer(name);
         }
     }
 
-    fn offer(&mut self, name: &str) {
+    /// Sends an offer to a known node and marks it as welcomed.
+    fn send_join_offer(&mut self, name: &str) {
         let Some(peer) = self.peers.find_mut(name) else { return };
         peer.progress = Progress::Welcomed;
-        let message = self.leader_message(task::OFFER, name, &[(FEATURES, FEATURE_SET)]);
+        let message = self.new_join_message(task::OFFER, name, &[(FEATURES, FEATURE_SET)]);
         self.log(Level::Info, "join_make_offer", format!("Sending join-{} offer to {name}", self.join.number));
         self.send(message);
     }
 
-    fn leader_message(&mut self, task: &str, to: &str, more: &[(&str, &str)]) -> Document {
-        let mut message = self.message(task, part::CONTROLLER, part::LEADER, Some(to));
+    /// Creates a message from the DC to the node `to`. It has the join's number, whether the DC is leaving, and the
+    /// attributes in `more`.
+    fn new_join_message(&mut self, task: &str, to: &str, more: &[(&str, &str)]) -> Document {
+        let mut message = self.new_message(task, part::CONTROLLER, part::LEADER, Some(to));
         let root = message.root();
         message.set_attribute(root, JOIN_ID, &self.join.number.to_string());
         message.set_attribute(root, IS_LEAVING, if self.stop.is_requested() { "true" } else { "false" });
@@ -108,7 +113,8 @@ impl Controller {
         message
     }
 
-    /// Handles a node that wants to join, as the DC. During an election, the winner will offer all nodes to join.
+    /// Handles a node that looks for a DC, as the DC: fails its running actions and sends it a new offer. Does nothing
+    /// during an election, because the winner sends offers to all nodes.
     pub(crate) fn handle_announcement(&mut self, from: &str) {
         if self.is_voting() {
             return;
@@ -120,10 +126,11 @@ impl Controller {
         if let Some(peer) = self.peers.find_mut(from) {
             peer.progress = Progress::None;
         }
-        self.offer_to_new();
+        self.send_join_offers();
     }
 
-    /// Answers an offer to join. The answer has the version of this node's CIB.
+    /// Accepts the sender of a join offer as the DC, and queries the local CIB's version for the answer. Exits if the
+    /// feature sets are incompatible. Looks for the DC again if another one is known.
     pub(crate) fn handle_offer(&mut self, header: &Header<'_>, message: &Document) {
         let version = message.attribute(message.root(), FEATURES).unwrap_or("3.0.14");
         if !can_join(version, FEATURE_SET) {
@@ -139,19 +146,19 @@ impl Controller {
             return self.look_for_leader("I_JOIN_OFFER");
         }
         if matches!(self.state, State::Member | State::Electing) && !self.leads {
-            self.enter(State::Pending, "I_JOIN_OFFER");
+            self.enter_state(State::Pending, "I_JOIN_OFFER");
         }
         if self.state == State::Pending {
             self.start_timer(Timer::Leader, self.options.leader_timeout);
         }
-        self.note_leaving(message);
+        self.record_if_dc_is_leaving(message);
         if let Some(number) = message.integer(message.root(), JOIN_ID) {
-            self.call(Call::Version(number), query(None, CallOptions::NO_CHILDREN));
+            self.call_cib(Call::Version(number), query(None, CallOptions::NO_CHILDREN));
         }
     }
 
-    /// Records that the DC is about to stop.
-    fn note_leaving(&mut self, message: &Document) {
+    /// Marks the DC as leaving if its join message says so.
+    fn record_if_dc_is_leaving(&mut self, message: &Document) {
         let is_leaving = message.attribute(message.root(), IS_LEAVING) == Some("true");
         let leader = self.leader.as_ref().map(|(name, _)| name.clone()).unwrap_or_default();
         if let Some(peer) = self.peers.find_mut(&leader).filter(|_| is_leaving) {
@@ -159,10 +166,11 @@ impl Controller {
         }
     }
 
-    /// Handles the attributes of the local CIB's root.
-    pub(crate) fn handle_own_version(&mut self, number: i32, cib: &Document) {
+    /// Answers the offer of the join `number` with the version of the local CIB. `cib` has the attributes of the CIB's
+    /// root.
+    pub(crate) fn send_join_request(&mut self, number: i32, cib: &Document) {
         let Some((leader, _)) = self.leader.clone() else { return };
-        let mut message = self.message(task::JOIN, part::LEADER, part::CONTROLLER, Some(&leader));
+        let mut message = self.new_message(task::JOIN, part::LEADER, part::CONTROLLER, Some(&leader));
         let root = message.root();
         message.set_attribute(root, JOIN_ID, &number.to_string());
         message.set_attribute(root, FEATURES, FEATURE_SET);
@@ -180,12 +188,13 @@ impl Controller {
         self.send(message);
     }
 
-    /// Handles the answer to an offer, as the DC.
+    /// Handles a node's answer to an offer, as the DC. Marks the node as integrated and remembers the newest CIB, or
+    /// rejects an incompatible node.
     pub(crate) fn handle_join_request(&mut self, header: &Header<'_>, message: &Document) {
         const FUNCTION: &str = "do_dc_join_filter_offer";
         let number = message.integer(message.root(), JOIN_ID).unwrap_or(-1);
         if number != self.join.number {
-            return self.check_join();
+            return self.continue_join();
         }
         let features = message.attribute(message.root(), FEATURES).unwrap_or("pre-3.1.0");
         let version = data_in(message).map(|node| {
@@ -195,7 +204,7 @@ impl Controller {
             message.attribute(node, FEATURES).is_none_or(|features| can_join(features, FEATURE_SET))
         });
         let sender = header.sender.to_owned();
-        let is_own = self.is_own(&sender);
+        let is_own = self.is_local_node(&sender);
         let Some(peer) = self.peers.find_mut(&sender).filter(|peer| peer.progress == Progress::Welcomed) else {
             return self.log(Level::Info, FUNCTION, format!("Ignoring join-{number} request from {sender}"));
         };
@@ -215,25 +224,25 @@ impl Controller {
             }
             _ => {
                 let reason = format!("feature set {features} is incompatible with ours ({FEATURE_SET})");
-                self.refuse(&sender, &reason);
+                self.reject_join(&sender, &reason);
             }
         }
-        self.check_join();
+        self.continue_join();
     }
 
-    /// Refuses a node.
-    fn refuse(&mut self, name: &str, reason: &str) {
+    /// Sends a node a negative answer to its join request, which makes its controller exit.
+    fn reject_join(&mut self, name: &str, reason: &str) {
         if let Some(peer) = self.peers.find_mut(name) {
             (peer.progress, peer.expected) = (Progress::None, Some("nack"));
         }
         let text = format!("Rejecting join-{} request from node {name}: {reason}", self.join.number);
         self.log(Level::Error, "do_dc_join_filter_offer", text);
-        let refusal = self.leader_message(task::WELCOME, name, &[(task::WELCOME, "false")]);
+        let refusal = self.new_join_message(task::WELCOME, name, &[(task::WELCOME, "false")]);
         self.send(refusal);
     }
 
-    /// Continues the join if no answer is missing.
-    pub(crate) fn check_join(&mut self) {
+    /// Starts the next phase of the join, as the DC, if no answer of the current phase is missing.
+    pub(crate) fn continue_join(&mut self) {
         let waits_for = |progress| self.peers.count(progress) > 0;
         match self.state {
             State::Integrating if !waits_for(Progress::Welcomed) => self.finalize_join("I_INTEGRATED"),
@@ -252,9 +261,10 @@ impl Controller {
         let names: Vec<String> = silent.map(|peer| (peer.progress = Progress::None, peer.name.clone()).1).collect();
         let text = format!("Nodes did not respond to the join offer: {}", names.join(", "));
         self.log(Level::Warning, "crm_timer_popped", text);
-        self.check_join();
+        self.continue_join();
     }
 
+    /// Returns whether the request to send the newest CIB to all nodes is still unanswered.
     fn is_synchronizing(&self) -> bool {
         self.calls.has(|call| matches!(call, Call::Synchronize(_)))
     }
@@ -271,10 +281,10 @@ impl Controller {
         // a node that led alone with a newer pacemaker must not stop the whole cluster
         for (other, name) in std::mem::take(&mut self.join.unreadable) {
             if other > version {
-                self.refuse(&name, "it has the newest CIB, which only a later version of pacemaker can read");
+                self.reject_join(&name, "it has the newest CIB, which only a later version of pacemaker can read");
             }
         }
-        self.enter(State::Finalizing, input);
+        self.enter_state(State::Finalizing, input);
         self.start_timer(Timer::Finalization, self.options.finalization_timeout);
         let text = format!("Finalizing join-{} (sync'ing CIB from {newest})", self.join.number);
         self.log(Level::Info, "do_dc_join_finalize", text);
@@ -286,17 +296,18 @@ impl Controller {
         };
         // the node of an earlier attempt may never answer
         self.calls.abandon(|call| matches!(call, Call::Synchronize(_)));
-        self.call(Call::Synchronize(newest), command);
+        self.call_cib(Call::Synchronize(newest), command);
     }
 
-    /// Starts again if the node whose CIB all nodes wait for is gone.
-    pub(crate) fn check_synchronization(&mut self, lost: &str) {
+    /// Starts a new join round if `lost` is the node whose CIB is being sent to all nodes.
+    pub(crate) fn restart_join_if_source_lost(&mut self, lost: &str) {
         if self.calls.has(|call| matches!(call, Call::Synchronize(from) if from.eq_ignore_ascii_case(lost))) {
             self.handle_synchronized(lost, Err(0));
         }
     }
 
-    /// Handles the end of the CIB's synchronization: accepts the nodes.
+    /// Accepts the integrated nodes after the CIB of `from` was sent to all, as the DC. Starts a new join round after
+    /// an error.
     pub(crate) fn handle_synchronized(&mut self, from: &str, result: Result<(), i32>) {
         if !self.leads || self.state != State::Finalizing {
             return;
@@ -313,12 +324,13 @@ impl Controller {
         let names: Vec<String> =
             accepted.map(|peer| (peer.progress = Progress::Finalized, peer.name.clone()).1).collect();
         for name in names {
-            let message = self.leader_message(task::WELCOME, &name, &[(task::WELCOME, "true")]);
+            let message = self.new_join_message(task::WELCOME, &name, &[(task::WELCOME, "true")]);
             self.send(message);
         }
     }
 
-    /// Handles the DC's decision about this node.
+    /// Handles the DC's answer to this node's join request. If accepted, confirms the join with the resource history.
+    /// If rejected, exits.
     pub(crate) fn handle_welcome(&mut self, header: &Header<'_>, message: &Document) {
         const FUNCTION: &str = "do_cl_join_finalize_respond";
         let number = message.integer(message.root(), JOIN_ID).unwrap_or(-1);
@@ -333,26 +345,26 @@ impl Controller {
         if !self.accept_leader(header.sender, header.version) {
             return self.look_for_leader("I_JOIN_RESULT");
         }
-        self.note_leaving(message);
-        self.set_attribute(&self.own.name.clone(), "#feature-set", Some(FEATURE_SET));
+        self.record_if_dc_is_leaving(message);
+        self.set_node_attribute(&self.own.name.clone(), "#feature-set", Some(FEATURE_SET));
         if !std::mem::replace(&mut self.join.has_joined, true) && !self.stop.is_requested() {
             self.set_start_state();
         }
         let leader = header.sender.to_owned();
-        let mut answer = self.message(task::CONFIRM, part::LEADER, part::CONTROLLER, Some(&leader));
+        let mut answer = self.new_message(task::CONFIRM, part::LEADER, part::CONTROLLER, Some(&leader));
         let root = answer.root();
         answer.set_attribute(root, JOIN_ID, &number.to_string());
         let (state, node) = self.own_history();
         add_data(&mut answer, &state, node);
         self.send(answer);
         if !self.leads {
-            self.enter(State::Member, "I_NOT_DC");
-            self.fencing.forget_former_leader();
+            self.enter_state(State::Member, "I_NOT_DC");
+            self.fencing.forget_former_leaders();
             self.repeat_stop_request();
         }
     }
 
-    /// Sets the state that the node is to start in.
+    /// Writes this node's permanent attribute `standby` if `PCMK_node_start_state` is `standby` or `online`.
     fn set_start_state(&mut self) {
         let standby = match self.settings.start_state.as_deref() {
             Some("standby") => "on",
@@ -369,10 +381,10 @@ impl Controller {
         let set = append(&mut nodes, node, "instance_attributes", &[("id", &set_id)]);
         let pair = format!("{set_id}-standby");
         append(&mut nodes, set, "nvpair", &[("id", &pair), ("name", "standby"), ("value", standby)]);
-        self.write("the node's start state", modify("nodes", nodes, CallOptions::CAN_CREATE));
+        self.write_cib("the node's start state", modify("nodes", nodes, CallOptions::CAN_CREATE));
     }
 
-    /// Returns the state of this node with the history of its executor.
+    /// Creates this node's `node_state` with its resource history. Returns the document and that element.
     fn own_history(&self) -> (Document, NodeId) {
         let mut status = Document::new(STATUS);
         let root = status.root();
@@ -385,7 +397,8 @@ impl Controller {
         (status, state)
     }
 
-    /// Stores the history of a node that has joined, as the DC.
+    /// Replaces a node's history in the CIB with the one in its join confirmation, as the DC. Ignores confirmations
+    /// that are out of sequence.
     pub(crate) fn handle_confirmation(&mut self, header: &Header<'_>, message: &Document) {
         let number = message.integer(message.root(), JOIN_ID).unwrap_or(-1);
         let sender = header.sender.to_owned();
@@ -405,18 +418,18 @@ impl Controller {
         if !peer.is_leaving {
             old = format!("{old}|{path}/transient_attributes/*/nvpair[@name='{}']", stop::ATTRIBUTE);
         }
-        self.call(Call::Delete(format!("the former history of {sender}")), delete(old, AS_LEADER));
+        self.call_cib(Call::Delete(format!("the former history of {sender}")), delete(old, AS_DC));
         let mut status = Document::new(STATUS);
         let root = status.root();
-        if self.is_own(&sender) {
+        if self.is_local_node(&sender) {
             // operations may have ended since this node confirmed its join
             let (own, node) = self.own_history();
             status.insert_copy(root, None, &own, node);
         } else {
             status.insert_copy(root, None, message, state);
         }
-        self.call(Call::Join(sender), modify(STATUS, status, AS_LEADER | CallOptions::CAN_CREATE));
-        self.check_join();
+        self.call_cib(Call::Join(sender), modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));
+        self.continue_join();
     }
 
     /// Handles a node's new result in the CIB. If the history from its confirmation is not there yet, that older history will
@@ -430,13 +443,13 @@ impl Controller {
         if peer.progress == Progress::Finalized || (peer.progress == Progress::Confirmed && self.calls.has(is_storing))
         {
             peer.progress = Progress::None;
-            self.offer_to_new();
+            self.send_join_offers();
         }
     }
 
-    /// Ends the join: all nodes are members.
+    /// Ends the join, as the DC: writes nodes and quorum to the CIB and requests a transition.
     fn finish_join(&mut self) {
-        let (joined, active) = (self.peers.count(Progress::Confirmed), self.peers.active());
+        let (joined, active) = (self.peers.count(Progress::Confirmed), self.peers.active_count());
         if joined < active {
             let text = format!("Only {joined} of {active} active cluster nodes fully joined");
             self.log(Level::Warning, "check_join_counts", text);
@@ -449,13 +462,13 @@ impl Controller {
         self.request_plan("I_FINALIZED");
     }
 
-    /// Changes a node's attribute through the attribute daemon.
-    pub(crate) fn set_attribute(&mut self, host: &str, name: &str, value: Option<&str>) {
-        self.set_attributes(host, &[(name, value)]);
+    /// Sets a node's transient attribute through the attribute daemon. `None` removes it.
+    pub(crate) fn set_node_attribute(&mut self, host: &str, name: &str, value: Option<&str>) {
+        self.set_node_attributes(host, &[(name, value)]);
     }
 
-    /// Changes several attributes of a node at once.
-    pub(crate) fn set_attributes(&mut self, host: &str, values: &[(&str, Option<&str>)]) {
+    /// Sets several transient attributes of a node with one request to the attribute daemon. `None` removes a value.
+    pub(crate) fn set_node_attributes(&mut self, host: &str, values: &[(&str, Option<&str>)]) {
         let change = |(name, value): &(&str, Option<&str>)| Change {
             task: Some(Task::Update),
             name: Some((*name).to_owned()),
@@ -465,12 +478,12 @@ impl Controller {
             ..Change::default()
         };
         let changes: Vec<Change> = values.iter().map(change).collect();
-        self.act(crate::Action::SetAttributes(attributes::update(&changes)));
+        self.add_action(crate::Action::SetAttributes(attributes::update(&changes)));
     }
 }
 
-/// Returns whether a message between controllers is for the DC or from it.
-pub(crate) fn is_of_leader(header: &Header<'_>) -> bool {
+/// Returns whether the sender of a message acts as the DC.
+pub(crate) fn is_from_dc(header: &Header<'_>) -> bool {
     header.from == controller::part::LEADER
 }
 

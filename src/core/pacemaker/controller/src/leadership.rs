@@ -1,8 +1,8 @@
-//! Who leads: elections, and what a controller does when it becomes the DC or no longer is it.
+//! Elections of the DC, and what a controller does when it gains or loses that role.
 
 use crate::{
     Action, Controller, State,
-    cib::{self, AS_LEADER},
+    cib::{self, AS_DC},
     timers::Timer,
 };
 use core_messages::{
@@ -19,25 +19,28 @@ use std::time::Duration;
 const ANSWER_TIME: Duration = Duration::from_millis(500);
 
 impl Controller {
-    /// Starts to look for a DC, once the cluster's options are known.
-    pub(crate) fn begin(&mut self) {
+    /// Allows this node to win elections and starts to look for a DC. Called when the first query for the options is
+    /// answered.
+    pub(crate) fn finish_startup(&mut self) {
         self.election.set_can_win(true);
         self.log(Level::Notice, "do_started", "Pacemaker controller successfully started and accepting connections");
         self.look_for_leader("I_PENDING");
     }
 
-    /// Waits for the DC's offer to join. If none comes, votes.
+    /// Enters `S_PENDING`, forgets the DC and announces this node. An election starts if no offer arrives in time.
+    /// `input` names the reason in the log.
     pub(crate) fn look_for_leader(&mut self, input: &str) {
-        self.enter(State::Pending, input);
+        self.enter_state(State::Pending, input);
         self.forget_leader();
         self.start_timer(Timer::Leader, self.options.leader_timeout);
-        let message = self.message(task::ANNOUNCE, part::LEADER, part::CONTROLLER, None);
+        let message = self.new_message(task::ANNOUNCE, part::LEADER, part::CONTROLLER, None);
         self.send(message);
-        self.expect_leader();
+        self.update_no_leader_timer();
     }
 
-    /// Shortens the time to wait for a DC if all nodes of the cluster are there: it would have answered by now.
-    pub(crate) fn expect_leader(&mut self) {
+    /// Starts a short timer for an election if this node waits for a DC and all configured nodes are active. A DC would
+    /// answer within that time. Otherwise, stops the timer.
+    pub(crate) fn update_no_leader_timer(&mut self) {
         let mut nodes = self.settings.nodes.iter();
         let are_there = nodes.all(|host| self.peers.0.get(&host.node).is_some_and(|peer| peer.is_active()));
         if self.state == State::Pending && self.leader.is_none() && are_there && !self.settings.nodes.is_empty() {
@@ -47,14 +50,15 @@ impl Controller {
         }
     }
 
+    /// Unsets the known DC, and refuses its operations that still wait for meta-data.
     pub(crate) fn forget_leader(&mut self) {
         if let Some((name, _)) = self.leader.take() {
             self.log(Level::Info, "update_dc", format!("Unset DC (was {name})"));
-            self.drop_former_orders();
+            self.refuse_waiting_operations();
         }
     }
 
-    /// Uses a node as the DC. Returns false if another one is known.
+    /// Records a node as the DC, with its feature set `version`. Returns false if another node is known as the DC.
     pub(crate) fn accept_leader(&mut self, name: &str, version: &str) -> bool {
         let known = match &self.leader {
             _ if self.leads => Some(self.own.name.clone()),
@@ -75,78 +79,82 @@ impl Controller {
         true
     }
 
-    /// Votes for this node, unless it must not lead now.
+    /// Starts an election and forgets the DC, unless this controller is starting or stopping. `input` names the reason
+    /// in the log.
     pub(crate) fn call_election(&mut self, input: &str) {
         if matches!(self.state, State::Starting | State::Stopping) {
             return;
         }
-        self.enter(State::Electing, input);
+        self.enter_state(State::Electing, input);
         self.forget_leader();
         let step = self.election.start(self.now.clocks);
-        self.follow_election(Some(step));
+        self.apply_election_step(Some(step));
     }
 
-    /// Handles a vote or an answer to one.
+    /// Passes a vote or no-vote to the election. Enters `S_ELECTION` if this node answers with its own vote.
     pub(crate) fn handle_vote(&mut self, from: &str, message: &Document) {
         let Some(vote) = Vote::of(message) else {
             return self.log(Level::Warning, "election_count_vote", format!("Ignoring invalid vote from {from}"));
         };
         let step = self.election.receive(from, &vote, self.now.clocks);
         if matches!(step, Some(Step::Vote(_))) {
-            self.enter(State::Electing, "I_ELECTION");
+            self.enter_state(State::Electing, "I_ELECTION");
             self.forget_leader();
         }
-        self.follow_election(step);
+        self.apply_election_step(step);
     }
 
-    pub(crate) fn follow_election(&mut self, step: Option<Step>) {
+    /// Sends the vote or no-vote that an election requires. After a no-vote, gives up the DC role and waits for an
+    /// offer. After a win, becomes the DC.
+    pub(crate) fn apply_election_step(&mut self, step: Option<Step>) {
         match step {
             None => {}
-            Some(Step::Vote(vote)) => self.act(Action::Send(None, vote.document(None))),
+            Some(Step::Vote(vote)) => self.add_action(Action::Send(None, vote.document(None))),
             Some(Step::Concede(host, vote)) => {
                 let message = vote.document(Some(&host.name));
-                self.act(Action::Send(Some(host.name), message));
+                self.add_action(Action::Send(Some(host.name), message));
                 if matches!(self.state, State::Starting | State::Stopping) {
                     return;
                 }
                 self.release_leadership();
                 self.forget_leader();
-                self.enter(State::Pending, "I_PENDING");
+                self.enter_state(State::Pending, "I_PENDING");
                 self.start_timer(Timer::Leader, self.options.leader_timeout);
             }
-            Some(Step::Won) if self.state == State::Electing => self.take_over(),
+            Some(Step::Won) if self.state == State::Electing => self.become_dc(),
             Some(Step::Won) => {}
         }
     }
 
-    /// Becomes the DC.
-    fn take_over(&mut self) {
+    /// Makes the local CIB manager the primary, writes the DC's properties, cleans up after lost nodes and starts a
+    /// join round.
+    fn become_dc(&mut self) {
         self.log(Level::Info, "do_dc_takeover", "Taking over DC status for this partition");
         self.leads = true;
-        self.write("the role of the CIB manager", cib::request(Operation::Primary, CallOptions::SCOPE_LOCAL));
+        self.write_cib("the role of the CIB manager", cib::request(Operation::Primary, CallOptions::SCOPE_LOCAL));
         let mut root = Document::new("cib");
         let node = root.root();
         root.set_attribute(node, "crm_feature_set", FEATURE_SET);
-        self.write("the feature set", cib::modify("cib", root, AS_LEADER));
+        self.write_cib("the feature set", cib::modify("cib", root, AS_DC));
         self.write_properties();
-        self.finish_losses();
-        self.finish_fencing_of_former_leader();
+        self.delete_attributes_of_lost_nodes();
+        self.record_fenced_former_leaders();
         self.start_join("I_ELECTION_DC");
     }
 
-    /// Is no longer the DC.
+    /// Gives up the DC role, if this node has it: makes the CIB manager a secondary and drops the transition.
     pub(crate) fn release_leadership(&mut self) {
         if !std::mem::take(&mut self.leads) {
             return;
         }
         self.log(Level::Info, "do_dc_release", "DC role released");
-        self.write("the role of the CIB manager", cib::request(Operation::Secondary, CallOptions::SCOPE_LOCAL));
+        self.write_cib("the role of the CIB manager", cib::request(Operation::Secondary, CallOptions::SCOPE_LOCAL));
         self.run.drop_all();
         self.plan.cancel();
         self.timers.retain(|timer, _| !matches!(timer, Timer::Action(_) | Timer::Scheduler | Timer::Quorum));
     }
 
-    /// Returns whether an election is in progress.
+    /// Returns whether this node has sent its vote and waits for those of the others.
     pub(crate) fn is_voting(&self) -> bool {
         self.election.standing() == Standing::Voting
     }

@@ -55,6 +55,8 @@ impl Jobs {
         if wanted > 0 { wanted } else { 2 * self.cores }
     }
 
+    /// Returns the throttle level for a load: the higher one of CIB manager and processors. `threshold` is
+    /// `load-threshold` as a fraction; with 0, only the CIB manager counts.
     fn level(&self, load: Load, threshold: f64) -> i32 {
         let highest = |value: f64, limit: f64, factors: &[(f64, i32)]| {
             factors.iter().find(|(factor, _)| value > limit * factor).map_or(level::NONE, |(_, level)| *level)
@@ -69,15 +71,15 @@ impl Jobs {
 }
 
 impl Controller {
-    /// Handles this node's load. Tells the others when it has changed much.
+    /// Computes this node's throttle level from its load. Sends it to all controllers if it has changed.
     pub fn handle_load(&mut self, load: Load, now: Now) {
-        self.handle(now, |controller| {
+        self.handle_event(now, |controller| {
             let level = controller.jobs.level(load, controller.options.load_threshold);
             if controller.jobs.reported.replace(level) == Some(level) {
                 return;
             }
             let max = controller.jobs.own_max(controller.options.jobs_max);
-            let mut message = controller.message(task::THROTTLE, part::CONTROLLER, part::CONTROLLER, None);
+            let mut message = controller.new_message(task::THROTTLE, part::CONTROLLER, part::CONTROLLER, None);
             let root = message.root();
             message.set_attribute(root, LOAD, &level.to_string());
             message.set_attribute(root, JOBS_MAX, &max.to_string());
@@ -86,6 +88,7 @@ impl Controller {
         });
     }
 
+    /// Stores the throttle level and the job limit that a node reports.
     pub(crate) fn handle_throttle(&mut self, from: &str, message: &Document) {
         let number = |name| message.integer(message.root(), name).unwrap_or(0);
         let max = u32::try_from(number(JOBS_MAX)).unwrap_or(0);
@@ -109,7 +112,7 @@ impl Controller {
     /// overloaded CIB manager slows the whole cluster down: each result goes through all of them.
     pub(crate) fn total_jobs_max(&self, limit: usize) -> usize {
         let is_overloaded = self.jobs.nodes.values().any(|(load, _)| *load >= level::EXTREME);
-        let reduced = (self.peers.active() / 4).max(1);
+        let reduced = (self.peers.active_count() / 4).max(1);
         if is_overloaded && (limit == 0 || limit > reduced) { reduced } else { limit }
     }
 }

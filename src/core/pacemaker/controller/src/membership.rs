@@ -1,8 +1,8 @@
-//! Which nodes are there: changes of corosync's membership and of the controllers' group, and their consequences.
+//! Changes of corosync's membership and of the controllers' group, and their consequences.
 
 use crate::{
     Action, Alert, Controller, Now, State,
-    cib::{AS_LEADER, Fields, append, modify, state_path},
+    cib::{AS_DC, Fields, append, modify, state_path},
     peers::Progress,
     timers::Timer,
 };
@@ -22,7 +22,7 @@ const HISTORY_DELAY: Duration = Duration::from_secs(5);
 impl Controller {
     /// Handles a change of the controllers' group. Names may still be empty.
     pub fn handle_group(&mut self, hosts: &[Host], now: Now) {
-        self.handle(now, |controller| {
+        self.handle_event(now, |controller| {
             let is_in = |id: u32| hosts.iter().any(|host| host.node == id);
             let online = controller.peers.0.iter().filter(|(_, peer)| peer.is_online);
             let left: Vec<u32> = online.map(|(id, _)| *id).filter(|id| !is_in(*id)).collect();
@@ -31,7 +31,7 @@ impl Controller {
             let mut has_new = false;
             for host in hosts {
                 let is_named = controller.peers.0.get(&host.node).is_some_and(|peer| !peer.name.is_empty());
-                let peer = controller.peers.learn(host);
+                let peer = controller.peers.get_or_add(host);
                 let has_appeared = !std::mem::replace(&mut peer.is_online, true);
                 (peer.was_seen, peer.had_controller) = (true, true);
                 if has_appeared {
@@ -42,14 +42,15 @@ impl Controller {
                     controller.handle_new_peer(host);
                 }
             }
-            controller.follow_election(step);
+            controller.apply_election_step(step);
             if has_new {
                 controller.consider_new_nodes();
             }
         });
     }
 
-    /// Handles a node whose controller has appeared.
+    /// Handles a controller that joined the group. If it returned after a crash, fails its node's running actions. The
+    /// DC schedules a sync of the fencing history.
     fn handle_new_peer(&mut self, host: &Host) {
         let text = format!("Node {} is now a peer", host.name);
         self.log(Level::Info, "peer_update_callback", text);
@@ -63,15 +64,18 @@ impl Controller {
         }
     }
 
+    /// Updates the timer for a missing DC. As the DC, outside of elections, writes the nodes to the CIB and sends join
+    /// offers to new ones.
     fn consider_new_nodes(&mut self) {
-        self.expect_leader();
+        self.update_no_leader_timer();
         if self.leads && !self.is_voting() {
             self.write_nodes();
-            self.offer_to_new();
+            self.send_join_offers();
         }
     }
 
-    /// Handles a controller that left the group.
+    /// Handles a controller that left the group. If it left unexpectedly and its node is still a member, it gets time
+    /// to return. Starts an election if it was the DC.
     fn lose_controller(&mut self, id: u32) {
         let Some(peer) = self.peers.0.get_mut(&id) else { return };
         (peer.is_online, peer.progress) = (false, Progress::None);
@@ -88,19 +92,20 @@ impl Controller {
             self.log(Level::Notice, "peer_update_callback", format!("Our peer on the DC ({name}) is dead"));
             self.call_election("I_ELECTION");
         } else if self.leads {
-            self.check_synchronization(&name);
-            self.check_join();
+            self.restart_join_if_source_lost(&name);
+            self.continue_join();
         }
     }
 
-    /// Handles a change of corosync's membership.
+    /// Handles a change of corosync's membership or quorum. Sends alerts for nodes that joined or left, and stops
+    /// waiting for the controllers of lost nodes.
     pub fn handle_quorum(&mut self, members: &[Host], is_quorate: bool, now: Now) {
-        self.handle(now, |controller| {
+        self.handle_event(now, |controller| {
             for host in members {
-                controller.peers.learn(host);
+                controller.peers.get_or_add(host);
             }
             if controller.settings.is_restarted && !controller.join.has_joined() {
-                controller.await_missing(members);
+                controller.await_missing_controllers(members);
             }
             let mut changed = Vec::new();
             for (id, peer) in &mut controller.peers.0 {
@@ -118,7 +123,7 @@ impl Controller {
                     controller.declare_lost(host.node);
                 }
                 if controller.state != State::Starting {
-                    controller.act(Action::Alert(Alert::Node { host, state }));
+                    controller.add_action(Action::Alert(Alert::Node { host, state }));
                 }
             }
             controller.set_quorum(is_quorate);
@@ -128,7 +133,7 @@ impl Controller {
     }
 
     /// Gives the controllers of new members the time to return. They may have crashed together with this one.
-    fn await_missing(&mut self, members: &[Host]) {
+    fn await_missing_controllers(&mut self, members: &[Host]) {
         for host in members {
             if self.peers.0.get(&host.node).is_some_and(|peer| !peer.is_member && !peer.is_online) {
                 self.start_timer(Timer::Return(host.node), RETURN_TIME);
@@ -136,10 +141,12 @@ impl Controller {
         }
     }
 
+    /// Stores whether there is quorum. Resets the node after a loss with `no-quorum-policy=suicide` and a watchdog. The
+    /// DC writes a change to the CIB and aborts the transition, with a delay if quorum was gained.
     fn set_quorum(&mut self, is_quorate: bool) {
         let has_changed = std::mem::replace(&mut self.has_quorum, is_quorate) != is_quorate;
         if !is_quorate && self.had_quorum && self.options.resets_without_quorum && self.settings.has_watchdog {
-            self.act(Action::Reset("crm_update_quorum"));
+            self.add_action(Action::Reset("crm_update_quorum"));
         }
         self.had_quorum |= is_quorate;
         if !has_changed || !self.leads {
@@ -149,20 +156,21 @@ impl Controller {
         if is_quorate {
             self.start_timer(Timer::Quorum, QUORUM_DELAY);
         } else {
-            self.abort("Quorum lost");
+            self.abort_transition("Quorum lost");
         }
     }
 
-    /// Writes whether there is quorum, and who leads.
+    /// Writes `have-quorum`, and this node's id as `dc-uuid`, to the CIB.
     pub(crate) fn write_quorum(&mut self) {
         let mut root = Document::new("cib");
         let node = root.root();
         root.set_attribute(node, "have-quorum", if self.has_quorum { "1" } else { "0" });
         root.set_attribute(node, "dc-uuid", &self.own.node.to_string());
-        self.write("quorum", modify("cib", root, AS_LEADER));
+        self.write_cib("quorum", modify("cib", root, AS_DC));
     }
 
-    /// Handles the loss of a node, as the DC.
+    /// Records the loss of a node in the CIB, deletes its transient attributes and fails its running actions. Aborts
+    /// the transition unless it expected the loss. Does nothing unless this node is the DC.
     pub(crate) fn declare_lost(&mut self, id: u32) {
         const FUNCTION: &str = "peer_update_callback";
         let Some(peer) = self.peers.0.get(&id).filter(|_| self.leads) else { return };
@@ -181,7 +189,7 @@ impl Controller {
             None => {
                 let text = format!("Stonith/shutdown of node {name} was not expected");
                 self.log(Level::Warning, FUNCTION, text);
-                self.abort("Node failure");
+                self.abort_transition("Node failure");
                 if is_leaving {
                     // its request may have been so late that the node's next attribute daemon gets it
                     self.withdraw_stop_request(&name);
@@ -193,8 +201,9 @@ impl Controller {
         self.write_states(&[id], fields, FUNCTION);
     }
 
-    /// Removes the attributes of nodes that were lost together with the former DC.
-    pub(crate) fn finish_losses(&mut self) {
+    /// Deletes the transient attributes of nodes that were seen and are offline, except those that may still return.
+    /// The former DC may not have done it.
+    pub(crate) fn delete_attributes_of_lost_nodes(&mut self) {
         let is_awaited = |id: &u32| self.timers.contains_key(&Timer::Return(*id));
         let lost = self.peers.0.iter().filter(|(id, peer)| peer.was_seen && !peer.is_online && !is_awaited(id));
         let names: Vec<String> = lost.map(|(_, peer)| peer.name.clone()).collect();
@@ -204,7 +213,7 @@ impl Controller {
     /// Removes a node's transient attributes.
     fn delete_attributes(&mut self, name: &str) {
         let path = format!("{}/transient_attributes", state_path(name));
-        self.delete(format!("the transient attributes of {name}"), path, CallOptions::SCOPE_LOCAL);
+        self.delete_from_cib(format!("the transient attributes of {name}"), path, CallOptions::SCOPE_LOCAL);
     }
 
     /// Writes all nodes and their states, as the DC.
@@ -216,7 +225,7 @@ impl Controller {
         for id in &ids {
             append(&mut nodes, root, "node", &[("id", &id.to_string()), ("uname", &self.peers.0[id].name)]);
         }
-        self.write("the list of nodes", modify("nodes", nodes, AS_LEADER | CallOptions::CAN_CREATE));
+        self.write_cib("the list of nodes", modify("nodes", nodes, AS_DC | CallOptions::CAN_CREATE));
         // nodes that were never there have no state
         let is_known = |id: &u32| self.peers.0[id].was_seen;
         // one that may return counts as online until then
@@ -225,12 +234,13 @@ impl Controller {
         self.write_states(&known, Fields::all(), "populate_cib_nodes");
     }
 
-    /// Returns whether a controller may still return, and the scheduler has to wait for it.
+    /// Returns whether a lost controller may still return. The scheduler is not called until that is decided.
     pub(crate) fn awaits_return(&self) -> bool {
         self.timers.keys().any(|timer| matches!(timer, Timer::Return(_)))
     }
 
-    /// Forgets a node, as a user wants.
+    /// Removes the node with this id and name from the known nodes (`crm_node --remove`), unless it is active or this
+    /// node. Resets the fencing failures of the name in any case.
     pub(crate) fn forget_node(&mut self, id: Option<u32>, name: Option<&str>) {
         let own = self.own.node;
         self.peers.0.retain(|known, peer| {

@@ -2,7 +2,7 @@
 
 use crate::{
     Controller, State,
-    cib::{AS_LEADER, Call, append, modify, query},
+    cib::{AS_DC, Call, append, modify, query},
 };
 use core_messages::cib::{CallOptions, concerns};
 use core_rules::{FIRST_OPTION_SET, effective_values, sets_in};
@@ -95,6 +95,7 @@ impl Default for Options {
 }
 
 impl Options {
+    /// Parses the effective `values` of the options in `section`. Missing and invalid values have their defaults.
     fn new(section: Document, values: &BTreeMap<String, String>) -> Options {
         let default = |name: &str| OPTIONS.iter().find(|row| row.0 == name).map_or("", |row| row.2);
         let value = |name: &str| values.get(name).map_or_else(|| default(name), String::as_str);
@@ -129,12 +130,13 @@ impl Options {
 }
 
 impl Controller {
-    /// Reads the cluster's options.
+    /// Queries the CIB for the cluster's options. [`Controller::handle_options`] gets the answer.
     pub(crate) fn read_options(&mut self) {
-        self.call(Call::Options, query(Some(SECTION), CallOptions::empty()));
+        self.call_cib(Call::Options, query(Some(SECTION), CallOptions::empty()));
     }
 
-    /// Handles the cluster's options. The first ones end the start.
+    /// Stores the cluster's options from the answer to a query; after an error, the former ones stay. The first answer
+    /// ends the startup.
     pub(crate) fn handle_options(&mut self, result: Result<Option<Document>, i32>) {
         match result {
             Ok(section) => {
@@ -153,11 +155,12 @@ impl Controller {
             }
         }
         if self.state == State::Starting {
-            self.begin();
+            self.finish_startup();
         }
     }
 
-    /// Writes what the DC tells about itself, unless it is there already.
+    /// Writes the options `have-watchdog`, `dc-version` and `cluster-infrastructure`, and `cluster-name` if it is
+    /// unset.
     pub(crate) fn write_properties(&mut self) {
         // tools compare the version of pacemaker that the DC behaves like
         let version = format!("{PACEMAKER_VERSION}-systole-{}", env!("CARGO_PKG_VERSION"));
@@ -172,7 +175,8 @@ impl Controller {
         }
     }
 
-    /// Sets one of the cluster's options, wherever it is set now.
+    /// Sets a cluster option in the CIB, in the set that has it or else in the default set. Does nothing if it has this
+    /// value.
     pub(crate) fn write_property(&mut self, name: &str, value: &str) {
         let section = &self.options.section;
         let mut all =
@@ -188,8 +192,8 @@ impl Controller {
         let root = change.root();
         let parent = append(&mut change, root, "cluster_property_set", &[("id", &set)]);
         append(&mut change, parent, "nvpair", &[("id", &pair), ("name", name), ("value", value)]);
-        let options = if self.leads { AS_LEADER } else { CallOptions::empty() };
-        self.write(format!("the option {name}"), modify(SECTION, change, options | CallOptions::CAN_CREATE));
+        let options = if self.leads { AS_DC } else { CallOptions::empty() };
+        self.write_cib(format!("the option {name}"), modify(SECTION, change, options | CallOptions::CAN_CREATE));
     }
 }
 

@@ -33,15 +33,15 @@ pub(crate) struct Peer {
     /// Whether its controller was in the group at any time.
     pub(crate) had_controller: bool,
     pub(crate) progress: Progress,
-    /// What the node should be: `member`, `down`, `pending` or `nack`. `None` before anything is known. `down` means that nothing
-    /// runs there.
+    /// The expected state: `member`, `down`, `pending` or `nack`. `None` before anything is known. `down` means that
+    /// nothing runs there.
     pub(crate) expected: Option<&'static str>,
     /// Whether it wants to stop. Until it has stopped, resources may run there.
     pub(crate) is_leaving: bool,
 }
 
 impl Peer {
-    /// Returns whether the node and its controller are there.
+    /// Returns whether the node is a member in corosync and its controller is in the group.
     pub(crate) fn is_active(&self) -> bool {
         self.is_member && self.is_online
     }
@@ -69,7 +69,7 @@ pub(crate) struct Peers(pub(crate) BTreeMap<u32, Peer>);
 
 impl Peers {
     /// Returns a node, which is added if it is new. Stores its name if it is known now.
-    pub(crate) fn learn(&mut self, host: &Host) -> &mut Peer {
+    pub(crate) fn get_or_add(&mut self, host: &Host) -> &mut Peer {
         let peer = self.0.entry(host.node).or_default();
         if !host.name.is_empty() {
             peer.name.clone_from(&host.name);
@@ -88,19 +88,19 @@ impl Peers {
         self.0.values_mut().find(|peer| peer.name.eq_ignore_ascii_case(name))
     }
 
-    /// Returns the name of the node with this id in the CIB.
+    /// Returns the name of the node whose id in the CIB is `id`; `None` if it is unknown.
     pub(crate) fn name_of(&self, id: &str) -> Option<&str> {
         let peer = id.parse().ok().and_then(|id: u32| self.0.get(&id))?;
         Some(peer.name.as_str()).filter(|name| !name.is_empty())
     }
 
-    /// Returns the number of nodes whose join is exactly this far.
+    /// Returns the number of nodes in exactly this phase of the join.
     pub(crate) fn count(&self, progress: Progress) -> usize {
         self.0.values().filter(|peer| peer.progress == progress).count()
     }
 
-    /// Returns the number of nodes whose controllers are there.
-    pub(crate) fn active(&self) -> usize {
+    /// Returns the number of nodes that are members and whose controllers are in the group.
+    pub(crate) fn active_count(&self) -> usize {
         self.0.values().filter(|peer| peer.is_active()).count()
     }
 }

@@ -1,4 +1,4 @@
-//! Asks the scheduler for a transition.
+//! Requests transitions from the scheduler, and aborts them.
 
 use crate::{
     Action, Controller, Now, State,
@@ -16,7 +16,7 @@ use std::time::Duration;
 /// Time in which the scheduler must answer.
 const SCHEDULER_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// How far the next transition is.
+/// The progress of a request for a new transition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Plan {
     /// None is wanted.
@@ -31,31 +31,34 @@ pub(crate) enum Plan {
 }
 
 impl Plan {
+    /// Drops the request. A later answer of the CIB manager or the scheduler is ignored.
     pub(crate) fn cancel(&mut self) {
         *self = Plan::None;
     }
 }
 
 impl Controller {
-    /// Asks for a new transition. An answer to an earlier question no longer counts.
+    /// Starts a request for a new transition, as the DC, and drops an earlier one. It first waits for the open changes
+    /// of the CIB. `input` names the reason in the log.
     pub(crate) fn request_plan(&mut self, input: &str) {
         if self.leads {
-            self.enter(State::Planning, input);
+            self.enter_state(State::Planning, input);
             self.stop_timer(Timer::Scheduler);
             self.plan = Plan::Waiting(self.calls.last());
         }
     }
 
-    /// Reads the CIB for the scheduler, once everything that it must contain is there.
+    /// Queries the CIB for the scheduler, once the earlier changes are done and no lost controller may still return.
     pub(crate) fn continue_plan(&mut self) {
         let Plan::Waiting(until) = self.plan else { return };
-        if self.state == State::Planning && self.calls.are_done(until) && !self.awaits_return() {
-            self.call(Call::Plan, query(None, CallOptions::empty()));
+        if self.state == State::Planning && self.calls.are_changes_done(until) && !self.awaits_return() {
+            self.call_cib(Call::Plan, query(None, CallOptions::empty()));
             self.plan = Plan::Reading(self.calls.last());
         }
     }
 
-    /// Handles the CIB: sends it to the scheduler with what this controller knows better.
+    /// Sends the queried CIB to the scheduler, with the current DC, quorum and watchdog. Ignores the answer to an
+    /// outdated query. Exits if the query failed.
     pub(crate) fn handle_plan_input(&mut self, number: u32, result: Result<Option<Document>, i32>) {
         if self.plan != Plan::Reading(number) {
             return;
@@ -68,7 +71,7 @@ impl Controller {
                 return self.exit(1);
             }
         };
-        self.learn_remotes(&cib);
+        self.update_remotes_from_cib(&cib);
         let root = cib.root();
         cib.set_attribute(root, "dc-uuid", &self.own.node.to_string());
         cib.set_attribute(root, "have-quorum", if self.has_quorum { "1" } else { "0" });
@@ -79,12 +82,13 @@ impl Controller {
         let reference = format!("pe_calc-dc-{}-{number}", self.now.epoch);
         self.start_timer(Timer::Scheduler, SCHEDULER_TIMEOUT);
         self.plan = Plan::Asked(reference.clone());
-        self.act(Action::Plan(reference, cib));
+        self.add_action(Action::Plan(reference, cib));
     }
 
-    /// Handles the scheduler's answer: a transition graph. `input` is the file with the CIB that it was computed from.
+    /// Starts the transition in the scheduler's answer, unless `reference` is that of an outdated request. `input` is
+    /// the file with the CIB that the graph was computed from.
     pub fn planned(&mut self, reference: &str, graph: Document, input: &str, now: Now) {
-        self.handle(now, |controller| {
+        self.handle_event(now, |controller| {
             if controller.plan != Plan::Asked(reference.to_owned()) {
                 let text = format!("pe_calc calculation {reference} is obsolete");
                 return controller.log(Level::Info, "handle_reply", text);
@@ -95,9 +99,9 @@ impl Controller {
         });
     }
 
-    /// Asks again after the scheduler was lost.
+    /// Repeats the request for a transition if the lost scheduler had not answered it.
     pub fn scheduler_lost(&mut self, now: Now) {
-        self.handle(now, |controller| {
+        self.handle_event(now, |controller| {
             if matches!(controller.plan, Plan::Asked(_)) {
                 controller.log(Level::Critical, "handle_disconnect", "Connection to the scheduler failed");
                 controller.request_plan("I_PE_CALC");
@@ -105,27 +109,30 @@ impl Controller {
         });
     }
 
-    pub(crate) fn give_up_scheduler(&mut self) {
+    /// Exits with a fatal error because the scheduler has not answered in time.
+    pub(crate) fn handle_scheduler_timeout(&mut self) {
         self.log(Level::Critical, "controld_sched_timeout", "The scheduler did not answer in time");
         self.exit(exit::FATAL);
     }
 
-    /// Reacts to an event that the running transition did not expect.
-    pub(crate) fn abort(&mut self, reason: &str) {
-        self.abort_with(Next::Plan, core_values::INFINITY, reason);
+    /// Aborts the running transition with the highest priority, and has a new one computed. Only has an effect on the
+    /// DC.
+    pub(crate) fn abort_transition(&mut self, reason: &str) {
+        self.abort_transition_with(Next::Plan, core_values::INFINITY, reason);
     }
 
-    /// Ends the running transition as soon as possible: only actions with at least this priority still start.
-    pub(crate) fn abort_with(&mut self, next: Next, priority: i32, reason: &str) {
+    /// Aborts the running transition, as the DC: only actions with at least this priority still start, and `next`
+    /// follows. If the DC is idle or waits for the scheduler, requests a new transition.
+    pub(crate) fn abort_transition_with(&mut self, next: Next, priority: i32, reason: &str) {
         const FUNCTION: &str = "abort_transition_graph";
         let is_over = self.run.is_over();
         if !self.leads || matches!(self.state, State::Starting | State::Stopping) {
             return self.log(Level::Debug, FUNCTION, format!("Abort {reason} suppressed: state={}", self.state.name()));
         }
         self.stop_timer(Timer::Quorum);
-        let is_news = self.run.abort(next, priority);
+        let is_changed = self.run.abort(next, priority);
         let text = format!("Transition {} aborted: {reason} | complete={is_over}", self.run.number());
-        self.log(if is_news { Level::Notice } else { Level::Info }, FUNCTION, text);
+        self.log(if is_changed { Level::Notice } else { Level::Info }, FUNCTION, text);
         match self.state {
             State::Planning => self.request_plan("I_PE_CALC"),
             State::Idle if is_over => self.plan_after_delay(),
@@ -133,19 +140,20 @@ impl Controller {
         }
     }
 
-    /// Asks for a new transition, after the delay that the user wants.
+    /// Requests a new transition after `transition-delay`.
     pub(crate) fn plan_after_delay(&mut self) {
         if self.options.delay.is_zero() {
             self.request_plan("I_PE_CALC");
         } else {
-            self.enter(State::Idle, "I_TE_SUCCESS");
+            self.enter_state(State::Idle, "I_TE_SUCCESS");
             self.start_timer(Timer::Delay, self.options.delay);
         }
     }
 
-    /// Has nothing to do until the next event.
-    pub(crate) fn rest(&mut self) {
-        self.enter(State::Idle, "I_TE_SUCCESS");
+    /// Enters `S_IDLE` and starts the recheck timer. If this controller is to stop, repeats its shutdown request when
+    /// that is due.
+    pub(crate) fn become_idle(&mut self) {
+        self.enter_state(State::Idle, "I_TE_SUCCESS");
         if self.stop.is_requested() {
             self.repeat_stop_request();
         }

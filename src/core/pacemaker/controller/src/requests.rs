@@ -16,7 +16,8 @@ use core_xml::Document;
 use std::collections::BTreeMap;
 
 impl Controller {
-    fn answer(&mut self, request: &Document, content: &Document, origin: &str) {
+    /// Routes a reply with `content` to the sender of a request. `origin` is the reference's function that creates it.
+    fn send_reply(&mut self, request: &Document, content: &Document, origin: &str) {
         let mut answer = reply(request, origin, content);
         set_sender(&mut answer, &self.own.name);
         self.route(answer, true);
@@ -31,7 +32,7 @@ impl Controller {
         for (name, value) in [("crm_subsystem", header.to), ("crmd_state", state), ("result", "ok")] {
             pong.set_attribute(root, name, value);
         }
-        self.answer(request, &pong, "handle_ping");
+        self.send_reply(request, &pong, "handle_ping");
     }
 
     /// Answers with the nodes that this controller knows.
@@ -42,7 +43,7 @@ impl Controller {
             let attributes = [("id", &*id.to_string()), ("uname", &peer.name), ("in_ccm", peer.state_name())];
             append(&mut nodes, root, "node", &attributes);
         }
-        self.answer(request, &nodes, "handle_node_list");
+        self.send_reply(request, &nodes, "handle_node_list");
     }
 
     /// Answers with a node's id, name and state. The default is this node.
@@ -71,15 +72,15 @@ impl Controller {
         for (name, value) in attributes {
             info.set_attribute(node, name, &value);
         }
-        self.answer(request, &info, "handle_node_info_request");
+        self.send_reply(request, &info, "handle_node_info_request");
     }
 
-    /// Forgets a node. A client's request goes to all controllers.
+    /// Removes a node from the known ones (`crm_node --remove`). Forwards a local client's request to all controllers.
     pub(crate) fn handle_forget(&mut self, header: &Header<'_>, message: &Document) {
         let id = message.integer(message.root(), "id").and_then(|id| u32::try_from(id).ok()).filter(|id| *id > 0);
         let name = message.attribute(message.root(), "uname").map(str::to_owned);
         if header.sender.is_empty() {
-            let mut order = self.message(task::FORGET_NODE, part::CONTROLLER, part::CONTROLLER, None);
+            let mut order = self.new_message(task::FORGET_NODE, part::CONTROLLER, part::CONTROLLER, None);
             let root = order.root();
             for attribute in ["id", "uname"] {
                 if let Some(value) = message.attribute(message.root(), attribute) {
@@ -91,7 +92,8 @@ impl Controller {
         self.forget_node(id, name.as_deref());
     }
 
-    /// Removes the failures of a resource's operations on a node.
+    /// Handles `clear_failcount`: clears a resource's fail counts on a node through the attribute daemon, and deletes
+    /// its last failure from the history.
     pub(crate) fn clear_failures(&mut self, message: &Document) {
         let Some(data) = data_in(message) else { return };
         let resource = message.child(data, Some("primitive")).and_then(|resource| message.id(resource));
@@ -114,35 +116,35 @@ impl Controller {
             is_remote: message.attribute(data, "router_node").is_some(),
         };
         let key = operation.map(|operation| operation_key(&resource, operation, interval));
-        self.act(crate::Action::SetAttributes(failures.document()));
-        self.clear_failure(&host, &resource, key.as_deref());
+        self.add_action(crate::Action::SetAttributes(failures.document()));
+        self.delete_last_failure(&host, &resource, key.as_deref());
     }
 
     /// Deletes a resource from the executor, or only its history from the CIB.
     pub(crate) fn handle_deletion(&mut self, header: &Header<'_>, message: &Document) {
         let Some(data) = data_in(message) else { return };
         if message.attribute(data, "mode") != Some("cib") {
-            return self.invoke(message);
+            return self.handle_executor_request(message);
         }
         let resource = message.child(data, Some("primitive")).and_then(|resource| message.id(resource));
         let (Some(resource), Some(host)) = (resource, message.attribute(data, "on_node")) else { return };
         let mut command = delete(history_path(host, resource), CallOptions::empty());
         command.user = user_of(message).map(str::to_owned);
-        self.call(Call::Delete(format!("the history of {resource} on {host}")), command);
+        self.call_cib(Call::Delete(format!("the history of {resource} on {host}")), command);
         let (resource, is_of_leader) = (resource.to_owned(), header.from == part::TRANSITION);
         self.report_deletion(header, message, &resource);
         if !is_of_leader {
-            self.note_refresh(&resource);
+            self.update_last_refresh(&resource);
         }
     }
 
-    /// Tells who wanted it that a resource's history is gone.
+    /// Sends the requester a successful result for the deletion of a resource's history.
     fn report_deletion(&mut self, header: &Header<'_>, message: &Document, resource: &str) {
         let data_key = data_in(message).and_then(|data| message.attribute(data, TRANSITION_KEY));
         let key = message.attribute(message.root(), TRANSITION_KEY).or(data_key).map(str::to_owned);
         let host = Some(header.sender).filter(|sender| !sender.is_empty() && header.from != part::TRANSITION);
         let answer = self.deletion_result(resource, key);
-        let mut reply = self.message(task::INVOKE, header.from, part::EXECUTOR, host);
+        let mut reply = self.new_message(task::INVOKE, header.from, part::EXECUTOR, host);
         if let Some(state) = answer.child(answer.root(), None) {
             add_data(&mut reply, &answer, state);
         }

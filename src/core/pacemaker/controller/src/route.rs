@@ -1,6 +1,6 @@
 //! Where messages go: to a part of this controller, to one of its clients, or to other nodes (`relay_message()`, 2.1.5).
 
-use crate::{Action, Controller, Now, join::is_of_leader, state::State};
+use crate::{Action, Controller, Now, join::is_from_dc, state::State};
 use core_messages::controller::{self, Header, data_in, part, task};
 use core_types::Level;
 use core_xml::Document;
@@ -18,20 +18,21 @@ enum Destination {
     Client(String),
     /// The controller of a node, or all controllers.
     Peers(Option<String>),
-    /// Nobody: it is for the DC, which gets it as well.
+    /// No recipient here: the message is for the DC, which gets it as well.
     Nowhere,
 }
 
 impl Controller {
-    /// Handles a message of a controller, which can be this one.
+    /// Routes a message of a controller, which can be this one. If this node is the DC and the message is from another
+    /// DC, starts an election instead.
     pub fn handle_peer(&mut self, from: &str, mut message: Document, now: Now) {
-        self.handle(now, |controller| {
+        self.handle_event(now, |controller| {
             controller::set_sender(&mut message, from);
             let Some(header) = Header::of(&message) else {
                 let text = format!("Ignoring invalid message from {from}");
                 return controller.log(Level::Warning, "crmd_ha_msg_filter", text);
             };
-            if controller.leads && is_of_leader(&header) && !controller.is_own(from) {
+            if controller.leads && is_from_dc(&header) && !controller.is_local_node(from) {
                 let text = format!("Another DC detected: {from} (op={})", header.task);
                 controller.log(Level::Warning, "crmd_ha_msg_filter", text);
                 if controller.state != State::Electing {
@@ -45,13 +46,14 @@ impl Controller {
 
     /// Handles a request of a local client. `id` is the client's address for answers.
     pub fn handle_client(&mut self, id: &str, user: &str, mut message: Document, now: Now) {
-        self.handle(now, |controller| {
+        self.handle_event(now, |controller| {
             controller::set_client(&mut message, id, user);
             controller.route(message, true);
         });
     }
 
-    /// Passes a message on. `is_local` says that it comes from this node.
+    /// Handles a message here, or sends it to a client or to other nodes, as its header demands. `is_local` says that
+    /// it was created on this node.
     pub(crate) fn route(&mut self, message: Document, is_local: bool) {
         if controller::is_hello(&message) {
             return;
@@ -61,19 +63,20 @@ impl Controller {
         };
         match self.destination(&header, &message, is_local) {
             Destination::Here => self.handle_message(&message),
-            Destination::Transition => self.handle_results(&message),
-            Destination::Executor => self.invoke(&message),
+            Destination::Transition => self.handle_direct_results(&message),
+            Destination::Executor => self.handle_executor_request(&message),
             Destination::Client(id) if self.respond_remotely(&id, &message) => {}
-            Destination::Client(id) => self.act(Action::Respond(id, message)),
+            Destination::Client(id) => self.add_action(Action::Respond(id, message)),
             Destination::Peers(Some(host)) if self.peers.find(&host).is_none() => {
                 let text = format!("Cannot route message {}: Unknown node {host}", header.task);
                 self.log(Level::Warning, "relay_message", text);
             }
-            Destination::Peers(host) => self.act(Action::Send(host, message)),
+            Destination::Peers(host) => self.add_action(Action::Send(host, message)),
             Destination::Nowhere => {}
         }
     }
 
+    /// Returns where a message goes. A message for the DC is only sent on if it was created on this node (`is_local`).
     fn destination(&self, header: &Header<'_>, message: &Document, is_local: bool) -> Destination {
         let is_for_controller = header.to == part::CONTROLLER;
         let host = header.host.map(str::to_owned);
@@ -92,7 +95,7 @@ impl Controller {
         let is_here = match header.host {
             None if is_for_controller => !is_local || matches!(header.task, task::NODE_INFO | task::LIST_NODES),
             None => true,
-            Some(host) => self.is_own(host) || only_history(),
+            Some(host) => self.is_local_node(host) || only_history(),
         };
         match header.to {
             _ if !is_here => Destination::Peers(host),
@@ -102,7 +105,8 @@ impl Controller {
         }
     }
 
-    /// Handles a message for this controller.
+    /// Calls the handler for the task of a request to this controller. Ignores replies, and tasks for the DC on other
+    /// nodes.
     fn handle_message(&mut self, message: &Document) {
         let Some(header) = Header::of(message) else { return };
         if header.is_reply {
@@ -121,7 +125,7 @@ impl Controller {
             task::THROTTLE => self.handle_throttle(header.sender, message),
             task::CLEAR_FAILURES => self.clear_failures(message),
             task::DELETE => self.handle_deletion(&header, message),
-            task::FAIL | task::REPROBE => self.invoke(message),
+            task::FAIL | task::REPROBE => self.handle_executor_request(message),
             task::SHUTDOWN_LOCAL => self.begin_stop(),
             task::PING => self.answer_ping(&header, message),
             task::NODE_INFO => self.answer_node_info(message),

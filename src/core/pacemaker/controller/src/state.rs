@@ -48,8 +48,9 @@ impl State {
 }
 
 impl Controller {
-    /// Changes the state. `input` is the reference's name of the reason.
-    pub(crate) fn enter(&mut self, state: State, input: &str) {
+    /// Changes the state and logs the change. Stops the timers of other states, and drops a request for a transition
+    /// unless the state is `Planning`. `input` is the reference's name of the reason.
+    pub(crate) fn enter_state(&mut self, state: State, input: &str) {
         let before = std::mem::replace(&mut self.state, state);
         if state != State::Planning {
             self.plan.cancel();

@@ -13,7 +13,7 @@ pub(crate) const REPEAT_INTERVAL: Duration = Duration::from_secs(10);
 /// Name of the node attribute that makes the scheduler stop a node. Its value is the time of the request.
 pub(crate) const ATTRIBUTE: &str = "shutdown";
 
-/// How far the end of this controller is.
+/// The progress of this controller's shutdown.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Stop {
     is_requested: bool,
@@ -22,7 +22,7 @@ pub(crate) struct Stop {
 }
 
 impl Stop {
-    /// Forgets that a DC was asked.
+    /// Forgets when the last shutdown request was sent, so that the next one is due at once.
     pub(crate) fn forget_request(&mut self) {
         self.asked = None;
     }
@@ -36,9 +36,11 @@ impl Stop {
 impl Controller {
     /// Stops the controller as soon as the DC allows it. A second request does not wait for that.
     pub fn stop(&mut self, now: crate::Now) {
-        self.handle(now, Controller::begin_stop);
+        self.handle_event(now, Controller::begin_stop);
     }
 
+    /// Sends a shutdown request and starts the timer for `shutdown-escalation`. Exits at once during startup, and with
+    /// an error on a second call.
     pub(crate) fn begin_stop(&mut self) {
         const FUNCTION: &str = "crm_shutdown";
         if std::mem::replace(&mut self.stop.is_requested, true) {
@@ -55,14 +57,16 @@ impl Controller {
         self.request_stop();
     }
 
+    /// Sends this node's shutdown request to all controllers, and records the time.
     fn request_stop(&mut self) {
         self.stop.asked = Some(self.now.clocks.now);
         self.log(Level::Info, "do_shutdown_req", "Sending shutdown request to all peers");
-        let message = self.message(task::SHUTDOWN_REQUEST, part::CONTROLLER, part::CONTROLLER, None);
+        let message = self.new_message(task::SHUTDOWN_REQUEST, part::CONTROLLER, part::CONTROLLER, None);
         self.send(message);
     }
 
-    /// Asks again after this node has joined another DC, or if nothing has happened for a while.
+    /// Sends the shutdown request again if this controller is to stop. Outside of `S_NOT_DC`, does so at most every
+    /// [`REPEAT_INTERVAL`].
     pub(crate) fn repeat_stop_request(&mut self) {
         let is_new = self.state == State::Member;
         let is_due = self.stop.asked.is_none_or(|asked| asked + REPEAT_INTERVAL <= self.now.clocks.now);
@@ -71,7 +75,8 @@ impl Controller {
         }
     }
 
-    /// Handles a node that wants to stop. It will not be fenced when it is gone. The DC has the scheduler stop its resources.
+    /// Marks a node as leaving. The DC also sets the node's `shutdown` attribute, which makes the scheduler stop its
+    /// resources.
     pub(crate) fn handle_stop_request(&mut self, from: &str) {
         if let Some(peer) = self.peers.find_mut(from) {
             peer.is_leaving = true;
@@ -79,16 +84,17 @@ impl Controller {
         if self.leads {
             let text = format!("Creating shutdown request for {from} (state={})", self.state.name());
             self.log(Level::Info, "handle_shutdown_request", text);
-            self.set_attribute(from, ATTRIBUTE, Some(&self.now.epoch.to_string()));
+            self.set_node_attribute(from, ATTRIBUTE, Some(&self.now.epoch.to_string()));
         }
     }
 
-    /// Removes the request of a controller that has ended, so that the node's next one is not stopped.
+    /// Removes a node's `shutdown` attribute, so that its next controller is not stopped.
     pub(crate) fn withdraw_stop_request(&mut self, host: &str) {
-        self.set_attribute(host, ATTRIBUTE, None);
+        self.set_node_attribute(host, ATTRIBUTE, None);
     }
 
-    /// Handles the DC's permission to stop.
+    /// Exits on the DC's order: cleanly if this controller wanted to stop, else with a fatal error. Ignores the order
+    /// if another node is known as the DC.
     pub(crate) fn handle_stop_order(&mut self, from: &str) {
         const FUNCTION: &str = "handle_shutdown_ack";
         let is_of_leader = self.leader.as_ref().is_none_or(|(leader, _)| leader.eq_ignore_ascii_case(from));
@@ -106,9 +112,10 @@ impl Controller {
         }
     }
 
-    /// Ends the controller after its resources have stopped.
+    /// Records in the CIB that this node is expected to be down, gives up the DC role and exits with 0. Resources that
+    /// are still active are only logged.
     pub(crate) fn finish_stop(&mut self) {
-        self.enter(State::Stopping, "I_STOP");
+        self.enter_state(State::Stopping, "I_STOP");
         let active: Vec<String> = self.active_resources().into_iter().map(str::to_owned).collect();
         if !active.is_empty() {
             let text = format!("Resources were active at shutdown: {}", active.join(", "));
@@ -131,8 +138,9 @@ impl Controller {
         self.finish_stop();
     }
 
+    /// Enters `S_STOPPING` and makes the daemon exit with this code.
     pub(crate) fn exit(&mut self, code: u8) {
-        self.enter(State::Stopping, "I_TERMINATE");
-        self.act(Action::Exit(code));
+        self.enter_state(State::Stopping, "I_TERMINATE");
+        self.add_action(Action::Exit(code));
     }
 }

@@ -51,6 +51,7 @@ pub(crate) enum ConnectionTimer {
 }
 
 impl Controller {
+    /// Makes a timer expire after `delay`. Restarts it if it is running.
     pub(crate) fn start_timer(&mut self, timer: Timer, delay: Duration) {
         self.timers.insert(timer, self.now.clocks.now + delay);
     }
@@ -65,22 +66,23 @@ impl Controller {
         self.timers.values().copied().chain(self.election.deadline()).min()
     }
 
-    /// Does what is due.
+    /// Handles the expired timers, including those of the election.
     pub fn tick(&mut self, now: Now) {
-        self.handle(now, |controller| {
+        self.handle_event(now, |controller| {
             let step = controller.election.tick(now.clocks);
-            controller.follow_election(step);
+            controller.apply_election_step(step);
             let due = controller.timers.iter().filter(|(_, at)| **at <= now.clocks.now);
             let due: Vec<Timer> = due.map(|(timer, _)| *timer).collect();
             for timer in due {
                 if controller.timers.remove(&timer).is_some() {
-                    controller.expire(timer);
+                    controller.handle_timer(timer);
                 }
             }
         });
     }
 
-    fn expire(&mut self, timer: Timer) {
+    /// Carries out what an expired timer stands for; see [`Timer`].
+    fn handle_timer(&mut self, timer: Timer) {
         match timer {
             // the DC that has offered to join may no longer lead
             Timer::Leader if self.leader.is_some() => self.look_for_leader("I_PENDING"),
@@ -92,15 +94,15 @@ impl Controller {
             }
             Timer::Return(node) => self.declare_lost(node),
             Timer::Delay => self.request_plan("I_PE_CALC"),
-            Timer::Quorum => self.abort("Quorum gained"),
-            Timer::Scheduler => self.give_up_scheduler(),
+            Timer::Quorum => self.abort_transition("Quorum gained"),
+            Timer::Scheduler => self.handle_scheduler_timeout(),
             Timer::Recheck => {
                 self.log(Level::Info, "crm_timer_popped", "Cluster Recheck Timer just popped | input=I_PE_CALC");
                 self.request_plan("I_PE_CALC");
             }
-            Timer::Action(action) => self.lose_action(action),
-            Timer::Connection(operation, timer) => self.expire_on_connection(operation, timer),
-            Timer::FencingHistory => self.act(Action::SynchronizeFencing),
+            Timer::Action(action) => self.handle_action_timeout(action),
+            Timer::Connection(operation, timer) => self.handle_connection_timer(operation, timer),
+            Timer::FencingHistory => self.add_action(Action::SynchronizeFencing),
             Timer::Escalation => self.force_stop(),
         }
     }

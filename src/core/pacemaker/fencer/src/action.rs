@@ -7,7 +7,7 @@ use core_types::LogLine;
 use core_xml::Document;
 use std::time::Duration;
 
-/// Time and chance, which differ with each call.
+/// The clocks and random bits that the daemon passes with each call.
 #[derive(Clone, Copy, Debug)]
 pub struct Now {
     /// Time of a monotonic clock, for timers.

@@ -18,9 +18,9 @@ pub struct Agent {
 
 impl Agent {
     /// Creates a run that needs no device: `metadata`.
-    pub(crate) fn bare(name: &str, action: &str) -> Agent {
+    pub(crate) fn without_device(name: &str, action: &str) -> Agent {
         let parameters = vec![("action".to_owned(), action.to_owned())];
-        Agent { path: path(name), device: String::new(), parameters }
+        Agent { path: agent_path(name), device: String::new(), parameters }
     }
 
     /// Returns the text for the agent's standard input. `read` returns the secret in a parameter.
@@ -42,12 +42,12 @@ impl Agent {
     }
 }
 
-/// Returns the path of an agent's file. Paths in names are ignored.
-fn path(name: &str) -> String {
+/// Returns the path of an agent in the directory of fence agents. Ignores directories in `name`.
+fn agent_path(name: &str) -> String {
     format!("{FENCE_AGENTS}/{}", base_name(name))
 }
 
-/// Returns the last part of a name.
+/// Returns the part of a name after its last `/`.
 pub(crate) fn base_name(name: &str) -> &str {
     name.rsplit('/').next().unwrap_or_default()
 }
@@ -77,7 +77,11 @@ pub(crate) fn agent_for(
     if let Some(name) = parameters.iter().find(|(name, value)| name.contains(['=', '\n']) || value.contains('\n')) {
         return Err(format!("Parameter '{}' contains a line break or '='", name.0.escape_debug()));
     }
-    Ok(Agent { path: path(kind), device: device.definition.id.clone(), parameters: parameters.into_iter().collect() })
+    Ok(Agent {
+        path: agent_path(kind),
+        device: device.definition.id.clone(),
+        parameters: parameters.into_iter().collect(),
+    })
 }
 
 #[cfg(test)]
@@ -128,6 +132,6 @@ mod tests {
 
     #[test]
     fn agents_are_in_one_folder() {
-        assert_eq!(Agent::bare("../../tmp/fence_x", "metadata").path, "/usr/sbin/fence_x");
+        assert_eq!(Agent::without_device("../../tmp/fence_x", "metadata").path, "/usr/sbin/fence_x");
     }
 }

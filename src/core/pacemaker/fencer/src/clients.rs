@@ -55,14 +55,16 @@ impl Clients {
         self.0.len()
     }
 
-    /// Returns a client's identity and its name. `given` is what it calls itself in a request.
+    /// Returns a client's identity and name; `None` if it is unknown. The first call sets the name from `given` and the
+    /// process id.
     pub(crate) fn identify(&mut self, id: ClientId, given: Option<&str>) -> Option<(&ClientIdentity, &str)> {
         let client = self.0.get_mut(&id)?;
         let name = client.name.get_or_insert_with(|| format!("{}.{}", given.unwrap_or("unknown"), client.identity.pid));
         Some((&client.identity, name))
     }
 
-    /// Notes that a client waits for the reply to a request. Returns false if it waits for too many.
+    /// Records that a client waits for the reply to the IPC message `request` of a call. Returns false if the client is
+    /// unknown or waits for too many.
     pub(crate) fn await_reply(&mut self, id: ClientId, call: i32, request: i32) -> bool {
         let Some(client) = self.0.get_mut(&id).filter(|client| client.waiting.len() < WAITING_MAX) else {
             return false;
@@ -82,12 +84,14 @@ impl Clients {
         }
     }
 
+    /// Returns the client with this globally unique id, and its local id.
     fn find(&mut self, uuid: &str) -> Option<(ClientId, &mut Client)> {
         self.0.iter_mut().find(|(_, client)| client.identity.uuid == uuid).map(|(id, client)| (*id, client))
     }
 
-    /// Returns where a reply goes; `None` if the client is gone.
-    pub(crate) fn address(&mut self, uuid: &str, options: Options, reply: &Document) -> Option<Address> {
+    /// Returns where a reply goes; `None` if the client is gone. A synchronous reply answers the waiting request of its
+    /// call, which is removed. Other replies are events.
+    pub(crate) fn take_reply_address(&mut self, uuid: &str, options: Options, reply: &Document) -> Option<Address> {
         let (id, client) = self.find(uuid)?;
         let call = call_in(reply).unwrap_or(0);
         let position = client.waiting.iter().position(|(waiting, _)| *waiting == call);

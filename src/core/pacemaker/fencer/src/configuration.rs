@@ -48,7 +48,8 @@ fn without_status(cib: &Document, local_node: &str) -> Document {
 }
 
 impl Configuration {
-    /// Reads a CIB. `sbd_timeout` is sbd's own setting (`SBD_WATCHDOG_TIMEOUT`).
+    /// Reads this node's devices, the levels, the nodes and the watchdog timeout from a CIB. `sbd_timeout` is sbd's own
+    /// setting (`SBD_WATCHDOG_TIMEOUT`). Adds log lines to `lines`.
     pub(crate) fn read(
         cib: &Document,
         local_node: &str,

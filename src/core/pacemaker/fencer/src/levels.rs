@@ -29,6 +29,7 @@ pub(crate) struct Levels {
     attributes: NodeAttributes,
 }
 
+/// Returns the result that refuses a level whose index is out of range.
 fn invalid_index(index: i32) -> FenceResult {
     FenceResult::refused(code::INVALID_PARAMETER, format!("Invalid level number '{index}' for topology level"))
 }
@@ -51,7 +52,7 @@ impl Levels {
         self.attributes = attributes;
     }
 
-    /// Adds devices to a level.
+    /// Appends devices to a target's level. Refuses an invalid index, long names, and too many targets or devices.
     pub(crate) fn add(&mut self, level: &Level, output: &mut Output) -> FenceResult {
         let Level { target, index, devices } = level;
         if !(1..=INDEX_MAX).contains(index) {
@@ -107,6 +108,8 @@ impl Levels {
         found.into_iter().flat_map(BTreeMap::values).filter(|devices| !devices.is_empty()).cloned().collect()
     }
 
+    /// Returns whether a level's target selects a node by name, pattern or attribute. An invalid pattern is logged and
+    /// matches nothing.
     fn matches(&self, target: &Target, node: &str, output: &mut Output) -> bool {
         match target {
             Target::Name(name) => name.eq_ignore_ascii_case(node),

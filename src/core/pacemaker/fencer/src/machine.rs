@@ -43,8 +43,8 @@ pub struct Fencer {
     output: Output,
 }
 
-/// Returns what only privileged clients may do by an operation.
-fn privilege(operation: Operation) -> Option<&'static str> {
+/// Returns the text for errors about an operation that only privileged clients may request; `None` if all clients may.
+fn privileged_task(operation: Operation) -> Option<&'static str> {
     match operation {
         Operation::AddDevice => Some("register device"),
         Operation::RemoveDevice => Some("delete device"),
@@ -81,6 +81,7 @@ impl Fencer {
         self.cib_changed(update, local, now);
     }
 
+    /// Reads the configuration again if it has changed, or requests the whole CIB if the local copy is lost.
     fn cib_changed(&mut self, update: Update, local: DateTime, now: Now) {
         match (update, self.cib.cib()) {
             (Update::Configuration, Some(cib)) => {
@@ -93,9 +94,10 @@ impl Fencer {
             (Update::Lost, _) => self.output.push(Action::RequestCib),
             _ => {}
         }
-        self.collect();
+        self.collect_actions();
     }
 
+    /// Passes nodes, devices, levels and watchdog settings from the CIB to the owner and the delegate.
     fn configure(&mut self, found: Configuration, now: Now) {
         let Configuration { devices, levels, attributes, nodes, watchdog_timeout } = found;
         nodes.iter().for_each(|(id, name)| self.add_node(*id, name));
@@ -108,6 +110,7 @@ impl Fencer {
         self.owner.set_devices_staying_off(self.delegate.devices_staying_off());
     }
 
+    /// Stores the name of the node with this id in corosync, in both halves.
     fn add_node(&mut self, id: u32, name: &str) {
         self.owner.add_node(id, name);
         self.delegate.add_node(id, name);
@@ -126,7 +129,7 @@ impl Fencer {
             self.output.send(None, poke());
         }
         self.members = nodes;
-        self.collect();
+        self.collect_actions();
     }
 
     /// Handles a message of the fencer of a node, also of this one.
@@ -147,7 +150,7 @@ impl Fencer {
             }
             _ => {}
         }
-        self.collect();
+        self.collect_actions();
     }
 
     /// Removes and returns the pending actions.
@@ -179,7 +182,7 @@ impl Fencer {
 
     /// Returns where a client's reply goes; `None` if the client is gone.
     pub fn reply_address(&mut self, client: &str, options: Options, reply: &Document) -> Option<Address> {
-        self.clients.address(client, options, reply)
+        self.clients.take_reply_address(client, options, reply)
     }
 
     /// Returns where a message for one client goes; `None` if the client is gone.
@@ -210,19 +213,19 @@ impl Fencer {
         }
         if awaits_reply && !has_result && !is_greeting {
             // the result follows as an event
-            self.respond(&client, ACK.document());
+            self.send_response(&client, ACK.document());
         }
         match operation {
             _ if node_to_forget(&request).is_some() => self.output.send(None, request),
-            Some(Operation::Register) => self.respond(&client, welcome(&client)),
+            Some(Operation::Register) => self.send_response(&client, welcome(&client)),
             Some(Operation::Notify) => {
                 if let Some((event, is_wanted)) = Event::of_subscription(&request) {
                     self.clients.subscribe(from, event, is_wanted);
                 }
-                self.respond(&client, ACK.document());
+                self.send_response(&client, ACK.document());
             }
-            Some(operation) if !is_privileged && privilege(operation).is_some() => {
-                self.refuse(&client, &name, operation, &request);
+            Some(operation) if !is_privileged && privileged_task(operation).is_some() => {
+                self.refuse_unprivileged(&client, &name, operation, &request);
             }
             Some(Operation::AddDevice | Operation::RemoveDevice) => {
                 self.delegate.receive(&request, now);
@@ -235,61 +238,63 @@ impl Fencer {
                 let text = format!("Unknown or incomplete request from client {name}");
                 self.output.log(Level::Error, "handle_unknown_request", text);
                 let result = FenceResult::refused(code::PROTOCOL, "Unknown or incomplete request");
-                self.reply(&client, &request, &result);
+                self.reply_with_result(&client, &request, &result);
             }
         }
-        self.collect();
+        self.collect_actions();
     }
 
-    /// Answers a message that cannot be read.
+    /// Sends a negative acknowledgement for a message that cannot be read, if the client waits for a response.
     pub fn reject(&mut self, from: ClientId, (id, flags): (i32, Flags)) {
         if flags.contains(Flags::CLIENT_RESPONSE)
             && self.clients.await_reply(from, 0, id)
             && let Some((identity, _)) = self.clients.identify(from, None)
         {
             let client = identity.uuid.clone();
-            self.respond(&client, NACK.document());
+            self.send_response(&client, NACK.document());
         }
     }
 
-    /// Handles the end of a process.
+    /// Handles the end of an agent that [`Action::Run`] started.
     pub fn ended(&mut self, run: RunId, ending: Ending, now: Now) {
         self.delegate.ended(run, ending, now);
-        self.collect();
+        self.collect_actions();
     }
 
     /// Handles expired timers. Must be called at the time of [`Fencer::next_timer`].
     pub fn tick(&mut self, now: Now) {
         self.delegate.tick(now);
         self.owner.tick(now);
-        self.collect();
+        self.collect_actions();
     }
 
-    fn collect(&mut self) {
+    /// Moves the pending actions of the owner and the delegate to the fencer's output.
+    fn collect_actions(&mut self) {
         self.output.extend(self.owner.take_actions());
         self.output.extend(self.delegate.take_actions());
     }
 
     /// Refuses an operation that only privileged clients may do.
-    fn refuse(&mut self, client: &str, name: &str, operation: Operation, request: &Document) {
+    fn refuse_unprivileged(&mut self, client: &str, name: &str, operation: Operation, request: &Document) {
         let text = format!("Rejecting IPC request '{}' from unprivileged client {name}", operation.name());
         self.output.log(Level::Warning, "is_privileged", text);
-        let what = privilege(operation).unwrap_or_default();
+        let what = privileged_task(operation).unwrap_or_default();
         let result = FenceResult::refused(code::DENIED, format!("Unprivileged users must {what} via CIB"));
         if let Some(event) = Event::named(operation.name()) {
             let change = device_change(event, &result, None, self.delegate.device_count());
             self.output.push(Action::Notify(event, change));
         }
-        self.reply(client, request, &result);
+        self.reply_with_result(client, request, &result);
     }
 
-    fn reply(&mut self, client: &str, request: &Document, result: &FenceResult) {
+    /// Answers a client's call with a result, as a response or an event according to the call's options.
+    fn reply_with_result(&mut self, client: &str, request: &Document, result: &FenceResult) {
         let (options, message) = (options_in(request), reply_to(request, result));
         self.output.push(Action::Reply { client: client.to_owned(), options, message });
     }
 
-    /// Answers a request that is no call.
-    fn respond(&mut self, client: &str, message: Document) {
+    /// Sends a message as the direct response to a client's IPC request, such as an acknowledgement.
+    fn send_response(&mut self, client: &str, message: Document) {
         self.output.push(Action::Reply { client: client.to_owned(), options: Options::SYNCHRONOUS, message });
     }
 }

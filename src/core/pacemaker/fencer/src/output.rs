@@ -4,7 +4,7 @@ use crate::Action;
 use core_types::{Level, LogLine};
 use core_xml::Document;
 
-/// Actions that the daemon has not taken yet, in order.
+/// Actions that the daemon has not fetched yet, in order.
 #[derive(Debug, Default)]
 pub(crate) struct Output {
     actions: Vec<Action>,

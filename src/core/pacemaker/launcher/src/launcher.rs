@@ -8,7 +8,7 @@ use core_messages::exit;
 use core_types::{Level, LogLine};
 use std::time::Duration;
 
-/// Interval between the checks of single daemons, which take turns.
+/// Interval between checks. Each check is for one daemon, in rotation.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Number of failed checks after which a daemon is killed.
 const MISSES_MAX: u32 = 5;
@@ -17,6 +17,7 @@ const RESTARTS_MAX: u32 = 100;
 /// Number of SIGKILL.
 const KILL: i32 = 9;
 
+/// The state of one daemon.
 #[derive(Clone, Copy, Debug)]
 struct Process {
     pid: Option<u32>,
@@ -43,9 +44,9 @@ pub struct Launcher {
     last_success: u64,
     next_check: Duration,
     /// Index of the next daemon to check.
-    turn: usize,
-    /// Process id of the sbd that was told about the end.
-    informed: Option<u32>,
+    next_to_check: usize,
+    /// Process id of the sbd that has received the state `shutdown_complete`.
+    notified_sbd: Option<u32>,
     actions: Vec<Action>,
 }
 
@@ -62,30 +63,32 @@ impl Launcher {
             is_fatal: false,
             last_success: now.epoch,
             next_check: now.monotonic + CHECK_INTERVAL,
-            turn: 0,
-            informed: None,
+            next_to_check: 0,
+            notified_sbd: None,
             actions: Vec::new(),
         }
     }
 
-    /// Returns what to do, in this order.
+    /// Removes and returns the actions that pacemakerd must carry out, in order.
     pub fn take_actions(&mut self) -> Vec<Action> {
         std::mem::take(&mut self.actions)
     }
 
-    fn act(&mut self, action: Action) {
+    /// Adds an action for [`Launcher::take_actions`].
+    fn add_action(&mut self, action: Action) {
         self.actions.push(action);
     }
 
+    /// Adds a log line to the actions. `function` is the reference's function that logs it.
     fn log(&mut self, level: Level, function: &'static str, text: impl Into<String>) {
-        self.act(Action::Log(LogLine::new(level, function, text)));
+        self.add_action(Action::Log(LogLine::new(level, function, text)));
     }
 
     fn process(&mut self, daemon: Daemon) -> &mut Process {
         &mut self.processes[daemon as usize]
     }
 
-    /// Uses a daemon that ran before.
+    /// Tracks a daemon's process that was already running, so that it is not started again.
     pub fn adopt(&mut self, daemon: Daemon, pid: u32) {
         self.process(daemon).pid = Some(pid);
         let text = format!("Tracking existing {} process (pid={pid})", daemon.definition().name);
@@ -107,29 +110,32 @@ impl Launcher {
         self.start_all();
     }
 
+    /// Enters the state `Starting` and starts each daemon that has no process.
     fn start_all(&mut self) {
         self.state = State::Starting;
         for daemon in DAEMONS {
             if self.process(daemon).pid.is_none() {
-                self.act(Action::Start(daemon));
+                self.add_action(Action::Start(daemon));
             }
         }
-        self.finish_start();
+        self.finish_start_if_all_run();
     }
 
-    fn finish_start(&mut self) {
+    /// Changes the state from `Starting` to `Running` once every daemon has a process.
+    fn finish_start_if_all_run(&mut self) {
         if self.state == State::Starting && self.processes.iter().all(|process| process.pid.is_some()) {
             self.state = State::Running;
         }
     }
 
-    /// Returns whether daemons that are started now ran before. They need to know it.
+    /// Returns whether the first start is complete, so that a daemon that is started now replaces one that ended.
     #[must_use]
     pub fn is_restarting(&self) -> bool {
         self.state == State::Running
     }
 
-    /// Handles the start of a daemon. Without a process, its program cannot be run, and a restart would not help.
+    /// Records the process of a daemon that was started. `None` means that its program cannot be run; pacemaker then
+    /// shuts down for good.
     pub fn started(&mut self, daemon: Daemon, pid: Option<u32>, now: Now) {
         let process = self.process(daemon);
         (process.pid, process.misses, process.waits_for_cluster) = (pid, 0, false);
@@ -138,10 +144,10 @@ impl Launcher {
             Some(pid) => self.log(Level::Info, "start_child", format!("Forked child {pid} for process {name}")),
             None => {
                 self.log(Level::Critical, "start_child", format!("Shutting cluster down because {name} cannot be run"));
-                return self.give_up(daemon, now);
+                return self.stop_after_fatal_error(daemon, now);
             }
         }
-        self.finish_start();
+        self.finish_start_if_all_run();
     }
 
     /// Returns the state for a client, and the time of the last successful check in seconds since 1970. `from` is the client's
@@ -150,7 +156,7 @@ impl Launcher {
         let answer = (self.state, self.last_success);
         if from.contains("sbd") {
             match self.state {
-                State::Stopped => self.informed = Some(pid),
+                State::Stopped => self.notified_sbd = Some(pid),
                 State::WaitsForSbd => {
                     self.log(Level::Notice, "handle_ping_request", "Received startup-trigger from SBD.");
                     self.start_all();
@@ -161,7 +167,8 @@ impl Launcher {
         answer
     }
 
-    /// Handles the end of a daemon's process. `has_cluster` says whether corosync accepts connections.
+    /// Logs the end of a daemon's process and restarts the daemon if appropriate. The exit codes for a fatal error and
+    /// for a reset shut pacemaker down for good. `has_cluster` says whether corosync accepts connections.
     pub fn ended(&mut self, daemon: Daemon, ending: &Ending, has_cluster: bool, now: Now) {
         const FUNCTION: &str = "pcmk_child_exit";
         let name = daemon.definition().name;
@@ -173,12 +180,12 @@ impl Launcher {
             Ending::Code(code) if *code == i32::from(exit::FATAL) => {
                 let text = format!("Shutting cluster down because {name}[{pid}] had fatal failure");
                 self.log(Level::Warning, FUNCTION, text);
-                self.give_up(daemon, now);
+                self.stop_after_fatal_error(daemon, now);
             }
             Ending::Code(code) if *code == i32::from(exit::RESET) => {
                 self.log(Level::Emergency, FUNCTION, format!("{name}[{pid}] instructed the machine to reset"));
-                self.act(Action::Reset(FUNCTION));
-                self.give_up(daemon, now);
+                self.add_action(Action::Reset(FUNCTION));
+                self.stop_after_fatal_error(daemon, now);
             }
             Ending::Code(code) => {
                 self.log(Level::Error, FUNCTION, format!("{name}[{pid}] exited with status {code}"));
@@ -192,16 +199,19 @@ impl Launcher {
                 self.log(level, "check_next_subdaemon", format!("{name}[{pid}] terminated"));
             }
         }
-        self.restart(daemon, has_cluster, now);
+        self.restart_or_continue_stop(daemon, has_cluster, now);
     }
 
-    fn give_up(&mut self, daemon: Daemon, now: Now) {
+    /// Stops all daemons without restarting this one. At the end, corosync is stopped, too, and the exit code is fatal.
+    fn stop_after_fatal_error(&mut self, daemon: Daemon, now: Now) {
         self.process(daemon).restarts = false;
         self.is_fatal = true;
         self.stop(now);
     }
 
-    fn restart(&mut self, daemon: Daemon, has_cluster: bool, now: Now) {
+    /// Counts the end of a daemon and starts it again, up to [`RESTARTS_MAX`] times, or once corosync is back. During a
+    /// shutdown, stops the next daemon instead. With `PCMK_fail_fast`, resets the host instead.
+    fn restart_or_continue_stop(&mut self, daemon: Daemon, has_cluster: bool, now: Now) {
         const FUNCTION: &str = "pcmk_process_exit";
         let name = daemon.definition().name;
         let process = self.process(daemon);
@@ -216,13 +226,13 @@ impl Launcher {
             // it stays down
         } else if self.settings.fail_fast {
             self.log(Level::Error, FUNCTION, format!("Rebooting system because of {name}"));
-            self.act(Action::Reset(FUNCTION));
+            self.add_action(Action::Reset(FUNCTION));
         } else if daemon.definition().needs_cluster && !has_cluster {
             self.log(Level::Notice, FUNCTION, format!("Not respawning {name} subdaemon until cluster returns"));
             self.process(daemon).waits_for_cluster = true;
         } else {
             self.log(Level::Notice, FUNCTION, format!("Respawning {name} subdaemon after unexpected exit"));
-            self.act(Action::Start(daemon));
+            self.add_action(Action::Start(daemon));
         }
     }
 
@@ -232,12 +242,13 @@ impl Launcher {
             if self.process(daemon).waits_for_cluster && self.stop.is_none() {
                 let text = format!("Respawning cluster-based subdaemon: {}", daemon.definition().name);
                 self.log(Level::Notice, "restart_cluster_subdaemons", text);
-                self.act(Action::Start(daemon));
+                self.add_action(Action::Start(daemon));
             }
         }
     }
 
-    /// Handles the result of a check.
+    /// Handles the result of a check. Kills a daemon after `MISSES_MAX` failed checks in a row, or if another of its
+    /// processes serves the socket. Exits if an unauthorized process serves it.
     pub fn checked(&mut self, daemon: Daemon, liveness: Liveness, now: Now) {
         const FUNCTION: &str = "check_next_subdaemon";
         let name = daemon.definition().name;
@@ -264,7 +275,7 @@ impl Launcher {
                          that we can restart"
                     );
                     self.log(Level::Error, FUNCTION, text);
-                    self.act(Action::Signal(daemon, Signal::Kill));
+                    self.add_action(Action::Signal(daemon, Signal::Kill));
                 } else {
                     let text = format!("{name}[{pid}] is unresponsive to ipc after {misses} tries");
                     self.log(Level::Notice, FUNCTION, text);
@@ -274,15 +285,15 @@ impl Launcher {
                 }
             }
             Liveness::Other(other) => {
-                // ours does not serve anybody
-                self.act(Action::Signal(daemon, Signal::Kill));
+                // the tracked process does not serve the socket
+                self.add_action(Action::Signal(daemon, Signal::Kill));
                 self.process(daemon).pid = Some(other);
-                self.act(Action::Adopt(daemon, other));
+                self.add_action(Action::Adopt(daemon, other));
             }
             Liveness::Foreign => {
                 let text = format!("The socket of {name} belongs to a process that may not serve it");
                 self.log(Level::Critical, FUNCTION, text);
-                self.act(Action::Exit(exit::FATAL));
+                self.add_action(Action::Exit(exit::FATAL));
             }
         }
     }
@@ -297,20 +308,23 @@ impl Launcher {
         self.continue_stop(now);
     }
 
-    /// Asks the last running daemon to stop, unless it was asked already.
+    /// Sends SIGTERM to the last running daemon, unless it has got it already. Completes the shutdown if no daemon
+    /// runs.
     fn continue_stop(&mut self, now: Now) {
         let running = DAEMONS.into_iter().rev().find(|daemon| self.process(*daemon).pid.is_some());
-        let Some(daemon) = running else { return self.finish_stop() };
-        if !self.stop.as_mut().is_some_and(|stop| stop.start_daemon(daemon, now.monotonic)) {
+        let Some(daemon) = running else { return self.exit_or_wait_for_sbd() };
+        if !self.stop.as_mut().is_some_and(|stop| stop.begin_stopping(daemon, now.monotonic)) {
             return;
         }
         self.process(daemon).restarts = false;
         let text = format!("Stopping {}", daemon.definition().name);
         self.log(Level::Notice, "stop_child", text);
-        self.act(Action::Signal(daemon, Signal::Terminate));
+        self.add_action(Action::Signal(daemon, Signal::Terminate));
     }
 
-    fn finish_stop(&mut self) {
+    /// Enters the state `Stopped` after the last daemon has ended, and exits. After a fatal error, also stops corosync.
+    /// Otherwise, with `SBD_SYNC_RESOURCE_STARTUP`, keeps running until sbd has fetched that state and disconnected.
+    fn exit_or_wait_for_sbd(&mut self) {
         const FUNCTION: &str = "pcmk_shutdown_worker";
         if self.state != State::Stopped {
             self.log(Level::Notice, FUNCTION, "Shutdown complete");
@@ -318,25 +332,25 @@ impl Launcher {
         }
         if self.is_fatal {
             self.log(Level::Notice, FUNCTION, "Shutting down and staying down after fatal error");
-            self.act(Action::StopCorosync);
-            self.act(Action::Exit(exit::FATAL));
+            self.add_action(Action::StopCorosync);
+            self.add_action(Action::Exit(exit::FATAL));
         } else if self.settings.has_sbd && self.settings.waits_for_sbd {
             self.log(Level::Notice, FUNCTION, "Waiting for SBD to pick up shutdown-complete-state.");
         } else {
-            self.act(Action::Exit(exit::OK));
+            self.add_action(Action::Exit(exit::OK));
         }
     }
 
-    /// Reports a daemon that takes long to stop, and ends it.
+    /// Logs a daemon that takes long to stop. After its time limit, sends it SIGSEGV.
     fn escalate_stop(&mut self, now: Now) {
         let Some((daemon, overdue)) = self.stop.as_mut().and_then(|stop| stop.check(now.monotonic)) else { return };
         let Some(pid) = self.process(daemon).pid else { return };
         let name = daemon.definition().name;
         match overdue {
-            Overdue::End => {
+            Overdue::Kill => {
                 let text = format!("Child {name} not terminating in a timely manner, forcing");
                 self.log(Level::Error, "escalate_shutdown", text);
-                self.act(Action::Signal(daemon, Signal::Fault));
+                self.add_action(Action::Signal(daemon, Signal::Fault));
             }
             Overdue::Report => {
                 let text = format!("Still waiting for {name} to terminate | pid={pid}");
@@ -345,19 +359,19 @@ impl Launcher {
         }
     }
 
-    /// Handles the end of a client's connection: the end waits until sbd has learnt about it.
+    /// Exits if the client that disconnected is the sbd that has fetched the state `Stopped`.
     pub fn client_left(&mut self, pid: u32) {
-        if self.informed == Some(pid) && self.state == State::Stopped {
-            self.act(Action::Exit(exit::OK));
+        if self.notified_sbd == Some(pid) && self.state == State::Stopped {
+            self.add_action(Action::Exit(exit::OK));
         }
     }
 
-    /// Handles the time.
+    /// Checks the next daemon if that is due, and escalates a stop that takes too long.
     pub fn tick(&mut self, now: Now) {
         if now.monotonic >= self.next_check {
             self.next_check = now.monotonic + CHECK_INTERVAL;
-            self.act(Action::Check(DAEMONS[self.turn]));
-            self.turn = (self.turn + 1) % DAEMONS.len();
+            self.add_action(Action::Check(DAEMONS[self.next_to_check]));
+            self.next_to_check = (self.next_to_check + 1) % DAEMONS.len();
         }
         self.escalate_stop(now);
     }

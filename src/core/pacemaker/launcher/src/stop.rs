@@ -20,8 +20,10 @@ pub(crate) struct Stop {
 /// What to do about a daemon that takes long to stop.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Overdue {
+    /// Log that it still runs.
     Report,
-    End,
+    /// End it with a core dump.
+    Kill,
 }
 
 impl Stop {
@@ -31,7 +33,7 @@ impl Stop {
     }
 
     /// Starts the time limits of the next daemon. Returns false if it is being stopped already.
-    pub(crate) fn start_daemon(&mut self, daemon: Daemon, now: Duration) -> bool {
+    pub(crate) fn begin_stopping(&mut self, daemon: Daemon, now: Duration) -> bool {
         if self.daemon == Some(daemon) {
             return false;
         }
@@ -40,6 +42,7 @@ impl Stop {
         true
     }
 
+    /// Returns when the next log line or the escalation is due.
     pub(crate) fn deadline(&self) -> Duration {
         self.escalation.map_or(self.next_report, |escalation| escalation.min(self.next_report))
     }
@@ -53,7 +56,7 @@ impl Stop {
         }
         if escalates {
             self.escalation = None;
-            return Some((daemon, Overdue::End));
+            return Some((daemon, Overdue::Kill));
         }
         reports.then_some((daemon, Overdue::Report))
     }

@@ -116,7 +116,7 @@ impl Election {
         self.can_win = can_win;
     }
 
-    /// Starts an election. The result is the local node's vote.
+    /// Starts a new round of the election. Returns the local node's vote.
     pub fn start(&mut self, clocks: Clocks) -> Step {
         let age = self.own_age(clocks);
         self.round = self.round.checked_add(1).unwrap_or(1);
@@ -127,15 +127,15 @@ impl Election {
         Step::Vote(Vote::new(self.own.node, self.round, age))
     }
 
-    /// Sets the group's members. Votes of others are removed. A loss against a member that left no longer counts. A new
-    /// member has missed the local node's vote, so an election starts again.
+    /// Sets the group's members. Votes of members that left no longer count, nor does a loss against one. A new member
+    /// has missed the local node's vote, so an election in progress starts again.
     pub fn set_members(&mut self, members: &[Host], clocks: Clocks) -> Option<Step> {
         let has_new = members.iter().any(|member| self.members.iter().all(|known| known.node != member.node));
         members.clone_into(&mut self.members);
         let is_member = |node: u32| members.iter().any(|member| member.node == node);
         self.voters.retain(|voter| is_member(*voter));
         self.loss = self.loss.take().filter(|(_, winner)| is_member(winner.node));
-        if has_new && self.standing == Standing::Voting { Some(self.start(clocks)) } else { self.check() }
+        if has_new && self.standing == Standing::Voting { Some(self.start(clocks)) } else { self.win_if_all_voted() }
     }
 
     /// Sends a postponed vote, or ends an election that takes too long: the local node wins.
@@ -147,7 +147,8 @@ impl Election {
         if is_due(self.deadline) { self.win() } else { None }
     }
 
-    /// Handles a vote or no-vote. Ignores those of unknown members.
+    /// Handles a vote or no-vote. Returns a new vote if the local node beats the sender, a no-vote if it loses or has
+    /// just lost, and `Won` once it has all votes. Ignores unknown members.
     pub fn receive(&mut self, from: &str, vote: &Vote, clocks: Clocks) -> Option<Step> {
         let voter = self.members.iter().find(|member| member.name.eq_ignore_ascii_case(from))?.clone();
         if voter.node == self.own.node || vote.age.is_none() {
@@ -156,7 +157,7 @@ impl Election {
                 return None;
             }
             self.voters.insert(voter.node);
-            return self.check();
+            return self.win_if_all_voted();
         }
         if self.can_win && self.beats(&voter, vote, clocks) {
             let is_dampened = self.loss.as_ref().is_some_and(|(since, _)| clocks.now < *since + LOSS_DAMPENING);
@@ -164,7 +165,7 @@ impl Election {
                 if self.is_vote_under_way() {
                     return None;
                 }
-                self.postponed = self.end_of_storm(clocks.now);
+                self.postponed = self.limit_vote_rate(clocks.now);
                 return if self.postponed.is_some() { None } else { Some(self.start(clocks)) };
             }
         } else {
@@ -183,11 +184,12 @@ impl Election {
     }
 
     /// Wins if all members have voted for the local node.
-    fn check(&mut self) -> Option<Step> {
+    fn win_if_all_voted(&mut self) -> Option<Step> {
         let has_all = self.members.iter().all(|member| self.voters.contains(&member.node));
         if self.standing == Standing::Voting && has_all { self.win() } else { None }
     }
 
+    /// Ends the election with the local node as the winner. Always returns `Step::Won`.
     fn win(&mut self) -> Option<Step> {
         self.standing = Standing::Won;
         self.voters.clear();
@@ -215,8 +217,9 @@ impl Election {
         age
     }
 
-    /// Counts a vote. If there were more than members can need, returns when the local node may vote again.
-    fn end_of_storm(&mut self, now: Duration) -> Option<Duration> {
+    /// Counts a vote of the local node. If the interval already has too many, the square of the members, returns when
+    /// the node may vote again.
+    fn limit_vote_rate(&mut self, now: Duration) -> Option<Duration> {
         if now >= self.storm.0 + STORM_INTERVAL {
             self.storm = (now, 0);
         }

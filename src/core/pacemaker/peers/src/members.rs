@@ -79,8 +79,8 @@ impl Members {
         self.peers.get(&node)?.name.as_deref()
     }
 
-    /// Stores the name of a node from a message or corosync's map. If another node had the same name, removes that node. Returns
-    /// whether the name is new.
+    /// Stores the name of a known node that has none yet, and removes any other node with that name. Returns whether it
+    /// stored the name.
     pub fn learn(&mut self, node: u32, name: &str) -> bool {
         let Some(peer) = self.peers.get_mut(&node).filter(|peer| peer.name.is_none()) else { return false };
         peer.name = Some(name.to_owned());
@@ -151,10 +151,12 @@ impl Members {
             format!("{event} {name} (node {node} pid {pid}) left{reason}"),
         ));
         if self.peers.remove(&node).is_some_and(|peer| peer.is_member) {
-            report(&name, node, "node_left", ("offline", "lost", "member"), lines);
+            log_state_change(&name, node, "node_left", ("offline", "lost", "member"), lines);
         }
     }
 
+    /// Marks the node of a process as a member, looks up its name if needed, and logs it. Only warns about a second
+    /// process on the local node.
     fn confirm_member(
         &mut self,
         event: &str,
@@ -178,7 +180,7 @@ impl Members {
         lines.push(LogLine::new(Level::Info, MEMBERSHIP, format!("{event} {name} (node {node} pid {pid}) is member")));
         let peer = self.peers.entry(node).or_default();
         if !std::mem::replace(&mut peer.is_member, true) {
-            report(&name, node, MEMBERSHIP, ("online", "member", "unknown"), lines);
+            log_state_change(&name, node, MEMBERSHIP, ("online", "member", "unknown"), lines);
         }
     }
 
@@ -192,7 +194,7 @@ impl Members {
 }
 
 /// Logs that a node joined or left: the state of its process, and its new and old state.
-fn report(name: &str, node: u32, source: &str, states: (&str, &str, &str), lines: &mut Vec<LogLine>) {
+fn log_state_change(name: &str, node: u32, source: &str, states: (&str, &str, &str), lines: &mut Vec<LogLine>) {
     let (process, now, before) = states;
     let text = format!("{source}: Node {name}[{node}] - corosync-cpg is now {process}");
     lines.push(LogLine::new(Level::Info, "crm_update_peer_proc", text));
@@ -200,6 +202,7 @@ fn report(name: &str, node: u32, source: &str, states: (&str, &str, &str), lines
     lines.push(LogLine::new(Level::Notice, "update_peer_state_iter", text));
 }
 
+/// Returns the end of a log line for a CPG reason code, with a leading space; empty for an unknown code.
 fn reason_text(number: u32) -> &'static str {
     match number {
         reason::JOIN => " via cpg_join",

@@ -25,7 +25,7 @@ pub enum Kind {
 /// A sender or recipient, `pcmk__cpg_host_t`.
 #[repr(C)]
 #[derive(Clone, Copy, Debug, FromBytes, IntoBytes, Immutable, KnownLayout)]
-struct Place {
+struct WireHost {
     node: u32,
     pid: u32,
     /// Ignored by all receivers.
@@ -43,8 +43,8 @@ struct Header {
     qb: ResponseHeader,
     id: u32,
     is_packed: u32,
-    to: Place,
-    from: Place,
+    to: WireHost,
+    from: WireHost,
     /// Length of the text with its NUL byte.
     size: u32,
     /// Length of the compressed text; 0 if uncompressed.
@@ -65,8 +65,9 @@ pub struct Host {
 
 impl Host {
     /// Returns the node in the form for messages. Leaves out a name that is too long.
-    fn place(&self, kind: Kind, pid: u32) -> Place {
-        let mut place = Place { node: self.node, pid, local: 0, kind: kind as u32, name_size: 0, name: [0; NAME_MAX] };
+    fn to_wire(&self, kind: Kind, pid: u32) -> WireHost {
+        let mut place =
+            WireHost { node: self.node, pid, local: 0, kind: kind as u32, name_size: 0, name: [0; NAME_MAX] };
         if let Some(name) = place.name.get_mut(..self.name.len()).filter(|name| name.len() < NAME_MAX) {
             name.copy_from_slice(self.name.as_bytes());
             place.name_size = self.name.len() as u32;
@@ -75,7 +76,7 @@ impl Host {
     }
 }
 
-impl Place {
+impl WireHost {
     /// Returns the name up to the first NUL byte; `None` if the message has none.
     fn name(&self) -> Result<Option<&str>, DecodeError> {
         if self.name_size == 0 {
@@ -151,6 +152,8 @@ pub fn decode(bytes: &[u8], sender: u32, own: &Host) -> Result<Option<PeerMessag
     Ok(Some(PeerMessage { from, text: text_of(&header, rest)? }))
 }
 
+/// Returns the text in the bytes after the header, decompressed if needed. Fails if the lengths do not match or the
+/// text is invalid or too long.
 fn text_of(header: &Header, rest: &[u8]) -> Result<String, DecodeError> {
     let is_packed = header.is_packed != 0 && header.size > 0;
     let claimed = if is_packed { header.packed_size } else { header.size } as usize;
@@ -170,8 +173,8 @@ fn text_of(header: &Header, rest: &[u8]) -> Result<String, DecodeError> {
 #[must_use]
 pub fn encode(text: &str, id: u32, kind: Kind, to: Option<&Host>, own: &Host, pid: u32) -> Vec<u8> {
     let all = Host { node: 0, name: String::new() };
-    let to = to.unwrap_or(&all).place(kind, 0);
-    let from = Host { node: 0, name: own.name.clone() }.place(kind, pid);
+    let to = to.unwrap_or(&all).to_wire(kind, 0);
+    let from = Host { node: 0, name: own.name.clone() }.to_wire(kind, pid);
     let length = text.len() + 1;
     let mut header =
         Header { qb: ResponseHeader::default(), id, is_packed: 0, to, from, size: length as u32, packed_size: 0 };

@@ -6,7 +6,8 @@ use core_status::split_operation_key;
 use core_xml::{Document, NodeId};
 
 impl Controller {
-    /// Reads a remote node's history in the CIB. The node's executor goes on with the recurring operations there.
+    /// Reads a remote node's history from the CIB, and tracks its recurring operations as pending. The node's executor
+    /// still runs them for the former owner of the connection.
     pub(crate) fn adopt_operations(&mut self, node: &str, status: &Document) {
         let all = status.walk(status.root()).nodes();
         for resource in all.filter(|element| status.name(*element) == Some("lrm_resource")) {
@@ -15,8 +16,8 @@ impl Controller {
             for entry in status.elements(resource) {
                 let call = status.integer(entry, "call-id").unwrap_or(-1);
                 history.last_call = history.last_call.max(call);
-                if let Some(operation) = recurring(status, entry, node, &agent) {
-                    let number = self.executor.next();
+                if let Some(operation) = read_recurring(status, entry, node, &agent) {
+                    let number = self.executor.next_number();
                     let call = Some(call);
                     let pending =
                         Pending { operation, call, is_cancelled: false, is_removed: false, locked_since: None };
@@ -29,8 +30,9 @@ impl Controller {
     }
 }
 
-/// Returns the operation of an entry if it is a recurring one that goes on.
-fn recurring(status: &Document, entry: NodeId, node: &str, agent: &Agent) -> Option<Operation> {
+/// Reads the operation in an `lrm_rsc_op` entry. Returns `None` unless it is recurring, and for the entry of a last
+/// failure.
+fn read_recurring(status: &Document, entry: NodeId, node: &str, agent: &Agent) -> Option<Operation> {
     let attribute = |name| status.attribute(entry, name);
     let (resource, task, interval) = split_operation_key(attribute("operation_key")?)?;
     let is_failure = attribute("id").is_some_and(|id| id.ends_with("_last_failure_0"));

@@ -29,7 +29,8 @@ impl History {
         History { agent, ..History::default() }
     }
 
-    /// Adds a result (`update_history_cache()`).
+    /// Stores a result as the last, the failed or a recurring one (`update_history_cache()`). A cancelled operation is
+    /// removed. A one-time operation other than a probe removes all recurring ones.
     pub(super) fn add(&mut self, finished: &Finished) {
         let operation = &finished.operation;
         self.last_call = finished.call;
@@ -55,7 +56,7 @@ impl History {
         }
     }
 
-    /// Returns whether the resource may still run.
+    /// Returns whether the resource may still run, according to its last one-time operation that did not fail.
     pub(super) fn is_active(&self) -> bool {
         self.last.as_ref().is_some_and(|last| {
             let has_ended = matches!(last.operation.task.as_str(), "stop" | "migrate_to") && last.code == ocf::OK;
@@ -64,7 +65,7 @@ impl History {
     }
 }
 
-/// Appends the element with a resource's history.
+/// Appends an `lrm_resource` element without operations, and returns it.
 pub(super) fn append_resource(document: &mut Document, parent: NodeId, id: &str, agent: &Agent) -> NodeId {
     let resource =
         append(document, parent, "lrm_resource", &[("id", id), ("type", &agent.kind), ("class", &agent.class)]);
@@ -74,8 +75,8 @@ pub(super) fn append_resource(document: &mut Document, parent: NodeId, id: &str,
     resource
 }
 
-/// Writes a result into a resource's history. `origin` says why.
-pub(super) fn write(
+/// Writes a result as `lrm_rsc_op` into the `lrm_resource` element `resource`. `origin` becomes its `crm-debug-origin`.
+pub(super) fn write_result(
     document: &mut Document,
     resource: NodeId,
     finished: &Finished,
@@ -113,30 +114,30 @@ pub(super) fn write(
 }
 
 impl Controller {
-    /// Appends the histories of all resources, for the DC.
+    /// Appends the histories of all resources on this node, with their pending operations, for a join.
     pub(crate) fn append_histories(&self, document: &mut Document, parent: NodeId) {
         for (id, history) in self.executor.histories.get(&self.own.name).into_iter().flatten() {
             let resource = append_resource(document, parent, id, &history.agent);
             for finished in history.failed.iter().chain(&history.last).chain(&history.recurring) {
-                write(document, resource, finished, REPEATED, &self.own.name, &self.executor.metadata);
+                write_result(document, resource, finished, REPEATED, &self.own.name, &self.executor.metadata);
             }
         }
         self.append_running(document, parent);
     }
 
-    /// Appends the operations that run. A new DC must know what the former one has begun.
+    /// Appends this node's pending one-time operations. A new DC must know what the former one has started.
     fn append_running(&self, document: &mut Document, parent: NodeId) {
         let is_meant = |pending: &&Pending| {
             let operation = &pending.operation;
-            operation.interval == 0 && operation.is_recorded() && self.is_own(&operation.node)
+            operation.interval == 0 && operation.is_recorded() && self.is_local_node(&operation.node)
         };
         for Pending { operation, .. } in self.executor.pending.values().filter(is_meant) {
             let known = document.elements(parent).find(|resource| document.id(*resource) == Some(&operation.resource));
             let new =
                 |document: &mut Document| append_resource(document, parent, &operation.resource, &operation.agent);
             let resource = known.unwrap_or_else(|| new(document));
-            let begun = Finished::begun(operation.clone(), self.now.epoch);
-            write(document, resource, &begun, REPEATED, &self.own.name, &self.executor.metadata);
+            let pending = Finished::pending(operation.clone(), self.now.epoch);
+            write_result(document, resource, &pending, REPEATED, &self.own.name, &self.executor.metadata);
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Runs and cancels operations.
 
-use super::{Asker, Call, Deletion, Finished, Operation, Pending};
+use super::{Call, Deletion, Finished, Operation, Pending, Requester};
 use crate::{Action, Controller, Now, State};
 use core_agents::{ExecStatus, ocf};
 use core_messages::executor::{Command, Execution, Registration, options};
@@ -10,14 +10,17 @@ use core_types::Level;
 const LONG_DELAY: i32 = 5 * 60 * 1000;
 
 impl Controller {
+    /// Sends a command to the executor of this node or of a remote node. `call` decides how the answer is handled.
     pub(crate) fn call_executor(&mut self, node: &str, call: Call, command: Command) {
-        let number = self.executor.next();
+        let number = self.executor.next_number();
         self.executor.calls.insert(number, call);
-        let remote = Some(node).filter(|node| !self.is_own(node)).map(str::to_owned);
-        self.act(Action::Execute(remote, number, command));
+        let remote = Some(node).filter(|node| !self.is_local_node(node)).map(str::to_owned);
+        self.add_action(Action::Execute(remote, number, command));
     }
 
-    /// Has an executor run an operation, unless this is a bad time.
+    /// Sends an operation to its executor, after cancelling the recurring operations that conflict with it. Refuses a
+    /// start during shutdown, and all but a stop unless the node has joined. `locked_since` is the time of the
+    /// resource's shutdown lock.
     pub(super) fn run_operation(&mut self, mut operation: Operation, locked_since: Option<i64>) {
         let key = operation.key();
         let task = operation.task.as_str();
@@ -64,11 +67,11 @@ impl Controller {
             self.cancel_operation((&operation.node, &operation.resource), &key, None, false, None);
         }
         if operation.is_on_connection() {
-            let number = self.executor.next();
+            let number = self.executor.next_number();
             let call = i32::try_from(number).ok();
             let pending = Pending { operation, call, is_cancelled: false, is_removed: false, locked_since };
             self.executor.pending.insert(number, pending);
-            return self.operate_connection(number);
+            return self.schedule_on_connection(number);
         }
         let node = operation.node.clone();
         let (agent, resource) = (&operation.agent, Some(operation.resource.as_str()));
@@ -92,18 +95,18 @@ impl Controller {
         if !is_registered {
             self.call_executor(&node, Call::Register, register);
         }
-        let number = self.executor.next();
+        let number = self.executor.next_number();
         if operation.interval > 0 && operation.start_delay > LONG_DELAY {
             let expected = (operation.expected_code(), ExecStatus::Done);
             let early = Finished::without_agent(operation.clone(), 0, expected, "", self.now.epoch);
-            self.report(&early, None);
+            self.send_result(&early, None);
         }
         let pending = Pending { operation, call: None, is_cancelled: false, is_removed: false, locked_since };
         self.executor.pending.insert(number, pending);
         self.call_executor(&node, Call::Run(number), run);
     }
 
-    /// Answers that an operation was not tried.
+    /// Reports to the DC that an operation was not attempted, with the status "invalid". Nothing is stored in the CIB.
     pub(super) fn refuse_operation(&mut self, operation: Operation, reason: &str) {
         let text = format!(
             "Discarding attempt to perform action {} on {} in state {} (shutdown={})",
@@ -115,7 +118,7 @@ impl Controller {
         self.log(Level::Notice, "do_lrm_rsc_op", text);
         let result = (ocf::UNKNOWN_ERROR, ExecStatus::Invalid);
         let refused = Finished::without_agent(operation, 0, result, reason, self.now.epoch);
-        self.report(&refused, None);
+        self.send_result(&refused, None);
     }
 
     /// Cancels all recurring operations on a node's resource.
@@ -128,8 +131,9 @@ impl Controller {
         }
     }
 
-    /// Cancels a pending operation, given by its key and perhaps its number. Returns false if there is none. `is_removed` says that
-    /// its history is deleted afterwards. `deletion` is who wants to know if the executor has nothing to cancel.
+    /// Cancels the pending operation with this key and, if given, call id. Returns false if there is none. With
+    /// `is_removed`, its history entry is deleted afterwards. `deletion` is the request to acknowledge if the executor
+    /// has nothing to cancel.
     pub(super) fn cancel_operation(
         &mut self,
         (node, resource): (&str, &str),
@@ -159,7 +163,7 @@ impl Controller {
         true
     }
 
-    /// Ends the cancellation of an operation on a connection.
+    /// Removes a pending operation on a remote connection, and handles it as cancelled.
     pub(crate) fn finish_cancelled_on_connection(&mut self, number: u32) {
         let Some(pending) = self.executor.pending.remove(&number) else { return };
         let (operation, call) = (pending.operation.clone(), pending.call.unwrap_or(0));
@@ -169,7 +173,7 @@ impl Controller {
     }
 
     /// Removes a resource from its executor. The connection to a remote node stays as it is, and only its history is removed.
-    pub(super) fn unregister(&mut self, deletion: Deletion) {
+    pub(super) fn unregister_resource(&mut self, deletion: Deletion) {
         if deletion.operation.is_on_connection() {
             return self.finish_deletion(deletion, true);
         }
@@ -182,7 +186,7 @@ impl Controller {
     pub fn executor_answered(&mut self, number: u32, result: Option<i32>, now: Now) {
         const IN_PROGRESS: i32 = -115;
         const NOT_FOUND: i32 = -19;
-        self.handle(now, |controller| {
+        self.handle_event(now, |controller| {
             let result = result.unwrap_or(-107);
             match controller.executor.calls.remove(&number) {
                 Some(Call::Run(pending)) if result >= 0 => {
@@ -195,17 +199,17 @@ impl Controller {
                     let (key, node) = (pending.operation.key(), &pending.operation.node);
                     let text = format!("Could not initiate {key} action on {node} | rc={result}");
                     controller.log(Level::Error, "do_lrm_rsc_op", text);
-                    let call = controller.next_call(&pending.operation);
+                    let call = controller.next_call_id(&pending.operation);
                     let status = (ocf::UNKNOWN_ERROR, ExecStatus::NotConnected);
                     let reason = "The executor refused the operation";
                     let failed = Finished::without_agent(pending.operation, call, status, reason, now.epoch);
-                    controller.finish(failed, pending.locked_since);
+                    controller.record_result(failed, pending.locked_since);
                 }
                 Some(Call::Cancel(pending, deletion)) if result < 0 => {
                     let pending = controller.executor.pending.remove(&pending);
                     if let (Some(pending), Some(deletion)) = (pending, deletion) {
-                        controller.erase(&pending.operation, &pending.operation.key(), None);
-                        controller.acknowledge(&deletion.asker, deletion.operation);
+                        controller.delete_history_entry(&pending.operation, &pending.operation.key(), None);
+                        controller.acknowledge(&deletion.requester, deletion.operation);
                     }
                 }
                 Some(Call::Delete(deletion)) if result == IN_PROGRESS => controller.executor.deletions.push(deletion),
@@ -213,22 +217,23 @@ impl Controller {
                     let is_done = result >= 0 || result == NOT_FOUND;
                     controller.finish_deletion(deletion, is_done);
                 }
-                Some(Call::Poke(pending)) => controller.handle_poked(pending, result >= 0),
+                Some(Call::Poke(pending)) => controller.handle_poke_reply(pending, result >= 0),
                 Some(Call::Register | Call::Check | Call::Cancel(..)) | None => {}
             }
         });
     }
 
-    /// Returns a number for a result that the executor did not number. It is later than those of the resource's other operations.
-    pub(crate) fn next_call(&self, operation: &Operation) -> i32 {
+    /// Returns a call id for a result that does not come from the executor. It follows the resource's last one, and is
+    /// very high if the resource has no history.
+    pub(crate) fn next_call_id(&self, operation: &Operation) -> i32 {
         const FIRST: i32 = 999_999_999;
         let known = self.executor.history(&operation.node, &operation.resource);
         known.map_or(FIRST, |known| known.last_call.checked_add(1).unwrap_or(1))
     }
 
     /// Sends the successful result of a request that ran no agent.
-    pub(super) fn acknowledge(&mut self, asker: &Asker, operation: Operation) {
+    pub(super) fn acknowledge(&mut self, requester: &Requester, operation: Operation) {
         let done = Finished::without_agent(operation, 0, (ocf::OK, ExecStatus::Done), "", self.now.epoch);
-        self.report(&done, Some(asker));
+        self.send_result(&done, Some(requester));
     }
 }

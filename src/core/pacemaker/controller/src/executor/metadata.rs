@@ -21,7 +21,8 @@ impl Metadata {
         self.known.get(agent)?.clone()
     }
 
-    /// Removes the operations that wait for meta-data: those on the same resource as an operation, or all.
+    /// Removes and returns the operations that wait for meta-data: those on the same resource as `other`, or all for
+    /// `None`.
     pub(super) fn take_waiting(&mut self, other: Option<&Operation>) -> Vec<Operation> {
         let mut taken = Vec::new();
         for operations in self.waiting.values_mut() {
@@ -45,10 +46,10 @@ impl Controller {
         }
         let agent = operation.agent.clone();
         let metadata = &mut self.executor.metadata;
-        let (is_known, is_read) = (metadata.known.contains_key(&agent), metadata.waiting.contains_key(&agent));
-        if !is_read && (!is_known || operation.task == "start") {
+        let (is_known, is_being_read) = (metadata.known.contains_key(&agent), metadata.waiting.contains_key(&agent));
+        if !is_being_read && (!is_known || operation.task == "start") {
             metadata.waiting.insert(agent.clone(), Vec::new());
-            self.act(Action::ReadMetadata(agent.clone()));
+            self.add_action(Action::ReadMetadata(agent.clone()));
         }
         if is_known {
             self.run_operation(operation, locked_since);
@@ -57,9 +58,10 @@ impl Controller {
         }
     }
 
-    /// Handles an agent's meta-data; `None` if the agent could not be run.
+    /// Caches an agent's meta-data and runs the operations that waited for it. `text` is `None` if the agent could not
+    /// be run.
     pub fn metadata_read(&mut self, agent: &Agent, text: Option<&str>, now: Now) {
-        self.handle(now, |controller| {
+        self.handle_event(now, |controller| {
             let parsed = text.map(AgentMetadata::parse);
             let reason = match &parsed {
                 None => Some("the agent could not be run".to_owned()),

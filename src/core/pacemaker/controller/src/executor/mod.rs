@@ -21,9 +21,9 @@ use std::collections::BTreeMap;
 /// Origin of a result that a node stores in the CIB when it gets it.
 pub(crate) const STORED: &str = "do_update_resource";
 
-/// Who gets the answer to a request: a part of a controller or a client, and the name of its node.
+/// The recipient of the answer to a request: a subsystem of a controller or a client, and the name of its node.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Asker {
+pub(crate) struct Requester {
     pub(crate) part: String,
     /// `None` for all nodes.
     pub(crate) host: Option<String>,
@@ -33,7 +33,7 @@ pub(crate) struct Asker {
 #[derive(Clone, Debug)]
 struct Pending {
     operation: Operation,
-    /// The executor's number of it, once known.
+    /// The executor's call id, once known.
     call: Option<i32>,
     is_cancelled: bool,
     /// Whether its history is deleted when it has been cancelled.
@@ -45,7 +45,7 @@ struct Pending {
 /// A resource that is being deleted.
 #[derive(Clone, Debug)]
 pub(crate) struct Deletion {
-    asker: Asker,
+    requester: Requester,
     /// The request for it.
     operation: Operation,
 }
@@ -57,7 +57,7 @@ pub(crate) enum Call {
     Register,
     /// To run the pending operation with this number.
     Run(u32),
-    /// To cancel the pending operation with this number. The result goes to the asker if there is nothing to cancel.
+    /// To cancel the pending operation with this number. The requester is answered if nothing was cancelled.
     Cancel(u32, Option<Deletion>),
     /// To remove a resource.
     Delete(Deletion),
@@ -83,19 +83,22 @@ pub(crate) struct Executor {
     deletions: Vec<Deletion>,
     metadata: Metadata,
     /// Deletions that wait for the CIB manager's permission.
-    questions: BTreeMap<u32, Deletion>,
+    permission_checks: BTreeMap<u32, Deletion>,
 }
 
 impl Executor {
-    fn next(&mut self) -> u32 {
+    /// Returns a new number for a request to an executor or for a pending operation.
+    fn next_number(&mut self) -> u32 {
         self.last = self.last.wrapping_add(1);
         self.last
     }
 
+    /// Returns the cached history of a resource on a node; `None` if it has no result yet.
     fn history(&self, node: &str, resource: &str) -> Option<&History> {
         self.histories.get(node)?.get(resource)
     }
 
+    /// Returns the cached history of a resource on a node; `None` if it has no result yet.
     fn history_mut(&mut self, node: &str, resource: &str) -> Option<&mut History> {
         self.histories.get_mut(node)?.get_mut(resource)
     }
@@ -105,26 +108,26 @@ impl Executor {
         self.pending.get(&number).map(|pending| &pending.operation)
     }
 
-    /// Returns the numbers of pending operations.
+    /// Returns the numbers of the pending operations that match `is_meant`.
     pub(crate) fn pending_numbers(&self, is_meant: impl Fn(&Operation) -> bool) -> Vec<u32> {
         let meant = self.pending.iter().filter(|(_, pending)| is_meant(&pending.operation));
         meant.map(|(number, _)| *number).collect()
     }
 
-    /// Returns a pending operation that has a result, its number for the history, and since when its resource is locked.
-    /// `is_removed` says that it does not go on.
+    /// Returns a pending operation, its call id (0 if unknown) and the time of its shutdown lock. Removes the operation
+    /// only with `is_removed`.
     pub(crate) fn end_pending(&mut self, number: u32, is_removed: bool) -> Option<(Operation, i32, Option<i64>)> {
         let pending = if is_removed { self.pending.remove(&number) } else { self.pending.get(&number).cloned() }?;
         Some((pending.operation, pending.call.unwrap_or(0), pending.locked_since))
     }
 
-    /// Returns the agent of a resource, and the number of its next operation.
+    /// Returns the agent of a resource and the call id for its next result; `None` if it has no history.
     pub(crate) fn agent_and_next_call(&self, node: &str, resource: &str) -> Option<(Agent, i32)> {
         let history = self.history(node, resource)?;
         Some((history.agent.clone(), history.last_call.saturating_add(1)))
     }
 
-    /// Forgets everything about a remote node.
+    /// Removes the cached histories and the pending operations of a remote node. The CIB does not change.
     pub(crate) fn forget_node(&mut self, node: &str) {
         self.histories.remove(node);
         self.pending.retain(|_, pending| pending.operation.node != node);

@@ -52,7 +52,8 @@ pub(crate) struct Operation {
 }
 
 impl Operation {
-    /// Reads an operation on a node in a message. Returns `None` if it has no resource.
+    /// Reads the operation in a request's action `element`, to be run on `node`. Returns `None` if it names no
+    /// resource.
     pub(crate) fn read(document: &Document, element: NodeId, task: &str, node: &str) -> Option<Operation> {
         let resource = document.child(element, Some("primitive"))?;
         let mut parameters: BTreeMap<String, String> =
@@ -85,7 +86,7 @@ impl Operation {
         is_connection(self.agent.provider.as_deref(), Some(&self.agent.kind))
     }
 
-    /// Returns a meta-attribute.
+    /// Returns the value of the parameter `CRM_meta_<name>`.
     pub(crate) fn meta(&self, name: &str) -> Option<&str> {
         self.parameters.get(&format!("CRM_meta_{name}")).map(String::as_str)
     }
@@ -95,17 +96,17 @@ impl Operation {
         self.node == node && self.resource == resource
     }
 
-    /// Returns the operation's key in the history.
+    /// Returns the operation key, `<resource>_<task>_<interval>`. The field `key` is the transition key instead.
     pub(crate) fn key(&self) -> String {
         operation_key(&self.resource, &self.task, self.interval)
     }
 
-    /// Returns the exit code that means success.
+    /// Returns the exit code that the transition key expects; 0 without a valid key.
     pub(crate) fn expected_code(&self) -> i32 {
         self.key.as_deref().and_then(TransitionKey::parse).map_or(ocf::OK, |key| key.expected_code)
     }
 
-    /// Returns whether its result is stored in the CIB. That of others is sent to who wants it.
+    /// Returns whether the result is stored in the CIB. Other results are only sent as messages.
     pub(crate) fn is_recorded(&self) -> bool {
         !matches!(self.task.as_str(), "cancel" | "delete" | "notify" | "meta-data")
     }
@@ -132,7 +133,7 @@ impl Operation {
 #[derive(Clone, Debug)]
 pub(crate) struct Finished {
     pub(crate) operation: Operation,
-    /// The executor's number of it; -1 while it runs.
+    /// The executor's call id; -1 while the operation runs.
     pub(crate) call: i32,
     pub(crate) status: ExecStatus,
     pub(crate) code: i32,
@@ -148,7 +149,7 @@ pub(crate) struct Finished {
 }
 
 impl Finished {
-    /// Returns an operation with a result that no agent gave.
+    /// Creates a result that the controller makes up itself. `now` is in seconds since 1970.
     pub(crate) fn without_agent(
         operation: Operation,
         call: i32,
@@ -160,8 +161,8 @@ impl Finished {
         Finished { operation, call, status, code, reason, run: now, changed: now, execution: 0, queue: 0 }
     }
 
-    /// Returns an operation that has begun.
-    pub(crate) fn begun(operation: Operation, now: i64) -> Finished {
+    /// Creates the entry for an operation that has no result yet: status "pending" and call id -1.
+    pub(crate) fn pending(operation: Operation, now: i64) -> Finished {
         Finished::without_agent(operation, -1, (ocf::UNKNOWN, ExecStatus::Pending), "", now)
     }
 

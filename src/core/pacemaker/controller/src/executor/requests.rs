@@ -1,6 +1,6 @@
 //! Requests to executors, from the DC and from clients.
 
-use super::{Agent, Asker, Deletion, Finished, Operation};
+use super::{Agent, Deletion, Finished, Operation, Requester};
 use crate::{
     Controller,
     cib::{Call, delete, history_path, state_path},
@@ -14,35 +14,37 @@ use core_messages::{
 use core_types::Level;
 use core_xml::{Document, NodeId};
 
-/// Returns whether a user may do what only the cluster's administrators may do.
+/// Returns whether a user is root or the cluster's user. A missing or empty name counts as privileged.
 fn is_privileged(user: Option<&str>) -> bool {
     user.is_none_or(|user| matches!(user, "" | "root" | DAEMON_USER))
 }
 
 impl Controller {
-    /// Reads an operation in a request. The default node is this one.
+    /// Reads the operation in a request's `data`; `None` without a resource. It runs on this node unless `on_node`
+    /// names another.
     fn read_operation(&self, message: &Document, data: Option<NodeId>, task: &str) -> Option<Operation> {
-        Operation::read(message, data?, task, &self.node_in(message, data))
+        Operation::read(message, data?, task, &self.target_node(message, data))
     }
 
     /// Returns the node that a request is for: this one, or a remote node.
-    fn node_in(&self, message: &Document, data: Option<NodeId>) -> String {
+    fn target_node(&self, message: &Document, data: Option<NodeId>) -> String {
         let named = data.and_then(|data| message.attribute(data, "on_node"));
-        named.filter(|node| !self.is_own(node)).unwrap_or(&self.own.name).to_owned()
+        named.filter(|node| !self.is_local_node(node)).unwrap_or(&self.own.name).to_owned()
     }
 
-    /// Handles a request to an executor.
-    pub(crate) fn invoke(&mut self, message: &Document) {
+    /// Runs or cancels an operation, or fails, deletes or reprobes resources, as a request demands. Refuses actions of
+    /// a transition whose sender is not the DC.
+    pub(crate) fn handle_executor_request(&mut self, message: &Document) {
         const FUNCTION: &str = "do_lrm_invoke";
         let Some(header) = Header::of(message) else { return };
         let is_of_leader = header.from == part::TRANSITION;
         let data = data_in(message);
         let operation = data.and_then(|data| message.attribute(data, "operation")).unwrap_or_default();
-        let asker = Asker {
+        let requester = Requester {
             part: header.from.to_owned(),
             host: Some(header.sender.to_owned()).filter(|sender| !is_of_leader && !sender.is_empty()),
         };
-        if is_of_leader && !self.is_led_by(header.sender) {
+        if is_of_leader && !self.is_dc(header.sender) {
             let text = format!("Refusing {operation} from {}, which is not the DC", header.sender);
             self.log(Level::Warning, FUNCTION, text);
             // the sender may win the election that is in progress, and would then wait for the result
@@ -52,19 +54,19 @@ impl Controller {
             return;
         }
         match (header.task, operation) {
-            (task::FAIL, _) => self.fail_resource(&asker, message, data),
+            (task::FAIL, _) => self.fail_resource(&requester, message, data),
             (task::REPROBE, _) | (_, task::REPROBE) => {
-                let node = self.node_in(message, data);
-                self.probe_again(&node, &asker);
+                let node = self.target_node(message, data);
+                self.reprobe_node(&node, &requester);
             }
-            (task::DELETE, _) | (_, "delete") => self.delete_resource(asker, message, data),
-            (_, "cancel") => self.cancel(&asker, message, data),
+            (task::DELETE, _) | (_, "delete") => self.delete_resource(requester, message, data),
+            (_, "cancel") => self.handle_cancel_request(&requester, message, data),
             (_, "") => {
                 let text = format!("Invalid execution request: unknown command '{}'", header.task);
                 self.log(Level::Error, FUNCTION, text);
             }
             (_, name) => match self.read_operation(message, data, name) {
-                Some(operation) if !self.is_own(&operation.node) && !self.is_connected(&operation.node) => {
+                Some(operation) if !self.is_local_node(&operation.node) && !self.is_connected(&operation.node) => {
                     let text = format!("Failing {name} because there is no connection to {}", operation.node);
                     self.log(Level::Error, FUNCTION, text);
                     self.fail_without_connection(operation);
@@ -72,11 +74,11 @@ impl Controller {
                 Some(operation) if operation.agent == Agent::default() => {
                     let text = format!("Invalid resource definition for {}", operation.resource);
                     self.log(Level::Error, FUNCTION, text);
-                    let call = self.next_call(&operation);
+                    let call = self.next_call_id(&operation);
                     let status = (ocf::NOT_CONFIGURED, ExecStatus::Error);
                     let reason = "Invalid resource definition";
                     let failed = Finished::without_agent(operation, call, status, reason, self.now.epoch);
-                    self.report(&failed, None);
+                    self.send_result(&failed, None);
                 }
                 Some(operation) => {
                     let lock = data.and_then(|data| message.attribute(data, "shutdown-lock"));
@@ -92,20 +94,22 @@ impl Controller {
         }
     }
 
-    /// Drops what a former DC has ordered and has not begun.
-    pub(crate) fn drop_former_orders(&mut self) {
+    /// Refuses all operations that still wait for meta-data, because the DC that requested them is gone.
+    pub(crate) fn refuse_waiting_operations(&mut self) {
         for waiting in self.executor.metadata.take_waiting(None) {
             self.refuse_operation(waiting, "Ordered by a former DC");
         }
     }
 
-    /// Returns whether a node is the DC.
-    fn is_led_by(&self, host: &str) -> bool {
+    /// Returns whether `host` is the DC, as far as this controller knows.
+    fn is_dc(&self, host: &str) -> bool {
         let is_known = self.leader.as_ref().is_some_and(|(leader, _)| leader.eq_ignore_ascii_case(host));
-        is_known || (self.leads && self.is_own(host))
+        is_known || (self.leads && self.is_local_node(host))
     }
 
-    fn cancel(&mut self, asker: &Asker, message: &Document, data: Option<NodeId>) {
+    /// Cancels the operation that a request names, and deletes its history entry. Acknowledges at once if the operation
+    /// is not pending.
+    fn handle_cancel_request(&mut self, requester: &Requester, message: &Document, data: Option<NodeId>) {
         let Some(request) = self.read_operation(message, data, "cancel") else { return };
         let number = |name: &str| request.meta(name).and_then(|text| text.parse::<i64>().ok());
         let interval = number("interval").and_then(|interval| u32::try_from(interval).ok()).unwrap_or(0);
@@ -113,71 +117,75 @@ impl Controller {
         let Some(task) = request.meta("operation").map(str::to_owned) else { return };
         let key = core_status::operation_key(&request.resource, &task, interval);
         let answer = Operation { task, interval, ..request };
-        let deletion = Deletion { asker: asker.clone(), operation: answer.clone() };
+        let deletion = Deletion { requester: requester.clone(), operation: answer.clone() };
         if !self.cancel_operation((&answer.node, &answer.resource), &key, call, true, Some(deletion)) {
             self.log(Level::Info, "do_lrm_cancel", format!("Nothing known about operation {key}"));
-            self.erase(&answer, &key, call);
-            self.acknowledge(asker, answer);
+            self.delete_history_entry(&answer, &key, call);
+            self.acknowledge(requester, answer);
         }
     }
 
-    /// Deletes a resource from its executor and from the CIB, if the CIB allows it to the user.
-    fn delete_resource(&mut self, asker: Asker, message: &Document, data: Option<NodeId>) {
+    /// Starts to delete a resource: checks by a dry run whether the user may delete its history in the CIB.
+    /// [`Controller::continue_deletion`] follows.
+    fn delete_resource(&mut self, requester: Requester, message: &Document, data: Option<NodeId>) {
         let Some(operation) = self.read_operation(message, data, "delete") else { return };
-        let number = self.executor.next();
+        let number = self.executor.next_number();
         let path = history_path(&operation.node, &operation.resource);
         let mut check = delete(path, CallOptions::DRY_RUN);
         check.user = user_of(message).map(str::to_owned);
-        self.executor.questions.insert(number, Deletion { asker, operation });
-        self.call(Call::Permission(number), check);
+        self.executor.permission_checks.insert(number, Deletion { requester, operation });
+        self.call_cib(Call::Permission(number), check);
     }
 
-    /// Handles the CIB manager's answer whether a user may delete a resource's history. An error is a negative number.
+    /// Unregisters a resource if the dry run of deleting its history succeeded or found nothing. Otherwise, reports
+    /// insufficient privileges to the requester.
     pub(crate) fn continue_deletion(&mut self, number: u32, result: Result<(), i32>) {
-        let Some(deletion) = self.executor.questions.remove(&number) else { return };
+        let Some(deletion) = self.executor.permission_checks.remove(&number) else { return };
         match result {
-            Ok(()) => self.unregister(deletion),
-            Err(rc) if rc == CibError::NotFound.rc() => self.unregister(deletion),
+            Ok(()) => self.unregister_resource(deletion),
+            Err(rc) if rc == CibError::NotFound.rc() => self.unregister_resource(deletion),
             Err(rc) => {
                 let text = format!("Could not delete resource status of {} | rc={rc}", deletion.operation.resource);
                 self.log(Level::Error, "controld_delete_resource_history", text);
                 let refused = (ocf::INSUFFICIENT_PRIVILEGES, ExecStatus::Error);
                 let answer = Finished::without_agent(deletion.operation, 0, refused, "", self.now.epoch);
-                self.report(&answer, Some(&deletion.asker));
+                self.send_result(&answer, Some(&deletion.requester));
             }
         }
     }
 
-    /// Ends the deletion of a resource.
+    /// Reports the result of a resource's deletion to the requester. If `is_done`, also deletes its history. A client's
+    /// request updates `last-lrm-refresh`.
     pub(super) fn finish_deletion(&mut self, deletion: Deletion, is_done: bool) {
-        let Deletion { asker, operation } = deletion;
+        let Deletion { requester, operation } = deletion;
         let resource = operation.resource.clone();
         if is_done {
-            self.forget(&operation.node, &resource);
-            self.acknowledge(&asker, operation);
+            self.forget_resource(&operation.node, &resource);
+            self.acknowledge(&requester, operation);
         } else {
             let failed = (ocf::UNKNOWN_ERROR, ExecStatus::Error);
             let answer = Finished::without_agent(operation, 0, failed, "", self.now.epoch);
-            self.report(&answer, Some(&asker));
+            self.send_result(&answer, Some(&requester));
         }
-        if asker.part != part::TRANSITION {
-            self.note_refresh(&resource);
+        if requester.part != part::TRANSITION {
+            self.update_last_refresh(&resource);
         }
     }
 
-    /// Forgets a node's resource, and deletes its history.
-    pub(super) fn forget(&mut self, node: &str, resource: &str) {
+    /// Removes a resource's cached history and pending operations on a node, and deletes its history in the CIB.
+    /// Operations on a remote connection stay pending.
+    pub(super) fn forget_resource(&mut self, node: &str, resource: &str) {
         if let Some(histories) = self.executor.histories.get_mut(node) {
             histories.remove(resource);
         }
         let is_kept = |operation: &Operation| operation.is_on_connection() || !operation.is_for(node, resource);
         self.executor.pending.retain(|_, pending| is_kept(&pending.operation));
         let (path, options) = (history_path(node, resource), self.history_options());
-        self.delete(format!("the history of {resource}"), path, options);
+        self.delete_from_cib(format!("the history of {resource}"), path, options);
     }
 
-    /// Changes the configuration after a user has cleaned up, so that all nodes notice it.
-    pub(crate) fn note_refresh(&mut self, resource: &str) {
+    /// Sets the cluster option `last-lrm-refresh` to the current time after a cleanup, which causes a new transition.
+    pub(crate) fn update_last_refresh(&mut self, resource: &str) {
         self.log(
             Level::Debug,
             "controld_trigger_delete_refresh",
@@ -187,11 +195,12 @@ impl Controller {
         self.write_property("last-lrm-refresh", &now);
     }
 
-    /// Records a failure that a user wants to see the consequences of.
-    fn fail_resource(&mut self, asker: &Asker, message: &Document, data: Option<NodeId>) {
+    /// Records a simulated failure of a resource (`crm_resource --fail`) and answers the requester. Refuses
+    /// unprivileged users and resources without an agent.
+    fn fail_resource(&mut self, requester: &Requester, message: &Document, data: Option<NodeId>) {
         let Some(mut operation) = self.read_operation(message, data, "asyncmon") else { return };
         (operation.key, operation.interval) = (None, 0);
-        let call = self.next_call(&operation);
+        let call = self.next_call_id(&operation);
         let (code, status, reason) = if !is_privileged(user_of(message)) {
             (ocf::INSUFFICIENT_PRIVILEGES, ExecStatus::Error, "Unprivileged user cannot fail resources")
         } else if operation.agent == Agent::default() {
@@ -199,40 +208,41 @@ impl Controller {
         } else {
             let failure = (ocf::UNKNOWN_ERROR, ExecStatus::Done);
             let failed = Finished::without_agent(operation.clone(), call, failure, "Simulated failure", self.now.epoch);
-            self.finish(failed, None);
+            self.record_result(failed, None);
             // the request itself succeeded
             (ocf::OK, ExecStatus::Done, "")
         };
         let answer = Finished::without_agent(operation, call, (code, status), reason, self.now.epoch);
-        self.report(&answer, Some(asker));
+        self.send_result(&answer, Some(requester));
     }
 
-    /// Forgets what runs on a node, so that the DC probes all of its resources again. Connections to remote nodes stay open, but the
-    /// resources there are probed, too.
-    fn probe_again(&mut self, node: &str, asker: &Asker) {
+    /// Deletes a node's history and cancels its recurring operations, so that the DC probes all resources again. For
+    /// this node, does the same on the connected remote nodes.
+    fn reprobe_node(&mut self, node: &str, requester: &Requester) {
         const FUNCTION: &str = "handle_reprobe_op";
         self.log(Level::Notice, FUNCTION, "Forcing the status of all resources to be redetected");
-        let remote = if self.is_own(node) { self.connected_nodes() } else { Vec::new() };
+        let remote = if self.is_local_node(node) { self.connected_nodes() } else { Vec::new() };
         for node in remote.iter().map(String::as_str).chain([node]) {
             for resource in self.executor.histories.remove(node).unwrap_or_default().into_keys() {
                 self.cancel_recurring(node, &resource);
             }
             let path = format!("{}/lrm", state_path(node));
-            self.delete(format!("the history of {node}"), path, CallOptions::empty());
-            self.set_attribute(node, "probe_complete", None);
+            self.delete_from_cib(format!("the history of {node}"), path, CallOptions::empty());
+            self.set_node_attribute(node, "probe_complete", None);
         }
-        if !matches!(asker.part.as_str(), part::TRANSITION | "pengine") {
-            let answer = self.message(task::INVOKE, &asker.part, part::EXECUTOR, asker.host.as_deref());
+        if !matches!(requester.part.as_str(), part::TRANSITION | "pengine") {
+            let answer = self.new_message(task::INVOKE, &requester.part, part::EXECUTOR, requester.host.as_deref());
             self.route(answer, true);
         }
     }
 
-    /// Removes the record of a resource's last failure on a node.
-    pub(crate) fn clear_failure(&mut self, node: &str, resource: &str, key: Option<&str>) {
+    /// Deletes the entry of a resource's last failure on a node, in the CIB and in the cache. With an operation `key`,
+    /// only a failure of that operation is deleted.
+    pub(crate) fn delete_last_failure(&mut self, node: &str, resource: &str, key: Option<&str>) {
         let entry = core_status::operation_key(resource, "last_failure", 0);
         let only = key.map(|key| format!(" and @operation_key='{key}'")).unwrap_or_default();
         let path = format!("{}/lrm_rsc_op[@id='{entry}'{only}]", history_path(node, resource));
-        self.delete(format!("the last failure of {resource}"), path, CallOptions::empty());
+        self.delete_from_cib(format!("the last failure of {resource}"), path, CallOptions::empty());
         if let Some(history) = self.executor.history_mut(node, resource) {
             let is_meant = |failed: &Finished| key.is_none_or(|key| failed.operation.key() == key);
             if history.failed.as_ref().is_some_and(is_meant) {

@@ -1,8 +1,8 @@
-//! Results of operations: they are stored in the CIB or sent to who wants them.
+//! Results of operations: they are stored in the CIB or sent to the requester.
 
 use super::{
-    Asker, Finished, History, Operation, Pending, STORED,
-    history::{append_resource, write},
+    Finished, History, Operation, Pending, Requester, STORED,
+    history::{append_resource, write_result},
 };
 use crate::{
     Action, Alert, Controller, Now, State,
@@ -19,16 +19,17 @@ use core_values::format_millis;
 use core_xml::Document;
 
 impl Controller {
-    /// Handles a notification of an executor. `remote` is the name of its node unless it is this node's.
+    /// Handles an executor's notification: a result, a relayed message or a new client. `remote` names the remote node
+    /// that sent it; `None` stands for the local executor.
     pub fn executed(&mut self, remote: Option<&str>, notice: &Document, now: Now) {
-        self.handle(now, |controller| {
+        self.handle_event(now, |controller| {
             if let Some(node) = remote.filter(|_| is_relayed(notice)) {
                 return controller.handle_relayed(node, notice);
             }
             match (Event::of(notice).map(|event| event.operation), remote) {
                 (Some(ExecutorOperation::Execute), _) => {
                     let node = remote.unwrap_or(&controller.own.name).to_owned();
-                    controller.handle_result(&node, notice);
+                    controller.handle_result_notice(&node, notice);
                 }
                 (Some(ExecutorOperation::NewClient), Some(node)) => controller.handle_takeover(node),
                 _ => {}
@@ -36,7 +37,9 @@ impl Controller {
         });
     }
 
-    fn handle_result(&mut self, node: &str, notice: &Document) {
+    /// Matches an executor's result with its pending operation, and records it. Completes waiting deletions if the
+    /// executor has removed the resource.
+    fn handle_result_notice(&mut self, node: &str, notice: &Document) {
         let fields = ResultNotice::of(notice);
         let (Some(resource), Some(action)) = (fields.resource, fields.action) else { return };
         let status = ExecStatus::of(fields.status);
@@ -86,10 +89,10 @@ impl Controller {
         if status == ExecStatus::Cancelled {
             self.finish_cancelled(&finished, known.map(|(_, pending)| pending), fields.deleted);
         } else {
-            self.finish(finished, known.and_then(|(_, pending)| pending.locked_since));
+            self.record_result(finished, known.and_then(|(_, pending)| pending.locked_since));
         }
         if fields.deleted {
-            self.forget(node, resource);
+            self.forget_resource(node, resource);
             let waiting = std::mem::take(&mut self.executor.deletions);
             let (ended, others) =
                 waiting.into_iter().partition(|deletion: &super::Deletion| deletion.operation.is_for(node, resource));
@@ -98,8 +101,9 @@ impl Controller {
         }
     }
 
-    /// Handles the result of an operation.
-    pub(crate) fn finish(&mut self, mut finished: Finished, locked_since: Option<i64>) {
+    /// Stores a result in the CIB, or sends it to the DC if it does not belong there. Also logs it, sends alerts and
+    /// updates the cached history.
+    pub(crate) fn record_result(&mut self, mut finished: Finished, locked_since: Option<i64>) {
         // these codes describe a state, and no error
         if finished.status == ExecStatus::Error
             && matches!(finished.code, ocf::NOT_RUNNING | ocf::PROMOTED | ocf::DEGRADED | 191)
@@ -109,12 +113,12 @@ impl Controller {
         let operation = &finished.operation;
         let is_known = !operation.agent.kind.is_empty();
         if operation.is_recorded() && is_known {
-            self.store(&finished, locked_since);
+            self.store_result(&finished, locked_since);
         } else {
-            self.report(&finished, None);
+            self.send_result(&finished, None);
         }
         self.log_result(&finished);
-        self.alert(&finished);
+        self.send_resource_alert(&finished);
         if is_known && finished.operation.task != "notify" {
             let Finished { operation, .. } = &finished;
             let new = || History::new(operation.agent.clone());
@@ -123,10 +127,11 @@ impl Controller {
         }
     }
 
-    /// Handles the end of a cancelled operation.
+    /// Logs a cancelled operation, sends alerts and removes it from the cached history. Deletes its CIB entry if the
+    /// cancellation demanded that. Sends the result to the DC if no deletion in the CIB will confirm it.
     pub(super) fn finish_cancelled(&mut self, finished: &Finished, pending: Option<Pending>, is_deleted: bool) {
         self.log_result(finished);
-        self.alert(finished);
+        self.send_resource_alert(finished);
         let operation = &finished.operation;
         let history = self.executor.history_mut(&operation.node, &operation.resource);
         let has_failed = history.as_ref().and_then(|history| history.failed.as_ref());
@@ -136,38 +141,41 @@ impl Controller {
         }
         let is_removed = pending.is_some_and(|pending| pending.is_removed);
         if is_removed {
-            self.erase(operation, &operation.key(), Some(finished.call));
+            self.delete_history_entry(operation, &operation.key(), Some(finished.call));
         }
         // the history of a failed operation has another name, so nothing is deleted that the DC could wait for
         if operation.interval == 0 || is_deleted || (is_removed && has_failed) {
-            self.report(finished, None);
+            self.send_result(finished, None);
         }
     }
 
-    /// Deletes an entry in the history of an operation's resource.
-    pub(super) fn erase(&mut self, operation: &Operation, id: &str, call: Option<i32>) {
+    /// Deletes the `lrm_rsc_op` with this id from the CIB history of the operation's resource. With `call`, its call id
+    /// must match, too.
+    pub(super) fn delete_history_entry(&mut self, operation: &Operation, id: &str, call: Option<i32>) {
         let call = call.map(|call| format!(" and @call-id='{call}'")).unwrap_or_default();
         let path = format!("{}/lrm_rsc_op[@id='{id}'{call}]", history_path(&operation.node, &operation.resource));
-        self.call(Call::Delete(format!("the history of {id}")), delete(path, CallOptions::empty()));
+        self.call_cib(Call::Delete(format!("the history of {id}")), delete(path, CallOptions::empty()));
     }
 
-    /// Returns the options for changes of the state of this node and of the remote nodes that it is connected to. Until the node has joined a DC, only the local CIB changes.
+    /// Returns the CIB options for changing the status of this node and its remote nodes. During an election, and while
+    /// the node waits to join, only the local CIB changes.
     pub(crate) fn history_options(&self) -> CallOptions {
         let is_alone = matches!(self.state, State::Electing | State::Pending);
         let scope = if is_alone { CallOptions::SCOPE_LOCAL } else { CallOptions::empty() };
         scope | CallOptions::QUORUM_OVERRIDE
     }
 
-    /// Stores an operation that begins, so that others see it.
+    /// Stores an operation as pending in the CIB, unless `record-pending` is off or its result will not be stored.
     pub(super) fn record_pending(&mut self, operation: &Operation) {
         let is_wanted = operation.meta("record_pending").is_none_or(core_values::is_true);
         if operation.is_recorded() && is_wanted {
-            self.store(&Finished::begun(operation.clone(), self.now.epoch), None);
+            self.store_result(&Finished::pending(operation.clone(), self.now.epoch), None);
         }
     }
 
-    /// Stores a result in the CIB.
-    fn store(&mut self, finished: &Finished, locked_since: Option<i64>) {
+    /// Writes a result to the CIB. With `locked_since`, also sets the resource's `shutdown-lock`: to that time if the
+    /// resource is stopped and the option is on, else to 0.
+    fn store_result(&mut self, finished: &Finished, locked_since: Option<i64>) {
         let operation = &finished.operation;
         let (mut status, resource) = self.status_for(operation);
         let is_stopped = (operation.task == "stop" && finished.code == ocf::OK)
@@ -176,10 +184,10 @@ impl Controller {
             let since = if self.options.locks_at_shutdown && is_stopped { since } else { 0 };
             status.set_attribute(resource, "shutdown-lock", &since.to_string());
         }
-        write(&mut status, resource, finished, STORED, &operation.node, &self.executor.metadata);
+        write_result(&mut status, resource, finished, STORED, &operation.node, &self.executor.metadata);
         let what = format!("the result of {}", operation.key());
         let options = self.history_options();
-        self.write(what, modify(STATUS, status, options | CallOptions::CAN_CREATE));
+        self.write_cib(what, modify(STATUS, status, options | CallOptions::CAN_CREATE));
     }
 
     /// Creates the successful result of the deletion of a resource's history. `key` is that of the action.
@@ -188,23 +196,32 @@ impl Controller {
         let operation = Operation { node, resource, task, key, ..Operation::default() };
         let done = Finished::without_agent(operation, 0, (ocf::OK, ExecStatus::Done), "", self.now.epoch);
         let (mut status, element) = self.status_for(&done.operation);
-        write(&mut status, element, &done, "controld_ack_event_directly", &self.own.name, &self.executor.metadata);
+        write_result(
+            &mut status,
+            element,
+            &done,
+            "controld_ack_event_directly",
+            &self.own.name,
+            &self.executor.metadata,
+        );
         status
     }
 
-    /// Sends a result to who wants it; `None` stands for the DC.
-    pub(super) fn report(&mut self, finished: &Finished, asker: Option<&Asker>) {
+    /// Sends a result as a message, without storing it in the CIB. It goes to `requester`, or to the DC for `None`.
+    pub(super) fn send_result(&mut self, finished: &Finished, requester: Option<&Requester>) {
         let (mut status, resource) = self.status_for(&finished.operation);
         let (origin, node) = ("controld_ack_event_directly", &finished.operation.node);
-        write(&mut status, resource, finished, origin, node, &self.executor.metadata);
-        let (to, host) = asker.map_or((part::TRANSITION, None), |asker| (asker.part.as_str(), asker.host.as_deref()));
-        let mut message = self.message(task::INVOKE, to, part::EXECUTOR, host);
+        write_result(&mut status, resource, finished, origin, node, &self.executor.metadata);
+        let (to, host) = requester
+            .map_or((part::TRANSITION, None), |requester| (requester.part.as_str(), requester.host.as_deref()));
+        let mut message = self.new_message(task::INVOKE, to, part::EXECUTOR, host);
         if let Some(state) = status.child(status.root(), Some(NODE_STATE)) {
             add_data(&mut message, &status, state);
         }
         self.route(message, true);
     }
 
+    /// Logs the line "Result of ... operation". Timeouts and other execution failures are logged as errors.
     fn log_result(&mut self, finished: &Finished) {
         let Finished { operation, status, code, reason, call, .. } = finished;
         let (level, outcome) = match status {
@@ -229,11 +246,12 @@ impl Controller {
         self.log(level, "log_executor_event", text);
     }
 
-    fn alert(&mut self, finished: &Finished) {
+    /// Passes a result to the alert agents. A timeout without a measured duration reports the configured timeout.
+    fn send_resource_alert(&mut self, finished: &Finished) {
         let Finished { operation, status, code, execution, .. } = finished;
         // the executor does not measure recurring operations
         let is_unmeasured = *status == ExecStatus::Timeout && *execution == 0;
-        self.act(Action::Alert(Alert::Resource {
+        self.add_action(Action::Alert(Alert::Resource {
             host: operation.node.clone(),
             resource: operation.resource.clone(),
             task: operation.task.clone(),
@@ -250,10 +268,10 @@ impl Controller {
         let mut status = Document::new(STATUS);
         let root = status.root();
         let (node, own) = (&operation.node, self.own.node.to_string());
-        let id = if self.is_own(node) { &own } else { node };
+        let id = if self.is_local_node(node) { &own } else { node };
         let origin = (ORIGIN, STORED);
         let state = append(&mut status, root, NODE_STATE, &[("id", id), ("uname", node), origin]);
-        if !self.is_own(node) {
+        if !self.is_local_node(node) {
             status.set_attribute(state, IS_REMOTE, "true");
         }
         let resources = append_history(&mut status, state, id);

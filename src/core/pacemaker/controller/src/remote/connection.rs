@@ -61,7 +61,8 @@ impl Controller {
         self.remotes.connections.keys().filter(|node| self.is_connected(node)).cloned().collect()
     }
 
-    /// Begins to open a connection, for a start or a migration.
+    /// Starts to connect to a remote node for the pending `start` or `migrate_from` with this number. Attempts repeat
+    /// within its timeout.
     pub(super) fn open_connection(&mut self, number: u32) {
         let Some(operation) = self.operation(number) else { return };
         let (node, timeout) =
@@ -84,12 +85,13 @@ impl Controller {
             return;
         };
         let timeout = until.saturating_sub(self.now.clocks.now).min(ATTEMPT_TIMEOUT);
-        self.act(Action::Remote(node, RemoteAction::Connect { address, port, timeout }));
+        self.add_action(Action::Remote(node, RemoteAction::Connect { address, port, timeout }));
     }
 
-    /// Handles the end of an attempt to connect to a remote node.
+    /// Handles the result of an attempt to connect to a remote node. Retries after a failure that is not final, if the
+    /// operation has time left.
     pub fn remote_connected(&mut self, node: &str, result: Result<(), ConnectFailure>, now: Now) {
-        self.handle(now, |controller| {
+        self.handle_event(now, |controller| {
             let phase = controller.remotes.connections.get(node).map(|connection| connection.phase);
             let Some(Phase::Opening(number, until)) = phase else { return };
             let has_time = until.saturating_sub(now.clocks.now) > LEAST_TIME;
@@ -112,12 +114,15 @@ impl Controller {
         });
     }
 
+    /// Sets the state of the connection to a remote node. Does nothing if there is no connection.
     fn set_phase(&mut self, node: &str, phase: Phase) {
         if let Some(connection) = self.remotes.connections.get_mut(node) {
             connection.phase = phase;
         }
     }
 
+    /// Marks a connection as open and records the success of its operation. After a migration, reads the node's history
+    /// from the CIB. After a start, announces the node as up.
     fn finish_connecting(&mut self, node: &str, number: u32) {
         self.set_phase(node, Phase::Open);
         self.executor.forget_node(node);
@@ -125,15 +130,16 @@ impl Controller {
         if self.operation(number).is_some_and(|operation| operation.task == "migrate_from") {
             // the resources there go on, and the former controller's entries in the CIB say which ones there are
             let path = format!("{}/lrm", state_path(node));
-            self.call(Call::RemoteHistory(node.to_owned()), query(Some(&path), CallOptions::XPATH));
+            self.call_cib(Call::RemoteHistory(node.to_owned()), query(Some(&path), CallOptions::XPATH));
             self.remotes.nodes.insert(node.to_owned(), true);
         } else {
-            self.bring_up(node);
+            self.record_remote_up(node);
         }
         self.end_on_connection(number, (ocf::OK, ExecStatus::Done), "");
     }
 
-    /// Has a remote node check that its watchdog fits the cluster's option. A guest has no watchdog of its own.
+    /// Makes a remote node check its watchdog against `stonith-watchdog-timeout`. Skips guests, which have no watchdog
+    /// of their own.
     fn check_watchdog(&mut self, node: &str) {
         if self.remotes.connections.get(node).is_none_or(|connection| connection.is_guest) {
             return;
@@ -149,8 +155,9 @@ impl Controller {
         }
     }
 
-    /// Checks a connection, for a monitor.
-    pub(super) fn poke(&mut self, number: u32) {
+    /// Sends a poke to the remote executor for the pending monitor with this number. Without an open connection, the
+    /// result is "not running".
+    pub(super) fn run_connection_monitor(&mut self, number: u32) {
         let Some(operation) = self.operation(number) else { return };
         let (node, timeout) = (operation.resource.clone(), operation.timeout.unsigned_abs());
         if !self.is_connected(&node) {
@@ -162,8 +169,9 @@ impl Controller {
         self.call_executor(&node, crate::executor::Call::Poke(number), Command::poke());
     }
 
-    /// Handles a remote node's answer to a monitor. A recurring monitor only reports its first success.
-    pub(crate) fn handle_poked(&mut self, number: u32, has_answered: bool) {
+    /// Records the result of a connection's monitor and schedules its next run. A recurring monitor only reports its
+    /// first success, and ends with a failure.
+    pub(crate) fn handle_poke_reply(&mut self, number: u32, has_answered: bool) {
         let Some(operation) = self.operation(number) else { return };
         let (node, interval) = (operation.resource.clone(), operation.interval);
         self.stop_timer(Timer::Connection(number, ConnectionTimer::Timeout));
@@ -181,23 +189,24 @@ impl Controller {
         }
     }
 
-    /// Handles a remote node that has not answered a monitor in time.
-    pub(super) fn give_up_connection(&mut self, number: u32) {
+    /// Records a timeout for a connection's monitor that got no answer, and closes the connection.
+    pub(super) fn handle_monitor_timeout(&mut self, number: u32) {
         let Some(node) = self.operation(number).map(|operation| operation.resource.clone()) else { return };
         let result = (ocf::UNKNOWN_ERROR, ExecStatus::Timeout);
         self.end_on_connection(number, result, "Remote executor did not respond");
-        self.act(Action::Remote(node.clone(), RemoteAction::Disconnect));
+        self.add_action(Action::Remote(node.clone(), RemoteAction::Disconnect));
         self.drop_connection(&node);
     }
 
-    /// Prepares the move of a connection to another controller.
+    /// Records that another controller will connect to the remote node, after `migrate_to`.
     pub(super) fn expect_takeover(&mut self, node: &str) {
         if let Some(connection) = self.remotes.connections.get_mut(node) {
             connection.takeover = Takeover::Expected;
         }
     }
 
-    /// Handles another controller's connection to a remote node. Two controllers must not use the same executor.
+    /// Handles another controller's connection to a remote node. An expected one completes a waiting stop. After an
+    /// unexpected one, disconnects and handles the connection as lost.
     pub(crate) fn handle_takeover(&mut self, node: &str) {
         let Some(connection) = self.remotes.connections.get_mut(node) else { return };
         if connection.takeover == Takeover::Expected {
@@ -207,8 +216,8 @@ impl Controller {
         if connection.takeover == Takeover::None {
             let text = format!("Disconnecting from Pacemaker Remote node {node} due to unexpected client takeover");
             self.log(Level::Error, "remote_lrm_op_callback", text);
-            self.act(Action::Remote(node.to_owned(), RemoteAction::Disconnect));
-            self.lose_connection(node);
+            self.add_action(Action::Remote(node.to_owned(), RemoteAction::Disconnect));
+            self.handle_lost_connection(node);
         }
     }
 
@@ -217,16 +226,17 @@ impl Controller {
         self.remotes.connections.get(node).is_some_and(|connection| connection.takeover == Takeover::Expected)
     }
 
-    /// Closes a connection, for a stop. Without another controller, the remote node is down.
+    /// Closes a connection for the pending stop with this number, and records the success. Announces the node as down
+    /// unless another controller has taken the connection over.
     pub(super) fn close_connection(&mut self, number: u32) {
         let Some(node) = self.operation(number).map(|operation| operation.resource.clone()) else { return };
         let was_taken = self.remotes.connections.get(&node).is_some_and(|known| known.takeover == Takeover::Done);
-        self.act(Action::Remote(node.clone(), RemoteAction::Disconnect));
+        self.add_action(Action::Remote(node.clone(), RemoteAction::Disconnect));
         self.remotes.connections.remove(&node);
         self.executor.forget_node(&node);
         self.remotes.sessions.retain(|_, session| session.node != node);
         if !was_taken {
-            self.bring_down(&node, false);
+            self.record_remote_down(&node, false);
         } else if !self.leads {
             // only the DC and the connection's owner hear of changes
             self.remotes.nodes.remove(&node);
@@ -236,10 +246,12 @@ impl Controller {
 
     /// Handles a connection that was lost.
     pub fn remote_lost(&mut self, node: &str, now: Now) {
-        self.handle(now, |controller| controller.lose_connection(node));
+        self.handle_event(now, |controller| controller.handle_lost_connection(node));
     }
 
-    fn lose_connection(&mut self, node: &str) {
+    /// Fails the monitors of an open connection and the operations on its node. In maintenance mode, records the
+    /// connection as stopped and the node as down instead of failing the monitors.
+    fn handle_lost_connection(&mut self, node: &str) {
         const FUNCTION: &str = "remote_lrm_op_callback";
         let Some(connection) = self.remotes.connections.get(node).filter(|known| known.phase == Phase::Open) else {
             return;
@@ -247,7 +259,7 @@ impl Controller {
         if connection.is_in_maintenance {
             self.log(Level::Notice, FUNCTION, format!("Unmanaged Pacemaker Remote node {node} disconnected"));
             self.drop_connection(node);
-            self.bring_down(node, false);
+            self.record_remote_down(node, false);
             return self.record_stopped_connection(node);
         }
         self.log(Level::Error, FUNCTION, format!("Lost connection to Pacemaker Remote node {node}"));
@@ -262,7 +274,8 @@ impl Controller {
         }
     }
 
-    /// Forgets a connection that no longer exists. Operations there have no result.
+    /// Marks a connection as closed, fails the pending operations on its node, and removes its sessions and cached
+    /// histories.
     fn drop_connection(&mut self, node: &str) {
         self.set_phase(node, Phase::Closed);
         self.remotes.sessions.retain(|_, session| session.node != node);

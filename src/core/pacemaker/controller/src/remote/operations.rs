@@ -16,23 +16,25 @@ impl Controller {
         self.executor.operation(number)
     }
 
-    /// Carries out a pending operation on a connection.
-    pub(crate) fn operate_connection(&mut self, number: u32) {
+    /// Starts a pending operation on a remote connection, after its start delay.
+    pub(crate) fn schedule_on_connection(&mut self, number: u32) {
         let Some(delay) = self.operation(number).map(|operation| operation.start_delay.unsigned_abs()) else { return };
         if delay == 0 {
-            self.begin_on_connection(number);
+            self.run_on_connection(number);
         } else {
             let timer = Timer::Connection(number, ConnectionTimer::Begin);
             self.start_timer(timer, Duration::from_millis(delay.into()));
         }
     }
 
-    fn begin_on_connection(&mut self, number: u32) {
+    /// Opens, checks or closes a remote connection, as the pending operation demands. After a migration, a stop waits
+    /// up to half its timeout for the takeover.
+    fn run_on_connection(&mut self, number: u32) {
         let Some(operation) = self.operation(number) else { return };
         let (node, timeout) = (operation.resource.clone(), operation.timeout.unsigned_abs());
         match operation.task.as_str() {
             "start" | "migrate_from" => self.open_connection(number),
-            "monitor" => self.poke(number),
+            "monitor" => self.run_connection_monitor(number),
             "stop" if self.awaits_takeover(&node) => {
                 let timer = Timer::Connection(number, ConnectionTimer::Takeover);
                 self.start_timer(timer, Duration::from_millis(u64::from(timeout / 2)));
@@ -51,12 +53,13 @@ impl Controller {
         }
     }
 
-    pub(crate) fn expire_on_connection(&mut self, number: u32, timer: ConnectionTimer) {
+    /// Continues the pending operation with this number after one of its timers has expired.
+    pub(crate) fn handle_connection_timer(&mut self, number: u32, timer: ConnectionTimer) {
         match timer {
-            ConnectionTimer::Begin => self.begin_on_connection(number),
+            ConnectionTimer::Begin => self.run_on_connection(number),
             ConnectionTimer::Retry => self.try_to_connect(number),
-            ConnectionTimer::Timeout => self.give_up_connection(number),
-            ConnectionTimer::Repeat => self.poke(number),
+            ConnectionTimer::Timeout => self.handle_monitor_timeout(number),
+            ConnectionTimer::Repeat => self.run_connection_monitor(number),
             ConnectionTimer::Takeover => self.close_connection(number),
         }
     }
@@ -69,14 +72,15 @@ impl Controller {
             self.stop_connection_timers(number);
         }
         let finished = Finished::without_agent(operation, call, (code, status), reason, self.now.epoch);
-        self.finish(finished, locked_since);
+        self.record_result(finished, locked_since);
     }
 
+    /// Stops all timers of the pending operation with this number.
     fn stop_connection_timers(&mut self, number: u32) {
         self.timers.retain(|timer, _| !matches!(timer, Timer::Connection(of, _) if *of == number));
     }
 
-    /// Cancels an operation on a connection. Nothing has to end before.
+    /// Cancels an operation on a connection at once. No executor is involved.
     pub(crate) fn cancel_on_connection(&mut self, number: u32) {
         self.stop_connection_timers(number);
         self.finish_cancelled_on_connection(number);
@@ -117,11 +121,12 @@ impl Controller {
             let (resource, task) = (node.to_owned(), "stop".to_owned());
             let operation = Operation { node: own, resource, agent, task, ..Operation::default() };
             let finished = Finished::without_agent(operation, call, DONE, "", self.now.epoch);
-            self.finish(finished, None);
+            self.record_result(finished, None);
         }
     }
 
-    /// Fails what a remote node's executor runs, after the connection was lost.
+    /// Fails the pending one-time operations on a remote node whose connection was lost. Drops the recurring ones
+    /// without a result.
     pub(super) fn fail_operations_on(&mut self, node: &str) {
         for number in self.executor.pending_numbers(|operation| operation.node == node) {
             let Some((operation, call, locked_since)) = self.executor.end_pending(number, true) else { continue };
@@ -129,17 +134,18 @@ impl Controller {
                 let result = (ocf::UNKNOWN_ERROR, ExecStatus::NotConnected);
                 let reason = "Action was pending when executor connection was dropped";
                 let finished = Finished::without_agent(operation, call, result, reason, self.now.epoch);
-                self.finish(finished, locked_since);
+                self.record_result(finished, locked_since);
             }
         }
     }
 
-    /// Fails an operation on a remote node without a connection. Notifications cannot fail.
+    /// Records the failure of an operation for a remote node that is not connected. A `notify` is recorded as a
+    /// success.
     pub(crate) fn fail_without_connection(&mut self, operation: Operation) {
         let result = if operation.task == "notify" { DONE } else { (ocf::UNKNOWN_ERROR, ExecStatus::NotConnected) };
-        let call = self.next_call(&operation);
+        let call = self.next_call_id(&operation);
         let reason = "Local node has no connection to remote";
         let finished = Finished::without_agent(operation, call, result, reason, self.now.epoch);
-        self.finish(finished, None);
+        self.record_result(finished, None);
     }
 }

@@ -42,11 +42,13 @@ pub struct SessionRequest {
 }
 
 impl Controller {
-    fn send_remote(&mut self, node: &str, message: &ProxyMessage<'_>) {
-        self.act(Action::Remote(node.to_owned(), RemoteAction::Send(message.document())));
+    /// Sends a message about a client's session or a shutdown to a remote node's executor.
+    fn send_proxy_message(&mut self, node: &str, message: &ProxyMessage<'_>) {
+        self.add_action(Action::Remote(node.to_owned(), RemoteAction::Send(message.document())));
     }
 
-    /// Handles a message of a remote node's executor about one of the clients there.
+    /// Handles a proxy message of a remote node's executor: a client connects, disconnects or sends a request, or the
+    /// node wants to shut down.
     pub(crate) fn handle_relayed(&mut self, node: &str, notice: &Document) {
         let Some(ProxyRequest { operation, session, id, flags }) = ProxyRequest::of(notice) else { return };
         let session = session.to_owned();
@@ -54,21 +56,23 @@ impl Controller {
             ProxyOperation::Open(socket) => self.open_session(node, session, socket),
             ProxyOperation::Destroy => {
                 if self.remotes.sessions.remove(&session).is_some_and(|session| !session.is_own) {
-                    self.act(Action::Remote(node.to_owned(), RemoteAction::CloseSession(session)));
+                    self.add_action(Action::Remote(node.to_owned(), RemoteAction::CloseSession(session)));
                 }
             }
             ProxyOperation::Shutdown => self.handle_remote_shutdown(node),
             ProxyOperation::Request => {
-                let Some(message) = payload_of(notice).map(|message| for_daemon(message, node)) else { return };
+                let Some(message) = payload_of(notice).map(|message| with_remote_identity(message, node)) else {
+                    return;
+                };
                 match self.remotes.sessions.get(&session) {
-                    None => return self.send_remote(node, &ProxyMessage::Destroy { session: Some(&session) }),
+                    None => return self.send_proxy_message(node, &ProxyMessage::Destroy { session: Some(&session) }),
                     Some(Session { is_own: true, .. }) => {
                         return self.handle_remote_client(node, &session, (id, flags), message);
                     }
                     Some(_) => {}
                 }
                 let request = SessionRequest { session, id, flags, message };
-                self.act(Action::Remote(node.to_owned(), RemoteAction::Request(request)));
+                self.add_action(Action::Remote(node.to_owned(), RemoteAction::Request(request)));
             }
             ProxyOperation::Other(name) => {
                 self.log(Level::Error, "crmd_remote_proxy_cb", format!("Unknown proxy operation: {name}"));
@@ -76,6 +80,8 @@ impl Controller {
         }
     }
 
+    /// Connects a client on a remote node to the local daemon with this socket name. Ends the session if the daemon is
+    /// unknown or the node has too many sessions.
     fn open_session(&mut self, node: &str, session: String, socket: &str) {
         let (is_own, known) = (socket == NAME, SOCKETS.into_iter().find(|known| *known == socket));
         let has_room = self.remotes.sessions.values().filter(|session| session.node == node).count() < SESSIONS_MAX;
@@ -83,24 +89,25 @@ impl Controller {
             let reason = if has_room { "no such daemon" } else { "too many connections" };
             let text = format!("Refusing a connection from {node} to {socket}: {reason}");
             self.log(Level::Warning, "crmd_remote_proxy_cb", text);
-            return self.send_remote(node, &ProxyMessage::Destroy { session: Some(&session) });
+            return self.send_proxy_message(node, &ProxyMessage::Destroy { session: Some(&session) });
         }
         self.remotes.sessions.insert(session.clone(), Session { node: node.to_owned(), is_own });
         if let Some(socket) = known {
-            self.act(Action::Remote(node.to_owned(), RemoteAction::OpenSession { session, socket }));
+            self.add_action(Action::Remote(node.to_owned(), RemoteAction::OpenSession { session, socket }));
         }
     }
 
-    /// Handles the end of a session's connection to its daemon.
+    /// Removes a session whose connection to its daemon has ended, and notifies the remote node.
     pub fn session_ended(&mut self, session: &str, now: Now) {
-        self.handle(now, |controller| {
+        self.handle_event(now, |controller| {
             if let Some(Session { node, .. }) = controller.remotes.sessions.remove(session) {
-                controller.send_remote(&node, &ProxyMessage::Destroy { session: Some(session) });
+                controller.send_proxy_message(&node, &ProxyMessage::Destroy { session: Some(session) });
             }
         });
     }
 
-    /// Handles a request to this controller.
+    /// Routes a remote client's request to this controller like a local client's. Acknowledges it first if the client
+    /// waits for that.
     fn handle_remote_client(&mut self, node: &str, session: &str, (id, flags): (i32, u32), mut message: Document) {
         let (root, is_query) = (message.root(), message.attribute(message.root(), "crm_task") == Some(task::NODE_INFO));
         let has_subject =
@@ -110,16 +117,20 @@ impl Controller {
             message.set_attribute(root, "uname", node);
         }
         if Flags::from_bits_retain(flags).contains(Flags::CLIENT_RESPONSE) {
-            self.send_remote(node, &ProxyMessage::Response { session: Some(session), id, payload: &ACK.document() });
+            self.send_proxy_message(
+                node,
+                &ProxyMessage::Response { session: Some(session), id, payload: &ACK.document() },
+            );
         }
         set_client(&mut message, session, node);
         self.route(message, true);
     }
 
-    /// Sends a message to a client of this controller on a remote node. Returns false if the id is another client's.
+    /// Sends a message to a client of this controller on a remote node. Returns false if `session` is not the id of
+    /// such a client.
     pub(crate) fn respond_remotely(&mut self, session: &str, message: &Document) -> bool {
         let Some(node) = self.remotes.sessions.get(session).map(|session| session.node.clone()) else { return false };
-        self.send_remote(&node, &ProxyMessage::Event { session: Some(session), payload: message });
+        self.send_proxy_message(&node, &ProxyMessage::Event { session: Some(session), payload: message });
         true
     }
 
@@ -130,15 +141,16 @@ impl Controller {
         if self.remotes.connections.get(node).is_some_and(|connection| connection.is_in_maintenance) {
             let text = format!("Remote resource for {node} is not managed so no ordered shutdown happening");
             self.log(Level::Notice, FUNCTION, text);
-            return self.send_remote(node, &ProxyMessage::ShutdownRefused);
+            return self.send_proxy_message(node, &ProxyMessage::ShutdownRefused);
         }
-        self.set_attribute(node, stop::ATTRIBUTE, Some(&self.now.epoch.to_string()));
-        self.send_remote(node, &ProxyMessage::ShutdownAccepted);
+        self.set_node_attribute(node, stop::ATTRIBUTE, Some(&self.now.epoch.to_string()));
+        self.send_proxy_message(node, &ProxyMessage::ShutdownAccepted);
     }
 }
 
-/// Adds to a client's request where it comes from. Access rules know remote nodes by their names.
-fn for_daemon(mut message: Document, node: &str) -> Document {
+/// Returns a remote client's request with the node's name as its user, for ACLs. Adds the node to requests for
+/// attributes that lack one.
+fn with_remote_identity(mut message: Document, node: &str) -> Document {
     let root = message.root();
     let attribute = |name| message.attribute(root, name);
     let is_incomplete = lacks_node(attribute("t"), attribute("task"), attribute("attr_host"));

@@ -20,50 +20,53 @@ const IS_MEMBER: &str = "in_ccm";
 const FENCED: &str = "node_fenced";
 const IN_MAINTENANCE: &str = "node_in_maintenance";
 
-fn flag(is_set: bool) -> &'static str {
+fn bool_text(is_set: bool) -> &'static str {
     if is_set { "true" } else { "false" }
 }
 
 impl Controller {
-    /// Handles a remote node that this controller has connected to. Nothing is known about its resources.
-    pub(super) fn bring_up(&mut self, node: &str) {
+    /// Records a newly connected remote node as up, in the CIB and at the DC. Deletes its former history and
+    /// attributes.
+    pub(super) fn record_remote_up(&mut self, node: &str) {
         self.log(Level::Info, "remote_node_up", format!("Announcing Pacemaker Remote node {node}"));
         self.forget_attributes(node);
         let options = self.history_options();
         self.delete_state(node, options);
         self.remotes.nodes.entry(node.to_owned()).or_default();
         // the attribute daemon learns from this that the node is a remote one
-        self.set_attribute(node, "probe_complete", None);
+        self.set_node_attribute(node, "probe_complete", None);
         self.report_remote(node, true);
         self.write_remote_state(node, &[(IS_MEMBER, "true"), (FENCED, "0")], "remote_node_up");
     }
 
-    /// Handles a remote node that is down. Its history is only deleted if nothing can run there, because it was fenced.
-    pub(super) fn bring_down(&mut self, node: &str, is_fenced: bool) {
+    /// Records a remote node as down, in the CIB and at the DC, and deletes its attributes. Deletes its history only if
+    /// it was fenced.
+    pub(super) fn record_remote_down(&mut self, node: &str, is_fenced: bool) {
         self.forget_attributes(node);
         let options = self.history_options();
         if is_fenced {
             self.delete_state(node, options);
         } else {
             let path = format!("{}/transient_attributes", state_path(node));
-            self.delete(format!("the transient attributes of {node}"), path, options);
+            self.delete_from_cib(format!("the transient attributes of {node}"), path, options);
         }
         self.report_remote(node, false);
         self.write_remote_state(node, &[(IS_MEMBER, "false")], "remote_node_down");
     }
 
+    /// Makes the attribute daemons remove all values of a node.
     fn forget_attributes(&mut self, node: &str) {
-        self.act(Action::SetAttributes(attributes::command(Task::RemovePeer, Some(node))));
+        self.add_action(Action::SetAttributes(attributes::command(Task::RemovePeer, Some(node))));
     }
 
-    /// Tells the DC that a remote node came up or went down.
+    /// Stores whether a remote node is up, and notifies the DC if that is another node.
     fn report_remote(&mut self, node: &str, is_up: bool) {
         self.set_remote_state(node, is_up);
         let Some((leader, _)) = self.leader.clone().filter(|_| !self.leads) else { return };
-        let mut message = self.message(task::REMOTE_STATE, part::LEADER, part::CONTROLLER, Some(&leader));
+        let mut message = self.new_message(task::REMOTE_STATE, part::LEADER, part::CONTROLLER, Some(&leader));
         let root = message.root();
         message.set_attribute(root, "id", node);
-        message.set_attribute(root, IS_MEMBER, flag(is_up));
+        message.set_attribute(root, IS_MEMBER, bool_text(is_up));
         self.send(message);
     }
 
@@ -80,6 +83,8 @@ impl Controller {
         }
     }
 
+    /// Stores whether a remote node is up, and sends alerts if that has changed. The DC then writes it to the CIB, and
+    /// aborts the transition unless it expected the loss.
     fn set_remote_state(&mut self, node: &str, is_up: bool) {
         const FUNCTION: &str = "peer_update_callback";
         if self.remotes.nodes.insert(node.to_owned(), is_up).unwrap_or_default() == is_up {
@@ -87,21 +92,22 @@ impl Controller {
         }
         let state = if is_up { "member" } else { "lost" };
         self.log(Level::Info, FUNCTION, format!("Remote node {node} is now {state}"));
-        self.act(Action::Alert(Alert::Node { host: Host { node: 0, name: node.to_owned() }, state }));
+        self.add_action(Action::Alert(Alert::Node { host: Host { node: 0, name: node.to_owned() }, state }));
         if !self.leads {
             return;
         }
         if is_up {
-            self.abort("Pacemaker Remote node integrated");
+            self.abort_transition("Pacemaker Remote node integrated");
         } else if self.expected_loss(node).is_none() {
             let text = format!("Stonith/shutdown of node {node} was not expected");
             self.log(Level::Warning, FUNCTION, text);
-            self.abort("Node failure");
+            self.abort_transition("Node failure");
             self.fail_actions_on(node, "the node is offline");
         }
-        self.write_remote_state(node, &[(IS_MEMBER, flag(is_up))], FUNCTION);
+        self.write_remote_state(node, &[(IS_MEMBER, bool_text(is_up))], FUNCTION);
     }
 
+    /// Sets XML attributes of a remote node's `node_state` in the CIB. Creates the element if it is missing.
     fn write_remote_state(&mut self, node: &str, attributes: &[(&str, &str)], origin: &str) {
         let mut status = Document::new(STATUS);
         let root = status.root();
@@ -110,7 +116,7 @@ impl Controller {
             status.set_attribute(state, name, value);
         }
         let options = self.history_options() | CallOptions::CAN_CREATE;
-        self.write(format!("the state of {node}"), modify(STATUS, status, options));
+        self.write_cib(format!("the state of {node}"), modify(STATUS, status, options));
     }
 
     /// Records that a remote node was fenced, as the DC. It counts as up until its connection was closed.
@@ -120,12 +126,12 @@ impl Controller {
         self.delete_state(node, CallOptions::SCOPE_LOCAL);
     }
 
-    /// Handles guests that are down because their host was fenced. The transition has an action for each.
+    /// Records the guests in the `downed` list of a pseudo action as fenced. They went down with their host.
     pub(crate) fn record_fenced_guests(&mut self, document: &Document, action: NodeId) {
         let downed = document.child(action, Some("downed"));
         let nodes = downed.into_iter().flat_map(|downed| document.elements(downed));
         let names: Vec<String> = nodes.filter_map(|node| document.id(node).map(str::to_owned)).collect();
-        names.iter().for_each(|name| self.bring_down(name, true));
+        names.iter().for_each(|name| self.record_remote_down(name, true));
     }
 
     /// Handles the DC's message about nodes that enter or leave maintenance mode.
@@ -135,7 +141,8 @@ impl Controller {
         }
     }
 
-    /// Notes which of the remote nodes with connections here are in maintenance mode.
+    /// Stores the maintenance mode of the remote nodes that an action lists, also in the CIB. Skips nodes that this
+    /// controller is not connected to.
     pub(crate) fn handle_maintenance(&mut self, document: &Document, action: NodeId) {
         let list = document.child(action, Some("maintenance"));
         let nodes = list.into_iter().flat_map(|list| document.elements(list));
@@ -154,8 +161,9 @@ impl Controller {
         }
     }
 
-    /// Learns which remote nodes there are from the CIB, as the DC, which may be new. Forgets those that were removed.
-    pub(crate) fn learn_remotes(&mut self, cib: &Document) {
+    /// Adds the remote nodes and guests in a CIB to the known ones, and removes those that it lacks. Known nodes keep
+    /// their state.
+    pub(crate) fn update_remotes_from_cib(&mut self, cib: &Document) {
         let part = |path: &[&str]| path.iter().try_fold(cib.root(), |node, name| cib.child(node, Some(name)));
         let mut found: Vec<(String, bool)> = Vec::new();
         for state in part(&[STATUS]).into_iter().flat_map(|status| cib.elements(status)) {

@@ -2,7 +2,7 @@
 
 use super::{Action, Controller, Graph, Next};
 use crate::{
-    cib::{AS_LEADER, STATUS, append, append_history, modify},
+    cib::{AS_DC, STATUS, append, append_history, modify},
     timers::Timer,
 };
 use core_agents::{ExecStatus, ocf};
@@ -23,7 +23,7 @@ impl Graph {
         pairs_in(&self.document, action.element).map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
     }
 
-    /// Returns how long an action may take, with the time for messages.
+    /// Returns how long the DC waits for an action's result: its timeout, its start delay and `cluster-delay`.
     fn timeout(&self, parameters: &BTreeMap<String, String>) -> Duration {
         let millis = |name: &str| parameters.get(name).and_then(|text| text.parse().ok()).unwrap_or(0);
         let own = Duration::from_millis(millis("CRM_meta_timeout"));
@@ -33,20 +33,22 @@ impl Graph {
 }
 
 impl Controller {
+    /// Marks an action as started. Then completes it if it is a pseudo action, or sends it to the fencer or to its
+    /// node.
     pub(super) fn start_action(&mut self, action: Action) {
         self.run.started.insert(action.id);
         self.run.active.insert(action.id, action);
         match action.kind {
-            ActionKind::Pseudo => self.run_pseudo(&action),
-            ActionKind::Fencing => self.fence(&action),
-            ActionKind::Cluster => self.order(&action, false),
-            ActionKind::Resource => self.order(&action, true),
+            ActionKind::Pseudo => self.run_pseudo_action(&action),
+            ActionKind::Fencing => self.request_fencing(&action),
+            ActionKind::Cluster => self.send_action(&action, false),
+            ActionKind::Resource => self.send_action(&action, true),
         }
     }
 
-    /// Completes an action that only orders others. Some of them are about remote nodes: all controllers hear which ones are in
-    /// maintenance mode, and guests are down with their host.
-    fn run_pseudo(&mut self, action: &Action) {
+    /// Completes a pseudo action. For `stonith`, records the guests in it as fenced. For a change of maintenance mode,
+    /// notifies all controllers.
+    fn run_pseudo_action(&mut self, action: &Action) {
         let Some(graph) = &self.run.graph else { return };
         let operation = graph.attribute(action, "operation");
         if operation == Some("stonith") {
@@ -55,10 +57,10 @@ impl Controller {
         } else if operation == Some(task::MAINTENANCE) {
             let data = graph.document.extract(action.element);
             self.handle_maintenance(&data, data.root());
-            let others = self.peers.0.values().filter(|peer| peer.is_active() && !self.is_own(&peer.name));
+            let others = self.peers.0.values().filter(|peer| peer.is_active() && !self.is_local_node(&peer.name));
             let names: Vec<String> = others.map(|peer| peer.name.clone()).collect();
             for name in names {
-                let mut message = self.message(task::MAINTENANCE, part::CONTROLLER, part::TRANSITION, Some(&name));
+                let mut message = self.new_message(task::MAINTENANCE, part::CONTROLLER, part::TRANSITION, Some(&name));
                 add_data(&mut message, &data, data.root());
                 self.send(message);
             }
@@ -67,14 +69,16 @@ impl Controller {
     }
 
     /// Returns the key with which the result of an action comes back.
-    fn key_of(&self, action: &Action, parameters: &BTreeMap<String, String>) -> TransitionKey {
+    fn transition_key(&self, action: &Action, parameters: &BTreeMap<String, String>) -> TransitionKey {
         let code = parameters.get("CRM_meta_op_target_rc").and_then(|code| code.parse().ok());
         let (transition, controller) = (self.run.number(), self.settings.id.clone());
         TransitionKey { action: action.id, transition, expected_code: code.unwrap_or(ocf::OK).max(0), controller }
     }
 
-    /// Sends an action to the controller of its node: an operation for the executor, or one of the controller itself.
-    fn order(&mut self, action: &Action, is_operation: bool) {
+    /// Sends an action to the controller of its node and starts its timer. `is_operation` marks a resource action, as
+    /// opposed to a cluster action. Fails the action if the node is not active. The DC's own shutdown follows the
+    /// transition instead.
+    fn send_action(&mut self, action: &Action, is_operation: bool) {
         let Some(graph) = &self.run.graph else { return };
         let text = |name| graph.attribute(action, name).unwrap_or_default().to_owned();
         let (name, operation_key, host) = (text("operation"), text("operation_key"), text("on_node"));
@@ -84,9 +88,9 @@ impl Controller {
         let parameters = graph.parameters(action);
         let timeout = graph.timeout(&parameters);
         let mut data = graph.document.extract(action.element);
-        let key = self.key_of(action, &parameters).to_string();
+        let key = self.transition_key(action, &parameters).to_string();
         let is_awaited = !parameters.get("CRM_meta_op_no_wait").is_some_and(|value| core_values::is_true(value));
-        let (is_local, wait) = (self.is_own(&router), if is_awaited { "" } else { " without waiting" });
+        let (is_local, wait) = (self.is_local_node(&router), if is_awaited { "" } else { " without waiting" });
         let place = if is_local { " locally" } else { "" };
         if is_operation {
             let text =
@@ -113,10 +117,10 @@ impl Controller {
                 format!("Action {} is scheduled for {host} (offline)", action.id),
             );
             self.finish_action(action.id, true);
-            return self.abort("Node failure");
+            return self.abort_transition("Node failure");
         }
         let (task, to) = if is_operation { (task::INVOKE, part::EXECUTOR) } else { (name.as_str(), part::CONTROLLER) };
-        let mut message = self.message(task, to, part::TRANSITION, Some(&router));
+        let mut message = self.new_message(task, to, part::TRANSITION, Some(&router));
         let (root, element) = (message.root(), data.root());
         if is_operation {
             data.set_attribute(element, TRANSITION_KEY, &key);
@@ -132,8 +136,9 @@ impl Controller {
         self.send(message);
     }
 
-    /// Handles an action whose result has not arrived in time.
-    pub(crate) fn lose_action(&mut self, number: i64) {
+    /// Fails an action whose result has not arrived in time, and aborts the transition. Records the timeout in the CIB
+    /// if it is an operation whose result belongs there.
+    pub(crate) fn handle_action_timeout(&mut self, number: i64) {
         let Some(action) = self.finish_action(number, true) else { return };
         let Some(graph) = &self.run.graph else { return };
         let text = |name| graph.attribute(&action, name).unwrap_or_default().to_owned();
@@ -142,15 +147,15 @@ impl Controller {
         let text =
             format!("Node {host} did not send {name} result within {timeout}ms (action timeout plus cluster-delay)");
         self.log(Level::Error, "action_timer_callback", text);
-        self.abort("Action lost");
+        self.abort_transition("Action lost");
         if action.kind == ActionKind::Resource && !matches!(name.as_str(), "cancel" | "delete" | "notify") {
-            self.record_lost(&action, &parameters);
+            self.record_action_timeout(&action, &parameters);
         }
     }
 
     /// Records in the history of its node that an operation timed out.
-    fn record_lost(&mut self, action: &Action, parameters: &BTreeMap<String, String>) {
-        let key = self.key_of(action, parameters);
+    fn record_action_timeout(&mut self, action: &Action, parameters: &BTreeMap<String, String>) {
+        let key = self.transition_key(action, parameters);
         let Some(graph) = &self.run.graph else { return };
         let text = |name| graph.attribute(action, name).unwrap_or_default();
         let Some(primitive) = graph.document.child(action.element, Some("primitive")) else { return };
@@ -180,10 +185,11 @@ impl Controller {
             run: Some(Details { transition: Some(&transition), node: host, execution: 0, queue: 0, agent: None }),
         };
         record.write(&mut status, resource);
-        self.write("a lost operation", modify(STATUS, status, AS_LEADER | CallOptions::CAN_CREATE));
+        self.write_cib("a lost operation", modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));
     }
 
-    /// Fails the actions that run on a node which was lost. Fencing it goes on.
+    /// Fails the running actions on the node with this id in the CIB, or routed through it, except for fencing. Aborts
+    /// the transition if there were any.
     pub(crate) fn fail_actions_on(&mut self, id: &str, reason: &str) {
         let Some(graph) = &self.run.graph else { return };
         let name = self.peers.name_of(id).unwrap_or(id).to_owned();
@@ -202,7 +208,7 @@ impl Controller {
             self.finish_action(*number, true);
         }
         if !lost.is_empty() {
-            self.abort("Node failure");
+            self.abort_transition("Node failure");
         }
     }
 }
@@ -237,8 +243,8 @@ impl Controller {
         self.finish_action(action.id, has_failed);
     }
 
-    /// Records when a node was unfenced, and with which devices.
-    pub(crate) fn note_unfenced(&mut self, host: &str, action: &Action) {
+    /// Sets the node attributes with the time of an unfencing and with the digests of the devices' parameters.
+    pub(crate) fn record_unfenced(&mut self, host: &str, action: &Action) {
         let parameters = self.run.graph.as_ref().map(|graph| graph.parameters(action)).unwrap_or_default();
         let digests = |kind: &str| parameters.get(&format!("CRM_meta_digests_{kind}")).map(String::as_str);
         let now = self.now.epoch.to_string();
@@ -247,6 +253,6 @@ impl Controller {
             ("#digests-all", digests("all")),
             ("#digests-secure", digests("secure")),
         ];
-        self.set_attributes(host, &values);
+        self.set_node_attributes(host, &values);
     }
 }

@@ -19,7 +19,7 @@ pub(super) enum Finding {
 }
 
 impl Finding {
-    /// Returns the results of operations: each element with the id of its node.
+    /// Returns the `lrm_rsc_op` elements in this finding, each with the id of its node.
     pub(super) fn results(&self) -> Vec<(NodeId, &str)> {
         match self {
             Finding::Result(entry, node) => vec![(*entry, node)],
@@ -35,14 +35,14 @@ fn id_in<'a>(path: &'a str, element: &str) -> Option<&'a str> {
     rest.split_once('\'').map(|(id, _)| id)
 }
 
-/// Returns the findings in the notification of a change. One about the configuration is the last one: such changes have no results
-/// of operations.
+/// Returns what the patchset in a CIB notification means for the transition. Stops at the first change of the
+/// configuration, of tickets or of transient attributes.
 pub(super) fn findings(notification: &Document) -> Vec<Finding> {
     let root = notification.root();
     let diff = notification.child(root, Some(UPDATE_RESULT)).and_then(|holder| notification.child(holder, None));
     let Some(diff) = diff else { return Vec::new() };
     if notification.attribute(diff, "format") != Some("2") {
-        return old_findings(notification, diff);
+        return findings_in_v1_patchset(notification, diff);
     }
     let mut found = Vec::new();
     for change in notification.elements(diff).filter(|change| notification.name(*change) == Some("change")) {
@@ -80,15 +80,16 @@ pub(super) fn findings(notification: &Document) -> Vec<Finding> {
             break;
         }
         match (is_deletion, result) {
-            (true, _) => found.extend(deletion(path)),
-            (false, Some(result)) => collect(notification, result, name, path, &mut found),
+            (true, _) => found.extend(finding_for_deletion(path)),
+            (false, Some(result)) => collect_findings(notification, result, name, path, &mut found),
             (false, None) => {}
         }
     }
     found
 }
 
-fn deletion(path: &str) -> Option<Finding> {
+/// Returns the finding for a deleted history entry, history or `node_state` at `path`; `None` for other elements.
+fn finding_for_deletion(path: &str) -> Option<Finding> {
     let node = id_in(path, "node_state")?.to_owned();
     if let Some(entry) = id_in(path, "lrm_rsc_op") {
         Some(Finding::Deleted(node, entry.to_owned()))
@@ -101,8 +102,9 @@ fn deletion(path: &str) -> Option<Finding> {
     }
 }
 
-/// Collects the results in a new or changed element.
-fn collect(document: &Document, node: NodeId, name: &str, path: &str, found: &mut Vec<Finding>) {
+/// Adds the findings in a new or changed element to `found`. `name` is the element's name, and `path` that of its
+/// change.
+fn collect_findings(document: &Document, node: NodeId, name: &str, path: &str, found: &mut Vec<Finding>) {
     let of_path = || id_in(path, "node_state").unwrap_or_default().to_owned();
     let entries = |resource: NodeId, node: &str| -> Vec<(NodeId, String)> {
         document.elements(resource).map(|entry| (entry, node.to_owned())).collect()
@@ -113,27 +115,27 @@ fn collect(document: &Document, node: NodeId, name: &str, path: &str, found: &mu
                 found.push(Finding::Event("Non-status-only change"));
             }
             if let Some(status) = document.child(node, Some("status")) {
-                collect(document, status, "status", path, found);
+                collect_findings(document, status, "status", path, found);
             }
         }
         "status" => {
             for state in document.elements(node) {
-                collect(document, state, "node_state", path, found);
+                collect_findings(document, state, "node_state", path, found);
             }
         }
         "node_state" => {
             let resources =
                 document.child(node, Some("lrm")).and_then(|lrm| document.child(lrm, Some("lrm_resources")));
             if let (Some(resources), Some(id)) = (resources, document.id(node)) {
-                found.push(many(document, resources, id));
+                found.push(finding_for_resources(document, resources, id));
             }
         }
         "lrm" => {
             if let Some(resources) = document.child(node, Some("lrm_resources")) {
-                found.push(many(document, resources, document.id(node).unwrap_or_default()));
+                found.push(finding_for_resources(document, resources, document.id(node).unwrap_or_default()));
             }
         }
-        "lrm_resources" => found.push(many(document, node, &of_path())),
+        "lrm_resources" => found.push(finding_for_resources(document, node, &of_path())),
         "lrm_resource" => {
             let results = entries(node, &of_path());
             found.extend(results.into_iter().map(|(entry, id)| Finding::Result(entry, id)));
@@ -146,8 +148,9 @@ fn collect(document: &Document, node: NodeId, name: &str, path: &str, found: &mu
     }
 }
 
-/// Returns the results in the histories of several resources.
-fn many(document: &Document, resources: NodeId, node: &str) -> Finding {
+/// Returns the results below an `lrm_resources` element: [`Finding::Result`] for a single entry of a single resource,
+/// else [`Finding::Results`].
+fn finding_for_resources(document: &Document, resources: NodeId, node: &str) -> Finding {
     let entries = document.elements(resources).flat_map(|resource| document.elements(resource));
     let results: Vec<(NodeId, String)> = entries.map(|entry| (entry, node.to_owned())).collect();
     match (document.elements(resources).nth(1), results) {
@@ -161,13 +164,13 @@ fn many(document: &Document, resources: NodeId, node: &str) -> Finding {
 
 /// Returns the findings in a difference of the old format, which managers send for CIBs of old versions. Its elements are nested as
 /// in a CIB.
-fn old_findings(document: &Document, diff: NodeId) -> Vec<Finding> {
+fn findings_in_v1_patchset(document: &Document, diff: NodeId) -> Vec<Finding> {
     let Some(cib) = document.child(diff, Some("diff-added")).and_then(|added| document.child(added, Some("cib")))
     else {
         return vec![Finding::Event("Non-status change")];
     };
     let mut found = Vec::new();
-    collect(document, cib, "cib", "", &mut found);
+    collect_findings(document, cib, "cib", "", &mut found);
     found
 }
 

@@ -64,6 +64,7 @@ impl Outcome {
         })
     }
 
+    /// Returns whether the exit code differs from the one that the transition key expects.
     fn has_failed(&self) -> bool {
         self.code != self.key.expected_code
     }
@@ -72,7 +73,7 @@ impl Outcome {
 impl Controller {
     /// Handles a notification of the CIB manager.
     pub fn handle_cib_event(&mut self, notification: &Document, now: Now) {
-        self.handle(now, |controller| {
+        self.handle_event(now, |controller| {
             let root = notification.root();
             if notification.attribute(root, SUBTYPE) == Some(Notification::Replace.name()) {
                 return controller.handle_replaced(notification);
@@ -84,13 +85,14 @@ impl Controller {
                 controller.read_options();
             }
             if controller.leads {
-                controller.handle_change(notification);
+                controller.handle_cib_change(notification);
             }
         });
     }
 
-    /// Handles a change of the CIB, as the DC.
-    fn handle_change(&mut self, notification: &Document) {
+    /// Applies the results and events in a patchset to the transition, as the DC. Repeats the join of nodes whose new
+    /// results their join would overwrite.
+    fn handle_cib_change(&mut self, notification: &Document) {
         let is_copy = notification.attribute(notification.root(), OPERATION) == Some(Operation::Replace.name());
         let found = findings(notification);
         let is_new = |entry| !is_copy && notification.attribute(entry, ORIGIN) == Some(STORED);
@@ -103,7 +105,8 @@ impl Controller {
         nodes.into_iter().for_each(|node| self.repeat_outdated_join(node));
     }
 
-    /// Handles a CIB that a user has replaced: all nodes must join again, because their states may be missing.
+    /// Starts an election, as the DC, if a replacement of the CIB has changed nodes or status. All nodes then join
+    /// again and restore their states. Does nothing during a join or an election.
     fn handle_replaced(&mut self, notification: &Document) {
         const RELEVANT: [&str; 2] = ["nodes", "status"];
         let sections = notification.integer(notification.root(), "cib_change_section").unwrap_or(-1).cast_unsigned();
@@ -115,29 +118,30 @@ impl Controller {
         }
     }
 
+    /// Passes results and confirmed cancellations to the transition. Aborts it for any change that it does not expect.
     fn handle_finding(&mut self, report: &mut Report<'_>, finding: Finding) {
         match finding {
-            Finding::Event(reason) => self.abort(reason),
+            Finding::Event(reason) => self.abort_transition(reason),
             Finding::Result(entry, node) => self.handle_outcome(report, entry, &node),
-            Finding::Results(_) if self.run.active.is_empty() => self.abort("History refresh"),
+            Finding::Results(_) if self.run.active.is_empty() => self.abort_transition("History refresh"),
             Finding::Results(results) => {
                 results.iter().for_each(|(entry, node)| self.handle_outcome(report, *entry, node));
             }
             Finding::Deleted(node, entry) => {
                 if !self.confirm_cancel(&entry, &node) {
-                    self.abort("Resource operation removal");
+                    self.abort_transition("Resource operation removal");
                 }
             }
             Finding::StateDeleted(node, reason) => {
                 if self.expected_loss(&node).is_none() {
-                    self.abort(reason);
+                    self.abort_transition(reason);
                 }
             }
         }
     }
 
-    /// Handles results that are not in the CIB.
-    pub(crate) fn handle_results(&mut self, message: &Document) {
+    /// Passes the results in a message to the transition. Controllers send those that they do not store in the CIB.
+    pub(crate) fn handle_direct_results(&mut self, message: &Document) {
         let Some(state) = data_in(message) else { return };
         let id = message.id(state).unwrap_or_default().to_owned();
         let entries: Vec<NodeId> =
@@ -148,7 +152,8 @@ impl Controller {
         }
     }
 
-    /// Completes the cancellation of an operation. Returns false if nobody wanted it.
+    /// Completes the transition's `cancel` action for an operation key on the node with this id. Returns false if there
+    /// is no such action.
     fn confirm_cancel(&mut self, operation: &str, node: &str) -> bool {
         let Some(graph) = &self.run.graph else { return false };
         let is_meant = |action: &&Action| {
@@ -165,7 +170,8 @@ impl Controller {
         true
     }
 
-    /// Handles the result of an operation on a node.
+    /// Completes the action that the result in `entry` belongs to, and updates fail counts. Aborts the transition if
+    /// the action failed or the result was not expected. `node` is the node's id in the CIB.
     fn handle_outcome(&mut self, report: &mut Report<'_>, entry: NodeId, node: &str) {
         const FUNCTION: &str = "process_graph_event";
         let Some(outcome) = Outcome::read(report.document, entry) else { return };
@@ -173,11 +179,11 @@ impl Controller {
             return;
         }
         let key = &outcome.key;
-        let is_ours = key.controller == self.settings.id && key.action >= 0;
+        let is_own = key.controller == self.settings.id && key.action >= 0;
         let is_current = key.transition == self.run.number();
         let unexpected = if key.transition == -1 {
             Some("Unexpected event")
-        } else if !is_ours {
+        } else if !is_own {
             Some("Foreign event")
         } else if !is_current || self.run.is_over() {
             if outcome.interval != 0 && outcome.status == ExecStatus::Cancelled {
@@ -205,7 +211,7 @@ impl Controller {
         );
         if let Some(reason) = unexpected {
             self.log(if outcome.has_failed() { Level::Notice } else { Level::Info }, FUNCTION, text);
-            self.abort(reason);
+            self.abort_transition(reason);
             // when partitions merge, all their DCs see the result
             if outcome.status != ExecStatus::Invalid && self.is_in_charge_of(node) && !report.is_copy {
                 self.count_failure(&outcome, node, false);
@@ -215,7 +221,7 @@ impl Controller {
         let Some(action) = self.run.active.get(&key.action).copied() else {
             // some results come as a message, too
             if !self.run.started.contains(&key.action) {
-                self.abort("Unknown event");
+                self.abort_transition("Unknown event");
             }
             return;
         };
@@ -225,7 +231,7 @@ impl Controller {
         self.log(if outcome.has_failed() { Level::Notice } else { Level::Info }, FUNCTION, text);
         self.finish_action(action.id, has_failed);
         if has_failed {
-            self.abort_with(Next::Plan, action.priority.saturating_add(1).min(INFINITY), "Event failed");
+            self.abort_transition_with(Next::Plan, action.priority.saturating_add(1).min(INFINITY), "Event failed");
         }
         if outcome.status != ExecStatus::Invalid {
             self.count_failure(&outcome, node, is_ignored);
@@ -238,7 +244,9 @@ impl Controller {
         peer.is_none_or(|peer| peer.progress == Progress::Confirmed)
     }
 
-    /// Counts a failure in the attributes of its node, from where the scheduler reads it.
+    /// Updates the node attributes `fail-count` and `last-failure` for a failed operation; with `is_ignored`, only the
+    /// latter. Skips successes, results that a join repeats, and one-time operations such as probes, unless the failure
+    /// is simulated. Starts, stops, promotions and demotions count.
     fn count_failure(&mut self, outcome: &Outcome, node: &str, is_ignored: bool) {
         if !outcome.has_failed() || outcome.is_repeated {
             return;
@@ -261,6 +269,6 @@ impl Controller {
         let text = format!("Updating failcount for {resource} on {host} after failed {task}: rc={}", outcome.code);
         self.log(Level::Info, "update_failcount", text);
         let values = [(&*names[0], Some(&*value)), (&*names[1], Some(&*now))];
-        self.set_attributes(&host, if is_ignored { &values[1..] } else { &values });
+        self.set_node_attributes(&host, if is_ignored { &values[1..] } else { &values });
     }
 }

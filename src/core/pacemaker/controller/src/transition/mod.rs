@@ -20,7 +20,7 @@ use std::{
 pub(crate) enum Next {
     /// Nothing.
     #[default]
-    Rest,
+    Idle,
     /// Nothing until the next event, although the transition failed: another try would fail, too.
     Wait,
     /// Another transition.
@@ -62,6 +62,7 @@ struct Graph {
 }
 
 impl Graph {
+    /// Reads the scheduler's transition graph with its limits and timeouts. Missing ones have defaults.
     fn read(document: Document) -> Graph {
         let root = document.root();
         let text = |name| document.attribute(root, name);
@@ -97,6 +98,7 @@ impl Graph {
         }
     }
 
+    /// Returns an XML attribute of an action's element in the graph.
     fn attribute(&self, action: &Action, name: &str) -> Option<&str> {
         self.document.attribute(action.element, name)
     }
@@ -113,6 +115,7 @@ impl Run {
         self.graph.as_ref().map_or(-1, |graph| graph.number)
     }
 
+    /// Returns when the scheduler wants to run again, in seconds since 1970; `None` if it named no time.
     pub(crate) fn recheck_by(&self) -> Option<i64> {
         self.graph.as_ref()?.recheck_by
     }
@@ -122,7 +125,8 @@ impl Run {
         *self = Run::default();
     }
 
-    /// Prevents actions with a lower priority from starting. Returns whether this changes anything.
+    /// Prevents actions with a lower priority from starting, and raises what follows to `next`. Returns whether `next`
+    /// overrides the former value; false if no transition runs.
     pub(crate) fn abort(&mut self, next: Next, priority: i32) -> bool {
         let Some(graph) = self.graph.as_mut().filter(|_| !self.is_over) else { return false };
         graph.transition.abort(priority);
@@ -133,13 +137,14 @@ impl Run {
 }
 
 impl Controller {
-    /// Starts a transition.
+    /// Replaces the transition with the graph in `document` and enters `S_TRANSITION_ENGINE`. `input` is the
+    /// scheduler's input file, for the log.
     pub(crate) fn start_transition(&mut self, document: Document, input: &str) {
         let graph = Graph::read(document);
         let text = format!("Processing graph {} derived from {input}", graph.number);
         self.log(Level::Info, "do_te_invoke", text);
         self.run = Run { graph: Some(graph), ..Run::default() };
-        self.enter(State::Running, "I_PE_SUCCESS");
+        self.enter_state(State::Running, "I_PE_SUCCESS");
     }
 
     /// Starts the actions that can run now. Ends the transition if there are none and no action runs.
@@ -153,7 +158,8 @@ impl Controller {
         }
     }
 
-    /// Returns the next action, unless its node or the cluster is busy.
+    /// Returns the next ready action that the limits for jobs and migrations allow, and marks it as started in the
+    /// graph. A node's shutdown waits for its operations, unless nothing else can run.
     fn next_action(&mut self) -> Option<Action> {
         if !self.leads {
             return None;
@@ -189,6 +195,8 @@ impl Controller {
         action
     }
 
+    /// Logs the end of the transition and does what follows it: becomes idle, requests another one or exits. Outside of
+    /// `S_TRANSITION_ENGINE`, continues the join instead.
     fn end_transition(&mut self) {
         let Some(graph) = &self.run.graph else { return };
         let (number, end) = (graph.number, graph.transition.end());
@@ -200,7 +208,7 @@ impl Controller {
         let next = std::mem::take(&mut self.run.next);
         match self.state {
             State::Running => match next {
-                Next::Rest | Next::Wait => self.rest(),
+                Next::Idle | Next::Wait => self.become_idle(),
                 Next::Plan => self.plan_after_delay(),
                 Next::Stop if self.stop.is_requested() => self.finish_stop(),
                 Next::Stop => {
@@ -210,11 +218,12 @@ impl Controller {
                 }
             },
             // nodes have waited for the end of the transition
-            _ => self.check_join(),
+            _ => self.continue_join(),
         }
     }
 
-    /// Ends an action. `None` as priority means success; otherwise, only actions with a higher one still start.
+    /// Marks a running action as done or failed and stops its timer. Returns it; `None` if it was not running. Does not
+    /// abort the transition.
     fn finish_action(&mut self, number: i64, has_failed: bool) -> Option<Action> {
         let action = self.run.active.remove(&number)?;
         self.stop_timer(Timer::Action(number));
@@ -225,7 +234,8 @@ impl Controller {
         Some(action)
     }
 
-    /// Returns the task of an action that was started and that takes a node down.
+    /// Returns the task, such as `stonith`, of a started action that takes down the node with this id. `None` means
+    /// that the transition does not expect the node's loss.
     pub(crate) fn expected_loss(&self, node: &str) -> Option<String> {
         let graph = self.run.graph.as_ref()?;
         let document = &graph.document;
@@ -248,7 +258,8 @@ fn is_shutdown(document: &Document, action: &Action) -> bool {
     document.attribute(action.element, "operation") == Some(task::SHUTDOWN)
 }
 
-/// Returns the nodes that an operation keeps busy. A migration does so with both of its nodes.
+/// Returns the nodes whose job limits apply to an action: its router node, else both nodes of a migration, else its own
+/// node.
 fn hosts_of(document: &Document, action: &Action) -> Vec<String> {
     let attribute = |name| document.attribute(action.element, name).map(str::to_owned);
     if let Some(router) = attribute("router_node") {

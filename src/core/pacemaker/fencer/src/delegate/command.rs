@@ -70,6 +70,8 @@ pub(super) struct Attempt {
 }
 
 impl Command {
+    /// Returns when the delay or the pause ends, or when the agent times out; `None` if the action only waits for its
+    /// device.
     pub(super) fn next_timer(&self) -> Option<Duration> {
         match &self.state {
             State::Queued { not_before } => *not_before,
@@ -83,13 +85,14 @@ impl Command {
         self.target.as_ref().map_or_else(String::new, |target| format!(" targeting {target}"))
     }
 
+    /// Returns the time limit for all attempts together.
     fn timeout(&self) -> Duration {
         Duration::from_secs(self.timeout.max(0).unsigned_abs().into())
     }
 }
 
 /// Returns the result of an agent that ran, and a line for the log.
-fn interpret(exit: &ProcessExit, attempt: &Attempt, key: &str, pid: u32, timeout: Duration) -> (Outcome, LogLine) {
+fn interpret_exit(exit: &ProcessExit, attempt: &Attempt, key: &str, pid: u32, timeout: Duration) -> (Outcome, LogLine) {
     let class = Class::Stonith;
     let ended = Ended {
         class,
@@ -113,9 +116,9 @@ pub(super) fn removed_device() -> FenceResult {
 }
 
 impl Delegate {
-    /// Queues an action. Its delay consists of the requested one, -1 for none at all, and that of the device
-    /// (`schedule_stonith_command()`).
-    pub(super) fn schedule(
+    /// Queues an action of a device (`schedule_stonith_command()`). `timeout` is in seconds, and the device's own has
+    /// precedence. The `requested` delay in seconds is added to that of the device; -1 disables both.
+    pub(super) fn queue_command(
         &mut self,
         (job, device): (Job, &str),
         (action, target): (&str, Option<&str>),
@@ -134,14 +137,15 @@ impl Delegate {
             state: State::Queued { not_before: None },
         };
         if requested >= 0 {
-            let delay = self.delay(&command, requested, now);
+            let delay = self.compute_delay(&command, requested, now);
             command.state = State::Queued { not_before: (delay > Duration::ZERO).then(|| now.monotonic + delay) };
         }
         self.commands.insert(id, command);
     }
 
-    /// Returns the delay of an action.
-    fn delay(&mut self, command: &Command, requested: i32, now: Now) -> Duration {
+    /// Returns the `requested` seconds plus, for fencing, a random time between `pcmk_delay_base` and `pcmk_delay_max`.
+    /// Logs the delay.
+    fn compute_delay(&mut self, command: &Command, requested: i32, now: Now) -> Duration {
         const FUNCTION: &str = "schedule_stonith_command";
         let Command { action, device, timeout, .. } = command;
         let configured = self.devices.get(device).filter(|_| is_fencing(action));
@@ -175,12 +179,12 @@ impl Delegate {
     /// Starts queued actions as far as their devices have room for them.
     pub(super) fn start_commands(&mut self, now: Now) {
         while let Some(id) = self.next_command() {
-            self.run(id, 1, now.monotonic, now);
+            self.run_attempt(id, 1, now.monotonic, now);
         }
     }
 
-    /// Returns the next action that can start. Those that wait for their delay are passed over. Checks for queries also wait for
-    /// room, but take none. Actions of removed devices start at once, and fail.
+    /// Returns the oldest queued action whose delay is over and whose device is below its `pcmk_action_limit`. Checks
+    /// for searches obey the limit, but do not count for it. Actions of removed devices can always start.
     fn next_command(&self) -> Option<RunId> {
         let mut active = BTreeMap::new();
         for command in self.commands.values() {
@@ -190,7 +194,7 @@ impl Delegate {
         }
         let has_room = |device: &Device| {
             let count = active.get(device.definition.id.as_str()).copied().unwrap_or(0);
-            device.parameters.limit().is_none_or(|limit| count < limit)
+            device.parameters.action_limit().is_none_or(|limit| count < limit)
         };
         let can_start = |command: &Command| {
             matches!(command.state, State::Queued { not_before: None })
@@ -199,11 +203,12 @@ impl Delegate {
         self.commands.iter().find(|(_, command)| can_start(command)).map(|(id, _)| *id)
     }
 
-    /// Runs an action's agent for the nth time.
-    fn run(&mut self, id: RunId, number: u32, began: Duration, now: Now) {
+    /// Starts attempt `number` of an action; `began` is the start of the first one. Fails the action if its device is
+    /// gone or a parameter cannot be passed. The watchdog runs no agent.
+    fn run_attempt(&mut self, id: RunId, number: u32, began: Duration, now: Now) {
         let Some(command) = self.commands.get_mut(&id) else { return };
         let Some(device) = self.devices.get(&command.device) else {
-            return self.complete(id, &removed_device(), 0, now);
+            return self.complete_command(id, &removed_device(), 0, now);
         };
         let (action, target) = (device.supported_action(&command.action), command.target.as_deref());
         let mut lines = Vec::new();
@@ -235,12 +240,12 @@ impl Delegate {
             Ok(agent) => self.output.push(Action::Run(id, agent)),
             Err(reason) => {
                 let result = Outcome::with_reason(code::ERROR, ExecStatus::Error, reason).into();
-                self.complete(id, &result, 0, now);
+                self.complete_command(id, &result, 0, now);
             }
         }
     }
 
-    /// Handles the end of an action's agent.
+    /// Logs the end of an action's agent. Retries a failed action if possible, and completes it otherwise.
     pub(super) fn command_ended(&mut self, id: RunId, ending: Ending, now: Now) {
         // it may have been ignored because it did not end when it was killed
         let Some(command) = self.commands.get(&id) else { return };
@@ -250,7 +255,7 @@ impl Delegate {
         let mut lines = Vec::new();
         let (outcome, exit) = match ending.exit {
             Ok(exit) => {
-                let (outcome, line) = interpret(&exit, attempt, &key, ending.pid, command.timeout());
+                let (outcome, line) = interpret_exit(&exit, attempt, &key, ending.pid, command.timeout());
                 lines.push(line);
                 (outcome, exit)
             }
@@ -266,16 +271,16 @@ impl Delegate {
         let stderr = output_lines(&prefix, &exit.stderr);
         lines.extend(stderr.map(|line| LogLine::new(Level::Warning, "log_action", line)));
         self.output.extend(lines.into_iter().map(Action::Log));
-        if !outcome.is_well() && self.retry(id, outcome.status, now) {
+        if !outcome.is_well() && self.schedule_retry(id, outcome.status, now) {
             return;
         }
         let output = Some(exit.stdout).filter(|output| !output.is_empty());
-        self.complete(id, &FenceResult { outcome, output }, ending.pid, now);
+        self.complete_command(id, &FenceResult { outcome, output }, ending.pid, now);
     }
 
     /// Schedules another run of a failed action, if there are attempts and time left (`update_remaining_timeout()`). Returns
     /// whether it runs again.
-    fn retry(&mut self, id: RunId, status: ExecStatus, now: Now) -> bool {
+    fn schedule_retry(&mut self, id: RunId, status: ExecStatus, now: Now) -> bool {
         let Some(command) = self.commands.get_mut(&id) else { return false };
         let timeout = command.timeout();
         let State::Running(last) = &command.state else { return false };
@@ -307,7 +312,7 @@ impl Delegate {
                 State::Queued { not_before } => *not_before = None,
                 State::Pausing { number, began, .. } => {
                     let (number, began) = (*number, *began);
-                    self.run(id, number, began, now);
+                    self.run_attempt(id, number, began, now);
                 }
                 State::Running(attempt) if !attempt.timed_out => {
                     (attempt.timed_out, attempt.limit) = (true, now.monotonic + KILL_TIMEOUT);
@@ -318,7 +323,7 @@ impl Delegate {
                     self.output.log(Level::Warning, "child_timeout_callback", text);
                     let reason = "Fence agent did not end when it was killed";
                     let outcome = Outcome::with_reason(code::ERROR, ExecStatus::Timeout, reason);
-                    self.complete(id, &outcome.into(), 0, now);
+                    self.complete_command(id, &outcome.into(), 0, now);
                 }
             }
         }

@@ -1,4 +1,4 @@
-//! Asks agents what they support. Each is asked once, and again if it does not answer.
+//! Reads the metadata of agents. Each agent runs once for that, and again if it fails.
 
 use super::Delegate;
 use crate::action::{Action, Ending, Now, RunId};
@@ -32,6 +32,7 @@ pub(super) enum Metadata {
 }
 
 impl Metadata {
+    /// Returns when the running agent is killed, or when the failed one runs again.
     pub(super) fn next_timer(&self) -> Option<Duration> {
         match self {
             Metadata::Running { limit, .. } => *limit,
@@ -42,21 +43,23 @@ impl Metadata {
 }
 
 impl Delegate {
-    /// Returns what an agent supports. If that is unknown, asks the agent.
+    /// Returns what an agent supports; nothing until its metadata is known. Requests the metadata of a new agent.
     pub(super) fn features_of(&mut self, agent: &str, now: Now) -> Features {
         match self.agents.get(agent) {
             Some(Metadata::Known(features)) => return features.clone(),
             Some(_) => {}
-            None => self.ask(agent, None, now),
+            None => self.request_metadata(agent, None, now),
         }
         Features::default()
     }
 
-    fn ask(&mut self, agent: &str, delay: Option<Duration>, now: Now) {
+    /// Runs an agent's action `metadata`. `delay` is the time until the next attempt if this one fails; `None` for the
+    /// first attempt.
+    fn request_metadata(&mut self, agent: &str, delay: Option<Duration>, now: Now) {
         let run = RunId(self.next_id());
         let limit = Some(now.monotonic + TIMEOUT);
         self.agents.insert(agent.to_owned(), Metadata::Running { run, limit, delay });
-        self.output.push(Action::Run(run, Agent::bare(agent, "metadata")));
+        self.output.push(Action::Run(run, Agent::without_device(agent, "metadata")));
     }
 
     /// Returns the agent whose metadata a process prints.
@@ -65,6 +68,8 @@ impl Delegate {
         self.agents.iter().find(|(_, metadata)| is_it(metadata)).map(|(agent, _)| agent.clone())
     }
 
+    /// Stores an agent's metadata in its devices, or schedules another attempt. Then handles all requests again that
+    /// waited for metadata.
     pub(super) fn metadata_ended(&mut self, agent: &str, ending: Ending, now: Now) {
         let answer = match ending.exit {
             Ok(exit) if exit.code == Some(0) => Features::of(&exit.stdout),
@@ -95,10 +100,11 @@ impl Delegate {
             }
         }
         for context in std::mem::take(&mut self.held) {
-            self.handle(context, now);
+            self.handle_request(context, now);
         }
     }
 
+    /// Logs which devices of an agent require unfencing, and which actions must run on the target.
     fn log_requirements(&mut self, agent: &str) {
         let of_agent = self.devices.values().filter(|device| device.definition.agent == agent);
         let mut lines = Vec::new();
@@ -115,12 +121,15 @@ impl Delegate {
         lines.into_iter().for_each(|text| self.output.log(Level::Info, "build_device_from_xml", text));
     }
 
-    /// Returns whether a request for a device must wait for the metadata of its agent.
+    /// Returns whether the first attempt to read the metadata of a device's agent is still running. Requests wait only
+    /// for that one.
     pub(super) fn awaits_metadata(&self, device: &Device) -> bool {
         let metadata = self.agents.get(base_name(&device.definition.agent));
         matches!(metadata, Some(Metadata::Running { delay: None, .. }))
     }
 
+    /// Kills agents that take too long to print their metadata. Runs failed ones again when due, unless no device uses
+    /// them.
     pub(super) fn tick_metadata(&mut self, now: Now) {
         let is_due = |metadata: &Metadata| metadata.next_timer().is_some_and(|at| at <= now.monotonic);
         let due: Vec<String> =
@@ -134,7 +143,7 @@ impl Delegate {
                 Some(Metadata::Failed { delay, .. }) => {
                     let next = (*delay * 2).min(RETRY_DELAY_MAX);
                     if self.devices.values().any(|device| device.definition.agent == agent) {
-                        self.ask(&agent, Some(next), now);
+                        self.request_metadata(&agent, Some(next), now);
                     } else {
                         self.agents.remove(&agent);
                     }

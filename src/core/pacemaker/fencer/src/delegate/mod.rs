@@ -118,7 +118,7 @@ impl Delegate {
         self.start_commands(now);
     }
 
-    /// Handles the end of a process.
+    /// Handles the end of an agent that ran for metadata or for an action. Then starts queued actions.
     pub(crate) fn ended(&mut self, run: RunId, ending: Ending, now: Now) {
         if let Some(agent) = self.agent_of(run) {
             self.metadata_ended(&agent, ending, now);
@@ -128,6 +128,7 @@ impl Delegate {
         self.start_commands(now);
     }
 
+    /// Returns a new id for a run or a search. Ids increase, so they keep actions in order.
     fn next_id(&mut self) -> u64 {
         self.last_id += 1;
         self.last_id

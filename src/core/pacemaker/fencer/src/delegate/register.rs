@@ -25,7 +25,8 @@ pub(crate) enum Source {
     Client,
 }
 
-fn plural(count: usize) -> String {
+/// Returns a text such as `2 active devices`, for the log.
+fn active_devices_text(count: usize) -> String {
     format!("{count} active device{}", if count == 1 { "" } else { "s" })
 }
 
@@ -62,7 +63,8 @@ impl Delegate {
         let old = self.devices.remove(&id);
         let device = match old {
             Some(old) if old.is_same(&device) => {
-                let text = format!("Device '{id}' already in device list ({})", plural(self.devices.len() + 1));
+                let text =
+                    format!("Device '{id}' already in device list ({})", active_devices_text(self.devices.len() + 1));
                 self.output.log(Level::Debug, FUNCTION, text);
                 old
             }
@@ -76,7 +78,7 @@ impl Delegate {
                         self.drop_commands_of(&id, now);
                     }
                 }
-                let text = format!("Added '{id}' to device list ({})", plural(self.devices.len() + 1));
+                let text = format!("Added '{id}' to device list ({})", active_devices_text(self.devices.len() + 1));
                 self.output.log(Level::Notice, FUNCTION, text);
                 device
             }
@@ -89,9 +91,11 @@ impl Delegate {
         FenceResult::success()
     }
 
-    /// Replaces the devices that come from the CIB. Those that are no longer there go, even if a client started them.
+    /// Replaces the devices that come from the CIB. Removes those that it no longer has, even if a client registered
+    /// them, too.
     pub(crate) fn configure(&mut self, devices: Vec<Definition>, uses_watchdog: bool, now: Now) {
-        let (watchdogs, mut devices): (Vec<_>, Vec<_>) = devices.into_iter().partition(watchdog::is_meant);
+        let (watchdogs, mut devices): (Vec<_>, Vec<_>) =
+            devices.into_iter().partition(watchdog::is_watchdog_definition);
         devices.extend(self.configure_watchdog(&watchdogs, uses_watchdog));
         let kept: BTreeSet<String> = devices.iter().map(|device| device.id.clone()).collect();
         for device in devices {
@@ -107,12 +111,17 @@ impl Delegate {
         self.start_commands(now);
     }
 
-    /// Removes a device, unless it is also defined elsewhere (`stonith_device_remove()`).
+    /// Removes the registration of a device by `source` (`stonith_device_remove()`). If the other source has none
+    /// either, removes the device and fails its queued actions.
     pub(crate) fn remove_device(&mut self, id: &str, source: Source, now: Now) {
         const FUNCTION: &str = "stonith_device_remove";
         let count = self.devices.len();
         let Some(device) = self.devices.get_mut(id) else {
-            return self.output.log(Level::Info, FUNCTION, format!("Device '{id}' not found ({})", plural(count)));
+            return self.output.log(
+                Level::Info,
+                FUNCTION,
+                format!("Device '{id}' not found ({})", active_devices_text(count)),
+            );
         };
         match source {
             Source::Cib => device.is_in_cib = false,
@@ -124,7 +133,11 @@ impl Delegate {
             return self.output.log(Level::Trace, FUNCTION, text);
         }
         self.devices.remove(id);
-        self.output.log(Level::Info, FUNCTION, format!("Removed '{id}' from device list ({})", plural(count - 1)));
+        self.output.log(
+            Level::Info,
+            FUNCTION,
+            format!("Removed '{id}' from device list ({})", active_devices_text(count - 1)),
+        );
         self.drop_commands_of(id, now);
     }
 }

@@ -21,42 +21,49 @@ const CONFIRMATION: &str = "manual_ack";
 impl Delegate {
     /// Handles a request of a client.
     pub(crate) fn receive(&mut self, request: &Document, now: Now) {
-        self.handle(RequestContext { request: request.clone(), peer: None, level_devices: Vec::new() }, now);
+        self.handle_request(RequestContext { request: request.clone(), peer: None, level_devices: Vec::new() }, now);
     }
 
     /// Handles a request of a node's fencer. `level_devices` has the devices in the target's levels.
     pub(crate) fn receive_from(&mut self, peer: &str, request: &Document, level_devices: Vec<String>, now: Now) {
-        self.handle(RequestContext { request: request.clone(), peer: Some(peer.to_owned()), level_devices }, now);
+        self.handle_request(
+            RequestContext { request: request.clone(), peer: Some(peer.to_owned()), level_devices },
+            now,
+        );
     }
 
-    /// Handles a request. A result that is known at once is an `Err` in the functions that this one calls.
-    pub(super) fn handle(&mut self, context: RequestContext, now: Now) {
+    /// Calls the handler for a request, then starts queued actions. A handler returns `Err` for a result that is known
+    /// at once, even a success; it is sent as the reply.
+    pub(super) fn handle_request(&mut self, context: RequestContext, now: Now) {
         let operation = Operation::of(&context.request);
         let handled = match operation {
             Some(Operation::AddDevice | Operation::RemoveDevice) => self.change_devices(&context, now),
             Some(Operation::Execute | Operation::Query | Operation::Fence) if self.is_full() => {
                 Err(Outcome::with_reason(code::ERROR, ExecStatus::Error, "The fencer has too many requests").into())
             }
-            Some(Operation::Execute) => self.execute(&context, now),
-            Some(Operation::Query) => self.query(&context, now),
-            Some(Operation::Fence) => self.fence(&context, now),
-            _ => Err(invalid()),
+            Some(Operation::Execute) => self.handle_execute(&context, now),
+            Some(Operation::Query) => self.handle_query(&context, now),
+            Some(Operation::Fence) => self.handle_fence(&context, now),
+            _ => Err(invalid_request()),
         };
         if let Err(result) = handled {
-            self.answer(&context, reply_to(&context.request, &result));
+            self.send_reply(&context, reply_to(&context.request, &result));
         }
         self.start_commands(now);
     }
 
+    /// Returns whether actions, searches and waiting requests together have reached [`COMMANDS_MAX`].
     fn is_full(&self) -> bool {
         self.commands.len() + self.searches.len() + self.held.len() >= COMMANDS_MAX
     }
 
+    /// Adds or removes a device for a client, notifies subscribers and replies. Returns an error if the request is
+    /// incomplete.
     fn change_devices(&mut self, context: &RequestContext, now: Now) -> Result<(), FenceResult> {
         let (event, id, result) = match Request::of(&context.request) {
             Some(Request::AddDevice(device)) => {
                 let id = device.id.clone();
-                let result = match self.client_device(device) {
+                let result = match self.device_to_register(device) {
                     Ok(Some(device)) => self.add_device(device, Source::Client, now),
                     Ok(None) => FenceResult::success(),
                     Err(result) => result,
@@ -67,19 +74,20 @@ impl Delegate {
                 self.remove_device(&id, Source::Client, now);
                 (Event::DeviceRemoved, id, FenceResult::success())
             }
-            _ => return Err(invalid()),
+            _ => return Err(invalid_request()),
         };
         let change = device_change(event, &result, Some(&id), self.device_count());
         self.output.push(Action::Notify(event, change));
-        self.answer(context, reply_to(&context.request, &result));
+        self.send_reply(context, reply_to(&context.request, &result));
         Ok(())
     }
 
-    /// Handles a request to run an action that does not fence (`execute_agent_action()`).
-    fn execute(&mut self, context: &RequestContext, now: Now) -> Result<(), FenceResult> {
+    /// Queues an action such as `monitor` or `list` on the device that a request names (`execute_agent_action()`).
+    /// `Err` is a result that is known at once.
+    fn handle_execute(&mut self, context: &RequestContext, now: Now) -> Result<(), FenceResult> {
         const FUNCTION: &str = "execute_agent_action";
-        let fencing = Fencing::of_execution(&context.request).ok_or_else(invalid)?;
-        let id = fencing.device.clone().ok_or_else(invalid)?;
+        let fencing = Fencing::of_execution(&context.request).ok_or_else(invalid_request)?;
+        let id = fencing.device.clone().ok_or_else(invalid_request)?;
         if self.devices.get(&id).is_some_and(|device| self.awaits_metadata(device)) {
             self.held.push(context.clone());
             return Ok(());
@@ -104,12 +112,12 @@ impl Delegate {
         let (timeout, delay) = (fencing.timeout, fencing.delay);
         let order = Order::new(context.clone(), Operation::Execute, fencing);
         let job = Job::Order(Box::new(order));
-        self.schedule((job, &id), (&action, target.as_deref()), (timeout, delay), now);
+        self.queue_command((job, &id), (&action, target.as_deref()), (timeout, delay), now);
         Ok(())
     }
 
     /// Handles a query for the devices that can fence a target (`handle_query_request()`).
-    fn query(&mut self, context: &RequestContext, now: Now) -> Result<(), FenceResult> {
+    fn handle_query(&mut self, context: &RequestContext, now: Now) -> Result<(), FenceResult> {
         let fencing = Fencing::of_execution(&context.request).unwrap_or_default();
         if fencing.device.as_deref() == Some(CONFIRMATION) {
             return Ok(());
@@ -117,13 +125,13 @@ impl Delegate {
         let target = Some(fencing.target.as_str()).filter(|target| !target.is_empty());
         let allows_self = options_in(&context.request).contains(Options::ALLOW_SELF);
         let goal = Goal::Answer(Box::new(context.clone()));
-        self.search(goal, (&fencing.action, target), (fencing.timeout, allows_self), now);
+        self.start_search(goal, (&fencing.action, target), (fencing.timeout, allows_self), now);
         Ok(())
     }
 
     /// Handles an order to fence a target, with a certain device or any (`fence_locally()`).
-    fn fence(&mut self, context: &RequestContext, now: Now) -> Result<(), FenceResult> {
-        let fencing = Fencing::of(&context.request).ok_or_else(invalid)?;
+    fn handle_fence(&mut self, context: &RequestContext, now: Now) -> Result<(), FenceResult> {
+        let fencing = Fencing::of(&context.request).ok_or_else(invalid_request)?;
         let device = fencing.device.clone();
         let named = device.as_ref().and_then(|id| self.devices.get(id));
         if named.is_some_and(|device| self.awaits_metadata(device)) {
@@ -136,29 +144,32 @@ impl Delegate {
         match device {
             Some(id) if self.devices.contains_key(&id) => {
                 let job = Job::Order(Box::new(order));
-                self.schedule((job, &id), (&action, Some(&target)), (timeout, delay), now);
+                self.queue_command((job, &id), (&action, Some(&target)), (timeout, delay), now);
             }
             Some(id) => {
                 self.output.log(Level::Error, "fence_locally", format!("Requested device '{id}' is not available"));
                 let reason = format!("Requested device '{id}' not found");
-                self.fail(&order, &Outcome::with_reason(code::ERROR, ExecStatus::NoFenceDevice, reason).into());
+                self.report_early_failure(
+                    &order,
+                    &Outcome::with_reason(code::ERROR, ExecStatus::NoFenceDevice, reason).into(),
+                );
             }
             // whoever sends the order has chosen this node, so that it may fence itself
-            None => self.search(Goal::Fence(Box::new(order)), (&action, Some(&target)), (timeout, true), now),
+            None => self.start_search(Goal::Fence(Box::new(order)), (&action, Some(&target)), (timeout, true), now),
         }
         Ok(())
     }
 
-    /// Reports that an order failed before a device was used.
-    pub(super) fn fail(&mut self, order: &Order, result: &FenceResult) {
+    /// Logs and reports the failure of an order for which no device, or no further device, was found.
+    pub(super) fn report_early_failure(&mut self, order: &Order, result: &FenceResult) {
         let Fencing { action, target, .. } = &order.fencing;
         let summary = Summary { action, target: Some(target), device: None, pid: 0 };
         self.log_result(order, summary, result, None, false);
-        self.report(order, None, result, false);
+        self.report_result(order, None, result, false);
     }
 }
 
 /// Returns the result of a request that lacks something.
-fn invalid() -> FenceResult {
+fn invalid_request() -> FenceResult {
     FenceResult::refused(code::PROTOCOL, "Request is incomplete or unknown")
 }

@@ -15,8 +15,8 @@ use core_xml::Document;
 use std::collections::VecDeque;
 
 impl Delegate {
-    /// Answers a request.
-    pub(super) fn answer(&mut self, context: &RequestContext, message: Document) {
+    /// Sends a message to the peer or the local client that a request came from.
+    pub(super) fn send_reply(&mut self, context: &RequestContext, message: Document) {
         self.output.push(match &context.peer {
             Some(node) => Action::Send { node: Some(node.clone()), message },
             None => Action::Reply {
@@ -27,8 +27,9 @@ impl Delegate {
         });
     }
 
-    /// Handles the final result of an action.
-    pub(super) fn complete(&mut self, id: RunId, result: &FenceResult, pid: u32, now: Now) {
+    /// Removes an action that has its final result. A check continues its search. An order continues with the next
+    /// device or a wider search, or else its result is reported. `pid` is 0 if no agent ran.
+    pub(super) fn complete_command(&mut self, id: RunId, result: &FenceResult, pid: u32, now: Now) {
         let Some(Command { job, action, target, device, .. }) = self.commands.remove(&id) else { return };
         let (action, device) = (action.as_str(), device.as_str());
         let mut order = match job {
@@ -49,16 +50,16 @@ impl Delegate {
             // a delay is only for the first device, unless all delays are disabled
             Some(next) => {
                 let times = (order.fencing.timeout, order.fencing.delay.min(0));
-                self.schedule((Job::Order(order), &next), (action, target.as_deref()), times, now);
+                self.queue_command((Job::Order(order), &next), (action, target.as_deref()), times, now);
             }
             None if !result.is_well() && !is_required && !order.first.is_empty() && order.failure.is_none() => {
                 order.failure = Some(result.clone());
                 let timeout = order.fencing.timeout;
-                self.search(Goal::Fence(order), (action, target.as_deref()), (timeout, true), now);
+                self.start_search(Goal::Fence(order), (action, target.as_deref()), (timeout, true), now);
             }
             None => {
-                self.note_result(target.as_deref(), result, now);
-                self.report(&order, Some(device), result, false);
+                self.record_target_result(target.as_deref(), result, now);
+                self.report_result(&order, Some(device), result, false);
                 if result.is_well() {
                     self.share_result(&order, summary, result);
                 }
@@ -66,8 +67,8 @@ impl Delegate {
         }
     }
 
-    /// Returns the device to use next: after a failure any, after a success only one that must run as well. A device that must
-    /// run cannot be replaced.
+    /// Removes and returns the device to use next: after a failure any, after a success only one that is required, too.
+    /// Returns `None` after the failure of a required device.
     fn next_device(
         &self,
         next: &mut VecDeque<String>,
@@ -87,8 +88,10 @@ impl Delegate {
         None
     }
 
-    /// Sends the result of a request (`send_async_reply()`).
-    pub(super) fn report(&mut self, order: &Order, device: Option<&str>, result: &FenceResult, merged: bool) {
+    /// Sends the result of an order to its requester (`send_async_reply()`). Sends a successful fencing without
+    /// topology to all fencers instead if its owner is the target or is gone. In stand-alone mode, also notifies
+    /// clients.
+    pub(super) fn report_result(&mut self, order: &Order, device: Option<&str>, result: &FenceResult, merged: bool) {
         let Order { context, operation, .. } = order;
         let fencing = Fencing { device: device.map(str::to_owned), ..order.fencing.clone() };
         // An owner that was fenced or is gone cannot tell the others. With a topology, only the owner knows what else is needed.
@@ -102,7 +105,7 @@ impl Delegate {
         if is_final {
             self.output.push(Action::Send { node: None, message });
         } else {
-            self.answer(context, message);
+            self.send_reply(context, message);
         }
         if self.is_alone {
             let report = Report { delegate: Some(self.local_node.clone()), ..report };
@@ -112,8 +115,8 @@ impl Delegate {
         }
     }
 
-    /// Gives the result of an action to other clients that wait for the same one (`reply_to_duplicates()`). An agent that already
-    /// runs has its own result.
+    /// Answers other clients' queued requests for the same action, target and device with this result
+    /// (`reply_to_duplicates()`). Requests whose agents already run get their own results.
     fn share_result(&mut self, order: &Order, done: Summary<'_>, result: &FenceResult) {
         let is_same = |command: &Command| match &command.job {
             Job::Order(other) => {
@@ -141,7 +144,7 @@ impl Delegate {
             );
             self.output.log(Level::Notice, "reply_to_duplicates", text);
             self.log_result(&other, done, result, None, true);
-            self.report(&other, done.device, result, true);
+            self.report_result(&other, done.device, result, true);
         }
     }
 
@@ -162,7 +165,7 @@ impl Delegate {
         for (id, action) in queued {
             let text = format!("Removal of device '{device}' purged operation '{action}'");
             self.output.log(Level::Warning, "free_device", text);
-            self.complete(id, &removed_device(), 0, now);
+            self.complete_command(id, &removed_device(), 0, now);
         }
     }
 

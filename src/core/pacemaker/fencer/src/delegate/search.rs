@@ -34,7 +34,7 @@ impl Goal {
 }
 
 /// The devices that a search must know about.
-enum Needed {
+enum SearchScope {
     All,
     /// One that can fence the target. Others are not asked then.
     One,
@@ -61,7 +61,7 @@ pub(super) struct Search {
 }
 
 /// Returns what went wrong with an agent that was asked, for the log.
-fn failure(outcome: &Outcome, action: &str) -> String {
+fn describe_failure(outcome: &Outcome, action: &str) -> String {
     match outcome {
         Outcome { status: ExecStatus::Done, code, .. } => format!("{action} returned error code {code}"),
         Outcome { status, reason, .. } => {
@@ -72,8 +72,8 @@ fn failure(outcome: &Outcome, action: &str) -> String {
 }
 
 impl Delegate {
-    /// Returns which devices a search must know about, so that fencing waits for no others.
-    fn needed(&self, goal: &Goal, action: &str, target: Option<&str>, now: Now) -> Needed {
+    /// Returns which devices a search must check, so that fencing does not wait for the agents of others.
+    fn search_scope(&self, goal: &Goal, action: &str, target: Option<&str>, now: Now) -> SearchScope {
         let context = goal.context();
         let is_repeated = match goal {
             Goal::Answer(context) => context.peer.is_none(),
@@ -85,18 +85,19 @@ impl Delegate {
         };
         // each device that must turn a node on has to be found
         if is_repeated || action == "on" || target.is_none_or(has_failed) {
-            Needed::All
+            SearchScope::All
         } else if !options_in(&context.request).contains(Options::TOPOLOGY) {
-            Needed::One
+            SearchScope::One
         } else if context.level_devices.is_empty() {
-            Needed::All
+            SearchScope::All
         } else {
-            Needed::These(context.level_devices.clone())
+            SearchScope::These(context.level_devices.clone())
         }
     }
 
-    /// Notes whether a target could be fenced.
-    pub(super) fn note_result(&mut self, target: Option<&str>, result: &FenceResult, now: Now) {
+    /// Records the time of a failure on a target, or clears it after a success. After a recent failure, searches check
+    /// all devices.
+    pub(super) fn record_target_result(&mut self, target: Option<&str>, result: &FenceResult, now: Now) {
         let Some(target) = target.map(str::to_ascii_lowercase) else { return };
         self.failures.retain(|known, at| *known != target && *at + FAILURE_AGE_MAX > now.monotonic);
         if !result.is_well() && self.failures.len() < FAILURES_MAX {
@@ -104,15 +105,16 @@ impl Delegate {
         }
     }
 
-    /// Searches the devices that can run an action on a target (`get_capable_devices()`).
-    pub(super) fn search(
+    /// Finds the devices that can run an action on a target (`get_capable_devices()`), and queues `list` or `status`
+    /// where needed. Holds the request back while a needed device waits for metadata. `timeout` is in seconds.
+    pub(super) fn start_search(
         &mut self,
         mut goal: Goal,
         (action, target): (&str, Option<&str>),
         (timeout, allows_self): (i32, bool),
         now: Now,
     ) {
-        let needed = self.needed(&goal, action, target, now);
+        let scope = self.search_scope(&goal, action, target, now);
         let (mut found, mut questions, mut unknown) = (BTreeSet::new(), Vec::new(), Vec::new());
         let mut lines = Vec::new();
         for (id, device) in &self.devices {
@@ -140,10 +142,10 @@ impl Delegate {
                 found.insert(id.clone());
             }
         }
-        let is_needed = |id: &String| match &needed {
-            Needed::All => true,
-            Needed::One => found.is_empty(),
-            Needed::These(ids) => ids.contains(id),
+        let is_needed = |id: &String| match &scope {
+            SearchScope::All => true,
+            SearchScope::One => found.is_empty(),
+            SearchScope::These(ids) => ids.contains(id),
         };
         if unknown.iter().any(is_needed) {
             return self.held.push(goal.context().clone());
@@ -173,7 +175,7 @@ impl Delegate {
         self.searches.insert(id, search);
         for (device, check) in questions {
             let asked_about = target.filter(|_| check == "status");
-            self.schedule((Job::Check(SearchId(id)), &device), (check, asked_about), (timeout, 0), now);
+            self.queue_command((Job::Check(SearchId(id)), &device), (check, asked_about), (timeout, 0), now);
         }
     }
 
@@ -196,19 +198,19 @@ impl Delegate {
                 can = result.outcome.status == ExecStatus::Done && matches!(result.outcome.code, 0 | 2);
                 search.has_failures |= result.outcome.status != ExecStatus::Done;
                 if !can && result.outcome != Outcome::new(code::ERROR, ExecStatus::Done) {
-                    lines.push((Level::Warning, assume(&failure(&result.outcome, check))));
+                    lines.push((Level::Warning, assume(&describe_failure(&result.outcome, check))));
                 }
             } else {
                 if result.is_well() {
                     lines.push((Level::Info, format!("Refreshing target list for {device}")));
                     known.store_list(result.output.as_deref().unwrap_or_default(), now.monotonic);
                 } else if known.has_list() {
-                    let reason = failure(&result.outcome, check);
+                    let reason = describe_failure(&result.outcome, check);
                     lines.push((Level::Info, format!("Reusing most recent target list for {device} because {reason}")));
                 } else {
                     search.has_failures = true;
-                    lines.push((Level::Warning, assume(&failure(&result.outcome, check))));
-                    if known.give_up_list() {
+                    lines.push((Level::Warning, assume(&describe_failure(&result.outcome, check))));
+                    if known.fall_back_to_status() {
                         lines.push((Level::Notice, format!("Switching to pcmk_host_check='status' for {device}")));
                     }
                 }
@@ -227,6 +229,8 @@ impl Delegate {
         }
     }
 
+    /// Answers the query with the devices that were found, or queues the fencing on the first of them. Reports a
+    /// failure if there is none to fence with.
     fn finish_search(&mut self, search: Search, now: Now) {
         let Search { goal, action, target, timeout, allows_self, mut found, has_failures, .. } = search;
         match goal {
@@ -247,7 +251,7 @@ impl Delegate {
                     None => format!("{} devices installed", offers.devices.len()),
                 };
                 self.output.log(Level::Debug, "stonith_query_capable_device_cb", text);
-                self.answer(&context, reply);
+                self.send_reply(&context, reply);
             }
             Goal::Fence(mut order) => {
                 const FUNCTION: &str = "stonith_fence_get_devices_cb";
@@ -269,18 +273,18 @@ impl Delegate {
                 order.next = found.into_iter().collect();
                 let Some(first) = order.next.pop_front() else {
                     let result = order.failure.take().unwrap_or_else(|| no_device(&target, has_failures));
-                    self.note_result(Some(&target), &result, now);
-                    return self.fail(&order, &result);
+                    self.record_target_result(Some(&target), &result, now);
+                    return self.report_early_failure(&order, &result);
                 };
                 let delay = if order.failure.is_some() { order.fencing.delay.min(0) } else { order.fencing.delay };
-                self.schedule((Job::Order(order), &first), (&action, Some(&target)), (timeout, delay), now);
+                self.queue_command((Job::Order(order), &first), (&action, Some(&target)), (timeout, delay), now);
             }
         }
     }
 }
 
-/// Returns the result if no device can fence a target. The cluster does not try again if there is none, but it does if one did not
-/// answer.
+/// Returns the result if no device can fence a target. With `has_failures`, an agent did not answer; the result is then
+/// a plain error, so that the cluster tries again.
 fn no_device(target: &str, has_failures: bool) -> FenceResult {
     let (status, reason) = if has_failures {
         (ExecStatus::Error, format!("No device answered whether it can fence '{target}'"))

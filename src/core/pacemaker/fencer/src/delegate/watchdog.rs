@@ -14,18 +14,18 @@ pub(super) const ID: &str = "watchdog";
 const AGENTS: [&str; 2] = ["fence_watchdog", "fence_watchdog_internal"];
 const HOST_LIST: &str = "pcmk_host_list";
 
-/// Returns whether a device is meant to be the watchdog.
-pub(super) fn is_meant(device: &Definition) -> bool {
+/// Returns whether a device has the watchdog's id or one of its agents. It may still be invalid.
+pub(super) fn is_watchdog_definition(device: &Definition) -> bool {
     device.id == ID || AGENTS.contains(&device.agent.as_str())
 }
 
 impl Delegate {
-    /// Reads the resources that are meant to be the watchdog. Returns the device if this node has one. A resource can limit it to
-    /// some nodes.
+    /// Stores which nodes fence themselves: all, unless the watchdog `resources` have a `pcmk_host_list`. Logs and
+    /// skips invalid resources. Returns the device if this node has one.
     pub(super) fn configure_watchdog(&mut self, resources: &[Definition], is_enabled: bool) -> Option<Definition> {
         let mut nodes = Vec::new();
         for device in resources {
-            match is_valid(device, is_enabled) {
+            match validate_watchdog(device, is_enabled) {
                 Ok(()) => {
                     nodes.extend(device.parameters.get(HOST_LIST).into_iter().flat_map(|list| targets_in(list)));
                 }
@@ -57,16 +57,17 @@ impl Delegate {
     ///
     /// # Errors
     /// The device cannot be the watchdog.
-    pub(super) fn client_device(&self, device: Definition) -> Result<Option<Definition>, FenceResult> {
-        if !is_meant(&device) {
+    pub(super) fn device_to_register(&self, device: Definition) -> Result<Option<Definition>, FenceResult> {
+        if !is_watchdog_definition(&device) {
             return Ok(Some(device));
         }
         let refuse = |reason| Outcome::with_reason(code::ERROR, ExecStatus::NoFenceDevice, reason);
-        is_valid(&device, self.watchdog_nodes.is_some()).map_err(refuse)?;
+        validate_watchdog(&device, self.watchdog_nodes.is_some()).map_err(refuse)?;
         Ok(self.own_watchdog())
     }
 
-    /// Returns the result of an action of the watchdog that does not fence, or `None` for other devices.
+    /// Returns the result of `list` or `monitor` on the watchdog, or an error for any action if it is not configured.
+    /// Returns `None` for other actions and devices.
     pub(super) fn watchdog_result(&self, device: &str, action: &str) -> Option<FenceResult> {
         if device != ID {
             return None;
@@ -99,12 +100,13 @@ impl Delegate {
             }
             _ => FenceResult::success(),
         };
-        self.complete(id, &result, 0, now);
+        self.complete_command(id, &result, 0, now);
     }
 }
 
-/// Returns why a device cannot be the watchdog.
-fn is_valid(device: &Definition, is_enabled: bool) -> Result<(), String> {
+/// Checks the id and agent of a watchdog device, and that `stonith-watchdog-timeout` is set. An error is the line for
+/// the log.
+fn validate_watchdog(device: &Definition, is_enabled: bool) -> Result<(), String> {
     let Definition { id, agent, .. } = device;
     if !is_enabled {
         return Err("Ignoring watchdog fence device without stonith-watchdog-timeout set.".to_owned());

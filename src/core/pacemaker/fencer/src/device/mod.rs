@@ -66,7 +66,7 @@ pub(crate) struct Device {
 }
 
 impl Device {
-    /// Creates a device that nobody has added yet.
+    /// Creates a device that is not registered yet and has no metadata. Adds warnings about its parameters to `lines`.
     pub(crate) fn new(mut definition: Definition, lines: &mut Vec<LogLine>) -> Device {
         let all = std::mem::take(&mut definition.parameters);
         let parameters = Parameters::new(all, &definition.id, lines);
@@ -84,7 +84,8 @@ impl Device {
         }
     }
 
-    /// Returns whether both have the same agent and parameters.
+    /// Returns whether both have the same agent, `provides` and parameters. Ignores meta-attributes and the feature
+    /// set.
     pub(crate) fn is_same(&self, other: &Device) -> bool {
         let relevant = |device: &Device| {
             let all = device.parameters.all().clone().into_iter();
@@ -94,13 +95,14 @@ impl Device {
         one.agent == two.agent && one.provides == two.provides && relevant(self) == relevant(other)
     }
 
-    /// Returns the port of a node.
+    /// Returns the port of a node in `pcmk_host_map`. The last entry for the node counts.
     pub(crate) fn port(&self, target: &str) -> Option<&str> {
         let mut ports = self.ports.iter().rev();
         ports.find(|(name, _)| name.eq_ignore_ascii_case(target)).map(|(_, port)| port.as_str())
     }
 
-    /// Returns whether an action must run on this device, whatever others do.
+    /// Returns whether an action must run on this device even if another one succeeds. Only `on` can be required, for
+    /// unfencing.
     pub(crate) fn is_required(&self, action: &str) -> bool {
         let provides = self.definition.provides.as_deref();
         action == "on"
@@ -112,7 +114,8 @@ impl Device {
         if action == "reboot" && !self.features.supports.contains(Supports::REBOOT) { "off" } else { action }
     }
 
-    /// Returns an action's own timeout in seconds.
+    /// Returns `pcmk_<action>_timeout` in seconds for the action that the agent really runs; `None` if it is missing or
+    /// invalid.
     pub(crate) fn timeout(&self, action: &str) -> Option<i32> {
         self.parameters.timeout(self.supported_action(action))
     }
@@ -195,11 +198,13 @@ impl Device {
 
     /// Uses the agent's action `status` from now on, because `list` never worked. Returns false if the configuration wants the
     /// list.
-    pub(crate) fn give_up_list(&mut self) -> bool {
+    pub(crate) fn fall_back_to_status(&mut self) -> bool {
         self.has_no_list = self.parameters.get("pcmk_host_check").is_none();
         self.has_no_list
     }
 
+    /// Returns the timeout and delays of an action on this device, whether it is required, and whether this node must
+    /// not run it.
     fn limits(&self, task: Task<'_>) -> Limits {
         let (delay_base, delay_max) =
             if is_fencing(task.action) { self.parameters.delays(Some(task.target)) } else { (0, 0) };
@@ -212,7 +217,8 @@ impl Device {
         }
     }
 
-    /// Describes the device for a query: with what applies to a task, or with its parameters.
+    /// Describes the device for the answer to a query: with its limits for a task, or with its parameters if there is
+    /// no task.
     pub(crate) fn offer(&self, task: Option<Task<'_>>) -> Offer {
         let reboot = task.filter(|task| task.action == "reboot");
         let limits = task.map(|task| {

@@ -44,8 +44,8 @@ impl HostCheck {
 pub(crate) struct Parameters(BTreeMap<String, String>);
 
 impl Parameters {
-    /// Takes the parameters from a configuration. `action` does not belong there, but users of other software may set it: it
-    /// becomes the action for `off` and `reboot`.
+    /// Creates the parameters of a device. Removes a configured `action`, which may become the default of
+    /// `pcmk_off_action` and `pcmk_reboot_action`. Adds warnings about that to `lines`.
     pub(crate) fn new(mut all: BTreeMap<String, String>, device: &str, lines: &mut Vec<LogLine>) -> Parameters {
         let mut warn = |function, text| lines.push(LogLine::new(Level::Warning, function, text));
         if let Some(value) = all.remove(ACTION) {
@@ -87,7 +87,7 @@ impl Parameters {
         &self.0
     }
 
-    /// Returns a parameter for an action: `action`, `timeout` or `retries`.
+    /// Returns the parameter `pcmk_<action>_<what>`, where `what` is `action`, `timeout` or `retries`.
     fn of_action(&self, action: &str, what: &str) -> Option<&str> {
         self.get(&format!("pcmk_{action}_{what}"))
     }
@@ -102,14 +102,15 @@ impl Parameters {
         self.of_action(action, "timeout").and_then(seconds)
     }
 
-    /// Returns how often an action may run.
+    /// Returns how often an action may run (`pcmk_<action>_retries`): at least once, and twice by default.
     pub(crate) fn attempts(&self, action: &str) -> u32 {
         let number = self.of_action(action, "retries").and_then(leading_integer).map(|(number, _)| number);
         number.map_or(ATTEMPTS, |number| u32::try_from(number.max(1)).unwrap_or(u32::MAX))
     }
 
-    /// Returns how many actions may run at the same time, or `None` for any number.
-    pub(crate) fn limit(&self) -> Option<usize> {
+    /// Returns how many actions may run at the same time (`pcmk_action_limit`), or `None` for any number. The default
+    /// is 1.
+    pub(crate) fn action_limit(&self) -> Option<usize> {
         match self.get("pcmk_action_limit").and_then(|text| text.trim().parse::<i32>().ok()) {
             None | Some(0) => Some(1),
             Some(number) => usize::try_from(number).ok(),
@@ -124,7 +125,7 @@ impl Parameters {
     }
 }
 
-/// Returns a delay from `5`, which is for all nodes, or `n1:5;n2:3`.
+/// Returns the seconds for `target` in a `pcmk_delay_base` such as `5` or `n1:5;n2:3`; 0 if it has none.
 fn delay_for(text: &str, target: Option<&str>) -> i32 {
     let entries = || text.split([';', ' ', '\t']).filter(|entry| !entry.is_empty());
     let is_own = |name: &str| target.is_some_and(|target| target.eq_ignore_ascii_case(name));
@@ -133,7 +134,7 @@ fn delay_for(text: &str, target: Option<&str>) -> i32 {
     delay.and_then(seconds).unwrap_or(0)
 }
 
-/// Converts a time to seconds.
+/// Parses a time such as `2min` into whole seconds; `None` if it is invalid.
 fn seconds(text: &str) -> Option<i32> {
     parse_interval(text).and_then(|millis| i32::try_from(millis / 1000).ok())
 }
@@ -180,7 +181,7 @@ mod tests {
 
     #[test]
     fn limits_and_timeouts_have_defaults() {
-        let limit = |text: &str| parameters(&[("pcmk_action_limit", text)]).limit();
+        let limit = |text: &str| parameters(&[("pcmk_action_limit", text)]).action_limit();
         assert_eq!([limit("0"), limit("3"), limit("-1"), limit("x")], [Some(1), Some(3), None, Some(1)]);
         let all = parameters(&[("pcmk_off_timeout", "2min"), ("pcmk_off_retries", "5"), ("pcmk_on_retries", "0")]);
         assert_eq!(all.timeout("off"), Some(120));

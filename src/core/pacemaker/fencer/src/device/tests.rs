@@ -35,7 +35,7 @@ fn agents_are_asked_if_nothing_is_configured() {
     }
     let later = NOW + LIST_AGE_MAX + Duration::from_secs(1);
     assert_eq!(device.can_fence(task("off", "n1"), later), Answer::Ask("list"));
-    assert!(!device.give_up_list(), "the configuration wants the list");
+    assert!(!device.fall_back_to_status(), "the configuration wants the list");
 }
 
 #[test]
@@ -46,7 +46,7 @@ fn the_check_follows_from_what_the_agent_supports() {
     assert_eq!(device.can_fence(task("off", "n1"), NOW), Answer::Ask("status"));
     device.features.supports |= Supports::LIST;
     assert_eq!(device.can_fence(task("off", "n1"), NOW), Answer::Ask("list"));
-    assert!(device.give_up_list());
+    assert!(device.fall_back_to_status());
     assert_eq!(device.can_fence(task("off", "n1"), NOW), Answer::Ask("status"));
     device = super::testing::device("fence_x", &[]);
     device.features.is_known = false;

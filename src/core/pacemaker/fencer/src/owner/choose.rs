@@ -9,9 +9,9 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Maximum number of devices that are accepted from one fencer.
 const DEVICES_MAX: usize = 1_000;
 
-/// What a delegate is needed for.
+/// The action, target and device for which a delegate is needed.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Need<'a> {
+pub(super) struct Requirement<'a> {
     /// The device. `None` if the delegate may use any.
     pub(super) device: Option<&'a str>,
     pub(super) phase: Phase,
@@ -28,7 +28,9 @@ struct Candidate {
     ordered: Vec<Phase>,
 }
 
-fn limits(offer: &Offer, phase: Phase) -> Limits {
+/// Returns the timeout, delays and flags of an offered device in a phase. Uses those of the requested action if the
+/// offer has no phases.
+fn limits_in_phase(offer: &Offer, phase: Phase) -> Limits {
     match (phase, offer.phases) {
         (Phase::Off, Some([off, _])) => off,
         (Phase::On, Some([_, on])) => on,
@@ -37,11 +39,13 @@ fn limits(offer: &Offer, phase: Phase) -> Limits {
 }
 
 impl Candidate {
-    fn is_usable(&self, need: &Need) -> bool {
-        need.device.is_none_or(|device| device == self.offer.id)
-            && !self.ordered.contains(&need.phase)
-            && !limits(&self.offer, need.phase).disallowed
-            && (need.action != "on" || self.offer.supports.contains(Supports::ON))
+    /// Returns whether this is the wanted device, its fencer may run the action, and it has not been ordered in this
+    /// phase. For `on`, the agent must support that action.
+    fn is_usable(&self, wanted: &Requirement) -> bool {
+        wanted.device.is_none_or(|device| device == self.offer.id)
+            && !self.ordered.contains(&wanted.phase)
+            && !limits_in_phase(&self.offer, wanted.phase).disallowed
+            && (wanted.action != "on" || self.offer.supports.contains(Supports::ON))
     }
 }
 
@@ -52,14 +56,15 @@ struct Peer {
 }
 
 impl Peer {
-    fn usable<'a>(&'a self, need: &Need<'a>) -> impl Iterator<Item = &'a Offer> {
-        let need = *need;
-        self.devices.iter().filter(move |device| device.is_usable(&need)).map(|device| &device.offer)
+    /// Returns this fencer's devices that meet a requirement and have not been ordered in its phase.
+    fn usable_offers<'a>(&'a self, wanted: &Requirement<'a>) -> impl Iterator<Item = &'a Offer> {
+        let wanted = *wanted;
+        self.devices.iter().filter(move |device| device.is_usable(&wanted)).map(|device| &device.offer)
     }
 
     /// Returns the time that the fencer's usable devices need in seconds; 0 without any.
-    fn seconds(&self, need: &Need, times: &Times) -> i64 {
-        self.usable(need).map(|offer| times.of_device(&offer.id, &limits(offer, need.phase))).sum()
+    fn seconds_needed(&self, wanted: &Requirement, times: &Times) -> i64 {
+        self.usable_offers(wanted).map(|offer| times.of_device(&offer.id, &limits_in_phase(offer, wanted.phase))).sum()
     }
 }
 
@@ -95,25 +100,26 @@ impl Offers {
         }
     }
 
-    /// Returns the fencer that should run the device: one other than the target with verified access, once all fencers have
-    /// answered any other one, and at last the target itself. The target never turns itself back on.
-    pub(super) fn choose(&self, need: &Need, is_asking: bool) -> Option<String> {
+    /// Returns the name of the fencer that should run the device. Prefers one other than the target with verified
+    /// access. Unless `is_querying`, falls back to any other one, and then to the target, except for turning it back
+    /// on.
+    pub(super) fn choose(&self, wanted: &Requirement, is_querying: bool) -> Option<String> {
         let find = |is_target: bool, is_verified: bool| {
             let is_suitable = |peer: &&Peer| {
-                peer.name.eq_ignore_ascii_case(need.target) == is_target
-                    && peer.usable(need).any(|offer| offer.verified || !is_verified)
+                peer.name.eq_ignore_ascii_case(wanted.target) == is_target
+                    && peer.usable_offers(wanted).any(|offer| offer.verified || !is_verified)
             };
             self.peers.iter().find(is_suitable)
         };
-        let unverified = || if is_asking { None } else { find(false, false) };
-        let target = || if is_asking || need.phase == Phase::On { None } else { find(true, false) };
+        let unverified = || if is_querying { None } else { find(false, false) };
+        let target = || if is_querying || wanted.phase == Phase::On { None } else { find(true, false) };
         find(false, true).or_else(unverified).or_else(target).map(|peer| peer.name.clone())
     }
 
     /// Returns whether a fencer other than the target offers the device.
-    pub(super) fn has(&self, need: &Need) -> bool {
-        let others = self.peers.iter().filter(|peer| !peer.name.eq_ignore_ascii_case(need.target));
-        others.flat_map(|peer| peer.usable(need)).next().is_some()
+    pub(super) fn has_other_than_target(&self, wanted: &Requirement) -> bool {
+        let others = self.peers.iter().filter(|peer| !peer.name.eq_ignore_ascii_case(wanted.target));
+        others.flat_map(|peer| peer.usable_offers(wanted)).next().is_some()
     }
 
     /// Returns whether any fencer's agent for the device can turn nodes on.
@@ -123,16 +129,16 @@ impl Offers {
     }
 
     /// Returns the devices that must run whenever the target is turned on. `phase` is the one in which this operation does that.
-    pub(super) fn required(&self, phase: Phase) -> BTreeSet<String> {
+    pub(super) fn required_devices(&self, phase: Phase) -> BTreeSet<String> {
         let offers = self.peers.iter().flat_map(|peer| &peer.devices).map(|candidate| &candidate.offer);
-        offers.filter(|offer| limits(offer, phase).required).map(|offer| offer.id.clone()).collect()
+        offers.filter(|offer| limits_in_phase(offer, phase).required).map(|offer| offer.id.clone()).collect()
     }
 
     /// Records that a fencer was ordered to use a device, or any.
-    pub(super) fn mark_ordered(&mut self, name: &str, need: &Need) {
+    pub(super) fn mark_ordered(&mut self, name: &str, wanted: &Requirement) {
         let devices = self.peers.iter_mut().filter(|peer| peer.name == name).flat_map(|peer| &mut peer.devices);
-        for candidate in devices.filter(|candidate| candidate.is_usable(need)) {
-            candidate.ordered.push(need.phase);
+        for candidate in devices.filter(|candidate| candidate.is_usable(wanted)) {
+            candidate.ordered.push(wanted.phase);
         }
     }
 
@@ -145,19 +151,19 @@ impl Offers {
     }
 
     /// Returns the seconds that a fencer needs, with the delays of its devices.
-    pub(super) fn seconds(&self, name: &str, need: &Need, times: &Times) -> i64 {
-        self.peers.iter().find(|peer| peer.name == name).map_or(0, |peer| peer.seconds(need, times))
+    pub(super) fn seconds_needed(&self, name: &str, wanted: &Requirement, times: &Times) -> i64 {
+        self.peers.iter().find(|peer| peer.name == name).map_or(0, |peer| peer.seconds_needed(wanted, times))
     }
 
     /// Returns the seconds that the slowest fencer needs, with the delays of its devices; 0 if no fencer can do it.
-    pub(super) fn longest(&self, need: &Need, times: &Times) -> i64 {
-        self.peers.iter().map(|peer| peer.seconds(need, times)).max().unwrap_or(0)
+    pub(super) fn longest_seconds(&self, wanted: &Requirement, times: &Times) -> i64 {
+        self.peers.iter().map(|peer| peer.seconds_needed(wanted, times)).max().unwrap_or(0)
     }
 
     /// Returns the timeout of a device's action in seconds, without delays; 0 if it has none of its own.
-    pub(super) fn own_timeout(&self, name: &str, need: &Need) -> i32 {
+    pub(super) fn own_timeout(&self, name: &str, wanted: &Requirement) -> i32 {
         let peer = self.peers.iter().find(|peer| peer.name == name);
-        let offer = peer.and_then(|peer| peer.usable(need).next()).filter(|_| need.device.is_some());
-        offer.map_or(0, |offer| limits(offer, need.phase).timeout)
+        let offer = peer.and_then(|peer| peer.usable_offers(wanted).next()).filter(|_| wanted.device.is_some());
+        offer.map_or(0, |offer| limits_in_phase(offer, wanted.phase).timeout)
     }
 }

@@ -27,10 +27,12 @@ pub(super) struct Cluster {
 }
 
 impl Cluster {
+    /// Returns whether `node` is the name of this node, ignoring case.
     pub(super) fn is_local(&self, node: &str) -> bool {
         self.node.eq_ignore_ascii_case(node)
     }
 
+    /// Returns whether a node's fencer is in the group. Names ignore case.
     pub(super) fn is_member(&self, node: &str) -> bool {
         self.members.iter().any(|member| member.eq_ignore_ascii_case(node))
     }

@@ -1,7 +1,7 @@
 //! The end of operations: the owner sends the result to all fencers, and each of them handles it when it arrives.
 
-use super::op::{Operation, Stage, stored};
-use super::work::End;
+use super::op::{Operation, Stage, for_history};
+use super::work::Conclusion;
 use super::{Owner, is_presumed};
 use crate::{Action, Now};
 use core_messages::fencer::{self as messages, Event, Fencing, Report, code, fenced};
@@ -9,7 +9,7 @@ use core_types::Level;
 use std::time::Duration;
 
 /// Returns an exit code's text in the log (`crm_exit_str()`).
-fn describe(exit: i32) -> &'static str {
+fn describe_exit_code(exit: i32) -> &'static str {
     match exit {
         code::OK => "OK",
         code::ERROR => "Error occurred",
@@ -19,7 +19,8 @@ fn describe(exit: i32) -> &'static str {
 }
 
 impl Operation {
-    fn report(&self, merged: bool) -> Report {
+    /// Creates the report of the stored result. `merged` says that the result is that of another operation.
+    fn final_report(&self, merged: bool) -> Report {
         let (fencing, delegate, result) = (self.fencing.clone(), self.delegate.clone(), self.result.clone());
         Report { fencing, delegate, merged, is_final: true, result }
     }
@@ -27,16 +28,17 @@ impl Operation {
 
 impl Owner {
     /// Sends the result of an own operation to all fencers, including this one.
-    pub(super) fn send_end(&mut self, id: &str, end: End) {
+    pub(super) fn send_end(&mut self, id: &str, end: Conclusion) {
         let Some(operation) = self.history.get_mut(id) else { return };
         operation.stage = Stage::Ending;
         operation.delegate = end.delegate;
         operation.result = end.result;
-        self.output.send(None, operation.report(false).end());
+        self.output.send(None, operation.final_report(false).end());
     }
 
-    /// Handles the result of an operation. The first one counts, so that all fencers agree.
-    pub(super) fn end_received(&mut self, peer: &str, report: Report, now: Now) {
+    /// Handles the result of an operation. The first one counts, so that all fencers agree. Only a presumed failure can
+    /// be replaced. An unknown operation is added to the history if its owner reports a success.
+    pub(super) fn handle_final_report(&mut self, peer: &str, report: Report, now: Now) {
         let Report { fencing, delegate, merged, result, .. } = report;
         let id = fencing.id.clone();
         // a delegate that reports for the owner does not name itself or the action
@@ -53,28 +55,28 @@ impl Owner {
             }
             Some(_) => {}
             None if result.is_well() && !is_from_delegate && super::request::has_valid_names(&fencing) => {
-                self.history.add(fencing).is_hearsay = true;
+                self.history.add(fencing).missed_start = true;
             }
             None => {
                 let text = format!("Received peer result of unknown or expired operation {id}");
                 return self.output.log(Level::Info, "fenced_process_fencing_reply", text);
             }
         }
-        self.end(&id, &End { delegate, result, is_old: false }, now.epoch, merged);
+        self.finalize_operation(&id, &Conclusion { delegate, result, is_old: false }, now.epoch, merged);
     }
 
-    /// Records the result of an operation, answers its client and notifies others. Then does the same for requests that share the
-    /// result.
-    pub(super) fn end(&mut self, id: &str, end: &End, time: Duration, merged: bool) {
+    /// Records the result of an operation, answers its client and notifies others. Then does the same for requests that
+    /// share the result. `time` is the end since 1970.
+    pub(super) fn finalize_operation(&mut self, id: &str, end: &Conclusion, time: Duration, merged: bool) {
         let Some(operation) = self.history.get_mut(id) else { return };
         operation.stage = Stage::Ended;
         operation.delegate.clone_from(&end.delegate);
         operation.result = end.result.clone();
-        let mut notification = fenced(&operation.report(merged));
-        if operation.is_hearsay && self.cluster.is_local(&operation.fencing.target) {
+        let mut notification = fenced(&operation.final_report(merged));
+        if operation.missed_start && self.cluster.is_local(&operation.fencing.target) {
             messages::mark_absent(&mut notification);
         }
-        operation.result = stored(&end.result);
+        operation.result = for_history(&end.result);
         operation.ended = time;
         let caller = operation.caller.take();
         let is_own = operation.fencing.origin.as_deref() == Some(&*self.cluster.node);
@@ -88,31 +90,33 @@ impl Owner {
             end.delegate.as_deref().unwrap_or("unknown node"),
             operation.requester(),
             if merged { " (merged)" } else { "" },
-            describe(outcome.code),
+            describe_exit_code(outcome.code),
             outcome.status.name()
         );
         self.output.log(level, "finalize_op", text);
         if let Some(caller) = caller {
-            self.answer(caller, &end.result);
+            self.reply_to_caller(caller, &end.result);
         }
         if !end.is_old {
             self.output.push(Action::Notify(Event::Fence, notification));
         }
         self.notify_history();
-        for waiting in self.history.ids(|operation| operation.awaited() == Some(id)) {
-            self.share(&waiting, end, time);
+        for waiting in self.history.ids(|operation| operation.awaited_id() == Some(id)) {
+            self.share_result(&waiting, end, time);
         }
     }
 
-    fn share(&mut self, id: &str, end: &End, time: Duration) {
+    /// Ends a request with the result of the operation that it waited for. A forwarded request is answered and removed
+    /// from the history.
+    fn share_result(&mut self, id: &str, end: &Conclusion, time: Duration) {
         let is_forwarded = |operation: &Operation| matches!(operation.stage, Stage::Forwarded { .. });
         if self.history.get(id).is_some_and(is_forwarded) {
             // the new owner's operation is in the history in its place
             if let Some(caller) = self.history.remove(id).and_then(|operation| operation.caller) {
-                self.answer(caller, &end.result);
+                self.reply_to_caller(caller, &end.result);
             }
         } else {
-            self.end(id, end, time, true);
+            self.finalize_operation(id, end, time, true);
         }
     }
 }

@@ -30,7 +30,7 @@ impl History {
         self.operations.values()
     }
 
-    /// Returns the ids of operations in the order in which this fencer learned of them.
+    /// Returns the ids of the operations that match `is_wanted`, in the order in which this fencer learned of them.
     pub(crate) fn ids(&self, is_wanted: impl Fn(&Operation) -> bool) -> Vec<String> {
         let mut found: Vec<&Operation> = self.iter().filter(|operation| is_wanted(operation)).collect();
         found.sort_by_key(|operation| operation.number);
@@ -50,7 +50,8 @@ impl History {
             && self.iter().filter(|operation| !operation.has_ended()).count() >= OPERATIONS_MAX
     }
 
-    /// Adds an operation of another fencer. Drops old operations if there are too many.
+    /// Adds an operation in the stage `Remote` and returns it; one with the same id stays as it is. Drops old
+    /// operations if there are too many.
     pub(crate) fn add(&mut self, fencing: Fencing) -> &mut Operation {
         if self.operations.len() >= OPERATIONS_MAX {
             self.trim();
@@ -64,12 +65,13 @@ impl History {
         self.operations.remove(id)
     }
 
-    /// Removes the ended operations on a node, or all.
-    pub(crate) fn clean(&mut self, target: Option<&str>) {
+    /// Removes the ended operations with this target, or all ended ones for `None`.
+    pub(crate) fn remove_ended(&mut self, target: Option<&str>) {
         let is_meant = |operation: &Operation| target.is_none_or(|target| operation.fencing.target == target);
         self.operations.retain(|_, operation| !(operation.has_ended() && is_meant(operation)));
     }
 
+    /// Removes the oldest ended operations until half of [`OPERATIONS_MAX`] is left, or no ended one.
     fn trim(&mut self) {
         let mut ended: Vec<&Operation> = self.iter().filter(|operation| operation.has_ended()).collect();
         ended.sort_by_key(|operation| (operation.ended, operation.number));

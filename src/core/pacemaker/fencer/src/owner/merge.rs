@@ -3,35 +3,36 @@
 use super::context::Context;
 use super::op::{Operation, Stage};
 use super::timeouts::{duration, with_margin};
-use super::work::Work;
+use super::work::ActiveOperation;
 use super::{Owner, presumed_failure};
 use crate::{Action, Now};
 use core_messages::fencer::{Event, FenceResult, Fencing, Options, notification, timeout_update, total_timeout};
 use core_types::Level;
 
 impl Owner {
-    /// Starts a request, or starts it anew after the operation that it waited for was lost. With `can_forward`, another fencer becomes
-    /// the owner if the target is this node.
-    pub(super) fn start(&mut self, id: &str, can_forward: bool, now: Now) {
+    /// Merges a request with an identical operation, or else becomes its owner. With `can_forward`, a local client's
+    /// request to fence this node goes to another fencer instead. Also restarts a request whose awaited operation was
+    /// lost.
+    pub(super) fn start_request(&mut self, id: &str, can_forward: bool, now: Now) {
         let Some(operation) = self.history.get(id) else { return };
         if let Some(original) = self.find_original(operation) {
-            return self.merge(id, &original, now);
+            return self.merge_duplicate(id, &original, now);
         }
         if self.cluster.is_local(&operation.fencing.target) && operation.caller.is_some() {
             let is_other = |peer: &&String| !self.cluster.is_local(peer);
             match self.cluster.members.iter().find(is_other).cloned().filter(|_| can_forward) {
-                Some(peer) => return self.forward(id, peer, now),
+                Some(peer) => return self.forward_request(id, peer, now),
                 None => {
                     let text = "Will handle own fencing because no peer can";
                     self.output.log(Level::Warning, "check_alternate_host", text);
                 }
             }
         }
-        self.own(id, now);
+        self.become_owner(id, now);
     }
 
-    /// Becomes the owner of an operation.
-    fn own(&mut self, id: &str, now: Now) {
+    /// Looks up the target's levels and sends the query for devices to all fencers.
+    fn become_owner(&mut self, id: &str, now: Now) {
         let Some(operation) = self.history.get_mut(id) else { return };
         let levels = self.levels.of(&operation.fencing.target, &mut self.output);
         operation.fencing.options.set(Options::TOPOLOGY, !levels.is_empty());
@@ -40,7 +41,7 @@ impl Owner {
         let text = format!("Requesting peer fencing ({action}) targeting {target} | id={id:.8} base_timeout={timeout}");
         self.output.log(Level::Notice, "initiate_remote_stonith_op", text);
         let (cluster, output) = (&self.cluster, &mut self.output);
-        let work = Work::new(levels, &mut Context { fencing, cluster, output, now: now.monotonic });
+        let work = ActiveOperation::new(levels, &mut Context { fencing, cluster, output, now: now.monotonic });
         operation.stage = Stage::Active(Box::new(work));
         self.notify_history();
     }
@@ -69,7 +70,8 @@ impl Owner {
         oldest.map(|operation| operation.fencing.id.clone())
     }
 
-    fn merge(&mut self, id: &str, original: &str, now: Now) {
+    /// Makes a request wait for the result of the operation `original`, and reports a total timeout to its client.
+    fn merge_duplicate(&mut self, id: &str, original: &str, now: Now) {
         let (Some(request), Some(other)) = (self.history.get(id), self.history.get(original)) else { return };
         let known = match &other.stage {
             Stage::Active(work) => work.remaining(now.monotonic),
@@ -92,7 +94,7 @@ impl Owner {
     }
 
     /// Lets the fencer of another node carry out a request whose target is this node.
-    fn forward(&mut self, id: &str, peer: String, now: Now) {
+    fn forward_request(&mut self, id: &str, peer: String, now: Now) {
         let Some(operation) = self.history.get_mut(id) else { return };
         self.output.log(Level::Notice, "check_alternate_host", format!("Forwarding self-fencing request to {peer}"));
         let until = now.monotonic + duration(with_margin(operation.fencing.timeout.into()));
@@ -104,30 +106,31 @@ impl Owner {
     pub(super) fn check_forwarded(&mut self, id: &str, now: Now) {
         let Some(operation) = self.history.get(id) else { return };
         if matches!(&operation.stage, Stage::Forwarded { successor: None, until, .. } if *until <= now.monotonic) {
-            self.start(id, false, now);
+            self.start_request(id, false, now);
         }
     }
 
-    /// Handles that a fencer left: its operations will not get a result from it.
+    /// Presumes that the operations of a fencer that left have failed. Restarts the requests that were forwarded to it
+    /// and not announced yet.
     pub(super) fn owner_left(&mut self, peer: &str, now: Now) {
         let is_its = |operation: &Operation| match &operation.stage {
             Stage::Remote => operation.fencing.origin.as_deref() == Some(peer),
             _ => false,
         };
         for id in self.history.ids(is_its) {
-            self.lose(&id, now);
+            self.presume_failed(&id, now);
         }
         let is_forwarded = |operation: &Operation| match &operation.stage {
             Stage::Forwarded { peer: owner, successor: None, .. } => owner == peer,
             _ => false,
         };
         for id in self.history.ids(is_forwarded) {
-            self.start(&id, true, now);
+            self.start_request(&id, true, now);
         }
     }
 
     /// Presumes that another fencer's operation has failed. Requests that waited for it start anew.
-    pub(super) fn lose(&mut self, id: &str, now: Now) {
+    pub(super) fn presume_failed(&mut self, id: &str, now: Now) {
         let Some(operation) = self.history.get_mut(id) else { return };
         operation.stage = Stage::Ended;
         operation.result = presumed_failure();
@@ -139,8 +142,8 @@ impl Owner {
         );
         self.output.log(Level::Notice, "merge_duplicates", text);
         self.notify_history();
-        for waiting in self.history.ids(|operation| operation.awaited() == Some(id)) {
-            self.start(&waiting, true, now);
+        for waiting in self.history.ids(|operation| operation.awaited_id() == Some(id)) {
+            self.start_request(&waiting, true, now);
         }
     }
 
@@ -151,7 +154,7 @@ impl Owner {
 
     /// Reports a total timeout to the clients of an operation that do not wait for the reply.
     pub(super) fn report_total(&mut self, id: &str, seconds: i32) {
-        let is_concerned = |operation: &&Operation| operation.fencing.id == id || operation.awaited() == Some(id);
+        let is_concerned = |operation: &&Operation| operation.fencing.id == id || operation.awaited_id() == Some(id);
         for operation in self.history.iter().filter(is_concerned) {
             let fencing = &operation.fencing;
             match (&operation.caller, &fencing.client_node) {

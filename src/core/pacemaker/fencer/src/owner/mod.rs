@@ -37,7 +37,7 @@ use op::Stage;
 pub(crate) use op::{Operation, is_presumed, presumed_failure};
 use std::collections::BTreeSet;
 use std::time::Duration;
-use work::{End, Work};
+use work::{ActiveOperation, Conclusion};
 
 /// The state machine of all operations that a fencer knows.
 #[derive(Debug)]
@@ -76,7 +76,7 @@ impl Owner {
     /// Handles expired timers.
     pub(crate) fn tick(&mut self, now: Now) {
         for id in self.history.ids(|operation| !operation.has_ended()) {
-            self.continue_work(&id, now, |work, context| {
+            self.run_step(&id, now, |work, context| {
                 (work.deadline() <= context.now).then(|| work.tick(context)).flatten()
             });
             self.check_forwarded(&id, now);
@@ -90,7 +90,7 @@ impl Owner {
         let left: Vec<String> = old.difference(&self.cluster.members).cloned().collect();
         for peer in left {
             for id in self.history.ids(|operation| matches!(operation.stage, Stage::Active(_))) {
-                self.continue_work(&id, now, |work, context| work.peer_left(&peer, context));
+                self.run_step(&id, now, |work, context| work.peer_left(&peer, context));
             }
             self.owner_left(&peer, now);
         }
@@ -133,7 +133,12 @@ impl Owner {
     }
 
     /// Runs a step of an own operation. Reports a new total timeout, and ends the operation if the step decides on its result.
-    fn continue_work(&mut self, id: &str, now: Now, step: impl FnOnce(&mut Work, &mut Context) -> Option<End>) {
+    fn run_step(
+        &mut self,
+        id: &str,
+        now: Now,
+        step: impl FnOnce(&mut ActiveOperation, &mut Context) -> Option<Conclusion>,
+    ) {
         let Some(operation) = self.history.get_mut(id) else { return };
         let Stage::Active(work) = &mut operation.stage else { return };
         let (fencing, cluster, output) = (&operation.fencing, &self.cluster, &mut self.output);

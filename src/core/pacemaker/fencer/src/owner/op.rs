@@ -1,6 +1,6 @@
 //! An operation as a fencer knows it: its own, another fencer's, or a request that waits for another operation.
 
-use super::work::Work;
+use super::work::ActiveOperation;
 use crate::TEXT_MAX;
 use core_agents::{ExecStatus, Outcome};
 use core_messages::fencer::{FenceResult, Fencing, HistoryEntry, Options, State, code};
@@ -16,10 +16,11 @@ pub(super) struct Caller {
     pub(super) reply: Document,
 }
 
+/// The progress of an operation, and this fencer's role in it.
 #[derive(Debug)]
 pub(super) enum Stage {
     /// This fencer is the owner.
-    Active(Box<Work>),
+    Active(Box<ActiveOperation>),
     /// This fencer is the owner, and the message with the result is on its way to all fencers.
     Ending,
     /// The request gets the result of the operation with this id.
@@ -39,6 +40,7 @@ pub(super) enum Stage {
     Ended,
 }
 
+/// A request to fence a node, from its start until it leaves the history.
 #[derive(Debug)]
 pub(crate) struct Operation {
     /// The operation as it is announced. For all fencers, a reboot by `off` and `on` is a `reboot`.
@@ -52,8 +54,8 @@ pub(crate) struct Operation {
     /// Time of the end since 1970; 0 before.
     pub(crate) ended: Duration,
     pub(super) caller: Option<Caller>,
-    /// Whether this fencer missed the announcement, and only knows the operation from its result or from another's history.
-    pub(super) is_hearsay: bool,
+    /// Whether this fencer missed the operation's query, and only knows it from its result or from a peer's history.
+    pub(super) missed_start: bool,
 }
 
 /// Returns the result of an operation that its owner can no longer end. A result that a fencer reports later replaces it.
@@ -67,7 +69,7 @@ pub(crate) fn is_presumed(result: &FenceResult) -> bool {
 }
 
 /// Returns a result as the history keeps it: without output, and with a short reason.
-pub(super) fn stored(result: &FenceResult) -> FenceResult {
+pub(super) fn for_history(result: &FenceResult) -> FenceResult {
     let mut outcome = result.outcome.clone();
     if let Some(reason) = &mut outcome.reason {
         let end = (0..=TEXT_MAX.min(reason.len())).rev().find(|end| reason.is_char_boundary(*end));
@@ -88,10 +90,11 @@ impl Operation {
             result,
             ended: Duration::ZERO,
             caller: None,
-            is_hearsay: false,
+            missed_start: false,
         }
     }
 
+    /// Returns the state that the history shows. Another fencer's operation counts as `Query` until it ends.
     pub(crate) fn state(&self) -> State {
         match &self.stage {
             Stage::Active(work) if !work.is_running() => State::Query,
@@ -107,8 +110,9 @@ impl Operation {
         matches!(self.stage, Stage::Ended)
     }
 
-    /// Returns the id of the operation whose result this request gets.
-    pub(crate) fn awaited(&self) -> Option<&str> {
+    /// Returns the id of the operation whose result this request waits for; `None` if it waits for none, or that one is
+    /// not announced yet.
+    pub(crate) fn awaited_id(&self) -> Option<&str> {
         match &self.stage {
             Stage::Duplicate(id) => Some(id),
             Stage::Forwarded { successor, .. } => successor.as_deref(),
@@ -122,7 +126,7 @@ impl Operation {
         format!("{}@{}", name(&self.fencing.client_name), name(&self.fencing.origin))
     }
 
-    /// Returns the operation as the history has it.
+    /// Returns the operation in the form for history messages.
     pub(crate) fn entry(&self) -> HistoryEntry {
         let Fencing { id, target, action, origin, client_name, .. } = &self.fencing;
         HistoryEntry {

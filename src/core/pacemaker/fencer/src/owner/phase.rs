@@ -70,13 +70,14 @@ impl Plan {
         &self.succeeded
     }
 
+    /// Returns `Off` for a reboot at a level of several devices, else `Requested`.
     fn first_phase(level: &[String], fencing: &Fencing) -> Phase {
         if fencing.action == "reboot" && level.len() > 1 { Phase::Off } else { Phase::Requested }
     }
 
-    /// Gives up the current level. Returns false if it was the last.
+    /// Leaves the current level and starts the next one. Returns false if there is none.
     pub(super) fn start_next_level(&mut self, context: &mut Context) -> bool {
-        self.end_phases(context);
+        self.undo_remap(context);
         let Some(level) = self.later_levels.pop_front() else { return false };
         let fencing = context.fencing;
         self.phase = Plan::first_phase(&level, fencing);
@@ -92,8 +93,8 @@ impl Plan {
         true
     }
 
-    /// Makes a reboot that was split into two phases a reboot again.
-    pub(super) fn end_phases(&mut self, context: &mut Context) {
+    /// Returns to the phase `Requested` if a reboot was split into `off` and `on`, and logs that.
+    pub(super) fn undo_remap(&mut self, context: &mut Context) {
         if self.phase != Phase::Requested {
             self.phase = Phase::Requested;
             let Fencing { target, id, .. } = context.fencing;
@@ -102,7 +103,9 @@ impl Plan {
         }
     }
 
-    /// Records that the current device has succeeded, or is not needed. `required` are the devices that must run at each unfencing.
+    /// Records that the current device has succeeded, or is not needed. `required` are the devices that must run at
+    /// each unfencing. After a level's last device, continues with the phase `On` of a split reboot, or with the
+    /// required devices of an unfencing.
     pub(super) fn finish_device(&mut self, required: &BTreeSet<String>, context: &mut Context) {
         self.succeeded.extend(self.devices.pop_front());
         if !self.devices.is_empty() {
@@ -130,7 +133,7 @@ impl Plan {
     }
 
     /// Returns all devices that may still run before the target counts as fenced, with their phases.
-    pub(super) fn outlook(&self, fencing: &Fencing) -> impl Iterator<Item = (&str, Phase)> {
+    pub(super) fn remaining_devices(&self, fencing: &Fencing) -> impl Iterator<Item = (&str, Phase)> {
         let later = self.later_levels.iter().flat_map(|level| {
             let phase = Plan::first_phase(level, fencing);
             level.iter().map(move |device| (device.as_str(), phase))

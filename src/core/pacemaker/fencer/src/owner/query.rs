@@ -13,11 +13,13 @@ impl Owner {
     /// those that only concern delegates.
     pub(crate) fn receive_from_peer(&mut self, peer: &str, message: &Document, now: Now) {
         match (messages::Operation::of(message), is_reply(message)) {
-            (Some(messages::Operation::Query), false) => self.announced(peer, message),
-            (Some(messages::Operation::Query), true) => self.offered(peer, message, now),
-            (Some(messages::Operation::Fence | messages::Operation::Notify), true) => self.reported(peer, message, now),
-            (Some(messages::Operation::Relay), false) => self.forwarded_by(peer, message, now),
-            (Some(messages::Operation::History), false) => self.history_received(peer, message, now),
+            (Some(messages::Operation::Query), false) => self.handle_query(peer, message),
+            (Some(messages::Operation::Query), true) => self.handle_query_reply(peer, message, now),
+            (Some(messages::Operation::Fence | messages::Operation::Notify), true) => {
+                self.handle_report(peer, message, now);
+            }
+            (Some(messages::Operation::Relay), false) => self.handle_relay_request(peer, message, now),
+            (Some(messages::Operation::History), false) => self.handle_history_broadcast(peer, message, now),
             (Some(messages::Operation::TimeoutUpdate), false) => {
                 if let Some((client, call, seconds)) = updated_timeout(message) {
                     let message = total_timeout(call, seconds);
@@ -29,7 +31,7 @@ impl Owner {
     }
 
     /// Records an operation that another fencer announces by its query.
-    fn announced(&mut self, peer: &str, message: &Document) {
+    fn handle_query(&mut self, peer: &str, message: &Document) {
         let Some(fencing) = Fencing::of(message) else { return };
         let is_new = !fencing.id.is_empty() && self.history.get(&fencing.id).is_none();
         if !is_new || self.cluster.is_local(peer) || !has_valid_names(&fencing) || self.history.is_full() {
@@ -44,21 +46,23 @@ impl Owner {
         self.notify_history();
     }
 
-    fn offered(&mut self, peer: &str, message: &Document, now: Now) {
+    /// Passes the devices in a member's answer to the operation that sent the query.
+    fn handle_query_reply(&mut self, peer: &str, message: &Document, now: Now) {
         let Some(Offers { fencing: Some(id), devices }) = Offers::of(message) else { return };
         if self.cluster.members.contains(peer) {
-            self.continue_work(&id, now, |work, context| work.offered(peer, devices, context));
+            self.run_step(&id, now, |work, context| work.handle_offers(peer, devices, context));
         }
     }
 
-    fn reported(&mut self, peer: &str, message: &Document, now: Now) {
+    /// Handles a final result, or passes a delegate's result to the operation if this fencer owns it.
+    fn handle_report(&mut self, peer: &str, message: &Document, now: Now) {
         let Some(report) = Report::of(message) else { return };
         if report.is_final {
-            return self.end_received(peer, report, now);
+            return self.handle_final_report(peer, report, now);
         }
         let id = report.fencing.id.clone();
         if matches!(self.history.get(&id), Some(Operation { stage: Stage::Active(_), .. })) {
-            self.continue_work(&id, now, |work, context| work.reported(peer, &report, context));
+            self.run_step(&id, now, |work, context| work.handle_delegate_result(peer, &report, context));
         } else {
             let text = format!("Received non-broadcast fencing result for operation {id:.8} that does not run here");
             self.output.log(Level::Notice, "fenced_process_fencing_reply", text);
@@ -66,7 +70,7 @@ impl Owner {
     }
 
     /// Becomes the owner of a request that its target forwards.
-    fn forwarded_by(&mut self, peer: &str, message: &Document, now: Now) {
+    fn handle_relay_request(&mut self, peer: &str, message: &Document, now: Now) {
         let Some(fencing) = Fencing::of(message) else { return };
         let Fencing { target, action, .. } = &fencing;
         let text = format!("Received forwarded fencing request from peer {peer} to fence ({action}) peer {target}");
@@ -76,7 +80,7 @@ impl Owner {
         // the target tries another fencer if it hears nothing
         if has_valid_names(&fencing) && !self.history.is_full() {
             let id = self.add_request(fencing, None);
-            self.start(&id, false, now);
+            self.start_request(&id, false, now);
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use super::Owner;
 use super::op::{Caller, Operation, Stage};
-use super::work::End;
+use super::work::Conclusion;
 use crate::{Action, Now, TEXT_MAX};
 use core_messages::fencer::{self as messages, FenceResult, Fencing, Options, Request, State, code, reply_to};
 use core_types::Level;
@@ -12,7 +12,7 @@ use std::time::Duration;
 /// Delegate of an operation that a person confirms.
 const PERSON: &str = "a human";
 
-/// Returns whether all names of an operation are short enough to be stored.
+/// Returns whether an operation has a target, and all its names are short enough to be stored.
 pub(super) fn has_valid_names(fencing: &Fencing) -> bool {
     let Fencing { id, target, action, origin, client, client_name, client_node, .. } = fencing;
     let optional = [origin, client, client_name, client_node].into_iter().flatten();
@@ -27,8 +27,8 @@ impl Owner {
             return false;
         }
         match Request::of(request) {
-            Some(Request::Fence { tolerance, .. }) => self.fence(request, tolerance, now),
-            Some(Request::History { target }) => self.history_requested(request, target),
+            Some(Request::Fence { tolerance, .. }) => self.handle_fence_request(request, tolerance, now),
+            Some(Request::History { target }) => self.handle_history_request(request, target),
             Some(Request::AddLevel(level)) => {
                 let result = self.levels.add(&level, &mut self.output);
                 self.reply(request, &result);
@@ -45,18 +45,21 @@ impl Owner {
     /// Answers a request whose result is known at once.
     pub(super) fn reply(&mut self, request: &Document, result: &FenceResult) {
         if let Some(caller) = Caller::of(request) {
-            self.answer(caller, result);
+            self.reply_to_caller(caller, result);
         }
     }
 
-    pub(super) fn answer(&mut self, caller: Caller, result: &FenceResult) {
+    /// Writes a result into the prepared reply and sends it to the waiting client.
+    pub(super) fn reply_to_caller(&mut self, caller: Caller, result: &FenceResult) {
         let Caller { client, options, mut reply } = caller;
         let root = reply.root();
         result.write(&mut reply, root);
         self.output.push(Action::Reply { client, options, message: reply });
     }
 
-    fn fence(&mut self, request: &Document, tolerance: i32, now: Now) {
+    /// Starts an operation for a client, or ends it at once for a manual confirmation. Replies with success if the same
+    /// was done within `tolerance` seconds. Refuses invalid names, and requests while the history is full.
+    fn handle_fence_request(&mut self, request: &Document, tolerance: i32, now: Now) {
         let Some(fencing) = Fencing::of(request) else { return };
         let origin = Some(self.cluster.node.clone());
         let mut fencing = Fencing { id: self.history.new_id(now), origin, device: None, replaces: None, ..fencing };
@@ -79,20 +82,20 @@ impl Owner {
             let id = self.add_request(fencing, Caller::of(request));
             return self.send_end(
                 &id,
-                End { delegate: Some(PERSON.to_owned()), result: FenceResult::success(), is_old: false },
+                Conclusion { delegate: Some(PERSON.to_owned()), result: FenceResult::success(), is_old: false },
             );
         }
         let client = fencing.client_name.as_deref().unwrap_or("unknown");
         let text = format!("Client {client} wants to fence ({action}) {target} using any device");
         self.output.log(Level::Notice, "handle_fence_request", text);
-        if self.was_fenced(target, action, tolerance, now) {
+        if self.was_fenced_recently(target, action, tolerance, now) {
             return self.reply(request, &FenceResult::success());
         }
         let id = self.add_request(fencing, Caller::of(request));
-        self.start(&id, true, now);
+        self.start_request(&id, true, now);
     }
 
-    /// Adds an operation that [`Owner::start`] or [`Owner::send_end`] must handle next. Returns its id.
+    /// Adds an operation that [`Owner::start_request`] or [`Owner::send_end`] must handle next. Returns its id.
     pub(super) fn add_request(&mut self, fencing: Fencing, caller: Option<Caller>) -> String {
         let operation = self.history.add(fencing);
         operation.caller = caller;
@@ -110,8 +113,8 @@ impl Owner {
         name.cloned().unwrap_or(id)
     }
 
-    /// Returns whether the same was done less than this number of seconds ago.
-    fn was_fenced(&mut self, target: &str, action: &str, tolerance: i32, now: Now) -> bool {
+    /// Returns whether this action on the target succeeded less than `tolerance` seconds ago, and logs it if so.
+    fn was_fenced_recently(&mut self, target: &str, action: &str, tolerance: i32, now: Now) -> bool {
         let Ok(tolerance) = u64::try_from(tolerance) else { return false };
         let is_recent = |operation: &&Operation| {
             (operation.fencing.target.as_str(), operation.fencing.action.as_str()) == (target, action)

@@ -3,9 +3,9 @@
 //! A fencer sends its whole history. The others add what they lacked, and send what the first one lacks. So all of them have the same
 //! operations in the end.
 
-use super::op::{Operation, Stage, stored};
+use super::op::{Operation, Stage, for_history};
 use super::request::has_valid_names;
-use super::work::End;
+use super::work::Conclusion;
 use super::{Owner, is_presumed, presumed_failure};
 use crate::{Action, Now};
 use core_messages::fencer::{
@@ -17,9 +17,9 @@ use core_xml::Document;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// Returns whether a fencer tells others of an operation. They would never learn the end of a request that waits for another
-/// operation.
-fn is_shared(operation: &Operation) -> bool {
+/// Returns whether an operation is sent to other fencers. Merged and forwarded requests are not, because peers would
+/// never learn their end.
+fn is_synchronized(operation: &Operation) -> bool {
     !matches!(operation.stage, Stage::Duplicate(_) | Stage::Forwarded { .. })
 }
 
@@ -28,8 +28,8 @@ fn is_certain(entry: &HistoryEntry) -> bool {
     entry.state.has_ended() && !is_presumed(&entry.result)
 }
 
-/// Returns how much an entry says about its operation. A success counts more than a failure: if the nodes lost contact to each other
-/// meanwhile, some only know that they could not do it.
+/// Ranks an entry: 0 without a certain result, 1 for a failure, 2 for a success. A success wins because nodes that lost
+/// contact may only know of their own failure.
 fn certainty(entry: &HistoryEntry) -> u8 {
     match entry.state {
         _ if !is_certain(entry) => 0,
@@ -38,19 +38,22 @@ fn certainty(entry: &HistoryEntry) -> u8 {
     }
 }
 
-fn time(entry: &HistoryEntry) -> Duration {
+/// Returns when an entry's operation ended, since 1970. Invalid seconds or nanoseconds count as 0.
+fn end_time(entry: &HistoryEntry) -> Duration {
     let nanoseconds = u32::try_from(entry.ended.1).ok().filter(|nanoseconds| *nanoseconds < 1_000_000_000);
     Duration::new(u64::try_from(entry.ended.0).unwrap_or(0), nanoseconds.unwrap_or(0))
 }
 
 impl Owner {
+    /// Returns the history entries of the operations that match `is_wanted`, in the order in which this fencer learned
+    /// of them.
     fn entries(&self, is_wanted: impl Fn(&Operation) -> bool) -> Vec<HistoryEntry> {
         let ids = self.history.ids(is_wanted);
         ids.iter().filter_map(|id| self.history.get(id)).map(Operation::entry).collect()
     }
 
     /// Handles a client's request to list, delete or synchronize the history.
-    pub(super) fn history_requested(&mut self, request: &Document, target: Option<String>) {
+    pub(super) fn handle_history_request(&mut self, request: &Document, target: Option<String>) {
         let options = messages::options_in(request);
         let target = if options.contains(Options::NODE_ID) { target.map(|id| self.node_name(id)) } else { target };
         let mut reply = reply_to(request, &FenceResult::success());
@@ -58,7 +61,7 @@ impl Owner {
             self.output.send(None, history_broadcast(Options::CLEANUP, target.as_deref(), &[], false));
         } else if options.contains(Options::BROADCAST) {
             self.notify_synchronized();
-            let entries = self.entries(is_shared);
+            let entries = self.entries(is_synchronized);
             self.output.send(None, history_broadcast(Options::BROADCAST, None, &entries, false));
         } else {
             let is_meant = |operation: &Operation| {
@@ -76,17 +79,19 @@ impl Owner {
         }
     }
 
+    /// Notifies subscribed clients that the history is synchronized.
     fn notify_synchronized(&mut self) {
         let event = Event::HistorySynchronized;
         self.output.push(Action::Notify(event, notification(event, &FenceResult::success(), None)));
     }
 
-    /// Handles a fencer's request to delete the history, or its operations.
-    pub(super) fn history_received(&mut self, peer: &str, message: &Document, now: Now) {
+    /// Removes ended operations if a fencer requests a cleanup, or merges its history into the local one. Answers a
+    /// complete history with the entries that it lacks.
+    pub(super) fn handle_history_broadcast(&mut self, peer: &str, message: &Document, now: Now) {
         let options = messages::options_in(message);
         if options.contains(Options::CLEANUP) {
             let Some(Request::History { target }) = Request::of(message) else { return };
-            self.history.clean(target.as_deref());
+            self.history.remove_ended(target.as_deref());
             self.notify_history();
         } else if options.contains(Options::BROADCAST) && !self.cluster.is_local(peer) {
             self.notify_synchronized();
@@ -103,10 +108,10 @@ impl Owner {
     }
 
     /// Sends the operations that another fencer's history lacks, or has without their results.
-    fn send_difference(&mut self, theirs: &[HistoryEntry]) {
-        let theirs: BTreeMap<_, _> = theirs.iter().map(|entry| (entry.id.as_deref(), entry)).collect();
-        let mut difference = self.entries(is_shared);
-        difference.retain(|own| match theirs.get(&own.id.as_deref()) {
+    fn send_difference(&mut self, peer_entries: &[HistoryEntry]) {
+        let peer_entries: BTreeMap<_, _> = peer_entries.iter().map(|entry| (entry.id.as_deref(), entry)).collect();
+        let mut difference = self.entries(is_synchronized);
+        difference.retain(|own| match peer_entries.get(&own.id.as_deref()) {
             None => true,
             Some(entry) => certainty(own) > certainty(entry),
         });
@@ -115,7 +120,7 @@ impl Owner {
         }
     }
 
-    /// Presumes that operations have failed which their own owner does not know any more.
+    /// Presumes that the running operations of `owner` have failed if its complete history, `listed`, lacks them.
     fn fail_unlisted(&mut self, owner: &str, listed: &[HistoryEntry], now: Now) {
         let is_unlisted = |operation: &Operation| {
             matches!(operation.stage, Stage::Remote)
@@ -123,7 +128,7 @@ impl Owner {
                 && !listed.iter().any(|entry| entry.id.as_ref() == Some(&operation.fencing.id))
         };
         for id in self.history.ids(is_unlisted) {
-            self.lose(&id, now);
+            self.presume_failed(&id, now);
         }
     }
 
@@ -131,16 +136,18 @@ impl Owner {
     fn add_entry(&mut self, entry: HistoryEntry, now: Now) {
         let Some(id) = entry.id.clone().filter(|id| !id.is_empty()) else { return };
         let is_old = self.cluster.is_member(&entry.target);
-        let end = End { delegate: entry.delegate.clone(), result: entry.result.clone(), is_old };
+        let end = Conclusion { delegate: entry.delegate.clone(), result: entry.result.clone(), is_old };
         match self.history.get(&id) {
             None => self.add_unknown(&id, entry, end, now),
             Some(_) if !is_certain(&entry) => {}
             Some(known) => match &known.stage {
-                Stage::Remote => self.end(&id, &end, time(&entry), false),
-                Stage::Ended if is_presumed(&known.result) => self.end(&id, &end, time(&entry), false),
+                Stage::Remote => self.finalize_operation(&id, &end, end_time(&entry), false),
+                Stage::Ended if is_presumed(&known.result) => {
+                    self.finalize_operation(&id, &end, end_time(&entry), false);
+                }
                 // clients have got the failure
                 Stage::Ended if end.result.is_well() && !known.result.is_well() => {
-                    self.end(&id, &End { is_old: true, ..end }, time(&entry), false);
+                    self.finalize_operation(&id, &Conclusion { is_old: true, ..end }, end_time(&entry), false);
                 }
                 // a delegate that lost contact to this owner has told others that it succeeded
                 Stage::Active(_) if end.result.is_well() => self.send_end(&id, end),
@@ -149,8 +156,11 @@ impl Owner {
         }
     }
 
-    fn add_unknown(&mut self, id: &str, entry: HistoryEntry, end: End, now: Now) {
-        let ended = time(&entry);
+    /// Adds an operation that this fencer only knows from a peer's history. A running one is presumed failed if its
+    /// owner is this node or is gone. Skips invalid entries and other nodes' duplicates, and all if the history is
+    /// full.
+    fn add_unknown(&mut self, id: &str, entry: HistoryEntry, end: Conclusion, now: Now) {
+        let ended = end_time(&entry);
         let HistoryEntry { target, action, origin, client_name, state, .. } = entry;
         let origin_name = origin.clone().unwrap_or_default();
         let fencing = Fencing { id: id.to_owned(), target, action, origin, client_name, ..Fencing::default() };
@@ -162,18 +172,18 @@ impl Owner {
             return;
         }
         let operation = self.history.add(fencing);
-        operation.is_hearsay = true;
+        operation.missed_start = true;
         if state.has_ended() {
             operation.stage = Stage::Ended;
             operation.delegate = end.delegate;
-            operation.result = stored(&end.result);
+            operation.result = for_history(&end.result);
             operation.ended = ended;
         } else if is_own {
             let text = format!("Failing pending operation {id:.8} originated by us but known only from peer history");
             self.output.log(Level::Warning, "stonith_local_history_diff_and_merge", text);
-            self.send_end(id, End { delegate: None, result: presumed_failure(), is_old: false });
+            self.send_end(id, Conclusion { delegate: None, result: presumed_failure(), is_old: false });
         } else if !self.cluster.is_member(&origin_name) {
-            self.lose(id, now);
+            self.presume_failed(id, now);
         }
     }
 }

@@ -28,7 +28,7 @@ pub(super) struct Times {
 }
 
 impl Times {
-    /// Returns the time that a device needs, with its own delay.
+    /// Returns the seconds that a device may need: its timeout plus its longest delay.
     pub(super) fn of_device(&self, device: &str, limits: &Limits) -> i64 {
         let timeout = if limits.timeout > 0 { limits.timeout } else { self.timeout };
         let timeout = if device == WATCHDOG_DEVICE { timeout.max(self.watchdog) } else { timeout };
@@ -36,7 +36,8 @@ impl Times {
         i64::from(timeout) + i64::from(delay)
     }
 
-    /// Returns the time until devices must be done that need this number of seconds: with the requested delay and a margin.
+    /// Returns the time limit in seconds for devices that need `seconds`, plus the requested delay and a margin. Uses
+    /// the default timeout for 0.
     pub(super) fn limit(&self, seconds: i64) -> i32 {
         let seconds = if seconds > 0 { seconds } else { i64::from(self.timeout) };
         with_margin(seconds + i64::from(self.delay.max(0)))

@@ -2,7 +2,7 @@
 //!
 //! Replaces `request_peer_fencing()` and the functions around it in `fenced_remote.c` (2.1.5).
 
-use super::choose::{Need, Offers};
+use super::choose::{Offers, Requirement};
 use super::context::Context;
 use super::phase::{Phase, Plan};
 use super::timeouts::{Times, WATCHDOG_DEVICE, duration, with_margin};
@@ -14,7 +14,7 @@ use std::time::Duration;
 
 /// The result of an operation.
 #[derive(Clone, Debug)]
-pub(super) struct End {
+pub(super) struct Conclusion {
     /// Name of the node that ran the device.
     pub(super) delegate: Option<String>,
     pub(super) result: FenceResult,
@@ -22,10 +22,12 @@ pub(super) struct End {
     pub(super) is_old: bool,
 }
 
+/// Returns a failed result with the generic error code.
 fn failure(status: ExecStatus, reason: impl Into<String>) -> FenceResult {
     Outcome::with_reason(code::ERROR, status, reason).into()
 }
 
+/// What an operation currently waits for.
 #[derive(Debug)]
 enum Attempt {
     /// A fencer runs a device.
@@ -34,9 +36,9 @@ enum Attempt {
     Watchdog { peer: Option<String>, until: Duration },
 }
 
-/// An operation that has no result yet.
+/// An operation that this fencer owns and that has no result yet. Steps that return a [`Conclusion`] have ended it.
 #[derive(Debug)]
-pub(super) struct Work {
+pub(super) struct ActiveOperation {
     plan: Option<Plan>,
     offers: Offers,
     /// Fencers that have not answered the query.
@@ -56,12 +58,12 @@ pub(super) struct Work {
     failure: Option<FenceResult>,
 }
 
-impl Work {
+impl ActiveOperation {
     /// Starts an operation: sends the query. `levels` are the devices of the target's topology, if there is one.
-    pub(super) fn new(levels: Vec<Vec<String>>, context: &mut Context) -> Work {
+    pub(super) fn new(levels: Vec<Vec<String>>, context: &mut Context) -> ActiveOperation {
         let plan = Plan::new(levels, context);
         context.output.send(None, context.fencing.query());
-        Work {
+        ActiveOperation {
             plan,
             offers: Offers::default(),
             unanswered: context.cluster.members.clone(),
@@ -95,7 +97,7 @@ impl Work {
         self.total_until.map(|until| i32::try_from(until.saturating_sub(now).as_secs()).unwrap_or(i32::MAX))
     }
 
-    /// Returns when [`Work::tick`] is due.
+    /// Returns when [`ActiveOperation::tick`] is due.
     pub(super) fn deadline(&self) -> Duration {
         match &self.attempt {
             None => self.total_until.map_or(self.query_until, |total| total.min(self.query_until)),
@@ -104,14 +106,17 @@ impl Work {
         }
     }
 
+    /// Returns the current phase; always `Requested` without a topology.
     fn phase(&self) -> Phase {
         self.plan.as_ref().map_or(Phase::Requested, Plan::phase)
     }
 
-    fn is_asking(&self, now: Duration) -> bool {
+    /// Returns whether answers to the query are missing and its timeout has not expired.
+    fn is_querying(&self, now: Duration) -> bool {
         !self.unanswered.is_empty() && now < self.query_until
     }
 
+    /// Returns the default timeout, the requested delay and the target's watchdog timeout, in seconds.
     fn times(&self, context: &Context) -> Times {
         let Fencing { target, action, timeout, .. } = context.fencing;
         let watchdog = context.cluster.watchdog_time(target, action).unwrap_or_default();
@@ -119,20 +124,26 @@ impl Work {
         Times { timeout: *timeout, delay: self.delay, watchdog }
     }
 
-    /// Handles a fencer's answer to the query.
-    pub(super) fn offered(&mut self, peer: &str, devices: Vec<Offer>, context: &mut Context) -> Option<End> {
+    /// Stores the devices in a fencer's answer to the query. Starts an attempt if none runs and a delegate can be
+    /// chosen.
+    pub(super) fn handle_offers(
+        &mut self,
+        peer: &str,
+        devices: Vec<Offer>,
+        context: &mut Context,
+    ) -> Option<Conclusion> {
         self.unanswered.remove(peer);
         let Fencing { target, action, id, .. } = context.fencing;
         let (count, missing) = (devices.len(), self.unanswered.len());
         let text = format!("Query result from {peer} for {target}/{action} ({count} devices, {missing} missing) {id}");
         context.output.log(Level::Info, "process_remote_stonith_query", text);
         self.offers.add(peer, devices);
-        if self.is_running() { None } else { self.proceed(context) }
+        if self.is_running() { None } else { self.start_next_attempt(context) }
     }
 
     /// Handles that a fencer left. Its attempt has failed, and the next one gets a total timeout of its own. A target that leaves while
     /// its watchdog's time runs does what is expected.
-    pub(super) fn peer_left(&mut self, peer: &str, context: &mut Context) -> Option<End> {
+    pub(super) fn peer_left(&mut self, peer: &str, context: &mut Context) -> Option<Conclusion> {
         self.unanswered.remove(peer);
         self.offers.remove_peer(peer);
         match &self.attempt {
@@ -144,11 +155,16 @@ impl Work {
             Some(_) => return None,
             None => {}
         }
-        self.proceed(context)
+        self.start_next_attempt(context)
     }
 
     /// Handles a delegate's result. Ignores answers to orders that have timed out.
-    pub(super) fn reported(&mut self, peer: &str, report: &Report, context: &mut Context) -> Option<End> {
+    pub(super) fn handle_delegate_result(
+        &mut self,
+        peer: &str,
+        report: &Report,
+        context: &mut Context,
+    ) -> Option<Conclusion> {
         let device = report.fencing.device.as_deref();
         let is_expected = match &self.attempt {
             Some(Attempt::Ordered { peer: ordered, device: wanted, .. }) => {
@@ -170,11 +186,16 @@ impl Work {
         let text = format!("Action '{action}' targeting {target}{using} on behalf of {}: {status}", context.client());
         context.output.log(Level::Notice, "fenced_process_fencing_reply", text);
         self.delegate = Some(peer.to_owned());
-        if report.result.is_well() { self.succeeded(context) } else { self.failed(report.result.clone(), context) }
+        if report.result.is_well() {
+            self.handle_success(context)
+        } else {
+            self.handle_failure(report.result.clone(), context)
+        }
     }
 
-    /// Handles an expired timer.
-    pub(super) fn tick(&mut self, context: &mut Context) -> Option<End> {
+    /// Handles an expired timer: the watchdog's time counts as a success, and the total timeout ends the operation.
+    /// After the timeout of the query or of an attempt, tries the next delegate.
+    pub(super) fn tick(&mut self, context: &mut Context) -> Option<Conclusion> {
         let Fencing { target, action, id, .. } = context.fencing;
         let now = context.now;
         if let Some(Attempt::Watchdog { until, .. }) = &self.attempt {
@@ -185,13 +206,13 @@ impl Work {
                 format!("Self-fencing ({action}) by {target} for {} assumed complete | id={id:.8}", context.client());
             context.output.log(Level::Notice, "remote_op_watchdog_done", text);
             self.total_until = None;
-            return self.succeeded(context);
+            return self.handle_success(context);
         }
         if self.total_until.is_some_and(|until| until <= now) {
-            return Some(self.out_of_time(context));
+            return Some(self.conclude_after_timeout(context));
         }
         match &self.attempt {
-            None if now >= self.query_until => self.proceed(context),
+            None if now >= self.query_until => self.start_next_attempt(context),
             Some(Attempt::Ordered { peer, device, until }) if *until <= now => {
                 let action = self.phase().action(action);
                 let text = format!(
@@ -201,14 +222,14 @@ impl Work {
                 context.output.log(Level::Notice, "remote_op_timeout_one", text);
                 self.offers.remove(peer, device.as_deref());
                 self.failure = Some(failure(ExecStatus::Timeout, "Peer did not return fence result within timeout"));
-                self.proceed(context)
+                self.start_next_attempt(context)
             }
             _ => None,
         }
     }
 
     /// Returns the result when the total timeout has expired: a success if only turning the target back on takes too long.
-    fn out_of_time(&mut self, context: &mut Context) -> End {
+    fn conclude_after_timeout(&mut self, context: &mut Context) -> Conclusion {
         let result = if self.phase() == Phase::On {
             FenceResult::success()
         } else {
@@ -216,36 +237,42 @@ impl Work {
                           devices attempted";
             failure(ExecStatus::Timeout, reason)
         };
-        self.end(result, context)
+        self.conclude(result, context)
     }
 
-    fn end(&mut self, result: FenceResult, context: &mut Context) -> End {
+    /// Returns the conclusion with this result and the delegate that answered last. Undoes the split of a reboot.
+    fn conclude(&mut self, result: FenceResult, context: &mut Context) -> Conclusion {
         if let Some(plan) = &mut self.plan {
-            plan.end_phases(context);
+            plan.undo_remap(context);
         }
-        End { delegate: self.delegate.take(), result, is_old: false }
+        Conclusion { delegate: self.delegate.take(), result, is_old: false }
     }
 
-    fn succeeded(&mut self, context: &mut Context) -> Option<End> {
+    /// Ends an operation without a topology as a success. With a topology, continues with the next device.
+    fn handle_success(&mut self, context: &mut Context) -> Option<Conclusion> {
         if self.plan.is_none() {
-            return Some(self.end(FenceResult::success(), context));
+            return Some(self.conclude(FenceResult::success(), context));
         }
         self.finish_device(context);
-        self.proceed(context)
+        self.start_next_attempt(context)
     }
 
+    /// Advances the topology past its current device, with the required devices from the offers.
     fn finish_device(&mut self, context: &mut Context) {
         let phase = if context.fencing.action == "on" { Phase::Requested } else { Phase::On };
-        let required = self.offers.required(phase);
+        let required = self.offers.required_devices(phase);
         if let Some(plan) = &mut self.plan {
             plan.finish_device(&required, context);
         }
     }
 
-    fn failed(&mut self, result: FenceResult, context: &mut Context) -> Option<End> {
+    /// Continues after a failed attempt: with the next level, or without a topology with another fencer. Ends the
+    /// operation after the last level, or after a timeout without a topology. Ignores a failure to turn the target back
+    /// on.
+    fn handle_failure(&mut self, result: FenceResult, context: &mut Context) -> Option<Conclusion> {
         if self.phase() == Phase::On {
             self.ignore_failure(result.outcome.status.name(), context);
-            return self.proceed(context);
+            return self.start_next_attempt(context);
         }
         // "no device" makes the controller give up, so it must not replace the failure of a device
         if self.failure.is_none() || result.outcome.status != ExecStatus::NoFenceDevice {
@@ -257,9 +284,9 @@ impl Work {
         };
         if is_over {
             let result = self.failure.take().unwrap_or(result);
-            return Some(self.end(result, context));
+            return Some(self.conclude(result, context));
         }
-        self.proceed(context)
+        self.start_next_attempt(context)
     }
 
     /// Skips a device that did not turn the target back on. The target was off, so the reboot is a success all the same.
@@ -281,17 +308,17 @@ impl Work {
     }
 
     /// Starts the next attempt, or waits for more offers. Returns the result if nothing is left to do.
-    fn proceed(&mut self, context: &mut Context) -> Option<End> {
+    fn start_next_attempt(&mut self, context: &mut Context) -> Option<Conclusion> {
         self.attempt = None;
         let Fencing { target, action, .. } = context.fencing;
-        let is_asking = self.is_asking(context.now);
-        if is_asking && self.total_until.is_none() && !self.has_offers_for_plan(context.fencing) {
+        let is_querying = self.is_querying(context.now);
+        if is_querying && self.total_until.is_none() && !self.has_offers_for_plan(context.fencing) {
             return None;
         }
         loop {
             let phase = self.phase();
             let device = match self.plan.as_ref().map(Plan::device) {
-                Some(None) => return Some(self.end(FenceResult::success(), context)),
+                Some(None) => return Some(self.conclude(FenceResult::success(), context)),
                 device => device.flatten().map(str::to_owned),
             };
             if let Some(device) = device.as_deref().filter(|_| phase == Phase::On)
@@ -302,12 +329,12 @@ impl Work {
                 self.finish_device(context);
                 continue;
             }
-            let need = Need { device: device.as_deref(), phase, action: phase.action(action), target };
-            if let Some(peer) = self.offers.choose(&need, is_asking) {
-                self.order(&peer, &need, context);
+            let wanted = Requirement { device: device.as_deref(), phase, action: phase.action(action), target };
+            if let Some(peer) = self.offers.choose(&wanted, is_querying) {
+                self.send_order(&peer, &wanted, context);
                 return None;
             }
-            if is_asking {
+            if is_querying {
                 let text = format!("Waiting for additional peers capable of fencing ({action}) {target}");
                 context.output.log(Level::Info, "request_peer_fencing", text);
                 return None;
@@ -320,19 +347,19 @@ impl Work {
             if is_watchdog
                 && !context.cluster.is_member(target)
                 && self.unanswered.is_empty()
-                && self.wait(None, context)
+                && self.wait_for_watchdog(None, context)
             {
                 return None;
             }
             if !self.start_next_level(context) {
-                let result = self.exhausted(context);
-                return Some(self.end(result, context));
+                let result = self.result_without_peers(context);
+                return Some(self.conclude(result, context));
             }
         }
     }
 
-    /// Gives up the current level. Returns false if there is no other. Devices that have succeeded run again if the next level needs
-    /// them, unlike in the reference, which then fails.
+    /// Starts the next level of the topology. Returns false if there is none. Devices that have succeeded run again if
+    /// the next level needs them, unlike in the reference, which then fails.
     fn start_next_level(&mut self, context: &mut Context) -> bool {
         let Some(plan) = &mut self.plan else { return false };
         let has_started = plan.start_next_level(context);
@@ -345,13 +372,18 @@ impl Work {
     fn has_offers_for_plan(&self, fencing: &Fencing) -> bool {
         let Some(plan) = &self.plan else { return true };
         let Fencing { target, action, .. } = fencing;
-        let need =
-            |(device, phase): (_, Phase)| Need { device: Some(device), phase, action: phase.action(action), target };
-        action != "on" && plan.outlook(fencing).map(need).all(|need| self.offers.has(&need))
+        let wanted = |(device, phase): (_, Phase)| Requirement {
+            device: Some(device),
+            phase,
+            action: phase.action(action),
+            target,
+        };
+        action != "on"
+            && plan.remaining_devices(fencing).map(wanted).all(|wanted| self.offers.has_other_than_target(&wanted))
     }
 
     /// Returns the result when no fencer is left that could fence the target.
-    fn exhausted(&mut self, context: &mut Context) -> FenceResult {
+    fn result_without_peers(&mut self, context: &mut Context) -> FenceResult {
         let Fencing { target, action, .. } = context.fencing;
         let text = format!("No remaining peers capable of fencing ({action}) {target} for client {}", context.client());
         context.output.log(Level::Info, "request_peer_fencing", text);
@@ -365,48 +397,55 @@ impl Work {
         }
     }
 
-    /// Orders a fencer to use a device.
-    fn order(&mut self, peer: &str, need: &Need, context: &mut Context) {
+    /// Orders a fencer to run the action, and starts the timer of the attempt. The first order also sets the total
+    /// timeout. For self-fencing with a watchdog, waits for the watchdog's time instead.
+    fn send_order(&mut self, peer: &str, wanted: &Requirement, context: &mut Context) {
         let fencing = context.fencing;
         let times = self.times(context);
-        let seconds = times.limit(self.offers.seconds(peer, need, &times));
+        let seconds = times.limit(self.offers.seconds_needed(peer, wanted, &times));
         if self.total_until.is_none() {
-            let total = self.total(peer, need, &times, fencing);
+            let total = self.total_seconds(peer, wanted, &times, fencing);
             self.set_total(total, context);
         }
-        let timeout = Some(self.offers.own_timeout(peer, need)).filter(|own| *own > 0).unwrap_or(fencing.timeout);
-        self.offers.mark_ordered(peer, need);
-        let device = need.device.map(str::to_owned);
-        let order = Fencing { action: need.action.to_owned(), timeout, delay: self.delay, device, ..fencing.clone() };
-        let using = need.device.map(|device| format!(" using {device}")).unwrap_or_default();
+        let timeout = Some(self.offers.own_timeout(peer, wanted)).filter(|own| *own > 0).unwrap_or(fencing.timeout);
+        self.offers.mark_ordered(peer, wanted);
+        let device = wanted.device.map(str::to_owned);
+        let order = Fencing { action: wanted.action.to_owned(), timeout, delay: self.delay, device, ..fencing.clone() };
+        let using = wanted.device.map(|device| format!(" using {device}")).unwrap_or_default();
         let text = format!(
             "Requesting that {peer} perform '{}' action targeting {}{using} | for client {} ({seconds}s)",
-            need.action,
-            need.target,
+            wanted.action,
+            wanted.target,
             context.client()
         );
         context.output.log(Level::Notice, "request_peer_fencing", text);
         context.output.send(Some(peer), order.order());
         self.delay = self.delay.min(0);
-        let is_self_fencing = peer.eq_ignore_ascii_case(need.target) || need.device == Some(WATCHDOG_DEVICE);
-        if !(is_self_fencing && self.wait(Some(peer), context)) {
+        let is_self_fencing = peer.eq_ignore_ascii_case(wanted.target) || wanted.device == Some(WATCHDOG_DEVICE);
+        if !(is_self_fencing && self.wait_for_watchdog(Some(peer), context)) {
             let until = context.now + duration(seconds);
             self.attempt = Some(Attempt::Ordered { peer: peer.to_owned(), device: order.device, until });
         }
     }
 
     /// Returns the seconds that all attempts may take.
-    fn total(&self, peer: &str, need: &Need, times: &Times, fencing: &Fencing) -> i32 {
+    fn total_seconds(&self, peer: &str, wanted: &Requirement, times: &Times, fencing: &Fencing) -> i32 {
         let of_device = |(device, phase): (_, Phase)| {
-            let need = Need { device: Some(device), phase, action: phase.action(&fencing.action), target: need.target };
-            self.offers.longest(&need, times)
+            let wanted = Requirement {
+                device: Some(device),
+                phase,
+                action: phase.action(&fencing.action),
+                target: wanted.target,
+            };
+            self.offers.longest_seconds(&wanted, times)
         };
         times.limit(match &self.plan {
-            Some(plan) => plan.outlook(fencing).map(of_device).sum(),
-            None => self.offers.seconds(peer, need, times),
+            Some(plan) => plan.remaining_devices(fencing).map(of_device).sum(),
+            None => self.offers.seconds_needed(peer, wanted, times),
         })
     }
 
+    /// Starts the total timeout with this number of seconds, and keeps it to be reported to clients.
     fn set_total(&mut self, seconds: i32, context: &mut Context) {
         self.total_until = Some(context.now + duration(seconds));
         self.new_total = Some(seconds);
@@ -418,8 +457,9 @@ impl Work {
         context.output.log(Level::Info, "request_peer_fencing", text);
     }
 
-    /// Waits until the target has fenced itself by its watchdog. Returns false if it does not do that.
-    fn wait(&mut self, peer: Option<&str>, context: &mut Context) -> bool {
+    /// Starts the time after which the target counts as fenced by its watchdog, and extends the total timeout if
+    /// needed. Returns false if no watchdog applies. `peer` is the fencer that got an order, if any.
+    fn wait_for_watchdog(&mut self, peer: Option<&str>, context: &mut Context) -> bool {
         let Fencing { target, action, id, .. } = context.fencing;
         let action = self.phase().action(action);
         let Some(time) = context.cluster.watchdog_time(target, action) else { return false };
