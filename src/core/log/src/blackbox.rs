@@ -63,18 +63,18 @@ impl Blackbox {
         let name = &subsystem.as_bytes()[..subsystem.len().min(NAME_MAX)];
         let message = FORMAT.len() + self.text.len() + 1;
         let length = 4 + 4 + 1 + 4 + name.len() + 1 + 16 + 4 + message;
-        while !self.geometry.fits(length, self.free()) && self.remove_oldest() {}
-        self.put(length as u32);
-        self.put(CHUNK_READY);
-        self.put(0);
-        self.put(tag(subsystem));
+        while !self.geometry.fits(length, self.free_bytes()) && self.remove_oldest() {}
+        self.push_word(length as u32);
+        self.push_word(CHUNK_READY);
+        self.push_word(0);
+        self.push_word(subsystem_tag(subsystem));
         self.chunks.push_back(level as u8);
-        self.put(name.len() as u32 + 1);
+        self.push_word(name.len() as u32 + 1);
         self.chunks.extend(name);
         self.chunks.push_back(0);
         self.chunks.extend(at.as_secs().to_ne_bytes());
         self.chunks.extend(u64::from(at.subsec_nanos()).to_ne_bytes());
-        self.put(message as u32);
+        self.push_word(message as u32);
         self.chunks.extend(FORMAT);
         self.chunks.extend(self.text.as_bytes());
         let end = self.chunks.len() + 1;
@@ -103,11 +103,12 @@ impl Blackbox {
         (HEADER_SIZE + self.geometry.bytes()) as u64
     }
 
+    /// Returns the end of the records in 32-bit words. The read position is always 0.
     fn write_position(&self) -> u32 {
         (self.chunks.len() / 4) as u32
     }
 
-    fn free(&self) -> usize {
+    fn free_bytes(&self) -> usize {
         self.geometry.free(self.write_position(), 0, self.chunks.is_empty()).unwrap_or(0)
     }
 
@@ -123,14 +124,15 @@ impl Blackbox {
         true
     }
 
-    fn put(&mut self, word: u32) {
+    /// Appends a 32-bit word in native byte order.
+    fn push_word(&mut self, word: u32) {
         self.chunks.extend(word.to_ne_bytes());
     }
 }
 
 /// Returns the reader's number for a subsystem, as found in the reference's files. Subsystems are numbered from 0 in
 /// their link order; libqb has its own number.
-fn tag(subsystem: &str) -> u32 {
+fn subsystem_tag(subsystem: &str) -> u32 {
     match subsystem {
         "QUORUM" => 1,
         "SYNC" => 2,
@@ -216,7 +218,12 @@ mod tests {
         }
         assert_eq!(blackbox.chunks.capacity(), capacity);
         let texts = texts(&blackbox);
-        assert!(texts.len() < count && blackbox.free() < 256, "{} lines, {} free", texts.len(), blackbox.free());
+        assert!(
+            texts.len() < count && blackbox.free_bytes() < 256,
+            "{} lines, {} free",
+            texts.len(),
+            blackbox.free_bytes()
+        );
         let numbers = texts.iter().map(|text| text.trim().parse::<usize>().unwrap());
         assert!(numbers.eq(count - texts.len()..count));
     }

@@ -117,7 +117,7 @@ impl Logging {
         let mut new = self.clone();
         let mut warnings = Vec::new();
         new.format = read_format(map)?;
-        new.blackbox = on_or_off(map, "blackbox")?.unwrap_or(true);
+        new.blackbox = read_on_off(map, "blackbox")?.unwrap_or(true);
         new.read_main(map, &mut warnings)?;
         new.subsystems.clear();
         for name in subsystem_names(map) {
@@ -176,20 +176,23 @@ impl Logging {
         if shared { self.main.to_file } else { settings.to_file }
     }
 
+    /// Reads the keys directly below `logging`. If `logfile` is missing, the earlier file name stays.
     fn read_main(&mut self, map: &Map, warnings: &mut Vec<String>) -> Result<(), Error> {
         const PATH: &str = "logging";
-        self.to_stderr = switch(map, PATH, "to_stderr")?.unwrap_or(true);
-        self.to_syslog = switch(map, PATH, "to_syslog")?.unwrap_or(true);
-        self.facility = facility(map, PATH)?;
-        self.main.syslog = syslog_priority(map, PATH, warnings)?.unwrap_or(Level::Info);
+        self.to_stderr = read_switch(map, PATH, "to_stderr")?.unwrap_or(true);
+        self.to_syslog = read_switch(map, PATH, "to_syslog")?.unwrap_or(true);
+        self.facility = read_facility(map, PATH)?;
+        self.main.syslog = read_syslog_priority(map, PATH, warnings)?.unwrap_or(Level::Info);
         let file = map.text("logging.logfile").map(str::to_owned);
         self.main.file = file.or_else(|| self.main.file.take());
-        self.main.to_file = to_file(map, PATH, warnings)?.unwrap_or(false);
-        self.main.logfile = priority(map, PATH, "logfile_priority", "logfile priority")?.unwrap_or(Level::Info);
-        self.main.debug = debugging(map, PATH)?;
+        self.main.to_file = read_to_logfile(map, PATH, warnings)?.unwrap_or(false);
+        self.main.logfile = read_level(map, PATH, "logfile_priority", "logfile priority")?.unwrap_or(Level::Info);
+        self.main.debug = read_debug(map, PATH)?;
         Ok(())
     }
 
+    /// Returns a subsystem's settings. Missing ones are the main settings, except that `debug` is off. Also replaces
+    /// the syslog facility of all subsystems, with `daemon` if this one sets none.
     fn read_subsystem(&mut self, map: &Map, name: &str, warnings: &mut Vec<String>) -> Result<Settings, Error> {
         let path = format!("logging.logger_subsys.{name}");
         if name.len() >= NAME_SIZE {
@@ -198,16 +201,16 @@ impl Logging {
         }
         let mut settings = self.main.clone();
         // Subsystems cannot switch standard error and syslog separately.
-        switch(map, &path, "to_stderr")?;
-        switch(map, &path, "to_syslog")?;
-        self.facility = facility(map, &path)?;
-        settings.syslog = syslog_priority(map, &path, warnings)?.unwrap_or(settings.syslog);
+        read_switch(map, &path, "to_stderr")?;
+        read_switch(map, &path, "to_syslog")?;
+        self.facility = read_facility(map, &path)?;
+        settings.syslog = read_syslog_priority(map, &path, warnings)?.unwrap_or(settings.syslog);
         if let Some(file) = map.text(&format!("{path}.logfile")) {
             settings.file = Some(file.to_owned());
         }
-        settings.to_file = to_file(map, &path, warnings)?.unwrap_or(settings.to_file);
-        settings.logfile = priority(map, &path, "logfile_priority", "logfile priority")?.unwrap_or(settings.logfile);
-        settings.debug = debugging(map, &path)?;
+        settings.to_file = read_to_logfile(map, &path, warnings)?.unwrap_or(settings.to_file);
+        settings.logfile = read_level(map, &path, "logfile_priority", "logfile priority")?.unwrap_or(settings.logfile);
+        settings.debug = read_debug(map, &path)?;
         Ok(settings)
     }
 }
@@ -221,18 +224,21 @@ fn syslog_level(level: Level) -> Level {
     }
 }
 
+/// Returns the names of the subsystems that have a key `logging.logger_subsys.NAME.subsys`.
 fn subsystem_names(map: &Map) -> Vec<String> {
     const PREFIX: &str = "logging.logger_subsys.";
     let keys = map.iter(PREFIX).filter_map(|(key, _)| key[PREFIX.len()..].split_once('.'));
     keys.filter(|(_, item)| *item == "subsys").map(|(name, _)| name.to_owned()).collect()
 }
 
+/// Returns an error with `key` and `reason` unless the value is one of `allowed`.
 fn check_value(value: &str, allowed: &[&str], key: &str, reason: &str) -> Result<(), Error> {
     if allowed.contains(&value) { Ok(()) } else { Err(Error { reason: reason.into(), key: key.into() }) }
 }
 
+/// Reads `fileline`, `function_name` and `timestamp`. By default, lines only have a time with milliseconds.
 fn read_format(map: &Map) -> Result<Format, Error> {
-    let on = |name: &str| on_or_off(map, name).map(|on| on.unwrap_or(false));
+    let on = |name: &str| read_on_off(map, name).map(|on| on.unwrap_or(false));
     let (fileline, function) = (on("fileline")?, on("function_name")?);
     let timestamp = match map.text("logging.timestamp") {
         None | Some("hires") => Timestamp::Millis,
@@ -245,57 +251,65 @@ fn read_format(map: &Map) -> Result<Format, Error> {
     Ok(Format { timestamp, fileline, function })
 }
 
-fn on_or_off(map: &Map, name: &str) -> Result<Option<bool>, Error> {
+/// Reads `logging.NAME`, which must be `on` or `off`. Returns `None` if it is not set.
+fn read_on_off(map: &Map, name: &str) -> Result<Option<bool>, Error> {
     let key = format!("logging.{name}");
     let Some(value) = map.text(&key) else { return Ok(None) };
     check_value(value, &["on", "off"], &key, &format!("unknown value for {name}"))?;
     Ok(Some(value == "on"))
 }
 
-fn switch(map: &Map, path: &str, name: &str) -> Result<Option<bool>, Error> {
+/// Reads `PATH.NAME`, which must be `yes`, `on`, `no` or `off`. Returns `None` if it is not set.
+fn read_switch(map: &Map, path: &str, name: &str) -> Result<Option<bool>, Error> {
     let key = format!("{path}.{name}");
     let Some(value) = map.text(&key) else { return Ok(None) };
     check_value(value, &["yes", "on", "no", "off"], &key, &format!("unknown value for {name}"))?;
     Ok(Some(matches!(value, "yes" | "on")))
 }
 
-fn to_file(map: &Map, path: &str, warnings: &mut Vec<String>) -> Result<Option<bool>, Error> {
+/// Reads a section's `to_logfile`, or else a subsystem's obsolete `to_file`. Adds a warning if `to_file` is set.
+fn read_to_logfile(map: &Map, path: &str, warnings: &mut Vec<String>) -> Result<Option<bool>, Error> {
     if map.text(&format!("{path}.to_file")).is_some() {
-        warnings.push(obsolete("to_file", "to_logfile"));
+        warnings.push(obsolete_warning("to_file", "to_logfile"));
     }
     // The old key is used if the new one is absent. In the top section it has no effect, because the new key's default
     // overrides it.
-    let old = switch(map, path, "to_file")?.filter(|_| path != "logging");
-    Ok(switch(map, path, "to_logfile")?.or(old))
+    let old = read_switch(map, path, "to_file")?.filter(|_| path != "logging");
+    Ok(read_switch(map, path, "to_logfile")?.or(old))
 }
 
-fn obsolete(name: &str, replacement: &str) -> String {
+fn obsolete_warning(name: &str, replacement: &str) -> String {
     format!(
         "Warning: the {name} config parameter has been obsoleted. See corosync.conf man page {replacement} directive."
     )
 }
 
-fn facility(map: &Map, path: &str) -> Result<Facility, Error> {
+/// Reads a section's `syslog_facility`; the default is `daemon`. Fails for an unknown name.
+fn read_facility(map: &Map, path: &str) -> Result<Facility, Error> {
     let key = format!("{path}.syslog_facility");
     let Some(name) = map.text(&key) else { return Ok(Facility::DAEMON) };
     Facility::named(name).ok_or_else(|| Error { reason: "unknown syslog facility specified".into(), key })
 }
 
-fn priority(map: &Map, path: &str, name: &str, what: &str) -> Result<Option<Level>, Error> {
+/// Reads the level in `PATH.NAME`, or `None` if it is not set. `what` names the setting in the error message.
+fn read_level(map: &Map, path: &str, name: &str, what: &str) -> Result<Option<Level>, Error> {
     let key = format!("{path}.{name}");
     let Some(value) = map.text(&key) else { return Ok(None) };
     level(value).map(Some).ok_or_else(|| Error { reason: format!("unknown {what} specified"), key })
 }
 
-fn syslog_priority(map: &Map, path: &str, warnings: &mut Vec<String>) -> Result<Option<Level>, Error> {
+/// Reads a section's `syslog_priority`, or else a subsystem's obsolete `syslog_level`. Adds a warning if `syslog_level`
+/// is set.
+fn read_syslog_priority(map: &Map, path: &str, warnings: &mut Vec<String>) -> Result<Option<Level>, Error> {
     if map.text(&format!("{path}.syslog_level")).is_some() {
-        warnings.push(obsolete("syslog_level", "syslog_priority"));
+        warnings.push(obsolete_warning("syslog_level", "syslog_priority"));
     }
-    let old = priority(map, path, "syslog_level", "syslog level")?.filter(|_| path != "logging");
-    Ok(priority(map, path, "syslog_priority", "syslog priority")?.or(old))
+    let old = read_level(map, path, "syslog_level", "syslog level")?.filter(|_| path != "logging");
+    Ok(read_level(map, path, "syslog_priority", "syslog priority")?.or(old))
 }
 
-fn debugging(map: &Map, path: &str) -> Result<Debugging, Error> {
+/// Reads a section's `debug`: `off` (the default), `on` or `trace`.
+fn read_debug(map: &Map, path: &str) -> Result<Debugging, Error> {
     let key = format!("{path}.debug");
     match map.text(&key) {
         None | Some("off") => Ok(Debugging::Off),

@@ -70,7 +70,7 @@ pub struct Record<'a> {
     pub source: (&'a str, u32, &'a str),
 }
 
-/// Replaces the contents of `out` with a line, without a newline at the end.
+/// Replaces the contents of `out` with a line, without a newline at the end. Cuts it to [`LINE_MAX`] bytes.
 pub(crate) fn write(format: Format, target: Target, record: &Record<'_>, out: &mut String) {
     out.clear();
     let done = write_parts(format, target, record, out);
@@ -89,10 +89,11 @@ pub(crate) fn cut(text: &mut String, max: usize) {
     }
 }
 
+/// Appends time, process, level, subsystem, source position and text, as far as the target and the format have them.
 fn write_parts(format: Format, target: Target, record: &Record<'_>, out: &mut String) -> fmt::Result {
     let stamped = format.timestamp != Timestamp::Off;
     if stamped && target != Target::Syslog {
-        stamp(format.timestamp, record.at, out)?;
+        write_timestamp(format.timestamp, record.at, out)?;
         out.push(' ');
     }
     if target == Target::File {
@@ -116,7 +117,8 @@ fn write_parts(format: Format, target: Target, record: &Record<'_>, out: &mut St
     write!(out, " {}", record.text)
 }
 
-fn stamp(kind: Timestamp, at: Stamp, out: &mut String) -> fmt::Result {
+/// Appends a time such as `Jan 02 03:04:05`, with milliseconds for [`Timestamp::Millis`].
+fn write_timestamp(kind: Timestamp, at: Stamp, out: &mut String) -> fmt::Result {
     const MONTHS: [&str; 12] = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
     let month = MONTHS[usize::from(at.month.saturating_sub(1)) % MONTHS.len()];
     write!(out, "{month} {:02} {:02}:{:02}:{:02}", at.day, at.hour, at.minute, at.second)?;

@@ -156,6 +156,7 @@ impl Format {
         parts.iter().any(|part| !part.trim().is_empty()).then_some(Format(parts))
     }
 
+    /// Returns whether the format can produce the whole text. A conversion matches any text, also an empty one.
     fn matches(&self, text: &str) -> bool {
         let [first, between @ .., last] = self.0.as_slice() else {
             return self.0.first().is_some_and(|all| all == text);

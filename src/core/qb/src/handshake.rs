@@ -106,6 +106,7 @@ impl ConnectionResponse {
         response
     }
 
+    /// Returns a response without an error in which only the header is set.
     fn empty() -> Box<Self> {
         let mut response = Box::new(ConnectionResponse::new_zeroed());
         response.header = ResponseHeader::new(AUTHENTICATE, size_of::<ConnectionResponse>(), 0);

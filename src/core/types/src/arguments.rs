@@ -75,6 +75,8 @@ impl<'a, I: Iterator<Item = OsString>> Arguments<'a, I> {
         Arguments { known, arguments, letters: Vec::new(), only_operands: false }
     }
 
+    /// Reads the first of the remaining `letters` as an option. Its value, if it needs one, is the other letters or
+    /// else the next argument.
     fn short_option(&mut self) -> Argument {
         let letter = self.letters.remove(0);
         match self.known.iter().find(|option| option.short == letter) {
@@ -91,7 +93,8 @@ impl<'a, I: Iterator<Item = OsString>> Arguments<'a, I> {
         }
     }
 
-    /// Reads an option without its two dashes.
+    /// Reads an option without its two dashes; the name may be abbreviated. Its value, if it needs one, follows `=` or
+    /// is the next argument.
     fn long_option(&mut self, text: &[u8]) -> Argument {
         let mut parts = text.splitn(2, |byte| *byte == b'=');
         let (name, value) = (parts.next().unwrap_or_default(), parts.next());

@@ -21,7 +21,7 @@ pub fn from_bytes(bytes: &[u8]) -> Cow<'_, str> {
     let mut text = String::with_capacity(bytes.len() + 16);
     for chunk in bytes.utf8_chunks() {
         text.push_str(chunk.valid());
-        push_bytes(chunk.invalid(), &mut text);
+        push_byte_stand_ins(chunk.invalid(), &mut text);
     }
     Cow::Owned(text)
 }
@@ -62,12 +62,13 @@ pub fn push_stand_in(character: char, text: &mut String) {
         '&' => '\u{ff06}',
         '<' => '\u{2039}',
         '\0'..='\u{1f}' => char::from_u32(CONTROL_PICTURES + u32::from(character)).unwrap_or(character),
-        _ => return push_bytes(character.encode_utf8(&mut [0; 4]).as_bytes(), text),
+        _ => return push_byte_stand_ins(character.encode_utf8(&mut [0; 4]).as_bytes(), text),
     };
     text.extend([visible, MARK]);
 }
 
-fn push_bytes(bytes: &[u8], text: &mut String) {
+/// Appends each byte as the Latin-1 character with its value, followed by [`MARK`].
+fn push_byte_stand_ins(bytes: &[u8], text: &mut String) {
     for byte in bytes {
         text.extend([char::from(*byte), MARK]);
     }

@@ -44,19 +44,20 @@ pub(crate) struct KeyRotation {
 }
 
 impl KeyRotation {
-    /// Prepares for a reload. Messages from now on may be about its keys.
+    /// Forgets the members' earlier messages before a reload, unless a key rotation is in progress.
     pub(crate) fn start_reload(&mut self) {
         if self.stage == Stage::Idle {
             *self = KeyRotation::default();
         }
     }
 
-    /// Records that this node has loaded new keys.
+    /// Records that this node has loaded new keys, and starts to wait for the messages of `members`.
     pub(crate) fn record_loaded(&mut self, members: &[NodeId]) {
         self.stage = Stage::Loaded;
         self.awaited = members.iter().copied().collect();
     }
 
+    /// Records that a node has loaded the new keys or uses them for sending. Ignores unknown phases.
     pub(crate) fn record_phase(&mut self, from: NodeId, phase: u32) {
         match phase {
             PHASE_ACTIVATE => self.loaded.insert(from),
@@ -72,9 +73,9 @@ impl KeyRotation {
         }
     }
 
-    /// Returns the next step if it is due. `has_timed_out` is true after [`TIMEOUT`]. After the first message that a member
-    /// uses the new keys, all must use them, since it may drop the old ones at once.
-    pub(crate) fn next(&mut self, has_timed_out: bool) -> Option<Step> {
+    /// Advances to the next step and returns it, or `None` if none is due. `has_timed_out` is true after [`TIMEOUT`].
+    /// Once one member uses the new keys, all must use them, since it may drop the old ones at once.
+    pub(crate) fn advance(&mut self, has_timed_out: bool) -> Option<Step> {
         match self.stage {
             Stage::Loaded if has_timed_out || !self.using.is_empty() || self.awaited.is_subset(&self.loaded) => {
                 self.stage = Stage::Used;

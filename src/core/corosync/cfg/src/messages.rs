@@ -6,6 +6,7 @@ use core_types::{ConnId, CsError};
 use std::mem::size_of;
 use zerocopy::IntoBytes;
 
+/// Multicasts a message with the guarantee "safe". Fails if totem has no room for it.
 pub(crate) fn multicast(host: &mut dyn Host, id: u16, body: &[u8]) -> Result<(), CsError> {
     host.multicast(id, Guarantee::Safe, &[body])
 }

@@ -40,7 +40,8 @@ impl Reloads {
         self.pending.remove(&conn);
     }
 
-    /// Handles a request to reload from any node. Starts the reload, or queues it after the current one.
+    /// Handles a request to reload from any node. Starts the reload, or queues it after the current one. Drops it if
+    /// [`WAITING_MAX`] are queued; a local client then gets `TryAgain`.
     pub(crate) fn deliver(&mut self, host: &mut dyn Host, body: &[u8], from: NodeId) {
         log!(host, LOG, Notice, "Config reload requested by node {from}");
         let local = from == host.nodeid();
@@ -52,14 +53,14 @@ impl Reloads {
         } else if self.waiting.len() < WAITING_MAX {
             self.waiting.push_back(source);
         } else if let Some(conn) = source {
-            self.answer(host, conn, Err(CsError::TryAgain));
+            self.reply_to_client(host, conn, Err(CsError::TryAgain));
         }
     }
 
     /// Sends the current reload's result to its client, and starts the next one.
     pub(crate) fn finish(&mut self, host: &mut dyn Host, result: Result<(), CsError>) {
         if let Some(Some(conn)) = self.current.take() {
-            self.answer(host, conn, result);
+            self.reply_to_client(host, conn, result);
         }
         if let Some(next) = self.waiting.pop_front() {
             self.current = Some(next);
@@ -67,7 +68,8 @@ impl Reloads {
         }
     }
 
-    fn answer(&mut self, host: &mut dyn Host, conn: ConnId, result: Result<(), CsError>) {
+    /// Sends the result of one of a client's pending requests. Does nothing if the client has disconnected.
+    fn reply_to_client(&mut self, host: &mut dyn Host, conn: ConnId, result: Result<(), CsError>) {
         let Some(pending) = self.pending.get_mut(&conn) else { return };
         *pending -= 1;
         if *pending == 0 {

@@ -45,7 +45,8 @@ impl Cfg {
         Self::default()
     }
 
-    fn send_unsent(&mut self, host: &mut dyn Host) {
+    /// Multicasts the pending shutdown and crypto messages. Arms the retry timer if totem has no room for one.
+    fn send_pending_multicasts(&mut self, host: &mut dyn Host) {
         if self.unsent.shutdown {
             self.unsent.shutdown = multicast(host, wire::exec::SHUTDOWN, &[]).is_err();
         }
@@ -62,13 +63,13 @@ impl Cfg {
 
     /// Carries out the due steps of a change to new crypto keys.
     fn rotate_keys(&mut self, host: &mut dyn Host, mut has_timed_out: bool) {
-        while let Some(step) = self.key_rotation.next(std::mem::take(&mut has_timed_out)) {
+        while let Some(step) = self.key_rotation.advance(std::mem::take(&mut has_timed_out)) {
             match step {
                 Step::Use => {
                     log!(host, LOG, Debug, "Crypto reconfiguration phase {PHASE_ACTIVATE}");
                     host.request(Request::CryptoReconfig);
                     host.arm(TIMER_KEYS, TIMEOUT);
-                    self.send_phase(host, PHASE_CLEANUP);
+                    self.multicast_crypto_phase(host, PHASE_CLEANUP);
                 }
                 Step::Drop => {
                     log!(host, LOG, Debug, "Crypto reconfiguration phase {PHASE_CLEANUP}");
@@ -79,40 +80,42 @@ impl Cfg {
         }
     }
 
-    fn send_phase(&mut self, host: &mut dyn Host, phase: u32) {
+    /// Multicasts this node's phase of the key rotation, with retries. Replaces a phase that is still unsent.
+    fn multicast_crypto_phase(&mut self, host: &mut dyn Host, phase: u32) {
         self.unsent.crypto = Some(phase);
-        self.send_unsent(host);
+        self.send_pending_multicasts(host);
     }
 
     /// Multicasts that this node shuts down. It does so when it receives the message itself.
     fn send_shutdown(&mut self, host: &mut dyn Host) {
         self.unsent.shutdown = true;
-        self.send_unsent(host);
+        self.send_pending_multicasts(host);
     }
 
-    fn handle(&mut self, host: &mut dyn Host, conn: ConnId, id: i32, message: &[u8]) -> Result<(), CsError> {
+    /// Carries out a client's request. On an error, no reply was sent and the caller must send it.
+    fn handle_request(&mut self, host: &mut dyn Host, conn: ConnId, id: i32, message: &[u8]) -> Result<(), CsError> {
         match id {
-            request::RING_STATUS => status::ring(host, conn),
+            request::RING_STATUS => status::send_ring_status(host, conn),
             request::RING_REENABLE => return Err(CsError::NotSupported),
             request::KILL_NODE => {
-                kill(host, read(message)?)?;
+                multicast_kill(host, read_request(message)?)?;
                 reply(host, conn, response::KILL_NODE, Ok(()));
             }
             request::TRY_SHUTDOWN => {
-                let flags = number(message)?;
+                let flags = read_number_argument(message)?;
                 if self.shutdown.try_shutdown(host, conn, flags) {
                     self.send_shutdown(host);
                 }
             }
             request::REPLY_TO_SHUTDOWN => {
-                let yes = number(message)? != 0;
-                let decided = self.shutdown.answer(host, conn, yes)?;
+                let yes = read_number_argument(message)? != 0;
+                let decided = self.shutdown.count_reply(host, conn, yes)?;
                 if decided {
                     self.send_shutdown(host);
                 }
                 reply(host, conn, response::REPLY_TO_SHUTDOWN, Ok(()));
             }
-            request::NODE_ADDRESSES => status::addresses(host, conn, NodeId(number(message)?)),
+            request::NODE_ADDRESSES => status::send_node_addresses(host, conn, NodeId(read_number_argument(message)?)),
             request::LOCAL_GET => {
                 let answer = wire::NumberReply::new(response::LOCAL_GET, CsError::code(Ok(())), host.nodeid().0);
                 host.respond(conn, &[answer.as_bytes()]);
@@ -123,13 +126,13 @@ impl Cfg {
                 let reopened = host.reopen_logs();
                 reply(host, conn, response::REOPEN_LOGS, reopened);
             }
-            request::NODE_STATUS => status::node(host, conn, &read(message)?),
+            request::NODE_STATUS => status::send_node_status(host, conn, &read_request(message)?),
             request::TRACK_START => {
-                self.shutdown.track(host, conn);
+                self.shutdown.add_tracker(host, conn);
                 reply(host, conn, response::TRACK_START, Ok(()));
             }
             request::TRACK_STOP => {
-                self.leave(host, conn);
+                self.stop_tracking(host, conn);
                 reply(host, conn, response::TRACK_STOP, Ok(()));
             }
             _ => return Err(CsError::InvalidParam),
@@ -137,9 +140,10 @@ impl Cfg {
         Ok(())
     }
 
-    /// Removes a client from the trackers. Shuts the node down if that decides a request.
-    fn leave(&mut self, host: &mut dyn Host, conn: ConnId) {
-        if self.shutdown.leave(host, conn) {
+    /// Removes a client from the trackers and cancels its shutdown request. Shuts the node down if another client's
+    /// request only waited for this tracker.
+    fn stop_tracking(&mut self, host: &mut dyn Host, conn: ConnId) {
+        if self.shutdown.remove_tracker(host, conn) {
             self.send_shutdown(host);
         }
     }
@@ -178,14 +182,14 @@ impl Service for Cfg {
 
     fn request(&mut self, host: &mut dyn Host, conn: ConnId, id: u32, message: &[u8]) {
         let id = id as i32;
-        if let Err(error) = self.handle(host, conn, id, message) {
-            reply(host, conn, reply_to(id), Err(error));
+        if let Err(error) = self.handle_request(host, conn, id, message) {
+            reply(host, conn, response_id_for(id), Err(error));
         }
     }
 
     fn disconnected(&mut self, host: &mut dyn Host, conn: ConnId) {
         self.reloads.remove_client(conn);
-        self.leave(host, conn);
+        self.stop_tracking(host, conn);
         self.shutdown.remove_client(conn);
     }
 
@@ -219,10 +223,10 @@ impl Service for Cfg {
     }
 
     fn timer(&mut self, host: &mut dyn Host, key: u32) {
-        if key == TIMER_SHUTDOWN && self.shutdown.timed_out(host) {
+        if key == TIMER_SHUTDOWN && self.shutdown.handle_timeout(host) {
             self.send_shutdown(host);
         } else if key == TIMER_RETRY {
-            self.send_unsent(host);
+            self.send_pending_multicasts(host);
         } else if key == TIMER_KEYS {
             self.rotate_keys(host, true);
         }
@@ -235,7 +239,7 @@ impl Service for Cfg {
     fn crypto_loaded(&mut self, host: &mut dyn Host) {
         self.key_rotation.record_loaded(host.members());
         host.arm(TIMER_KEYS, TIMEOUT);
-        self.send_phase(host, PHASE_ACTIVATE);
+        self.multicast_crypto_phase(host, PHASE_ACTIVATE);
     }
 
     fn configured(&mut self, host: &mut dyn Host, configuration: &Configuration<'_>) {
@@ -246,7 +250,8 @@ impl Service for Cfg {
     }
 }
 
-fn reply_to(id: i32) -> i32 {
+/// Returns the id of the reply to a request. Requests that are not listed keep their id.
+fn response_id_for(id: i32) -> i32 {
     match id {
         request::KILL_NODE => response::KILL_NODE,
         request::TRY_SHUTDOWN => response::TRY_SHUTDOWN,
@@ -262,17 +267,18 @@ fn reply_to(id: i32) -> i32 {
     }
 }
 
-fn read<T: FromBytes>(message: &[u8]) -> Result<T, CsError> {
+/// Reads a `T` from the start of a message. Returns `CS_ERR_INVALID_PARAM` if the message is too short.
+fn read_request<T: FromBytes>(message: &[u8]) -> Result<T, CsError> {
     T::read_from_prefix(message).map(|(value, _)| value).map_err(|_| CsError::InvalidParam)
 }
 
-/// Returns the number after a request's header.
-fn number(message: &[u8]) -> Result<u32, CsError> {
-    read(message.get(size_of::<RequestHeader>()..wire::NUMBER_REQUEST_MIN).unwrap_or_default())
+/// Returns the number after a request's header, or `CS_ERR_INVALID_PARAM` if the request is too short.
+fn read_number_argument(message: &[u8]) -> Result<u32, CsError> {
+    read_request(message.get(size_of::<RequestHeader>()..wire::NUMBER_REQUEST_MIN).unwrap_or_default())
 }
 
 /// Multicasts a request to kill a node. Returns `CS_ERR_NOT_EXIST` if the node is not a member.
-fn kill(host: &mut dyn Host, request: KillRequest) -> Result<(), CsError> {
+fn multicast_kill(host: &mut dyn Host, request: KillRequest) -> Result<(), CsError> {
     let key = format!("runtime.members.{}.status", request.nodeid);
     if host.map().get(&key).is_none() {
         return Err(CsError::NotExist);
@@ -288,6 +294,7 @@ fn kill(host: &mut dyn Host, request: KillRequest) -> Result<(), CsError> {
     multicast(host, wire::exec::KILL_NODE, message.as_bytes())
 }
 
+/// Makes the daemon exit if a delivered kill message names this node. Otherwise only logs the message.
 fn handle_kill(host: &mut dyn Host, message: KillMessage, from: NodeId) {
     let local = host.nodeid();
     log!(host, LOG, Debug, "request to kill node {} (us={local})", message.nodeid);

@@ -61,8 +61,9 @@ impl Shutdown {
         false
     }
 
-    /// Counts a client's reply, whether the client is a tracker or not. Returns true if the node shuts down now.
-    pub(crate) fn answer(&mut self, host: &mut dyn Host, conn: ConnId, yes: bool) -> Result<bool, CsError> {
+    /// Counts a client's reply, whether the client is a tracker or not. Returns true if the node shuts down now, or
+    /// `CS_ERR_ACCESS` if no shutdown is requested.
+    pub(crate) fn count_reply(&mut self, host: &mut dyn Host, conn: ConnId, yes: bool) -> Result<bool, CsError> {
         if self.requester.is_none() {
             return Err(CsError::Access);
         }
@@ -73,7 +74,8 @@ impl Shutdown {
         Ok(self.decide(host))
     }
 
-    pub(crate) fn track(&mut self, host: &mut dyn Host, conn: ConnId) {
+    /// Adds a tracker, unless the client is one. If a shutdown is requested, notifies it and waits for its reply, too.
+    pub(crate) fn add_tracker(&mut self, host: &mut dyn Host, conn: ConnId) {
         if self.trackers.contains_key(&conn) {
             return;
         }
@@ -86,7 +88,7 @@ impl Shutdown {
 
     /// Removes a tracker, which counts as consent, and cancels the client's own request. Returns true if the node shuts down
     /// now.
-    pub(crate) fn leave(&mut self, host: &mut dyn Host, conn: ConnId) -> bool {
+    pub(crate) fn remove_tracker(&mut self, host: &mut dyn Host, conn: ConnId) -> bool {
         if self.requester == Some(conn) {
             self.requester = None;
             host.disarm(TIMER_SHUTDOWN);
@@ -101,12 +103,13 @@ impl Shutdown {
         self.decide(host)
     }
 
+    /// Forgets that a disconnected client ever requested a shutdown. Does not remove it from the trackers.
     pub(crate) fn remove_client(&mut self, conn: ConnId) {
         self.requesters.remove(&conn);
     }
 
     /// Handles the timeout. Missing replies count as refusals. Returns true if the node shuts down nevertheless.
-    pub(crate) fn timed_out(&mut self, host: &mut dyn Host) -> bool {
+    pub(crate) fn handle_timeout(&mut self, host: &mut dyn Host) -> bool {
         self.no = self.expected;
         let decided = self.decide(host);
         for &tracker in self.trackers.keys().filter(|tracker| self.requesters.contains(tracker)) {
@@ -130,6 +133,7 @@ impl Shutdown {
         agreed
     }
 
+    /// Sends the `TEST_SHUTDOWN` event with the request's flags. `result` is the error code in its header.
     fn notify_tracker(&self, host: &mut dyn Host, tracker: ConnId, result: Result<(), CsError>) {
         let event = NumberReply::new(response::TEST_SHUTDOWN, CsError::code(result), self.flags);
         host.event(tracker, &[event.as_bytes()]);

@@ -10,15 +10,16 @@ use std::net::IpAddr;
 use zerocopy::{FromZeros, IntoBytes};
 
 /// Sends the status of the local node's links (`corosync_cfg_ring_status_get`).
-pub(crate) fn ring(host: &mut dyn Host, conn: ConnId) {
+pub(crate) fn send_ring_status(host: &mut dyn Host, conn: ConnId) {
     let links = host.transport().links(host.nodeid()).unwrap_or_default();
     let mut answer = RingStatusReply::new_zeroed();
-    let result = fill_ring(host, &links, &mut answer);
+    let result = fill_ring_status(host, &links, &mut answer);
     answer.header = ResponseHeader::new(response::RING_STATUS, size_of::<RingStatusReply>(), CsError::code(result));
     host.respond(conn, &[answer.as_bytes()]);
 }
 
-fn fill_ring(host: &mut dyn Host, links: &[Link], answer: &mut RingStatusReply) -> Result<(), CsError> {
+/// Writes the name and status of each link to the reply. Returns `CS_ERR_NAME_TOO_LONG` if a text does not fit.
+fn fill_ring_status(host: &mut dyn Host, links: &[Link], answer: &mut RingStatusReply) -> Result<(), CsError> {
     let links = &links[..links.len().min(wire::INTERFACES_MAX)];
     answer.count = links.len() as u32;
     for (at, link) in links.iter().enumerate() {
@@ -34,7 +35,7 @@ fn fill_ring(host: &mut dyn Host, links: &[Link], answer: &mut RingStatusReply) 
 }
 
 /// Sends the transport's status of a node and its links (`corosync_cfg_node_status_get`).
-pub(crate) fn node(host: &mut dyn Host, conn: ConnId, request: &NodeStatusRequest) {
+pub(crate) fn send_node_status(host: &mut dyn Host, conn: ConnId, request: &NodeStatusRequest) {
     let result = host.transport().node_status(NodeId(request.nodeid)).map_err(|_| CsError::FailedOperation);
     let status = match result {
         Ok(status) if request.version == wire::NODE_STATUS_V1 => status,
@@ -52,6 +53,7 @@ fn send_status_error(host: &mut dyn Host, conn: ConnId, error: CsError) {
     host.respond(conn, &[reply.as_bytes()]);
 }
 
+/// Converts a node's status to the wire format. Skips links with too high a number, and addresses that are too long.
 fn status_v1(nodeid: u32, status: &NodeStatus) -> NodeStatusV1 {
     let mut v1 = NodeStatusV1::new_zeroed();
     (v1.version, v1.nodeid) = (wire::NODE_STATUS_V1, nodeid);
@@ -71,7 +73,7 @@ fn status_v1(nodeid: u32, status: &NodeStatus) -> NodeStatusV1 {
 }
 
 /// Sends a node's addresses (`corosync_cfg_get_node_addrs`). Node 0 stands for the local node.
-pub(crate) fn addresses(host: &mut dyn Host, conn: ConnId, node: NodeId) {
+pub(crate) fn send_node_addresses(host: &mut dyn Host, conn: ConnId, node: NodeId) {
     let node = if node == NodeId(0) { host.nodeid() } else { node };
     let links = host.transport().links(node).unwrap_or_default();
     let Some(first) = links.first() else {
@@ -81,7 +83,7 @@ pub(crate) fn addresses(host: &mut dyn Host, conn: ConnId, node: NodeId) {
     let links = &links[..links.len().min(core_types::INTERFACE_MAX)];
     let mut bytes = Vec::with_capacity(links.len() * wire::ADDRESS_LEN);
     let mut count = 0;
-    for address in links.iter().map(|link| padded(link.address)) {
+    for address in links.iter().map(|link| padded_address(link.address)) {
         // like the reference, skips addresses that start with two zero bytes, such as ::1
         if address[..2] != [0, 0] {
             bytes.extend_from_slice(&address);
@@ -95,13 +97,15 @@ pub(crate) fn addresses(host: &mut dyn Host, conn: ConnId, node: NodeId) {
     host.respond(conn, &[answer.as_bytes(), &bytes]);
 }
 
+/// Sends `CS_ERR_NOT_EXIST` as the reply to a request for a node's addresses.
 fn send_no_addresses(host: &mut dyn Host, conn: ConnId) {
     let error = CsError::code::<()>(Err(CsError::NotExist));
     let header = ResponseHeader::new(response::NODE_ADDRESSES, size_of::<wire::AddressesReply>(), error);
     host.respond(conn, &[wire::AddressesReply { header, family: 0, count: 0 }.as_bytes()]);
 }
 
-fn padded(address: IpAddr) -> [u8; wire::ADDRESS_LEN] {
+/// Returns an address in network byte order. Zeros follow the 4 bytes of an IPv4 address.
+fn padded_address(address: IpAddr) -> [u8; wire::ADDRESS_LEN] {
     let mut bytes = [0; wire::ADDRESS_LEN];
     match address {
         IpAddr::V4(v4) => bytes[..4].copy_from_slice(&v4.octets()),

@@ -22,28 +22,33 @@ pub(crate) struct ConfigVersion {
 impl ConfigVersion {
     /// Multicasts a change of the key. The reference reads the key while it is deleted, so the old value is used until
     /// the next sync.
-    pub(crate) fn changed(&mut self, host: &mut dyn Host, change: &Change) {
+    pub(crate) fn handle_key_change(&mut self, host: &mut dyn Host, change: &Change) {
         let value = change.new.as_ref().or(change.old.as_ref());
-        self.local = number(value);
-        if multicast(host, reason::NEW_CONFIG_VERSION, value).is_err() {
+        self.local = version_in(value);
+        if multicast_version(host, reason::NEW_CONFIG_VERSION, value).is_err() {
             log!(host, "CMAP", Error, "Can't inform other nodes about new config version");
         }
     }
 
+    /// Reads the local version from the map and forgets those of other nodes. `transitional` is the number of members
+    /// of the transitional configuration.
     pub(crate) fn sync_start(&mut self, host: &mut dyn Host, transitional: usize) {
         self.transitional = transitional;
-        self.local = number(host.map().get(KEY));
+        self.local = version_in(host.map().get(KEY));
         self.highest = self.local;
     }
 
+    /// Multicasts the local version. Returns `Again` if totem does not accept the message.
     pub(crate) fn sync_process(&mut self, host: &mut dyn Host) -> SyncStep {
         let value = host.map().get(KEY).cloned();
-        match multicast(host, reason::SYNC, value.as_ref()) {
+        match multicast_version(host, reason::SYNC, value.as_ref()) {
             Ok(()) => SyncStep::Done,
             Err(_) => SyncStep::Again,
         }
     }
 
+    /// Shuts the daemon down if another node has a higher version. Checks only in the first sync with a transitional
+    /// configuration that is not empty, and not if the local version is 0.
     pub(crate) fn sync_activate(&mut self, host: &mut dyn Host) {
         if self.transitional == 0 {
             log!(host, "CMAP", Debug, "Single node sync -> no action");
@@ -63,6 +68,8 @@ impl ConfigVersion {
         }
     }
 
+    /// Publishes the sender's version in `runtime.members.ID.config_version`, and records the highest one of other
+    /// nodes. A message without a valid version counts as version 0.
     pub(crate) fn deliver(&mut self, host: &mut dyn Host, message: &[u8], from: NodeId, swapped: bool) {
         let Some(body) = message.get(size_of::<RequestHeader>()..) else { return };
         if !matches!(body.first(), Some(&(reason::SYNC | reason::NEW_CONFIG_VERSION))) {
@@ -76,12 +83,13 @@ impl ConfigVersion {
     }
 }
 
-/// Returns the version that a value holds, or 0.
-fn number(value: Option<&Value>) -> u64 {
+/// Returns the version that a value holds, or 0 if it is missing or not a `u64`.
+fn version_in(value: Option<&Value>) -> u64 {
     if let Some(Value::U64(version)) = value { *version } else { 0 }
 }
 
-fn multicast(host: &mut dyn Host, reason: u8, value: Option<&Value>) -> Result<(), CsError> {
+/// Multicasts the value of [`KEY`], or an empty item of type 0 for `None`. Fails if totem has no room.
+fn multicast_version(host: &mut dyn Host, reason: u8, value: Option<&Value>) -> Result<(), CsError> {
     let (kind, value) = match value {
         Some(value) => {
             let mut bytes = value.with_bytes(<[u8]>::to_vec);

@@ -21,7 +21,7 @@ pub(crate) enum MapKind {
 
 #[derive(Debug, Default)]
 pub(crate) struct Connection {
-    pub(crate) which: MapKind,
+    pub(crate) map_kind: MapKind,
     last_handle: u64,
     iterators: BTreeMap<u64, Iteration>,
     /// Trackers by handle. Newer trackers have higher handles.
@@ -45,21 +45,25 @@ pub(crate) enum Iteration {
 pub(crate) type Entry = (String, usize, Type);
 
 impl Connection {
+    /// Allocates a handle for an iterator or tracker. Handles start at 1 and are not reused.
     fn next_handle(&mut self) -> u64 {
         self.last_handle += 1;
         self.last_handle
     }
 
+    /// Returns whether the client has an iterator or a tracker, so that it cannot switch to the other map.
     pub(crate) fn is_busy(&self) -> bool {
         !self.iterators.is_empty() || !self.trackers.is_empty()
     }
 
+    /// Starts an iteration over the keys with a prefix and returns its handle. Returns `CS_ERR_NO_MEMORY` if the client
+    /// has [`ITERATORS_MAX`].
     pub(crate) fn add_iterator(&mut self, prefix: String) -> Result<u64, CsError> {
         if self.iterators.len() >= ITERATORS_MAX {
             return Err(CsError::NoMemory);
         }
         let handle = self.next_handle();
-        let iteration = match self.which {
+        let iteration = match self.map_kind {
             MapKind::Icmap => Iteration::Icmap { prefix, last: None },
             MapKind::Stats => Iteration::Stats { prefix },
         };
@@ -67,14 +71,17 @@ impl Connection {
         Ok(handle)
     }
 
+    /// Returns an open iteration, or `CS_ERR_BAD_HANDLE`.
     pub(crate) fn iterator(&mut self, handle: u64) -> Result<&mut Iteration, CsError> {
         self.iterators.get_mut(&handle).ok_or(CsError::BadHandle)
     }
 
+    /// Ends an iteration. Returns `CS_ERR_BAD_HANDLE` if there is none with this handle.
     pub(crate) fn remove_iterator(&mut self, handle: u64) -> Result<(), CsError> {
         self.iterators.remove(&handle).map(|_| ()).ok_or(CsError::BadHandle)
     }
 
+    /// Stores a tracker and returns its handle. Returns `CS_ERR_NO_MEMORY` if the client has [`TRACKERS_MAX`].
     pub(crate) fn add_tracker(&mut self, tracker: Tracker) -> Result<u64, CsError> {
         if self.trackers.len() >= TRACKERS_MAX {
             return Err(CsError::NoMemory);
@@ -84,6 +91,7 @@ impl Connection {
         Ok(handle)
     }
 
+    /// Removes and returns a tracker. Returns `CS_ERR_BAD_HANDLE` if there is none with this handle.
     pub(crate) fn remove_tracker(&mut self, handle: u64) -> Result<Tracker, CsError> {
         self.trackers.remove(&handle).ok_or(CsError::BadHandle)
     }

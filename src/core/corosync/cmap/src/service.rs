@@ -3,7 +3,7 @@
 use crate::config_version::{self, ConfigVersion};
 use crate::connection::{Connection, MapKind};
 use crate::stats_map::{self, KnownKeys};
-use crate::track::{Tracker, encode, event_of, notify, old_of};
+use crate::track::{Tracker, encode, event_of, notify, old_value_of};
 use crate::wire::{
     AdjustRequest, GetRequest, GetResponse, HandleRequest, HandleResponse, IterNextResponse, KeyRequest, SetMapRequest,
     SetRequest, TrackRequest, map, request, response, terminated, track,
@@ -28,21 +28,23 @@ pub struct Cmap {
 
 const REQUESTS: [FlowControl; 10] = [FlowControl::NotRequired; 10];
 
-/// Reads a request. Refuses a message that is too short.
-fn read<T: FromBytes + KnownLayout + Immutable>(message: &[u8]) -> Result<T, CsError> {
+/// Reads a request. Returns `CS_ERR_INVALID_PARAM` if the message is too short.
+fn read_request<T: FromBytes + KnownLayout + Immutable>(message: &[u8]) -> Result<T, CsError> {
     T::read_from_prefix(message).map(|(request, _)| request).map_err(|_| CsError::InvalidParam)
 }
 
 /// Converts a name to a key. A name that is not UTF-8 never matches a key.
-fn text(name: &MarName) -> Cow<'_, str> {
+fn key_of(name: &MarName) -> Cow<'_, str> {
     String::from_utf8_lossy(terminated(name))
 }
 
+/// Sends a reply without a body.
 fn reply(host: &mut dyn Host, conn: ConnId, id: i32, result: Result<(), CsError>) {
     let header = ResponseHeader::new(id, size_of::<ResponseHeader>(), CsError::code(result));
     host.respond(conn, &[header.as_bytes()]);
 }
 
+/// Sends a reply with a handle, which is 0 after an error.
 fn reply_handle(host: &mut dyn Host, conn: ConnId, id: i32, result: Result<u64, CsError>) {
     let header = ResponseHeader::new(id, size_of::<HandleResponse>(), CsError::code(result));
     host.respond(conn, &[HandleResponse { header, handle: result.unwrap_or(0) }.as_bytes()]);
@@ -54,14 +56,16 @@ impl Cmap {
         Self::default()
     }
 
+    /// Returns a client's state. Creates it if the client is unknown.
     fn connection(&mut self, conn: ConnId) -> &mut Connection {
         self.connections.entry(conn).or_default()
     }
 
+    /// Handles `cmap_set`. Returns `CS_ERR_ACCESS` for a read-only key. In the statistics map, only clears statistics.
     fn set(&mut self, host: &mut dyn Host, conn: ConnId, message: &[u8]) -> Result<(), CsError> {
-        let request: SetRequest = read(message)?;
-        let key = text(&request.key);
-        match self.connection(conn).which {
+        let request: SetRequest = read_request(message)?;
+        let key = key_of(&request.key);
+        match self.connection(conn).map_kind {
             MapKind::Stats if stats_map::is_read_only(&key) => Err(CsError::Access),
             MapKind::Stats => stats_map::set(host, &key),
             MapKind::Icmap if host.map().is_read_only(&key) => Err(CsError::Access),
@@ -74,10 +78,11 @@ impl Cmap {
         }
     }
 
+    /// Handles `cmap_delete`. Returns `CS_ERR_ACCESS` for a read-only key. Statistics cannot be deleted.
     fn delete(&mut self, host: &mut dyn Host, conn: ConnId, message: &[u8]) -> Result<(), CsError> {
-        let request: KeyRequest = read(message)?;
-        let key = text(&request.key);
-        match self.connection(conn).which {
+        let request: KeyRequest = read_request(message)?;
+        let key = key_of(&request.key);
+        match self.connection(conn).map_kind {
             MapKind::Stats if stats_map::is_read_only(&key) => Err(CsError::Access),
             MapKind::Stats => Err(CsError::NotSupported),
             MapKind::Icmap if host.map().is_read_only(&key) => Err(CsError::Access),
@@ -85,10 +90,11 @@ impl Cmap {
         }
     }
 
+    /// Handles `cmap_inc` and `cmap_dec`. Returns `CS_ERR_ACCESS` for a read-only key. Statistics cannot be adjusted.
     fn adjust(&mut self, host: &mut dyn Host, conn: ConnId, message: &[u8]) -> Result<(), CsError> {
-        let request: AdjustRequest = read(message)?;
-        let key = text(&request.key);
-        match self.connection(conn).which {
+        let request: AdjustRequest = read_request(message)?;
+        let key = key_of(&request.key);
+        match self.connection(conn).map_kind {
             MapKind::Stats if stats_map::is_read_only(&key) => Err(CsError::Access),
             MapKind::Stats => Err(CsError::NotSupported),
             MapKind::Icmap if host.map().is_read_only(&key) => Err(CsError::Access),
@@ -99,10 +105,10 @@ impl Cmap {
     /// Returns a value's type, length and, if requested, bytes. Returns `CS_ERR_INVALID_PARAM` if the client has too
     /// little room.
     fn get(&mut self, host: &mut dyn Host, conn: ConnId, message: &[u8]) -> Result<(u8, usize, Vec<u8>), CsError> {
-        let request: GetRequest = read(message)?;
-        let key = text(&request.key);
+        let request: GetRequest = read_request(message)?;
+        let key = key_of(&request.key);
         let statistic;
-        let value = match self.connection(conn).which {
+        let value = match self.connection(conn).map_kind {
             MapKind::Icmap => host.map().get(&key),
             MapKind::Stats => {
                 statistic = host.transport().stats(&key);
@@ -121,6 +127,7 @@ impl Cmap {
         }
     }
 
+    /// Handles `cmap_get` and sends the reply. After an error, its type and length are 0.
     fn reply_get(&mut self, host: &mut dyn Host, conn: ConnId, message: &[u8]) {
         let result = self.get(host, conn, message);
         let error = CsError::code(result.as_ref().map_err(|&error| error));
@@ -128,18 +135,20 @@ impl Cmap {
         host.respond(conn, &[GetResponse::new(error, kind, length, &bytes).as_bytes(), &bytes]);
     }
 
+    /// Handles `cmap_iter_init` and returns the iterator's handle. A name of length 0 selects all keys.
     fn iter_init(&mut self, conn: ConnId, message: &[u8]) -> Result<u64, CsError> {
-        let request: KeyRequest = read(message)?;
-        let prefix = if request.key.length > 0 { text(&request.key) } else { Cow::default() };
+        let request: KeyRequest = read_request(message)?;
+        let prefix = if request.key.length > 0 { key_of(&request.key) } else { Cow::default() };
         self.connection(conn).add_iterator(prefix.into_owned())
     }
 
+    /// Sends an iteration's next key with the type and length of its value, or `CS_ERR_NO_SECTIONS` at the end.
     fn reply_iter_next(&mut self, host: &mut dyn Host, conn: ConnId, message: &[u8]) {
         let connection = self.connection(conn);
-        let which = connection.which;
-        let iteration = read::<HandleRequest>(message).and_then(|request| connection.iterator(request.handle));
+        let map_kind = connection.map_kind;
+        let iteration = read_request::<HandleRequest>(message).and_then(|request| connection.iterator(request.handle));
         let next = iteration.and_then(|iteration| {
-            let entry = match which {
+            let entry = match map_kind {
                 MapKind::Icmap => iteration.next_in_map(host.map()),
                 MapKind::Stats => iteration.next_in_stats(host.transport()),
             };
@@ -154,11 +163,13 @@ impl Cmap {
         host.respond(conn, &[IterNextResponse::new(error, key, kind, length).as_bytes()]);
     }
 
+    /// Handles `cmap_track_add` and returns the daemon's handle of the tracker. Fails if the client's map does not
+    /// support the flags, or if the client has too many trackers.
     fn track_add(&mut self, host: &mut dyn Host, conn: ConnId, message: &[u8]) -> Result<u64, CsError> {
-        let request: TrackRequest = read(message)?;
-        let key = (request.key.length > 0).then(|| text(&request.key).into_owned());
-        let which = self.connection(conn).which;
-        let last = match which {
+        let request: TrackRequest = read_request(message)?;
+        let key = (request.key.length > 0).then(|| key_of(&request.key).into_owned());
+        let map_kind = self.connection(conn).map_kind;
+        let last = match map_kind {
             MapKind::Icmap
                 if request.track_type & !(track::ADD | track::DELETE | track::MODIFY | track::PREFIX) != 0 =>
             {
@@ -172,27 +183,30 @@ impl Cmap {
         };
         let tracker = Tracker { instance: request.instance, key, track_type: request.track_type, last };
         let handle = self.connection(conn).add_tracker(tracker)?;
-        match which {
-            MapKind::Icmap => self.watch(host),
+        match map_kind {
+            MapKind::Icmap => self.update_watches(host),
             MapKind::Stats => self.known_keys.tracker_added(host, &self.connections[&conn].trackers[&handle]),
         }
         Ok(handle)
     }
 
+    /// Handles `cmap_track_delete`. Returns the handle that the client chose for the tracker.
     fn track_delete(&mut self, host: &mut dyn Host, conn: ConnId, message: &[u8]) -> Result<u64, CsError> {
-        let request: HandleRequest = read(message)?;
+        let request: HandleRequest = read_request(message)?;
         let tracker = self.connection(conn).remove_tracker(request.handle)?;
-        self.watch(host);
+        self.update_watches(host);
         Ok(tracker.instance)
     }
 
+    /// Selects the map that a client uses. Returns `CS_ERR_BUSY` while it has iterators or trackers, and
+    /// `CS_ERR_NOT_EXIST` for an unknown map.
     fn set_map(&mut self, conn: ConnId, message: &[u8]) -> Result<(), CsError> {
-        let request: SetMapRequest = read(message)?;
+        let request: SetMapRequest = read_request(message)?;
         let connection = self.connection(conn);
         if connection.is_busy() {
             return Err(CsError::Busy);
         }
-        connection.which = match request.map {
+        connection.map_kind = match request.map {
             map::ICMAP => MapKind::Icmap,
             map::STATS => MapKind::Stats,
             _ => return Err(CsError::NotExist),
@@ -200,9 +214,9 @@ impl Cmap {
         Ok(())
     }
 
-    /// Tells the map which counters need change reports.
-    fn watch(&self, host: &mut dyn Host) {
-        let clients = self.connections.values().filter(|connection| connection.which == MapKind::Icmap);
+    /// Sets the keys whose fast adjustments the configuration map reports, from the trackers of all clients.
+    fn update_watches(&self, host: &mut dyn Host) {
+        let clients = self.connections.values().filter(|connection| connection.map_kind == MapKind::Icmap);
         host.map().watch(clients.flat_map(|one| one.trackers.values()).filter_map(Tracker::watch).collect());
     }
 
@@ -216,14 +230,15 @@ impl Cmap {
         }
     }
 
+    /// Sends an event for a change of the configuration map to each tracker that requested it, in libqb's order.
     fn notify_trackers(&mut self, host: &mut dyn Host, change: &Change) {
         let event = event_of(change);
-        for (&conn, connection) in self.connections.iter().filter(|(_, one)| one.which == MapKind::Icmap) {
+        for (&conn, connection) in self.connections.iter().filter(|(_, one)| one.map_kind == MapKind::Icmap) {
             let all = connection.trackers.iter();
             let mut trackers: Vec<_> = all.filter(|(_, tracker)| tracker.wants(&change.key, event)).collect();
-            trackers.sort_by_key(|(handle, tracker)| tracker.order(**handle));
+            trackers.sort_by_key(|(handle, tracker)| tracker.sort_key(**handle));
             for (_, tracker) in trackers {
-                notify(host, conn, tracker.instance, event, &change.key, change.new.as_ref(), old_of(change));
+                notify(host, conn, tracker.instance, event, &change.key, change.new.as_ref(), old_value_of(change));
             }
         }
     }
@@ -270,7 +285,8 @@ impl Service for Cmap {
             }
             request::ITER_FINALIZE => {
                 let connection = self.connection(conn);
-                let result = read(message).and_then(|one: HandleRequest| connection.remove_iterator(one.handle));
+                let result =
+                    read_request(message).and_then(|one: HandleRequest| connection.remove_iterator(one.handle));
                 reply(host, conn, id, result);
             }
             request::TRACK_ADD => {
@@ -290,7 +306,7 @@ impl Service for Cmap {
 
     fn disconnected(&mut self, host: &mut dyn Host, conn: ConnId) {
         if self.connections.remove(&conn).is_some_and(|connection| !connection.trackers.is_empty()) {
-            self.watch(host);
+            self.update_watches(host);
         }
     }
 
@@ -331,7 +347,7 @@ impl Service for Cmap {
             self.notify_trackers(host, change);
         }
         if change.key == config_version::KEY {
-            self.config_version.changed(host, change);
+            self.config_version.handle_key_change(host, change);
         }
     }
 }

@@ -42,7 +42,7 @@ pub(crate) fn is_read_only(key: &str) -> bool {
     !key.starts_with(CLEAR)
 }
 
-/// Writes a key, which clears statistics. The value is ignored.
+/// Clears the statistics that a key `stats.clear.*` names. Returns `CS_ERR_NOT_SUPPORTED` for other keys.
 pub(crate) fn set(host: &mut dyn Host, key: &str) -> Result<(), CsError> {
     let (_, what) = CLEARS.iter().find(|(name, _)| key.starts_with(name)).ok_or(CsError::NotSupported)?;
     for what in *what {
@@ -61,6 +61,7 @@ pub(crate) fn check_tracker(track_type: i32) -> Result<(), CsError> {
 }
 
 impl KnownKeys {
+    /// Starts the poll timer unless it runs. For the first tracker of new or vanished keys, records the current keys.
     pub(crate) fn tracker_added(&mut self, host: &mut dyn Host, tracker: &Tracker) {
         if tracker.track_type & (track::ADD | track::DELETE) != 0 && self.keys.is_empty() {
             self.keys = read_all(host);
@@ -71,11 +72,13 @@ impl KnownKeys {
         }
     }
 
-    /// Polls for changes and notifies the trackers.
+    /// Polls for changes and notifies the trackers. Arms the timer again as long as there are trackers.
     pub(crate) fn poll(&mut self, host: &mut dyn Host, connections: &mut BTreeMap<ConnId, Connection>) {
         let mut tracking = false;
         let mut tracking_keys = false;
-        for (&conn, connection) in connections.iter_mut().filter(|(_, connection)| connection.which == MapKind::Stats) {
+        for (&conn, connection) in
+            connections.iter_mut().filter(|(_, connection)| connection.map_kind == MapKind::Stats)
+        {
             // newest first, like the reference
             for tracker in connection.trackers.values_mut().rev() {
                 tracking = true;
@@ -105,10 +108,12 @@ impl KnownKeys {
         let mut changes: Vec<_> = vanished.chain(new).collect();
         changes.sort_by_key(|(event, (_, (position, _)))| (*event, *position));
         for (event, (key, (_, value))) in changes {
-            for (&conn, connection) in connections.iter().filter(|(_, connection)| connection.which == MapKind::Stats) {
+            for (&conn, connection) in
+                connections.iter().filter(|(_, connection)| connection.map_kind == MapKind::Stats)
+            {
                 let mut trackers: Vec<_> =
                     connection.trackers.iter().filter(|(_, one)| one.wants(key, event)).collect();
-                trackers.sort_by_key(|(handle, tracker)| tracker.order(**handle));
+                trackers.sort_by_key(|(handle, tracker)| tracker.sort_key(**handle));
                 for (_, tracker) in trackers {
                     // The reference does not know the old value either and sends the same value twice.
                     notify(host, conn, tracker.instance, event, key, Some(value), Some(value));
@@ -134,6 +139,7 @@ fn notify_value(host: &mut dyn Host, conn: ConnId, tracker: &mut Tracker) {
     }
 }
 
+/// Returns all current statistics, except those below [`UNTRACKED`].
 fn read_all(host: &mut dyn Host) -> Keys {
     let transport = host.transport();
     let keys = transport.stats_keys().into_iter().filter(|key| !key.starts_with(UNTRACKED));

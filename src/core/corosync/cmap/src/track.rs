@@ -26,7 +26,7 @@ impl Tracker {
         self.track_type & event != 0 && self.scope().is_some_and(|watch| watch.covers(key))
     }
 
-    /// Returns the keys whose fast adjustments the tracker needs.
+    /// Returns the keys whose fast adjustments the tracker needs, or `None` if it tracks no modifications.
     pub(crate) fn watch(&self) -> Option<Watch> {
         self.scope().filter(|_| self.track_type & track::MODIFY != 0)
     }
@@ -43,7 +43,7 @@ impl Tracker {
     /// Returns a sort key for the trackers of a change. As in libqb's trie, longer names come first. With equal names,
     /// trackers of the key come first, newest first, then those of the prefix, oldest first. Trackers of all keys are
     /// last, newest first.
-    pub(crate) fn order(&self, handle: u64) -> (Reverse<usize>, bool, bool, u64) {
+    pub(crate) fn sort_key(&self, handle: u64) -> (Reverse<usize>, bool, bool, u64) {
         let prefix = self.track_type & track::PREFIX != 0;
         match &self.key {
             Some(key) if prefix => (Reverse(key.len()), false, true, handle),
@@ -53,6 +53,7 @@ impl Tracker {
     }
 }
 
+/// Returns the type of a change: [`track::ADD`], [`track::DELETE`] or [`track::MODIFY`].
 pub(crate) fn event_of(change: &Change) -> i32 {
     match (&change.old, &change.new) {
         (None, _) => track::ADD,
@@ -61,11 +62,13 @@ pub(crate) fn event_of(change: &Change) -> i32 {
     }
 }
 
-/// Returns the old value for clients, or `None` if it is unknown.
-pub(crate) fn old_of(change: &Change) -> Option<&Value> {
+/// Returns the old value for clients. Returns `None` for a new key, and after a fast adjustment, where it is unknown.
+pub(crate) fn old_value_of(change: &Change) -> Option<&Value> {
     change.old.as_ref().filter(|_| change.old != change.new)
 }
 
+/// Sends an event with both values to the tracker that the client knows as `instance`. Sends nothing if the key is too
+/// long.
 pub(crate) fn notify(
     host: &mut dyn Host,
     conn: ConnId,
@@ -81,7 +84,8 @@ pub(crate) fn notify(
     host.event(conn, &[head.as_bytes(), &new, &old]);
 }
 
-/// Returns a value's type and bytes in the format for clients. A string includes its NUL.
+/// Returns a value's type and bytes in the format for clients. A string includes its NUL. Returns type 0 and no bytes
+/// for `None`.
 pub(crate) fn encode(value: Option<&Value>) -> (u8, Vec<u8>) {
     let Some(value) = value else { return (0, Vec::new()) };
     let mut bytes = value.with_bytes(<[u8]>::to_vec);

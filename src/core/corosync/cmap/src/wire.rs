@@ -239,7 +239,7 @@ pub struct NotifyEvent {
 }
 
 impl NotifyEvent {
-    /// Returns an event that the bytes of the new and the old value follow. Each has its type in front.
+    /// Returns the start of an event. `new` and `old` are each a type and bytes; the caller appends these bytes.
     pub fn new(instance: u64, key: MarName, event: i32, new: (u8, &[u8]), old: (u8, &[u8])) -> Self {
         NotifyEvent {
             header: ResponseHeader::new(response::NOTIFY, size_of::<Self>() + new.1.len() + old.1.len(), 1),

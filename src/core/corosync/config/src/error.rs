@@ -35,6 +35,8 @@ impl Error {
         Error { key: Some(key.into()), ..Error::new(reason) }
     }
 
+    /// Adds the keys from which the invalid value may be derived. [`crate::Sources::locate`] uses them if the error's
+    /// own key is not set.
     pub(crate) fn derived_from(self, keys: &'static [&'static str]) -> Error {
         Error { derived_from: keys, ..self }
     }
@@ -58,6 +60,6 @@ impl fmt::Display for Error {
 impl std::error::Error for Error {}
 
 /// Returns the message if it fits into `size` bytes with its NUL. Otherwise returns `otherwise`.
-pub(crate) fn bounded(message: String, size: usize, otherwise: &str) -> String {
+pub(crate) fn message_or_fallback(message: String, size: usize, otherwise: &str) -> String {
     if message.len() < size { message } else { otherwise.to_owned() }
 }

@@ -1,7 +1,7 @@
 //! Reads `totem.interface` sections. Values are stored when the section ends, as the link number may come last.
 
 use crate::language::{Item, strip_spaces};
-use crate::store::{integer, store};
+use crate::store::{parse_integer, store};
 use core_icmap::{Map, Type, Value};
 use std::collections::BTreeMap;
 
@@ -29,11 +29,12 @@ const KEYS: [(&str, Type); 11] = [
 ];
 
 impl Interface {
-    /// Accepts a key of the section. Returns false for keys that do not belong to an interface.
+    /// Records a key of the section. Returns false for keys that do not belong to an interface, and an error for an
+    /// invalid number.
     pub(crate) fn accept(&mut self, item: &Item<'_>) -> Result<bool, String> {
         let Some(name) = item.path.strip_prefix("totem.interface.") else { return Ok(false) };
         if name == "linknumber" {
-            if let Value::U8(number) = integer(item.path, strip_spaces(item.value, b""), Type::U8)? {
+            if let Value::U8(number) = parse_integer(item.path, strip_spaces(item.value, b""), Type::U8)? {
                 self.number = number;
             }
             return Ok(true);
@@ -41,7 +42,7 @@ impl Interface {
         let Some(&(name, kind)) = KEYS.iter().find(|(key, _)| *key == name) else { return Ok(false) };
         let value = match kind {
             Type::String => Value::String(item.value.to_vec()),
-            _ => integer(item.path, strip_spaces(item.value, b""), kind)?,
+            _ => parse_integer(item.path, strip_spaces(item.value, b""), kind)?,
         };
         match value {
             // The reference stores these as int. Values that are negative there count as not set.
@@ -51,7 +52,7 @@ impl Interface {
         Ok(true)
     }
 
-    /// Accepts a key of a `member` section.
+    /// Records the `memberaddr` of a `member` section. Returns an error for any other key.
     pub(crate) fn accept_member(&mut self, item: &Item<'_>) -> Result<(), String> {
         if item.key != "memberaddr" {
             return Err("Only memberaddr is allowed in member section".into());
@@ -60,7 +61,8 @@ impl Interface {
         Ok(())
     }
 
-    /// Stores the values in the map. Members are numbered from the last to the first.
+    /// Stores the values in the map and reports their keys to `note`. Members are numbered from the last to the first,
+    /// and are not reported.
     pub(crate) fn finish(&mut self, map: &mut Map, mut note: impl FnMut(&str)) -> Result<(), String> {
         let prefix = format!("totem.interface.{}", self.number);
         for (name, _) in KEYS {

@@ -4,7 +4,7 @@ use crate::interface::Interface;
 use crate::language::{Item, Sink, strip_spaces};
 use crate::logging::Logger;
 use crate::sources::Sources;
-use crate::store::{integer, store};
+use crate::store::{parse_integer, store};
 use crate::system_info::SystemInfo;
 use crate::uidgid;
 use core_icmap::{Map, Type, Value};
@@ -29,7 +29,7 @@ pub(crate) enum Section {
 }
 
 /// Stores the main file's settings in a map.
-pub(crate) struct Main<'a> {
+pub(crate) struct MainFileSink<'a> {
     file: &'a str,
     map: &'a mut Map,
     system: &'a dyn SystemInfo,
@@ -40,15 +40,15 @@ pub(crate) struct Main<'a> {
     node: u32,
 }
 
-impl<'a> Main<'a> {
+impl<'a> MainFileSink<'a> {
     pub(crate) fn new(file: &'a str, map: &'a mut Map, system: &'a dyn SystemInfo, sources: &'a mut Sources) -> Self {
         let (interface, logger) = Default::default();
-        Main { file, map, system, sources, interface, interface_lines: Vec::new(), logger, node: 0 }
+        MainFileSink { file, map, system, sources, interface, interface_lines: Vec::new(), logger, node: 0 }
     }
 }
 
 /// Returns the type of a key: text unless the reference reads a number.
-fn kind(section: Section, item: &Item<'_>) -> Type {
+fn key_type(section: Section, item: &Item<'_>) -> Type {
     let key = item.key;
     let under = |prefix: &str| item.path.strip_prefix(prefix).unwrap_or_default();
     match section {
@@ -67,7 +67,7 @@ fn kind(section: Section, item: &Item<'_>) -> Type {
             "master_wins" => Type::U8,
             _ => Type::String,
         },
-        Section::Totem => totem_kind(under("totem.")),
+        Section::Totem => totem_key_type(under("totem.")),
         Section::Node if key == "nodeid" || key == "quorum_votes" => Type::U32,
         Section::Resources if key == "watchdog_timeout" => Type::U32,
         Section::Resource if key == "poll_period" => Type::U64,
@@ -75,7 +75,8 @@ fn kind(section: Section, item: &Item<'_>) -> Type {
     }
 }
 
-fn totem_kind(name: &str) -> Type {
+/// Returns the type of the key `totem.NAME`. Unknown keys are strings.
+fn totem_key_type(name: &str) -> Type {
     match name {
         "version"
         | "nodeid"
@@ -113,20 +114,20 @@ fn totem_kind(name: &str) -> Type {
     }
 }
 
-/// Checks a value, if its key permits only some.
-fn check(section: Section, item: &Item<'_>, system: &dyn SystemInfo) -> Result<(), String> {
+/// Checks a value, if its key permits only some. The error is the message for the user.
+fn check_value(section: Section, item: &Item<'_>, system: &dyn SystemInfo) -> Result<(), String> {
     let known = match section {
-        Section::Totem => totem_values(item.path),
-        Section::System => system_values(item.path),
+        Section::Totem => allowed_totem_values(item.path),
+        Section::System => allowed_system_values(item.path),
         _ => None,
     };
     if let Some((values, reason)) = known {
         return if values.iter().any(|value| value.as_bytes() == item.value) { Ok(()) } else { Err(reason.into()) };
     }
     match (section, item.path) {
-        (Section::Totem, "totem.crypto_model") => model(item.value, &system.crypto_models(), "crypto"),
+        (Section::Totem, "totem.crypto_model") => check_knet_model(item.value, &system.crypto_models(), "crypto"),
         (Section::Totem, "totem.knet_compression_model") => {
-            model(item.value, &system.compression_models(), "compression")
+            check_knet_model(item.value, &system.compression_models(), "compression")
         }
         _ => Ok(()),
     }
@@ -139,18 +140,19 @@ fn is_checked(section: Section, item: &Item<'_>) -> bool {
     let has_known_values = match section {
         Section::Totem => {
             let others = ["totem.crypto_model", "totem.knet_compression_model", "totem.transport", "totem.link_mode"];
-            totem_values(item.path).is_some() || others.contains(&item.path)
+            allowed_totem_values(item.path).is_some() || others.contains(&item.path)
         }
-        Section::System => system_values(item.path).is_some(),
+        Section::System => allowed_system_values(item.path).is_some(),
         _ => false,
     };
-    is_address || has_known_values || kind(section, item) != Type::String
+    is_address || has_known_values || key_type(section, item) != Type::String
 }
 
 /// Allowed values, and the error message for others.
 type AllowedValues = (&'static [&'static str], &'static str);
 
-fn totem_values(path: &str) -> Option<AllowedValues> {
+/// Returns the fixed list of values for a key of `totem` by its full name, or `None` if it has no such list.
+fn allowed_totem_values(path: &str) -> Option<AllowedValues> {
     Some(match path {
         "totem.ip_version" => (&["ipv4", "ipv6", "ipv6-4", "ipv4-6"], "Invalid ip_version type"),
         "totem.crypto_cipher" => {
@@ -164,7 +166,8 @@ fn totem_values(path: &str) -> Option<AllowedValues> {
     })
 }
 
-fn system_values(path: &str) -> Option<AllowedValues> {
+/// Returns the fixed list of values for a key of `system` by its full name, or `None` if it has no such list.
+fn allowed_system_values(path: &str) -> Option<AllowedValues> {
     Some(match path {
         "system.qb_ipc_type" => (&["native", "shm", "socket"], "Invalid system.qb_ipc_type"),
         "system.sched_rr" => (&["yes", "no"], "Invalid system.sched_rr value"),
@@ -175,7 +178,7 @@ fn system_values(path: &str) -> Option<AllowedValues> {
 }
 
 /// Checks that knet has this model. The error lists knet's models.
-fn model(name: &[u8], models: &[String], what: &str) -> Result<(), String> {
+fn check_knet_model(name: &[u8], models: &[String], what: &str) -> Result<(), String> {
     if models.iter().any(|model| model.as_bytes() == name) {
         return Ok(());
     }
@@ -187,7 +190,9 @@ fn model(name: &[u8], models: &[String], what: &str) -> Result<(), String> {
     Err(format!("Invalid {what} model. Should be {list}"))
 }
 
-impl Main<'_> {
+impl MainFileSink<'_> {
+    /// Converts a value to its key's type, checks it, stores it in the map and records its line. The key of a node gets
+    /// the node's position in the nodelist.
     fn store_item(&mut self, item: &Item<'_>, section: Section) -> Result<(), String> {
         let item = &Item {
             value: if is_checked(section, item) { strip_spaces(item.value, b"") } else { item.value },
@@ -197,23 +202,23 @@ impl Main<'_> {
             Section::Node => format!("nodelist.node.{}.{}", self.node, item.key),
             _ => item.path.to_owned(),
         };
-        let value = match kind(section, item) {
+        let value = match key_type(section, item) {
             Type::String => Value::String(item.value.to_vec()),
-            kind => integer(&key, item.value, kind)?,
+            kind => parse_integer(&key, item.value, kind)?,
         };
-        check(section, item, self.system)?;
+        check_value(section, item, self.system)?;
         store(self.map, &key, value)?;
-        self.sources.note(&key, self.file, item.line);
+        self.sources.record_place(&key, self.file, item.line);
         Ok(())
     }
 }
 
-impl Sink for Main<'_> {
+impl Sink for MainFileSink<'_> {
     type State = Section;
 
     fn open(&mut self, path: &str, line: usize, inherited: Section) -> Result<Section, String> {
         let name = if path == "nodelist.node" { format!("{path}.{}", self.node) } else { path.to_owned() };
-        self.sources.note(&name, self.file, line);
+        self.sources.record_place(&name, self.file, line);
         Ok(match path {
             "totem" => Section::Totem,
             "totem.interface" => {
@@ -258,7 +263,7 @@ impl Sink for Main<'_> {
                 self.logger.accept(item, section == Section::LoggingDaemon);
                 Ok(())
             }
-            Section::Uidgid => uidgid::allow(item, self.system, self.map),
+            Section::Uidgid => uidgid::allow_user_or_group(item, self.system, self.map),
             _ => self.store_item(item, section),
         }
     }
@@ -270,13 +275,13 @@ impl Sink for Main<'_> {
                 self.interface.finish(self.map, |key| {
                     let line = lines.iter().rev().find(|(name, _)| key.ends_with(&format!(".{name}")));
                     if let Some((_, line)) = line {
-                        sources.note(key, file, *line);
+                        sources.record_place(key, file, *line);
                     }
                 })
             }
             Section::LoggerSubsys | Section::LoggingDaemon => {
                 let (sources, file) = (&mut *self.sources, self.file);
-                let note = |key: &str, line| sources.note(key, file, line);
+                let note = |key: &str, line| sources.record_place(key, file, line);
                 match section {
                     Section::LoggerSubsys => self.logger.finish_subsys(self.map, note),
                     _ => self.logger.finish_daemon(self.map, note),

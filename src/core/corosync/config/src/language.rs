@@ -1,7 +1,7 @@
 //! Parses corosync.conf: `section {`, `key: value`, `}` and comments. Sections nest. A key's full name starts with the
 //! names of its sections.
 
-use crate::error::{Error, Place, bounded};
+use crate::error::{Error, Place, message_or_fallback};
 
 /// The reference's line buffer in bytes, with newline and NUL.
 const LINE_SIZE: usize = 512;
@@ -27,35 +27,40 @@ pub(crate) struct Item<'a> {
 /// The receiver of a file's contents. Sections inherit the state of the section around them.
 pub(crate) trait Sink {
     type State: Copy + Default;
+    /// Handles the start of a section with the full name `path`. Returns its state; `state` is that of the outer one.
     fn open(&mut self, path: &str, line: usize, state: Self::State) -> Result<Self::State, String>;
+    /// Handles a `key: value` line in a section with this state. An error ends the parsing.
     fn item(&mut self, item: &Item<'_>, state: Self::State) -> Result<(), String>;
+    /// Handles the closing brace of a section with this state. An error ends the parsing.
     fn close(&mut self, state: Self::State) -> Result<(), String>;
 }
 
+/// Parses a file's contents and passes its sections and keys to `sink`. Stops at the first error. `file` is only the
+/// name for messages.
 pub(crate) fn read<S: Sink>(file: &str, contents: &[u8], sink: &mut S) -> Result<(), Error> {
-    let mut sections = vec![Open { path: String::new(), line: 0, state: S::State::default() }];
+    let mut sections = vec![OpenSection { path: String::new(), line: 0, state: S::State::default() }];
     let mut line = 0;
     let mut rest = contents.strip_prefix(BYTE_ORDER_MARK).unwrap_or(contents);
     if is_utf16(rest) {
-        return Err(error(file, 1, None, "The file is encoded in UTF-16. Save it in UTF-8"));
+        return Err(parser_error(file, 1, None, "The file is encoded in UTF-16. Save it in UTF-8"));
     }
     while let Some((text, after)) = next_line(rest) {
         line += 1;
         rest = after;
         let step = text.and_then(|text| parse_line(text, line, &mut sections, sink));
-        step.map_err(|(key, reason)| error(file, line, key, &reason))?;
+        step.map_err(|(key, reason)| parser_error(file, line, key, &reason))?;
     }
     match &sections[..] {
-        [_, .., Open { path, line: start, .. }] => {
+        [_, .., OpenSection { path, line: start, .. }] => {
             let reason = format!("Missing closing brace of section {path}, which starts in line {start}");
-            Err(error(file, line, None, &reason))
+            Err(parser_error(file, line, None, &reason))
         }
         _ => Ok(()),
     }
 }
 
 /// A section that is not closed yet. The first one is the file itself.
-struct Open<State> {
+struct OpenSection<State> {
     path: String,
     line: usize,
     state: State,
@@ -72,13 +77,15 @@ type LineError = (Option<String>, String);
 /// The text of a line, or an error if the line is too long.
 type Line<'a> = Result<&'a [u8], LineError>;
 
+/// Returns an error that concerns no key.
 fn line_error(reason: &str) -> LineError {
     (None, reason.to_owned())
 }
 
-fn error(file: &str, line: usize, key: Option<String>, reason: &str) -> Error {
+/// Returns the error `parser error: FILE:LINE: REASON`. A message that is too long is replaced by a fixed one.
+fn parser_error(file: &str, line: usize, key: Option<String>, reason: &str) -> Error {
     let reason = format!("parser error: {file}:{line}: {reason}");
-    let reason = bounded(reason, ERROR_SIZE, "Can't format parser error message");
+    let reason = message_or_fallback(reason, ERROR_SIZE, "Can't format parser error message");
     Error { key, place: Some(Place { file: file.to_owned(), line }), ..Error::new(reason) }
 }
 
@@ -99,10 +106,12 @@ fn next_line(rest: &[u8]) -> Option<(Line<'_>, &[u8])> {
     Some((Ok(text.strip_suffix(b"\r").unwrap_or(text)), after))
 }
 
+/// Passes a section's start, a key or a section's end to `sink`, and updates the stack of open `sections`. Skips
+/// comments and blank lines.
 fn parse_line<S: Sink>(
     line: &[u8],
     number: usize,
-    sections: &mut Vec<Open<S::State>>,
+    sections: &mut Vec<OpenSection<S::State>>,
     sink: &mut S,
 ) -> Result<(), LineError> {
     let line = trim(line, b"");
@@ -113,15 +122,15 @@ fn parse_line<S: Sink>(
     let Some((path, state)) = sections.last().map(|section| (section.path.clone(), section.state)) else {
         return Err(line_error("Unexpected closing brace"));
     };
-    if let Some((name, after)) = split(line, b'{') {
-        let inner = open(name, after, &path)?;
+    if let Some((name, after)) = split_at_first(line, b'{') {
+        let inner = section_path(name, after, &path)?;
         let state = sink.open(&inner, number, state).map_err(|reason| (Some(inner.clone()), reason))?;
-        sections.push(Open { path: inner, line: number, state });
+        sections.push(OpenSection { path: inner, line: number, state });
         return Ok(());
     }
-    if let Some((key, value)) = split(line, b':') {
+    if let Some((key, value)) = split_at_first(line, b':') {
         let key = String::from_utf8_lossy(strip_spaces(key, b":{")).into_owned();
-        let path = join(&path, &key).ok_or_else(|| line_error("New key makes total cmap path too long"))?;
+        let path = join_path(&path, &key).ok_or_else(|| line_error("New key makes total cmap path too long"))?;
         let item = Item { path: &path, key: &key, value: trim(value, b""), line: number };
         return sink.item(&item, state).map_err(|reason| (Some(path.clone()), reason));
     }
@@ -139,7 +148,9 @@ fn parse_line<S: Sink>(
     Ok(())
 }
 
-fn open(name: &[u8], after: &[u8], path: &str) -> Result<String, LineError> {
+/// Returns the full name of a section that starts inside `path`. `name` and `after` are the texts before and after its
+/// brace. Fails if the name is empty or too long, or if text follows the brace.
+fn section_path(name: &[u8], after: &[u8], path: &str) -> Result<String, LineError> {
     let name = strip_spaces(name, b":{");
     if name.is_empty() {
         return Err(line_error("Missing section name before opening bracket '{'"));
@@ -148,21 +159,24 @@ fn open(name: &[u8], after: &[u8], path: &str) -> Result<String, LineError> {
         return Err(line_error("Extra characters after opening bracket '{'"));
     }
     let name = String::from_utf8_lossy(name);
-    join(path, &name).ok_or_else(|| line_error("Start of section makes total cmap path too long"))
+    join_path(path, &name).ok_or_else(|| line_error("Start of section makes total cmap path too long"))
 }
 
-fn join(path: &str, name: &str) -> Option<String> {
+/// Returns `PATH.NAME`, or only the name if the path is empty. Returns `None` if it is too long for a key.
+fn join_path(path: &str, name: &str) -> Option<String> {
     if path.len() + name.len() + 1 >= NAME_SIZE {
         return None;
     }
     Some(if path.is_empty() { name.to_owned() } else { format!("{path}.{name}") })
 }
 
-fn split(line: &[u8], at: u8) -> Option<(&[u8], &[u8])> {
+/// Returns the parts before and after the first byte `at`, or `None` if there is no such byte.
+fn split_at_first(line: &[u8], at: u8) -> Option<(&[u8], &[u8])> {
     let position = line.iter().position(|&byte| byte == at)?;
     Some((&line[..position], &line[position + 1..]))
 }
 
+/// Returns whether a byte is a space or a tab.
 fn is_blank(byte: u8) -> bool {
     byte == b' ' || byte == b'\t'
 }
@@ -180,8 +194,8 @@ fn trim<'a>(text: &'a [u8], more: &[u8]) -> &'a [u8] {
     text
 }
 
-/// Removes blanks and non-breaking spaces at both ends, and bytes of `more` at the end, where the reference refuses
-/// non-breaking spaces. In values that it accepts, they are part of the text.
+/// Removes blanks and non-breaking spaces at both ends, and bytes of `more` at the end. Use it only where the reference
+/// refuses non-breaking spaces: in values that it accepts, they are part of the text.
 pub(crate) fn strip_spaces<'a>(text: &'a [u8], more: &[u8]) -> &'a [u8] {
     let mut text = trim(text, more);
     loop {

@@ -17,7 +17,8 @@ pub(crate) struct Logger {
 type Entry = (String, Vec<u8>, usize);
 
 impl Logger {
-    /// Accepts a key. `name` has a special meaning in `logging_daemon` only.
+    /// Records a key until the section ends. `name` is the daemon's name only if `of_daemon` is true
+    /// (`logging_daemon`).
     pub(crate) fn accept(&mut self, item: &Item<'_>, of_daemon: bool) {
         let text = || Some(String::from_utf8_lossy(item.value).into_owned());
         match item.key {

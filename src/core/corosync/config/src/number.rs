@@ -2,7 +2,8 @@
 
 use core_icmap::{Type, Value};
 
-/// Returns whether a number is negative, and its digits.
+/// Returns whether a number is negative, and its digits. Skips leading white space. Returns `None` unless only digits
+/// follow the sign.
 fn split_sign(text: &[u8]) -> Option<(bool, &str)> {
     let start = text.iter().position(|byte| !byte.is_ascii_whitespace() && *byte != 0x0b)?;
     let (negative, digits) = match &text[start..] {
@@ -29,6 +30,7 @@ pub(crate) fn unsigned(text: &[u8]) -> Option<u64> {
     Some(if negative { magnitude.wrapping_neg() } else { magnitude })
 }
 
+/// Returns the lowest and highest value of an integer type. Types that no configuration key has count as `u32`.
 pub(crate) fn range(kind: Type) -> (i128, i128) {
     match kind {
         Type::U8 => (0, u8::MAX.into()),

@@ -1,7 +1,7 @@
 //! Parses all files of a configuration into a map.
 
 use crate::error::Error;
-use crate::items::Main;
+use crate::items::MainFileSink;
 use crate::language;
 use crate::sources::Sources;
 use crate::system_info::SystemInfo;
@@ -21,7 +21,7 @@ pub struct Files {
 pub fn parse(files: &Files, system: &dyn SystemInfo, map: &mut Map) -> Result<Sources, Error> {
     let mut sources = Sources::default();
     let (name, contents) = &files.main;
-    language::read(name, contents, &mut Main::new(name, map, system, &mut sources))?;
+    language::read(name, contents, &mut MainFileSink::new(name, map, system, &mut sources))?;
     for (name, contents) in &files.uidgid {
         language::read(name, contents, &mut Uidgid { map, system })?;
     }

@@ -87,7 +87,7 @@ impl ProcessOptions {
                 _ => CgroupMove::Auto,
             },
             sched_rr: map.text("system.sched_rr").is_none_or(|text| text == "yes"),
-            priority: map.text("system.priority").map_or(Ok(Priority::Nice(0)), priority)?,
+            priority: map.text("system.priority").map_or(Ok(Priority::Nice(0)), parse_priority)?,
             state_dir: map.text("system.state_dir").map(str::to_owned),
             socket_ipc: map.text("system.qb_ipc_type") == Some("socket"),
             allow_knet_handle_fallback: map.text("system.allow_knet_handle_fallback") == Some("yes"),
@@ -95,7 +95,8 @@ impl ProcessOptions {
     }
 }
 
-fn priority(text: &str) -> Result<Priority, Error> {
+/// Parses `system.priority`: `max`, `min` or a nice value. Does not check the range of nice values.
+fn parse_priority(text: &str) -> Result<Priority, Error> {
     match text {
         "max" => Ok(Priority::Max),
         "min" => Ok(Priority::Min),

@@ -72,22 +72,23 @@ pub fn reload(files: &Files, system: &dyn SystemInfo, map: &mut Map, running: &T
             return Reload { result: Err(CsError::InvalidParam), lines, sources: Sources::default() };
         }
     };
-    let _ignored = map.set(IN_PROGRESS, 1u8);
+    let _ignored = map.set(IN_PROGRESS, 1u8); // the name is valid
     for prefix in ["logging.", "totem.", "nodelist.", "quorum.", "uidgid.config.", "nozzle."] {
         delete_missing(map, &new, prefix);
     }
-    refuse_fixed(map, &mut new, &mut lines);
-    let result = apply(system, map, &mut new, running, &sources, &mut lines);
+    drop_changed_fixed_keys(map, &mut new, &mut lines);
+    let result = validate_and_apply(system, map, &mut new, running, &sources, &mut lines);
     let status = result.as_ref().err().map_or(CS_OK, |&error| error as i32);
-    let _ignored = map.set("config.reload_status", status);
-    let _ignored = map.set("config.totemconfig_reload_in_progress", 0u8);
-    let _ignored = map.set(IN_PROGRESS, 0u8);
+    let _ignored = map.set("config.reload_status", status); // the name is valid
+    let _ignored = map.set("config.totemconfig_reload_in_progress", 0u8); // the name is valid
+    let _ignored = map.set(IN_PROGRESS, 0u8); // the name is valid
     Reload { result, lines, sources }
 }
 
 /// The value of `CS_OK` in `config.reload_status`.
 const CS_OK: i32 = 1;
 
+/// Deletes the keys with a prefix from the live `map` that the `new` configuration lacks.
 fn delete_missing(map: &mut Map, new: &Map, prefix: &str) {
     let gone: Vec<String> =
         map.iter(prefix).map(|(key, _)| key).filter(|key| new.get(key).is_none()).map(str::to_owned).collect();
@@ -96,7 +97,8 @@ fn delete_missing(map: &mut Map, new: &Map, prefix: &str) {
     }
 }
 
-fn refuse_fixed(map: &Map, new: &mut Map, lines: &mut Vec<(&'static str, Level, String)>) {
+/// Removes each key of [`FIXED`] from `new` whose value differs from the live one, and adds a log line for it.
+fn drop_changed_fixed_keys(map: &Map, new: &mut Map, lines: &mut Vec<(&'static str, Level, String)>) {
     for key in FIXED {
         if map.get(key) != new.get(key) && new.delete(key).is_ok() {
             let line = format!("Modified entry '{key}' in corosync.conf cannot be changed at run-time");
@@ -105,7 +107,9 @@ fn refuse_fixed(map: &Map, new: &mut Map, lines: &mut Vec<(&'static str, Level, 
     }
 }
 
-fn apply(
+/// Derives totem's configuration from `new` and checks it. If it is valid, copies all keys of `new` to the live `map`.
+/// Otherwise adds a log line and returns `CS_ERR_INVALID_PARAM`.
+fn validate_and_apply(
     system: &dyn SystemInfo,
     map: &mut Map,
     new: &mut Map,
@@ -142,6 +146,7 @@ fn apply(
 }
 
 /// Returns an error if a remaining link has another transport or other addresses (`check_things_have_not_changed`).
+/// Adds a log line for each difference.
 fn check_unchanged(
     config: &TotemConfig,
     running: &TotemConfig,
@@ -174,6 +179,7 @@ fn check_unchanged(
     ))
 }
 
+/// Returns `(old address, new address)` for each node that is in both lists with different addresses.
 fn changed_addresses<'a>(
     old: &'a [Member],
     new: &'a [Member],

@@ -8,7 +8,8 @@ use std::collections::BTreeMap;
 pub struct Sources(BTreeMap<String, Place>);
 
 impl Sources {
-    pub(crate) fn note(&mut self, key: &str, file: &str, line: usize) {
+    /// Records where a key is set or a section starts. Replaces an earlier place of the same name.
+    pub(crate) fn record_place(&mut self, key: &str, file: &str, line: usize) {
         self.0.insert(key.to_owned(), Place { file: file.to_owned(), line });
     }
 

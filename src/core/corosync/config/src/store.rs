@@ -1,6 +1,6 @@
 //! Stores values in the map, with the reference's error messages.
 
-use crate::error::bounded;
+use crate::error::message_or_fallback;
 use crate::number;
 use core_icmap::{Map, Type, Value};
 
@@ -11,17 +11,17 @@ const UNFORMATTED: &str = "Can't format parser error message";
 /// Sets a key. The error is the message for the user.
 pub(crate) fn store(map: &mut Map, key: &str, value: impl Into<Value>) -> Result<(), String> {
     let failed = |error| format!("Can't store key \"{key}\" into icmap, returned error is {error}");
-    map.set(key, value).map_err(|error| bounded(failed(error), ERROR_SIZE, UNFORMATTED))
+    map.set(key, value).map_err(|error| message_or_fallback(failed(error), ERROR_SIZE, UNFORMATTED))
 }
 
 /// Parses an integer. The error contains the range of the type.
-pub(crate) fn integer(key: &str, text: &[u8], kind: Type) -> Result<Value, String> {
+pub(crate) fn parse_integer(key: &str, text: &[u8], kind: Type) -> Result<Value, String> {
     number::value(text, kind).ok_or_else(|| {
         let (min, max) = number::range(kind);
         let text = String::from_utf8_lossy(text);
         let reason = format!(
             "Value of key \"{key}\" is expected to be integer in range ({min}..{max}), but \"{text}\" was given"
         );
-        bounded(reason, ERROR_SIZE, UNFORMATTED)
+        message_or_fallback(reason, ERROR_SIZE, UNFORMATTED)
     })
 }

@@ -10,8 +10,9 @@ use core_icmap::Map;
 /// `(uid_t) -1`, which is no valid user or group id.
 const INVALID_ID: u32 = u32::MAX;
 
-/// Sets the key that allows a user or group to connect.
-pub(crate) fn allow(item: &Item<'_>, system: &dyn SystemInfo, map: &mut Map) -> Result<(), String> {
+/// Sets the key that allows a user or group to connect. The value is a number or a name. Fails for unknown names and
+/// for keys other than `uid` and `gid`.
+pub(crate) fn allow_user_or_group(item: &Item<'_>, system: &dyn SystemInfo, map: &mut Map) -> Result<(), String> {
     let name = String::from_utf8_lossy(item.value);
     let number = number::signed(item.value).and_then(|id| u32::try_from(id).ok()).filter(|&id| id != INVALID_ID);
     let (kind, call, file) = match item.key {
@@ -48,7 +49,7 @@ impl Sink for Uidgid<'_> {
 
     fn item(&mut self, item: &Item<'_>, (): ()) -> Result<(), String> {
         match item.path {
-            "uidgid.uid" | "uidgid.gid" => allow(item, self.system, self.map),
+            "uidgid.uid" | "uidgid.gid" => allow_user_or_group(item, self.system, self.map),
             _ => Err("uidgid: Only uid and gid are allowed items".into()),
         }
     }

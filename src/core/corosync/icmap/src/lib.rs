@@ -58,16 +58,17 @@ impl Watch {
 
 /// Returns whether a key's name is valid (`icmap_check_key_name`): 3 to 255 characters of `a-zA-Z0-9._-/:`.
 pub fn valid_key(key: &str) -> bool {
-    (KEY_MIN..=KEY_MAX).contains(&key.len()) && key.bytes().all(valid_byte)
+    (KEY_MIN..=KEY_MAX).contains(&key.len()) && key.bytes().all(is_valid_key_byte)
 }
 
-fn valid_byte(byte: u8) -> bool {
+/// Returns whether a byte is one of `a-zA-Z0-9._-/:`.
+fn is_valid_key_byte(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || b"._-/:".contains(&byte)
 }
 
 /// Converts a name to a valid part of a key. Replaces each invalid byte with `_` (`icmap_convert_name_to_valid_name`).
 pub fn to_valid_key(name: &str) -> String {
-    name.bytes().map(|byte| if valid_byte(byte) { byte as char } else { '_' }).collect()
+    name.bytes().map(|byte| if is_valid_key_byte(byte) { byte as char } else { '_' }).collect()
 }
 
 impl Map {
@@ -154,7 +155,7 @@ impl Map {
     pub fn delete_prefix(&mut self, prefix: &str) {
         let keys: Vec<String> = self.iter(prefix).map(|(key, _)| key.to_owned()).collect();
         for key in keys {
-            let _removed = self.delete(&key);
+            let _ignored = self.delete(&key); // the key exists
         }
     }
 

@@ -48,13 +48,13 @@ impl Catalogue {
     #[must_use]
     pub fn from_files<'a>(names: impl IntoIterator<Item = &'a str>) -> Catalogue {
         let names: BTreeSet<&str> = names.into_iter().collect();
-        let versions: BTreeSet<(u8, u8)> = names.iter().filter_map(|name| version(name)).collect();
+        let versions: BTreeSet<(u8, u8)> = names.iter().filter_map(|name| version_of_file(name)).collect();
         let mut schemas: Vec<Schema> = Vec::new();
         let mut versions = versions.into_iter().peekable();
         while let Some((major, minor)) = versions.next() {
             let following = versions.peek();
             let is_new_major = following.is_some_and(|(next, _)| major < *next);
-            let upgrade = if is_new_major { upgrade(&names, major, minor) } else { None };
+            let upgrade = if is_new_major { find_upgrade(&names, major, minor) } else { None };
             let is_last = following.is_none() || (is_new_major && upgrade.is_none());
             let next = if is_last { None } else { Some(schemas.len() + 1) };
             schemas.push(Schema { name: format!("pacemaker-{major}.{minor}"), major: Some(major), upgrade, next });
@@ -74,15 +74,15 @@ impl Catalogue {
         &self.schemas
     }
 
-    /// Returns the index of a schema by name, ignoring case (`get_schema_version()`). No name means `none`. Returns `None` for
-    /// -1.
+    /// Returns the index of a schema by name, ignoring case (`get_schema_version()`). No name means `none`. Returns
+    /// `None` for an unknown name.
     #[must_use]
     pub fn place(&self, name: Option<&str>) -> Option<usize> {
         let name = name.unwrap_or(NONE);
         self.schemas.iter().position(|schema| schema.name.eq_ignore_ascii_case(name))
     }
 
-    /// Returns the name of the schema at an index (`get_schema_name()`).
+    /// Returns the name of the schema at an index, or `unknown` if there is none (`get_schema_name()`).
     #[must_use]
     pub fn name(&self, place: Option<usize>) -> &str {
         place.and_then(|place| self.schemas.get(place)).map_or("unknown", |schema| &schema.name)
@@ -113,7 +113,7 @@ impl Catalogue {
     /// Returns the schemas of later versions than the named one, which need not be in this catalogue.
     pub fn newer(&self, than: &str) -> impl Iterator<Item = &Schema> {
         let than = than.strip_suffix(".rng").unwrap_or(than);
-        let of = |name: &str| version(&format!("{name}.rng"));
+        let of = |name: &str| version_of_file(&format!("{name}.rng"));
         let than = of(than);
         self.schemas.iter().filter(move |schema| than.is_some() && of(&schema.name) > than)
     }
@@ -125,17 +125,19 @@ impl Catalogue {
     }
 }
 
-fn version(file: &str) -> Option<(u8, u8)> {
+/// Returns X and Y of a file name `pacemaker-X.Y.rng`. Returns `None` for other names and for 0.0.
+fn version_of_file(file: &str) -> Option<(u8, u8)> {
     let (major, minor) = file.strip_prefix("pacemaker-")?.strip_suffix(".rng")?.split_once('.')?;
     let number = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit()).then(|| text.parse().ok()).flatten();
     Some((number(major)?, number(minor)?)).filter(|version| *version != (0, 0))
 }
 
-fn upgrade(files: &BTreeSet<&str>, major: u8, minor: u8) -> Option<Upgrade> {
+/// Returns the stylesheets among `files` that upgrade from this version, or `None` if there are none.
+fn find_upgrade(files: &BTreeSet<&str>, major: u8, minor: u8) -> Option<Upgrade> {
     let exists = |name: &str| files.contains(format!("{name}.xsl").as_str());
     let main = format!("upgrade-{major}.{minor}");
     if !exists(&main) {
-        return steps(files, &main).map(|main| Upgrade { enter: None, main, leave: None });
+        return numbered_stylesheets(files, &main).map(|main| Upgrade { enter: None, main, leave: None });
     }
     let base = [main.as_str(), "upgrade"].into_iter().find(|base| exists(&format!("{base}-enter")));
     let enter = base.map(|base| format!("{base}-enter"));
@@ -144,7 +146,7 @@ fn upgrade(files: &BTreeSet<&str>, major: u8, minor: u8) -> Option<Upgrade> {
 }
 
 /// Returns the stylesheets `BASE-N` in the order of their numbers, or `None` if there are none.
-fn steps(files: &BTreeSet<&str>, base: &str) -> Option<Vec<String>> {
+fn numbered_stylesheets(files: &BTreeSet<&str>, base: &str) -> Option<Vec<String>> {
     let number = |file: &str| {
         let number = file.strip_prefix(base)?.strip_prefix('-')?.strip_suffix(".xsl")?;
         number.bytes().all(|byte| byte.is_ascii_digit()).then(|| number.parse::<u32>().ok()).flatten()

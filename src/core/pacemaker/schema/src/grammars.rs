@@ -16,7 +16,7 @@ pub(crate) struct Grammars {
 }
 
 impl Grammars {
-    /// Loads a file and all files that it refers to. Returns `None` if one is missing or in another folder.
+    /// Loads a file and all files that it refers to. Returns `None` if one is missing, unparsable or in another folder.
     pub(crate) fn load(first: String, source: &dyn Fn(&str) -> Option<String>) -> Option<Grammars> {
         let mut files = BTreeMap::new();
         let mut pending = vec![first.clone()];

@@ -24,7 +24,7 @@ const CONFIGURATION: &str = "cib/configuration";
 pub(crate) struct Parts {
     /// What must be validated of an element's children, by its path (`cib/status`). In lists whose items are valid independently
     /// of each other, only changed items are validated. Nothing is validated if everything is valid.
-    takes: BTreeMap<String, Take>,
+    selections: BTreeMap<String, Take>,
     /// Attributes whose values must be unique.
     ids: BTreeSet<String>,
     /// Attributes that refer to the value of such an attribute.
@@ -37,16 +37,16 @@ impl Parts {
     /// Reads the parts of a schema. Returns `None` if they cannot be determined.
     pub(crate) fn of(schema: &str, source: &dyn Fn(&str) -> Option<String>) -> Option<Parts> {
         let grammars = Grammars::load(file(schema), source)?;
-        let (ids, references) = (grammars.attributes("ID")?, grammars.attributes("IDREF")?);
-        if !grammars.attributes("IDREFS")?.is_empty() {
+        let (ids, references) = (grammars.attributes_of_type("ID")?, grammars.attributes_of_type("IDREF")?);
+        if !grammars.attributes_of_type("IDREFS")?.is_empty() {
             return None;
         }
         let start = grammars.start(&grammars.first)?;
-        let cib = only(grammars.elements(start)?, "cib")?;
+        let cib = only_named(grammars.elements(start)?, "cib")?;
         let of_cib = grammars.elements(cib)?;
-        let configuration = only(of_cib.clone(), "configuration")?;
+        let configuration = only_named(of_cib.clone(), "configuration")?;
         let containers = ["cib", CONFIGURATION].map(|path| (path.to_owned(), Take::Within));
-        let mut takes = BTreeMap::from(containers);
+        let mut selections = BTreeMap::from(containers);
         for (holder, elements) in [("cib", of_cib), (CONFIGURATION, grammars.elements(configuration)?)] {
             for (name, pattern) in &elements {
                 if elements.iter().filter(|(other, _)| other == name).count() > 1 {
@@ -55,35 +55,37 @@ impl Parts {
                 let Some(content) = grammars.content(*pattern) else { continue };
                 let path = format!("{holder}/{name}");
                 if grammars.is_anything(content) {
-                    takes.insert(path, Take::Nothing);
+                    selections.insert(path, Take::Nothing);
                 } else if grammars.name(content) == Some("zeroOrMore") {
-                    takes.insert(path, Take::Changed);
+                    selections.insert(path, Take::Changed);
                 }
             }
         }
         // otherwise, changes of the status, which are never validated, would have to be
-        let is_status_free = takes.get("cib/status") == Some(&Take::Nothing);
-        is_status_free.then(|| Parts { takes, ids, references, values: Values::of(schema, source) })
+        let is_status_free = selections.get("cib/status") == Some(&Take::Nothing);
+        is_status_free.then(|| Parts { selections, ids, references, values: Values::of(schema, source) })
     }
 
     /// Returns whether only attribute values changed and the new values are always valid. The CIB is then still valid without
     /// validation.
     pub(crate) fn only_allowed_values_changed(&self, cib: &Document) -> bool {
         let changed = cib.changed_values();
-        changed
-            .is_some_and(|changed| changed.into_iter().all(|(node, attribute)| self.values.allow(cib, node, attribute)))
+        changed.is_some_and(|changed| {
+            changed.into_iter().all(|(node, attribute)| self.values.is_always_valid(cib, node, attribute))
+        })
     }
 
     /// Returns what must be validated of an element's children. `path` leads to it from the root.
-    fn take(&self, path: &[&str]) -> Take {
-        self.takes.get(&path.join("/")).copied().unwrap_or(Take::Everything)
+    fn selection_at(&self, path: &[&str]) -> Take {
+        self.selections.get(&path.join("/")).copied().unwrap_or(Take::Everything)
     }
 
-    /// Returns the part of a CIB to validate after the tracked changes, if it stands for the whole.
+    /// Returns a part of a CIB that is valid only if the CIB is after the tracked changes. Returns `None` if the whole
+    /// CIB must be validated.
     pub(crate) fn excerpt(&self, cib: &Document) -> Option<Document> {
         let mut included = HashSet::new();
         for _ in 0..REFERENCES_MAX {
-            let excerpt = cib.excerpt(|path| self.take(path), &included)?;
+            let excerpt = cib.excerpt(|path| self.selection_at(path), &included)?;
             let referenced = self.find_references(cib, &excerpt)?;
             if referenced.is_empty() {
                 return Some(excerpt.document);
@@ -98,12 +100,12 @@ impl Parts {
     ///
     /// The type of an attribute depends on its parent elements and not on other values. An id therefore remains an id.
     fn find_references(&self, cib: &Document, excerpt: &Excerpt<'_>) -> Option<Vec<NodeId>> {
-        let new: HashSet<&str> = values(excerpt.changed(), &self.ids).collect();
-        let former: HashSet<&str> = values(excerpt.former(), &self.ids).collect();
+        let new: HashSet<&str> = values_named(excerpt.changed(), &self.ids).collect();
+        let former: HashSet<&str> = values_named(excerpt.former(), &self.ids).collect();
         let all = || excerpt.document.attributes_within(excerpt.document.root());
-        let included_ids: HashSet<&str> = values(all(), &self.ids).collect();
+        let included_ids: HashSet<&str> = values_named(all(), &self.ids).collect();
         let missing: HashSet<&str> =
-            values(all(), &self.references).filter(|reference| !included_ids.contains(reference)).collect();
+            values_named(all(), &self.references).filter(|reference| !included_ids.contains(reference)).collect();
         let mut referenced = Vec::new();
         if new.is_empty() && former.is_empty() && missing.is_empty() {
             return Some(referenced);
@@ -127,7 +129,7 @@ impl Parts {
 }
 
 /// Returns the values of attributes with these names.
-fn values<'a>(
+fn values_named<'a>(
     attributes: impl Iterator<Item = Attribute<'a>>,
     names: &BTreeSet<String>,
 ) -> impl Iterator<Item = &'a str> {
@@ -141,8 +143,8 @@ struct Pattern<'a> {
     node: NodeId,
 }
 
-/// Returns the only pattern with a name.
-fn only<'a>(elements: Vec<(String, Pattern<'a>)>, name: &str) -> Option<Pattern<'a>> {
+/// Returns the pattern with this name, or `None` if there is none or more than one.
+fn only_named<'a>(elements: Vec<(String, Pattern<'a>)>, name: &str) -> Option<Pattern<'a>> {
     let mut found = elements.into_iter().filter(|(other, _)| other == name).map(|(_, pattern)| pattern);
     found.next().filter(|_| found.next().is_none())
 }
@@ -156,28 +158,31 @@ fn never_matches(document: &Document, definition: NodeId) -> bool {
 }
 
 impl Grammars {
+    /// Returns the parsed file that contains a pattern.
     fn document(&self, pattern: Pattern<'_>) -> Option<&Document> {
         self.files.get(pattern.grammar)
     }
 
+    /// Returns the RELAX NG element of a pattern, such as `zeroOrMore`. This is not its attribute `name`.
     fn name(&self, pattern: Pattern<'_>) -> Option<&str> {
         self.document(pattern)?.name(pattern.node)
     }
 
     /// Returns the start pattern of a file.
     fn start<'a>(&self, grammar: &'a str) -> Option<Pattern<'a>> {
-        self.defined(grammar, "start", None)
+        self.only_definition(grammar, "start", None)
     }
 
-    /// Returns the only definition of a name in a file. It overrides those of included files.
-    fn defined<'a>(&self, grammar: &'a str, kind: &str, name: Option<&str>) -> Option<Pattern<'a>> {
+    /// Returns the only `start` or `define` (`kind`) with a name in a file. Returns `None` if there is none, more than
+    /// one, or only one in an included file.
+    fn only_definition<'a>(&self, grammar: &'a str, kind: &str, name: Option<&str>) -> Option<Pattern<'a>> {
         let mut found = self.definitions(grammar, kind, name, 0)?;
         let one = found.pop().filter(|_| found.is_empty())?;
         one.map(|node| Pattern { grammar, node })
     }
 
-    /// Returns all definitions of a name in a file; `None` for those in included files, and for all if includes are nested too
-    /// deeply.
+    /// Returns all definitions of a name in a file, with a `None` for each one in an included file. Returns `None` if a
+    /// file is missing or includes are nested too deeply.
     fn definitions(&self, file: &str, kind: &str, name: Option<&str>, depth: usize) -> Option<Vec<Option<NodeId>>> {
         let document = self.files.get(file).filter(|_| depth < DEPTH_MAX)?;
         let is_match = |node: &NodeId| document.name(*node) == Some(kind) && document.attribute(*node, "name") == name;
@@ -194,16 +199,19 @@ impl Grammars {
         Some(found)
     }
 
+    /// Returns the patterns directly inside a pattern, without following references. Returns `None` for an unknown
+    /// file.
     fn children<'a>(&self, pattern: Pattern<'a>) -> Option<Vec<Pattern<'a>>> {
         let document = self.document(pattern)?;
         Some(document.elements(pattern.node).map(|node| Pattern { node, ..pattern }).collect())
     }
 
-    /// Returns the pattern that a reference refers to.
-    fn referred<'a>(&'a self, pattern: Pattern<'a>) -> Option<Pattern<'a>> {
+    /// Returns the pattern that a `ref` or `externalRef` refers to. Returns `None` for other patterns, and if there is
+    /// no single definition.
+    fn resolve_reference<'a>(&'a self, pattern: Pattern<'a>) -> Option<Pattern<'a>> {
         let document = self.document(pattern)?;
         match document.name(pattern.node)? {
-            "ref" => self.defined(pattern.grammar, "define", document.attribute(pattern.node, "name")),
+            "ref" => self.only_definition(pattern.grammar, "define", document.attribute(pattern.node, "name")),
             "externalRef" => {
                 let (grammar, _) = self.files.get_key_value(document.attribute(pattern.node, "href")?)?;
                 self.start(grammar)
@@ -212,7 +220,8 @@ impl Grammars {
         }
     }
 
-    /// Returns the names and patterns of the elements in a pattern, without their content.
+    /// Returns the names and patterns of the elements in a pattern, without their content. Returns `None` if one has no
+    /// fixed name, or for patterns that are unsupported or nested too deeply.
     fn elements<'a>(&'a self, from: Pattern<'a>) -> Option<Vec<(String, Pattern<'a>)>> {
         let mut found = Vec::new();
         let mut pending = vec![(from, 0)];
@@ -227,7 +236,7 @@ impl Grammars {
                         found.push((name.to_owned(), child));
                     }
                     "attribute" | "text" | "empty" | "notAllowed" => {}
-                    "ref" | "externalRef" => pending.push((self.referred(child)?, depth + 1)),
+                    "ref" | "externalRef" => pending.push((self.resolve_reference(child)?, depth + 1)),
                     "interleave" | "group" | "optional" | "choice" | "zeroOrMore" | "oneOrMore" => {
                         pending.push((child, depth + 1));
                     }
@@ -238,12 +247,13 @@ impl Grammars {
         Some(found)
     }
 
-    /// Returns the only pattern of an element's content, with attributes.
+    /// Returns the single pattern for an element's attributes and children, following references. Returns `None` if
+    /// there is not exactly one.
     fn content<'a>(&'a self, element: Pattern<'a>) -> Option<Pattern<'a>> {
         let mut holder = element;
         for _ in 0..DEPTH_MAX {
             let [content] = self.children(holder)?[..] else { return None };
-            match self.referred(content) {
+            match self.resolve_reference(content) {
                 Some(referred) => holder = referred,
                 None => return Some(content),
             }
@@ -253,10 +263,12 @@ impl Grammars {
 
     /// Returns whether a pattern allows everything: any attributes, any text, and any elements with the same pattern.
     fn is_anything(&self, pattern: Pattern<'_>) -> bool {
-        self.is_anything_defined(pattern).unwrap_or(false)
+        self.has_anything_shape(pattern).unwrap_or(false)
     }
 
-    fn is_anything_defined(&self, pattern: Pattern<'_>) -> Option<bool> {
+    /// Checks a pattern for the exact shape of pacemaker's recursive definition for any content. Returns `None` if a
+    /// part of the shape is missing.
+    fn has_anything_shape(&self, pattern: Pattern<'_>) -> Option<bool> {
         let document = self.document(pattern)?;
         let shape =
             |node: NodeId| -> Vec<&str> { document.elements(node).filter_map(|child| document.name(child)).collect() };
@@ -282,8 +294,9 @@ impl Grammars {
         )
     }
 
-    /// Returns the names of attributes of a type. Returns `None` if one of them may have any name.
-    fn attributes(&self, kind: &str) -> Option<BTreeSet<String>> {
+    /// Returns the names of the attributes with a datatype such as `ID`. Returns `None` if the type is used anywhere
+    /// but directly in an attribute with a fixed name.
+    fn attributes_of_type(&self, kind: &str) -> Option<BTreeSet<String>> {
         let mut names = BTreeSet::new();
         for document in self.files.values() {
             for node in document.walk(document.root()).nodes() {
@@ -336,12 +349,12 @@ mod tests {
     #[test]
     fn only_lists_of_independent_items_are_parts() {
         let parts = parts(("", "", "")).expect("parts");
-        let of_configuration = |name| parts.take(&["cib", "configuration", name]);
+        let of_configuration = |name| parts.selection_at(&["cib", "configuration", name]);
         assert_eq!(of_configuration("resources"), Take::Changed);
         // it contains more than items, is not a list, or has several definitions
         assert_eq!(["nodes", "one", "two"].map(of_configuration), [Take::Everything; 3]);
-        assert_eq!(parts.take(&["cib", "status"]), Take::Nothing);
-        assert_eq!(parts.take(&["cib", "configuration", "resources", "x"]), Take::Everything);
+        assert_eq!(parts.selection_at(&["cib", "status"]), Take::Nothing);
+        assert_eq!(parts.selection_at(&["cib", "configuration", "resources", "x"]), Take::Everything);
         assert!(["id", "key"].iter().eq(&parts.ids));
     }
 
@@ -376,9 +389,9 @@ mod tests {
             }
             let parts = Parts::of(schema, &source).unwrap_or_else(|| panic!("{schema} has no parts"));
             for list in ["crm_config", "nodes", "resources", "constraints"] {
-                assert_eq!(parts.take(&["cib", "configuration", list]), Take::Changed, "{schema}: {list}");
+                assert_eq!(parts.selection_at(&["cib", "configuration", list]), Take::Changed, "{schema}: {list}");
             }
-            assert_eq!(parts.take(&["cib", "status"]), Take::Nothing, "{schema}");
+            assert_eq!(parts.selection_at(&["cib", "status"]), Take::Nothing, "{schema}");
             let mut cib = Document::parse(CIB, Limits::default()).expect("XML");
             let (root, pair) = (cib.root(), cib.walk(cib.root()).nodes().nth(4).expect("an element"));
             cib.track();

@@ -49,10 +49,13 @@ impl<E: Engine> Schemas<E> {
         self.lines.take()
     }
 
+    /// Queues a message for [`Schemas::take_messages`] as one of the validator or a stylesheet.
     pub(crate) fn add_message(&self, message: Message) {
         self.add_message_as(DOCUMENT_LOG, message);
     }
 
+    /// Queues a message with the name of the reference's function that logs it. Drops it if [`MESSAGES_MAX`] are
+    /// queued; the steps of upgrades do not count and are never dropped.
     pub(crate) fn add_message_as(&self, function: &'static str, message: Message) {
         let mut lines = self.lines.borrow_mut();
         let line = Line { function, message };
@@ -65,7 +68,8 @@ impl<E: Engine> Schemas<E> {
         }
     }
 
-    /// Returns the messages of all schemas. The reference prints them for a CIB that names none.
+    /// Validates a document against every schema and returns all messages. The reference prints them for a CIB that
+    /// names no schema.
     #[must_use]
     pub fn faults(&self, subject: Subject<'_>) -> Vec<Message> {
         let names = self.catalogue.schemas().iter().map(|schema| schema.name.as_str()).filter(|name| *name != NONE);
@@ -91,8 +95,8 @@ impl<E: Engine> Schemas<E> {
         Some(document.extract_without(root, status))
     }
 
-    /// Returns the same for a CIB that matched this schema before the changes that its document tracks. Skips unchanged parts if
-    /// they cannot affect the result.
+    /// Returns [`Schemas::is_valid`] for a CIB that matched its schema before the changes that its document tracks.
+    /// Skips unchanged parts if they cannot affect the result.
     #[must_use]
     pub fn is_still_valid(&self, document: &Document) -> bool {
         self.is_changed_part_valid(document).unwrap_or(false) || self.is_valid(document)
@@ -111,6 +115,7 @@ impl<E: Engine> Schemas<E> {
         Some(valid)
     }
 
+    /// Queues a warning if the schema is `pacemaker-next`.
     fn warn_if_deprecated(&self, name: &str) {
         if name == "pacemaker-next" {
             let text = "The pacemaker-next schema is deprecated and will be removed in a future release.";
@@ -118,6 +123,7 @@ impl<E: Engine> Schemas<E> {
         }
     }
 
+    /// Returns the independent parts of a schema, or `None` if they cannot be determined. Reads each schema only once.
     fn parts(&self, schema: &str) -> Option<Arc<Parts>> {
         let mut known = self.parts.borrow_mut();
         let read = || Parts::of(schema, &|file| self.engine.source(file)).map(Arc::new);
@@ -130,11 +136,15 @@ impl<E: Engine> Schemas<E> {
         self.matches_named_schema(document, Subject::Text { name, text })
     }
 
+    /// Validates `subject` against the schema in the `validate-with` of `document`. Returns true without that
+    /// attribute, and false if it names an unknown schema.
     fn matches_named_schema(&self, document: &Document, subject: Subject<'_>) -> bool {
         let Some(name) = document.attribute(document.root(), "validate-with") else { return true };
         self.catalogue.place(Some(name)).is_some_and(|place| self.matches_schema(subject, place))
     }
 
+    /// Validates `subject` against the schema at an index of the catalogue and queues the validator's messages.
+    /// Everything matches the schema `none`.
     pub(crate) fn matches_schema(&self, subject: Subject<'_>, place: usize) -> bool {
         let name = self.catalogue.name(Some(place));
         if name == NONE {

@@ -19,18 +19,19 @@ const NAMESPACE: (&str, &str) = ("xmlns", "http://relaxng.org/ns/structure/1.0")
 /// Attributes with a meaning in schemas. All others are annotations.
 const ATTRIBUTES: [&str; 6] = ["name", "combine", "href", "type", "datatypeLibrary", "ns"];
 
-/// Returns the combined schema, if possible.
+/// Returns the text of one grammar that combines all files of a schema. Returns `None` if a file is missing, files
+/// refer to each other in a cycle, or their structure is unsupported.
 pub fn simplified(schema: &str, source: &dyn Fn(&str) -> Option<String>) -> Option<String> {
     let plain = |file: &str| source(file).filter(|text| is_in_one_namespace(text));
     let grammars = Grammars::load(file(schema), &plain)?;
     let mut simplifier = Simplifier {
-        external: external(&grammars),
+        external: external_files(&grammars),
         grammars: &grammars,
         writer: Writer::new(Vec::new()),
         has_inner: false,
     };
-    let has_no_circle = grammars.files.keys().all(|file| !is_in_a_circle(&grammars, file));
-    simplifier.write_all().filter(|()| has_no_circle)?;
+    let has_no_cycle = grammars.files.keys().all(|file| !is_in_cycle(&grammars, file));
+    simplifier.write_all().filter(|()| has_no_cycle)?;
     String::from_utf8(simplifier.writer.into_inner()).ok()
 }
 
@@ -45,11 +46,12 @@ fn is_in_one_namespace(text: &str) -> bool {
 }
 
 /// Returns the files that `externalRef` refers to.
-fn external(grammars: &Grammars) -> BTreeSet<&str> {
+fn external_files(grammars: &Grammars) -> BTreeSet<&str> {
     let references = grammars.files.values().flat_map(|document| hrefs(document, |kind| kind == "externalRef"));
     references.collect()
 }
 
+/// Returns the `href` of all elements whose name `is_match` accepts.
 fn hrefs(document: &Document, is_match: impl Fn(&str) -> bool) -> impl Iterator<Item = &str> {
     let nodes = document.walk(document.root()).nodes();
     let matching = nodes.filter(move |node| document.name(*node).is_some_and(&is_match));
@@ -57,7 +59,7 @@ fn hrefs(document: &Document, is_match: impl Fn(&str) -> bool) -> impl Iterator<
 }
 
 /// Returns whether a file refers to itself through other files.
-fn is_in_a_circle(grammars: &Grammars, file: &str) -> bool {
+fn is_in_cycle(grammars: &Grammars, file: &str) -> bool {
     let mut seen = HashSet::new();
     let mut pending = vec![file];
     while let Some(document) = pending.pop().and_then(|name| grammars.files.get(name)) {
@@ -88,16 +90,18 @@ struct Simplifier<'a> {
 }
 
 impl<'a> Simplifier<'a> {
+    /// Writes the outermost grammar: the main file, and a definition for each file that an `externalRef` names. Returns
+    /// `None` if the structure is unsupported.
     fn write_all(&mut self) -> Option<()> {
         let (first, document) = self.grammars.files.get_key_value(&self.grammars.first)?;
-        let own = attributes(document, document.root());
+        let own = schema_attributes(document, document.root());
         if !is_grammar(document, document.root()) {
             return None;
         }
         self.write_start("grammar", std::iter::once(NAMESPACE).chain(own))?;
         self.write_components(first, document.root(), Scope::First, &HashSet::new())?;
         for file in self.external.clone() {
-            self.write_start("define", [("name", &*definition(file))])?;
+            self.write_start("define", [("name", &*definition_name(file))])?;
             let document = self.grammars.files.get(file)?;
             self.write_grammar(file, document.root())?;
             self.write_end("define")?;
@@ -112,12 +116,12 @@ impl<'a> Simplifier<'a> {
             return None;
         }
         self.has_inner = false;
-        self.write_start("grammar", attributes(document, node))?;
+        self.write_start("grammar", schema_attributes(document, node))?;
         self.write_components(file, node, Scope::Within, &HashSet::new())?;
         if self.has_inner {
             // the grammars in it can only refer to definitions in this one
             for file in self.external.clone() {
-                self.write_start("define", [("name", &*definition(file))])?;
+                self.write_start("define", [("name", &*definition_name(file))])?;
                 self.write_reference("parentRef", file)?;
                 self.write_end("define")?;
             }
@@ -137,7 +141,7 @@ impl<'a> Simplifier<'a> {
         let document = self.grammars.files.get(file)?;
         for node in document.elements(holder) {
             match document.name(node)? {
-                "start" | "define" if overridden.contains(&defined(document, node)?) => {}
+                "start" | "define" if overridden.contains(&definition_of(document, node)?) => {}
                 "start" | "define" => self.write_pattern(file, node, scope)?,
                 "include" => self.write_include(file, node, scope, overridden)?,
                 _ => return None,
@@ -146,6 +150,8 @@ impl<'a> Simplifier<'a> {
         Some(())
     }
 
+    /// Writes the included file in a `div` in place of an `include`, and then the definitions that override its own.
+    /// Returns `None` if the file is no grammar or lacks an overridden definition.
     fn write_include(
         &mut self,
         file: &'a str,
@@ -157,30 +163,32 @@ impl<'a> Simplifier<'a> {
         let (included, other) = self.grammars.files.get_key_value(document.attribute(node, "href")?)?;
         let root = other.root();
         let overriding: HashSet<_> =
-            document.elements(node).map(|node| defined(document, node)).collect::<Option<_>>()?;
-        let existing: HashSet<_> = other.elements(root).filter_map(|node| defined(other, node)).collect();
+            document.elements(node).map(|node| definition_of(document, node)).collect::<Option<_>>()?;
+        let existing: HashSet<_> = other.elements(root).filter_map(|node| definition_of(other, node)).collect();
         if !is_grammar(other, root) || !overriding.is_subset(&existing) {
             return None;
         }
-        self.write_start("div", attributes(other, root))?;
+        self.write_start("div", schema_attributes(other, root))?;
         self.write_components(included, root, scope, &overridden.union(&overriding).copied().collect())?;
         self.write_end("div")?;
         self.write_components(file, node, scope, overridden)
     }
 
-    /// Writes a node of a definition with its descendants.
+    /// Writes a node of a definition with its descendants. Replaces each `externalRef` by a reference to the file's
+    /// definition, and drops comments.
     fn write_pattern(&mut self, file: &'a str, node: NodeId, scope: Scope) -> Option<()> {
         let document = self.grammars.files.get(file)?;
         match document.kind(node) {
             Kind::Element("externalRef") => {
-                let (Some(file), 1) = (document.attribute(node, "href"), attributes(document, node).count()) else {
+                let (Some(file), 1) = (document.attribute(node, "href"), schema_attributes(document, node).count())
+                else {
                     return None;
                 };
                 self.write_reference(if scope == Scope::First { "ref" } else { "parentRef" }, file)
             }
             Kind::Element("grammar") => self.write_grammar(file, node),
             Kind::Element(name) => {
-                self.write_start(name, attributes(document, node))?;
+                self.write_start(name, schema_attributes(document, node))?;
                 document.children(node).try_for_each(|child| self.write_pattern(file, child, scope))?;
                 self.write_end(name)
             }
@@ -191,25 +199,28 @@ impl<'a> Simplifier<'a> {
 
     /// Writes a reference to the definition of a file.
     fn write_reference(&mut self, kind: &str, file: &str) -> Option<()> {
-        self.write_start(kind, [("name", &*definition(file))])?;
+        self.write_start(kind, [("name", &*definition_name(file))])?;
         self.write_end(kind)
     }
 
+    /// Writes a start tag.
     fn write_start<'b>(&mut self, name: &str, attributes: impl IntoIterator<Item = (&'b str, &'b str)>) -> Option<()> {
         self.write(Event::Start(BytesStart::new(name).with_attributes(attributes)))
     }
 
+    /// Writes an end tag.
     fn write_end(&mut self, name: &str) -> Option<()> {
         self.write(Event::End(BytesEnd::new(name)))
     }
 
+    /// Appends an event to the output. Returns `None` if the writer fails.
     fn write(&mut self, event: Event<'_>) -> Option<()> {
         self.writer.write_event(event).ok()
     }
 }
 
 /// Returns the name of a file's definition.
-fn definition(file: &str) -> String {
+fn definition_name(file: &str) -> String {
     format!("file.{file}")
 }
 
@@ -218,12 +229,13 @@ fn is_grammar(document: &Document, node: NodeId) -> bool {
 }
 
 /// Returns the definition that an element makes; `None` for other elements.
-fn defined(document: &Document, node: NodeId) -> Option<Definition<'_>> {
+fn definition_of(document: &Document, node: NodeId) -> Option<Definition<'_>> {
     let kind = document.name(node).filter(|kind| matches!(*kind, "start" | "define"))?;
     Some((kind, document.attribute(node, "name")))
 }
 
-fn attributes(document: &Document, node: NodeId) -> impl Iterator<Item = (&str, &str)> {
+/// Returns the names and values of an element's attributes that have a meaning in RELAX NG ([`ATTRIBUTES`]).
+fn schema_attributes(document: &Document, node: NodeId) -> impl Iterator<Item = (&str, &str)> {
     let own = document.attributes(node).filter(|attribute| ATTRIBUTES.contains(&attribute.name()));
     own.map(|attribute| (attribute.name(), attribute.value()))
 }

@@ -33,7 +33,7 @@ pub struct Update {
 }
 
 impl Update {
-    /// Applies the upgrade to the original CIB.
+    /// Returns the transformed CIB, or else a copy of the original `document`, with the new `validate-with`.
     #[must_use]
     pub fn applied_to(self, document: &Document) -> Document {
         let mut document = self.transformed.unwrap_or_else(|| document.clone());
@@ -91,21 +91,23 @@ impl<'a, E: Engine> Upgrader<'a, E> {
         self.schemas.catalogue()
     }
 
-    fn name(&self, place: usize) -> &'a str {
+    fn schema_name(&self, place: usize) -> &'a str {
         self.schemas.catalogue().name(Some(place))
     }
 
+    /// Returns the CIB after the last successful transformation, or else the original one.
     fn document(&self) -> &Document {
         self.transformed.as_ref().unwrap_or(self.given)
     }
 
-    /// Goes from schema to schema. Tries each one until one matches. After that, stops at the first that does not match.
+    /// Goes through the schemas from index `first` to `latest`, and sets `best` and `outcome`. Tries each one until one
+    /// matches. After that, stops at the first that does not match, or at the limit `newest`.
     fn run(&mut self, first: usize, latest: usize, newest: Option<usize>, mode: UpgradeMode) {
         let mut at = first;
         // whether the CIB went unchanged from the previous schema to this one
         let mut is_unchanged = false;
         while at <= latest {
-            let name = self.name(at);
+            let name = self.schema_name(at);
             self.log(Severity::Debug, format!("Testing '{name}' validation ({at} of {latest})"));
             let is_valid = self.is_valid(self.document(), at);
             match (is_valid, std::mem::take(&mut is_unchanged)) {
@@ -137,7 +139,7 @@ impl<'a, E: Engine> Upgrader<'a, E> {
                 self.log(Severity::Trace, text);
                 break;
             }
-            at = match self.step(at, next) {
+            at = match self.upgrade_to_next(at, next) {
                 Ok(unchanged) => {
                     is_unchanged = unchanged;
                     next
@@ -151,9 +153,9 @@ impl<'a, E: Engine> Upgrader<'a, E> {
     }
 
     /// Transforms a CIB from one schema to the next if necessary. Returns true if the CIB may match the next schema unchanged.
-    fn step(&mut self, at: usize, next: usize) -> Result<bool, CibError> {
+    fn upgrade_to_next(&mut self, at: usize, next: usize) -> Result<bool, CibError> {
         let (schemas, engine) = (self.schemas, self.schemas.engine());
-        let (name, next_name) = (self.name(at), self.name(next));
+        let (name, next_name) = (self.schema_name(at), self.schema_name(next));
         let is_valid = || engine.validate(Subject::Tree(self.document()), next_name).valid;
         let Some(upgrade) = schemas.catalogue().schemas()[at].upgrade.as_ref().filter(|_| !is_valid()) else {
             self.log(Severity::Debug, format!("{name}-style configuration is also valid for {next_name}"));
@@ -169,7 +171,7 @@ impl<'a, E: Engine> Upgrader<'a, E> {
         };
         let before_main = upgrade.enter.as_ref().and_then(|enter| {
             phase("pre-upgrade", enter);
-            self.optional("enter", enter, self.document())
+            self.transform_optionally("enter", enter, self.document())
         });
         let leave = upgrade.leave.as_ref().filter(|_| before_main.is_some());
         let mut upgraded = Cow::Borrowed(before_main.as_ref().unwrap_or(self.document()));
@@ -183,7 +185,7 @@ impl<'a, E: Engine> Upgrader<'a, E> {
         }
         let after_main = leave.and_then(|leave| {
             phase("post-upgrade", leave);
-            self.optional("leave", leave, &upgraded)
+            self.transform_optionally("leave", leave, &upgraded)
         });
         let upgraded = after_main.unwrap_or(upgraded.into_owned());
         if !self.is_valid(&upgraded, next) {
@@ -196,8 +198,8 @@ impl<'a, E: Engine> Upgrader<'a, E> {
         Ok(false)
     }
 
-    /// Applies a stylesheet that may fail without ending the upgrade.
-    fn optional(&self, phase: &str, stylesheet: &str, document: &Document) -> Option<Document> {
+    /// Applies a stylesheet that may fail without ending the upgrade. Queues a warning and returns `None` if it fails.
+    fn transform_optionally(&self, phase: &str, stylesheet: &str, document: &Document) -> Option<Document> {
         let transformed = self.transform(document, stylesheet);
         if transformed.is_none() {
             let text = format!("Upgrade-{phase} transformation {stylesheet}.xsl failed");
@@ -206,16 +208,19 @@ impl<'a, E: Engine> Upgrader<'a, E> {
         transformed
     }
 
+    /// Applies a stylesheet and queues its messages. Returns `None` if it fails.
     fn transform(&self, document: &Document, stylesheet: &str) -> Option<Document> {
         let (transformed, messages) = self.schemas.engine().transform(document, stylesheet);
         messages.into_iter().for_each(|message| self.schemas.add_message(message));
         transformed
     }
 
+    /// Validates a CIB against the schema at an index of the catalogue, and queues the validator's messages.
     fn is_valid(&self, document: &Document, place: usize) -> bool {
         self.schemas.matches_schema(Subject::Tree(document), place)
     }
 
+    /// Queues a message as one of the reference's `update_validation()`.
     fn log(&self, severity: Severity, text: String) {
         self.schemas.add_message_as(UPDATE, Message::new(severity, text));
     }

@@ -35,35 +35,37 @@ struct Rule {
 pub(crate) struct Values(BTreeMap<String, Vec<Rule>>);
 
 impl Values {
-    /// Reads the rules of a schema. Returns none if they cannot be determined.
+    /// Reads the rules of a schema. Returns an empty set if they cannot be determined.
     pub(crate) fn of(schema: &str, source: &dyn Fn(&str) -> Option<String>) -> Values {
         let text = simplified(schema, source);
         let grammar = text.and_then(|text| Document::parse(&text, Limits::default()).ok()).map(Grammar);
         grammar.and_then(|grammar| Values::read(&grammar)).unwrap_or_default()
     }
 
+    /// Collects the rules for the attributes of all reachable elements. Returns `None` for an unsupported pattern, or
+    /// if an attribute with restricted values cannot be identified by names.
     fn read(grammar: &Grammar) -> Option<Values> {
         let mut values = Values::default();
         let mut known = HashSet::new();
         // patterns with the names of their elements and parent elements; `None` for elements that may have any name
         let mut pending = vec![(grammar.0.root(), Some(""), Some(""))];
         while let Some((holder, element, parent)) = pending.pop() {
-            for held in grammar.children_of(holder)? {
-                let own = grammar.0.attribute(held.pattern, "name").map(str::trim);
-                if grammar.is(held.pattern, "element") {
-                    let pattern = (held.pattern, own, element);
+            for nested in grammar.children_of(holder)? {
+                let own = grammar.0.attribute(nested.pattern, "name").map(str::trim);
+                if grammar.is_named(nested.pattern, "element") {
+                    let pattern = (nested.pattern, own, element);
                     if known.insert(pattern) {
                         pending.push(pattern);
                     }
                     continue;
                 }
-                let content = grammar.content(held.pattern);
+                let content = grammar.content(nested.pattern);
                 match (parent, element, own) {
                     (Some(parent), Some(element), Some(attribute)) => {
                         // attributes that determine others are left to the validator
-                        let is_discriminator = grammar.fixed(held.pattern).is_some();
-                        let with = if is_discriminator { Vec::new() } else { grammar.fixed_beside(&held) };
-                        let rules = values.0.entry(key(parent, element, attribute)).or_default();
+                        let is_discriminator = grammar.fixed_value(nested.pattern).is_some();
+                        let with = if is_discriminator { Vec::new() } else { grammar.fixed_siblings(&nested) };
+                        let rules = values.0.entry(rule_key(parent, element, attribute)).or_default();
                         rules.push(Rule { content, with });
                     }
                     // an attribute without a name may be any attribute
@@ -75,10 +77,11 @@ impl Values {
         Some(values)
     }
 
-    /// Returns whether an attribute's value is valid, provided that attributes with restricted values did not change.
-    pub(crate) fn allow(&self, cib: &Document, node: NodeId, attribute: Attribute<'_>) -> bool {
+    /// Returns whether an attribute's value is known to be valid, provided that attributes with restricted values did
+    /// not change. False means that the validator must decide.
+    pub(crate) fn is_always_valid(&self, cib: &Document, node: NodeId, attribute: Attribute<'_>) -> bool {
         let parent = cib.parent(node).and_then(|parent| cib.name(parent)).unwrap_or_default();
-        let key = key(parent, cib.name(node).unwrap_or_default(), attribute.name());
+        let key = rule_key(parent, cib.name(node).unwrap_or_default(), attribute.name());
         let is_applicable = |rule: &&Rule| {
             rule.with
                 .iter()
@@ -91,6 +94,7 @@ impl Values {
 }
 
 impl Content {
+    /// Returns whether a value is known to be valid. A count must consist of digits and fit into a `u32`.
     fn allows(self, attribute: Attribute<'_>) -> bool {
         let value = attribute.value();
         match self {
@@ -101,17 +105,18 @@ impl Content {
     }
 }
 
-fn key(parent: &str, element: &str, attribute: &str) -> String {
+/// Returns `PARENT/ELEMENT/@ATTRIBUTE`, the key in [`Values`].
+fn rule_key(parent: &str, element: &str, attribute: &str) -> String {
     format!("{parent}/{element}/@{attribute}")
 }
 
-/// Removes spaces that some types ignore.
+/// Removes white space at both ends and replaces each inner run by one space, as RELAX NG does for tokens.
 fn normalize_spaces(value: &str) -> String {
     value.split_ascii_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 /// An element or attribute inside a pattern.
-struct Held {
+struct NestedPattern {
     pattern: NodeId,
     /// Patterns around it, outermost first, with definitions in place of references.
     within: Vec<NodeId>,
@@ -121,14 +126,16 @@ struct Held {
 struct Grammar(Document);
 
 impl Grammar {
-    fn is(&self, node: NodeId, name: &str) -> bool {
+    /// Returns whether a node is the RELAX NG element with this name, such as `choice`.
+    fn is_named(&self, node: NodeId, name: &str) -> bool {
         self.0.name(node) == Some(name)
     }
 
-    /// Returns the elements and attributes inside a pattern, without their own content.
-    fn children_of(&self, from: NodeId) -> Option<Vec<Held>> {
+    /// Returns the elements and attributes inside a pattern, without their own content. Follows references. Returns
+    /// `None` for an unsupported pattern or if a limit is exceeded.
+    fn children_of(&self, from: NodeId) -> Option<Vec<NestedPattern>> {
         let mut found = Vec::new();
-        let start = if self.is(from, "grammar") { self.defined(from, "start", None) } else { vec![from] };
+        let start = if self.is_named(from, "grammar") { self.definitions(from, "start", None) } else { vec![from] };
         let mut pending: Vec<Vec<NodeId>> = start.into_iter().map(|start| vec![start]).collect();
         let mut followed = 0;
         while let Some(within) = pending.pop() {
@@ -139,11 +146,11 @@ impl Grammar {
             let and = |pattern: NodeId| within.iter().copied().chain([pattern]).collect();
             for child in self.0.elements(*within.last()?) {
                 match self.0.name(child)? {
-                    "element" | "attribute" => found.push(Held { pattern: child, within: within.clone() }),
+                    "element" | "attribute" => found.push(NestedPattern { pattern: child, within: within.clone() }),
                     "text" | "data" | "value" | "empty" | "notAllowed" | "anyName" => {}
-                    "ref" => pending.extend(self.referred(child, 0)?.into_iter().map(and)),
-                    "parentRef" => pending.extend(self.referred(child, 1)?.into_iter().map(and)),
-                    "grammar" => pending.extend(self.defined(child, "start", None).into_iter().map(and)),
+                    "ref" => pending.extend(self.resolve_reference(child, 0)?.into_iter().map(and)),
+                    "parentRef" => pending.extend(self.resolve_reference(child, 1)?.into_iter().map(and)),
+                    "grammar" => pending.extend(self.definitions(child, "start", None).into_iter().map(and)),
                     "interleave" | "group" | "optional" | "choice" | "zeroOrMore" | "oneOrMore" => {
                         pending.push(and(child));
                     }
@@ -155,25 +162,26 @@ impl Grammar {
     }
 
     /// Returns the definitions for a reference, `levels` grammars further out.
-    fn referred(&self, reference: NodeId, levels: usize) -> Option<Vec<NodeId>> {
+    fn resolve_reference(&self, reference: NodeId, levels: usize) -> Option<Vec<NodeId>> {
         let around = std::iter::successors(self.0.parent(reference), |node| self.0.parent(*node));
-        let grammar = around.filter(|node| self.is(*node, "grammar")).nth(levels)?;
+        let grammar = around.filter(|node| self.is_named(*node, "grammar")).nth(levels)?;
         let name = self.0.attribute(reference, "name")?;
-        Some(self.defined(grammar, "define", Some(name))).filter(|defined| !defined.is_empty())
+        Some(self.definitions(grammar, "define", Some(name))).filter(|defined| !defined.is_empty())
     }
 
     /// Returns all definitions of a kind and name in a grammar. Several are combined.
-    fn defined(&self, grammar: NodeId, kind: &str, name: Option<&str>) -> Vec<NodeId> {
+    fn definitions(&self, grammar: NodeId, kind: &str, name: Option<&str>) -> Vec<NodeId> {
         let mut found = Vec::new();
         let mut pending = vec![grammar];
         while let Some(holder) = pending.pop() {
-            pending.extend(self.0.elements(holder).filter(|node| self.is(*node, "div")));
-            let own = self.0.elements(holder).filter(|node| self.is(*node, kind));
+            pending.extend(self.0.elements(holder).filter(|node| self.is_named(*node, "div")));
+            let own = self.0.elements(holder).filter(|node| self.is_named(*node, kind));
             found.extend(own.filter(|node| self.0.attribute(*node, "name") == name));
         }
         found
     }
 
+    /// Returns which values an `attribute` pattern allows.
     fn content(&self, attribute: NodeId) -> Content {
         let patterns: Vec<_> = self.0.elements(attribute).collect();
         let names: Vec<_> = patterns.iter().filter_map(|pattern| self.0.name(*pattern)).collect();
@@ -190,19 +198,19 @@ impl Grammar {
     }
 
     /// Returns the attributes that must appear together with another one and have a fixed value.
-    fn fixed_beside(&self, held: &Held) -> Vec<(String, String)> {
-        let all = held.within.iter().filter(|holder| !self.is(**holder, "choice"));
+    fn fixed_siblings(&self, nested: &NestedPattern) -> Vec<(String, String)> {
+        let all = nested.within.iter().filter(|holder| !self.is_named(**holder, "choice"));
         let beside = all.flat_map(|holder| self.0.elements(*holder));
-        let others = beside.filter(|pattern| *pattern != held.pattern && self.is(*pattern, "attribute"));
+        let others = beside.filter(|pattern| *pattern != nested.pattern && self.is_named(*pattern, "attribute"));
         others
-            .filter_map(|other| Some((self.0.attribute(other, "name")?.trim().to_owned(), self.fixed(other)?)))
+            .filter_map(|other| Some((self.0.attribute(other, "name")?.trim().to_owned(), self.fixed_value(other)?)))
             .collect()
     }
 
     /// Returns an attribute's only value, if fixed.
-    fn fixed(&self, attribute: NodeId) -> Option<String> {
+    fn fixed_value(&self, attribute: NodeId) -> Option<String> {
         let mut contents = self.0.elements(attribute);
-        let value = contents.next().filter(|value| self.is(*value, "value") && contents.next().is_none())?;
+        let value = contents.next().filter(|value| self.is_named(*value, "value") && contents.next().is_none())?;
         let mut texts = self.0.children(value);
         match (self.0.kind(texts.next()?), texts.next()) {
             (Kind::Text(text), None) => Some(normalize_spaces(text)),
@@ -242,7 +250,7 @@ mod tests {
         let cib = Document::parse(cib, Limits::default()).expect("a document");
         let node = cib.walk(cib.root()).nodes().find(|node| cib.attribute(*node, "m").is_some()).expect("a mark");
         let attribute = cib.attributes(node).find(|one| one.name() == attribute).expect("an attribute");
-        values(("", "")).allow(&cib, node, attribute)
+        values(("", "")).is_always_valid(&cib, node, attribute)
     }
 
     #[test]

@@ -58,8 +58,8 @@ struct Prefixes {
 }
 
 impl Prefixes {
-    /// Drops the prefixes of closed elements.
-    fn begin(&mut self, depth: usize) {
+    /// Drops the prefixes of closed elements, before an element starts with `depth` elements around it.
+    fn drop_closed(&mut self, depth: usize) {
         while let Some((_, prefix)) = self.order.pop_if(|(own, _)| *own >= depth) {
             self.known.remove(&prefix);
         }
@@ -75,8 +75,8 @@ impl Prefixes {
         }
     }
 
-    /// Returns the length of a name's declared prefix with its colon.
-    fn length(&self, name: &str) -> usize {
+    /// Returns the length of a name's prefix with its colon, or 0 if it has no declared prefix.
+    fn prefix_length(&self, name: &str) -> usize {
         let is_declared = |prefix: &str| prefix == "xml" || self.known.contains(prefix);
         match name.split_once(':') {
             Some((prefix, local)) if is_name(local) && is_declared(prefix) => prefix.len() + 1,
@@ -102,6 +102,7 @@ impl Builder {
         &self.document.storage.whole_text().as_bytes()[start..self.source_length]
     }
 
+    /// Discards the document and returns the source, without the texts that were added after it.
     pub(crate) fn into_source(self) -> String {
         let mut text = self.document.storage.into_text();
         text.truncate(self.source_length);
@@ -117,7 +118,7 @@ impl Builder {
         self.open.last().map(|(_, name)| self.text_of(*name))
     }
 
-    /// Finishes the document.
+    /// Finishes the document. Fails if an element is not closed or there is no root.
     pub(crate) fn end(&mut self) -> Result<(), String> {
         if let Some(open) = self.innermost() {
             return Err(format!("<{open}> is not closed"));
@@ -130,6 +131,7 @@ impl Builder {
     }
 
     /// Appends an element to the innermost open one and opens it. Drops namespace declarations and declared prefixes.
+    /// Fails for a second root, a duplicate attribute or an exceeded limit.
     pub(crate) fn open(&mut self, tag: &mut Tag) -> Result<(), String> {
         let (depth, written) = (self.open.len(), tag.name);
         if depth == self.limits.depth {
@@ -138,7 +140,7 @@ impl Builder {
         if tag.attributes.len() > self.limits.attributes {
             return Err(format!("<{}> has more than {} attributes", self.text_of(written), self.limits.attributes));
         }
-        self.prefixes.begin(depth);
+        self.prefixes.drop_closed(depth);
         if tag.has_namespaces {
             self.resolve_prefixes(tag);
         }
@@ -157,6 +159,7 @@ impl Builder {
         Ok(())
     }
 
+    /// Records the namespace declarations of a tag and removes them from it. Strips declared prefixes from its names.
     fn resolve_prefixes(&mut self, tag: &mut Tag) {
         let storage = &self.document.storage;
         let depth = self.open.len();
@@ -164,7 +167,7 @@ impl Builder {
         let is_declaration = |name: Span| storage.is_text(name, "xmlns") || storage.text(name).starts_with("xmlns:");
         tag.attributes.retain(|entry| !is_declaration(entry.name));
         for name in tag.attributes.iter_mut().map(|entry| &mut entry.name).chain([&mut tag.name]) {
-            *name = name.skip(self.prefixes.length(storage.text(*name)));
+            *name = name.skip(self.prefixes.prefix_length(storage.text(*name)));
         }
     }
 
@@ -191,6 +194,7 @@ impl Builder {
         self.open.pop();
     }
 
+    /// Creates a node as the last child of the innermost open element, or without a parent if none is open.
     fn append(&mut self, content: Content, attributes: Span) -> NodeId {
         let node = self.document.allocate_stored(content, attributes);
         if let Some((parent, _)) = self.open.last() {
@@ -200,7 +204,7 @@ impl Builder {
     }
 
     /// Appends a comment to the innermost open element. Drops it outside of the root.
-    pub(crate) fn comment(&mut self, comment: Span) -> Result<(), String> {
+    pub(crate) fn append_comment(&mut self, comment: Span) -> Result<(), String> {
         if !self.open.is_empty() {
             let comment = self.normalize(comment, false)?;
             self.append(Content::Comment(comment), Span::default());
@@ -208,8 +212,8 @@ impl Builder {
         Ok(())
     }
 
-    /// Appends a CDATA section to the innermost open element.
-    pub(crate) fn cdata(&mut self, data: Span) -> Result<(), String> {
+    /// Appends a CDATA section to the innermost open element. Fails outside of the root.
+    pub(crate) fn append_cdata(&mut self, data: Span) -> Result<(), String> {
         if self.open.is_empty() {
             return Err("CDATA outside of the root element".to_owned());
         }
@@ -224,7 +228,7 @@ impl Builder {
         let mut normalized = normalize_line_ends(raw);
         if has_references {
             let resolved = resolve_references(&normalized).0.into_owned();
-            allowed(&resolved)?;
+            check_characters(&resolved)?;
             normalized = Cow::Owned(resolved);
         } else if raw.contains('\0') {
             return Err("invalid character '\\0'".to_owned());
@@ -285,8 +289,8 @@ pub(crate) const fn is_in_name(byte: u8) -> bool {
     is_name_start(byte) || byte.is_ascii_digit() || matches!(byte, b'-' | b'.')
 }
 
-/// Checks for characters that are invalid in XML, which references can contain.
-pub(crate) fn allowed(text: &str) -> Result<&str, String> {
+/// Returns the text, or an error if it has a character that is invalid in XML. References can contain such characters.
+pub(crate) fn check_characters(text: &str) -> Result<&str, String> {
     if text.bytes().all(|byte| matches!(byte, b' '..=b'~')) {
         return Ok(text);
     }

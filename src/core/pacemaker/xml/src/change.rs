@@ -35,7 +35,7 @@ pub enum Touched {
 pub(crate) struct Changes {
     /// Inserted nodes.
     pub(crate) new: HashSet<NodeId>,
-    /// Removed nodes, including moved ones.
+    /// Removed and replaced nodes, but not those that only moved among their siblings.
     pub(crate) gone: Vec<NodeId>,
     /// Elements with changed attributes, and their old attributes.
     pub(crate) altered: Vec<(NodeId, Span)>,
@@ -243,17 +243,18 @@ impl Document {
         }
     }
 
-    /// Returns the mark of a new or changed attribute.
+    /// Returns the mark of a new or changed attribute: `DIRTY`, or none without tracking.
     fn mark_of_change(&self) -> Marks {
         if self.journal.is_some() { Marks::DIRTY } else { Marks::empty() }
     }
 
+    /// Appends an attribute with its marks. Neither checks for duplicates nor writes to the journal.
     fn push_attribute(&mut self, node: NodeId, attribute: Attribute<'_>) {
         let entry = self.storage.push_attribute(attribute);
         self.node_mut(node).attributes = self.storage.push_entry(self.node(node).attributes, entry);
     }
 
-    /// Adds an attribute that does not exist yet.
+    /// Adds an attribute that does not exist yet. This is not tracked as a change.
     pub(crate) fn append_attribute(&mut self, node: NodeId, name: &str, value: &str) {
         self.push_attribute(node, Attribute::new(name, value));
     }
@@ -322,6 +323,7 @@ impl Document {
         self.append_leaf(parent, Kind::Cdata(data))
     }
 
+    /// Appends a text, comment or CDATA section, which counts as a change at once.
     fn append_leaf(&mut self, parent: NodeId, kind: Kind<'_>) -> NodeId {
         let node = self.allocate(kind);
         self.insert(node, parent, None, Marks::DIRTY | Marks::COUNTED);
@@ -346,17 +348,17 @@ impl Document {
     }
 
     /// Replaces a node by a copy without marking anything. The old node is kept while changes are tracked.
-    pub(crate) fn exchange(&mut self, node: NodeId, from: &Document, top: NodeId) -> NodeId {
+    pub(crate) fn replace_unmarked(&mut self, node: NodeId, from: &Document, top: NodeId) -> NodeId {
         let new = self.copy(from, top);
         if let Some(parent) = self.parent(node) {
             let next = self.next(node);
             self.unlink(node);
             self.link(new, parent, next);
-            self.record(Undo::Unlink { node, parent, next });
-            self.record(Undo::Link(new));
+            self.record_undo(Undo::Unlink { node, parent, next });
+            self.record_undo(Undo::Link(new));
         } else {
             self.set_root(new);
-            self.record(Undo::Root(node));
+            self.record_undo(Undo::Root(node));
         }
         if self.journal.is_none() {
             self.release(node);
@@ -370,7 +372,8 @@ impl Document {
         self.extract_without(node, node)
     }
 
-    /// Returns a new document with a copy of an element and its descendants. One of its children is copied without content.
+    /// Returns a new document with a copy of an element and its descendants. The child `emptied` is copied with its
+    /// attributes, but without children.
     #[must_use]
     pub fn extract_without(&self, node: NodeId, emptied: NodeId) -> Document {
         let mut document = Document::new(self.name(node).unwrap_or_default());
@@ -401,7 +404,7 @@ impl Document {
             self.deletions.push(Deletion { path: self.path(node), position, place: Some((node, parent)) });
         }
         self.unlink(node);
-        self.record(Undo::Unlink { node, parent, next });
+        self.record_undo(Undo::Unlink { node, parent, next });
     }
 
     /// Returns the number of siblings before a node that existed before tracking began.
@@ -420,14 +423,14 @@ impl Document {
         }
         self.unlink(node);
         self.link(node, parent, next);
-        self.record(Undo::Move { node, parent, next: old_next });
+        self.record_undo(Undo::Move { node, parent, next: old_next });
     }
 
     /// Replaces the text of a comment.
     pub fn set_comment(&mut self, node: NodeId, comment: &str) {
         let new = self.store(Kind::Comment(comment));
         let old = std::mem::replace(&mut self.node_mut(node).content, new);
-        self.record(Undo::Content(node, old));
+        self.record_undo(Undo::Content(node, old));
     }
 
     /// Removes text between elements, but not CDATA (`pcmk__strip_xml_text()`).
@@ -482,21 +485,24 @@ impl Document {
         }
     }
 
+    /// Links a new node before `next` or as the last child. With tracking, marks it as created, sets `marks` on it and
+    /// its ancestors, and writes to the journal.
     fn insert(&mut self, node: NodeId, parent: NodeId, next: Option<NodeId>, marks: Marks) {
         self.link(node, parent, next);
         if self.journal.is_none() {
             return;
         }
-        self.mark_created_as(node, marks);
-        self.record(Undo::Link(node));
+        self.mark_created_and_ancestors(node, marks);
+        self.record_undo(Undo::Link(node));
     }
 
-    /// Marks a node and its descendants as new.
+    /// Marks a node and its descendants as new, and the node and its ancestors as changed.
     pub(crate) fn mark_created(&mut self, top: NodeId) {
-        self.mark_created_as(top, Marks::DIRTY | Marks::COUNTED);
+        self.mark_created_and_ancestors(top, Marks::DIRTY | Marks::COUNTED);
     }
 
-    fn mark_created_as(&mut self, top: NodeId, marks: Marks) {
+    /// Marks `top` and its descendants as new. Sets `marks` on `top` and its ancestors, but not on its descendants.
+    fn mark_created_and_ancestors(&mut self, top: NodeId, marks: Marks) {
         let nodes: Vec<NodeId> = self.walk(top).nodes().collect();
         for node in nodes {
             self.node_mut(node).marks |= Marks::CREATED;
@@ -504,21 +510,23 @@ impl Document {
         self.mark_upwards(top, marks);
     }
 
-    fn record(&mut self, undo: Undo) {
+    /// Appends an entry to the journal. Does nothing without tracking.
+    fn record_undo(&mut self, undo: Undo) {
         if let Some(journal) = &mut self.journal {
             journal.0.push(undo);
         }
     }
 
-    /// Prepares a change of an element's attributes.
+    /// Prepares a change of an element's attributes. With tracking, saves the old list in the journal before the first
+    /// change, unless the element is new.
     fn save_attributes(&mut self, node: NodeId) {
         self.forget_ids();
         let marks = self.node(node).marks;
         if self.journal.is_some() && !marks.intersects(Marks::SAVED | Marks::CREATED) {
             let old = self.node(node).attributes;
-            self.node_mut(node).attributes = self.storage.copy_list(old);
+            self.node_mut(node).attributes = self.storage.copy_attribute_list(old);
             self.node_mut(node).marks |= Marks::SAVED;
-            self.record(Undo::Attributes(node, old));
+            self.record_undo(Undo::Attributes(node, old));
         }
     }
 
@@ -537,6 +545,7 @@ impl Document {
         }
     }
 
+    /// Adds marks to a node and all its ancestors. Does nothing without tracking.
     fn mark_upwards(&mut self, node: NodeId, marks: Marks) {
         if self.journal.is_none() {
             return;

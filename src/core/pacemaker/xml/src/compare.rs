@@ -37,7 +37,7 @@ impl Document {
     /// Replaces an element, or the whole document, by a copy from another document. With tracking, only the differences count as
     /// changes (`replace_xml_child()`). Returns the new element.
     pub fn replace(&mut self, node: NodeId, from: &Document, top: NodeId) -> NodeId {
-        let new = self.exchange(node, from, top);
+        let new = self.replace_unmarked(node, from, top);
         if self.journal.is_some() {
             let same = self.name(node) == self.name(new) && self.id(node) == self.id(new);
             match self.parent(new).filter(|_| !same) {
@@ -56,6 +56,7 @@ impl Document {
         new
     }
 
+    /// Records the result of a comparison as deletions and marks, as if the changes had been tracked.
     fn mark_differences(&mut self, found: Differences) {
         self.deletions.extend(found.deletions);
         for (node, attributes) in found.attributes {
@@ -118,23 +119,25 @@ impl<'a> Comparison<'a> {
         let mut open = vec![comparison.enter(old.1, new.1)];
         while let Some(pair) = open.last_mut() {
             if pair.done == pair.old.children.len() {
-                comparison.created_and_moved(pair);
+                comparison.find_created_and_moved(pair);
                 open.pop();
-            } else if let Some((before, after)) = comparison.next_old(pair) {
+            } else if let Some((before, after)) = comparison.match_next_old_child(pair) {
                 open.push(comparison.enter(before, after));
             }
         }
         comparison.found
     }
 
+    /// Compares the attributes of an old element and its new match, and returns the state for comparing their children.
     fn enter(&mut self, before: NodeId, after: NodeId) -> Pair<'a> {
         self.compared.insert(after);
         self.compare_attributes(before, after);
         Pair { old: Side::new(self.old, before), new: Side::new(self.new, after), parent: after, done: 0 }
     }
 
-    /// Checks the next old child. Returns it with its match if they must be compared.
-    fn next_old(&mut self, pair: &mut Pair<'a>) -> Option<(NodeId, NodeId)> {
+    /// Looks up the next old child among the new ones. Returns it with its match, unless that was compared already.
+    /// Records a deletion if there is no match.
+    fn match_next_old_child(&mut self, pair: &mut Pair<'a>) -> Option<(NodeId, NodeId)> {
         let index = pair.done;
         pair.done += 1;
         let child = pair.old.children[index];
@@ -151,7 +154,8 @@ impl<'a> Comparison<'a> {
         None
     }
 
-    fn created_and_moved(&mut self, pair: &mut Pair<'a>) {
+    /// Records the new children that have no old match, and those whose position changed.
+    fn find_created_and_moved(&mut self, pair: &mut Pair<'a>) {
         for index in 0..pair.new.children.len() {
             let child = pair.new.children[index];
             let Some(found) = pair.old.find(&pair.new, index) else {
@@ -171,6 +175,7 @@ impl<'a> Comparison<'a> {
         }
     }
 
+    /// Records the differing attributes of an old element and its new match, if there are any.
     fn compare_attributes(&mut self, before: NodeId, after: NodeId) {
         let old: Vec<Attribute<'_>> = self.old.attributes(before).collect();
         let new: Vec<Attribute<'_>> = self.new.attributes(after).collect();
@@ -191,6 +196,7 @@ pub(crate) struct Differing {
 }
 
 impl Differing {
+    /// Compares the old attributes of an element with the new ones by name.
     pub(crate) fn of(old: &[Attribute<'_>], new: &[Attribute<'_>], order: AttributeOrder) -> Differing {
         let mut marks = vec![Marks::DIRTY; new.len()];
         let mut is_counted = vec![true; new.len()];
@@ -220,6 +226,7 @@ impl Differing {
 }
 
 impl<'a> Side<'a> {
+    /// Indexes the children of an element by name and `id`. Leaves out text.
     pub(crate) fn new(document: &'a Document, parent: NodeId) -> Side<'a> {
         let is_text = |child: &NodeId| matches!(document.kind(*child), Kind::Text(_));
         let children: Vec<NodeId> = document.children(parent).filter(|child| !is_text(child)).collect();

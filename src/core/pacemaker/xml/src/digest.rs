@@ -9,8 +9,8 @@ use crate::{
 use md5::{Digest, Md5};
 use std::cmp::Ordering;
 
-/// Returns the digest for comparisons between nodes ("v2", feature set 3.0.6 and later): of the compact text without change
-/// metadata.
+/// Returns the digest for comparisons between nodes ("v2", feature set 3.0.5 and later): of the compact text without
+/// change metadata.
 #[must_use]
 pub fn cib_digest(document: &Document, node: NodeId) -> String {
     content_digest(document, node, true)
@@ -19,7 +19,7 @@ pub fn cib_digest(document: &Document, node: NodeId) -> String {
 /// Returns whether a digest is this CIB's [`cib_digest`].
 #[must_use]
 pub fn is_cib_digest(document: &Document, node: NodeId, digest: &str) -> bool {
-    matches(digest, |stand_ins| content_digest(document, node, stand_ins))
+    matches_either_form(digest, |stand_ins| content_digest(document, node, stand_ins))
 }
 
 /// Returns the digest for a CIB on disk (`cib.xml.sig`), "v1" without sorting.
@@ -31,21 +31,23 @@ pub fn disk_digest(document: &Document, node: NodeId) -> String {
 /// Returns whether a digest is this CIB's [`disk_digest`].
 #[must_use]
 pub fn is_disk_digest(document: &Document, node: NodeId, digest: &str) -> bool {
-    matches(digest, |stand_ins| whole_digest(document, node, stand_ins))
+    matches_either_form(digest, |stand_ins| whole_digest(document, node, stand_ins))
 }
 
-/// Compares a digest with the current form, then with the form for a CIB without stand-in characters. Systole before 0.2 and the
-/// reference may have such CIBs.
-fn matches(digest: &str, compute: impl Fn(bool) -> String) -> bool {
+/// Returns whether a digest equals `compute(true)` or `compute(false)`, ignoring case. The second is the form without
+/// stand-in characters, which Systole before 0.2 and the reference may have used.
+fn matches_either_form(digest: &str, compute: impl Fn(bool) -> String) -> bool {
     [true, false].into_iter().any(|stand_ins| compute(stand_ins).eq_ignore_ascii_case(digest))
 }
 
+/// Returns the "v2" digest: of the compact text without change metadata. For `stand_ins`, see [`Purpose::Digest`].
 fn content_digest(document: &Document, node: NodeId, stand_ins: bool) -> String {
     let mut text = String::new();
     document.write_text(node, Form::Compact, Purpose::Digest { content_only: true, stand_ins }, &mut text);
     md5(&text)
 }
 
+/// Returns the "v1" digest: of the compact text with all attributes, between a space and a newline.
 fn whole_digest(document: &Document, node: NodeId, stand_ins: bool) -> String {
     let mut text = String::from(" ");
     document.write_text(node, Form::Compact, Purpose::Digest { content_only: false, stand_ins }, &mut text);
@@ -56,16 +58,17 @@ fn whole_digest(document: &Document, node: NodeId, stand_ins: bool) -> String {
 /// Returns the digest that a patchset contains of the resulting CIB: "v2" if the CIB's feature set is 3.0.5 or later, else "v1".
 #[must_use]
 pub fn patched_digest(cib: &Document) -> String {
-    if is_versioned(cib) { cib_digest(cib, cib.root()) } else { disk_digest(cib, cib.root()) }
+    if uses_v2_digest(cib) { cib_digest(cib, cib.root()) } else { disk_digest(cib, cib.root()) }
 }
 
 /// Returns whether a digest is this CIB's [`patched_digest`].
 pub(crate) fn is_patched_digest(cib: &Document, digest: &str) -> bool {
-    let compare = if is_versioned(cib) { is_cib_digest } else { is_disk_digest };
+    let compare = if uses_v2_digest(cib) { is_cib_digest } else { is_disk_digest };
     compare(cib, cib.root(), digest)
 }
 
-fn is_versioned(cib: &Document) -> bool {
+/// Returns whether a CIB's `crm_feature_set` is 3.0.5 or later. Returns false if it has none.
+fn uses_v2_digest(cib: &Document) -> bool {
     let feature_set = cib.attribute(cib.root(), "crm_feature_set");
     feature_set.is_some_and(|set| compare_versions(set, "3.0.5") != Ordering::Less)
 }
@@ -78,6 +81,7 @@ pub fn operation_digest(document: &Document, node: NodeId) -> String {
     disk_digest(&sorted, sorted.root())
 }
 
+/// Returns the MD5 checksum as 32 lower-case hexadecimal digits.
 fn md5(text: &str) -> String {
     let digits = Md5::digest(text).into_iter().flat_map(|byte| [byte >> 4, byte & 15]);
     digits.filter_map(|digit| char::from_digit(digit.into(), 16)).collect()

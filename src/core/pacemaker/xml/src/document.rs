@@ -52,6 +52,7 @@ impl Document {
         }
     }
 
+    /// Returns false only for a document from [`Document::without_root`] before its first node is created.
     pub(crate) fn has_root(&self) -> bool {
         !self.nodes.is_empty()
     }
@@ -62,15 +63,17 @@ impl Document {
         self.root
     }
 
+    /// Returns a stored node. Panics if it was released.
     pub(crate) fn node(&self, node: NodeId) -> &Node {
         self.nodes[node.index()].as_ref().expect("a node that is still there")
     }
 
-    /// Must be called before each change of a node, an attribute or the root.
+    /// Drops the index of [`Document::with_id`]. Must be called before each change of a node, an attribute or the root.
     pub(crate) fn forget_ids(&mut self) {
         self.ids.take();
     }
 
+    /// Returns a stored node for a change, and drops the index of ids. Panics if the node was released.
     pub(crate) fn node_mut(&mut self, node: NodeId) -> &mut Node {
         self.forget_ids();
         self.nodes[node.index()].as_mut().expect("a node that is still there")

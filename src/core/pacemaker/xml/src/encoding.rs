@@ -8,7 +8,8 @@ use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
 const DECLARATION_MAX: usize = 200;
 
 impl Document {
-    /// Parses the content of a file. Bytes that are invalid in its encoding are kept as stand-in characters.
+    /// Parses the content of a file. Invalid bytes in UTF-8 are kept as stand-in characters; in other encodings, they
+    /// become U+FFFD.
     ///
     /// # Errors
     /// As [`Document::parse`].
@@ -17,6 +18,7 @@ impl Document {
     }
 }
 
+/// Decodes a file by its byte-order mark, a first `<` in UTF-16, or its XML declaration. The default is UTF-8.
 fn decode(content: Vec<u8>) -> String {
     if let Some((encoding, bom_length)) = Encoding::for_bom(&content) {
         return decode_as(encoding, content, bom_length);
@@ -25,11 +27,12 @@ fn decode(content: Vec<u8>) -> String {
         [b'<', 0, ..] => UTF_16LE,
         [0, b'<', ..] => UTF_16BE,
         // a file whose declaration could be read as ASCII is not UTF-16, even if it says so
-        _ => declared(&content).filter(|encoding| encoding.is_ascii_compatible()).unwrap_or(UTF_8),
+        _ => declared_encoding(&content).filter(|encoding| encoding.is_ascii_compatible()).unwrap_or(UTF_8),
     };
     decode_as(encoding, content, 0)
 }
 
+/// Decodes a file after its byte-order mark. Invalid bytes become stand-ins in UTF-8, and U+FFFD in other encodings.
 fn decode_as(encoding: &'static Encoding, mut content: Vec<u8>, bom_length: usize) -> String {
     if encoding == UTF_8 {
         content.drain(..bom_length);
@@ -39,7 +42,7 @@ fn decode_as(encoding: &'static Encoding, mut content: Vec<u8>, bom_length: usiz
 }
 
 /// Returns the encoding that an XML declaration names.
-fn declared(content: &[u8]) -> Option<&'static Encoding> {
+fn declared_encoding(content: &[u8]) -> Option<&'static Encoding> {
     let start = &content[..content.len().min(DECLARATION_MAX)];
     let start = std::str::from_utf8(start.split(|byte| *byte == b'>').next()?).ok()?;
     let (_, after) = start.strip_prefix("<?xml")?.split_once("encoding")?;

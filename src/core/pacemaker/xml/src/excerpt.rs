@@ -53,6 +53,7 @@ impl Document {
 }
 
 impl<'a> Excerpt<'a> {
+    /// Copies the attributes of an element of the whole document to an element of the excerpt.
     fn copy_attributes(&mut self, from: NodeId, to: NodeId) {
         self.document.copy_attributes(to, self.whole, from);
     }
@@ -92,8 +93,9 @@ impl<'a> Excerpt<'a> {
         let is_there = |node: NodeId| whole.ancestors(node).last() == Some(whole.root());
         let new = self.changes.new.iter().copied().filter(move |node| is_there(*node));
         let altered = self.changes.altered.iter().filter(move |(node, _)| is_there(*node));
-        let others = altered
-            .flat_map(|(node, old)| whole.attributes(*node).filter(|now| !has(whole.storage.attributes(*old), *now)));
+        let others = altered.flat_map(|(node, old)| {
+            whole.attributes(*node).filter(|now| !contains_attribute(whole.storage.attributes(*old), *now))
+        });
         new.flat_map(|node| whole.attributes_within(node)).chain(others)
     }
 
@@ -102,15 +104,13 @@ impl<'a> Excerpt<'a> {
         let whole = self.whole;
         let gone = self.changes.gone.iter().flat_map(|node| whole.attributes_within(*node));
         let altered = self.changes.altered.iter();
-        gone.chain(
-            altered.flat_map(|(node, old)| {
-                whole.storage.attributes(*old).filter(|was| !has(whole.attributes(*node), *was))
-            }),
-        )
+        gone.chain(altered.flat_map(|(node, old)| {
+            whole.storage.attributes(*old).filter(|was| !contains_attribute(whole.attributes(*node), *was))
+        }))
     }
 }
 
-/// Returns whether a list contains an attribute with the same value.
-fn has<'a>(mut attributes: impl Iterator<Item = Attribute<'a>>, one: Attribute<'_>) -> bool {
+/// Returns whether a list contains an attribute with the same name and value.
+fn contains_attribute<'a>(mut attributes: impl Iterator<Item = Attribute<'a>>, one: Attribute<'_>) -> bool {
     attributes.any(|attribute| attribute.name == one.name && attribute.value == one.value)
 }

@@ -9,7 +9,7 @@
 //! CIBs have millions of attributes. Their names and values are not copied, but stay where they are in the text.
 
 use crate::{
-    builder::{Builder, Limits, Tag, allowed, is_in_name, is_name_start},
+    builder::{Builder, Limits, Tag, check_characters, is_in_name, is_name_start},
     document::Document,
     repair::repair,
     storage::{Entry, Span},
@@ -45,7 +45,7 @@ impl Document {
     /// As [`Document::parse`].
     pub fn parse_owned(text: String, limits: Limits) -> Result<Document, ParseError> {
         if text.len() > limits.length {
-            return Err(at(&text, 0, format!("{} bytes exceed the limit of {}", text.len(), limits.length)));
+            return Err(error_at(&text, 0, format!("{} bytes exceed the limit of {}", text.len(), limits.length)));
         }
         let builder = Builder::new(text, limits);
         let mut parser = Parser {
@@ -60,7 +60,7 @@ impl Document {
             Ok(()) => Ok(parser.builder.document),
             Err(reason) => {
                 let text = parser.builder.into_source();
-                repair(&text, limits).ok_or_else(|| at(&text, parser.at, reason))
+                repair(&text, limits).ok_or_else(|| error_at(&text, parser.at, reason))
             }
         }
     }
@@ -98,25 +98,26 @@ struct Parser {
 }
 
 impl Parser {
+    /// Passes all markup and text to the builder. After an error, `at` is the start of the part that caused it.
     fn parse(&mut self) -> Result<(), String> {
         loop {
             let after_non_ascii_value = std::mem::take(&mut self.after_non_ascii_value);
             let rest = self.builder.bytes(self.at);
             self.at = match rest {
                 [] => return self.builder.end(),
-                [b'<', b'/', ..] => self.end_tag()?,
-                [b'<', b'!' | b'?', ..] => self.builder.other_markup(self.at)?,
-                [b'<', ..] => self.start_tag()?,
+                [b'<', b'/', ..] => self.parse_end_tag()?,
+                [b'<', b'!' | b'?', ..] => self.builder.parse_other_markup(self.at)?,
+                [b'<', ..] => self.parse_start_tag()?,
                 _ => {
                     let length = rest.iter().position(|byte| *byte == b'<').unwrap_or(rest.len());
-                    self.text(self.at + length, after_non_ascii_value)?
+                    self.parse_text(self.at + length, after_non_ascii_value)?
                 }
             };
         }
     }
 
     /// Parses the text up to the next markup. Returns its end.
-    fn text(&mut self, end: usize, after_non_ascii_value: bool) -> Result<usize, String> {
+    fn parse_text(&mut self, end: usize, after_non_ascii_value: bool) -> Result<usize, String> {
         let text = Span::new(self.at, end);
         // pacemaker escapes neither the quotation mark nor the `>` in `reason="größe">" rc="1">`
         if after_non_ascii_value && self.builder.document.storage.text(text).contains('"') {
@@ -127,7 +128,8 @@ impl Parser {
         Ok(end)
     }
 
-    fn end_tag(&mut self) -> Result<usize, String> {
+    /// Parses an end tag and closes the innermost element, which must have the same name. Returns the tag's end.
+    fn parse_end_tag(&mut self) -> Result<usize, String> {
         let rest = self.builder.source(self.at + 2);
         let length = rest.find('>').ok_or("a tag is not closed")?;
         let name = rest[..length].trim_ascii_end();
@@ -141,15 +143,15 @@ impl Parser {
     }
 
     /// Parses a start tag. Returns its end.
-    fn start_tag(&mut self) -> Result<usize, String> {
+    fn parse_start_tag(&mut self) -> Result<usize, String> {
         self.tag.attributes.clear();
         self.tag.has_namespaces = false;
         self.tag.has_known_names = true;
-        self.tag.name = self.name(self.at + 1)?;
+        self.tag.name = self.parse_name(self.at + 1)?;
         let mut at = self.at + 1 + self.tag.name.length();
         let last_letter = self.builder.bytes(at - 1).first().copied().unwrap_or(0);
         self.list = (self.tag.name.length() + usize::from(last_letter)) % NAME_LISTS;
-        at = self.usual_attributes(at);
+        at = self.parse_usual_attributes(at);
         loop {
             let rest = self.builder.bytes(at);
             let space = leading_space(rest);
@@ -166,14 +168,14 @@ impl Parser {
                 }
                 [] => return Err("a tag is not closed".to_owned()),
                 _ if space == 0 => return Err("an attribute without a space before it".to_owned()),
-                _ => at = self.attribute(next)?,
+                _ => at = self.parse_attribute(next)?,
             }
         }
     }
 
     /// Parses the first attributes of a tag as far as they are written as usual, with known names and plain values. Returns their
     /// end.
-    fn usual_attributes(&mut self, start: usize) -> usize {
+    fn parse_usual_attributes(&mut self, start: usize) -> usize {
         let (source, mut at) = (self.builder.bytes(0), start);
         for name in &self.names[self.list] {
             let Some([b' ', rest @ ..]) = source.get(at..) else { break };
@@ -189,8 +191,8 @@ impl Parser {
         at
     }
 
-    /// Parses a name.
-    fn name(&mut self, start: usize) -> Result<Span, String> {
+    /// Parses the name at a position and returns its range. Records in the tag whether it may involve a namespace.
+    fn parse_name(&mut self, start: usize) -> Result<Span, String> {
         let rest = self.builder.bytes(start);
         let mut length = rest.iter().position(|byte| !IN_LOCAL_NAME[usize::from(*byte)]).unwrap_or(rest.len());
         if rest.get(length) == Some(&b':') {
@@ -207,7 +209,7 @@ impl Parser {
     }
 
     /// Parses the name of an attribute. Returns that of an earlier one if they are equal.
-    fn attribute_name(&mut self, start: usize) -> Result<Span, String> {
+    fn parse_attribute_name(&mut self, start: usize) -> Result<Span, String> {
         let index = self.tag.attributes.len();
         let rest = self.builder.bytes(start);
         if let Some(known) = self.names[self.list].get(index)
@@ -216,7 +218,7 @@ impl Parser {
         {
             return Ok(*known);
         }
-        let name = self.name(start)?;
+        let name = self.parse_name(start)?;
         self.tag.has_known_names = false;
         let names = &mut self.names[self.list];
         names.truncate(index);
@@ -227,8 +229,8 @@ impl Parser {
     }
 
     /// Parses an attribute. Returns its end.
-    fn attribute(&mut self, start: usize) -> Result<usize, String> {
-        let name = self.attribute_name(start)?;
+    fn parse_attribute(&mut self, start: usize) -> Result<usize, String> {
+        let name = self.parse_attribute_name(start)?;
         let rest = self.builder.bytes(start + name.length());
         let equals = leading_space(rest);
         let open = equals + 1 + rest.get(equals + 1..).map_or(0, leading_space);
@@ -242,14 +244,14 @@ impl Parser {
             self.after_non_ascii_value = false;
             (Span::new(start, start + length), start + length)
         } else {
-            self.unusual_value(name, start, char::from(*quote))?
+            self.parse_unusual_value(name, start, char::from(*quote))?
         };
         self.tag.attributes.push(Entry::new(name, value));
         Ok(end + 1)
     }
 
     /// Parses a value with references, special characters, or characters that are not ASCII. Returns it with its end in the text.
-    fn unusual_value(&mut self, name: Span, start: usize, quote: char) -> Result<(Span, usize), String> {
+    fn parse_unusual_value(&mut self, name: Span, start: usize, quote: char) -> Result<(Span, usize), String> {
         let name = || self.builder.document.storage.text(name);
         let rest = self.builder.source(start);
         let length = rest.find(quote).ok_or_else(|| format!("the value of {} is not closed", name()))?;
@@ -262,7 +264,7 @@ impl Parser {
         if !all_known {
             return Err(format!("unknown reference in the value of {}", name()));
         }
-        allowed(&resolved)?;
+        check_characters(&resolved)?;
         self.after_non_ascii_value = !resolved.is_ascii();
         let value = resolve_stand_ins(resolved);
         let value = if *value == *raw {
@@ -277,7 +279,7 @@ impl Parser {
 
 impl Builder {
     /// Parses a comment, CDATA section, document type or processing instruction. Returns its end.
-    pub(crate) fn other_markup(&mut self, at: usize) -> Result<usize, String> {
+    pub(crate) fn parse_other_markup(&mut self, at: usize) -> Result<usize, String> {
         let rest = self.source(at);
         let up_to = |start: &str, end: &str| {
             let length = rest.strip_prefix(start)?.find(end)?;
@@ -285,23 +287,23 @@ impl Builder {
         };
         if rest.starts_with("<!--") {
             let end = up_to("<!--", "-->").ok_or("a comment is not closed")?;
-            self.comment(Span::new(at + 4, end - 3))?;
+            self.append_comment(Span::new(at + 4, end - 3))?;
             Ok(end)
         } else if rest.starts_with("<![CDATA[") {
             let end = up_to("<![CDATA[", "]]>").ok_or("a CDATA section is not closed")?;
-            self.cdata(Span::new(at + 9, end - 3))?;
+            self.append_cdata(Span::new(at + 9, end - 3))?;
             Ok(end)
         } else if rest.starts_with("<?") {
             up_to("<?", "?>").ok_or_else(|| "a processing instruction is not closed".to_owned())
         } else {
-            let length = document_type(rest).ok_or("a document type is not closed")?;
+            let length = document_type_length(rest).ok_or("a document type is not closed")?;
             Ok(at + length)
         }
     }
 }
 
-/// Returns the length of a document type. Its own declarations are in brackets.
-fn document_type(rest: &str) -> Option<usize> {
+/// Returns the length of a document type, with its own declarations in brackets. Returns `None` if it is not closed.
+fn document_type_length(rest: &str) -> Option<usize> {
     let end = rest.find('>')?;
     match rest[..end].find('[') {
         Some(bracket) => {
@@ -312,11 +314,13 @@ fn document_type(rest: &str) -> Option<usize> {
     }
 }
 
+/// Returns the number of white space bytes at the start of a text.
 fn leading_space(text: &[u8]) -> usize {
     text.iter().take_while(|byte| matches!(byte, b' ' | b'\t' | b'\r' | b'\n')).count()
 }
 
-fn at(text: &str, position: usize, reason: String) -> ParseError {
+/// Returns an error with the line and column of a byte position.
+fn error_at(text: &str, position: usize, reason: String) -> ParseError {
     let before = &text.as_bytes()[..position.min(text.len())];
     let line_start = before.iter().rposition(|byte| *byte == b'\n').map_or(0, |newline| newline + 1);
     let line = before.iter().filter(|byte| **byte == b'\n').count() + 1;

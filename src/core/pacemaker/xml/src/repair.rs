@@ -44,7 +44,7 @@ pub(crate) fn repair(text: &str, limits: Limits) -> Option<Document> {
     while let Some(length) = text[at..].find('<') {
         let end = at + length;
         builder.text(Span::new(at, end), text[end..].starts_with("</")).ok()?;
-        at = markup(text, end, &mut builder)?;
+        at = parse_markup(text, end, &mut builder)?;
     }
     builder.text(Span::new(at, text.len()), false).ok()?;
     builder.end().ok()?;
@@ -52,10 +52,10 @@ pub(crate) fn repair(text: &str, limits: Limits) -> Option<Document> {
 }
 
 /// Parses the markup that begins with `<` at a position. Returns the position of its end.
-fn markup(text: &str, at: usize, builder: &mut Builder) -> Option<usize> {
+fn parse_markup(text: &str, at: usize, builder: &mut Builder) -> Option<usize> {
     let rest = &text[at..];
     if rest.starts_with("<!") || rest.starts_with("<?") {
-        builder.other_markup(at).ok()
+        builder.parse_other_markup(at).ok()
     } else if let Some(name) = rest.strip_prefix("</") {
         let name = &name[..name.find('>')?];
         // prefixes are not compared, because people may have edited them
@@ -64,22 +64,22 @@ fn markup(text: &str, at: usize, builder: &mut Builder) -> Option<usize> {
         matches.then(|| builder.close())?;
         Some(at + name.len() + 3)
     } else {
-        start_tag(text, at, builder)
+        parse_start_tag(text, at, builder)
     }
 }
 
 /// Parses a start tag at a position. Returns the position of its end.
-fn start_tag(text: &str, at: usize, builder: &mut Builder) -> Option<usize> {
+fn parse_start_tag(text: &str, at: usize, builder: &mut Builder) -> Option<usize> {
     let name_end = at + 1 + text[at + 1..].find(|character: char| " \t\r\n/>".contains(character))?;
-    let (attributes, end) = attributes(text, name_end)?;
+    let (attributes, end) = parse_attributes(text, name_end)?;
     let (named, unnamed): (Vec<_>, Vec<_>) = attributes
         .iter()
         .map(|attribute| (attribute.name, attribute_value(attribute.value)))
         .partition(|(name, _)| is_name(name));
     let name = Some(&text[at + 1..name_end]).filter(|name| is_name(name))?;
-    open(builder, name, &named)?;
+    open_element(builder, name, &named)?;
     for (name, value) in unnamed {
-        open(builder, "param", &[("name", name.to_owned()), ("value", value)])?;
+        open_element(builder, "param", &[("name", name.to_owned()), ("value", value)])?;
         builder.close();
     }
     if text[end..].starts_with('/') {
@@ -89,7 +89,8 @@ fn start_tag(text: &str, at: usize, builder: &mut Builder) -> Option<usize> {
     Some(end + 1)
 }
 
-fn open(builder: &mut Builder, name: &str, attributes: &[(&str, String)]) -> Option<()> {
+/// Opens an element from names and values that need not be in the source. Returns `None` if the builder refuses it.
+fn open_element(builder: &mut Builder, name: &str, attributes: &[(&str, String)]) -> Option<()> {
     let has_namespaces = |name: &str| name.contains(':') || name == "xmlns";
     let storage = &mut builder.document.storage;
     let mut tag = Tag {
@@ -105,7 +106,7 @@ fn open(builder: &mut Builder, name: &str, attributes: &[(&str, String)]) -> Opt
 }
 
 /// Parses the attributes from a position on. Returns them and the position of `>` or `/>`.
-fn attributes(text: &str, mut at: usize) -> Option<(Vec<Attribute<'_>>, usize)> {
+fn parse_attributes(text: &str, mut at: usize) -> Option<(Vec<Attribute<'_>>, usize)> {
     let mut found: Vec<Attribute<'_>> = Vec::new();
     loop {
         at += leading_space(&text[at..]);
@@ -179,6 +180,7 @@ fn is_followed_by_markup(rest: &str, quote: char) -> bool {
         })
 }
 
+/// Returns the number of white space bytes at the start of a text.
 fn leading_space(text: &str) -> usize {
     text.len() - text.trim_start_matches(SPACES).len()
 }

@@ -88,15 +88,18 @@ impl Storage {
     /// Growth that is always accepted, in bytes.
     const GROWTH_MIN: usize = 64 << 10;
 
+    /// Creates a storage without attributes that starts with a text, usually the source of a document.
     pub(crate) fn with_text(text: String) -> Storage {
         Storage { text, entries: Vec::new(), used: 0 }
     }
 
+    /// Returns the size of both lists in bytes, including unused parts.
     fn size(&self) -> usize {
         self.text.len() + self.entries.len() * size_of::<Entry>()
     }
 
-    /// Returns whether the lists grew by half since everything in them was in use.
+    /// Returns whether the lists grew by more than half plus [`Storage::GROWTH_MIN`] since everything in them was in
+    /// use.
     pub(crate) fn has_grown(&self) -> bool {
         self.size() > self.used + self.used / 2 + Storage::GROWTH_MIN
     }
@@ -111,6 +114,7 @@ impl Storage {
         self.text.len() + self.entries.len() * " =\"\"".len()
     }
 
+    /// Returns the source followed by all texts that were added, including unused ones.
     pub(crate) fn whole_text(&self) -> &str {
         &self.text
     }
@@ -123,6 +127,7 @@ impl Storage {
         &self.text[span.range()]
     }
 
+    /// Appends a text and returns its range. Equal texts are not shared.
     pub(crate) fn push_text(&mut self, text: &str) -> Span {
         let start = self.text.len();
         self.text.push_str(text);
@@ -135,10 +140,12 @@ impl Storage {
         span.length() == text.len() && self.text.as_bytes()[span.range()] == *text.as_bytes()
     }
 
+    /// Returns the stored attributes in a list, also deleted ones.
     pub(crate) fn entries(&self, list: Span) -> &[Entry] {
         &self.entries[list.range()]
     }
 
+    /// Returns the stored attributes in a list for a change, also deleted ones.
     pub(crate) fn entries_mut(&mut self, list: Span) -> &mut [Entry] {
         &mut self.entries[list.range()]
     }
@@ -148,20 +155,21 @@ impl Storage {
         self.entries(list).iter().map(|entry| self.attribute(*entry))
     }
 
+    /// Looks up the name and value of a stored attribute.
     #[inline]
     pub(crate) fn attribute(&self, entry: Entry) -> Attribute<'_> {
         Attribute { name: self.text(entry.name), value: self.text(entry.value), marks: entry.marks }
     }
 
-    /// Stores the text of an attribute.
+    /// Stores the name and value of an attribute. Returns an entry that is not yet in any list.
     pub(crate) fn push_attribute(&mut self, attribute: Attribute<'_>) -> Entry {
         let (name, value) = (self.push_text(attribute.name), self.push_text(attribute.value));
         Entry { name, value, marks: attribute.marks }
     }
 
-    /// Appends an attribute to a list. Moves the list if another one follows.
+    /// Appends an attribute to a list and returns the list's new range. Copies the list to the end if another follows.
     pub(crate) fn push_entry(&mut self, list: Span, entry: Entry) -> Span {
-        let list = if list.range().end == self.entries.len() { list } else { self.copy_list(list) };
+        let list = if list.range().end == self.entries.len() { list } else { self.copy_attribute_list(list) };
         self.entries.push(entry);
         Span::new(list.range().start, self.entries.len())
     }
@@ -173,13 +181,15 @@ impl Storage {
         Span::new(start, self.entries.len())
     }
 
-    pub(crate) fn copy_list(&mut self, list: Span) -> Span {
+    /// Appends a copy of an element's list of attributes and returns its range. Both lists share their names and
+    /// values.
+    pub(crate) fn copy_attribute_list(&mut self, list: Span) -> Span {
         let start = self.entries.len();
         self.entries.extend_from_within(list.range());
         Span::new(start, self.entries.len())
     }
 
-    /// Removes attributes from a list in place.
+    /// Removes the attributes that `keep` refuses from a list in place, and returns its new range.
     pub(crate) fn retain(&mut self, list: Span, mut keep: impl FnMut(Attribute<'_>) -> bool) -> Span {
         let mut end = list.range().start;
         for index in list.range() {
@@ -192,6 +202,7 @@ impl Storage {
         Span::new(list.range().start, end)
     }
 
+    /// Sorts a list of attributes in place by the bytes of their names.
     pub(crate) fn sort_by_name(&mut self, list: Span) {
         let text = &self.text;
         self.entries[list.range()].sort_by(|one, other| text[one.name.range()].cmp(&text[other.name.range()]));

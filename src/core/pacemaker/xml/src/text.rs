@@ -49,7 +49,7 @@ pub(crate) fn is_change_metadata(name: &str) -> bool {
 }
 
 impl Document {
-    /// Returns the text of a node and its descendants.
+    /// Returns a node and its descendants as XML. Text between elements is left out.
     #[must_use]
     pub fn text(&self, node: NodeId, form: Form) -> String {
         let mut text = String::new();
@@ -68,6 +68,8 @@ impl Document {
         }
     }
 
+    /// Appends a node and its descendants as XML. `purpose` selects the escapes and whether change metadata is left
+    /// out.
     pub(crate) fn write_text(&self, top: NodeId, form: Form, purpose: Purpose, text: &mut String) {
         let is_formatted = form == Form::Formatted;
         let content_only = matches!(purpose, Purpose::Digest { content_only: true, .. });
@@ -113,7 +115,7 @@ impl Document {
         }
     }
 
-    /// Writes the start tag of an element, or the whole of another node.
+    /// Writes the start tag of an element, or a whole comment or CDATA section. Writes nothing for text.
     fn write_start(&self, node: NodeId, escape: Escape, text: &mut String, content_only: bool) {
         match self.kind(node) {
             Kind::Element(name) => {
@@ -183,6 +185,7 @@ fn escape_for_relay(value: &str, text: &mut String) {
     push_relayable(&rest.replace(['\t', '\n', '\r'], " "), text);
 }
 
+/// Appends a text with stand-ins for quotation marks, `&`, `<` and the characters that are invalid in XML.
 fn push_relayable(rest: &str, text: &mut String) {
     for character in rest.chars() {
         match character {
@@ -246,6 +249,7 @@ fn escape_ascii<'a>(value: &'a str, text: &mut String) -> &'a str {
     rest
 }
 
+/// Splits a value before its first non-ASCII character. The second part is empty if there is none.
 pub(crate) fn split_at_non_ascii(value: &str) -> (&str, &str) {
     value.split_at(value.bytes().position(|byte| !byte.is_ascii()).unwrap_or(value.len()))
 }

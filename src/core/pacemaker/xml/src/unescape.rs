@@ -12,8 +12,9 @@ pub(crate) fn resolve_references(text: &str) -> (Cow<'_, str>, bool) {
         resolved.push_str(&rest[..start]);
         rest = &rest[start + 1..];
         let end = rest.find(|character: char| !(character.is_ascii_alphanumeric() || character == '#'));
-        let found =
-            end.filter(|end| rest[*end..].starts_with(';')).and_then(|end| Some((end, character(&rest[..end])?)));
+        let found = end
+            .filter(|end| rest[*end..].starts_with(';'))
+            .and_then(|end| Some((end, referenced_character(&rest[..end])?)));
         all_known &= found.is_some();
         resolved.push(found.map_or('&', |(_, character)| character));
         rest = found.map_or(rest, |(end, _)| &rest[end + 1..]);
@@ -22,8 +23,9 @@ pub(crate) fn resolve_references(text: &str) -> (Cow<'_, str>, bool) {
     (Cow::Owned(resolved), all_known)
 }
 
-/// Returns the character for a reference without `&` and `;`.
-fn character(reference: &str) -> Option<char> {
+/// Returns the character for a reference without `&` and `;`. Returns `None` for unknown names and invalid numbers,
+/// including 0.
+fn referenced_character(reference: &str) -> Option<char> {
     let Some(number) = reference.strip_prefix('#') else {
         return match reference {
             "lt" => Some('<'),

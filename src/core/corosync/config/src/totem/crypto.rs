@@ -76,6 +76,8 @@ impl Crypto {
     }
 }
 
+/// Returns the key from `totem.keyfile`, else from `totem.key`, else from [`KEY_FILE`]. A string in `totem.key`
+/// includes its NUL. Fails if the key is unreadable or has an invalid length.
 fn read_key(map: &Map, system: &dyn SystemInfo) -> Result<Vec<u8>, Error> {
     if let Some(path) = map.text("totem.keyfile") {
         return read_key_file(path, system);
@@ -92,6 +94,7 @@ fn read_key(map: &Map, system: &dyn SystemInfo) -> Result<Vec<u8>, Error> {
     }
 }
 
+/// Returns the first [`KEY_MAX`] bytes of a file. Fails if it is unreadable or shorter than [`KEY_MIN`].
 fn read_key_file(path: &str, system: &dyn SystemInfo) -> Result<Vec<u8>, Error> {
     let failed = |reason| match reason {
         KeyError::Open(reason) => Error::at_key("totem.keyfile", format!("Could not open {path}: {reason}")),

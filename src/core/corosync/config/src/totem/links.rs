@@ -20,13 +20,15 @@ fn leading_number(text: &str) -> u64 {
     if digits == 0 { 0 } else { text[..digits].parse().unwrap_or(u64::from(u32::MAX)) }
 }
 
-pub(super) fn too_many(number: impl std::fmt::Display) -> Error {
+/// Returns the error for a link number above the maximum.
+pub(super) fn link_number_error(number: impl std::fmt::Display) -> Error {
     let max = INTERFACE_MAX - 1;
     Error::new(format!("parse error in config: interface ring number {number} is bigger than allowed maximum {max}"))
 }
 
 impl TotemConfig {
-    /// Returns the numbers of links with keys, in the keys' order.
+    /// Returns the numbers of links with keys, in the keys' order. With transport udp, only `bindnetaddr` counts. Fails
+    /// if a number is too high.
     fn numbered_links(&self, map: &Map) -> Result<Vec<usize>, Error> {
         let mut numbers = Vec::new();
         for (key, _) in map.iter("totem.interface.") {
@@ -35,7 +37,8 @@ impl TotemConfig {
                 continue;
             }
             let number = leading_number(number);
-            let number = usize::try_from(number).ok().filter(|&n| n < INTERFACE_MAX).ok_or_else(|| too_many(number))?;
+            let number =
+                usize::try_from(number).ok().filter(|&n| n < INTERFACE_MAX).ok_or_else(|| link_number_error(number))?;
             if !numbers.contains(&number) {
                 numbers.push(number);
             }
@@ -43,6 +46,7 @@ impl TotemConfig {
         Ok(numbers)
     }
 
+    /// Reads the addresses, parameters and `member` sections of all links that have keys, at start.
     pub(super) fn read_links(
         &mut self,
         map: &Map,
@@ -51,8 +55,8 @@ impl TotemConfig {
     ) -> Result<(), Error> {
         for number in self.numbered_links(map)? {
             self.read_addresses(map, system, number)?;
-            self.read_fixed(map, number)?;
-            self.read_knet(map, number);
+            self.read_fixed_parameters(map, number)?;
+            self.read_knet_parameters(map, number);
             self.read_members_of_link(map, system, number, warnings)?;
         }
         Ok(())
@@ -69,23 +73,25 @@ impl TotemConfig {
             link.pong_count = PONG_COUNT;
         }
         for number in self.numbered_links(map).unwrap_or_default() {
-            if self.read_fixed(map, number).is_err() {
+            if self.read_fixed_parameters(map, number).is_err() {
                 return;
             }
-            self.read_knet(map, number);
+            self.read_knet_parameters(map, number);
             if self.read_members_of_link(map, system, number, warnings).is_err() {
                 return;
             }
         }
     }
 
+    /// Resolves a link's `bindnetaddr` and `mcastaddr`, and reads `broadcast`. With transport udp, the default
+    /// multicast address is derived from the cluster's name.
     fn read_addresses(&mut self, map: &Map, system: &dyn SystemInfo, number: usize) -> Result<(), Error> {
         let prefix = format!("totem.interface.{number}");
-        if let Some((key, name)) = text(map, &prefix, "bindnetaddr") {
+        if let Some((key, name)) = key_and_text(map, &prefix, "bindnetaddr") {
             let failed = || Error::at_key(key, format!("failed to parse bindnet address '{name}'"));
             self.links[number].bindnet = Some(self.resolve(system, name).ok_or_else(failed)?);
         }
-        if let Some((key, name)) = text(map, &prefix, "mcastaddr") {
+        if let Some((key, name)) = key_and_text(map, &prefix, "mcastaddr") {
             let failed = || Error::at_key(key, format!("failed to parse mcast address '{name}'"));
             self.links[number].mcast = Some(self.resolve(system, name).ok_or_else(failed)?);
         } else if self.transport == TransportKind::Udp {
@@ -99,15 +105,16 @@ impl TotemConfig {
         Ok(())
     }
 
-    /// Reads what a link keeps as long as it exists.
-    fn read_fixed(&mut self, map: &Map, number: usize) -> Result<(), Error> {
+    /// Reads a link's port, TTL and `knet_transport`, which an existing link cannot change. Fails for an unknown
+    /// transport.
+    fn read_fixed_parameters(&mut self, map: &Map, number: usize) -> Result<(), Error> {
         let prefix = format!("totem.interface.{number}");
         let step = if self.broadcast { 2 } else { 1 };
         let port = map.u16(&format!("{prefix}.mcastport"));
         let link = &mut self.links[number];
         link.port = port.unwrap_or(DEFAULT_PORT + step * number as u16);
         link.ttl = map.u8(&format!("{prefix}.ttl")).unwrap_or(1);
-        link.protocol = match text(map, &prefix, "knet_transport") {
+        link.protocol = match key_and_text(map, &prefix, "knet_transport") {
             None | Some((_, "udp")) => KnetProtocol::Udp,
             Some((_, "sctp")) => KnetProtocol::Sctp,
             Some((key, _)) => {
@@ -117,7 +124,9 @@ impl TotemConfig {
         Ok(())
     }
 
-    fn read_knet(&mut self, map: &Map, number: usize) {
+    /// Reads a link's priority and ping parameters, and marks it as configured. Missing ping timers become 0 and are
+    /// derived later.
+    fn read_knet_parameters(&mut self, map: &Map, number: usize) {
         let u32 = |name: &str, default| map.u32(&format!("totem.interface.{number}.{name}")).unwrap_or(default);
         let link = &mut self.links[number];
         link.configured = true;
@@ -128,6 +137,8 @@ impl TotemConfig {
         link.pong_count = u32("knet_pong_count", PONG_COUNT);
     }
 
+    /// Replaces a link's members with those of its deprecated `member` sections, with node id 0. Ignores the sections
+    /// if there is a nodelist. Adds a warning if there are any sections.
     fn read_members_of_link(
         &mut self,
         map: &Map,
@@ -160,7 +171,8 @@ impl TotemConfig {
         resolve(system, name, self.ip_version)
     }
 
-    /// Sets the links' local addresses, and defaults for missing parameters (`configure_link_params`).
+    /// Sets the links' local addresses, and defaults for missing parameters (`configure_link_params`). `local` is the
+    /// local node's position in the nodelist.
     pub(super) fn finish_links(&mut self, map: &Map, system: &dyn SystemInfo, local: Option<u32>) {
         for number in 0..INTERFACE_MAX {
             if !self.links[number].configured {
@@ -177,6 +189,8 @@ impl TotemConfig {
 }
 
 impl Link {
+    /// Sets the local address. Also sets the defaults for priority, ping precision, pong count and port where they are
+    /// 0. `number` is the link's.
     fn set_local_address(&mut self, address: IpAddr, number: u16) {
         self.local = Some(address);
         self.priority = self.priority.max(1);
@@ -192,11 +206,13 @@ impl Link {
     }
 }
 
+/// Resolves a name to its first address of the preferred family. Returns `None` if it has no allowed address.
 pub(super) fn resolve(system: &dyn SystemInfo, name: &str, version: IpVersion) -> Option<IpAddr> {
     version.choose(&system.resolve(name, version))
 }
 
-fn text<'a>(map: &'a Map, prefix: &str, name: &str) -> Option<(String, &'a str)> {
+/// Returns the full key `PREFIX.NAME` and its text, or `None` if it is missing or not a string.
+fn key_and_text<'a>(map: &'a Map, prefix: &str, name: &str) -> Option<(String, &'a str)> {
     let key = format!("{prefix}.{name}");
     let text = map.text(&key)?;
     Some((key, text))

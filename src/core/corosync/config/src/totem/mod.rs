@@ -175,8 +175,10 @@ impl TotemConfig {
         Ok((config, warnings))
     }
 
+    /// Returns a configuration with the single values of `totem.*` and the crypto key. Links, timers and the node id
+    /// are still empty.
     fn from_scalars(map: &Map, system: &dyn SystemInfo, warnings: &mut Vec<Warning>) -> Result<TotemConfig, Error> {
-        let transport = transport(map)?;
+        let transport = read_transport(map)?;
         let crypto = Crypto::read(map, system)?;
         let link_mode = map.text("totem.link_mode").unwrap_or("passive");
         if link_mode.len() >= LINK_MODE_SIZE {
@@ -194,7 +196,7 @@ impl TotemConfig {
             clear_node_high_bit: map.text("totem.clear_node_high_bit") == Some("yes"),
             threads: map.u32("totem.threads").unwrap_or(0),
             net_mtu: map.u32("totem.netmtu").unwrap_or(0),
-            ip_version: ip_version(map, transport),
+            ip_version: read_ip_version(map, transport),
             broadcast: false,
             links: Default::default(),
             timers: Timers::default(),
@@ -215,8 +217,8 @@ impl TotemConfig {
         }
     }
 
-    /// Applies a client's change of a timer in the map (`totem_change_notify`). Returns `None` for other keys. TOTEM
-    /// must log an error at level error; the new values stay in use. Must not be called while
+    /// Reads all timers again after a client changed one in the map (`totem_change_notify`). Returns `None` for other
+    /// keys. The caller logs an error for subsystem TOTEM; the new values stay in use. Must not be called while
     /// `config.reload_in_progress` is 1.
     pub fn map_changed(&mut self, map: &mut Map, change: &Change) -> Option<Result<(), Error>> {
         if !timers::is_timer_key(&change.key) {
@@ -232,6 +234,7 @@ impl TotemConfig {
         links.flat_map(|(link, number)| link.members.iter().map(move |m| (m.nodeid, number, m.address)))
     }
 
+    /// Appends a node to a link. Fails if the link already has [`PROCESSOR_COUNT_MAX`] nodes.
     fn add_member(&mut self, link: usize, member: Member) -> Result<(), Error> {
         let members = &mut self.links[link].members;
         if members.len() >= PROCESSOR_COUNT_MAX {
@@ -242,7 +245,8 @@ impl TotemConfig {
     }
 }
 
-fn transport(map: &Map) -> Result<TransportKind, Error> {
+/// Reads `totem.transport`; the default is knet. Fails for an unknown name.
+fn read_transport(map: &Map) -> Result<TransportKind, Error> {
     match map.text("totem.transport") {
         Some("udpu") => Ok(TransportKind::Udpu),
         Some("udp") => Ok(TransportKind::Udp),
@@ -252,7 +256,8 @@ fn transport(map: &Map) -> Result<TransportKind, Error> {
     }
 }
 
-fn ip_version(map: &Map, transport: TransportKind) -> IpVersion {
+/// Reads `totem.ip_version`. The default is IPv4 for transport udp, and otherwise IPv6 before IPv4.
+fn read_ip_version(map: &Map, transport: TransportKind) -> IpVersion {
     match map.text("totem.ip_version") {
         Some("ipv4") => IpVersion::V4,
         Some("ipv6") => IpVersion::V6,

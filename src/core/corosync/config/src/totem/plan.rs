@@ -93,6 +93,7 @@ pub fn setting_changes(old: &TotemConfig, new: &TotemConfig) -> Vec<TransportCha
 }
 
 impl Link {
+    /// Returns the parameters that an existing link can change, for a comparison.
     fn tuning(&self) -> (u8, u32, u32, u32, u32) {
         (self.priority, self.ping_interval, self.ping_timeout, self.ping_precision, self.pong_count)
     }

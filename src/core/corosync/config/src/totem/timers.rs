@@ -42,6 +42,7 @@ pub struct Timers {
     pub cancel_token_hold_on_retransmit: bool,
 }
 
+/// Returns whether a key of `totem` affects [`Timers`], which also has windows, compression and other settings.
 pub(super) fn is_timer_key(key: &str) -> bool {
     const KEYS: [&str; 25] = [
         "token",
@@ -73,7 +74,8 @@ pub(super) fn is_timer_key(key: &str) -> bool {
     key.strip_prefix("totem.").is_some_and(|name| KEYS.contains(&name))
 }
 
-/// Converts a number to an `int` and then to an `unsigned int`, like C on x86-64.
+/// Converts a number to an `int` and then to an `unsigned int`, like C on x86-64. Numbers out of range become
+/// `0x8000_0000`.
 fn c_int(number: f64) -> u32 {
     if number > -2_147_483_649.0 && number < 2_147_483_648.0 { number as i32 as u32 } else { 0x8000_0000 }
 }
@@ -82,6 +84,7 @@ fn c_int(number: f64) -> u32 {
 struct Reader<'a>(&'a mut Map);
 
 impl Reader<'_> {
+    /// Sets `runtime.config.totem.NAME`.
     fn publish(&mut self, name: &str, value: impl Into<core_icmap::Value>) {
         let _ignored = self.0.set(&format!("runtime.config.totem.{name}"), value); // the name is valid
     }
@@ -100,6 +103,7 @@ impl Reader<'_> {
         value
     }
 
+    /// Reads `yes` or `no` and publishes it as 1 or 0. Any other value means the default.
     fn flag(&mut self, name: &str, default: bool) -> bool {
         let value = match self.0.text(&format!("totem.{name}")) {
             Some("yes") => true,
@@ -110,7 +114,8 @@ impl Reader<'_> {
         value
     }
 
-    fn level(&mut self) -> i32 {
+    /// Reads and publishes `knet_compression_level`; the default is 0.
+    fn compression_level(&mut self) -> i32 {
         let value = match self.0.get("totem.knet_compression_level") {
             Some(core_icmap::Value::I32(level)) => *level,
             _ => 0,
@@ -119,7 +124,8 @@ impl Reader<'_> {
         value
     }
 
-    fn model(&mut self) -> String {
+    /// Reads and publishes `knet_compression_model`; the default is `none`. Cuts a name that is too long.
+    fn compression_model(&mut self) -> String {
         let value: String = self.0.text("totem.knet_compression_model").unwrap_or("none").to_owned();
         let value: String = value.chars().take(TEXT_MAX - 1).collect();
         self.publish("knet_compression_model", value.as_str());
@@ -162,8 +168,8 @@ impl TotemConfig {
             send_join: read.number("send_join", 0),
             heartbeat_failures_allowed: read.number("heartbeat_failures_allowed", 0),
             knet_compression_threshold: read.number("knet_compression_threshold", 0),
-            knet_compression_level: read.level(),
-            knet_compression_model: read.model(),
+            knet_compression_level: read.compression_level(),
+            knet_compression_model: read.compression_model(),
             block_unlisted_ips: read.flag("block_unlisted_ips", true),
             cancel_token_hold_on_retransmit: read.flag("cancel_token_hold_on_retransmit", false),
         };

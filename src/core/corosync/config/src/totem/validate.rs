@@ -20,10 +20,12 @@ const UDP_MTU: u32 = 1500;
 /// The settings from which other timers are derived, if those are not set.
 const TOKEN_KEYS: [&str; 3] = ["totem.token_retransmit", "totem.token_retransmits_before_loss_const", "totem.token"];
 
+/// Returns an error without a key, with the prefix `parse error in config`.
 fn config_error(reason: impl std::fmt::Display) -> Error {
     Error::new(format!("parse error in config: {reason}"))
 }
 
+/// Returns an error about a key, with the prefix `parse error in config`.
 fn key_error(key: &str, reason: impl std::fmt::Display) -> Error {
     Error::at_key(key, format!("parse error in config: {reason}"))
 }
@@ -60,6 +62,7 @@ impl TotemConfig {
         Ok(())
     }
 
+    /// Checks that udp and udpu have only one link and no crypto. `configured` is the number of links.
     fn validate_for_transport(&self, configured: usize) -> Result<(), Error> {
         if self.transport == TransportKind::Knet {
             return Ok(());
@@ -76,6 +79,7 @@ impl TotemConfig {
         Ok(())
     }
 
+    /// Checks that a link's port, TTL, priority and multicast address suit the transport.
     fn validate_link(&self, number: usize) -> Result<(), Error> {
         let link = &self.links[number];
         let key = |name| format!("totem.interface.{number}.{name}");
@@ -108,7 +112,8 @@ impl TotemConfig {
         Ok(())
     }
 
-    /// Checks the settings that may change at run time (`totem_volatile_config_validate`).
+    /// Checks the settings that may change at run time (`totem_volatile_config_validate`). Also checks the nodes'
+    /// names, links and address families.
     pub(crate) fn validate_timers(&self, map: &Map) -> Result<(), Error> {
         let t = &self.timers;
         let at_least = |key: &str, what: &str, value: u32, min: u32| {
@@ -163,6 +168,7 @@ impl TotemConfig {
         Ok(())
     }
 
+    /// Checks that the nodes on each link have either only IPv4 or only IPv6 addresses.
     fn validate_families(&self) -> Result<(), Error> {
         for (number, link) in self.links.iter().enumerate().filter(|(_, link)| link.configured) {
             let Some(first) = link.members.first() else { continue };

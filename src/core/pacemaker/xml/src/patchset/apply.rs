@@ -38,6 +38,7 @@ impl Document {
         }
     }
 
+    /// Applies a format 2 patchset and checks its digest. Reverts it after an error, unless the caller tracks changes.
     fn apply_v2(&mut self, patchset: &Document) -> Result<(), PatchError> {
         let is_untracked = self.journal.is_none();
         if is_untracked {
@@ -52,6 +53,7 @@ impl Document {
         outcome
     }
 
+    /// Compares this CIB with the patchset's digest. Succeeds if the patchset has none.
     fn check_digest(&self, patchset: &Document) -> Result<(), PatchError> {
         let Some(expected) = patchset.attribute(patchset.root(), "digest") else { return Ok(()) };
         if is_patched_digest(self, expected) {
@@ -61,6 +63,7 @@ impl Document {
         }
     }
 
+    /// Checks that a patchset starts from this CIB's version and increases it. Negative local numbers count as 0.
     fn check_version(&self, patchset: &Document) -> Result<(), PatchError> {
         let known = Version::of(self, self.root(), Version::default());
         let local = Version {
@@ -118,14 +121,22 @@ impl Document {
                     outcome = failed(format!("invalid position {position} for {}", self.path(node)));
                 }
             } else {
-                outcome = outcome.and(self.create(node, target, patchset, change));
+                outcome = outcome.and(self.apply_creation(node, target, patchset, change));
             }
         }
         moved.into_iter().for_each(|node| self.mark_moved(node));
         outcome
     }
 
-    fn create(&mut self, parent: NodeId, target: usize, patchset: &Document, change: NodeId) -> Result<(), PatchError> {
+    /// Inserts the node in a `create` change as child number `target` of `parent`, or last if there are fewer children.
+    /// Does nothing if the change is empty.
+    fn apply_creation(
+        &mut self,
+        parent: NodeId,
+        target: usize,
+        patchset: &Document,
+        change: NodeId,
+    ) -> Result<(), PatchError> {
         let Some(created) = patchset.first_child(change) else { return Ok(()) };
         self.check_depth(parent, patchset, created)?;
         let next = self.children(parent).nth(target);
@@ -149,6 +160,8 @@ impl Document {
         self.reorder(node, next);
     }
 
+    /// Replaces all attributes of an element with those in the `change-result` of a `modify` change. Fails if the node
+    /// is no element or the result is missing.
     fn replace_attributes(&mut self, node: NodeId, patchset: &Document, change: NodeId) -> Result<(), PatchError> {
         if self.name(node).is_none() {
             return failed(format!("{} has no attributes", self.path(node)));
@@ -166,7 +179,7 @@ impl Document {
         let mut steps = path_steps(path)?.into_iter().peekable();
         let first = steps.next()?;
         let mut node = self.root();
-        if !self.matches(node, &first) {
+        if !self.matches_step(node, &first) {
             return None;
         }
         while let Some(step) = steps.next() {
@@ -174,13 +187,15 @@ impl Document {
             node = self.children(node).enumerate().find_map(|(index, child)| {
                 let is_other_position =
                     matches!(self.kind(child), Kind::Comment(_)) && target.is_some_and(|target| target != index);
-                (self.matches(child, &step) && !is_other_position).then_some(child)
+                (self.matches_step(child, &step) && !is_other_position).then_some(child)
             })?;
         }
         Some(node)
     }
 
-    fn matches(&self, node: NodeId, step: &PathStep<'_>) -> bool {
+    /// Returns whether a node has the name of a step, and its `id` if the step has one. Comments have the name
+    /// `comment`; text never matches.
+    fn matches_step(&self, node: NodeId, step: &PathStep<'_>) -> bool {
         match self.kind(node) {
             Kind::Element(name) => name == step.name && (step.id.is_none() || self.id(node) == step.id),
             Kind::Comment(_) => step.name == "comment" && step.id.is_none(),

@@ -92,6 +92,7 @@ impl Document {
         }
     }
 
+    /// Adds a `create` change with the parent's path, the node's position, and a copy of the node and its descendants.
     fn append_creation(&self, diff: &mut Document, node: NodeId) {
         let parent = self.parent(node).map(|parent| self.path(parent));
         let change = append_change(diff, "create", parent.as_deref().unwrap_or("/"));
@@ -99,6 +100,8 @@ impl Document {
         diff.insert_copy(change, None, self, node);
     }
 
+    /// Adds a `modify` change that lists an element's changed attributes and then all current ones. Does nothing if no
+    /// attribute changed.
     fn append_modification(&self, diff: &mut Document, node: NodeId) {
         let is_changed = |marks: Marks| marks.intersects(Marks::DELETED | Marks::DIRTY);
         let attributes = || self.storage.attributes(self.node(node).attributes);
@@ -125,6 +128,7 @@ impl Document {
     }
 }
 
+/// Appends a `<change>` with its operation and path to a patchset, and returns it.
 fn append_change(diff: &mut Document, operation: &str, path: &str) -> NodeId {
     let root = diff.root();
     let change = diff.append_element(root, "change");

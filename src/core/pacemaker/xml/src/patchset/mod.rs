@@ -89,6 +89,7 @@ pub enum PatchError {
     Format(i32),
 }
 
+/// Returns [`PatchError::Failed`] as an `Err`.
 fn failed(reason: String) -> Result<(), PatchError> {
     Err(PatchError::Failed(reason))
 }

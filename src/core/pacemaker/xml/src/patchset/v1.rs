@@ -79,6 +79,8 @@ impl Document {
         Ok(())
     }
 
+    /// Removes the marked elements, the comments and the attributes that the tree in `diff-removed` lists, but no `id`.
+    /// Ignores nodes that do not exist.
     fn remove_parts(&mut self, patchset: &Document, top: NodeId) -> Result<(), PatchError> {
         self.check_root(patchset, top, REMOVED)?;
         let mut open = vec![(self.root(), top)];
@@ -87,7 +89,7 @@ impl Document {
             let gone = Side::new(patchset, half);
             for child in self.children(node).collect::<Vec<_>>() {
                 match gone.find_like(self, child) {
-                    Some(same) if is_leaf(patchset, same, REMOVED) => self.remove(child),
+                    Some(same) if is_whole_subtree(patchset, same, REMOVED) => self.remove(child),
                     Some(same) => open.push((child, same)),
                     None => {}
                 }
@@ -96,6 +98,8 @@ impl Document {
         Ok(())
     }
 
+    /// Sets the attributes and appends the new nodes that the tree in `diff-added` lists. Fails if an element is
+    /// missing that is not marked as added.
     fn add_parts(&mut self, patchset: &Document, top: NodeId) -> Result<(), PatchError> {
         self.check_root(patchset, top, ADDED)?;
         let mut open = vec![(self.root(), top)];
@@ -111,7 +115,7 @@ impl Document {
                 match same {
                     Some(same) if self.name(same).is_some() => open.push((same, child)),
                     Some(_) => {}
-                    None if is_leaf(patchset, child, ADDED) => self.append_new(node, patchset, child)?,
+                    None if is_whole_subtree(patchset, child, ADDED) => self.append_new(node, patchset, child)?,
                     None => return failed(format!("{} has no {}", self.path(node), patchset.path(child))),
                 }
             }
@@ -119,6 +123,7 @@ impl Document {
         Ok(())
     }
 
+    /// Appends a copy of a patchset's node without its markers. Fails if the tree would get too deep.
     fn append_new(&mut self, parent: NodeId, patchset: &Document, child: NodeId) -> Result<(), PatchError> {
         self.check_depth(parent, patchset, child)?;
         let new = self.insert_copy(parent, None, patchset, child);
@@ -147,7 +152,8 @@ pub fn names_configuration(patchset: &Document) -> bool {
     XPath::parse(NAMES).and_then(|xpath| xpath.elements(patchset)).is_ok_and(|found| !found.is_empty())
 }
 
-/// Returns the content of a half of a patchset: its only child.
+/// Returns the content of a half of a patchset: its only child. Returns `None` if the half is missing or empty, and an
+/// error if it has several children.
 fn only_child(patchset: &Document, half: &str) -> Result<Option<NodeId>, PatchError> {
     let Some(half) = patchset.child(patchset.root(), Some(half)) else { return Ok(None) };
     let mut children = patchset.children(half).filter(|child| !matches!(patchset.kind(*child), Kind::Text(_)));
@@ -159,7 +165,7 @@ fn only_child(patchset: &Document, half: &str) -> Result<Option<NodeId>, PatchEr
 }
 
 /// Returns whether a node of a patchset includes all its descendants: a marked element, or any comment.
-fn is_leaf(patchset: &Document, node: NodeId, marker: &str) -> bool {
+fn is_whole_subtree(patchset: &Document, node: NodeId, marker: &str) -> bool {
     patchset.attribute(node, MARKER) == Some(marker) || matches!(patchset.kind(node), Kind::Comment(_))
 }
 
@@ -173,7 +179,7 @@ struct Subtraction<'a> {
 }
 
 /// An element on the path from the root to the current node.
-struct Open<'a> {
+struct OpenElement<'a> {
     node: NodeId,
     same: NodeId,
     children: Side<'a>,
@@ -182,6 +188,8 @@ struct Open<'a> {
 }
 
 impl<'a> Subtraction<'a> {
+    /// Writes the differences below `half`, which is `diff-removed` or `diff-added`. Writes nothing if the roots have
+    /// different names.
     fn write_to(&mut self, half: NodeId) {
         let (left, right) = (self.left, self.right);
         if left.name(left.root()) != right.name(right.root()) {
@@ -212,9 +220,11 @@ impl<'a> Subtraction<'a> {
         }
     }
 
-    fn open(&mut self, node: NodeId, same: NodeId, parent: NodeId) -> Open<'a> {
+    /// Starts the comparison of a left element with its right match `same`. Appends an empty copy to `parent` in the
+    /// diff.
+    fn open(&mut self, node: NodeId, same: NodeId, parent: NodeId) -> OpenElement<'a> {
         let copy = self.diff.append_element(parent, self.left.name(node).unwrap_or_default());
-        Open { node, same, children: Side::new(self.right, same), copy, differs: false }
+        OpenElement { node, same, children: Side::new(self.right, same), copy, differs: false }
     }
 
     /// Copies a node that the other tree does not have. Returns false for text, which patchsets do not contain.
@@ -231,7 +241,7 @@ impl<'a> Subtraction<'a> {
     }
 
     /// Completes the copy of an element with its attributes, or removes it if nothing differs. Returns whether anything does.
-    fn close(&mut self, open: &Open<'_>) -> bool {
+    fn close(&mut self, open: &OpenElement<'_>) -> bool {
         let mut differs = open.differs;
         for attribute in self.left.attributes(open.node) {
             let (name, value) = (attribute.name(), attribute.value());

@@ -2,10 +2,10 @@
 
 use super::{
     XPathError,
+    budget::StepBudget,
     expression::{Axis, Expression, Operator, Path, Start, Step},
     nodes::{Item, Order, passes, visit_axis},
     value::{Value, compare},
-    work::Work,
 };
 use crate::document::Document;
 use std::collections::HashMap;
@@ -22,7 +22,7 @@ pub(super) struct Context {
 
 pub(super) struct Evaluation<'a> {
     pub(super) document: &'a Document,
-    pub(super) work: Work,
+    pub(super) budget: StepBudget,
     order: Order,
     /// Results of paths that start at the document, by the paths' addresses. They are the same for all nodes for which a
     /// predicate is evaluated.
@@ -31,53 +31,56 @@ pub(super) struct Evaluation<'a> {
 
 impl<'a> Evaluation<'a> {
     pub(super) fn new(document: &'a Document) -> Evaluation<'a> {
-        Evaluation { document, work: Work::default(), order: Order::default(), found: HashMap::new() }
+        Evaluation { document, budget: StepBudget::default(), order: Order::default(), found: HashMap::new() }
     }
 
-    pub(super) fn start(&mut self, expression: &Expression) -> Result<Value, XPathError> {
-        self.value(expression, Context { item: None, position: 1, size: 1 })
+    /// Evaluates a whole query. There is no context node, so relative paths find nothing.
+    pub(super) fn evaluate_query(&mut self, expression: &Expression) -> Result<Value, XPathError> {
+        self.evaluate(expression, Context { item: None, position: 1, size: 1 })
     }
 
-    pub(super) fn value(&mut self, expression: &Expression, context: Context) -> Result<Value, XPathError> {
+    /// Evaluates an expression in a context. An absolute path in a predicate is evaluated only once.
+    pub(super) fn evaluate(&mut self, expression: &Expression, context: Context) -> Result<Value, XPathError> {
         match expression {
             Expression::Number(number) => Ok(Value::Number(*number)),
             Expression::Literal(text) => Ok(Value::Text(text.to_string())),
             Expression::Negate(inside) => {
-                let number = self.value(inside, context)?.number(self.document, &mut self.work)?;
+                let number = self.evaluate(inside, context)?.number(self.document, &mut self.budget)?;
                 Ok(Value::Number(-number))
             }
-            Expression::Binary(operator, sides) => self.binary(*operator, &sides.0, &sides.1, context),
+            Expression::Binary(operator, sides) => self.evaluate_binary(*operator, &sides.0, &sides.1, context),
             Expression::Call(function, arguments) => self.call(*function, arguments, context),
             Expression::Path(path) if matches!(path.start, Start::Document) && context.item.is_some() => {
                 let known = std::ptr::from_ref(path);
                 if !self.found.contains_key(&known) {
-                    let found = self.path(path, context)?;
+                    let found = self.evaluate_path(path, context)?;
                     self.found.insert(known, found);
                 }
                 let found = self.found.get(&known).cloned().unwrap_or_default();
-                self.work.spend_text(found.len())?;
+                self.budget.spend_text(found.len())?;
                 Ok(Value::Nodes(found))
             }
-            Expression::Path(path) => self.path(path, context).map(Value::Nodes),
+            Expression::Path(path) => self.evaluate_path(path, context).map(Value::Nodes),
         }
     }
 
-    fn binary(
+    /// Applies an operator. `and` and `or` skip the right side if the left one decides the result.
+    fn evaluate_binary(
         &mut self,
         operator: Operator,
         left: &Expression,
         right: &Expression,
         context: Context,
     ) -> Result<Value, XPathError> {
-        let left = self.value(left, context)?;
+        let left = self.evaluate(left, context)?;
         match operator {
             Operator::Or if left.boolean() => return Ok(Value::Boolean(true)),
             Operator::And if !left.boolean() => return Ok(Value::Boolean(false)),
             _ => {}
         }
-        let right = self.value(right, context)?;
-        let (document, work) = (self.document, &mut self.work);
-        let mut numbers = || Ok((left.number(document, work)?, right.number(document, work)?));
+        let right = self.evaluate(right, context)?;
+        let (document, budget) = (self.document, &mut self.budget);
+        let mut numbers = || Ok((left.number(document, budget)?, right.number(document, budget)?));
         let number = match operator {
             Operator::Add => numbers().map(|(left, right)| left + right),
             Operator::Subtract => numbers().map(|(left, right)| left - right),
@@ -88,20 +91,21 @@ impl<'a> Evaluation<'a> {
             Operator::Union => {
                 let mut items = left.nodes()?;
                 items.extend(right.nodes()?);
-                self.order.sort(document, &mut items, work)?;
+                self.order.sort(document, &mut items, budget)?;
                 return Ok(Value::Nodes(items));
             }
-            _ => return compare(document, operator, &left, &right, work).map(Value::Boolean),
+            _ => return compare(document, operator, &left, &right, budget).map(Value::Boolean),
         };
         number.map(Value::Number)
     }
 
-    fn path(&mut self, path: &Path, context: Context) -> Result<Vec<Item>, XPathError> {
+    /// Returns the nodes that a path selects, in document order.
+    fn evaluate_path(&mut self, path: &Path, context: Context) -> Result<Vec<Item>, XPathError> {
         let mut items = match &path.start {
             Start::Document => vec![Item::Document],
             Start::Context => context.item.into_iter().collect(),
             Start::Filter(expression, predicates) => {
-                let mut items = self.value(expression, context)?.nodes()?;
+                let mut items = self.evaluate(expression, context)?.nodes()?;
                 for predicate in predicates {
                     items = self.filter(items, predicate)?;
                 }
@@ -109,21 +113,22 @@ impl<'a> Evaluation<'a> {
             }
         };
         for step in &path.steps {
-            items = self.step(step, &items)?;
+            items = self.evaluate_step(step, &items)?;
         }
         Ok(items)
     }
 
-    fn step(&mut self, step: &Step, from: &[Item]) -> Result<Vec<Item>, XPathError> {
+    /// Returns the nodes that a step selects from any of the nodes in `from`, in document order without duplicates.
+    fn evaluate_step(&mut self, step: &Step, from: &[Item]) -> Result<Vec<Item>, XPathError> {
         let mut found = Vec::new();
         for item in from {
             let mut candidates = Vec::new();
-            let (document, work) = (self.document, &mut self.work);
+            let (document, budget) = (self.document, &mut self.budget);
             visit_axis(document, step.axis, *item, |candidate| {
                 if passes(document, candidate, &step.test) {
                     candidates.push(candidate);
                 }
-                work.spend(1)
+                budget.spend(1)
             })?;
             for predicate in &step.predicates {
                 candidates = self.filter(candidates, predicate)?;
@@ -135,7 +140,7 @@ impl<'a> Evaluation<'a> {
         // several starting nodes or a backward axis cause another order than the document's, and duplicates; the attributes of
         // sorted nodes are sorted
         if is_backwards || (from.len() > 1 && !matches!(step.axis, Axis::Attribute | Axis::Itself)) {
-            self.order.sort(self.document, &mut found, &mut self.work)?;
+            self.order.sort(self.document, &mut found, &mut self.budget)?;
         }
         Ok(found)
     }
@@ -145,9 +150,9 @@ impl<'a> Evaluation<'a> {
         let size = items.len();
         let mut kept = Vec::new();
         for (index, item) in items.into_iter().enumerate() {
-            self.work.spend(1)?;
+            self.budget.spend(1)?;
             let position = index + 1;
-            let is_match = match self.value(predicate, Context { item: Some(item), position, size })? {
+            let is_match = match self.evaluate(predicate, Context { item: Some(item), position, size })? {
                 Value::Number(number) => number == position as f64,
                 value => value.boolean(),
             };

@@ -87,6 +87,7 @@ macro_rules! functions {
         }
 
         impl Function {
+            /// Returns the function with this name in XPath, or `None` if it is unknown or unsupported.
             pub(super) fn named(name: &str) -> Option<Function> {
                 match name {
                     $($name => Some(Function::$function),)*
@@ -94,8 +95,8 @@ macro_rules! functions {
                 }
             }
 
-            /// Returns whether it accepts so many arguments.
-            pub(super) fn takes(self, count: usize) -> bool {
+            /// Returns whether the function can be called with `count` arguments.
+            pub(super) fn accepts_argument_count(self, count: usize) -> bool {
                 match self {
                     $(Function::$function => ($min..=$max).contains(&count),)*
                 }
@@ -134,6 +135,7 @@ functions! {
 }
 
 impl Function {
+    /// Returns whether this is `position()` or `last()`, which depend on the context's position or size.
     pub(super) fn is_position(self) -> bool {
         matches!(self, Function::Last | Function::Position)
     }

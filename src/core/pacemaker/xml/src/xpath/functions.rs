@@ -10,21 +10,23 @@ use super::{
 use std::borrow::Cow;
 
 impl Evaluation<'_> {
+    /// Evaluates the arguments and applies a function. The parser has checked their number. `id()` finds no nodes.
     pub(super) fn call(
         &mut self,
         function: Function,
         arguments: &[Expression],
         context: Context,
     ) -> Result<Value, XPathError> {
-        let values = arguments.iter().map(|argument| self.value(argument, context)).collect::<Result<Vec<_>, _>>()?;
-        let (document, work) = (self.document, &mut self.work);
+        let values =
+            arguments.iter().map(|argument| self.evaluate(argument, context)).collect::<Result<Vec<_>, _>>()?;
+        let (document, budget) = (self.document, &mut self.budget);
         // without an argument, many functions use the context node
         let subject = || values.first().cloned().unwrap_or(Value::Nodes(context.item.into_iter().collect()));
         let subject = match function {
             Function::Last | Function::Position | Function::True | Function::False => Value::Boolean(false),
             _ => subject(),
         };
-        let mut text = |value: &Value| value.text(document, work).map(Cow::into_owned);
+        let mut text = |value: &Value| value.text(document, budget).map(Cow::into_owned);
         Ok(match function {
             Function::Last => number(context.size),
             Function::Position => number(context.position),
@@ -47,31 +49,31 @@ impl Evaluation<'_> {
             }
             Function::Substring => {
                 let whole = text(&values[0])?;
-                let length = values.get(2).map_or(Ok(f64::INFINITY), |length| length.number(document, work))?;
-                Value::Text(substring(&whole, values[1].number(document, work)?, length))
+                let length = values.get(2).map_or(Ok(f64::INFINITY), |length| length.number(document, budget))?;
+                Value::Text(substring(&whole, values[1].number(document, budget)?, length))
             }
             Function::StringLength => number(text(&subject)?.chars().count()),
             Function::NormalizeSpace => Value::Text(normalize_space(&text(&subject)?)),
             Function::Translate => {
                 let (whole, from, to) = (text(&values[0])?, text(&values[1])?, text(&values[2])?);
-                work.spend_text(whole.len().saturating_mul(from.len()))?;
+                budget.spend_text(whole.len().saturating_mul(from.len()))?;
                 Value::Text(translate(&whole, &from, &to))
             }
             Function::Boolean => Value::Boolean(values[0].boolean()),
             Function::Not => Value::Boolean(!values[0].boolean()),
             Function::True => Value::Boolean(true),
             Function::False => Value::Boolean(false),
-            Function::Number => Value::Number(subject.number(document, work)?),
+            Function::Number => Value::Number(subject.number(document, budget)?),
             Function::Sum => {
                 let mut sum = 0.0;
                 for item in subject.nodes()? {
-                    sum += number_of(&nodes::text(document, item, work)?);
+                    sum += number_of(&nodes::text(document, item, budget)?);
                 }
                 Value::Number(sum)
             }
-            Function::Floor => Value::Number(values[0].number(document, work)?.floor()),
-            Function::Ceiling => Value::Number(values[0].number(document, work)?.ceil()),
-            Function::Round => Value::Number(round(values[0].number(document, work)?)),
+            Function::Floor => Value::Number(values[0].number(document, budget)?.floor()),
+            Function::Ceiling => Value::Number(values[0].number(document, budget)?.ceil()),
+            Function::Round => Value::Number(round(values[0].number(document, budget)?)),
         })
     }
 }
@@ -96,10 +98,12 @@ fn substring(text: &str, start: f64, length: f64) -> String {
     text.chars().enumerate().filter(|(index, _)| is_inside(*index)).map(|(_, character)| character).collect()
 }
 
+/// Removes white space at both ends and replaces each inner run by one space.
 fn normalize_space(text: &str) -> String {
     text.split([' ', '\t', '\n', '\r']).filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ")
 }
 
+/// Replaces each character in `from` by the one at the same index in `to`, or removes it if `to` is shorter.
 fn translate(text: &str, from: &str, to: &str) -> String {
     let to: Vec<char> = to.chars().collect();
     text.chars()

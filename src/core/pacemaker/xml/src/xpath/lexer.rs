@@ -20,13 +20,14 @@ const SYMBOLS: [&str; 20] =
 /// A token with its position in bytes.
 pub(super) type Placed<'a> = (usize, Token<'a>);
 
+/// Splits an expression into tokens with their byte positions. Returns a syntax error at the first invalid one.
 pub(super) fn tokens(text: &str) -> Result<Vec<Placed<'_>>, XPathError> {
     let mut tokens: Vec<Placed<'_>> = Vec::new();
     let mut rest = text.trim_start();
     while !rest.is_empty() {
         let position = text.len() - rest.len();
         let after_operand = tokens.last().is_some_and(|(_, token)| ends_operand(token));
-        let (token, length) = next(rest, after_operand)
+        let (token, length) = next_token(rest, after_operand)
             .map_err(|reason| XPathError::Syntax { position: position + 1, reason: reason.to_owned() })?;
         tokens.push((position, token));
         rest = rest[length..].trim_start();
@@ -43,7 +44,9 @@ fn ends_operand(token: &Token<'_>) -> bool {
     }
 }
 
-fn next(rest: &str, after_operand: bool) -> Result<(Token<'_>, usize), &'static str> {
+/// Returns the first token of a text that is not empty, and its length in bytes. With `after_operand`, `*` and names
+/// must be operators.
+fn next_token(rest: &str, after_operand: bool) -> Result<(Token<'_>, usize), &'static str> {
     let first = rest.as_bytes()[0];
     if first == b'"' || first == b'\'' {
         let inside = &rest[1..];
@@ -73,6 +76,7 @@ fn next(rest: &str, after_operand: bool) -> Result<(Token<'_>, usize), &'static 
     }
 }
 
+/// Returns the length of the digits and the optional fraction at the start of a text.
 fn number_length(text: &str) -> usize {
     let digits = |text: &str| text.bytes().take_while(u8::is_ascii_digit).count();
     let whole = digits(text);
@@ -82,6 +86,7 @@ fn number_length(text: &str) -> usize {
     }
 }
 
+/// Returns the length of the name at the start of a text in bytes, or 0. Names contain no colon.
 fn name_length(text: &str) -> usize {
     let is_start = |character: char| character.is_alphabetic() || character == '_';
     let is_continuation = |character: char| character.is_alphanumeric() || matches!(character, '_' | '-' | '.');

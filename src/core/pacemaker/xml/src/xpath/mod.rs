@@ -6,6 +6,7 @@
 //! Daemons evaluate expressions of their clients and serve no other client meanwhile. The depth of expressions is therefore
 //! limited, and a query ends with an error after [`STEPS_MAX`] steps.
 
+mod budget;
 mod eval;
 mod expression;
 mod functions;
@@ -13,7 +14,6 @@ mod lexer;
 mod nodes;
 mod parser;
 mod value;
-mod work;
 
 use crate::{document::Document, node::NodeId};
 use eval::Evaluation;
@@ -25,9 +25,9 @@ use value::Value;
 const LENGTH_MAX: usize = 64 * 1024;
 /// Maximum depth of nested parentheses, predicates and operators.
 const DEPTH_MAX: usize = 128;
-/// Maximum number of steps of a query: visited nodes, compared pairs and text (see [`work::Work`]). A search of the whole CIB,
-/// such as `//*[@id='x']`, takes about two steps for each element and attribute. The CIB of a cluster with 5000 resources on 32
-/// nodes has a million of them.
+/// Maximum number of steps of a query: visited nodes, compared pairs and text (see [`budget::StepBudget`]). A search of
+/// the whole CIB, such as `//*[@id='x']`, takes about two steps for each element and attribute. The CIB of a cluster
+/// with 5000 resources on 32 nodes has a million of them.
 const STEPS_MAX: u64 = 10_000_000;
 
 /// A compiled expression.
@@ -69,7 +69,7 @@ impl XPath {
     /// # Errors
     /// See [`XPathError`].
     pub fn elements(&self, document: &Document) -> Result<Vec<NodeId>, XPathError> {
-        let Value::Nodes(items) = Evaluation::new(document).start(&self.0)? else { return Ok(Vec::new()) };
+        let Value::Nodes(items) = Evaluation::new(document).evaluate_query(&self.0)? else { return Ok(Vec::new()) };
         let element = |item: Item| match item {
             Item::Document => Some(document.root()),
             Item::Node(node) if document.name(node).is_some() => Some(node),

@@ -2,8 +2,8 @@
 
 use super::{
     XPathError,
+    budget::StepBudget,
     expression::{Axis, Test},
-    work::Work,
 };
 use crate::{
     document::Document,
@@ -32,16 +32,16 @@ impl Order {
         &mut self,
         document: &Document,
         items: &mut Vec<Item>,
-        work: &mut Work,
+        budget: &mut StepBudget,
     ) -> Result<(), XPathError> {
         if items.len() < 2 {
             return Ok(());
         }
         if self.0.is_empty() {
             self.0 = document.walk(document.root()).nodes().zip(0..).collect();
-            work.spend(self.0.len())?;
+            budget.spend(self.0.len())?;
         }
-        work.spend(items.len().saturating_mul(items.len().ilog2() as usize))?;
+        budget.spend(items.len().saturating_mul(items.len().ilog2() as usize))?;
         items.sort_unstable_by_key(|item| match item {
             Item::Document => (0, 0),
             Item::Node(node) => (self.0[node] + 1, 0),
@@ -63,7 +63,7 @@ pub(super) fn visit_axis<E>(
         Item::Node(node) => Some(node),
         Item::Document | Item::Attribute(..) => None,
     }) else {
-        return visit_axis_from_other(document, axis, from, visit);
+        return visit_axis_from_document_or_attribute(document, axis, from, visit);
     };
     match axis {
         Axis::Itself => visit(from),
@@ -82,13 +82,14 @@ pub(super) fn visit_axis<E>(
             std::iter::successors(document.previous(node), |previous| document.previous(*previous))
                 .try_for_each(|node| visit(Item::Node(node)))
         }
-        Axis::Following => following(document, node, visit),
-        Axis::Preceding => preceding(document, node, visit),
+        Axis::Following => visit_following(document, node, visit),
+        Axis::Preceding => visit_preceding(document, node, visit),
         Axis::Namespace => Ok(()),
     }
 }
 
-fn visit_axis_from_other<E>(
+/// Calls `visit` for all nodes on an axis, nearest first, where `from` is not a node of the tree.
+fn visit_axis_from_document_or_attribute<E>(
     document: &Document,
     axis: Axis,
     from: Item,
@@ -111,16 +112,18 @@ fn visit_axis_from_other<E>(
             visit_ancestors(document, node, true, visit)
         }
         // as in libxml2: the nodes after the element, without its children
-        (Item::Attribute(node, _), Axis::Following) => following(document, node, visit),
-        (Item::Attribute(node, _), Axis::Preceding) => preceding(document, node, visit),
+        (Item::Attribute(node, _), Axis::Following) => visit_following(document, node, visit),
+        (Item::Attribute(node, _), Axis::Preceding) => visit_preceding(document, node, visit),
         _ => Ok(()),
     }
 }
 
+/// Returns a node's parent. That of the root element is the document.
 fn parent(document: &Document, node: NodeId) -> Item {
     document.parent(node).map_or(Item::Document, Item::Node)
 }
 
+/// Calls `visit` for the descendants of a node in document order. Stops at the first error.
 fn visit_descendants<E>(
     document: &Document,
     top: NodeId,
@@ -134,6 +137,7 @@ fn visit_descendants<E>(
     nodes.try_for_each(|node| visit(Item::Node(node)))
 }
 
+/// Calls `visit` for the ancestors of a node, nearest first and the document last. Stops at the first error.
 fn visit_ancestors<E>(
     document: &Document,
     node: NodeId,
@@ -144,7 +148,12 @@ fn visit_ancestors<E>(
     visit(Item::Document)
 }
 
-fn following<E>(document: &Document, node: NodeId, mut visit: impl FnMut(Item) -> Result<(), E>) -> Result<(), E> {
+/// Calls `visit` for all nodes after a node in document order, except its descendants.
+fn visit_following<E>(
+    document: &Document,
+    node: NodeId,
+    mut visit: impl FnMut(Item) -> Result<(), E>,
+) -> Result<(), E> {
     for ancestor in document.ancestors(node) {
         let siblings = std::iter::successors(document.next(ancestor), |next| document.next(*next));
         for sibling in siblings {
@@ -154,7 +163,12 @@ fn following<E>(document: &Document, node: NodeId, mut visit: impl FnMut(Item) -
     Ok(())
 }
 
-fn preceding<E>(document: &Document, node: NodeId, mut visit: impl FnMut(Item) -> Result<(), E>) -> Result<(), E> {
+/// Calls `visit` for all nodes before a node in reverse document order, except its ancestors.
+fn visit_preceding<E>(
+    document: &Document,
+    node: NodeId,
+    mut visit: impl FnMut(Item) -> Result<(), E>,
+) -> Result<(), E> {
     for ancestor in document.ancestors(node) {
         let siblings = std::iter::successors(document.previous(ancestor), |previous| document.previous(*previous));
         for sibling in siblings {
@@ -182,18 +196,22 @@ pub(super) fn passes(document: &Document, item: Item, test: &Test) -> bool {
 }
 
 /// Returns the text of a node, or the combined text of its descendants.
-pub(super) fn text<'a>(document: &'a Document, item: Item, work: &mut Work) -> Result<Cow<'a, str>, XPathError> {
+pub(super) fn text<'a>(
+    document: &'a Document,
+    item: Item,
+    budget: &mut StepBudget,
+) -> Result<Cow<'a, str>, XPathError> {
     let top = match item {
         Item::Attribute(node, place) => {
             let text = document.attributes(node).nth(place).map_or("", |attribute| attribute.value());
-            work.spend_text(text.len())?;
+            budget.spend_text(text.len())?;
             return Ok(Cow::Borrowed(text));
         }
         Item::Document => document.root(),
         Item::Node(node) => node,
     };
     if let Kind::Comment(comment) = document.kind(top) {
-        work.spend_text(comment.len())?;
+        budget.spend_text(comment.len())?;
         return Ok(Cow::Borrowed(comment));
     }
     let mut text = String::new();
@@ -203,7 +221,7 @@ pub(super) fn text<'a>(document: &'a Document, item: Item, work: &mut Work) -> R
                 Kind::Text(part) | Kind::Cdata(part) => part,
                 _ => "",
             };
-            work.spend_text(part.len())?;
+            budget.spend_text(part.len())?;
             text.push_str(part);
         }
     }

@@ -35,13 +35,14 @@ const LEVELS: [&[(&str, Operator)]; 7] = [
 /// Level of the unary minus sign.
 const UNARY: usize = 6;
 
+/// Parses a whole expression. Returns a syntax error if it is invalid, too long or too deep.
 pub(super) fn parse(text: &str) -> Result<Expression, XPathError> {
     if text.len() > LENGTH_MAX {
         let reason = format!("{} bytes exceed the limit of {LENGTH_MAX}", text.len());
         return Err(XPathError::Syntax { position: 1, reason });
     }
     let mut parser = Parser { tokens: tokens(text)?, next: 0, end: text.len(), depth: 0 };
-    let expression = parser.expression()?;
+    let expression = parser.parse_expression()?;
     if parser.peek().is_some() { Err(parser.error("expected the end of the expression")) } else { Ok(expression) }
 }
 
@@ -57,53 +58,60 @@ impl<'a> Parser<'a> {
         self.tokens.get(self.next).map(|(_, token)| token)
     }
 
-    fn is(&self, symbol: &str) -> bool {
+    /// Returns whether the next token is this symbol or operator.
+    fn is_next(&self, symbol: &str) -> bool {
         matches!(self.peek(), Some(Token::Symbol(found) | Token::Operator(found)) if *found == symbol)
     }
 
+    /// Consumes the next token if it is this symbol or operator. Returns whether it was.
     fn accept(&mut self, symbol: &str) -> bool {
-        let found = self.is(symbol);
+        let found = self.is_next(symbol);
         self.next += usize::from(found);
         found
     }
 
+    /// Consumes this symbol or operator. Returns a syntax error if another token is next.
     fn expect(&mut self, symbol: &str) -> Result<(), XPathError> {
         if self.accept(symbol) { Ok(()) } else { Err(self.error(&format!("expected {symbol}"))) }
     }
 
+    /// Returns a syntax error at the next token, or at the end of the text.
     fn error(&self, reason: &str) -> XPathError {
         let position = self.tokens.get(self.next).map_or(self.end, |(position, _)| *position);
         XPathError::Syntax { position: position + 1, reason: reason.to_owned() }
     }
 
-    fn expression(&mut self) -> Result<Expression, XPathError> {
+    /// Parses an expression with operators of any precedence. Fails if more than [`DEPTH_MAX`] are nested.
+    fn parse_expression(&mut self) -> Result<Expression, XPathError> {
         self.depth += 1;
         if self.depth > DEPTH_MAX {
             return Err(self.error("too deep"));
         }
-        let expression = self.level(0)?;
+        let expression = self.parse_level(0)?;
         self.depth -= 1;
         Ok(expression)
     }
 
-    fn level(&mut self, level: usize) -> Result<Expression, XPathError> {
+    /// Parses operands that are joined by the operators in row `level` of [`LEVELS`], from left to right.
+    fn parse_level(&mut self, level: usize) -> Result<Expression, XPathError> {
         if level == UNARY {
-            return self.unary();
+            return self.parse_unary();
         }
-        let mut left = self.level(level + 1)?;
+        let mut left = self.parse_level(level + 1)?;
         let mut operators = 0;
-        while let Some(operator) = self.operator(level) {
+        while let Some(operator) = self.accept_operator(level) {
             operators += 1;
             if operators > DEPTH_MAX {
                 return Err(self.error("too many operators in a row"));
             }
-            left = Expression::Binary(operator, Box::new((left, self.level(level + 1)?)));
+            left = Expression::Binary(operator, Box::new((left, self.parse_level(level + 1)?)));
         }
         Ok(left)
     }
 
-    fn operator(&mut self, level: usize) -> Option<Operator> {
-        let (_, operator) = LEVELS[level].iter().find(|(symbol, _)| self.is(symbol))?;
+    /// Consumes and returns the next token if it is an operator in row `level` of [`LEVELS`].
+    fn accept_operator(&mut self, level: usize) -> Option<Operator> {
+        let (_, operator) = LEVELS[level].iter().find(|(symbol, _)| self.is_next(symbol))?;
         // `*` can also be a name test; the lexer distinguishes them
         if matches!(self.peek(), Some(Token::Symbol("*"))) {
             return None;
@@ -112,19 +120,20 @@ impl<'a> Parser<'a> {
         Some(*operator)
     }
 
-    fn unary(&mut self) -> Result<Expression, XPathError> {
+    /// Parses any minus signs and then a path or a union of paths.
+    fn parse_unary(&mut self) -> Result<Expression, XPathError> {
         let mut signs = 0_usize;
         while self.accept("-") {
             signs += 1;
         }
-        let mut left = self.path()?;
+        let mut left = self.parse_path()?;
         let mut operators = 0;
-        while self.operator(UNARY).is_some() {
+        while self.accept_operator(UNARY).is_some() {
             operators += 1;
             if operators > DEPTH_MAX {
                 return Err(self.error("too many operators in a row"));
             }
-            left = Expression::Binary(Operator::Union, Box::new((left, self.path()?)));
+            left = Expression::Binary(Operator::Union, Box::new((left, self.parse_path()?)));
         }
         // each sign converts to a number; two signs cancel each other out
         for _ in 0..signs.min(2 - signs % 2) {
@@ -133,13 +142,14 @@ impl<'a> Parser<'a> {
         Ok(left)
     }
 
-    fn path(&mut self) -> Result<Expression, XPathError> {
+    /// Parses a location path, or a primary expression with the predicates and steps after it.
+    fn parse_path(&mut self) -> Result<Expression, XPathError> {
         if self.starts_primary() {
-            let primary = self.primary()?;
-            let predicates = self.predicates()?;
+            let primary = self.parse_primary()?;
+            let predicates = self.parse_predicates()?;
             let mut steps = Vec::new();
-            if self.is("/") || self.is("//") {
-                self.steps_after_slash(&mut steps)?;
+            if self.is_next("/") || self.is_next("//") {
+                self.parse_steps_after_slash(&mut steps)?;
             }
             if predicates.is_empty() && steps.is_empty() {
                 return Ok(primary);
@@ -147,17 +157,17 @@ impl<'a> Parser<'a> {
             return Ok(Expression::Path(Path { start: Start::Filter(Box::new(primary), predicates), steps }));
         }
         let mut steps = Vec::new();
-        if self.is("//") {
-            self.steps_after_slash(&mut steps)?;
+        if self.is_next("//") {
+            self.parse_steps_after_slash(&mut steps)?;
             return Ok(Expression::Path(Path { start: Start::Document, steps }));
         }
         if self.accept("/") {
             if self.starts_step() {
-                self.relative(&mut steps)?;
+                self.parse_relative_path(&mut steps)?;
             }
             return Ok(Expression::Path(Path { start: Start::Document, steps }));
         }
-        self.relative(&mut steps)?;
+        self.parse_relative_path(&mut steps)?;
         Ok(Expression::Path(Path { start: Start::Context, steps }))
     }
 
@@ -173,7 +183,8 @@ impl<'a> Parser<'a> {
         }
     }
 
-    fn primary(&mut self) -> Result<Expression, XPathError> {
+    /// Parses a number, a literal, a function call or an expression in parentheses.
+    fn parse_primary(&mut self) -> Result<Expression, XPathError> {
         let token = self.peek().cloned();
         match token {
             Some(Token::Number(number)) => {
@@ -184,30 +195,31 @@ impl<'a> Parser<'a> {
                 self.next += 1;
                 Ok(Expression::Literal(text.into()))
             }
-            Some(Token::Name(name)) => self.call(name),
+            Some(Token::Name(name)) => self.parse_call(name),
             _ => {
                 self.expect("(")?;
-                let inner = self.expression()?;
+                let inner = self.parse_expression()?;
                 self.expect(")")?;
                 Ok(inner)
             }
         }
     }
 
-    fn call(&mut self, name: &str) -> Result<Expression, XPathError> {
+    /// Parses a call, whose `name` is the next token. Fails for an unknown function or a wrong number of arguments.
+    fn parse_call(&mut self, name: &str) -> Result<Expression, XPathError> {
         let function = Function::named(name).ok_or_else(|| self.error(&format!("unknown function: {name}()")))?;
         let at_name = self.error("");
         self.next += 1;
         self.expect("(")?;
         let mut arguments = Vec::new();
-        if !self.is(")") {
-            arguments.push(self.expression()?);
+        if !self.is_next(")") {
+            arguments.push(self.parse_expression()?);
             while self.accept(",") {
-                arguments.push(self.expression()?);
+                arguments.push(self.parse_expression()?);
             }
         }
         self.expect(")")?;
-        match (function.takes(arguments.len()), at_name) {
+        match (function.accepts_argument_count(arguments.len()), at_name) {
             (true, _) => Ok(Expression::Call(function, arguments)),
             (false, XPathError::Syntax { position, .. }) => {
                 let reason = format!("wrong number of arguments for {name}(): {}", arguments.len());
@@ -217,7 +229,8 @@ impl<'a> Parser<'a> {
         }
     }
 
-    fn steps_after_slash(&mut self, steps: &mut Vec<Step>) -> Result<(), XPathError> {
+    /// Parses and appends steps as long as `/` or `//` follows.
+    fn parse_steps_after_slash(&mut self, steps: &mut Vec<Step>) -> Result<(), XPathError> {
         loop {
             if self.accept("//") {
                 let test = Test::Node;
@@ -225,22 +238,25 @@ impl<'a> Parser<'a> {
             } else if !self.accept("/") {
                 return Ok(());
             }
-            let step = self.step()?;
-            push(steps, step);
+            let step = self.parse_step()?;
+            push_step(steps, step);
         }
     }
 
-    fn relative(&mut self, steps: &mut Vec<Step>) -> Result<(), XPathError> {
-        let step = self.step()?;
+    /// Parses and appends a first step without a slash, and all steps after it.
+    fn parse_relative_path(&mut self, steps: &mut Vec<Step>) -> Result<(), XPathError> {
+        let step = self.parse_step()?;
         steps.push(step);
-        self.steps_after_slash(steps)
+        self.parse_steps_after_slash(steps)
     }
 
+    /// Returns whether the next token can begin a step.
     fn starts_step(&self) -> bool {
         matches!(self.peek(), Some(Token::Name(_) | Token::Symbol("." | ".." | "@" | "*")))
     }
 
-    fn step(&mut self) -> Result<Step, XPathError> {
+    /// Parses `.`, `..`, or an optional axis with a node test and predicates.
+    fn parse_step(&mut self) -> Result<Step, XPathError> {
         let abbreviated = |axis| Step { axis, test: Test::Node, predicates: Vec::new() };
         if self.accept(".") {
             return Ok(abbreviated(Axis::Itself));
@@ -248,13 +264,14 @@ impl<'a> Parser<'a> {
         if self.accept("..") {
             return Ok(abbreviated(Axis::Parent));
         }
-        let axis = if self.accept("@") { Axis::Attribute } else { self.axis()? };
-        let test = self.test()?;
-        let predicates = self.predicates()?;
+        let axis = if self.accept("@") { Axis::Attribute } else { self.parse_axis()? };
+        let test = self.parse_node_test()?;
+        let predicates = self.parse_predicates()?;
         Ok(Step { axis, test, predicates })
     }
 
-    fn axis(&mut self) -> Result<Axis, XPathError> {
+    /// Parses `NAME::`. Without it, consumes nothing and returns the child axis.
+    fn parse_axis(&mut self) -> Result<Axis, XPathError> {
         let Some(Token::Name(name)) = self.peek().cloned() else { return Ok(Axis::Child) };
         if !matches!(self.tokens.get(self.next + 1), Some((_, Token::Symbol("::")))) {
             return Ok(Axis::Child);
@@ -265,7 +282,8 @@ impl<'a> Parser<'a> {
         Ok(axis)
     }
 
-    fn test(&mut self) -> Result<Test, XPathError> {
+    /// Parses `*`, a name or a node type such as `text()`.
+    fn parse_node_test(&mut self) -> Result<Test, XPathError> {
         if self.accept("*") {
             return Ok(Test::Any);
         }
@@ -290,10 +308,11 @@ impl<'a> Parser<'a> {
         Ok(test)
     }
 
-    fn predicates(&mut self) -> Result<Vec<Expression>, XPathError> {
+    /// Parses any number of expressions in brackets.
+    fn parse_predicates(&mut self) -> Result<Vec<Expression>, XPathError> {
         let mut predicates = Vec::new();
         while self.accept("[") {
-            predicates.push(self.expression()?);
+            predicates.push(self.parse_expression()?);
             self.expect("]")?;
         }
         Ok(predicates)
@@ -301,7 +320,7 @@ impl<'a> Parser<'a> {
 }
 
 /// Adds a step. Combines `//name` into one step over all descendants if no predicate depends on the position among siblings.
-fn push(steps: &mut Vec<Step>, step: Step) {
+fn push_step(steps: &mut Vec<Step>, step: Step) {
     let is_after_slashes = steps.last().is_some_and(|last| {
         last.axis == Axis::DescendantOrSelf && last.test == Test::Node && last.predicates.is_empty()
     });
@@ -319,6 +338,7 @@ impl Expression {
         self.may_be_number() || self.uses_position()
     }
 
+    /// Returns whether the result is a number, which a predicate compares with the node's position.
     fn may_be_number(&self) -> bool {
         match self {
             Expression::Negate(_) | Expression::Number(_) => true,
@@ -331,6 +351,7 @@ impl Expression {
         }
     }
 
+    /// Returns whether the expression calls `position()` or `last()` outside of its own predicates.
     fn uses_position(&self) -> bool {
         match self {
             Expression::Negate(inner) => inner.uses_position(),

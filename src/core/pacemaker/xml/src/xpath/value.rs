@@ -1,6 +1,6 @@
 //! The values of expressions and their conversions (XPath 1.0, 4).
 
-use super::{XPathError, expression::Operator, nodes, nodes::Item, work::Work};
+use super::{XPathError, budget::StepBudget, expression::Operator, nodes, nodes::Item};
 use crate::document::Document;
 use std::borrow::Cow;
 
@@ -14,6 +14,7 @@ pub(super) enum Value {
 }
 
 impl Value {
+    /// Converts like XPath's `boolean()`: false for no nodes, empty text, 0 and NaN.
     pub(super) fn boolean(&self) -> bool {
         match self {
             Value::Nodes(items) => !items.is_empty(),
@@ -23,28 +24,35 @@ impl Value {
         }
     }
 
-    pub(super) fn number(&self, document: &Document, work: &mut Work) -> Result<f64, XPathError> {
+    /// Converts like XPath's `number()`: NaN for text that is no number. Of several nodes, only the first counts.
+    pub(super) fn number(&self, document: &Document, budget: &mut StepBudget) -> Result<f64, XPathError> {
         Ok(match self {
             Value::Boolean(boolean) => f64::from(u8::from(*boolean)),
             Value::Number(number) => *number,
             Value::Text(text) => number_of(text),
-            Value::Nodes(_) => number_of(&self.text(document, work)?),
+            Value::Nodes(_) => number_of(&self.text(document, budget)?),
         })
     }
 
-    pub(super) fn text<'a>(&'a self, document: &'a Document, work: &mut Work) -> Result<Cow<'a, str>, XPathError> {
+    /// Converts like XPath's `string()`. Of several nodes, only the first counts; no nodes are an empty text.
+    pub(super) fn text<'a>(
+        &'a self,
+        document: &'a Document,
+        budget: &mut StepBudget,
+    ) -> Result<Cow<'a, str>, XPathError> {
         let text = match self {
             Value::Nodes(items) => {
-                return items.first().map_or(Ok(Cow::Borrowed("")), |item| nodes::text(document, *item, work));
+                return items.first().map_or(Ok(Cow::Borrowed("")), |item| nodes::text(document, *item, budget));
             }
             Value::Boolean(boolean) => Cow::Owned(boolean.to_string()),
-            Value::Number(number) => Cow::Owned(text_of(*number)),
+            Value::Number(number) => Cow::Owned(format_number(*number)),
             Value::Text(text) => Cow::Borrowed(text.as_str()),
         };
-        work.spend_text(text.len())?;
+        budget.spend_text(text.len())?;
         Ok(text)
     }
 
+    /// Returns the set of nodes, or a type error for any other value.
     pub(super) fn nodes(self) -> Result<Vec<Item>, XPathError> {
         match self {
             Value::Nodes(items) => Ok(items),
@@ -65,7 +73,8 @@ pub(super) fn number_of(text: &str) -> f64 {
     }
 }
 
-fn text_of(number: f64) -> String {
+/// Formats a number as XPath does: `Infinity`, `NaN`, no exponent, and `0` for negative zero.
+fn format_number(number: f64) -> String {
     if number.is_infinite() {
         if number > 0.0 { "Infinity".to_owned() } else { "-Infinity".to_owned() }
     } else if number == 0.0 {
@@ -77,16 +86,17 @@ fn text_of(number: f64) -> String {
 
 /// A value that is not a set of nodes, or the text of one node, in a comparison.
 #[derive(Clone, Copy)]
-enum Single<'a> {
+enum Operand<'a> {
     Text(&'a str),
     Number(f64),
 }
 
-impl Single<'_> {
+impl Operand<'_> {
+    /// Converts to a number: NaN for text that is no number.
     fn number(self) -> f64 {
         match self {
-            Single::Text(text) => number_of(text),
-            Single::Number(number) => number,
+            Operand::Text(text) => number_of(text),
+            Operand::Number(number) => number,
         }
     }
 }
@@ -97,7 +107,7 @@ pub(super) fn compare(
     operator: Operator,
     left: &Value,
     right: &Value,
-    work: &mut Work,
+    budget: &mut StepBudget,
 ) -> Result<bool, XPathError> {
     let has_boolean = matches!(left, Value::Boolean(_)) || matches!(right, Value::Boolean(_));
     let has_nodes = matches!(left, Value::Nodes(_)) || matches!(right, Value::Nodes(_));
@@ -108,13 +118,13 @@ pub(super) fn compare(
             f64::from(u8::from(right.boolean())),
         ));
     }
-    let mut texts = |value| texts(document, value, work);
+    let mut texts = |value| texts(document, value, budget);
     let (left_texts, right_texts) = (texts(left)?, texts(right)?);
-    let (lefts, rights) = (singles(left, &left_texts), singles(right, &right_texts));
+    let (lefts, rights) = (comparison_operands(left, &left_texts), comparison_operands(right, &right_texts));
     for left in lefts {
         for right in &rights {
-            work.spend(1)?;
-            if compare_singles(operator, left, *right) {
+            budget.spend(1)?;
+            if compare_operands(operator, left, *right) {
                 return Ok(true);
             }
         }
@@ -123,33 +133,38 @@ pub(super) fn compare(
 }
 
 /// Returns the texts of a set of nodes; nothing for other values.
-fn texts<'a>(document: &'a Document, value: &Value, work: &mut Work) -> Result<Vec<Cow<'a, str>>, XPathError> {
+fn texts<'a>(document: &'a Document, value: &Value, budget: &mut StepBudget) -> Result<Vec<Cow<'a, str>>, XPathError> {
     let Value::Nodes(items) = value else { return Ok(Vec::new()) };
-    items.iter().map(|item| nodes::text(document, *item, work)).collect()
+    items.iter().map(|item| nodes::text(document, *item, budget)).collect()
 }
 
-fn singles<'a>(value: &'a Value, texts: &'a [Cow<'a, str>]) -> Vec<Single<'a>> {
+/// Returns a value's operands for a comparison: the `texts` of its nodes, or else the value itself. A boolean is 0 or
+/// 1.
+fn comparison_operands<'a>(value: &'a Value, texts: &'a [Cow<'a, str>]) -> Vec<Operand<'a>> {
     match value {
-        Value::Nodes(_) => texts.iter().map(|text| Single::Text(text)).collect(),
-        Value::Boolean(boolean) => vec![Single::Number(f64::from(u8::from(*boolean)))],
-        Value::Number(number) => vec![Single::Number(*number)],
-        Value::Text(text) => vec![Single::Text(text)],
+        Value::Nodes(_) => texts.iter().map(|text| Operand::Text(text)).collect(),
+        Value::Boolean(boolean) => vec![Operand::Number(f64::from(u8::from(*boolean)))],
+        Value::Number(number) => vec![Operand::Number(*number)],
+        Value::Text(text) => vec![Operand::Text(text)],
     }
 }
 
-fn compare_singles(operator: Operator, left: Single<'_>, right: Single<'_>) -> bool {
+/// Compares two texts as texts for `=` and `!=`. Compares as numbers in all other cases.
+fn compare_operands(operator: Operator, left: Operand<'_>, right: Operand<'_>) -> bool {
     match (left, right) {
-        (Single::Text(left), Single::Text(right)) if is_equality(operator) => {
+        (Operand::Text(left), Operand::Text(right)) if is_equality(operator) => {
             (left == right) == (operator == Operator::Equal)
         }
         _ => compare_numbers(operator, left.number(), right.number()),
     }
 }
 
+/// Returns whether the operator is `=` or `!=`.
 fn is_equality(operator: Operator) -> bool {
     matches!(operator, Operator::Equal | Operator::NotEqual)
 }
 
+/// Applies one of the six comparisons. Returns false for any other operator.
 fn compare_numbers(operator: Operator, left: f64, right: f64) -> bool {
     match operator {
         Operator::Equal => left == right,

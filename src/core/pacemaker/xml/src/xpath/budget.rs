@@ -7,9 +7,9 @@ const TEXT_PER_STEP: usize = 16;
 
 /// The number of steps of a query.
 #[derive(Debug, Default)]
-pub(super) struct Work(u64);
+pub(super) struct StepBudget(u64);
 
-impl Work {
+impl StepBudget {
     /// Counts steps.
     ///
     /// # Errors
@@ -22,7 +22,7 @@ impl Work {
     /// Counts the steps for a text of this length.
     ///
     /// # Errors
-    /// As [`Work::spend`].
+    /// As [`StepBudget::spend`].
     pub(super) fn spend_text(&mut self, bytes: usize) -> Result<(), XPathError> {
         self.spend(1 + bytes / TEXT_PER_STEP)
     }
