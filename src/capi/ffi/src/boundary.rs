@@ -81,6 +81,7 @@ pub fn is_unwinding() -> bool {
     !EXCEPTION.get().is_null()
 }
 
+/// The data that [`call`] passes through C to [`run`]: the function, the user's cancellation state, and the result.
 struct Call<F, T> {
     function: F,
     cancel: Option<c_int>,

@@ -22,11 +22,11 @@ pub trait Events {
     /// A user's function and its arguments, which may point into the [`Frame`].
     type Call: Copy;
 
-    /// Converts the argument of the library's dispatch function.
+    /// Converts the `cs_dispatch_flags_t` that the library's dispatch function received.
     ///
     /// # Errors
     /// `CS_ERR_INVALID_PARAM` if the library refuses numbers that are not in `cs_dispatch_flags_t`.
-    fn flags(number: u32) -> Result<Dispatch, CsError>;
+    fn dispatch_mode(number: u32) -> Result<Dispatch, CsError>;
 
     /// Returns the connection of a handle.
     ///
@@ -37,12 +37,12 @@ pub trait Events {
     /// Returns the descriptors to poll for events.
     fn event_fds(connection: &Self::Connection) -> [RawFd; 2];
 
-    /// Removes the next event from the connection and stores it in `frame`; see [`sys_client::take`]. Returns no call if no
-    /// function is registered for the event.
+    /// Removes the next event from the connection and stores it in `frame`; see [`sys_client::take`]. Returns no flow
+    /// if no event is waiting, and no call if no function is registered for the event.
     ///
     /// # Errors
     /// Those of the dispatch function.
-    fn take(
+    fn take_event(
         connection: &Self::Connection,
         flags: Dispatch,
         frame: &mut Frame,
@@ -51,7 +51,7 @@ pub trait Events {
     /// Calls the user's function. This frame owns nothing that needs a drop.
     ///
     /// # Safety
-    /// The call is the latest one that `take` returned, and its frame is live.
+    /// The call is the latest one that `take_event` returned, and its frame is live.
     unsafe fn call(handle: u64, call: &Self::Call);
 }
 
@@ -66,9 +66,10 @@ pub struct Frame {
 #[repr(C, align(16))]
 struct Event([u8; EVENT_MAX]);
 
+/// Frees a message of [`Frame::store_message`]. `frame.c` calls this when the frame is left.
 unsafe extern "C" fn free_more(more: *mut c_void) {
     protect(|| {
-        // SAFETY: created by `Frame::keep`, and freed once
+        // SAFETY: created by `Frame::store_message`, and freed once
         drop(unsafe { Box::from_raw(more.cast::<Vec<u8>>()) });
     });
 }
@@ -79,9 +80,10 @@ impl Frame {
         &mut self.event.0
     }
 
-    /// Stores a message that does not fit into the buffer, until the function for it has returned.
-    pub fn keep(&mut self, message: Vec<u8>) -> *mut u8 {
-        self.release();
+    /// Stores a message that does not fit into the buffer, until the user's function for it has returned. Frees the
+    /// previous one, and returns a pointer to the bytes.
+    pub fn store_message(&mut self, message: Vec<u8>) -> *mut u8 {
+        self.free_message();
         let kept = Box::leak(Box::new(message));
         let bytes = kept.as_mut_ptr();
         self.free_more = Some(free_more);
@@ -89,10 +91,11 @@ impl Frame {
         bytes
     }
 
-    fn release(&mut self) {
+    /// Frees the message of [`Frame::store_message`], if there is one.
+    fn free_message(&mut self) {
         let more = std::mem::replace(&mut self.more, std::ptr::null_mut());
         if !more.is_null() {
-            // SAFETY: stored by `keep`, and removed just now
+            // SAFETY: stored by `store_message`, and removed just now
             unsafe { free_more(more) };
         }
     }
@@ -154,20 +157,23 @@ unsafe extern "C-unwind" {
 /// The functions that the user registered for this handle are callable.
 pub unsafe fn dispatch<L: Events>(handle: u64, flags: u32) -> u32 {
     let context = Context { handle, flags };
-    // SAFETY: `run` gets the context and a frame, which live until it returns
-    unsafe { systole_with_frame(run::<L>, &raw const context) }
+    // SAFETY: `run_dispatch_loop` gets the context and a frame, which live until it returns
+    unsafe { systole_with_frame(run_dispatch_loop::<L>, &raw const context) }
 }
 
+/// Reads events and calls the user's functions until the dispatch mode or an error ends the loop. Returns a
+/// `cs_error_t`.
+///
 /// # Safety
 /// As for [`dispatch`]; the context and the frame are live.
-unsafe extern "C-unwind" fn run<L: Events>(context: *const Context, frame: *mut Frame) -> u32 {
+unsafe extern "C-unwind" fn run_dispatch_loop<L: Events>(context: *const Context, frame: *mut Frame) -> u32 {
     // SAFETY: live by the caller's contract
     let Context { handle, flags } = unsafe { *context };
     let mut is_first = true;
     loop {
         let step = protect(|| {
             // SAFETY: as above, and nothing else uses the frame now
-            next::<L>(handle, flags, is_first, unsafe { &mut *frame })
+            next_step::<L>(handle, flags, is_first, unsafe { &mut *frame })
         });
         match step.unwrap_or(Err(Err(CsError::Library))) {
             Ok(Step::Call(call)) => {
@@ -186,21 +192,22 @@ unsafe extern "C-unwind" fn run<L: Events>(context: *const Context, frame: *mut 
     }
 }
 
-/// Determines the next step. `Err` ends the dispatch with its result.
-fn next<L: Events>(
+/// Removes the next event from the connection and returns whether to call a function, continue or wait. `Err` ends the
+/// dispatch with its result. `is_first` is true until an event has been handled.
+fn next_step<L: Events>(
     handle: u64,
     flags: u32,
     is_first: bool,
     frame: &mut Frame,
 ) -> Result<Step<L::Call>, Result<(), CsError>> {
-    frame.release();
-    let flags = L::flags(flags).map_err(Err)?;
+    frame.free_message();
+    let flags = L::dispatch_mode(flags).map_err(Err)?;
     // fails if the user's function finalised the handle
     let connection = L::connection(handle).map_err(Err)?;
     if !is_first && flags.is_one() {
         return Err(Ok(()));
     }
-    match L::take(&connection, flags, frame).map_err(Err)? {
+    match L::take_event(&connection, flags, frame).map_err(Err)? {
         (Some(Flow::Stop(result)), _) => Err(result),
         (Some(Flow::Continue), Some(call)) => Ok(Step::Call(call)),
         (Some(Flow::Continue), None) => Ok(Step::Continue),

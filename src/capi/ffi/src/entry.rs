@@ -3,7 +3,7 @@
 use crate::protect;
 use core_types::CsError;
 
-/// Runs the body of a C function that returns a `cs_error_t`. A panic becomes CS_ERR_LIBRARY.
+/// Runs the body of a C function and returns its result as a `cs_error_t`. A panic becomes `CS_ERR_LIBRARY`.
 pub fn guard(body: impl FnOnce() -> Result<(), CsError>) -> u32 {
     CsError::code(protect(body).unwrap_or(Err(CsError::Library))).cast_unsigned()
 }

@@ -20,6 +20,7 @@ impl<T> Handles<T> {
         Handles { slots: Mutex::new(Vec::new()) }
     }
 
+    /// Locks the table, even if a panic has poisoned it.
     fn lock(&self) -> MutexGuard<'_, Vec<Slot<T>>> {
         self.slots.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -44,7 +45,8 @@ impl<T> Handles<T> {
         slot.and_then(|slot| slot.object.clone()).ok_or(CsError::BadHandle)
     }
 
-    /// Removes a handle and returns its object. Other references keep the object alive.
+    /// Removes a handle and returns its object. Other references keep the object alive. Returns `CS_ERR_BAD_HANDLE` if
+    /// the handle is not live.
     pub fn remove(&self, handle: u64) -> Result<Arc<T>, CsError> {
         let mut slots = self.lock();
         let slot = slots.get_mut(handle as u32 as usize).filter(|slot| u64::from(slot.check) == handle >> 32);

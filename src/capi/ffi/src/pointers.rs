@@ -36,7 +36,7 @@ pub unsafe fn set<T>(pointer: *mut T, value: T) {
 ///
 /// # Safety
 /// As for [`set`].
-pub unsafe fn give<T>(pointer: *mut T, value: T) -> Result<(), CsError> {
+pub unsafe fn set_required<T>(pointer: *mut T, value: T) -> Result<(), CsError> {
     if pointer.is_null() {
         return Err(CsError::InvalidParam);
     }

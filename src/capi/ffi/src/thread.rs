@@ -39,6 +39,7 @@ pub fn start_thread<F: FnOnce() + Send + 'static>(stack: usize, body: F) -> Resu
     Ok(thread)
 }
 
+/// Runs the closure of [`start_thread`] in the new thread, behind the panic boundary.
 unsafe extern "C-unwind" fn main<F: FnOnce()>(data: *mut c_void) -> *mut c_void {
     protect(|| {
         // SAFETY: the data of `start_thread`, which only this thread uses

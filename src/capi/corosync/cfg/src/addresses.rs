@@ -19,7 +19,7 @@ pub(crate) struct NodeAddress {
 
 impl NodeAddress {
     /// Sets length, family (0 for an address of zeros) and address. Leaves the other bytes unchanged, as the reference does.
-    fn fill(&mut self, address: IpAddr) {
+    fn set_address(&mut self, address: IpAddr) {
         let (length, family, place) = match address {
             IpAddr::V4(_) => (size_of::<libc::sockaddr_in>(), libc::AF_INET, 4),
             IpAddr::V6(_) => (ADDRESS_SIZE, libc::AF_INET6, 8),
@@ -52,7 +52,7 @@ capi_ffi::export! {
             // SAFETY: in the caller's array, which has `room` elements
             let place = unsafe { addresses.add(at).as_mut() };
             if let Some(place) = place {
-                place.fill(address);
+                place.set_address(address);
             }
         }
         // SAFETY: valid for a write by this function's contract

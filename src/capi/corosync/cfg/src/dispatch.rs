@@ -19,7 +19,7 @@ impl Events for CfgEvents {
     type Call = Call;
 
     /// Returns the dispatch mode. Unknown numbers block, as in the reference.
-    fn flags(number: u32) -> Result<Dispatch, CsError> {
+    fn dispatch_mode(number: u32) -> Result<Dispatch, CsError> {
         Ok(Dispatch::from_number(number).unwrap_or(Dispatch::Blocking))
     }
 
@@ -31,7 +31,7 @@ impl Events for CfgEvents {
         connection.cfg.event_fds()
     }
 
-    fn take(
+    fn take_event(
         connection: &Connection,
         mode: Dispatch,
         frame: &mut Frame,

@@ -24,7 +24,7 @@ pub(crate) struct Connection {
 
 static HANDLES: Handles<Connection> = Handles::new();
 
-/// Returns the connection of a handle.
+/// Returns the connection of a handle, or `CS_ERR_BAD_HANDLE` if the handle is not live.
 pub(crate) fn connection(handle: u64) -> Result<Arc<Connection>, CsError> {
     HANDLES.get(handle)
 }
@@ -56,7 +56,7 @@ capi_ffi::export! {
     fn corosync_cfg_fd_get(handle: u64, fd: *mut c_int) {
         let connection = connection(handle)?;
         // SAFETY: null or valid for a write by this function's contract
-        unsafe { capi_ffi::give(fd, connection.cfg.fd()) }
+        unsafe { capi_ffi::set_required(fd, connection.cfg.fd()) }
     }
 
     /// Closes a connection. A running dispatch ends after its callback.

@@ -33,8 +33,8 @@ impl Strings {
         Ok(strings)
     }
 
-    /// Returns the array. The caller owns it.
-    fn give(self) -> *mut *mut c_char {
+    /// Returns the array without freeing it. The caller frees the strings and the array with `free(3)`.
+    fn into_raw(self) -> *mut *mut c_char {
         std::mem::ManuallyDrop::new(self).texts
     }
 }
@@ -71,8 +71,8 @@ capi_ffi::export! {
         // SAFETY: all three are valid for a write by this function's contract
         unsafe {
             capi_ffi::set(count, interfaces.len() as c_uint);
-            capi_ffi::set(names, name_texts.give());
-            capi_ffi::set(statuses, status_texts.give());
+            capi_ffi::set(names, name_texts.into_raw());
+            capi_ffi::set(statuses, status_texts.into_raw());
         }
         Ok(())
     }

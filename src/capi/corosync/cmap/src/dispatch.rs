@@ -25,6 +25,7 @@ struct Call {
     old: NotifyValue,
 }
 
+/// Converts a value in an event for a C callback. The result points into the event; nothing is copied.
 fn notify_value(event: EventValue<'_>) -> NotifyValue {
     NotifyValue { kind: event.kind.into(), len: event.bytes.len(), data: event.bytes.as_ptr().cast() }
 }
@@ -34,7 +35,7 @@ impl Events for CmapEvents {
     type Call = Call;
 
     /// Returns the dispatch mode. Unknown numbers block, as in the reference.
-    fn flags(number: u32) -> Result<Dispatch, CsError> {
+    fn dispatch_mode(number: u32) -> Result<Dispatch, CsError> {
         Ok(Dispatch::from_number(number).unwrap_or(Dispatch::Blocking))
     }
 
@@ -46,7 +47,7 @@ impl Events for CmapEvents {
         connection.cmap.event_fds()
     }
 
-    fn take(
+    fn take_event(
         connection: &Connection,
         flags: Dispatch,
         frame: &mut Frame,

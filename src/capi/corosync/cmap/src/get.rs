@@ -9,7 +9,7 @@ use sys_client::cmap::GET_MAX;
 /// Buffer size for a number, in bytes, as in the reference. A longer value causes the same error as one of a wrong type.
 const NUMBER_ROOM: usize = 16;
 
-/// Returns the bytes of a number. Fails if the value has another type.
+/// Reads a key's value and returns its bytes in native order. Returns `CS_ERR_INVALID_PARAM` if its type is not `kind`.
 ///
 /// # Safety
 /// Unless null, `name` is a NUL-terminated string.

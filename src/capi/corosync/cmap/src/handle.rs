@@ -16,7 +16,7 @@ pub(crate) struct Connection {
 
 static HANDLES: Handles<Connection> = Handles::new();
 
-/// Returns the connection of a handle.
+/// Returns the connection of a handle, or `CS_ERR_BAD_HANDLE` if the handle is not live.
 pub(crate) fn connection(handle: u64) -> Result<Arc<Connection>, CsError> {
     HANDLES.get(handle)
 }
@@ -31,6 +31,7 @@ pub(crate) unsafe fn key<'a>(pointer: *const c_char) -> Result<&'a [u8], CsError
     if key.len() < NAME_MAX { Ok(key) } else { Err(CsError::NameTooLong) }
 }
 
+/// Connects to the cmap service of the local corosync. Returns a new handle and its connection.
 fn connect() -> Result<(u64, Arc<Connection>), CsError> {
     let connection = Arc::new(Connection { cmap: Cmap::connect()?, handle_state: HandleState::default() });
     Ok((HANDLES.insert(connection.clone()), connection))
@@ -85,7 +86,7 @@ capi_ffi::export! {
     fn cmap_fd_get(handle: u64, fd: *mut c_int) {
         let connection = connection(handle)?;
         // SAFETY: null or valid for a write by this function's contract
-        unsafe { capi_ffi::give(fd, connection.cmap.fd()) }
+        unsafe { capi_ffi::set_required(fd, connection.cmap.fd()) }
     }
 
     /// Gets the context pointer of a handle.
@@ -95,7 +96,7 @@ capi_ffi::export! {
     fn cmap_context_get(handle: u64, context: *mut *const c_void) {
         let connection = connection(handle)?;
         // SAFETY: null or valid for a write by this function's contract
-        unsafe { capi_ffi::give(context, connection.handle_state.context().cast_const()) }
+        unsafe { capi_ffi::set_required(context, connection.handle_state.context().cast_const()) }
     }
 
     /// Sets the context pointer of a handle.

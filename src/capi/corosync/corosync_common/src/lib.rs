@@ -5,8 +5,8 @@
 use core_types::CsError;
 use std::ffi::{CStr, c_char, c_int, c_uint};
 
-/// Returns the text of a `cs_error_t`.
-fn text(error: c_int) -> &'static CStr {
+/// Returns the name of a `cs_error_t`, "success" for `CS_OK`, or "unknown error" for an unknown number.
+fn error_text(error: c_int) -> &'static CStr {
     match CsError::check(error) {
         Ok(()) => c"success",
         // `check` returns CS_ERR_LIBRARY for an unknown number
@@ -15,6 +15,7 @@ fn text(error: c_int) -> &'static CStr {
     }
 }
 
+/// Returns the name of the error's C constant.
 fn name_of(error: CsError) -> &'static CStr {
     match error {
         CsError::Library => c"CS_ERR_LIBRARY",
@@ -52,7 +53,7 @@ fn name_of(error: CsError) -> &'static CStr {
 /// Returns the name of a `cs_error_t`. It is never null, and the caller must not free it.
 #[unsafe(no_mangle)]
 pub extern "C" fn cs_strerror(error: c_uint) -> *const c_char {
-    text(error.cast_signed()).as_ptr()
+    error_text(error.cast_signed()).as_ptr()
 }
 
 capi_ffi::export! {

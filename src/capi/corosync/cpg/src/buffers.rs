@@ -16,6 +16,7 @@ pub(crate) struct Buffer {
 }
 
 impl Buffer {
+    /// Returns a pointer to the header at the start of the mapping.
     pub(crate) fn header(self) -> *mut ZcHeader {
         self.start as *mut ZcHeader
     }
@@ -27,14 +28,16 @@ impl Buffer {
         unsafe { (&raw const (*self.header()).server_address).read_volatile() }
     }
 
+    /// Unmaps the buffer, so that all copies of this value become invalid. Does not remove the file.
     pub(crate) fn unmap(self) {
-        // SAFETY: exactly the mapping of `map`; by cpg_zcb_free(3), the caller does not use it any more
+        // SAFETY: exactly the mapping of `create_mapped_file`; by cpg_zcb_free(3), the caller does not use it any more
         unsafe { libc::munmap(self.start as *mut c_void, self.size) };
     }
 }
 
 /// Creates and maps a file of `size` bytes that only this user can open. Returns the buffer and the path without NUL.
-pub(crate) fn map(size: usize) -> Result<(Buffer, Vec<u8>), CsError> {
+/// Every failure is `CS_ERR_NO_MEMORY`.
+pub(crate) fn create_mapped_file(size: usize) -> Result<(Buffer, Vec<u8>), CsError> {
     let length = libc::off_t::try_from(size).map_err(|_| CsError::NoMemory)?;
     let (fd, path) = TEMPLATES.iter().find_map(|template| create_file(template)).ok_or(CsError::NoMemory)?;
     // SAFETY: a descriptor that `create_file` opened; this allocates the pages, so that accesses can't fail
@@ -48,14 +51,15 @@ pub(crate) fn map(size: usize) -> Result<(Buffer, Vec<u8>), CsError> {
     // SAFETY: this function owns the descriptor, and it is not used any more
     unsafe { libc::close(fd) };
     if start == libc::MAP_FAILED {
-        remove(&path);
+        remove_file(&path);
         return Err(CsError::NoMemory);
     }
     let path = path[..path.len() - 1].to_vec();
     Ok((Buffer { start: start as usize, size }, path))
 }
 
-/// Creates a file from a template that ends with NUL. mkstemp(3) sets the mode to 0600.
+/// Creates a file with mode 0600 from a mkstemp(3) template that ends with NUL. Returns the open descriptor and the
+/// path with its NUL, or `None` if that fails.
 fn create_file(template: &[u8]) -> Option<(i32, Vec<u8>)> {
     let mut path = template.to_vec();
     // SAFETY: a NUL-terminated copy of the template, which mkstemp changes in place
@@ -63,8 +67,8 @@ fn create_file(template: &[u8]) -> Option<(i32, Vec<u8>)> {
     (fd >= 0).then_some((fd, path))
 }
 
-/// Removes a file that the daemon did not accept. `path` ends with NUL.
-pub(crate) fn remove(path: &[u8]) {
+/// Removes the file of a buffer that could not be set up, and ignores errors. `path` ends with NUL.
+pub(crate) fn remove_file(path: &[u8]) {
     // SAFETY: a NUL-terminated path
     unsafe { libc::unlink(path.as_ptr().cast()) };
 }

@@ -31,6 +31,7 @@ enum Change {
     Totem { ring: RingId, members: Vec<u32> },
 }
 
+/// Converts the members of a group to `struct cpg_address`.
 fn c_addresses(list: &[Address]) -> Vec<CpgAddress> {
     list.iter().map(CpgAddress::from).collect()
 }
@@ -40,7 +41,7 @@ impl Events for CpgEvents {
     type Call = Call;
 
     /// Returns the dispatch mode. Unknown numbers block, as in the reference.
-    fn flags(number: u32) -> Result<Dispatch, CsError> {
+    fn dispatch_mode(number: u32) -> Result<Dispatch, CsError> {
         Ok(Dispatch::from_number(number).unwrap_or(Dispatch::Blocking))
     }
 
@@ -52,7 +53,7 @@ impl Events for CpgEvents {
         connection.cpg.event_fds()
     }
 
-    fn take(
+    fn take_event(
         connection: &Connection,
         flags: Dispatch,
         frame: &mut Frame,
@@ -75,7 +76,7 @@ impl Events for CpgEvents {
         })?;
         let call = match (message, change) {
             (Some((group, nodeid, pid, bytes, length)), _) => functions.deliver.map(|function| {
-                let bytes = assembled.map_or(bytes, |assembled| frame.keep(assembled)).cast();
+                let bytes = assembled.map_or(bytes, |assembled| frame.store_message(assembled)).cast();
                 Call::Deliver { function, group, nodeid, pid, bytes, length }
             }),
             (_, Some(Change::Group { group, lists })) => {

@@ -37,11 +37,13 @@ static HANDLES: Handles<Connection> = Handles::new();
 /// The iterations of all connections.
 pub(crate) static ITERATIONS: Handles<Iteration> = Handles::new();
 
-/// Returns the connection of a handle.
+/// Returns the connection of a handle, or `CS_ERR_BAD_HANDLE` if the handle is not live.
 pub(crate) fn connection(handle: u64) -> Result<Arc<Connection>, CsError> {
     HANDLES.get(handle)
 }
 
+/// Connects to the CPG service and returns a new handle. Unknown flags cause `CS_ERR_INVALID_PARAM`, but only after the
+/// connection succeeded.
 fn initialize(callbacks: CpgModelV1, context: *mut c_void) -> Result<u64, CsError> {
     let connection = Connection {
         cpg: Cpg::connect(callbacks.flags)?,
@@ -104,7 +106,7 @@ capi_ffi::export! {
     fn cpg_fd_get(handle: u64, fd: *mut c_int) {
         let connection = connection(handle)?;
         // SAFETY: null or valid for a write by this function's contract
-        unsafe { capi_ffi::give(fd, connection.cpg.fd()) }
+        unsafe { capi_ffi::set_required(fd, connection.cpg.fd()) }
     }
 
     /// Gets the context pointer of a handle.
@@ -114,7 +116,7 @@ capi_ffi::export! {
     fn cpg_context_get(handle: u64, context: *mut *mut c_void) {
         let connection = connection(handle)?;
         // SAFETY: null or valid for a write by this function's contract
-        unsafe { capi_ffi::give(context, connection.handle_state.context()) }
+        unsafe { capi_ffi::set_required(context, connection.handle_state.context()) }
     }
 
     /// Sets the context pointer of a handle.
@@ -152,7 +154,7 @@ capi_ffi::export! {
     fn cpg_max_atomic_msgsize_get(handle: u64, size: *mut u32) {
         connection(handle)?;
         // SAFETY: null or valid for a write by this function's contract
-        unsafe { capi_ffi::give(size, ATOMIC_MAX as u32) }
+        unsafe { capi_ffi::set_required(size, ATOMIC_MAX as u32) }
     }
 
     /// Always reports that flow control is disabled, as the reference does.
@@ -162,6 +164,6 @@ capi_ffi::export! {
     fn cpg_flow_control_state_get(handle: u64, state: *mut u32) {
         connection(handle)?;
         // SAFETY: null or valid for a write by this function's contract
-        unsafe { capi_ffi::give(state, FLOW_CONTROL_DISABLED) }
+        unsafe { capi_ffi::set_required(state, FLOW_CONTROL_DISABLED) }
     }
 }

@@ -1,7 +1,7 @@
 //! Iterates over groups and their members.
 
 use crate::handle::{ITERATIONS, Iteration, connection};
-use crate::types::{CpgIterationDescription, CpgName, group};
+use crate::types::{CpgIterationDescription, CpgName, read_group_name};
 use core_cpg::wire::ipc::iteration;
 use core_types::CsError;
 use std::sync::{Arc, PoisonError};
@@ -13,7 +13,7 @@ capi_ffi::export! {
     /// `name` is null or a valid `cpg_name`. `iteration` is null or valid for a write.
     fn cpg_iteration_initialize(handle: u64, kind: u32, name: *const CpgName, iteration: *mut u64) {
         // SAFETY: null or valid by this function's contract
-        let group = if name.is_null() { None } else { Some(unsafe { group(name) }?) };
+        let group = if name.is_null() { None } else { Some(unsafe { read_group_name(name) }?) };
         let one_group = kind == iteration::ONE_GROUP;
         if iteration.is_null() || one_group != group.is_some() {
             return Err(CsError::InvalidParam);

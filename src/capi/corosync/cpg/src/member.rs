@@ -1,7 +1,7 @@
 //! Joins and leaves groups, sends messages, and lists members.
 
 use crate::handle::connection;
-use crate::types::{CpgAddress, CpgName, group};
+use crate::types::{CpgAddress, CpgName, read_group_name};
 use core_types::CsError;
 use std::ffi::{c_int, c_uint};
 use sys_client::cpg::PIECES_MAX;
@@ -15,7 +15,7 @@ capi_ffi::export! {
     /// `name` is null or a valid `cpg_name`.
     fn cpg_join(handle: u64, name: *const CpgName) {
         // SAFETY: null or valid by this function's contract
-        let group = unsafe { group(name) }?;
+        let group = unsafe { read_group_name(name) }?;
         connection(handle)?.cpg.join(group)
     }
 
@@ -25,7 +25,7 @@ capi_ffi::export! {
     /// `name` is null or a valid `cpg_name`.
     fn cpg_leave(handle: u64, name: *const CpgName) {
         // SAFETY: null or valid by this function's contract
-        let group = unsafe { group(name) }?;
+        let group = unsafe { read_group_name(name) }?;
         connection(handle)?.cpg.leave(group)
     }
 
@@ -57,7 +57,7 @@ capi_ffi::export! {
     /// `count` is null or valid for a write.
     fn cpg_membership_get(handle: u64, name: *mut CpgName, members: *mut CpgAddress, count: *mut c_int) {
         // SAFETY: null or valid by this function's contract
-        let group = unsafe { group(name) }?;
+        let group = unsafe { read_group_name(name) }?;
         if members.is_null() || count.is_null() {
             return Err(CsError::InvalidParam);
         }

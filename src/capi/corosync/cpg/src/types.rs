@@ -22,7 +22,7 @@ impl From<&GroupName> for CpgName {
 ///
 /// # Safety
 /// Unless null, `name` is valid for reads of its `length` and, if that is at most 128, of the whole structure.
-pub(crate) unsafe fn group(name: *const CpgName) -> Result<GroupName, CsError> {
+pub(crate) unsafe fn read_group_name(name: *const CpgName) -> Result<GroupName, CsError> {
     if name.is_null() {
         return Err(CsError::InvalidParam);
     }

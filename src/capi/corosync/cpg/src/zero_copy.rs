@@ -3,7 +3,7 @@
 //!
 //! A buffer starts with a [`ZcHeader`] and a [`McastRequest`]; the caller's bytes follow.
 
-use crate::buffers::{map, remove};
+use crate::buffers::{create_mapped_file, remove_file};
 use crate::handle::connection;
 use core_cpg::wire::ipc::{McastRequest, ZcHeader};
 use core_types::CsError;
@@ -26,13 +26,13 @@ capi_ffi::export! {
         if buffer.is_null() {
             return Err(CsError::InvalidParam);
         }
-        let (new, mut path) = map(size.checked_add(HEADERS_SIZE).ok_or(CsError::NoMemory)?)?;
+        let (new, mut path) = create_mapped_file(size.checked_add(HEADERS_SIZE).ok_or(CsError::NoMemory)?)?;
         // SAFETY: the mapping starts with a header, and nothing else uses it yet
         unsafe { (&raw mut (*new.header()).map_size).write(new.size as i32) };
         let registered = connection.cpg.buffer_alloc(&path, new.size as u64);
         if let Err(error) = registered.and_then(|()| if new.server_address() == 0 { Err(CsError::TryAgain) } else { Ok(()) }) {
             path.push(0);
-            remove(&path);
+            remove_file(&path);
             new.unmap();
             return Err(error);
         }

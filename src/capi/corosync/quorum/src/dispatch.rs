@@ -27,7 +27,7 @@ impl Events for QuorumEvents {
     type Connection = Connection;
     type Call = Call;
 
-    fn flags(number: u32) -> Result<Dispatch, CsError> {
+    fn dispatch_mode(number: u32) -> Result<Dispatch, CsError> {
         Dispatch::from_number(number)
     }
 
@@ -39,7 +39,7 @@ impl Events for QuorumEvents {
         connection.quorum.event_fds()
     }
 
-    fn take(
+    fn take_event(
         connection: &Connection,
         flags: Dispatch,
         frame: &mut Frame,

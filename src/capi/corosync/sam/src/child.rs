@@ -6,8 +6,8 @@ use core_types::CsError;
 use std::ffi::c_int;
 use std::sync::Arc;
 
-/// Returns the pipes to the parent, or `CS_ERR_BAD_HANDLE` if this process has another status.
-fn parent(statuses: &[Status]) -> Result<Arc<Parent>, CsError> {
+/// Returns the pipes to the parent, or `CS_ERR_BAD_HANDLE` if this process's status is not one of `statuses`.
+fn parent_pipes(statuses: &[Status]) -> Result<Arc<Parent>, CsError> {
     let state = state();
     if !statuses.contains(&state.status) {
         return Err(CsError::BadHandle);
@@ -17,23 +17,24 @@ fn parent(statuses: &[Status]) -> Result<Arc<Parent>, CsError> {
 
 /// Starts the supervision by the parent. With a quorum policy, waits for quorum.
 pub(crate) fn start() -> Result<(), CsError> {
-    let parent = parent(&[Status::Registered])?;
+    let parent = parent_pipes(&[Status::Registered])?;
     let policy = state().policy;
     send_command(&parent, Command::Start, policy.quorum || policy.cmap)?;
     state().status = Status::Started;
     Ok(())
 }
 
-/// Stops the supervision.
+/// Makes the parent stop the supervision. Returns `CS_ERR_BAD_HANDLE` unless it is started.
 pub(crate) fn stop() -> Result<(), CsError> {
-    let parent = parent(&[Status::Started])?;
+    let parent = parent_pipes(&[Status::Started])?;
     let cmap = state().policy.cmap;
     send_command(&parent, Command::Stop, cmap)?;
     state().status = Status::Registered;
     Ok(())
 }
 
-/// Sends a command to the parent and to the health check thread. The parent replies if its part may fail.
+/// Sends a command to the parent and then to the health check thread. With `has_reply`, waits for the parent's result
+/// in between and stops at an error.
 fn send_command(parent: &Parent, command: Command, has_reply: bool) -> Result<(), CsError> {
     if has_reply {
         let _lock = lock_data();
@@ -45,9 +46,9 @@ fn send_command(parent: &Parent, command: Command, has_reply: bool) -> Result<()
     health.notify(command)
 }
 
-/// Sends a health check.
-pub(crate) fn health_check() -> Result<(), CsError> {
-    parent(&[Status::Started])?.send(Command::HealthCheck)
+/// Reports to the parent that this process is healthy. Returns `CS_ERR_BAD_HANDLE` unless the supervision is started.
+pub(crate) fn send_health_check() -> Result<(), CsError> {
+    parent_pipes(&[Status::Started])?.send(Command::HealthCheck)
 }
 
 /// Ends the use of the library. If stopping the supervision fails, reports success and does nothing else, as the reference does.
@@ -61,9 +62,10 @@ pub(crate) fn finalize() -> Result<(), CsError> {
     Ok(())
 }
 
-/// Makes the parent kill this process.
+/// Makes the parent kill this process, mark it as failed in the map and exit. Returns `CS_ERR_INVALID_PARAM` without
+/// the cmap policy.
 pub(crate) fn mark_failed() -> Result<(), CsError> {
-    let parent = parent(&[Status::Registered, Status::Started])?;
+    let parent = parent_pipes(&[Status::Registered, Status::Started])?;
     if !state().policy.cmap {
         return Err(CsError::InvalidParam);
     }
@@ -82,8 +84,9 @@ pub(crate) fn set_warn_signal(signal: c_int) -> Result<(), CsError> {
     Ok(())
 }
 
-/// Stores data, here and in the parent.
-pub(crate) fn store(bytes: Result<&[u8], CsError>) -> Result<(), CsError> {
+/// Replaces the stored data here and, in a child, also in the parent. An error in `bytes` is returned only after the
+/// library's status has been checked.
+pub(crate) fn store_data(bytes: Result<&[u8], CsError>) -> Result<(), CsError> {
     check_live()?;
     let bytes = bytes?;
     let mut data = lock_data();

@@ -17,7 +17,8 @@ const STACK: usize = 128 * 1024;
 /// Number of health checks per call of the callback.
 const CHECKS_PER_CALLBACK: u32 = 4;
 
-/// Sets the callback. The first call starts the thread.
+/// Sets or clears the health callback. The first call needs a callback and starts the thread. Fails unless this is a
+/// child whose supervision is stopped and whose interval is not 0.
 pub(crate) fn register(callback: Option<HealthCallback>) -> Result<(), CsError> {
     let mut state = state();
     if state.status != Status::Registered {
@@ -32,8 +33,8 @@ pub(crate) fn register(callback: Option<HealthCallback>) -> Result<(), CsError> 
         }
         let (read, write) = nix::unistd::pipe().map_err(|_| CsError::Library)?;
         let (commands, pause) = (File::from(read), state.interval >> 2);
-        let thread = capi_ffi::start_thread(STACK, move || run(&commands, pause))?;
-        // SAFETY: pthread_detach(3): a thread that nobody joins
+        let thread = capi_ffi::start_thread(STACK, move || send_health_checks(&commands, pause))?;
+        // SAFETY: pthread_detach(3): a thread that is never joined
         unsafe { libc::pthread_detach(thread) };
         state.health.commands = Some(Arc::new(write.into()));
     }
@@ -43,13 +44,13 @@ pub(crate) fn register(callback: Option<HealthCallback>) -> Result<(), CsError> 
 
 /// Sends a check every `pause` milliseconds while the supervision is started. If the callback reports a problem or ends the
 /// thread, no more checks are sent, so that the parent recovers the process.
-fn run(mut commands: &File, pause: c_int) {
+fn send_health_checks(mut commands: &File, pause: c_int) {
     let (mut started, mut has_failed, mut sent) = (false, false, 0);
     loop {
         let pause = if started { PollTimeout::try_from(pause).unwrap_or(PollTimeout::NONE) } else { PollTimeout::NONE };
         match poll(&mut [PollFd::new(commands.as_fd(), PollFlags::POLLIN)], pause) {
             Ok(0) => {
-                sent += u32::from(child::health_check().is_ok());
+                sent += u32::from(child::send_health_check().is_ok());
                 if sent >= CHECKS_PER_CALLBACK {
                     sent = 0;
                     has_failed = !is_healthy();
@@ -73,6 +74,7 @@ fn run(mut commands: &File, pause: c_int) {
     }
 }
 
+/// Calls the user's health callback. Returns true if it returns 0 or if none is set.
 fn is_healthy() -> bool {
     let callback = state().health.callback;
     // SAFETY: any thread may call it, by the contract of sam_hc_callback_register

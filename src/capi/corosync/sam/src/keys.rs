@@ -26,7 +26,8 @@ pub(crate) struct Keys {
 }
 
 impl Keys {
-    /// Registers this process, which is the parent. Removes all keys if that fails.
+    /// Connects to cmap and creates the keys `recovery` and `poll_period` for this process, which is the parent.
+    /// Removes the process's keys if one cannot be set.
     pub(crate) fn register(recovery: Recovery, interval: c_int) -> Result<Keys, CsError> {
         let keys = Keys { cmap: Cmap::connect()?, prefix: format!("resources.process.{}.", std::process::id()) };
         let recovery = match recovery {
@@ -40,6 +41,7 @@ impl Keys {
         Ok(keys)
     }
 
+    /// Sets the key `name` below this process's prefix. `kind` is a `CMAP_VALUETYPE_*`.
     fn set(&self, name: &str, kind: u8, value: &[u8]) -> Result<(), CsError> {
         self.cmap.set(format!("{}{name}", self.prefix).as_bytes(), kind, value)
     }
@@ -55,13 +57,13 @@ impl Keys {
         self.set("state", STRING, text.as_bytes())
     }
 
-    /// Sets the time of the last message from the child to now.
+    /// Sets the key `last_updated` to the current time, in nanoseconds since 1970.
     pub(crate) fn update_time(&self) -> Result<(), CsError> {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_nanos() as u64;
         self.set("last_updated", UINT64, &now.to_ne_bytes())
     }
 
-    /// Removes all keys if possible.
+    /// Deletes all keys of this process from the map. Ignores errors.
     pub(crate) fn remove(&self) {
         let Ok(iteration) = self.cmap.iter_init(Some(self.prefix.as_bytes())) else { return };
         while let Ok(entry) = self.cmap.iter_next(iteration) {

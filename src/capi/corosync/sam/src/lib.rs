@@ -47,7 +47,7 @@ capi_ffi::export! {
     /// # Safety
     /// None.
     fn sam_hc_send() {
-        child::health_check()
+        child::send_health_check()
     }
 
     /// Starts a thread that calls `callback` regularly and sends health checks while it returns 0.
@@ -104,7 +104,7 @@ capi_ffi::export! {
         if size.is_null() {
             return Err(CsError::InvalidParam);
         }
-        let stored = state::data()?.len();
+        let stored = state::lock_data_if_live()?.len();
         // SAFETY: valid for a write by this function's contract
         unsafe { capi_ffi::set(size, stored) };
         Ok(())
@@ -118,7 +118,7 @@ capi_ffi::export! {
         if data.is_null() {
             return Err(CsError::InvalidParam);
         }
-        let stored = state::data()?;
+        let stored = state::lock_data_if_live()?;
         if size < stored.len() {
             return Err(CsError::InvalidParam);
         }
@@ -136,6 +136,6 @@ capi_ffi::export! {
         let size = if data.is_null() { 0 } else { size };
         // SAFETY: no bytes, or as many as `data` is valid for
         let bytes = unsafe { capi_ffi::bytes(data.cast(), size) };
-        child::store(bytes)
+        child::store_data(bytes)
     }
 }

@@ -19,6 +19,7 @@ pub(crate) enum Command {
 }
 
 impl Command {
+    /// Returns the command with this code, or `None` for an unknown one.
     pub(crate) fn from_byte(byte: u8) -> Option<Command> {
         use Command::{DataStore, HealthCheck, MarkFailed, Start, Stop, WarnSignal};
         [Start, Stop, HealthCheck, DataStore, WarnSignal, MarkFailed].into_iter().find(|&command| command as u8 == byte)
@@ -60,7 +61,7 @@ impl Child {
         let _ignored = write(&self.replies, &CsError::code(result).to_ne_bytes()); // the next read detects the child's end
     }
 
-    /// Reads the next command. Returns `None` if the child has ended.
+    /// Waits for the next command and returns its byte. Returns `None` if the child has closed the pipe.
     pub(crate) fn read_command(&self) -> Result<Option<u8>, CsError> {
         let mut byte = [0];
         loop {
@@ -74,8 +75,8 @@ impl Child {
     }
 }
 
-/// Creates both pipes for a new child.
-pub(crate) fn pipes() -> Result<(Parent, Child), CsError> {
+/// Creates both pipes for a new child. Returns the child's ends, then the parent's.
+pub(crate) fn create_pipes() -> Result<(Parent, Child), CsError> {
     let pipe = || nix::unistd::pipe().map_err(|_| CsError::Library);
     let (commands_read, commands_write) = pipe()?;
     let (replies_read, replies_write) = pipe()?;
@@ -85,12 +86,12 @@ pub(crate) fn pipes() -> Result<(Parent, Child), CsError> {
     ))
 }
 
-/// Writes all bytes.
+/// Writes all bytes to a pipe. Every failure is `CS_ERR_LIBRARY`.
 pub(crate) fn write(mut pipe: &File, bytes: &[u8]) -> Result<(), CsError> {
     pipe.write_all(bytes).map_err(|_| CsError::Library)
 }
 
-/// Fills the whole buffer.
+/// Reads from a pipe until the buffer is full. Every failure, including the pipe's end, is `CS_ERR_LIBRARY`.
 pub(crate) fn read(mut pipe: &File, bytes: &mut [u8]) -> Result<(), CsError> {
     pipe.read_exact(bytes).map_err(|_| CsError::Library)
 }

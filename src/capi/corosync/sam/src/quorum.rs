@@ -21,7 +21,7 @@ impl Quorum {
         let (service, _) = Service::connect(Model::V0)?;
         service.track_start(track::CHANGES)?;
         let quorum = Quorum { service, quorate: AtomicBool::new(false) };
-        quorum.take(Dispatch::One)?;
+        quorum.dispatch(Dispatch::One)?;
         Ok(quorum)
     }
 
@@ -32,11 +32,12 @@ impl Quorum {
     }
 
     /// Handles all waiting events. Fails if the daemon has ended.
-    pub(crate) fn take_all(&self) -> Result<(), CsError> {
-        self.take(Dispatch::All)
+    pub(crate) fn dispatch_all(&self) -> Result<(), CsError> {
+        self.dispatch(Dispatch::All)
     }
 
-    fn take(&self, flags: Dispatch) -> Result<(), CsError> {
+    /// Reads events as `flags` selects, and records the quorum state that they report.
+    fn dispatch(&self, flags: Dispatch) -> Result<(), CsError> {
         self.service.dispatch(flags, |event| {
             if let Event::Quorum { quorate, .. } = event {
                 self.quorate.store(quorate != 0, Ordering::Relaxed);

@@ -31,6 +31,8 @@ impl Policy {
     const QUORUM: c_uint = 0x08;
     const CMAP: c_uint = 0x10;
 
+    /// Decodes a `sam_recovery_policy_t`. Returns `CS_ERR_INVALID_PARAM` unless it is quit or restart, with optional
+    /// quorum and cmap flags.
     fn from_number(number: c_uint) -> Result<Policy, CsError> {
         let recovery = match number & !(Policy::QUORUM | Policy::CMAP) {
             1 => Recovery::Quit,
@@ -72,7 +74,7 @@ impl Health {
         Health { callback: None, commands: None }
     }
 
-    /// Notifies the thread of a start or stop.
+    /// Notifies the health check thread of a start or stop. Does nothing without a callback.
     pub(crate) fn notify(&self, command: Command) -> Result<(), CsError> {
         match (&self.callback, &self.commands) {
             (Some(_), Some(commands)) => write(commands, &[command as u8]),
@@ -112,6 +114,7 @@ static DATA: Mutex<Vec<u8>> = Mutex::new(Vec::new());
 /// The connection of a process with a quorum policy, from `sam_initialize` to `sam_register`.
 static QUORUM: Mutex<Option<Quorum>> = Mutex::new(None);
 
+/// Locks a mutex, even if a panic has poisoned it.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -139,8 +142,8 @@ pub(crate) fn check_live() -> Result<(), CsError> {
     }
 }
 
-/// Locks the stored data, if the status allows it.
-pub(crate) fn data() -> Result<MutexGuard<'static, Vec<u8>>, CsError> {
+/// Locks the stored data. Returns `CS_ERR_BAD_HANDLE` before `sam_initialize` and after `sam_finalize`.
+pub(crate) fn lock_data_if_live() -> Result<MutexGuard<'static, Vec<u8>>, CsError> {
     check_live()?;
     Ok(lock_data())
 }

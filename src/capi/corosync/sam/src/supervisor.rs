@@ -54,10 +54,11 @@ struct Connections {
     quorum: Option<Quorum>,
 }
 
-/// Forks a child, supervises it until it ends, and repeats this as the recovery policy demands.
+/// Forks a child, supervises it until it ends, and repeats this as the recovery policy demands. Returns the instance
+/// number in each child. The parent exits with the last child's exit code, or returns an error.
 fn supervise_children(connections: &Connections, policy: Policy) -> Result<u32, CsError> {
     loop {
-        let (parent, child) = pipes::pipes()?;
+        let (parent, child) = pipes::create_pipes()?;
         connections.set_state(ProcessState::Stopped)?;
         let forked = fork(parent)?;
         let pid = match forked {
@@ -65,8 +66,8 @@ fn supervise_children(connections: &Connections, policy: Policy) -> Result<u32, 
             Forked::Parent(pid) => pid,
         };
         let mut supervisor =
-            Supervisor { child, pid, connections, started: false, warned: false, recovery: policy.recovery };
-        let end = supervisor.watch();
+            Supervisor { child, pid, connections, is_started: false, is_warned: false, recovery: policy.recovery };
+        let end = supervisor.supervise();
         let recovery = supervisor.recovery;
         drop(supervisor);
         if end == End::Error {
@@ -74,19 +75,21 @@ fn supervise_children(connections: &Connections, policy: Policy) -> Result<u32, 
         }
         let code = wait_for_exit(pid);
         if end == End::Quit || recovery == Recovery::Quit {
-            connections.finish(end);
+            connections.publish_end(end);
             std::process::exit(code);
         }
     }
 }
 
 impl Connections {
+    /// Writes the process's state to the map. Does nothing without the cmap policy.
     fn set_state(&self, state: ProcessState) -> Result<(), CsError> {
         self.keys.as_ref().map_or(Ok(()), |keys| keys.set_state(state))
     }
 
-    /// Sets the final state before the parent exits, or removes the keys.
-    fn finish(&self, end: End) {
+    /// Updates the map before the parent exits: sets the state `failed` after a failure, and otherwise removes the
+    /// keys.
+    fn publish_end(&self, end: End) {
         if let Some(keys) = &self.keys {
             match end {
                 End::Failure => {
@@ -98,6 +101,7 @@ impl Connections {
     }
 }
 
+/// The result of [`fork`]: the instance number in the child, or the child's process id in the parent.
 enum Forked {
     Child(u32),
     Parent(Pid),
@@ -139,17 +143,17 @@ struct Supervisor<'a> {
     child: Child,
     pid: Pid,
     connections: &'a Connections,
-    started: bool,
+    is_started: bool,
     /// Whether the child got the warning signal.
-    warned: bool,
+    is_warned: bool,
     recovery: Recovery,
 }
 
 impl Supervisor<'_> {
-    /// Handles events until the child ends or the supervision fails.
-    fn watch(&mut self) -> End {
+    /// Handles commands, quorum events and missed health checks until the child ends or the supervision fails.
+    fn supervise(&mut self) -> End {
         loop {
-            let events = match self.wait() {
+            let events = match self.wait_for_events() {
                 Ok(events) => events,
                 Err(Errno::EINTR) => continue,
                 Err(_) => return End::Error,
@@ -166,11 +170,12 @@ impl Supervisor<'_> {
         }
     }
 
-    /// Waits for the child or a quorum event, while started for at most the interval.
-    fn wait(&self) -> Result<Events, Errno> {
+    /// Waits for a command of the child or a quorum event. While the supervision is started, times out after the health
+    /// check interval, if there is one.
+    fn wait_for_events(&self) -> Result<Events, Errno> {
         let interval = state().interval;
         let timeout = match interval {
-            1.. if self.started => PollTimeout::try_from(interval).unwrap_or(PollTimeout::MAX),
+            1.. if self.is_started => PollTimeout::try_from(interval).unwrap_or(PollTimeout::MAX),
             _ => PollTimeout::NONE,
         };
         let mut fds = vec![PollFd::new(self.child.commands.as_fd(), PollFlags::POLLIN)];
@@ -182,11 +187,12 @@ impl Supervisor<'_> {
         Ok(Events { child: ready(0), quorum: ready(1) })
     }
 
-    /// Handles one command, or the child's end.
+    /// Reads and carries out one command of the child. Returns the reason if the supervision ends, as it does when the
+    /// child has exited.
     fn handle_command(&mut self) -> Option<End> {
         let byte = match self.child.read_command() {
             Ok(Some(byte)) => byte,
-            Ok(None) if self.started => return Some(End::Failure),
+            Ok(None) if self.is_started => return Some(End::Failure),
             Ok(None) => return Some(End::Quit),
             Err(_) => return Some(End::Error),
         };
@@ -194,15 +200,15 @@ impl Supervisor<'_> {
             let _ignored = keys.update_time(); // the next command tries again
         }
         match Command::from_byte(byte)? {
-            Command::Start if !self.started => self.start(),
-            Command::Stop if self.started => self.stop(),
+            Command::Start if !self.is_started => self.start(),
+            Command::Stop if self.is_started => self.stop(),
             // the child waits for a reply only if the state changes
             Command::Start | Command::Stop | Command::HealthCheck => {}
-            Command::DataStore => self.child.reply(self.store()),
-            Command::WarnSignal => self.child.reply(self.set_warn_signal()),
+            Command::DataStore => self.child.reply(self.receive_data()),
+            Command::WarnSignal => self.child.reply(self.receive_warn_signal()),
             Command::MarkFailed => {
-                self.started = true;
-                self.warned = true;
+                self.is_started = true;
+                self.is_warned = true;
                 self.recovery = Recovery::Quit;
                 return self.warn_or_kill();
             }
@@ -215,32 +221,35 @@ impl Supervisor<'_> {
         let Connections { keys, quorum } = self.connections;
         let waited = quorum.as_ref().map_or(Ok(()), |quorum| self.wait_for_quorum(quorum));
         let result = waited.and_then(|()| self.connections.set_state(ProcessState::Running));
-        self.started = result.is_ok();
+        self.is_started = result.is_ok();
         if keys.is_some() || quorum.is_some() {
             self.child.reply(result);
         }
     }
 
+    /// Stops the supervision, unless the map cannot be updated. Replies to the child only with the cmap policy.
     fn stop(&mut self) {
         let result = self.connections.set_state(ProcessState::Stopped);
-        self.started = result.is_err();
+        self.is_started = result.is_err();
         if self.connections.keys.is_some() {
             self.child.reply(result);
         }
     }
 
-    /// Waits until there is quorum or the child has ended.
+    /// Waits until there is quorum or the child has ended. Meanwhile the map shows `waiting for quorum`; after an error
+    /// it shows `stopped`.
     fn wait_for_quorum(&self, quorum: &Quorum) -> Result<(), CsError> {
         self.connections.set_state(ProcessState::WaitingForQuorum)?;
-        let result = self.wait_quorate(quorum);
+        let result = self.poll_until_quorate(quorum);
         if result.is_err() {
             let _ignored = self.connections.set_state(ProcessState::Stopped); // `result` reports the error
         }
         result
     }
 
-    fn wait_quorate(&self, quorum: &Quorum) -> Result<(), CsError> {
-        quorum.take_all()?;
+    /// Reads quorum events until there is quorum. Also returns `Ok` if the child ends first.
+    fn poll_until_quorate(&self, quorum: &Quorum) -> Result<(), CsError> {
+        quorum.dispatch_all()?;
         while !quorum.is_quorate() {
             let gone = PollFd::new(self.child.commands.as_fd(), PollFlags::empty());
             let mut fds = [gone, PollFd::new(quorum.fd(), PollFlags::POLLIN)];
@@ -248,30 +257,33 @@ impl Supervisor<'_> {
                 Err(Errno::EINTR) => {}
                 Err(_) => return Err(CsError::Library),
                 Ok(_) if fds[0].any() == Some(true) => return Ok(()),
-                Ok(_) => quorum.take_all()?,
+                Ok(_) => quorum.dispatch_all()?,
             }
         }
         Ok(())
     }
 
+    /// Reads waiting quorum events. If quorum or its service is lost while the supervision is started, calls
+    /// [`Supervisor::warn_or_kill`] and returns its result.
     fn handle_quorum_event(&mut self) -> Option<End> {
         let quorum = self.connections.quorum.as_ref()?;
-        let received = quorum.take_all();
+        let received = quorum.dispatch_all();
         let lost = received.is_err() || !quorum.is_quorate();
-        if self.started && lost { self.warn_or_kill() } else { None }
+        if self.is_started && lost { self.warn_or_kill() } else { None }
     }
 
     /// Sends the warning signal the first time, and SIGKILL the second time. Returns the child's end after SIGKILL.
     fn warn_or_kill(&mut self) -> Option<End> {
-        let signal = if self.warned { libc::SIGKILL } else { state().warn_signal };
+        let signal = if self.is_warned { libc::SIGKILL } else { state().warn_signal };
         // SAFETY: kill(2) takes numbers; the child was not waited for yet, so that its process id is still valid
         unsafe { libc::kill(self.pid.as_raw(), signal) };
-        let end = self.warned.then_some(End::Failure);
-        self.warned = true;
+        let end = self.is_warned.then_some(End::Failure);
+        self.is_warned = true;
         end
     }
 
-    fn store(&self) -> Result<(), CsError> {
+    /// Reads the length and the bytes of [`Command::DataStore`] from the child, and replaces the stored data with them.
+    fn receive_data(&self) -> Result<(), CsError> {
         let mut length = [0; size_of::<usize>()];
         pipes::read(&self.child.commands, &mut length)?;
         let length = usize::from_ne_bytes(length);
@@ -284,7 +296,8 @@ impl Supervisor<'_> {
         Ok(())
     }
 
-    fn set_warn_signal(&self) -> Result<(), CsError> {
+    /// Reads the argument of [`Command::WarnSignal`] from the child and uses it as the warning signal from now on.
+    fn receive_warn_signal(&self) -> Result<(), CsError> {
         let mut signal = [0; size_of::<c_int>()];
         pipes::read(&self.child.commands, &mut signal)?;
         check_live()?;
@@ -293,7 +306,7 @@ impl Supervisor<'_> {
     }
 }
 
-/// The events that [`Supervisor::wait`] returns. There are none after a timeout.
+/// The events that [`Supervisor::wait_for_events`] returns. There are none after a timeout.
 #[derive(Clone, Copy)]
 struct Events {
     child: bool,

@@ -25,7 +25,7 @@ impl Events for VotequorumEvents {
     type Connection = Connection;
     type Call = Call;
 
-    fn flags(number: u32) -> Result<Dispatch, CsError> {
+    fn dispatch_mode(number: u32) -> Result<Dispatch, CsError> {
         Dispatch::from_number(number)
     }
 
@@ -37,7 +37,7 @@ impl Events for VotequorumEvents {
         connection.votequorum.event_fds()
     }
 
-    fn take(
+    fn take_event(
         connection: &Connection,
         flags: Dispatch,
         frame: &mut Frame,

@@ -16,7 +16,7 @@ pub(crate) struct Connection {
 
 static HANDLES: Handles<Connection> = Handles::new();
 
-/// Returns the connection of a handle.
+/// Returns the connection of a handle, or `CS_ERR_BAD_HANDLE` if the handle is not live.
 pub(crate) fn connection(handle: u64) -> Result<Arc<Connection>, CsError> {
     HANDLES.get(handle)
 }
@@ -60,7 +60,7 @@ capi_ffi::export! {
     fn votequorum_context_get(handle: u64, context: *mut *mut c_void) {
         let connection = connection(handle)?;
         // SAFETY: null or valid for a write by this function's contract
-        unsafe { capi_ffi::give(context, connection.handle_state.context()) }
+        unsafe { capi_ffi::set_required(context, connection.handle_state.context()) }
     }
 
     /// Sets the context pointer of a handle.
@@ -81,6 +81,6 @@ capi_ffi::export! {
     fn votequorum_fd_get(handle: u64, fd: *mut c_int) {
         let connection = connection(handle)?;
         // SAFETY: null or valid for a write by this function's contract
-        unsafe { capi_ffi::give(fd, connection.votequorum.fd()) }
+        unsafe { capi_ffi::set_required(fd, connection.votequorum.fd()) }
     }
 }

@@ -11,7 +11,7 @@ use sys_client::votequorum::device_name;
 ///
 /// # Safety
 /// Unless null, `name` is a NUL-terminated string.
-unsafe fn name_of(name: *const c_char) -> Result<NameField, CsError> {
+unsafe fn read_device_name(name: *const c_char) -> Result<NameField, CsError> {
     // SAFETY: the caller's contract, passed on
     device_name(unsafe { capi_ffi::c_str(name) }?)
 }
@@ -25,7 +25,7 @@ capi_ffi::export! {
     /// `name` is null or a NUL-terminated string.
     fn votequorum_qdevice_register(handle: u64, name: *const c_char) {
         // SAFETY: null or a string by this function's contract
-        let name = unsafe { name_of(name) }?;
+        let name = unsafe { read_device_name(name) }?;
         connection(handle)?.votequorum.qdevice_register(name)
     }
 
@@ -35,7 +35,7 @@ capi_ffi::export! {
     /// `name` is null or a NUL-terminated string.
     fn votequorum_qdevice_unregister(handle: u64, name: *const c_char) {
         // SAFETY: null or a string by this function's contract
-        let name = unsafe { name_of(name) }?;
+        let name = unsafe { read_device_name(name) }?;
         connection(handle)?.votequorum.qdevice_unregister(name)
     }
 
@@ -45,7 +45,7 @@ capi_ffi::export! {
     /// `name` is null or a NUL-terminated string.
     fn votequorum_qdevice_poll(handle: u64, name: *const c_char, cast_vote: c_uint, ring: CRingId) {
         // SAFETY: null or a string by this function's contract
-        let name = unsafe { name_of(name) }?;
+        let name = unsafe { read_device_name(name) }?;
         connection(handle)?.votequorum.qdevice_poll(name, cast_vote, ring.into())
     }
 }
@@ -57,7 +57,7 @@ capi_ffi::export! {
     /// Each name is null or a NUL-terminated string.
     fn votequorum_qdevice_update(handle: u64, oldname: *const c_char, newname: *const c_char) {
         // SAFETY: null or strings by this function's contract
-        let (old, new) = unsafe { (name_of(oldname)?, name_of(newname)?) };
+        let (old, new) = unsafe { (read_device_name(oldname)?, read_device_name(newname)?) };
         connection(handle)?.votequorum.qdevice_update(old, new)
     }
 
@@ -67,7 +67,7 @@ capi_ffi::export! {
     /// `name` is null or a NUL-terminated string.
     fn votequorum_qdevice_master_wins(handle: u64, name: *const c_char, allow: c_uint) {
         // SAFETY: null or a string by this function's contract
-        let name = unsafe { name_of(name) }?;
+        let name = unsafe { read_device_name(name) }?;
         connection(handle)?.votequorum.qdevice_master_wins(name, allow)
     }
 }

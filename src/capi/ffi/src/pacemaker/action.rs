@@ -1,7 +1,7 @@
 //! Actions of agents and their results. libcrmservice creates `svc_action_t` (`crm/services.h`, 2.1.5); other libraries and programs
 //! read it.
 
-use super::{c_string, give_bytes};
+use super::{c_string, malloc_bytes};
 use core_types::text::from_bytes;
 use glib_sys::GHashTable;
 use std::cell::Cell;
@@ -81,7 +81,7 @@ pub type ActionCallback = unsafe extern "C-unwind" fn(c_int, *const ActionResult
 pub struct CText(Cell<*mut c_char>);
 
 impl CText {
-    /// Returns a copy of the string.
+    /// Returns a copy of the string, or `None` for null.
     #[must_use]
     pub fn get(&self) -> Option<CString> {
         // SAFETY: null or a string
@@ -94,7 +94,7 @@ impl CText {
         self.0.get()
     }
 
-    /// Returns the string as text. Bytes that are not UTF-8 are kept as placeholders.
+    /// Returns the string as text, or `None` for null. Bytes that are not UTF-8 are kept as placeholders.
     #[must_use]
     pub fn text(&self) -> Option<String> {
         self.get().map(|text| from_bytes(text.as_bytes()).into_owned())
@@ -103,7 +103,7 @@ impl CText {
     /// Replaces the string. Cuts the new one at the first NUL.
     pub fn set(&self, text: &[u8]) {
         self.clear();
-        self.0.set(give_bytes(text));
+        self.0.set(malloc_bytes(text));
     }
 
     /// Appends output to that of earlier runs. Empty output leaves a null pointer null.

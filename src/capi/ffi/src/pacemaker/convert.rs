@@ -44,15 +44,15 @@ pub fn c_text(text: &str) -> CString {
 
 /// Copies text to a string that the caller frees with free(3).
 #[must_use]
-pub fn give_text(text: &str) -> *mut c_char {
-    give_bytes(&to_bytes(text))
+pub fn malloc_text(text: &str) -> *mut c_char {
+    malloc_bytes(&to_bytes(text))
 }
 
 /// Copies bytes to a string that the caller frees with free(3). Cuts it at the first NUL. Returns null if there is no memory.
 ///
 /// Does not use strndup(3): for a constant without a NUL, the compiler replaces it by strdup(3), which reads beyond the constant.
 #[must_use]
-pub fn give_bytes(bytes: &[u8]) -> *mut c_char {
+pub fn malloc_bytes(bytes: &[u8]) -> *mut c_char {
     let length = bytes.iter().position(|byte| *byte == 0).unwrap_or(bytes.len());
     // SAFETY: malloc(3) returns null or enough bytes, which nothing else uses; only existing bytes are read
     unsafe {

@@ -21,16 +21,16 @@ const SEND: &CStr = c"crm_ipc_send";
 /// Maximum number of events per iteration of the main loop.
 const EVENTS_MAX: usize = 10;
 
-/// Passes waiting events to `handle`, at most `EVENTS_MAX`, as long as `live` returns true. Returns whether the connection is
-/// still open.
-pub fn take_events(ipc: &RefCell<Ipc>, live: &dyn Fn() -> bool, handle: impl Fn(&str)) -> bool {
+/// Passes waiting events to `handle`, at most `EVENTS_MAX`. Returns false if the connection is lost, or as soon as
+/// `live` returns false after an event.
+pub fn dispatch_events(ipc: &RefCell<Ipc>, live: &dyn Fn() -> bool, handle: impl Fn(&str)) -> bool {
     for _ in 0..EVENTS_MAX {
         if crate::is_unwinding() {
             break;
         }
         // a main loop that runs during a synchronous call
         let Ok(mut waiting) = ipc.try_borrow_mut() else { return true };
-        let event = waiting.event();
+        let event = waiting.next_event();
         drop(waiting);
         let Ok(Some(text)) = event else { break };
         handle(&text);
@@ -38,7 +38,7 @@ pub fn take_events(ipc: &RefCell<Ipc>, live: &dyn Fn() -> bool, handle: impl Fn(
             return false;
         }
     }
-    ipc.try_borrow().map_or(true, |ipc| ipc.settle().is_ok() && ipc.is_connected())
+    ipc.try_borrow().map_or(true, |ipc| ipc.drain_notifications().is_ok() && ipc.is_connected())
 }
 
 /// A connection to a daemon.
@@ -53,7 +53,8 @@ pub struct Ipc {
 }
 
 impl Ipc {
-    /// Connects to a service. Messages may have `least` bytes, or more if `PCMK_ipc_buffer` allows it.
+    /// Connects to a service. `least` is the minimum size of the message buffer in bytes; `PCMK_ipc_buffer` may raise
+    /// it.
     ///
     /// # Errors
     /// An errno if the service can't be reached. `ECONNABORTED` if it is not a daemon of pacemaker.
@@ -106,7 +107,7 @@ impl Ipc {
     /// # Errors
     /// An errno if the request was not sent.
     pub fn send(&mut self, text: &[u8], timeout: Duration) -> Result<(), Errno> {
-        self.request(text, Flags::empty(), Some(timeout))
+        self.send_request(text, Flags::empty(), Some(timeout))
             .map(drop)
             .inspect_err(|errno| self.log_failure(*errno, timeout))
     }
@@ -117,10 +118,11 @@ impl Ipc {
     /// An errno if there is no reply.
     pub fn call(&mut self, text: &[u8], timeout: Option<Duration>) -> Result<String, Errno> {
         let limit = timeout.map(|timeout| Instant::now() + timeout + Duration::from_secs(1));
-        let reply = self.request(text, Flags::CLIENT_RESPONSE, timeout).and_then(|id| self.reply(id, limit));
+        let reply = self.send_request(text, Flags::CLIENT_RESPONSE, timeout).and_then(|id| self.await_reply(id, limit));
         reply.inspect_err(|errno| self.log_failure(*errno, timeout.unwrap_or_default()))
     }
 
+    /// Logs why the last request failed. `timeout` appears only in the line for `ETIMEDOUT`.
     fn log_failure(&self, errno: Errno, timeout: Duration) {
         let (service, id, rc) = (self.service, self.last_id, -(errno as i32));
         let reason = super::results::describe(rc);
@@ -134,7 +136,9 @@ impl Ipc {
         }
     }
 
-    fn request(&mut self, text: &[u8], flags: Flags, timeout: Option<Duration>) -> Result<i32, Errno> {
+    /// Sends a request with a new id and returns the id. First waits for a late reply, if one is due. While the
+    /// daemon's buffer is full, retries until one second after `timeout`.
+    fn send_request(&mut self, text: &[u8], flags: Flags, timeout: Option<Duration>) -> Result<i32, Errno> {
         if !self.is_connected() {
             return Err(Errno::ENOTCONN);
         }
@@ -156,7 +160,8 @@ impl Ipc {
         }
     }
 
-    /// Waits for a late reply.
+    /// Receives and discards the reply to a request that timed out, if one is due. Returns `EALREADY` if it does not
+    /// arrive within `timeout`.
     fn drain_pending_reply(&mut self, timeout: Option<Duration>) -> Result<(), Errno> {
         if !self.is_reply_pending {
             return Ok(());
@@ -176,11 +181,13 @@ impl Ipc {
         }
     }
 
-    fn reply(&mut self, id: i32, limit: Option<Instant>) -> Result<String, Errno> {
+    /// Waits for the reply with this id and discards other replies. After `limit`, returns `ETIMEDOUT` and records that
+    /// the reply is still due.
+    fn await_reply(&mut self, id: i32, limit: Option<Instant>) -> Result<String, Errno> {
         const FUNCTION: &CStr = c"internal_ipc_get_reply";
         loop {
             match self.client.receive(&mut self.buffer, REPLY_POLL_INTERVAL) {
-                Ok(length) => match self.message(length) {
+                Ok(length) => match self.decode_message(length) {
                     Ok(message) if message.id == id => return Ok(message.text),
                     Ok(message) => {
                         crate::log!(Error, FUNCTION, "Discarding old reply {} (need {id})", message.id);
@@ -201,7 +208,8 @@ impl Ipc {
         }
     }
 
-    fn message(&self, length: usize) -> Result<Message, Errno> {
+    /// Decodes the first `length` bytes of the receive buffer. Returns `EBADMSG` if they are not a valid message.
+    fn decode_message(&self, length: usize) -> Result<Message, Errno> {
         let bytes = self.buffer.get(..length).ok_or(Errno::EBADMSG)?;
         decode(bytes, TEXT_MAX).map_err(|(error, _)| {
             crate::log!(Error, c"crm_ipc_decompress", "{} message: {error}", self.service);
@@ -213,19 +221,20 @@ impl Ipc {
     ///
     /// # Errors
     /// An errno if the connection is lost or the message is invalid.
-    pub fn event(&mut self) -> Result<Option<String>, Errno> {
+    pub fn next_event(&mut self) -> Result<Option<String>, Errno> {
         match self.client.event(&mut self.buffer, 0) {
-            Ok(length) => self.message(length).map(|message| Some(message.text)),
+            Ok(length) => self.decode_message(length).map(|message| Some(message.text)),
             Err(Errno::EAGAIN) => Ok(None),
             Err(errno) => Err(errno),
         }
     }
 
-    /// Must be called after the last of several events, so that the descriptor is readable only while events are waiting.
+    /// Reads libqb's notification bytes for received events from the socket, unless more events are waiting. Call it
+    /// after a batch of events; otherwise the descriptor stays readable.
     ///
     /// # Errors
     /// An errno if the connection is lost.
-    pub fn settle(&self) -> Result<(), Errno> {
+    pub fn drain_notifications(&self) -> Result<(), Errno> {
         self.client.settle()
     }
 }

@@ -86,7 +86,7 @@ impl Builder<KeyValue> {
         unsafe { Builder::new(head, |element| &raw mut (*element).next) }
     }
 
-    /// Appends copies of a key and a value. `None` becomes null.
+    /// Appends copies of a key and a value. `None` becomes null. Appends nothing if there is no memory for the element.
     pub fn pair(&mut self, key: Option<&CStr>, value: Option<&CStr>) {
         let element = allocate::<KeyValue>();
         // SAFETY: null, or cleared and not shared yet

@@ -24,6 +24,7 @@ pub enum Priority {
 }
 
 impl Priority {
+    /// Returns GLib's value for the priority.
     fn number(self) -> c_int {
         match self {
             Priority::Normal => glib_sys::G_PRIORITY_DEFAULT,
@@ -70,7 +71,7 @@ impl Source {
             }
             false
         };
-        let on_time = c_callback!(on_time, fn(gpointer) -> gboolean);
+        let run_callback = c_callback!(run_callback, fn(gpointer) -> gboolean);
         let free_callback = c_callback!(free_callback, fn(gpointer));
         Source::add(Box::new(once), |data| {
             // SAFETY: g_timeout_add_full(): the source owns the data until `free_callback`
@@ -78,7 +79,7 @@ impl Source {
                 glib_sys::g_timeout_add_full(
                     Priority::Normal.number(),
                     milliseconds,
-                    Some(on_time),
+                    Some(run_callback),
                     data,
                     Some(free_callback),
                 )
@@ -86,6 +87,7 @@ impl Source {
         })
     }
 
+    /// Passes `call` to `attach` as the data of a GLib source. `attach` creates the source and returns its id.
     fn add(call: Box<dyn FnMut() -> bool>, attach: impl FnOnce(gpointer) -> c_uint) -> Source {
         let id = Rc::new(Cell::new(0));
         let data = Box::into_raw(Box::new(Callback { call, id: id.clone() }));
@@ -104,7 +106,9 @@ impl Drop for Source {
     }
 }
 
-unsafe extern "C-unwind" fn on_time(data: gpointer) -> gboolean {
+/// Runs the callback of a timer or descriptor source. Makes GLib remove the source if the callback returns false or
+/// panics.
+unsafe extern "C-unwind" fn run_callback(data: gpointer) -> gboolean {
     super::guarded(G_SOURCE_REMOVE, || {
         // SAFETY: the data of `add`, which GLib keeps until this returns, and which nothing else uses
         let callback = unsafe { &mut *data.cast::<Callback>() };
@@ -116,11 +120,13 @@ unsafe extern "C-unwind" fn on_time(data: gpointer) -> gboolean {
     })
 }
 
+/// Runs the callback of a source whose descriptor is ready, whatever the condition is.
 unsafe extern "C-unwind" fn on_descriptor(_fd: c_int, _condition: GIOCondition, data: gpointer) -> gboolean {
     // SAFETY: the same data under the same conditions
-    unsafe { on_time(data) }
+    unsafe { run_callback(data) }
 }
 
+/// Frees a source's data when GLib destroys the source, and marks its [`Source`] as ended.
 unsafe extern "C-unwind" fn free_callback(data: gpointer) {
     super::guarded((), || {
         // SAFETY: the data of `add`; GLib calls this once, when the data is not used any more

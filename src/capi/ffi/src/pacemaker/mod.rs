@@ -19,14 +19,14 @@ mod watch;
 
 pub use crate::{c_callback, call, functions, is_unwinding, log};
 pub use action::{ActionCallback, ActionResult, CText, ServiceAction};
-pub use convert::{c_string, c_text, give_bytes, give_text, parse, text};
+pub use convert::{c_string, c_text, malloc_bytes, malloc_text, parse, text};
 pub use core_pcmk_ipc::HEADER_SIZE;
 pub use entry::guarded;
-pub use ipc::{Ipc, take_events};
+pub use ipc::{Ipc, dispatch_events};
 pub use lists::{Builder, KeyValue, allocate, copy, free};
 pub use log::{log_level, log_line, log_line_of};
 pub use mainloop::{Priority, Source};
 pub use output::{Output, OutputObject};
-pub use remote::{Refused, Remote};
+pub use remote::{Remote, RemoteError};
 pub use tables::{entries, insert, table};
 pub use watch::{Watch, Watched};

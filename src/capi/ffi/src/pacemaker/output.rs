@@ -122,7 +122,7 @@ impl OutputObject {
     ///
     /// # Safety
     /// `object` is live.
-    pub unsafe fn space(object: *mut OutputObject) {
+    pub unsafe fn print_spacer(object: *mut OutputObject) {
         // SAFETY: live, by the caller's contract
         if let Some(spacer) = unsafe { (*object).spacer } {
             // SAFETY: the object's own function
@@ -134,7 +134,7 @@ impl OutputObject {
     ///
     /// # Safety
     /// `object` is live. The texts are null or strings.
-    pub unsafe fn program_output(
+    pub unsafe fn print_program_output(
         object: *mut OutputObject,
         status: c_int,
         stdout: *const c_char,
@@ -188,14 +188,14 @@ impl Output {
         }
     }
 
-    /// Asks the user for a secret, which is not shown. Returns `None` without an answer, and for the log.
+    /// Prompts the user for a secret, which is not shown. Returns `None` without an answer, and for the log.
     ///
     /// # Safety
     /// As for [`Output::info`].
-    pub unsafe fn ask_secret(self, question: &str) -> Option<CString> {
+    pub unsafe fn prompt_secret(self, question: &str) -> Option<CString> {
         let object = match self {
             Output::Object(object) => object,
-            Output::Console => return ask_at_terminal(question),
+            Output::Console => return prompt_at_terminal(question),
             Output::Log => return None,
         };
         // SAFETY: null or live, by the caller's contract
@@ -215,9 +215,9 @@ impl Output {
     }
 }
 
-/// Asks at the terminal, without showing the answer, and returns its first word (`pcmk__text_prompt()`). Returns `None` if
-/// standard input is not a terminal.
-fn ask_at_terminal(question: &str) -> Option<CString> {
+/// Prompts on standard error, reads a line without echo, and returns its first word (`pcmk__text_prompt()`). Returns
+/// `None` for an empty line, or if standard input is not a terminal.
+fn prompt_at_terminal(question: &str) -> Option<CString> {
     // SAFETY: numbers and arrays of numbers, for which any value is valid
     let mut settings: libc::termios = unsafe { std::mem::zeroed() };
     // SAFETY: tcgetattr(3): a valid pointer

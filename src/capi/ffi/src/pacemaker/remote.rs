@@ -21,11 +21,11 @@ const READ_SIZE: usize = 16 << 10;
 
 /// The reason why a connection failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Refused {
+pub enum RemoteError {
     /// The server can't be reached.
     Unreachable,
     /// The TLS handshake failed.
-    NoSession,
+    TlsFailed,
 }
 
 /// A connection to a daemon on another host.
@@ -37,38 +37,39 @@ pub struct Remote {
 }
 
 impl Remote {
-    /// Connects to a server, with TLS if `encrypted` is set.
+    /// Connects to a server, with anonymous TLS if `encrypted` is set. Blocks until the handshake has ended.
     ///
     /// # Errors
-    /// [`Refused`]; the log has the details.
-    pub fn connect(server: &str, port: c_int, encrypted: bool) -> Result<Remote, Refused> {
+    /// [`RemoteError`]; the log has the details.
+    pub fn connect(server: &str, port: c_int, encrypted: bool) -> Result<Remote, RemoteError> {
         const FUNCTION: &CStr = c"pcmk__connect_remote";
         crate::log!(Info, FUNCTION, "Attempting remote connection to {server}:{port}");
-        let port = u16::try_from(port).map_err(|_| Refused::Unreachable)?;
+        let port = u16::try_from(port).map_err(|_| RemoteError::Unreachable)?;
         let connected = TcpStream::connect((server, port)).and_then(|stream| {
             stream.set_nonblocking(true)?;
             Ok(stream)
         });
         let stream = connected.map_err(|error| {
             crate::log!(Warning, FUNCTION, "Could not connect socket: {error}");
-            Refused::Unreachable
+            RemoteError::Unreachable
         })?;
-        let stream = if encrypted { Stream::Tls(anonymous(stream)?) } else { Stream::Clear(stream) };
-        Ok(Remote::over(stream))
+        let stream = if encrypted { Stream::Tls(start_anonymous_session(stream)?) } else { Stream::Clear(stream) };
+        Ok(Remote::from_stream(stream))
     }
 
     /// Starts a TLS session over a connected stream. `key` is the key that the server knows for `user`.
     ///
     /// # Errors
-    /// [`Refused`]; the log has the details.
-    pub fn with_key(stream: TcpStream, user: &CStr, key: &[u8]) -> Result<Remote, Refused> {
-        stream.set_nonblocking(true).map_err(|_| Refused::Unreachable)?;
+    /// [`RemoteError`]; the log has the details.
+    pub fn with_key(stream: TcpStream, user: &CStr, key: &[u8]) -> Result<Remote, RemoteError> {
+        stream.set_nonblocking(true).map_err(|_| RemoteError::Unreachable)?;
         let session =
-            session("PSK", |priorities, least| sys_tls::Session::with_key(stream, user, key, priorities, least));
-        session.map(Stream::Tls).map(Remote::over)
+            start_session("PSK", |priorities, least| sys_tls::Session::with_key(stream, user, key, priorities, least));
+        session.map(Stream::Tls).map(Remote::from_stream)
     }
 
-    fn over(stream: Stream) -> Remote {
+    /// Wraps a stream that is connected, non-blocking and past its TLS handshake, if it has one.
+    fn from_stream(stream: Stream) -> Remote {
         Remote { stream, incoming: StreamDecoder::default(), sent: 0 }
     }
 
@@ -91,6 +92,8 @@ impl Remote {
         self.write_all(text)
     }
 
+    /// Writes all bytes, waiting up to `SEND_TIMEOUT` each time the socket is full. Returns `ETIME` after that, and
+    /// `ENOTCONN` if a write fails.
     fn write_all(&mut self, mut rest: &[u8]) -> Result<(), Errno> {
         const FUNCTION: &CStr = c"pcmk__remote_send_xml";
         while !rest.is_empty() {
@@ -109,11 +112,11 @@ impl Remote {
         Ok(())
     }
 
-    /// Returns the next received message, or `None` if none is complete.
+    /// Reads what has arrived, without blocking. Returns the next message, or `None` if none is complete.
     ///
     /// # Errors
     /// `ENOTCONN` if the connection has ended, `EPROTO` if the message is invalid.
-    pub fn take(&mut self) -> Result<Option<String>, Errno> {
+    pub fn try_receive(&mut self) -> Result<Option<String>, Errno> {
         const FUNCTION: &CStr = c"pcmk__read_remote_message";
         let mut piece = [0; READ_SIZE];
         loop {
@@ -140,11 +143,11 @@ impl Remote {
     /// Waits for the next message.
     ///
     /// # Errors
-    /// As for [`Remote::take`], and `ETIME` after the timeout.
+    /// As for [`Remote::try_receive`], and `ETIME` after the timeout.
     pub fn receive(&mut self, timeout: Duration) -> Result<String, Errno> {
         let limit = Instant::now() + timeout;
         loop {
-            if let Some(text) = self.take()? {
+            if let Some(text) = self.try_receive()? {
                 return Ok(text);
             }
             await_fd(self.stream.as_raw_fd(), PollFlags::POLLIN, limit.saturating_duration_since(Instant::now()))?;
@@ -152,21 +155,23 @@ impl Remote {
     }
 }
 
-fn anonymous(stream: TcpStream) -> Result<sys_tls::Session, Refused> {
-    session("anonymous", |priorities, least| sys_tls::Session::anonymous(stream, priorities, least))
+/// Starts a TLS session in which neither side is authenticated, and does the handshake.
+fn start_anonymous_session(stream: TcpStream) -> Result<sys_tls::Session, RemoteError> {
+    start_session("anonymous", |priorities, least| sys_tls::Session::anonymous(stream, priorities, least))
 }
 
-/// Starts a TLS session of this kind, with the priorities from the environment, and does the handshake.
-fn session(
+/// Creates a TLS session with `make` and does the handshake within `HANDSHAKE_TIMEOUT`. `make` gets the priorities and
+/// the minimum prime size from the environment. `kind` is only for the log.
+fn start_session(
     kind: &str,
     make: impl FnOnce(&str, u32) -> Result<sys_tls::Session, sys_tls::TlsError>,
-) -> Result<sys_tls::Session, Refused> {
+) -> Result<sys_tls::Session, RemoteError> {
     let priorities = sys_tls::priorities();
     let mut session = make(&priorities, sys_tls::least_prime()).map_err(|error| {
         let rc = error.0;
         let text = format!("Could not initialize {kind} TLS client session: {error} | rc={rc} priority='{priorities}'");
         crate::log!(Error, c"pcmk__new_tls_session", "{text}");
-        Refused::NoSession
+        RemoteError::TlsFailed
     })?;
     let limit = Instant::now() + HANDSHAKE_TIMEOUT;
     loop {
@@ -175,25 +180,25 @@ fn session(
             Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
                 let rest = limit.saturating_duration_since(Instant::now());
-                await_fd(session.as_raw_fd(), PollFlags::POLLIN, rest).map_err(|_| Refused::NoSession)?;
+                await_fd(session.as_raw_fd(), PollFlags::POLLIN, rest).map_err(|_| RemoteError::TlsFailed)?;
             }
             Err(error) => {
                 crate::log!(Info, c"pcmk__tls_client_handshake", "TLS handshake failed: {error}");
-                return Err(Refused::NoSession);
+                return Err(RemoteError::TlsFailed);
             }
         }
     }
 }
 
-/// Waits until a descriptor is ready or has an error.
+/// Waits until a descriptor is ready or has an error. Returns `ETIME` after the timeout.
 fn await_fd(fd: RawFd, events: PollFlags, timeout: Duration) -> Result<(), Errno> {
     let limit = Instant::now() + timeout;
     loop {
         let rest = limit.saturating_duration_since(Instant::now());
-        let turn = PollTimeout::try_from(rest).unwrap_or(PollTimeout::MAX);
+        let poll_timeout = PollTimeout::try_from(rest).unwrap_or(PollTimeout::MAX);
         // SAFETY: the caller's stream owns the descriptor and keeps it open meanwhile
         let mut fds = [PollFd::new(unsafe { BorrowedFd::borrow_raw(fd) }, events)];
-        match poll(&mut fds, turn) {
+        match poll(&mut fds, poll_timeout) {
             Ok(0) if Instant::now() >= limit => return Err(Errno::ETIME),
             Ok(0) | Err(Errno::EINTR) => {}
             Ok(_) => return Ok(()),

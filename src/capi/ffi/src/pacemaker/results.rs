@@ -9,7 +9,7 @@ pub const ERR_GENERIC: i32 = 201;
 pub const RC_NO_INPUT: i32 = -1027;
 
 /// Pacemaker's own codes: the old one without its sign, the standard one, the description.
-const OWN: [(i32, i32, &str); 17] = [
+const PACEMAKER_CODES: [(i32, i32, &str); 17] = [
     (ERR_GENERIC, -1001, "Error"),
     (202, -1017, "Operation requires quorum"),
     (203, -1016, "Update does not conform to the configured schema"),
@@ -29,27 +29,27 @@ const OWN: [(i32, i32, &str); 17] = [
     (217, -1002, "Unknown output format"),
 ];
 
-/// Converts an old function's result to a standard code (`pcmk_legacy2rc()`).
+/// Converts a legacy result (0, a negative errno or `pcmk_err_*`) to a standard code (`pcmk_legacy2rc()`).
 #[must_use]
 pub fn legacy_to_rc(old: i32) -> i32 {
     let old = old.saturating_abs();
-    OWN.iter().find(|own| own.0 == old).map_or(old, |own| own.1)
+    PACEMAKER_CODES.iter().find(|own| own.0 == old).map_or(old, |own| own.1)
 }
 
-/// Converts a standard code to an old function's result (`pcmk_rc2legacy()`).
+/// Converts a standard code to a legacy result (`pcmk_rc2legacy()`). Unknown negative codes become `-ERR_GENERIC`.
 #[must_use]
 pub fn rc_to_legacy(standard: i32) -> i32 {
     if standard >= 0 {
         return -standard;
     }
-    -OWN.iter().find(|own| own.1 == standard).map_or(ERR_GENERIC, |own| own.0)
+    -PACEMAKER_CODES.iter().find(|own| own.1 == standard).map_or(ERR_GENERIC, |own| own.0)
 }
 
-/// Describes an old function's result (`pcmk_strerror()`).
+/// Returns the text for a legacy result or an errno, whatever its sign (`pcmk_strerror()`).
 #[must_use]
 pub fn describe(old: i32) -> String {
     let old = old.saturating_abs();
-    match OWN.iter().find(|own| own.0 == old) {
+    match PACEMAKER_CODES.iter().find(|own| own.0 == old) {
         Some(own) => own.2.to_owned(),
         None if old == 0 => "OK".to_owned(),
         None => {
@@ -65,7 +65,7 @@ mod tests {
 
     #[test]
     fn codes_survive_conversion_in_both_directions() {
-        for (code, standard_code, _) in OWN {
+        for (code, standard_code, _) in PACEMAKER_CODES {
             assert_eq!(legacy_to_rc(-code), standard_code);
             assert_eq!(rc_to_legacy(standard_code), -code);
         }

@@ -25,6 +25,7 @@ pub struct Watch {
     live: Rc<Cell<bool>>,
 }
 
+/// The data that GLib keeps for a [`Watch`].
 struct Source {
     watched: Rc<dyn Watched>,
     live: Rc<Cell<bool>>,
@@ -57,6 +58,8 @@ impl Drop for Watch {
     }
 }
 
+/// Passes input to [`Watched::readable`]. Makes GLib remove the source if that returns false, the watch was dropped, or
+/// the descriptor has a hang-up or an error.
 unsafe extern "C-unwind" fn on_event(_fd: c_int, condition: GIOCondition, data: gpointer) -> gboolean {
     guarded(GFALSE, || {
         // SAFETY: the source's own data, which exists as long as it runs
@@ -67,6 +70,7 @@ unsafe extern "C-unwind" fn on_event(_fd: c_int, condition: GIOCondition, data: 
     })
 }
 
+/// Frees a source's data when GLib destroys the source. Calls [`Watched::ended`] unless the watch was dropped.
 unsafe extern "C-unwind" fn free_source(data: gpointer) {
     guarded((), || {
         // SAFETY: created by `Watch::new`; the source calls this once

@@ -45,11 +45,13 @@ impl AttributeLocation {
         }
     }
 
+    /// Returns whether the attribute is in the section `name`, ignoring case.
     fn is_section(&self, name: &str) -> bool {
         self.section.eq_ignore_ascii_case(name)
     }
 
-    /// Returns an XPath that finds the attribute.
+    /// Returns an XPath that finds the attribute. Fails with `EINVAL` if the section needs a node and none is given,
+    /// and with `ENOMSG` for an unknown section.
     pub(crate) fn xpath(&self) -> Result<String, c_int> {
         let (mut section, mut above, mut set_type) = (self.section.as_str(), String::new(), self.set_type.as_deref());
         if self.is_section("crm_config") {
@@ -83,7 +85,7 @@ impl AttributeLocation {
 }
 
 /// Returns an attribute as an `nvpair` element (`crm_create_nvpair_xml()`). The id defaults to the name.
-pub(crate) fn pair(id: Option<&str>, name: Option<&str>, value: Option<&str>) -> Document {
+pub(crate) fn new_nvpair(id: Option<&str>, name: Option<&str>, value: Option<&str>) -> Document {
     let mut pair = Document::new("nvpair");
     let root = pair.root();
     let id = match (id, name) {
@@ -106,7 +108,8 @@ pub(crate) struct Setting {
     pub(crate) set: Option<String>,
 }
 
-/// Returns a change that creates an attribute, with all elements around it.
+/// Returns a change that creates an attribute, with all elements around it. Generates missing ids. Fails with `EINVAL`
+/// if the section is `nodes` or `status` and no node is given.
 pub(crate) fn new_attribute(at: &AttributeLocation, value: &str, node_type: Option<&str>) -> Result<Setting, c_int> {
     let (mut section, mut node, mut node_type) = (at.section.as_str(), at.node.as_deref(), node_type);
     let mut target: Option<(Document, NodeId)> = None;
@@ -177,7 +180,7 @@ pub(crate) fn new_attribute(at: &AttributeLocation, value: &str, node_type: Opti
         target = Some((document, element));
     }
     let (mut data, set) = target.ok_or(INVALID)?;
-    let pair = pair(Some(&id), Some(name), Some(value));
+    let pair = new_nvpair(Some(&id), Some(name), Some(value));
     data.insert_copy(set, None, &pair, pair.root());
     Ok(Setting { data, section: section.to_owned(), set: Some(set_id) })
 }

@@ -2,8 +2,8 @@
 //!
 //! Counterpart: `lib/cib/cib_attrs.c` (2.1.5).
 
-use crate::attribute_location::{AttributeLocation, INVALID, Setting, new_attribute, pair};
-use crate::convert::{EINVAL, c_text, give_node, give_text, text};
+use crate::attribute_location::{AttributeLocation, INVALID, Setting, new_attribute, new_nvpair};
+use crate::convert::{EINVAL, c_text, malloc_text, text, to_c_node};
 use crate::requests::cib_internal_op;
 use crate::types::Cib;
 use capi_ffi::pacemaker::{Output, OutputObject, functions, results};
@@ -18,7 +18,8 @@ use sys_xml::node::{self, XmlNode};
 const NOT_UNIQUE: c_int = libc::ENOTUNIQ;
 const NOT_FOUND: c_int = libc::ENXIO;
 
-/// Carries out a request. Returns a standard code if it fails.
+/// Carries out a request. Returns the output of an XPath request, which the caller frees, and null for other requests.
+/// An error is a standard code.
 ///
 /// # Safety
 /// `cib` is null or of this library.
@@ -32,7 +33,7 @@ pub(crate) unsafe fn request(
 ) -> Result<*mut XmlNode, c_int> {
     let (operation, section) = (c_text(operation.name()), c_text(section));
     let user = user.map_or(null(), CStr::as_ptr);
-    let data = data.map_or(null_mut(), give_node);
+    let data = data.map_or(null_mut(), to_c_node);
     let mut output_node = null_mut();
     let output = if options.contains(CallOptions::XPATH) { &raw mut output_node } else { null_mut() };
     let options = options.bits().cast_signed();
@@ -52,9 +53,12 @@ pub(crate) unsafe fn request(
 /// Options for a local query with an XPath.
 pub(crate) const FIND: CallOptions = CallOptions::SYNC_CALL.union(CallOptions::SCOPE_LOCAL).union(CallOptions::XPATH);
 
+/// Queries the local CIB for the `nvpair` elements that match `at`. The caller frees the result. An error is a standard
+/// code.
+///
 /// # Safety
 /// `cib` is null or of this library.
-unsafe fn find(cib: *mut Cib, at: &AttributeLocation) -> Result<*mut XmlNode, c_int> {
+unsafe fn query_attributes(cib: *mut Cib, at: &AttributeLocation) -> Result<*mut XmlNode, c_int> {
     // SAFETY: the caller's contract, passed on
     unsafe { request(cib, Operation::Query, &at.xpath()?, None, FIND, at.user.as_deref()) }
 }
@@ -62,12 +66,12 @@ unsafe fn find(cib: *mut Cib, at: &AttributeLocation) -> Result<*mut XmlNode, c_
 /// Finds one attribute. If several match, lists them on `output` and returns [`NOT_UNIQUE`].
 ///
 /// # Safety
-/// As for [`find`]; an output object is live or null.
+/// As for [`query_attributes`]; an output object is live or null.
 unsafe fn find_one(cib: *mut Cib, at: &AttributeLocation, output: Output) -> Result<Document, c_int> {
     const FUNCTION: &CStr = c"handle_multiples";
     // SAFETY: the caller's contract, passed on; this function owns the result
     let found = unsafe {
-        let answer = find(cib, at)?;
+        let answer = query_attributes(cib, at)?;
         let found = node::read(answer);
         node::free(answer);
         found.ok_or(NOT_FOUND)?
@@ -88,9 +92,12 @@ unsafe fn find_one(cib: *mut Cib, at: &AttributeLocation, output: Output) -> Res
     Err(NOT_UNIQUE)
 }
 
+/// Sets the attribute at `at` to `value`, and creates it with its set if it does not exist. Fails without a name or id,
+/// or if several attributes match. An error is a standard code; `output` gets the messages.
+///
 /// # Safety
 /// As [`find_one`].
-pub(crate) unsafe fn update(
+pub(crate) unsafe fn update_attribute(
     cib: *mut Cib,
     at: &AttributeLocation,
     value: &str,
@@ -104,7 +111,7 @@ pub(crate) unsafe fn update(
     // SAFETY: the caller's contract, passed on
     let Setting { data, section, set } = match unsafe { find_one(cib, at, output) } {
         Ok(found) => {
-            let data = pair(found.id(found.root()), at.name.as_deref(), Some(value));
+            let data = new_nvpair(found.id(found.root()), at.name.as_deref(), Some(value));
             Setting { data, section: at.section.clone(), set: at.set.clone() }
         }
         Err(NOT_FOUND) => new_attribute(at, value, node_type)?,
@@ -123,9 +130,12 @@ pub(crate) unsafe fn update(
     })
 }
 
+/// Deletes the attribute at `at` and reports this on `output`. Without an id, looks it up first; if several match,
+/// lists them, deletes nothing and succeeds. An error is a standard code.
+///
 /// # Safety
 /// As [`find_one`].
-unsafe fn delete(
+unsafe fn delete_attribute(
     cib: *mut Cib,
     at: &AttributeLocation,
     value: Option<&str>,
@@ -145,7 +155,7 @@ unsafe fn delete(
             Err(code) => return Err(code),
         }
     }
-    let data = pair(found.as_deref().or(at.id.as_deref()), at.name.as_deref(), value);
+    let data = new_nvpair(found.as_deref().or(at.id.as_deref()), at.name.as_deref(), value);
     let options = options | CallOptions::QUORUM_OVERRIDE;
     // SAFETY: the caller's contract, passed on
     unsafe { request(cib, Operation::Delete, &at.section, Some(&data), options, at.user.as_deref())? };
@@ -159,11 +169,13 @@ unsafe fn delete(
     Ok(())
 }
 
-fn to(console: gboolean) -> Output {
+/// Returns the destination of messages that a C caller's `to_console` argument selects.
+fn console_or_log(console: gboolean) -> Output {
     if console == GFALSE { Output::Log } else { Output::Console }
 }
 
-fn flags(options: c_int) -> CallOptions {
+/// Converts a C caller's `enum cib_call_options`. Unknown bits are kept.
+fn call_options(options: c_int) -> CallOptions {
     CallOptions::from_bits_retain(options.cast_unsigned())
 }
 
@@ -183,7 +195,9 @@ functions! {
                 return INVALID;
             };
             let node_type = text(node_type);
-            update(cib, &at, &value, node_type.as_deref(), flags(options), Output::Object(out)).err().unwrap_or(0)
+            update_attribute(cib, &at, &value, node_type.as_deref(), call_options(options), Output::Object(out))
+                .err()
+                .unwrap_or(0)
         }
     }
 
@@ -199,7 +213,7 @@ functions! {
         unsafe {
             capi_ffi::set(result, null_mut());
             let Some(at) = AttributeLocation::read(section, node, [set_type, set, id, name, user]) else { return INVALID };
-            match find(cib, &at) {
+            match query_attributes(cib, &at) {
                 Ok(found) if result.is_null() => {
                     node::free(found);
                     0
@@ -225,7 +239,9 @@ functions! {
         // SAFETY: the caller's contract, passed on
         unsafe {
             let Some(at) = AttributeLocation::read(section, node, [set_type, set, id, name, user]) else { return INVALID };
-            delete(cib, &at, text(value).as_deref(), flags(options), Output::Object(out)).err().unwrap_or(0)
+            delete_attribute(cib, &at, text(value).as_deref(), call_options(options), Output::Object(out))
+                .err()
+                .unwrap_or(0)
         }
     }
 
@@ -243,7 +259,7 @@ functions! {
             let (Some(at), Some(field)) = (AttributeLocation::read(section, node, [set_type, set, id, name, user]), text(field)) else {
                 return EINVAL;
             };
-            match find_one(cib, &at, to(console)) {
+            match find_one(cib, &at, console_or_log(console)) {
                 Ok(found) => {
                     replace_string(value, found.attribute(found.root(), &field));
                     0
@@ -268,7 +284,9 @@ functions! {
                 return EINVAL;
             };
             let node_type = text(node_type);
-            let done = update(cib, &at, &value, node_type.as_deref(), flags(options), to(console));
+            let done = update_attribute(
+                cib, &at, &value, node_type.as_deref(), call_options(options), console_or_log(console),
+            );
             results::rc_to_legacy(done.err().unwrap_or(0))
         }
     }
@@ -284,7 +302,7 @@ functions! {
         // SAFETY: the caller's contract, passed on
         unsafe {
             let Some(at) = AttributeLocation::read(section, node, [set_type, set, id, name, user]) else { return EINVAL };
-            let output = match find(cib, &at) {
+            let output = match query_attributes(cib, &at) {
                 Ok(output) => output,
                 Err(code) => return results::rc_to_legacy(code),
             };
@@ -312,7 +330,8 @@ functions! {
         // SAFETY: the caller's contract, passed on
         unsafe {
             let Some(at) = AttributeLocation::read(section, node, [set_type, set, id, name, user]) else { return EINVAL };
-            let done = delete(cib, &at, text(value).as_deref(), flags(options), to(console));
+            let done =
+                delete_attribute(cib, &at, text(value).as_deref(), call_options(options), console_or_log(console));
             results::rc_to_legacy(done.err().unwrap_or(0))
         }
     }
@@ -329,6 +348,6 @@ unsafe fn replace_string(place: *mut *mut c_char, new: Option<&str>) {
     // SAFETY: the caller's contract
     unsafe {
         libc::free((*place).cast());
-        place.write(new.map_or(null_mut(), give_text));
+        place.write(new.map_or(null_mut(), malloc_text));
     }
 }

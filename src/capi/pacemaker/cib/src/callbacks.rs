@@ -3,7 +3,7 @@
 //! As in the reference, the callbacks for replies belong to the process. They are found by the call's id, whatever connection the
 //! call used. No lock is held during a caller's callback.
 
-use crate::convert::{EINVAL, UNSUPPORTED, field, give_node, text};
+use crate::convert::{EINVAL, UNSUPPORTED, message_field, text, to_c_node};
 use crate::types::variant;
 use crate::types::{CallCallback, CallbackClient, Cib, FreeFunction, NotifyCallback, NotifyClient, OpCallback, Timer};
 use capi_ffi::pacemaker::{c_callback, call as call_user, functions, log, results};
@@ -24,16 +24,17 @@ unsafe impl Send for PendingCall {}
 
 static CALLS: Mutex<BTreeMap<c_int, PendingCall>> = Mutex::new(BTreeMap::new());
 
-fn calls() -> MutexGuard<'static, BTreeMap<c_int, PendingCall>> {
+/// Locks the process's table of reply callbacks by call id.
+fn lock_calls() -> MutexGuard<'static, BTreeMap<c_int, PendingCall>> {
     CALLS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Drop for PendingCall {
     fn drop(&mut self) {
-        // SAFETY: created by `register`; only the table owned it
+        // SAFETY: created by `register_call`; only the table owned it
         let client = unsafe { Box::from_raw(self.0) };
         if !client.timer.is_null() {
-            // SAFETY: created by `register` for this client only
+            // SAFETY: created by `register_call` for this client only
             let timer = unsafe { Box::from_raw(client.timer) };
             if timer.source > 0 {
                 // SAFETY: g_source_remove(): a source that was added and not removed yet
@@ -50,12 +51,13 @@ impl Drop for PendingCall {
 
 /// Removes the callbacks of all calls.
 pub(crate) fn remove_all_callbacks() {
-    let removed = std::mem::take(&mut *calls());
+    let removed = std::mem::take(&mut *lock_calls());
     drop(removed);
 }
 
+/// Removes a call's callback, if it has one. Stops its timer and frees its user data after the table is unlocked.
 fn remove_callback(call: c_int) {
-    let removed = calls().remove(&call);
+    let removed = lock_calls().remove(&call);
     drop(removed);
 }
 
@@ -100,12 +102,14 @@ unsafe fn notify_clients(cib: *const Cib) -> Vec<*mut NotifyClient> {
 /// `cib` is of this library, `event` a string.
 unsafe fn has_callback_for(cib: *const Cib, event: *const c_char) -> bool {
     // SAFETY: the caller's contract, passed on; an item has an event
-    unsafe { notify_clients(cib) }.into_iter().any(|client| unsafe { same_text((*client).event, event) })
+    unsafe { notify_clients(cib) }.into_iter().any(|client| unsafe { is_same_text((*client).event, event) })
 }
 
+/// Returns whether two C strings are equal, byte for byte.
+///
 /// # Safety
 /// Both are strings.
-unsafe fn same_text(one: *const c_char, other: *const c_char) -> bool {
+unsafe fn is_same_text(one: *const c_char, other: *const c_char) -> bool {
     // SAFETY: strings, by the caller's contract
     unsafe { CStr::from_ptr(one) == CStr::from_ptr(other) }
 }
@@ -122,12 +126,13 @@ unsafe fn subscribe(cib: *mut Cib, event: *const c_char, enabled: c_int) {
     }
 }
 
-/// Passes a received message to the callbacks. A callback may disconnect or free the connection; then `is_live` returns false.
+/// Passes a reply or a notification to its callbacks. A callback may disconnect or free the connection; then `is_live`
+/// returns false and the remaining notification callbacks are skipped.
 ///
 /// # Safety
 /// `cib` is of this library and live as long as `is_live` returns true.
 pub(crate) unsafe fn dispatch(cib: *mut Cib, message: &Document, is_live: &dyn Fn() -> bool) {
-    let node = give_node(message);
+    let node = to_c_node(message);
     match Kind::of(message) {
         Ok(Kind::Reply) => {
             // SAFETY: the caller's contract, passed on
@@ -150,8 +155,8 @@ pub(crate) unsafe fn dispatch(cib: *mut Cib, message: &Document, is_live: &dyn F
     unsafe { node::free(node) };
 }
 
-/// Reports that an asynchronous call got no reply in time.
-unsafe extern "C-unwind" fn timed_out(timer: gpointer) -> gboolean {
+/// Passes `-ETIME` to the callbacks of an asynchronous call that got no reply in time. GLib calls this.
+unsafe extern "C-unwind" fn on_call_timeout(timer: gpointer) -> gboolean {
     capi_ffi::pacemaker::guarded(GTRUE, || {
         // SAFETY: the timer of a pending call, which removes the source when it ends
         let (cib, call, timeout) = unsafe {
@@ -176,9 +181,12 @@ struct Registration {
     free_function: Option<FreeFunction>,
 }
 
+/// Registers the callback for a call's reply, with a timer if the timeout in seconds is positive. A negative `call` is
+/// the error of a failed call: it is reported at once, and the result is false.
+///
 /// # Safety
 /// `cib` is of this library. The callback and the free function accept the caller's data.
-unsafe fn register(cib: *mut Cib, call: c_int, registration: Registration) -> gboolean {
+unsafe fn register_call(cib: *mut Cib, call: c_int, registration: Registration) -> gboolean {
     let Registration { timeout, only_success, user_data, name, callback, free_function } = registration;
     if call < 0 {
         match callback {
@@ -198,14 +206,14 @@ unsafe fn register(cib: *mut Cib, call: c_int, registration: Registration) -> gb
     if timeout > 0 {
         let milliseconds = timeout.saturating_mul(1000);
         timer = Box::into_raw(Box::new(Timer { call_id: call, timeout: milliseconds, source: 0, cib }));
-        let expired = c_callback!(timed_out, fn(gpointer) -> gboolean);
+        let expired = c_callback!(on_call_timeout, fn(gpointer) -> gboolean);
         // SAFETY: g_timeout_add(): the timer lives until the end of its call, which removes the source
         let source = unsafe { glib_sys::g_timeout_add(milliseconds.cast_unsigned(), Some(expired), timer.cast()) };
         // SAFETY: created above
         unsafe { (*timer).source = source };
     }
     let client = CallbackClient { callback, id: name, user_data, only_success, timer, free_function };
-    let replaced = calls().insert(call, PendingCall(Box::into_raw(Box::new(client))));
+    let replaced = lock_calls().insert(call, PendingCall(Box::into_raw(Box::new(client))));
     drop(replaced);
     GTRUE
 }
@@ -327,7 +335,11 @@ functions! {
         name: *const c_char, callback: Option<CallCallback>
     ) -> gboolean, or GFALSE => {
         // SAFETY: the caller's contract, passed on
-        unsafe { register(cib, call, Registration { timeout, only_success, user_data, name, callback, free_function: None }) }
+        unsafe {
+            register_call(
+                cib, call, Registration { timeout, only_success, user_data, name, callback, free_function: None },
+            )
+        }
     }
 
     /// Like `cib_client_register_callback()`, and frees the data afterwards (`register_callback_full()`).
@@ -339,7 +351,9 @@ functions! {
         name: *const c_char, callback: Option<CallCallback>, free_function: Option<FreeFunction>
     ) -> gboolean, or GFALSE => {
         // SAFETY: the caller's contract, passed on
-        unsafe { register(cib, call, Registration { timeout, only_success, user_data, name, callback, free_function }) }
+        unsafe {
+            register_call(cib, call, Registration { timeout, only_success, user_data, name, callback, free_function })
+        }
     }
 
     /// Removes the callback of one call, or of all.
@@ -359,7 +373,7 @@ functions! {
     /// # Safety
     /// As `remove_cib_op_callback()`.
     export fn num_cib_op_callbacks() -> c_int, or 0 => {
-        c_int::try_from(calls().len()).unwrap_or(c_int::MAX)
+        c_int::try_from(lock_calls().len()).unwrap_or(c_int::MAX)
     }
 
     /// Logs the pending calls.
@@ -369,7 +383,7 @@ functions! {
     export fn cib_dump_pending_callbacks() -> (), or () => {
         // SAFETY: the table's items are live; a name is null or a string that its caller keeps
         let pending: Vec<(c_int, Option<String>)> =
-            calls().iter().map(|(call, pending)| (*call, unsafe { text((*pending.0).id) })).collect();
+            lock_calls().iter().map(|(call, pending)| (*call, unsafe { text((*pending.0).id) })).collect();
         for (call, name) in pending {
             let name = name.as_deref().unwrap_or("without ID");
             log!(Debug, c"cib_dump_pending_op", "Call {call} ({name}): pending");
@@ -381,7 +395,7 @@ functions! {
     /// # Safety
     /// As `remove_cib_op_callback()`.
     export fn cib__lookup_id(call: c_int) -> *mut CallbackClient, or null_mut() => {
-        calls().get(&call).map_or(null_mut(), |pending| pending.0)
+        lock_calls().get(&call).map_or(null_mut(), |pending| pending.0)
     }
 
     /// Passes a reply to its callback. `message` is null if no reply came; then `result` is the reason.
@@ -396,7 +410,7 @@ functions! {
             result = rc_of(&reply).unwrap_or(result);
             call = call_of(&reply).unwrap_or(call);
             // SAFETY: a node
-            output = unsafe { field(message, CALL_DATA) };
+            output = unsafe { message_field(message, CALL_DATA) };
         }
         if result == CibError::DiffResync.rc() {
             result = 0;

@@ -1,6 +1,6 @@
 //! Conversions between C and Rust: texts, nodes and result codes.
 
-pub(crate) use capi_ffi::pacemaker::{c_text, give_text, parse, text};
+pub(crate) use capi_ffi::pacemaker::{c_text, malloc_text, parse, text};
 pub(crate) use capi_ffi::set;
 use core_xml::Document;
 use std::ffi::c_int;
@@ -16,20 +16,20 @@ pub(crate) const ENXIO: c_int = -libc::ENXIO;
 pub(crate) const UNSUPPORTED: c_int = -libc::EPROTONOSUPPORT;
 
 /// Converts a document to nodes that the caller frees. Returns null if it nests too deep for libxml2.
-pub(crate) fn give_node(document: &Document) -> *mut XmlNode {
+pub(crate) fn to_c_node(document: &Document) -> *mut XmlNode {
     node::create(document).map_or(null_mut(), |node| node.as_ptr())
 }
 
-/// Returns an attribute of the root element as a number (`crm_element_value_int()`).
-pub(crate) fn number(document: &Document, name: &str) -> Option<c_int> {
+/// Returns an attribute of the root element as a number, or `None` if it is missing (`crm_element_value_int()`).
+pub(crate) fn root_integer(document: &Document, name: &str) -> Option<c_int> {
     document.integer(document.root(), name)
 }
 
-/// Returns the element in a message's field (`get_message_xml()`).
+/// Returns the first element inside a message's child `name`, or null if there is none (`get_message_xml()`).
 ///
 /// # Safety
 /// `message` is null or a node of a living tree.
-pub(crate) unsafe fn field(message: *const XmlNode, name: &str) -> *mut XmlNode {
+pub(crate) unsafe fn message_field(message: *const XmlNode, name: &str) -> *mut XmlNode {
     // SAFETY: the caller's contract, passed on
     let field = unsafe { node::child(message, Some(name)) };
     // SAFETY: a node of the same tree

@@ -1,6 +1,6 @@
 //! Reads and writes the cluster's own CIB file with its digest.
 
-use crate::convert::{EINVAL, give_node, set, text};
+use crate::convert::{EINVAL, set, text, to_c_node};
 use capi_ffi::pacemaker::functions;
 use core_cib::Cib;
 use core_types::LogLine;
@@ -18,13 +18,14 @@ const SAVE: c_int = 210;
 
 const SOURCE: &CStr = c"cib_file.c";
 
-/// Logs lines as one of the reference's source files does.
+/// Writes collected lines to the log, as if they came from the reference's source file `source`.
 pub(crate) fn log_lines(lines: &[LogLine], source: &CStr) {
     for line in lines {
         capi_ffi::pacemaker::log_line_of(line.level, line.function, source, &line.text);
     }
 }
 
+/// Returns the positive `pcmk_err_cib_*` code for a failed write.
 fn code_of(failed: Failed) -> c_int {
     match failed {
         Failed::Modified => MODIFIED,
@@ -33,18 +34,21 @@ fn code_of(failed: Failed) -> c_int {
     }
 }
 
-fn write(directory: &Path, name: &str, cib: &Cib, owner: Option<Owner>) -> Result<(), c_int> {
+/// Backs up the old CIB and writes the new one with its digest to `directory/name`. An error is a positive
+/// `pcmk_err_cib_*` code.
+fn write_with_digest(directory: &Path, name: &str, cib: &Cib, owner: Option<Owner>) -> Result<(), c_int> {
     let (mut lines, now) = (Vec::new(), sys_os::local_time().text());
     let written = sys_cib::write((directory, name), cib, &now, owner, &mut None, &mut lines);
     log_lines(&lines, SOURCE);
     written.map_err(code_of)
 }
 
-/// Writes the cluster's CIB. The path may have any form.
+/// Writes the cluster's own CIB file with backup and digest, as [`write_with_digest`]. A path without a directory is in
+/// the current one.
 pub(crate) fn write_live(path: &Path, cib: &Cib, owner: Option<Owner>) -> Result<(), c_int> {
     let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let name = path.file_name().map_or_else(String::new, |name| name.to_string_lossy().into_owned());
-    write(directory, &name, cib, owner)
+    write_with_digest(directory, &name, cib, owner)
 }
 
 functions! {
@@ -69,7 +73,7 @@ functions! {
             Ok(document) => {
                 if !root.is_null() {
                     // SAFETY: valid for a write, by the caller's contract
-                    unsafe { set(root, give_node(&document)) };
+                    unsafe { set(root, to_c_node(&document)) };
                 }
                 0
             }
@@ -90,6 +94,6 @@ functions! {
         let (document, directory, name) = unsafe { (node::read(root), text(directory), text(name)) };
         let (Some(document), Some(directory), Some(name)) = (document, directory, name) else { return SAVE };
         let Ok(cib) = Cib::new(document) else { return SAVE };
-        write(Path::new(&directory), &name, &cib, None).err().unwrap_or(0)
+        write_with_digest(Path::new(&directory), &name, &cib, None).err().unwrap_or(0)
     }
 }

@@ -3,7 +3,7 @@
 //! Counterpart: the file variant in `lib/cib/cib_file.c` (2.1.5). The file is read at sign-on and written at sign-off. Each
 //! `cib_t` has its own CIB; in the reference, all file variants of a process share one.
 
-use crate::convert::{EINVAL, ENOTCONN, ENXIO, UNSUPPORTED, give_node, set, text};
+use crate::convert::{EINVAL, ENOTCONN, ENXIO, UNSUPPORTED, set, text, to_c_node};
 use crate::object;
 use crate::perform::{finish_patchset, trace_decisions};
 use crate::requests::read_command;
@@ -27,24 +27,24 @@ use sys_xml::node::XmlNode;
 struct FileCib {
     path: PathBuf,
     /// Whether it is the cluster's own CIB file, which has a digest and backups.
-    live: bool,
-    open: RefCell<Option<Open>>,
+    is_cluster_cib: bool,
+    open: RefCell<Option<LoadedCib>>,
 }
 
 /// The content of a file between sign-on and sign-off.
-struct Open {
+struct LoadedCib {
     cib: Cib,
     changed: bool,
 }
 
-/// Creates a `cib_t` for a file.
-pub(crate) fn make(path: &Path) -> *mut CibHandle {
-    let live = match (path.canonicalize(), Path::new(sys_cib::FOLDER).join("cib.xml").canonicalize()) {
+/// Creates a disconnected `cib_t` for a file, which is not read yet.
+pub(crate) fn new_handle(path: &Path) -> *mut CibHandle {
+    let is_cluster_cib = match (path.canonicalize(), Path::new(sys_cib::FOLDER).join("cib.xml").canonicalize()) {
         (Ok(path), Ok(cluster)) => path == cluster,
         _ => false,
     };
-    let own = Box::into_raw(Box::new(FileCib { path: path.to_owned(), live, open: RefCell::default() }));
-    object::make(variant::FILE, own.cast(), |cib, operations| {
+    let own = Box::into_raw(Box::new(FileCib { path: path.to_owned(), is_cluster_cib, open: RefCell::default() }));
+    object::new_handle(variant::FILE, own.cast(), |cib, operations| {
         cib.delegate = Some(cib_file_perform_op_delegate);
         operations.signon = Some(cib_file_signon);
         operations.signoff = Some(cib_file_signoff);
@@ -59,15 +59,17 @@ pub(crate) fn make(path: &Path) -> *mut CibHandle {
 ///
 /// # Safety
 /// `cib` is null or of this library and lives as long as `'a`.
-unsafe fn own<'a>(cib: *mut CibHandle) -> Option<&'a FileCib> {
+unsafe fn private_data<'a>(cib: *mut CibHandle) -> Option<&'a FileCib> {
     // SAFETY: null or of this library, by the caller's contract
     let cib = unsafe { cib.as_ref() }.filter(|cib| cib.variant == variant::FILE)?;
-    // SAFETY: created by `make`
+    // SAFETY: created by `new_handle`
     unsafe { cib.own.cast::<FileCib>().as_ref() }
 }
 
 impl FileCib {
-    fn read(&self) -> Result<Open, c_int> {
+    /// Reads and validates the file, and adds a missing status section. Fails with `-ENXIO` if the file does not exist,
+    /// and with the schema error for every other problem.
+    fn read(&self) -> Result<LoadedCib, c_int> {
         let mut document = read_plain(&self.path).map_err(|error| match error {
             FileError::Io(_) if !schemas::is_standard_input(&self.path) && !self.path.exists() => ENXIO,
             error => {
@@ -84,11 +86,13 @@ impl FileCib {
             log!(Error, c"load_file_cib", "CIB does not validate against {schema}");
             return Err(CibError::Schema.rc());
         }
-        Ok(Open { cib: Cib::with_any_root(document), changed: false })
+        Ok(LoadedCib { cib: Cib::with_any_root(document), changed: false })
     }
 
+    /// Writes the CIB to the file; the cluster's own file also gets a backup and a digest. For that file, users other
+    /// than root and the daemon user write nothing but get `Ok`. An error is a text for the log.
     fn write(&self, cib: &Cib) -> Result<(), String> {
-        if !self.live {
+        if !self.is_cluster_cib {
             return write_plain(&self.path, cib.document()).map_err(|error| error.to_string());
         }
         let daemon = nix::unistd::User::from_name(DAEMON_USER).ok().flatten().ok_or("there is no such user")?;
@@ -117,11 +121,14 @@ struct Outcome {
 }
 
 impl Outcome {
+    /// Returns an outcome with the error's code and no output.
     fn failed(error: CibError) -> Outcome {
         Outcome { result: error.rc(), output: None }
     }
 }
 
+/// Returns a copy of the queried part of the CIB, filtered by the user's ACLs. The result is `-EACCES` if the user may
+/// read nothing.
 fn query(cib: &Cib, request: &Command) -> Outcome {
     let filtered = match FileCib::access(cib, request.user.as_deref()).map(|access| cib.readable_by(&access)) {
         None => None,
@@ -138,7 +145,9 @@ fn query(cib: &Cib, request: &Command) -> Outcome {
     }
 }
 
-fn change(open: &mut Open, operation: Operation, command: &Command) -> Outcome {
+/// Applies a modifying request to the CIB in memory, so that sign-off writes it. If the new CIB is rejected, prints it
+/// with line numbers to standard error.
+fn apply_change(open: &mut LoadedCib, operation: Operation, command: &Command) -> Outcome {
     let access = FileCib::access(&open.cib, command.user.as_deref());
     let data = command.data.as_ref();
     let data = data.and_then(|data| Some((data, part_of(data, data.root(), command.section.as_deref())?)));
@@ -172,7 +181,7 @@ fn change(open: &mut Open, operation: Operation, command: &Command) -> Outcome {
     }
 }
 
-/// Returns the operation if it needs no manager.
+/// Returns the request's operation, or `None` if it is unknown or needs a CIB manager.
 fn operation_of(request: &Command) -> Option<Operation> {
     use Operation::{ApplyPatch, Bump, Create, Delete, Erase, Modify, Query, Replace, Upgrade};
     Operation::named(&request.operation.to_ascii_lowercase()).filter(|operation| {
@@ -180,6 +189,8 @@ fn operation_of(request: &Command) -> Option<Operation> {
     })
 }
 
+/// Carries out a query or a change on the CIB in memory. The result is `-ENOTCONN` before sign-on, and
+/// `-EPROTONOSUPPORT` for an operation that needs a CIB manager.
 fn perform(own: &FileCib, mut request: Command) -> Outcome {
     log!(
         Info,
@@ -194,19 +205,22 @@ fn perform(own: &FileCib, mut request: Command) -> Outcome {
     match (own.open.borrow_mut().as_mut(), operation) {
         (None, _) => Outcome { result: ENOTCONN, output: None },
         (Some(open), Operation::Query) => query(&open.cib, &request),
-        (Some(open), operation) => change(open, operation, &request),
+        (Some(open), operation) => apply_change(open, operation, &request),
     }
 }
 
 functions! {
+    /// Returns `-EPROTONOSUPPORT` for `inputfd()`: a file has no descriptor to poll.
     local fn no_descriptor(_cib: *mut CibHandle) -> c_int, or UNSUPPORTED => {
         UNSUPPORTED
     }
 
+    /// Returns `-EPROTONOSUPPORT` for `register_notification()`: a file sends no events.
     local fn no_notification(_cib: *mut CibHandle, _event: *const c_char, _enabled: c_int) -> c_int, or UNSUPPORTED => {
         UNSUPPORTED
     }
 
+    /// Returns `-EPROTONOSUPPORT` for `set_connection_dnotify()`: a file has no connection to lose.
     local fn no_dnotify(_cib: *mut CibHandle, _notify: Option<Dnotify>) -> c_int, or UNSUPPORTED => {
         UNSUPPORTED
     }
@@ -218,7 +232,7 @@ functions! {
     export fn cib_file_signon(cib: *mut CibHandle, name: *const c_char, _kind: c_uint) -> c_int, or EINVAL => {
         const FUNCTION: &CStr = c"cib_file_signon";
         // SAFETY: the caller's contract, passed on
-        let (Some(own), name) = (unsafe { (own(cib), text(name)) }) else { return EINVAL };
+        let (Some(own), name) = (unsafe { (private_data(cib), text(name)) }) else { return EINVAL };
         let (path, name) = (own.path.display(), name.as_deref().unwrap_or("(null)"));
         match own.read() {
             Ok(open) => {
@@ -246,7 +260,7 @@ functions! {
     export fn cib_file_signoff(cib: *mut CibHandle) -> c_int, or EINVAL => {
         const FUNCTION: &CStr = c"cib_file_signoff";
         // SAFETY: the caller's contract, passed on
-        let Some(own) = (unsafe { own(cib) }) else { return EINVAL };
+        let Some(own) = (unsafe { private_data(cib) }) else { return EINVAL };
         log!(Debug, FUNCTION, "Disconnecting from the CIB manager");
         // SAFETY: of this library
         unsafe {
@@ -275,7 +289,7 @@ functions! {
     export fn cib_file_free(cib: *mut CibHandle) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
         unsafe {
-            if own(cib).is_none() {
+            if private_data(cib).is_none() {
                 return EINVAL;
             }
             let result = if (*cib).state == state::DISCONNECTED { 0 } else { cib_file_signoff(cib) };
@@ -309,7 +323,7 @@ functions! {
         output: *mut *mut XmlNode, options: c_int, user: *const c_char
     ) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
-        let Some(own) = (unsafe { own(cib) }) else { return EINVAL };
+        let Some(own) = (unsafe { private_data(cib) }) else { return EINVAL };
         // SAFETY: of this library
         if unsafe { (*cib).state } == state::DISCONNECTED {
             return ENOTCONN;
@@ -327,7 +341,7 @@ functions! {
             ((*cib).call_id, (*cib).op_callback)
         };
         let done = perform(own, request);
-        let answer = done.output.as_ref().map_or(null_mut(), give_node);
+        let answer = done.output.as_ref().map_or(null_mut(), to_c_node);
         if let Some(callback) = callback {
             // SAFETY: the caller's function
             capi_ffi::pacemaker::call(|| unsafe { callback(null(), call, done.result, answer) });

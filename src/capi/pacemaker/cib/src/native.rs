@@ -4,12 +4,12 @@
 //! caller polls the descriptor itself, they are not delivered.
 
 use crate::callbacks::{dispatch, free_notify, remove_all_callbacks};
-use crate::convert::{COMM_CODES, ECOMM, EINVAL, ENOMSG, ENOTCONN, EPROTO, give_node, parse, set, text};
+use crate::convert::{COMM_CODES, ECOMM, EINVAL, ENOMSG, ENOTCONN, EPROTO, parse, set, text, to_c_node};
 use crate::object;
 use crate::requests::{is_consistent, read_command};
 use crate::types::{Cib, Dnotify, connection, state, variant};
 use crate::watch::{Watch, Watched};
-use capi_ffi::pacemaker::{Ipc, functions, log, results, take_events};
+use capi_ffi::pacemaker::{Ipc, dispatch_events, functions, log, results};
 use core_messages::cib::{
     CALLBACK, CallOptions, CibError, Command, Operation, Subscription, call_of, client_id, output_of, rc_of,
     registration, socket,
@@ -33,14 +33,14 @@ struct Native {
     /// The IPC connection. The main loop's source shares it, so that it stays valid if a callback signs off.
     ipc: RefCell<Option<Rc<RefCell<Ipc>>>>,
     token: RefCell<Option<String>>,
-    lost: Cell<Option<Dnotify>>,
+    dnotify: Cell<Option<Dnotify>>,
     watch: RefCell<Option<Watch>>,
 }
 
-/// Creates a native `cib_t`.
-pub(crate) fn make() -> *mut Cib {
+/// Creates a disconnected `cib_t` for this host's CIB manager.
+pub(crate) fn new_handle() -> *mut Cib {
     let own = Box::into_raw(Box::<Native>::default());
-    object::make(variant::NATIVE, own.cast(), |cib, operations| {
+    object::new_handle(variant::NATIVE, own.cast(), |cib, operations| {
         cib.delegate = Some(cib_native_perform_op_delegate);
         operations.signon = Some(cib_native_signon);
         operations.signon_raw = Some(cib_native_signon_raw);
@@ -55,26 +55,31 @@ pub(crate) fn make() -> *mut Cib {
 ///
 /// # Safety
 /// `cib` is null or of this library and lives as long as `'a`.
-unsafe fn own<'a>(cib: *mut Cib) -> Option<&'a Native> {
+unsafe fn private_data<'a>(cib: *mut Cib) -> Option<&'a Native> {
     // SAFETY: null or of this library, by the caller's contract
     let cib = unsafe { cib.as_ref() }.filter(|cib| cib.variant == variant::NATIVE)?;
-    // SAFETY: created by `make`
+    // SAFETY: created by `new_handle`
     unsafe { cib.own.cast::<Native>().as_ref() }
 }
 
 impl Native {
+    /// Sends a message and waits for the reply. Fails with `-ENOTCONN` without a connection, `-ECOMM` without a reply,
+    /// and `-ENOMSG` if the reply is not XML.
     fn call(&self, message: &Document, timeout: Option<Duration>) -> Result<Document, c_int> {
         let ipc = self.ipc.borrow().clone().ok_or(ENOTCONN)?;
         let reply = ipc.borrow_mut().call(message.text(message.root(), Form::Compact).as_bytes(), timeout);
         parse(&reply.map_err(|_| ECOMM)?).ok_or(ENOMSG)
     }
 
+    /// Sends a message without waiting for a reply. Fails with `-ENOTCONN` without a connection, and `-ECOMM` if it was
+    /// not sent.
     fn send(&self, message: &Document, timeout: Duration) -> Result<(), c_int> {
         let ipc = self.ipc.borrow().clone().ok_or(ENOTCONN)?;
         let sent = ipc.borrow_mut().send(message.text(message.root(), Form::Compact).as_bytes(), timeout);
         sent.map_err(|_| ECOMM)
     }
 
+    /// Returns whether the IPC connection is open, as far as known. It counts as open during a synchronous call.
     fn is_connected(&self) -> bool {
         self.ipc.borrow().as_ref().is_some_and(|ipc| ipc.try_borrow().map_or(true, |ipc| ipc.is_connected()))
     }
@@ -99,9 +104,9 @@ impl Native {
 
 const SIGNON: &CStr = c"cib_native_signon_raw";
 
-/// Delivers events. Returns whether the connection is still open.
+/// Passes waiting notifications and replies to the caller's callbacks. Returns whether the connection is still open.
 fn deliver_events(ipc: &RefCell<Ipc>, watched: &Watched) -> bool {
-    take_events(ipc, &|| watched.is_live(), |text| {
+    dispatch_events(ipc, &|| watched.is_live(), |text| {
         let Some(message) = parse(text) else {
             log!(Warning, c"cib_native_dispatch_internal", "Received a NULL message from the CIB manager");
             return;
@@ -111,19 +116,20 @@ fn deliver_events(ipc: &RefCell<Ipc>, watched: &Watched) -> bool {
     })
 }
 
-/// Handles a lost connection.
+/// Marks the `cib_t` as disconnected after the manager closed the connection, and calls the caller's `dnotify`
+/// callback.
 ///
 /// # Safety
 /// `cib` is of this library.
 unsafe fn on_connection_lost(cib: *mut Cib) {
     // SAFETY: the caller's contract, passed on
-    let Some(native) = (unsafe { own(cib) }) else { return };
+    let Some(native) = (unsafe { private_data(cib) }) else { return };
     log!(Error, c"mainloop_gio_callback", "Connection to the CIB manager closed");
     native.unwatch();
     native.ipc.borrow_mut().take();
     // SAFETY: of this library
     unsafe { (*cib).state = state::DISCONNECTED };
-    if let Some(notify) = native.lost.get() {
+    if let Some(notify) = native.dnotify.get() {
         // SAFETY: the caller's function, which may free the `cib_t`
         capi_ffi::pacemaker::call(|| unsafe { notify(cib.cast()) });
     }
@@ -135,6 +141,10 @@ fn watch(cib: *mut Cib, ipc: &Rc<RefCell<Ipc>>) -> Watch {
     Watch::new(cib, fd, Box::new(move |watched| deliver_events(&ipc, watched)), on_connection_lost)
 }
 
+/// Connects to the manager's socket for `kind`, an `enum cib_conn_type`, and registers as `name`. With a null
+/// `event_fd`, the main loop handles events; otherwise it receives the descriptor. Signs off if connecting or
+/// registering fails.
+///
 /// # Safety
 /// `cib` is of this library and native. `event_fd` is null or valid for a write.
 unsafe fn sign_on(
@@ -199,7 +209,8 @@ fn read_reply(reply: &Document, call: c_int) -> Result<c_int, c_int> {
     }
 }
 
-/// Logs a failed call. Returns the result for the caller.
+/// Logs a failed call, except for `-EPERM` and ordinary failures of queries. Returns `result`, or 0 if it only requests
+/// a full resync.
 fn log_result(result: c_int, operation: &str) -> c_int {
     const FUNCTION: &CStr = c"cib_native_perform_op_delegate";
     match result {
@@ -217,6 +228,8 @@ fn log_result(result: c_int, operation: &str) -> c_int {
     result
 }
 
+/// Sends a request with the next call id. Returns the result and output of a synchronous one, or the call id of an
+/// asynchronous one. `Err` is a negative errno for a failure to communicate or for inconsistent options.
 fn perform(cib: &mut Cib, native: &Native, request: &Command) -> Result<(c_int, Option<Document>), c_int> {
     let token = native.token.borrow().clone().ok_or(EPROTO)?;
     cib.call_id = cib.call_id.checked_add(1).filter(|call| *call > 0).unwrap_or(1);
@@ -269,7 +282,7 @@ functions! {
     ) -> c_int, or ENOTCONN => {
         // SAFETY: the caller's contract, passed on
         unsafe {
-            let (Some(native), name) = (own(cib), text(name)) else { return EINVAL };
+            let (Some(native), name) = (private_data(cib), text(name)) else { return EINVAL };
             sign_on(cib, native, name.as_deref(), kind, event_fd).err().unwrap_or(0)
         }
     }
@@ -280,7 +293,7 @@ functions! {
     /// `cib` is null or of this library.
     export fn cib_native_signoff(cib: *mut Cib) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
-        let Some(native) = (unsafe { own(cib) }) else { return EINVAL };
+        let Some(native) = (unsafe { private_data(cib) }) else { return EINVAL };
         log!(Debug, c"cib_native_signoff", "Disconnecting from the CIB manager");
         // SAFETY: of this library
         unsafe { free_notify(cib) };
@@ -294,7 +307,7 @@ functions! {
             (*cib).kind = connection::NONE;
         }
         // the caller's callback for a lost connection is called for a sign-off, too
-        if let Some(notify) = native.lost.get().filter(|_| watched) {
+        if let Some(notify) = native.dnotify.get().filter(|_| watched) {
             // SAFETY: the caller's function
             capi_ffi::pacemaker::call(|| unsafe { notify(cib.cast()) });
         }
@@ -308,11 +321,11 @@ functions! {
     export fn cib_native_free(cib: *mut Cib) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
         unsafe {
-            if own(cib).is_none() {
+            if private_data(cib).is_none() {
                 return EINVAL;
             }
             let result = if (*cib).state == state::DISCONNECTED { 0 } else { cib_native_signoff(cib) };
-            if let Some(native) = own(cib) {
+            if let Some(native) = private_data(cib) {
                 native.unwatch();
             }
             drop(Box::from_raw((*cib).own.cast::<Native>()));
@@ -342,7 +355,7 @@ functions! {
         output: *mut *mut XmlNode, options: c_int, user: *const c_char
     ) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
-        let Some(native) = (unsafe { own(cib) }) else { return EINVAL };
+        let Some(native) = (unsafe { private_data(cib) }) else { return EINVAL };
         // SAFETY: of this library
         if unsafe { (*cib).state } == state::DISCONNECTED {
             return ENOTCONN;
@@ -366,7 +379,7 @@ functions! {
                 let wanted = !output.is_null() && !request.options.contains(CallOptions::DISCARD_REPLY);
                 if let Some(found) = found.filter(|_| wanted) {
                     // SAFETY: valid for a write, by the caller's contract
-                    unsafe { set(output, give_node(&found)) };
+                    unsafe { set(output, to_c_node(&found)) };
                 }
                 result
             }
@@ -380,8 +393,8 @@ functions! {
     /// `cib` is null or of this library.
     export fn cib_native_set_connection_dnotify(cib: *mut Cib, notify: Option<Dnotify>) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
-        if let Some(native) = unsafe { own(cib) } {
-            native.lost.set(notify);
+        if let Some(native) = unsafe { private_data(cib) } {
+            native.dnotify.set(notify);
         }
         0
     }
@@ -392,7 +405,7 @@ functions! {
     /// `cib` is null or of this library; `event` is null or a string.
     export fn cib_native_register_notification(cib: *mut Cib, event: *const c_char, enabled: c_int) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
-        let (Some(native), event) = (unsafe { (own(cib), text(event)) }) else { return EINVAL };
+        let (Some(native), event) = (unsafe { (private_data(cib), text(event)) }) else { return EINVAL };
         // SAFETY: of this library
         let (now, timeout) = unsafe { ((*cib).state, (*cib).call_timeout) };
         if now == state::DISCONNECTED {

@@ -6,7 +6,7 @@ use crate::disk::log_lines;
 use crate::file;
 use crate::types::{Cib, variant};
 use crate::{native, object, remote};
-use capi_ffi::pacemaker::{functions, give_bytes, log};
+use capi_ffi::pacemaker::{functions, log, malloc_bytes};
 use core_messages::DAEMON_USER;
 use core_types::text::{from_bytes, to_bytes};
 use std::ffi::{CStr, OsStr, c_char};
@@ -14,6 +14,7 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 use std::ptr::null_mut;
 
+/// Returns an environment variable as text, or `None` if it is not set.
 fn env_text(name: &str) -> Option<String> {
     std::env::var_os(name).map(|value| from_bytes(value.as_bytes()).into_owned())
 }
@@ -22,14 +23,14 @@ fn env_text(name: &str) -> Option<String> {
 /// manager.
 fn from_environment() -> *mut Cib {
     if let Some(shadow) = env_text("CIB_shadow").filter(|shadow| !shadow.is_empty()) {
-        return file::make(&shadow_file(&shadow));
+        return file::new_handle(&shadow_file(&shadow));
     }
     if let Some(path) = std::env::var_os("CIB_file") {
-        return file::make(Path::new(&path));
+        return file::new_handle(Path::new(&path));
     }
     match env_text("CIB_port") {
-        Some(port) => remote::make(remote_of_environment(&port)),
-        None => native::make(),
+        Some(port) => remote::new_handle(remote_of_environment(&port)),
+        None => native::new_handle(),
     }
 }
 
@@ -86,7 +87,7 @@ functions! {
     /// # Safety
     /// As every function of this library, only one thread at a time may call this.
     export fn cib_new_variant() -> *mut Cib, or null_mut() => {
-        object::make(variant::UNDEFINED, null_mut(), |_, _| {})
+        object::new_handle(variant::UNDEFINED, null_mut(), |_, _| {})
     }
 
     /// Creates a connection to this host's manager.
@@ -94,7 +95,7 @@ functions! {
     /// # Safety
     /// As `cib_new_variant()`.
     export fn cib_native_new() -> *mut Cib, or null_mut() => {
-        native::make()
+        native::new_handle()
     }
 
     /// Creates a connection to a file. Null stands for the file that `CIB_file` names.
@@ -103,11 +104,11 @@ functions! {
     /// `path` is null or a string.
     export fn cib_file_new(path: *const c_char) -> *mut Cib, or null_mut() => {
         if path.is_null() {
-            return std::env::var_os("CIB_file").map_or(null_mut(), |path| file::make(Path::new(&path)));
+            return std::env::var_os("CIB_file").map_or(null_mut(), |path| file::new_handle(Path::new(&path)));
         }
         // SAFETY: a string, by the caller's contract
         let path = unsafe { CStr::from_ptr(path) };
-        file::make(Path::new(<std::ffi::OsStr as std::os::unix::ffi::OsStrExt>::from_bytes(path.to_bytes())))
+        file::new_handle(Path::new(<std::ffi::OsStr as std::os::unix::ffi::OsStrExt>::from_bytes(path.to_bytes())))
     }
 
     /// Creates a connection to a shadow CIB. Returns null for null.
@@ -117,7 +118,7 @@ functions! {
     export fn cib_shadow_new(name: *const c_char) -> *mut Cib, or null_mut() => {
         // SAFETY: null or a string, by the caller's contract
         match unsafe { text(name) } {
-            Some(name) => file::make(&shadow_file(&name)),
+            Some(name) => file::new_handle(&shadow_file(&name)),
             None => null_mut(),
         }
     }
@@ -129,7 +130,7 @@ functions! {
     export fn get_shadow_file(name: *const c_char) -> *mut c_char, or null_mut() => {
         // SAFETY: null or a string, by the caller's contract. printf(3) prints null like this
         let name = unsafe { text(name) }.unwrap_or_else(|| "(null)".to_owned());
-        give_bytes(shadow_file(&name).as_os_str().as_bytes())
+        malloc_bytes(shadow_file(&name).as_os_str().as_bytes())
     }
 
     /// Removes all callbacks, also those for calls of other connections.

@@ -3,8 +3,8 @@
 //! Counterpart: `lib/cib/cib_attrs.c` (2.1.5).
 
 use crate::attribute_location::AttributeLocation;
-use crate::attributes::{FIND, request, update};
-use crate::convert::{EINVAL, ENXIO, c_text, give_text, set, text};
+use crate::attributes::{FIND, request, update_attribute};
+use crate::convert::{EINVAL, ENXIO, c_text, malloc_text, set, text};
 use crate::requests::cib_internal_op;
 use crate::types::Cib;
 use capi_ffi::pacemaker::{Output, functions, log, results};
@@ -36,7 +36,7 @@ functions! {
                 log!(Info, FUNCTION, "Mapped node name '{name}' to UUID {found}");
                 if !id.is_null() {
                     // SAFETY: valid for a write, by the caller's contract
-                    unsafe { set(id, give_text(&found)) };
+                    unsafe { set(id, malloc_text(&found)) };
                 }
                 // SAFETY: null or valid for a write
                 unsafe { set(is_remote, c_int::from(remote)) };
@@ -80,7 +80,7 @@ functions! {
         match found {
             Some(found) => {
                 // SAFETY: valid for a write, by the caller's contract
-                unsafe { set(name, give_text(found)) };
+                unsafe { set(name, malloc_text(found)) };
                 0
             }
             None => ENXIO,
@@ -109,7 +109,7 @@ functions! {
             user: None,
         };
         // SAFETY: the caller's contract, passed on
-        let done = unsafe { update(cib, &at, &value, None, CallOptions::SYNC_CALL, Output::Console) };
+        let done = unsafe { update_attribute(cib, &at, &value, None, CallOptions::SYNC_CALL, Output::Console) };
         results::rc_to_legacy(done.err().unwrap_or(0))
     }
 }

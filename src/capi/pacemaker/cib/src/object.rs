@@ -6,8 +6,9 @@ use crate::types::{Cib, Operations, connection, state};
 use std::ffi::c_void;
 use std::ptr::null_mut;
 
-/// Creates a disconnected `cib_t` of a variant. `set` sets the functions that the variant overrides.
-pub(crate) fn make(kind: u32, own: *mut c_void, set: impl FnOnce(&mut Cib, &mut Operations)) -> *mut Cib {
+/// Creates a disconnected `cib_t` of the variant `kind` with the private data `own`. `set` sets the functions that the
+/// variant overrides. Also removes all reply callbacks of the process.
+pub(crate) fn new_handle(kind: u32, own: *mut c_void, set: impl FnOnce(&mut Cib, &mut Operations)) -> *mut Cib {
     remove_all_callbacks();
     let mut operations = Box::new(requests::operations());
     let mut cib = Box::new(Cib {
@@ -27,15 +28,15 @@ pub(crate) fn make(kind: u32, own: *mut c_void, set: impl FnOnce(&mut Cib, &mut 
     Box::into_raw(cib)
 }
 
-/// Frees a `cib_t` of [`make`], except the variant's private data.
+/// Frees a `cib_t` of [`new_handle`], except the variant's private data.
 ///
 /// # Safety
-/// `cib` was created by [`make`] and is not used any more.
+/// `cib` was created by [`new_handle`] and is not used any more.
 pub(crate) unsafe fn free(cib: *mut Cib) {
-    // SAFETY: created by `make`, by the caller's contract
+    // SAFETY: created by `new_handle`, by the caller's contract
     let cib = unsafe { Box::from_raw(cib) };
     if !cib.cmds.is_null() {
-        // SAFETY: created by `make`, and only the `cib_t` owned it
+        // SAFETY: created by `new_handle`, and only the `cib_t` owned it
         drop(unsafe { Box::from_raw(cib.cmds) });
     }
 }

@@ -34,11 +34,12 @@ unsafe fn insert(table: *mut GHashTable, name: &str, value: &str) {
     }
 }
 
-/// Returns an option's value. Replaces a missing or invalid one with the default.
+/// Returns an option's value in a table, or the default if it is missing or invalid. Stores that default in the table,
+/// unless the table is null.
 ///
 /// # Safety
 /// As [`lookup`] and, where the table is not null, [`insert`].
-unsafe fn preference(table: *mut GHashTable, option: &ClusterOption) -> *const c_char {
+unsafe fn option_value(table: *mut GHashTable, option: &ClusterOption) -> *const c_char {
     const FUNCTION: &CStr = c"cluster_option_value";
     let name = c_text(option.name);
     // SAFETY: the caller's contract, passed on
@@ -84,7 +85,7 @@ functions! {
     export fn verify_cib_options(options: *mut GHashTable) -> (), or () => {
         for option in &CLUSTER_OPTIONS {
             // SAFETY: the caller's contract, passed on
-            unsafe { preference(options, option) };
+            unsafe { option_value(options, option) };
         }
     }
 
@@ -97,7 +98,7 @@ functions! {
         let Some(name) = (unsafe { text(name) }) else { return null() };
         match CLUSTER_OPTIONS.iter().find(|option| option.name.eq_ignore_ascii_case(&name)) {
             // SAFETY: the caller's contract, passed on
-            Some(option) => unsafe { preference(options, option) },
+            Some(option) => unsafe { option_value(options, option) },
             None => null(),
         }
     }

@@ -4,7 +4,7 @@
 //! Counterpart: `lib/cib/cib_utils.c` (2.1.5). The operation changes nodes and may be any function. Its changes are found by
 //! comparing the CIB before and after.
 
-use crate::convert::{EINVAL, ENOMSG, give_node, set, text};
+use crate::convert::{EINVAL, ENOMSG, set, text, to_c_node};
 use crate::schemas::Installed;
 use crate::types::Process;
 use capi_ffi::pacemaker::{functions, log};
@@ -32,9 +32,11 @@ struct Call {
     input: *mut XmlNode,
 }
 
+/// Calls a `cib_op_t` function with the arguments in `call`, and returns its result code.
+///
 /// # Safety
 /// `process` is an operation that accepts these arguments.
-unsafe fn run(
+unsafe fn call_operation(
     process: Process,
     call: Call,
     existing: *mut XmlNode,
@@ -54,18 +56,19 @@ fn access(cib: &Document, user: Option<&str>) -> Option<Access> {
         .then(|| Access::of(cib, user, &|group| sys_os::is_listed_in_group(user, group)))
 }
 
-/// Logs the decisions of access control.
+/// Logs the recorded ACL decisions at trace level and clears them.
 pub(crate) fn trace_decisions(access: Option<&Access>) {
     for (function, text) in access.map(Access::take_decisions).unwrap_or_default() {
         capi_ffi::pacemaker::log_line_of(Level::Trace, function, c"acl.c", &text);
     }
 }
 
-/// Runs a read-only operation. The caller owns the output, unless it is the whole CIB.
+/// Runs a read-only operation on the part of the CIB that the user's ACLs allow, or returns `-EACCES`. The caller owns
+/// the output, unless it is `current` itself.
 ///
 /// # Safety
 /// As `cib_perform_op()`.
-unsafe fn read_only(
+unsafe fn run_query(
     process: Process,
     call: Call,
     current: *mut XmlNode,
@@ -81,14 +84,14 @@ unsafe fn read_only(
         };
         if let Some(access) = access(cib.document(), user) {
             match cib.readable_by(&access) {
-                Ok(Some(readable)) => filtered = give_node(readable.document()),
+                Ok(Some(readable)) => filtered = to_c_node(readable.document()),
                 _ => return -libc::EACCES,
             }
         }
     }
     let visible = if filtered.is_null() { current } else { filtered };
     // SAFETY: the caller's contract
-    let code = unsafe { run(process, call, visible, result, output) };
+    let code = unsafe { call_operation(process, call, visible, result, output) };
     // SAFETY: a pointer that the operation may have written a node to
     let found = unsafe { *output };
     if found == filtered && !found.is_null() {
@@ -100,7 +103,7 @@ unsafe fn read_only(
     };
     if is_part(filtered) || is_part(current) {
         // SAFETY: a node, as it is a part of one of them
-        let copy = unsafe { node::read(found) }.map_or(null_mut(), |found| give_node(&found));
+        let copy = unsafe { node::read(found) }.map_or(null_mut(), |found| to_c_node(&found));
         // SAFETY: valid for a write, by the caller's contract
         unsafe { set(output, copy) };
     }
@@ -109,8 +112,8 @@ unsafe fn read_only(
     code
 }
 
-/// Returns whether the next patchset gets a digest.
-fn digest_is_due() -> bool {
+/// Returns whether the next patchset gets a digest. If so, restarts `DIGEST_INTERVAL` for the whole process.
+fn claim_digest() -> bool {
     static LAST: Mutex<Option<Instant>> = Mutex::new(None);
     let mut last = LAST.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
     let due = last.is_none_or(|last| last.elapsed() > DIGEST_INTERVAL);
@@ -122,7 +125,7 @@ fn digest_is_due() -> bool {
 
 /// Adds the CIB's digest to a patchset if one is due, and logs the patchset.
 pub(crate) fn finish_patchset(patch: &mut Document, cib: &Cib, options: CallOptions) {
-    if !options.contains(CallOptions::ZERO_COPY) && digest_is_due() {
+    if !options.contains(CallOptions::ZERO_COPY) && claim_digest() {
         patch.set_attribute(patch.root(), "digest", &patched_digest(cib.document()));
     }
     for line in core_cib::patch_lines(patch) {
@@ -130,8 +133,9 @@ pub(crate) fn finish_patchset(patch: &mut Document, cib: &Cib, options: CallOpti
     }
 }
 
-/// Completes an operation's change: checks it, updates the version and creates the patchset.
-fn complete(
+/// Replaces `cib` with `after`, the result of an operation: checks ACLs and schema, updates the version and creates the
+/// patchset.
+fn commit_change(
     cib: &mut Cib,
     after: &Document,
     (request_fields, section, options): (&Document, Option<&str>, CallOptions),
@@ -194,15 +198,15 @@ functions! {
         let call = Call { operation, options, section, request, input };
         if is_query != GFALSE {
             // SAFETY: the caller's contract, passed on
-            return unsafe { read_only(process, call, current, user, result, output) };
+            return unsafe { run_query(process, call, current, user, result, output) };
         }
         // SAFETY: null or a node, by the caller's contract
         let Some(before) = (unsafe { node::read(current) }) else { return EINVAL };
         let flags = CallOptions::from_bits_retain(options.cast_unsigned());
         let in_place = flags.contains(CallOptions::ZERO_COPY);
-        let mut scratch = if in_place { current } else { give_node(&before) };
+        let mut scratch = if in_place { current } else { to_c_node(&before) };
         // SAFETY: the caller's contract, and either a copy or the caller's CIB
-        let mut code = unsafe { run(process, call, current, &mut scratch, output) };
+        let mut code = unsafe { call_operation(process, call, current, &mut scratch, output) };
         // SAFETY: null or the operation's result, which this function owns
         let after = unsafe { node::read(scratch) };
         let mut cib = Cib::with_any_root(before);
@@ -211,7 +215,7 @@ functions! {
             let section = unsafe { text(section) };
             let versioning = if manage_counters == GFALSE { Versioning::Given } else { Versioning::Managed };
             let outcome = match &after {
-                Some(after) => complete(&mut cib, after, (&request_fields, section.as_deref(), flags), versioning),
+                Some(after) => commit_change(&mut cib, after, (&request_fields, section.as_deref(), flags), versioning),
                 None => Err(core_cib::CibError::Invalid.into()),
             };
             match outcome {
@@ -224,7 +228,7 @@ functions! {
                     unsafe {
                         set(changed, if change.configuration { GTRUE } else { GFALSE });
                         if !diff.is_null() {
-                            set(diff, change.patch.as_ref().map_or(null_mut(), give_node));
+                            set(diff, change.patch.as_ref().map_or(null_mut(), to_c_node));
                         }
                         set(result, scratch);
                     }
@@ -240,7 +244,7 @@ functions! {
             let readable = after.map(Cib::with_any_root).and_then(|after| after.readable_by(&access).ok().flatten());
             // SAFETY: null or a CIB that this function owns
             unsafe { node::free(scratch) };
-            scratch = readable.map_or(null_mut(), |readable| give_node(readable.document()));
+            scratch = readable.map_or(null_mut(), |readable| to_c_node(readable.document()));
         }
         // SAFETY: valid for writes, by the caller's contract
         unsafe {

@@ -3,7 +3,7 @@
 //! Counterpart: `lib/cib/cib_ops.c` (2.1.5). `core_cib` does the work on a document. The result overwrites the nodes of the CIB,
 //! so that pointers to its root stay valid.
 
-use crate::convert::{EINVAL, ENXIO, give_node, number, set, text};
+use crate::convert::{EINVAL, ENXIO, root_integer, set, text, to_c_node};
 use crate::schemas::Installed;
 use capi_ffi::pacemaker::{functions, log, results};
 use core_cib::{CallOptions, Cib, CibError, FEATURE_SET, Failure, Operation, Origin, Request};
@@ -27,16 +27,18 @@ struct Call {
 }
 
 impl Call {
+    /// Returns the call options as flags. Unknown bits are kept.
     fn options(&self) -> CallOptions {
         CallOptions::from_bits_retain(self.options.cast_unsigned())
     }
 }
 
-/// Runs an operation on the CIB that `result` points to.
+/// Runs a modifying operation in place on the CIB that `result` points to. Returns 0 or a negative code; after a
+/// failure, `answer` may hold details.
 ///
 /// # Safety
 /// The arguments are valid for the exported function that passes them.
-unsafe fn operate(operation: Operation, call: Call) -> c_int {
+unsafe fn apply_operation(operation: Operation, call: Call) -> c_int {
     // SAFETY: null or valid for writes, nodes and strings, by the caller's contract
     let (root, data, section, about) = unsafe {
         set(call.answer, null_mut());
@@ -63,18 +65,19 @@ unsafe fn operate(operation: Operation, call: Call) -> c_int {
         Err(Failure { error, answer, .. }) => {
             if let Some(answer) = answer {
                 // SAFETY: null or valid for a write, by the caller's contract
-                unsafe { set(call.answer, give_node(&answer)) };
+                unsafe { set(call.answer, to_c_node(&answer)) };
             }
             error.rc()
         }
     }
 }
 
-/// Applies a patchset to a copy of the existing CIB. The copy replaces the CIB that `result` points to.
+/// Applies a patchset to a copy of the existing CIB. The copy replaces the CIB that `result` points to. Returns 0 or a
+/// negative code; `result` is also replaced if the patchset does not apply.
 ///
 /// # Safety
-/// As [`operate`].
-unsafe fn patch(call: Call) -> c_int {
+/// As [`apply_operation`].
+unsafe fn apply_patchset(call: Call) -> c_int {
     // SAFETY: null or nodes, by the caller's contract
     let (cib, patchset) = unsafe { (node::read(call.existing), node::read(call.input)) };
     let Some(mut cib) = cib else { return EINVAL };
@@ -84,16 +87,17 @@ unsafe fn patch(call: Call) -> c_int {
     unsafe {
         if let Some(result) = call.result.as_mut() {
             node::free(*result);
-            *result = give_node(&cib);
+            *result = to_c_node(&cib);
         }
     }
     applied.map_err(CibError::from).err().map_or(0, CibError::rc)
 }
 
-/// Queries the nodes themselves, so that the answer can be a part of the CIB.
+/// Queries `existing` and sets `answer` to one of its own nodes, or to a new node that the caller frees. Returns 0 or a
+/// negative code.
 ///
 /// # Safety
-/// As [`operate`].
+/// As [`apply_operation`].
 unsafe fn query(call: Call) -> c_int {
     // SAFETY: null or valid for a write, a node and a string, by the caller's contract
     let (read, section) = unsafe {
@@ -114,7 +118,7 @@ unsafe fn query(call: Call) -> c_int {
         }
         Ok(core_cib::Answer::Made(created)) => {
             // SAFETY: null or valid for a write
-            unsafe { set(call.answer, give_node(&created)) };
+            unsafe { set(call.answer, to_c_node(&created)) };
             0
         }
         Err(error) => error.rc(),
@@ -151,42 +155,42 @@ operations! {
     /// Erases the CIB's content.
     cib_process_erase(call) {
         // SAFETY: the caller's contract, passed on
-        unsafe { operate(Operation::Erase, call) }
+        unsafe { apply_operation(Operation::Erase, call) }
     }
     /// Increments the CIB's epoch.
     cib_process_bump(call) {
         // SAFETY: the caller's contract, passed on
-        unsafe { operate(Operation::Bump, call) }
+        unsafe { apply_operation(Operation::Bump, call) }
     }
     /// Replaces the CIB or a section.
     cib_process_replace(call) {
         // SAFETY: the caller's contract, passed on
-        unsafe { operate(Operation::Replace, call) }
+        unsafe { apply_operation(Operation::Replace, call) }
     }
     /// Creates elements. `answer` lists those that could not be created.
     cib_process_create(call) {
         // SAFETY: the caller's contract, passed on
-        unsafe { operate(Operation::Create, call) }
+        unsafe { apply_operation(Operation::Create, call) }
     }
     /// Modifies elements.
     cib_process_modify(call) {
         // SAFETY: the caller's contract, passed on
-        unsafe { operate(Operation::Modify, call) }
+        unsafe { apply_operation(Operation::Modify, call) }
     }
     /// Deletes elements.
     cib_process_delete(call) {
         // SAFETY: the caller's contract, passed on
-        unsafe { operate(Operation::Delete, call) }
+        unsafe { apply_operation(Operation::Delete, call) }
     }
     /// Upgrades the CIB to a newer schema.
     cib_process_upgrade(call) {
         // SAFETY: the caller's contract, passed on
-        unsafe { operate(Operation::Upgrade, call) }
+        unsafe { apply_operation(Operation::Upgrade, call) }
     }
     /// Applies a patchset. Replaces `result`.
     cib_process_diff(call) {
         // SAFETY: the caller's contract, passed on
-        unsafe { patch(call) }
+        unsafe { apply_patchset(call) }
     }
 }
 
@@ -207,10 +211,10 @@ functions! {
             // SAFETY: the caller's contract, passed on
             Some(Operation::Query) => unsafe { query(call) },
             // SAFETY: the same
-            Some(Operation::Create) => unsafe { create_at(call) },
+            Some(Operation::Create) => unsafe { create_at_xpath(call) },
             Some(operation @ (Operation::Delete | Operation::Modify | Operation::Replace)) => {
                 // SAFETY: the same
-                unsafe { operate(operation, call) }
+                unsafe { apply_operation(operation, call) }
             }
             _ => 0,
         }
@@ -223,7 +227,7 @@ functions! {
     export fn cib_update_counter(element: *mut XmlNode, name: *const c_char, reset: gboolean) -> c_int, or EINVAL => {
         // SAFETY: null or an element and a string, by the caller's contract
         let (Some(about), Some(name)) = (unsafe { (node::attributes_of(element), text(name)) }) else { return EINVAL };
-        let old = if reset == GFALSE { number(&about, &name) } else { None };
+        let old = if reset == GFALSE { root_integer(&about, &name) } else { None };
         let next = old.map_or(1, |old| old.wrapping_add(1)).to_string();
         // SAFETY: an element, by the caller's contract
         unsafe { node::set_attribute(element, &name, Some(&next)) };
@@ -242,7 +246,7 @@ functions! {
         let (last, next, given) = unsafe { (node::read(last), node::read(next), node::read(*place)) };
         let patchset = given.or_else(|| {
             let created = next?.difference(&last?, FEATURE_SET)?;
-            *place = give_node(&created);
+            *place = to_c_node(&created);
             Some(created)
         });
         if patchset.is_some_and(|patchset| names_configuration(&patchset)) { GTRUE } else { GFALSE }
@@ -329,11 +333,12 @@ functions! {
     }
 }
 
-/// Inserts the input into the first element that an XPath finds.
+/// Inserts the input into the first element that an XPath finds. Returns `-ENXIO` if the XPath is invalid or finds
+/// nothing.
 ///
 /// # Safety
-/// As [`operate`].
-unsafe fn create_at(call: Call) -> c_int {
+/// As [`apply_operation`].
+unsafe fn create_at_xpath(call: Call) -> c_int {
     // SAFETY: null or valid for writes, nodes and strings, by the caller's contract
     let (root, data, xpath) = unsafe {
         let root = call.result.as_ref().map_or(null_mut(), |result| *result);
@@ -384,7 +389,7 @@ pub(crate) fn section_named(name: Option<&str>) -> Option<&'static Section> {
     SECTIONS.iter().find(|section| name.is_none_or(|name| section.name == name))
 }
 
-/// Returns the XPath of a section.
+/// Returns the XPath of a section, or `None` for an unknown one.
 pub(crate) fn path_of(section: &str) -> Option<&'static str> {
     section_named(Some(section)).and_then(|section| section.path.to_str().ok())
 }

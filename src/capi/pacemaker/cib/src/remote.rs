@@ -4,12 +4,12 @@
 //! carries asynchronous requests, their replies and events. Each one needs a login with user name and password.
 
 use crate::callbacks::dispatch;
-use crate::convert::{EINVAL, ENOMSG, ENOTCONN, EPROTO, UNSUPPORTED, give_node, parse, set, text};
+use crate::convert::{EINVAL, ENOMSG, ENOTCONN, EPROTO, UNSUPPORTED, parse, set, text, to_c_node};
 use crate::object;
 use crate::requests::read_command;
 use crate::types::{Cib, Dnotify, connection, state, variant};
 use crate::watch::{Ready, Watch, Watched};
-use capi_ffi::pacemaker::{Output, OutputObject, Refused, Remote, functions, log, results};
+use capi_ffi::pacemaker::{Output, OutputObject, Remote, RemoteError, functions, log, results};
 use core_messages::cib::{
     COMMAND, CallOptions, CibError, Command, Subscription, call_of, client_id, login, output_of, rc_of,
     remote_registration,
@@ -26,7 +26,7 @@ use std::time::{Duration, Instant};
 use sys_xml::node::XmlNode;
 
 /// Timeout for the reply to a login.
-const LOGIN: Duration = Duration::from_secs(60);
+const LOGIN_TIMEOUT: Duration = Duration::from_secs(60);
 /// Default timeout of a request, in seconds.
 const TIMEOUT: u64 = 60;
 /// Minimum distance to the expected call id at which a higher id is an old one, from before the ids restarted at 1.
@@ -43,7 +43,7 @@ pub(crate) struct Address {
 }
 
 /// The private data of a remote variant.
-struct Own {
+struct RemoteCib {
     address: Address,
     password: RefCell<Option<String>>,
     /// The tool's output object, or null.
@@ -62,6 +62,7 @@ struct Link {
 }
 
 impl Link {
+    /// Removes the connection from the main loop, closes it and clears its client id.
     fn close(&self) {
         let watch = self.watch.borrow_mut().take();
         drop(watch);
@@ -70,14 +71,17 @@ impl Link {
         drop(remote);
     }
 
+    /// Returns the open connection, or `-ENOTCONN`.
     fn remote(&self) -> Result<Rc<RefCell<Remote>>, c_int> {
         self.remote.borrow().clone().ok_or(ENOTCONN)
     }
 
+    /// Sends a message as compact XML, without waiting for a reply. Every failure is `-ENOTCONN`.
     fn send(&self, message: &Document) -> Result<(), c_int> {
         self.send_text(message.text(message.root(), Form::Compact))
     }
 
+    /// Sends XML text as one message, without waiting for a reply. Every failure is `-ENOTCONN`.
     fn send_text(&self, text: impl AsRef<[u8]>) -> Result<(), c_int> {
         let remote = self.remote()?;
         // works in a callback, too: a message is removed from the connection before it is delivered
@@ -85,7 +89,8 @@ impl Link {
         sent.map_err(|_| ENOTCONN)
     }
 
-    /// Waits for a message.
+    /// Waits for a message. Fails with `-ENOTCONN` if the connection is lost, and `-ENOMSG` after the timeout or for an
+    /// invalid message.
     fn receive(&self, timeout: Duration) -> Result<Document, c_int> {
         let remote = self.remote()?;
         let received = remote.try_borrow_mut().map_err(|_| ENOTCONN)?.receive(timeout);
@@ -97,12 +102,17 @@ impl Link {
     }
 }
 
-/// Creates a remote `cib_t`.
-pub(crate) fn make(mut address: Address) -> *mut Cib {
+/// Creates a disconnected `cib_t` for another host's CIB manager.
+pub(crate) fn new_handle(mut address: Address) -> *mut Cib {
     let password = RefCell::new(address.password.take());
-    let own =
-        Own { address, password, output: Cell::new(null_mut()), command: Link::default(), events: Link::default() };
-    object::make(variant::REMOTE, Box::into_raw(Box::new(own)).cast(), |cib, operations| {
+    let own = RemoteCib {
+        address,
+        password,
+        output: Cell::new(null_mut()),
+        command: Link::default(),
+        events: Link::default(),
+    };
+    object::new_handle(variant::REMOTE, Box::into_raw(Box::new(own)).cast(), |cib, operations| {
         cib.delegate = Some(cib_remote_perform_op);
         operations.signon = Some(cib_remote_signon);
         operations.signoff = Some(cib_remote_signoff);
@@ -117,45 +127,47 @@ pub(crate) fn make(mut address: Address) -> *mut Cib {
 ///
 /// # Safety
 /// `cib` is null or of this library and lives as long as `'a`.
-unsafe fn own<'a>(cib: *mut Cib) -> Option<&'a Own> {
+unsafe fn private_data<'a>(cib: *mut Cib) -> Option<&'a RemoteCib> {
     // SAFETY: null or of this library, by the caller's contract
     let cib = unsafe { cib.as_ref() }.filter(|cib| cib.variant == variant::REMOTE)?;
-    // SAFETY: created by `make`
-    unsafe { cib.own.cast::<Own>().as_ref() }
+    // SAFETY: created by `new_handle`
+    unsafe { cib.own.cast::<RemoteCib>().as_ref() }
 }
 
-impl Own {
+impl RemoteCib {
+    /// Closes both connections. Does not change the state of the `cib_t`.
     fn close(&self) {
         self.command.close();
         self.events.close();
     }
 
-    /// Asks the user for the password if none was given, through the tool's output object if there is one.
+    /// Prompts for the password if none was given, through the tool's output object if there is one.
     ///
     /// # Safety
     /// The output object is null or live.
-    unsafe fn complete_password(&self) {
+    unsafe fn prompt_missing_password(&self) {
         if self.password.borrow().is_some() {
             return;
         }
         let object = self.output.get();
         let output = if object.is_null() { Output::Console } else { Output::Object(object) };
         // SAFETY: the caller's contract, passed on
-        let answer = unsafe { output.ask_secret("Password") };
+        let answer = unsafe { output.prompt_secret("Password") };
         *self.password.borrow_mut() = answer.map(|answer| from_bytes(answer.to_bytes()).into_owned());
     }
 
-    /// Opens one of the two connections and logs in.
+    /// Opens one of the two connections, logs in and adds it to the main loop, where `ready` handles its input. An
+    /// error is a negative errno, or -1 if TLS fails.
     fn log_in(&self, cib: *mut Cib, link: &Link, ready: fn(&RefCell<Remote>, &Watched) -> bool) -> Result<(), c_int> {
         let Address { server, user, port, encrypted, .. } = &self.address;
         let (Some(server), Some(user)) = (server, user) else { return Err(EINVAL) };
         let remote = Remote::connect(server, *port, *encrypted).map_err(|refused| match refused {
-            Refused::Unreachable => {
+            RemoteError::Unreachable => {
                 let reason = results::describe(ENOTCONN);
                 log!(Info, LOG_IN, "Remote connection to {server}:{port} failed: {reason}");
                 ENOTCONN
             }
-            Refused::NoSession => {
+            RemoteError::TlsFailed => {
                 log!(Error, LOG_IN, "Session creation for {server}:{port} failed");
                 // as in the reference
                 -1
@@ -167,7 +179,7 @@ impl Own {
         let login = login(user, self.password.borrow().as_deref());
         // a failure shows in the missing reply
         let _ignored = link.send_text(login.direct_text());
-        let reply = link.receive(LOGIN).map_err(|_| EPROTO)?;
+        let reply = link.receive(LOGIN_TIMEOUT).map_err(|_| EPROTO)?;
         let token = client_id(&reply).map_err(|kind| {
             log!(Error, LOG_IN, "Invalid registration message: {kind}");
             EPROTO
@@ -178,21 +190,25 @@ impl Own {
         Ok(())
     }
 
+    /// Opens both connections anew, logs in on each and registers as `name`. Prompts for the password if none was
+    /// given.
+    ///
     /// # Safety
     /// `cib` owns this object, and the output object is null or live.
     unsafe fn sign_on(&self, cib: *mut Cib, name: Option<&str>) -> Result<(), c_int> {
         // SAFETY: the caller's contract, passed on
-        unsafe { self.complete_password() };
+        unsafe { self.prompt_missing_password() };
         self.close();
-        self.log_in(cib, &self.command, discard)?;
-        self.log_in(cib, &self.events, deliver)?;
+        self.log_in(cib, &self.command, discard_late_replies)?;
+        self.log_in(cib, &self.events, deliver_events)?;
         let token = self.events.token.borrow().clone().ok_or(EPROTO)?;
         // a failure shows in the missing reply to the first request
         let _ignored = self.command.send(&remote_registration(name, &token));
         Ok(())
     }
 
-    /// Sends a request. Returns its result and output.
+    /// Sends a request with the next call id. Returns the result and output of a synchronous one, or the call id of an
+    /// asynchronous one. With `cib_discard_reply`, returns 0 without waiting.
     fn perform(&self, cib: &mut Cib, request: &Command) -> Result<(c_int, Option<Document>), c_int> {
         cib.call_id = cib.call_id.checked_add(1).filter(|call| *call > 0).unwrap_or(1);
         let call = cib.call_id;
@@ -203,6 +219,7 @@ impl Own {
             let _ignored = self.events.send(&message);
             return Ok((if request.options.contains(CallOptions::DISCARD_REPLY) { 0 } else { call }, None));
         }
+        // a failure shows in the missing reply
         let _ignored = self.command.send(&message);
         if request.options.contains(CallOptions::DISCARD_REPLY) {
             return Ok((0, None));
@@ -222,6 +239,8 @@ impl Own {
         Ok((result, output_of(&reply)))
     }
 
+    /// Waits on the command connection for the reply to `call`. Logs and discards other replies. Fails as
+    /// [`Link::receive`] does.
     fn await_reply(&self, call: c_int, timeout: Duration) -> Result<Document, c_int> {
         let limit = Instant::now() + timeout;
         loop {
@@ -243,10 +262,10 @@ const LOG_IN: &CStr = c"cib_tls_signon";
 const PERFORM: &CStr = c"cib_remote_perform_op";
 
 /// Discards late replies to synchronous requests. Returns whether the connection is still open.
-fn discard(remote: &RefCell<Remote>, _watched: &Watched) -> bool {
+fn discard_late_replies(remote: &RefCell<Remote>, _watched: &Watched) -> bool {
     let Ok(mut remote) = remote.try_borrow_mut() else { return true };
     loop {
-        match remote.take() {
+        match remote.try_receive() {
             Ok(Some(_)) => {
                 log!(
                     Error,
@@ -261,10 +280,10 @@ fn discard(remote: &RefCell<Remote>, _watched: &Watched) -> bool {
 }
 
 /// Delivers events and replies to asynchronous requests. Returns whether the connection is still open.
-fn deliver(remote: &RefCell<Remote>, watched: &Watched) -> bool {
+fn deliver_events(remote: &RefCell<Remote>, watched: &Watched) -> bool {
     loop {
         let received = match remote.try_borrow_mut() {
-            Ok(mut remote) => remote.take(),
+            Ok(mut remote) => remote.try_receive(),
             Err(_) => return true,
         };
         match received {
@@ -285,29 +304,30 @@ fn deliver(remote: &RefCell<Remote>, watched: &Watched) -> bool {
     }
 }
 
-/// Handles a lost connection: closes the other one, too.
+/// Closes both connections after one of them was lost. Does not change the state of the `cib_t`.
 ///
 /// # Safety
 /// `cib` is of this library.
 unsafe fn on_connection_lost(cib: *mut Cib) {
     log!(Error, c"cib_remote_connection_destroy", "Connection destroyed");
     // SAFETY: the caller's contract, passed on
-    if let Some(own) = unsafe { own(cib) } {
+    if let Some(own) = unsafe { private_data(cib) } {
         own.close();
     }
 }
 
-/// Runs a handler of the main loop for an exported function. Returns 0, or -1 if the connection has ended.
+/// Calls `handler` for the input of the connection that `link` selects, outside the main loop. Returns 0, or -1 if the
+/// connection has ended.
 ///
 /// # Safety
 /// `cib` is of this library.
 unsafe fn run_handler(
     cib: *mut Cib,
-    link: impl Fn(&Own) -> &Link,
+    link: impl Fn(&RemoteCib) -> &Link,
     handler: fn(&RefCell<Remote>, &Watched) -> bool,
 ) -> c_int {
     // SAFETY: the caller's contract, passed on
-    let Some(link) = (unsafe { own(cib) }).map(link) else { return -1 };
+    let Some(link) = (unsafe { private_data(cib) }).map(link) else { return -1 };
     let (remote, watched) = (link.remote(), link.watch.borrow().as_ref().map(Watch::watched));
     match (remote, watched) {
         (Ok(remote), Some(watched)) if handler(&remote, &watched) => 0,
@@ -325,7 +345,7 @@ functions! {
     ) -> *mut Cib, or null_mut() => {
         // SAFETY: null or strings, by the caller's contract
         let (server, user, password) = unsafe { (text(server), text(user), text(password)) };
-        make(Address { server, user, password, port, encrypted: encrypted != GFALSE })
+        new_handle(Address { server, user, password, port, encrypted: encrypted != GFALSE })
     }
 
     /// Signs on (`signon()` of remote variants). Ignores `kind`: the connection is always for commands.
@@ -335,7 +355,7 @@ functions! {
     export fn cib_remote_signon(cib: *mut Cib, name: *const c_char, _kind: c_uint) -> c_int, or ENOTCONN => {
         const FUNCTION: &CStr = c"cib_remote_signon";
         // SAFETY: the caller's contract, passed on
-        let (Some(own), name) = (unsafe { (own(cib), text(name)) }) else { return EINVAL };
+        let (Some(own), name) = (unsafe { (private_data(cib), text(name)) }) else { return EINVAL };
         // SAFETY: of this library; the output object is live as long as the tool uses the `cib_t`
         let signed_on = unsafe { own.sign_on(cib, name.as_deref()) };
         let (server, port) = (own.address.server.as_deref().unwrap_or("(null)"), own.address.port);
@@ -365,7 +385,7 @@ functions! {
     export fn cib_remote_signoff(cib: *mut Cib) -> c_int, or EINVAL => {
         log!(Debug, c"cib_remote_signoff", "Disconnecting from the CIB manager");
         // SAFETY: the caller's contract, passed on
-        let Some(own) = (unsafe { own(cib) }) else { return EINVAL };
+        let Some(own) = (unsafe { private_data(cib) }) else { return EINVAL };
         own.close();
         // SAFETY: of this library
         unsafe {
@@ -382,9 +402,9 @@ functions! {
     export fn cib_remote_free(cib: *mut Cib) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
         unsafe {
-            let Some(own) = own(cib) else { return EINVAL };
+            let Some(own) = private_data(cib) else { return EINVAL };
             own.close();
-            drop(Box::from_raw((*cib).own.cast::<Own>()));
+            drop(Box::from_raw((*cib).own.cast::<RemoteCib>()));
             object::free(cib);
         }
         0
@@ -400,7 +420,7 @@ functions! {
         output: *mut *mut XmlNode, options: c_int, _user: *const c_char
     ) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
-        let Some(own) = (unsafe { own(cib) }) else { return EINVAL };
+        let Some(own) = (unsafe { private_data(cib) }) else { return EINVAL };
         // SAFETY: of this library
         if unsafe { (*cib).state } == state::DISCONNECTED {
             return ENOTCONN;
@@ -417,7 +437,7 @@ functions! {
             Ok((result, found)) => {
                 if let Some(found) = found.filter(|_| !output.is_null()) {
                     // SAFETY: valid for a write, by the caller's contract
-                    unsafe { set(output, give_node(&found)) };
+                    unsafe { set(output, to_c_node(&found)) };
                 }
                 result
             }
@@ -431,7 +451,7 @@ functions! {
     /// `cib` is null or of this library.
     export fn cib_remote_callback_dispatch(cib: gpointer) -> c_int, or -1 => {
         // SAFETY: the caller's contract, passed on
-        unsafe { run_handler(cib.cast(), |own| &own.events, deliver) }
+        unsafe { run_handler(cib.cast(), |own| &own.events, deliver_events) }
     }
 
     /// Handles input on the connection for synchronous requests. Returns 0, or -1 if the connection has ended.
@@ -440,7 +460,7 @@ functions! {
     /// As `cib_remote_callback_dispatch()`.
     export fn cib_remote_command_dispatch(cib: gpointer) -> c_int, or -1 => {
         // SAFETY: the caller's contract, passed on
-        unsafe { run_handler(cib.cast(), |own| &own.command, discard) }
+        unsafe { run_handler(cib.cast(), |own| &own.command, discard_late_replies) }
     }
 
     /// Handles a lost connection.
@@ -452,32 +472,35 @@ functions! {
         unsafe { on_connection_lost(cib.cast()) };
     }
 
+    /// Returns the descriptor of the connection for events, or 0 if there is none.
     local fn inputfd(cib: *mut Cib) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
-        let remote = unsafe { own(cib) }.and_then(|own| own.events.remote().ok());
+        let remote = unsafe { private_data(cib) }.and_then(|own| own.events.remote().ok());
         remote.and_then(|remote| remote.try_borrow().ok().map(|remote| remote.fd())).unwrap_or(0)
     }
 
+    /// Subscribes to an event, or unsubscribes if `enabled` is 0. Returns 0 even if the message was not sent.
     local fn register_notification(cib: *mut Cib, event: *const c_char, enabled: c_int) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
-        let (Some(own), event) = (unsafe { (own(cib), text(event)) }) else { return EINVAL };
+        let (Some(own), event) = (unsafe { (private_data(cib), text(event)) }) else { return EINVAL };
         let message = Subscription { event: event.as_deref(), enabled }.document(COMMAND);
         // a failure is not reported, as in the reference
         let _ignored = own.events.send(&message);
         0
     }
 
+    /// Returns `-EPROTONOSUPPORT`: remote variants do not report a lost connection.
     local fn set_connection_dnotify(_cib: *mut Cib, _notify: Option<Dnotify>) -> c_int, or UNSUPPORTED => {
         UNSUPPORTED
     }
 
-    /// Sets the output object that asks for the password of a remote connection. Does nothing for other variants.
+    /// Sets the output object that prompts for the password of a remote connection. Does nothing for other variants.
     ///
     /// # Safety
     /// `cib` is null or of this library. The object is live as long as the `cib_t` is signed on.
     export fn cib__set_output(cib: *mut Cib, out: *mut OutputObject) -> (), or () => {
         // SAFETY: the caller's contract, passed on
-        if let Some(own) = unsafe { own(cib) } {
+        if let Some(own) = unsafe { private_data(cib) } {
             own.output.set(out);
         }
     }

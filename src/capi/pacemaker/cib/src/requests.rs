@@ -4,7 +4,7 @@ use crate::callbacks::{
     cib_client_add_notify_callback, cib_client_del_notify_callback, cib_client_register_callback,
     cib_client_register_callback_full, cib_client_set_op_callback,
 };
-use crate::convert::{EINVAL, UNSUPPORTED, c_text, give_node, text};
+use crate::convert::{EINVAL, UNSUPPORTED, c_text, text, to_c_node};
 use crate::types::{Cib, Operations};
 use capi_ffi::pacemaker::functions;
 use core_messages::cib::{CallOptions, Command, Operation};
@@ -70,7 +70,7 @@ pub(crate) unsafe fn read_command(
     }
 }
 
-/// Returns the user that the environment names for requests.
+/// Returns the user in the environment variable `CIB_user`, or `None` if it is not set.
 fn env_user() -> Option<std::ffi::CString> {
     std::env::var_os("CIB_user").and_then(|user| std::ffi::CString::new(user.into_encoded_bytes()).ok())
 }
@@ -84,8 +84,11 @@ struct RequestTarget {
     output: *mut *mut XmlNode,
 }
 
-const NOTHING: RequestTarget = RequestTarget { host: null(), section: null(), data: null_mut(), output: null_mut() };
+const NO_TARGET: RequestTarget = RequestTarget { host: null(), section: null(), data: null_mut(), output: null_mut() };
 
+/// Carries out an operation through the variant's function, as the default user. Returns its result, or the call id of
+/// an asynchronous request.
+///
 /// # Safety
 /// `cib` is null or of this library. The target is valid for the calling function.
 unsafe fn request(cib: *mut Cib, operation: Operation, target: RequestTarget, options: c_int) -> c_int {
@@ -95,7 +98,8 @@ unsafe fn request(cib: *mut Cib, operation: Operation, target: RequestTarget, op
     unsafe { cib_internal_op(cib, operation.as_ptr(), host, section, data, output, options, null()) }
 }
 
-fn with(options: c_int, more: CallOptions) -> c_int {
+/// Returns a C caller's call options with the flags in `more` set, too.
+fn add_options(options: c_int, more: CallOptions) -> c_int {
     options | more.bits().cast_signed()
 }
 
@@ -129,102 +133,126 @@ functions! {
         // SAFETY: the caller's contract, passed on
         let (token, request) = unsafe { (text(token), read_command(operation, host, section, data, options, user)) };
         match (token, request) {
-            (Some(token), Some(request)) if is_consistent(request.options) => give_node(&request.document(call, &token)),
+            (Some(token), Some(request)) if is_consistent(request.options) => {
+                to_c_node(&request.document(call, &token))
+            }
             _ => null_mut(),
         }
     }
 
+    /// Sends a request that does nothing.
     local fn noop(cib: *mut Cib, options: c_int) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::Noop, NOTHING, options) }
+        unsafe { request(cib, Operation::Noop, NO_TARGET, options) }
     }
 
+    /// Pings the CIB manager; `output` receives its answer.
     local fn ping(cib: *mut Cib, output: *mut *mut XmlNode, options: c_int) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::Ping, RequestTarget { output, ..NOTHING }, options) }
+        unsafe { request(cib, Operation::Ping, RequestTarget { output, ..NO_TARGET }, options) }
     }
 
+    /// Reads a section, or the whole CIB for null. The caller frees `output`.
     local fn query(cib: *mut Cib, section: *const c_char, output: *mut *mut XmlNode, options: c_int) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::Query, RequestTarget { section, output, ..NOTHING }, options) }
+        unsafe { request(cib, Operation::Query, RequestTarget { section, output, ..NO_TARGET }, options) }
     }
 
+    /// Reads a section, or the whole CIB for null, from the manager on `host`. The caller frees `output`.
     local fn query_from(
         cib: *mut Cib, host: *const c_char, section: *const c_char, output: *mut *mut XmlNode, options: c_int
     ) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::Query, RequestTarget { host, section, output, ..NOTHING }, options) }
+        unsafe { request(cib, Operation::Query, RequestTarget { host, section, output, ..NO_TARGET }, options) }
     }
 
+    /// Requests that the CIB be sent to all nodes.
     local fn sync(cib: *mut Cib, section: *const c_char, options: c_int) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::SyncToAll, RequestTarget { section, ..NOTHING }, options) }
+        unsafe { request(cib, Operation::SyncToAll, RequestTarget { section, ..NO_TARGET }, options) }
     }
 
+    /// Requests that the CIB be sent to all nodes, and addresses the request to `host`.
     local fn sync_from(cib: *mut Cib, host: *const c_char, section: *const c_char, options: c_int) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::SyncToAll, RequestTarget { host, section, ..NOTHING }, options) }
+        unsafe { request(cib, Operation::SyncToAll, RequestTarget { host, section, ..NO_TARGET }, options) }
     }
 
+    /// Queries synchronously whether the local manager is the primary. Returns 0 if it is.
     local fn is_primary(cib: *mut Cib) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::IsPrimary, NOTHING, with(0, CallOptions::SCOPE_LOCAL | CallOptions::SYNC_CALL)) }
+        unsafe {
+            request(
+                cib, Operation::IsPrimary, NO_TARGET, add_options(0, CallOptions::SCOPE_LOCAL | CallOptions::SYNC_CALL),
+            )
+        }
     }
 
+    /// Makes the local manager the primary.
     local fn set_primary(cib: *mut Cib, options: c_int) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::Primary, NOTHING, with(options, CallOptions::SCOPE_LOCAL)) }
+        unsafe { request(cib, Operation::Primary, NO_TARGET, add_options(options, CallOptions::SCOPE_LOCAL)) }
     }
 
+    /// Makes the manager a secondary.
     local fn set_secondary(cib: *mut Cib, options: c_int) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::Secondary, NOTHING, options) }
+        unsafe { request(cib, Operation::Secondary, NO_TARGET, options) }
     }
 
+    /// Returns `-EPROTONOSUPPORT` for the deprecated `set_slave_all()`.
     local fn set_all_secondary(_cib: *mut Cib, _options: c_int) -> c_int, or EINVAL => {
         UNSUPPORTED
     }
 
+    /// Requests an upgrade of the CIB to the newest schema.
     local fn upgrade(cib: *mut Cib, options: c_int) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::Upgrade, NOTHING, options) }
+        unsafe { request(cib, Operation::Upgrade, NO_TARGET, options) }
     }
 
+    /// Requests that the CIB's `epoch` be incremented.
     local fn bump_epoch(cib: *mut Cib, options: c_int) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::Bump, NOTHING, options) }
+        unsafe { request(cib, Operation::Bump, NO_TARGET, options) }
     }
 
+    /// Requests that the elements in `data` be added to a section.
     local fn create(cib: *mut Cib, section: *const c_char, data: *mut XmlNode, options: c_int) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::Create, RequestTarget { section, data, ..NOTHING }, options) }
+        unsafe { request(cib, Operation::Create, RequestTarget { section, data, ..NO_TARGET }, options) }
     }
 
+    /// Requests that `data` be merged into the matching element of a section. Also serves as `update()`.
     local fn modify(cib: *mut Cib, section: *const c_char, data: *mut XmlNode, options: c_int) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::Modify, RequestTarget { section, data, ..NOTHING }, options) }
+        unsafe { request(cib, Operation::Modify, RequestTarget { section, data, ..NO_TARGET }, options) }
     }
 
+    /// Requests that a section, or the whole CIB, be replaced with `data`.
     local fn replace(cib: *mut Cib, section: *const c_char, data: *mut XmlNode, options: c_int) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::Replace, RequestTarget { section, data, ..NOTHING }, options) }
+        unsafe { request(cib, Operation::Replace, RequestTarget { section, data, ..NO_TARGET }, options) }
     }
 
+    /// Requests that the element that matches `data` be deleted from a section.
     local fn remove(cib: *mut Cib, section: *const c_char, data: *mut XmlNode, options: c_int) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::Delete, RequestTarget { section, data, ..NOTHING }, options) }
+        unsafe { request(cib, Operation::Delete, RequestTarget { section, data, ..NO_TARGET }, options) }
     }
 
+    /// Requests that the CIB's content be erased.
     local fn erase(cib: *mut Cib, output: *mut *mut XmlNode, options: c_int) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::Erase, RequestTarget { output, ..NOTHING }, options) }
+        unsafe { request(cib, Operation::Erase, RequestTarget { output, ..NO_TARGET }, options) }
     }
 
+    /// Sends the deprecated absolute delete operation for `data`.
     local fn delete_absolute(
         cib: *mut Cib, section: *const c_char, data: *mut XmlNode, options: c_int
     ) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::AbsoluteDelete, RequestTarget { section, data, ..NOTHING }, options) }
+        unsafe { request(cib, Operation::AbsoluteDelete, RequestTarget { section, data, ..NO_TARGET }, options) }
     }
 }
 

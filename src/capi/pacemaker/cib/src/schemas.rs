@@ -18,15 +18,16 @@ thread_local! {
     };
 }
 
-/// Calls a function with the schemas, and logs their messages.
-pub(crate) fn with<T>(work: impl FnOnce(&Schemas<Folder>) -> T) -> T {
+/// Calls a function with this thread's schemas, which are loaded on first use. Logs their messages afterwards.
+pub(crate) fn with_schemas<T>(body: impl FnOnce(&Schemas<Folder>) -> T) -> T {
     SCHEMAS.with(|schemas| {
-        let outcome = work(schemas);
+        let outcome = body(schemas);
         schemas.take_lines().iter().for_each(log_line);
         outcome
     })
 }
 
+/// Converts the severity of a validator's or stylesheet's message to a log level.
 fn level(severity: Severity) -> Level {
     match severity {
         Severity::Error => Level::Error,
@@ -37,6 +38,7 @@ fn level(severity: Severity) -> Level {
     }
 }
 
+/// Logs a validator's or stylesheet's message as if it came from the reference's `schemas.c`.
 fn log_line(entry: &Line) {
     log_line_of(level(entry.message.severity), entry.function, c"schemas.c", &entry.message.text);
 }
@@ -62,7 +64,7 @@ fn print_line(entry: &Line) {
 
 /// Returns the name of the newest schema.
 pub(crate) fn newest() -> String {
-    with(|schemas| schemas.catalogue().latest_name().to_owned())
+    with_schemas(|schemas| schemas.catalogue().latest_name().to_owned())
 }
 
 /// Returns whether a CIB from a file is valid. Like `validate_xml()`, accepts a CIB that names no schema and sets "none".
@@ -75,12 +77,12 @@ pub(crate) fn is_valid(document: &mut Document, path: &Path) -> bool {
         document.set_attribute(root, "validate-with", NONE);
         return true;
     }
-    with(|schemas| schemas.is_valid(document))
+    with_schemas(|schemas| schemas.is_valid(document))
 }
 
 /// Prints the errors in a CIB that names no schema. Such a CIB is accepted nevertheless.
 fn print_faults(subject: Subject<'_>) {
-    for fault in with(|schemas| schemas.faults(subject)) {
+    for fault in with_schemas(|schemas| schemas.faults(subject)) {
         sys_os::print_error(format_args!("{fault}\n"));
     }
 }
@@ -104,15 +106,15 @@ impl core_cib::Schemas for Installed {
         if cib.attribute(cib.root(), "validate-with").is_none() {
             print_faults(Subject::Tree(cib));
         }
-        with(|schemas| schemas.is_valid(cib))
+        with_schemas(|schemas| schemas.is_valid(cib))
     }
 
     fn allows_change_origin(&self, schema: &str) -> bool {
-        with(|schemas| core_cib::Schemas::allows_change_origin(schemas, schema))
+        with_schemas(|schemas| core_cib::Schemas::allows_change_origin(schemas, schema))
     }
 
     fn upgrade(&self, cib: &Document, newest: Option<&str>) -> Result<Option<core_cib::Upgraded>, CibError> {
-        with(|schemas| {
+        with_schemas(|schemas| {
             let upgraded = core_cib::Schemas::upgrade(schemas, cib, newest);
             if self.verbose {
                 schemas.take_lines().iter().for_each(print_line);

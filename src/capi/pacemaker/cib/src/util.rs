@@ -1,6 +1,6 @@
 //! Functions for versions, patchsets and empty CIBs, and shortcuts for connecting and querying.
 
-use crate::convert::{ENOTCONN, c_text, field, give_node, number, set};
+use crate::convert::{ENOTCONN, c_text, message_field, root_integer, set, to_c_node};
 use crate::new::{cib_delete, cib_new};
 use crate::process::cib_process_diff;
 use crate::requests::cib_internal_op;
@@ -16,6 +16,8 @@ use sys_xml::node::{self, XmlNode};
 /// The parts of a version, in the order of the functions' arguments.
 const VERSION: [&str; 3] = ["admin_epoch", "epoch", "num_updates"];
 
+/// Reads the whole local CIB synchronously into `output`, which the caller frees. Returns 0 or a negative code.
+///
 /// # Safety
 /// `cib` is null or of this library.
 unsafe fn query_cib(cib: *mut Cib, output: *mut *mut XmlNode) -> c_int {
@@ -54,7 +56,7 @@ functions! {
                 generation.set_attribute(root, attribute.name(), attribute.value());
             }
         }
-        give_node(&generation)
+        to_c_node(&generation)
     }
 
     /// Gets a CIB's version. Missing parts become -1.
@@ -67,7 +69,7 @@ functions! {
         // SAFETY: null or a node, by the caller's contract
         let about = unsafe { node::attributes_of(cib) };
         for (place, name) in [admin_epoch, epoch, updates].into_iter().zip(VERSION) {
-            let part = about.as_ref().and_then(|about| number(about, name)).unwrap_or(-1);
+            let part = about.as_ref().and_then(|about| root_integer(about, name)).unwrap_or(-1);
             // SAFETY: null or valid for a write, by the caller's contract
             unsafe { set(place, part) };
         }
@@ -101,7 +103,7 @@ functions! {
     /// # Safety
     /// As every function of this library, only one thread at a time may call this.
     export fn createEmptyCib(epoch: c_int) -> *mut XmlNode, or null_mut() => {
-        give_node(core_cib::Cib::empty(&crate::schemas::newest(), epoch).document())
+        to_c_node(core_cib::Cib::empty(&crate::schemas::newest(), epoch).document())
     }
 
     /// Applies an event's patchset to a copy of a CIB. Succeeds if the CIB already contains the change.
@@ -116,7 +118,7 @@ functions! {
             return results::ERR_GENERIC;
         }
         // SAFETY: nodes, by the caller's contract
-        let (about, diff) = unsafe { (node::attributes_of(event), field(event, UPDATE_RESULT)) };
+        let (about, diff) = unsafe { (node::attributes_of(event), message_field(event, UPDATE_RESULT)) };
         let code = about.as_ref().and_then(rc_of).unwrap_or(results::ERR_GENERIC);
         if code < 0 || diff.is_null() {
             return code;

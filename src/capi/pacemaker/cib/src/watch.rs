@@ -29,6 +29,7 @@ impl Watched {
         self.cib.get()
     }
 
+    /// Returns whether the connection is still watched. After that, the `cib_t` may have been freed.
     pub(crate) fn is_live(&self) -> bool {
         !self.cib.get().is_null()
     }

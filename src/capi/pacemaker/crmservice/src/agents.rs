@@ -1,7 +1,7 @@
 //! Lists and finds resource agents.
 
 use crate::units;
-use capi_ffi::pacemaker::{functions, give_bytes, text};
+use capi_ffi::pacemaker::{functions, malloc_bytes, text};
 use core_agents::Class;
 use glib_sys::{GFALSE, GList, GTRUE, gboolean};
 use std::ffi::{CStr, OsStr, OsString, c_char};
@@ -9,16 +9,17 @@ use std::os::unix::ffi::OsStrExt;
 use std::ptr::{null, null_mut};
 use sys_agents::EntryFilter;
 
-/// Returns a list that the caller frees, including its strings.
-fn give(names: Vec<OsString>) -> *mut GList {
+/// Copies names to a `GList` in the same order. The caller frees the list and its strings.
+fn to_glist(names: Vec<OsString>) -> *mut GList {
     names.into_iter().rev().fold(null_mut(), |list, name| {
-        let name = give_bytes(name.as_bytes());
+        let name = malloc_bytes(name.as_bytes());
         // SAFETY: g_list_prepend(): null or a list created here
         unsafe { glib_sys::g_list_prepend(list, name.cast()) }
     })
 }
 
-/// Returns the class of a service. Checks init scripts first, because that needs no call to systemd.
+/// Returns the real class of a `service` agent, LSB or systemd, or `None` if it does not exist. Checks init scripts
+/// first, because that needs no call to systemd.
 pub(crate) fn service_class(agent: &str) -> Option<Class> {
     if sys_agents::exists(Class::Lsb, "", agent) {
         return Some(Class::Lsb);
@@ -26,7 +27,8 @@ pub(crate) fn service_class(agent: &str) -> Option<Class> {
     units::exists(agent).then_some(Class::Systemd)
 }
 
-fn standards() -> Vec<Class> {
+/// Returns OCF, LSB and `service`, and also systemd and Nagios if this host has such agents. Queries systemd.
+fn available_classes() -> Vec<Class> {
     let mut found = vec![Class::Ocf, Class::Lsb, Class::Service];
     if !units::list().is_empty() {
         found.push(Class::Systemd);
@@ -37,7 +39,9 @@ fn standards() -> Vec<Class> {
     found
 }
 
-fn agents(class: Option<Class>, provider: Option<&OsStr>) -> Vec<OsString> {
+/// Returns the names of this host's agents of a class. `None` stands for LSB, OCF and systemd. `provider` only counts
+/// for OCF.
+fn list_agents(class: Option<Class>, provider: Option<&OsStr>) -> Vec<OsString> {
     let units = || units::list().into_iter().map(OsString::from).collect::<Vec<_>>();
     match class {
         None => [sys_agents::init_scripts(), sys_agents::ocf_agents(None), units()].concat(),
@@ -50,9 +54,11 @@ fn agents(class: Option<Class>, provider: Option<&OsStr>) -> Vec<OsString> {
     }
 }
 
+/// Returns whether this host has the agent. Returns false if `provider` is missing for a class that has providers, or
+/// given for another one.
 fn agent_exists(standard: &str, provider: Option<&str>, agent: &str) -> bool {
     // unlike elsewhere, class names are case-sensitive here
-    let Some(class) = standards().into_iter().find(|class| class.name() == standard) else { return false };
+    let Some(class) = available_classes().into_iter().find(|class| class.name() == standard) else { return false };
     if class.has_providers() != provider.is_some() {
         return false;
     }
@@ -82,7 +88,7 @@ functions! {
             (_, GFALSE) => EntryFilter::Files,
             _ => EntryFilter::Programs,
         };
-        give(sys_agents::list_all(folders, wanted))
+        to_glist(sys_agents::list_all(folders, wanted))
     }
 
     /// Returns the classes for which this host has agents, and those that are always supported.
@@ -90,7 +96,7 @@ functions! {
     /// # Safety
     /// As every function of this library, only one thread at a time may call this.
     export fn resources_list_standards() -> *mut GList, or null_mut() => {
-        give(standards().into_iter().map(|class| class.name().into()).collect())
+        to_glist(available_classes().into_iter().map(|class| class.name().into()).collect())
     }
 
     /// Returns the providers of a class's agents.
@@ -100,7 +106,7 @@ functions! {
     export fn resources_list_providers(standard: *const c_char) -> *mut GList, or null_mut() => {
         // SAFETY: null or a string, by the caller's contract
         match unsafe { text(standard) }.map(|name| Class::of(&name)) {
-            Some(class) if class.has_providers() => give(sys_agents::ocf_providers()),
+            Some(class) if class.has_providers() => to_glist(sys_agents::ocf_providers()),
             _ => null_mut(),
         }
     }
@@ -112,7 +118,7 @@ functions! {
     export fn resources_list_agents(standard: *const c_char, provider: *const c_char) -> *mut GList, or null_mut() => {
         // SAFETY: null or strings, by the caller's contract
         let (standard, provider) = unsafe { (text(standard), text(provider)) };
-        give(agents(standard.as_deref().map(Class::of), provider.as_deref().map(OsStr::new)))
+        to_glist(list_agents(standard.as_deref().map(Class::of), provider.as_deref().map(OsStr::new)))
     }
 
     /// Returns the init scripts.
@@ -120,7 +126,7 @@ functions! {
     /// # Safety
     /// As every function of this library, only one thread at a time may call this.
     export fn services_list() -> *mut GList, or null_mut() => {
-        give(sys_agents::init_scripts())
+        to_glist(sys_agents::init_scripts())
     }
 
     /// Returns whether this host has the agent.

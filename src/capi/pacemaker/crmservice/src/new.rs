@@ -16,6 +16,7 @@ static SEQUENCE: AtomicI32 = AtomicI32::new(0);
 const ARGUMENTS_MAX: usize = 254;
 const CREATE: &CStr = c"services__create_resource_action";
 
+/// Allocates an empty action whose exit status and execution status are both unknown.
 fn new_action() -> Op {
     let op = Op::new();
     results::set(op, &Outcome::new(ocf::UNKNOWN, ExecStatus::Unknown));
@@ -53,10 +54,10 @@ fn prepare(op: Op, spec: &ActionSpec<'_>) {
     if let Some(provider) = provider.filter(|_| class.has_providers()) {
         op.provider.set(provider.as_bytes());
     }
-    if let Err(errno) = find_program(op, agent, provider.unwrap_or_default()) {
+    if let Err(errno) = set_program(op, agent, provider.unwrap_or_default()) {
         let reason = capi_ffi::pacemaker::results::describe(errno);
         log!(Info, CREATE, "Cannot prepare {action} operation for {resource}: {reason}");
-        results::set(op, &results::failed(op, errno));
+        results::set(op, &results::exec_error_outcome(op, errno));
     }
 }
 
@@ -75,8 +76,9 @@ fn find_service_class(resource: &str, agent: &str) -> Class {
     found.unwrap_or(Class::Lsb)
 }
 
-/// Sets the program and the arguments to run. An OCF agent must exist already.
-fn find_program(op: Op, agent: &str, provider: &str) -> Result<(), i32> {
+/// Sets the program and the arguments that the action runs. Fails with `ENOENT` if class and agent give no valid path
+/// or an OCF agent does not exist, and with `E2BIG` for too many Nagios parameters.
+fn set_program(op: Op, agent: &str, provider: &str) -> Result<(), i32> {
     let class = op.class();
     if class == Class::Systemd {
         *op.private().exec.borrow_mut() = Some(c"systemd-dbus".to_owned());
@@ -96,7 +98,8 @@ fn find_program(op: Op, agent: &str, provider: &str) -> Result<(), i32> {
     Ok(())
 }
 
-/// Returns the command line arguments of a Nagios plugin.
+/// Converts the action's parameters to the arguments of a Nagios plugin, and frees the parameters. Fails with `E2BIG`
+/// if there are too many.
 fn plugin_arguments(op: Op) -> Result<Vec<CString>, i32> {
     let is_probe = op.action.text().is_some_and(|action| action.eq_ignore_ascii_case("monitor")) && !op.is_recurring();
     let given = op.parameters();
@@ -107,11 +110,13 @@ fn plugin_arguments(op: Op) -> Result<Vec<CString>, i32> {
     Ok(arguments.into_iter().map(|argument| CString::new(argument).unwrap_or_default()).collect())
 }
 
+/// Frees the action's table of parameters and sets `params` to null.
 fn free_parameters(op: Op) {
-    destroy(op.params.replace(null_mut()));
+    destroy_table(op.params.replace(null_mut()));
 }
 
-fn destroy(table: *mut GHashTable) {
+/// Frees a GLib hash table. Does nothing for null.
+fn destroy_table(table: *mut GHashTable) {
     if !table.is_null() {
         // SAFETY: g_hash_table_destroy(): a table that the caller passed to this library
         unsafe { glib_sys::g_hash_table_destroy(table) };

@@ -28,7 +28,7 @@ pub(crate) fn set_cancelled(op: Op) {
 }
 
 /// Returns the result for an action whose system call failed (`services__handle_exec_error()`).
-pub(crate) fn failed(op: Op, errno: i32) -> Outcome {
+pub(crate) fn exec_error_outcome(op: Op, errno: i32) -> Outcome {
     let exec = op.private().exec.borrow().as_ref().map(|exec| exec.to_string_lossy().into_owned());
     let name = exec.or_else(|| op.agent.text()).unwrap_or_else(|| op.name());
     let action = op.action.text().unwrap_or_default();

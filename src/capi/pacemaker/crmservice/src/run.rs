@@ -38,14 +38,15 @@ enum NotStarted {
     ExecFailed(Outcome, String),
 }
 
-/// Starts an action's program. For a synchronous action, waits for the end.
+/// Starts an action's program. For a synchronous action, waits for the end. Returns [`Progress::Ended`] if the result
+/// is set already; otherwise the main loop completes the action.
 pub(crate) fn start(op: Op) -> Progress {
     let spawned = spawn(op);
     if op.synchronous.get() != 0 {
         match spawned {
             Ok(mut child) => {
                 notify_forked(op, Some(&child));
-                wait(op, &mut child);
+                wait_for_result(op, &mut child);
             }
             Err(not_started) => record_failure(op, not_started),
         }
@@ -73,11 +74,13 @@ pub(crate) fn start(op: Op) -> Progress {
     Progress::Running
 }
 
+/// Records the process id, or 0 without a child, and calls the caller's fork callback.
 fn notify_forked(op: Op, child: Option<&Child>) {
     op.pid.set(child.map_or(0, |child| child.pid().cast_signed()));
     op.call(op.private().fork_callback.get());
 }
 
+/// Sets the result of an action that could not start. If exec failed, also appends the message to its standard error.
 fn record_failure(op: Op, not_started: NotStarted) {
     let (NotStarted::Refused(outcome) | NotStarted::ExecFailed(outcome, _)) = &not_started;
     results::set(op, outcome);
@@ -86,15 +89,19 @@ fn record_failure(op: Op, not_started: NotStarted) {
     }
 }
 
+/// Starts the action's program with its arguments, environment and input. Switches to the action's user only if this
+/// process runs as root.
 fn spawn(op: Op) -> Result<Child, NotStarted> {
     let private = op.private();
     let exec = private.exec.borrow();
-    let Some(exec) = exec.as_ref() else { return Err(NotStarted::Refused(results::failed(op, libc::EFAULT))) };
+    let Some(exec) = exec.as_ref() else {
+        return Err(NotStarted::Refused(results::exec_error_outcome(op, libc::EFAULT)));
+    };
     let arguments = private.arguments.borrow();
     let arguments: Vec<&OsStr> = arguments.iter().map(|argument| OsStr::from_bytes(argument.as_bytes())).collect();
     let environment = environment(op)?;
     let environment: Vec<_> = environment.iter().map(|(name, value)| (name.as_os_str(), value.as_deref())).collect();
-    let text = if op.class().reads_input() { Some(input(op)) } else { None };
+    let text = if op.class().reads_input() { Some(fence_agent_input(op)) } else { None };
     let program = Program {
         path: Path::new(OsStr::from_bytes(exec.as_bytes())),
         arguments: &arguments,
@@ -109,14 +116,14 @@ fn spawn(op: Op) -> Result<Child, NotStarted> {
             SpawnError::NoProcess(errno) => ("fork", errno),
             SpawnError::NotRun(errno) => {
                 log!(Error, LAUNCH, "Unable to execute {}: {}", op.name(), errno.desc());
-                let code = results::failed(op, errno as i32).code;
+                let code = results::exec_error_outcome(op, errno as i32).code;
                 let (outcome, printed) = op.class().given_up(code, NOT_RUN);
                 return NotStarted::ExecFailed(outcome, printed);
             }
         };
         let (reason, number) = (capi_ffi::pacemaker::results::describe(errno as i32), errno as i32);
         log!(Info, EXECUTE, "Cannot execute '{path}': {reason} | {what} rc={number}");
-        NotStarted::Refused(results::failed(op, number))
+        NotStarted::Refused(results::exec_error_outcome(op, number))
     })
 }
 
@@ -124,7 +131,7 @@ fn spawn(op: Op) -> Result<Child, NotStarted> {
 type Variables = Vec<(OsString, Option<OsString>)>;
 
 /// Returns the action's parameters, with placeholders replaced by the secrets. Fails if a secret is missing, except for a stop.
-fn with_secrets(op: Op) -> Result<Vec<(CString, Option<CString>)>, NotStarted> {
+fn parameters_with_secrets(op: Op) -> Result<Vec<(CString, Option<CString>)>, NotStarted> {
     let mut parameters = op.parameters();
     let resource = op.rsc.text().unwrap_or_default();
     let mut missing = false;
@@ -160,7 +167,9 @@ fn environment(op: Op) -> Result<Variables, NotStarted> {
     if agent.is_some() && !is_ocf {
         return Ok(Vec::new());
     }
-    let given = with_secrets(op)?.into_iter().filter(|(name, _)| !name.is_empty() && !name.as_bytes().contains(&b'='));
+    let given = parameters_with_secrets(op)?
+        .into_iter()
+        .filter(|(name, _)| !name.is_empty() && !name.as_bytes().contains(&b'='));
     let mut variables: Variables = given
         .map(|(name, value)| {
             let name = match &agent {
@@ -181,7 +190,7 @@ fn environment(op: Op) -> Result<Variables, NotStarted> {
 }
 
 /// Returns a fence agent's input: its parameters, one per line. Leaves out those that contain a newline.
-fn input(op: Op) -> Vec<u8> {
+fn fence_agent_input(op: Op) -> Vec<u8> {
     let mut text = Vec::new();
     for (name, value) in op.parameters() {
         let line = [name.as_bytes(), b"=", value.as_ref().map_or(b"", |value| value.as_bytes())].concat();
@@ -201,8 +210,9 @@ fn input(op: Op) -> Vec<u8> {
     text
 }
 
-/// Waits for a process to end. Kills it after its timeout, but not its process group.
-fn wait(op: Op, child: &mut Child) {
+/// Waits for the process of a synchronous action and records its output and result. Kills it after its timeout, but not
+/// its process group.
+fn wait_for_result(op: Op, child: &mut Child) {
     let (class, action) = (op.class(), op.action.text().unwrap_or_default());
     let (agent, generic) = (class.agent_words(), class.generic_error(&action));
     let key = format!("{}[{}]", op.name(), child.pid());
@@ -229,7 +239,7 @@ fn wait(op: Op, child: &mut Child) {
     };
     if !matches!(waited, Ok(Some(_))) {
         child.kill(false);
-        let _dead = child.wait(None);
+        let _ignored = child.wait(None); // only reaps the process; the outcome is already known
     }
     results::set(op, &outcome);
 }
@@ -246,12 +256,14 @@ fn take_output(op: Op, child: &mut Child) -> (String, String) {
     (from_vec(stdout), from_vec(stderr))
 }
 
+/// Adds the output pipes, the exit and the timeout of an asynchronous action's process to the main loop. A timeout of 0
+/// means none.
 fn watch_process(op: Op, mut child: Child) {
     let listen = |child: &mut Child, stream| {
         child.stream(stream).map(|fd| Source::readable(fd, Priority::Low, move || read_output(op, stream)))
     };
     let (out, err) = (listen(&mut child, Stream::Out), listen(&mut child, Stream::Err));
-    let end = Source::readable(child.end_fd(), Priority::Normal, move || !check_exit(op));
+    let end = Source::readable(child.end_fd(), Priority::Normal, move || !complete_if_exited(op));
     let timeout = op.timeout.get().cast_unsigned();
     let timer = (timeout != 0).then(|| Source::after(timeout, move || on_timeout(op)));
     let process = Process { out, err, _end: end, timer, timed_out: false, child };
@@ -285,14 +297,15 @@ fn on_timeout(op: Op) {
     process.timer = Some(Source::after(KILL_TIMEOUT.as_millis() as u32, move || on_timeout(op)));
 }
 
+/// Kills the action's process together with its process group, or alone with `SVC_ACTION_LEAVE_GROUP`. Does not wait.
 fn kill(op: Op, child: &Child) {
     let (group, pid) = (op.flags.get() & LEAVE_GROUP == 0, child.pid());
     log!(Debug, c"child_kill_helper", "{}", core_agents::log::kill_text(pid, group));
     child.kill(group);
 }
 
-/// Completes an action whose process has ended. Returns whether it has.
-fn check_exit(op: Op) -> bool {
+/// Completes the action if its process has exited, without blocking. Returns false while the process is still running.
+fn complete_if_exited(op: Op) -> bool {
     let waited = match &mut *op.private().job.borrow_mut() {
         Some(Job::Process(process)) => process.child.try_wait(),
         _ => return true,
@@ -317,6 +330,8 @@ fn unknown_exit(op: Op, errno: Errno) -> Exit {
     Exit::Signal(libc::SIGCHLD)
 }
 
+/// Records the output and the result of an asynchronous action's process that has exited, and logs them. Then notifies
+/// the caller, after which the action may be freed.
 fn complete(op: Op, exit: Exit) {
     let Some(Job::Process(mut process)) = op.private().job.take() else { return };
     let pid = process.child.pid();
@@ -369,7 +384,7 @@ pub(crate) fn cancel(op: Op) -> bool {
         Err(errno) => complete(op, unknown_exit(op, errno)),
         Ok(None) if matches!(&*op.private().job.borrow(), Some(Job::Process(_))) => {}
         Ok(None) => {
-            units::forget(op);
+            units::abandon_request(op);
             return false;
         }
     }
@@ -387,7 +402,7 @@ pub(crate) fn stop_listening(op: Op) {
         Some(Job::Unit(_)) => {}
         _ => return,
     }
-    units::forget(op);
+    units::abandon_request(op);
 }
 
 /// Separates an action that is about to be freed from its process. The process continues, and the main loop reaps it.

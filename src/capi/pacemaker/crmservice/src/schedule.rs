@@ -32,13 +32,14 @@ struct Queues {
 static QUEUES: Mutex<Queues> =
     Mutex::new(Queues { actions: ActionQueues::new(), recurring: BTreeMap::new(), is_starting_blocked: false });
 
-fn queues() -> MutexGuard<'static, Queues> {
+/// Locks the process's tables of actions. The lock must not be held during a caller's callback.
+fn lock_queues() -> MutexGuard<'static, Queues> {
     QUEUES.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Returns whether an action is running on a resource, blocked or recurring.
 fn is_known(op: Op) -> bool {
-    let queues = queues();
+    let queues = lock_queues();
     queues.actions.contains(op) || queues.recurring.values().any(|other| *other == op)
 }
 
@@ -51,14 +52,16 @@ fn execute(op: Op) -> Result<(), NotDone> {
     }
 }
 
+/// Starts an action with `start`, and records it as running on its resource if it has not ended yet. An asynchronous
+/// action that ends at once is finalized. Returns the same as [`execute`].
 fn execute_with(start: fn(Op) -> Progress, op: Op) -> Result<(), NotDone> {
     op.private().on_end.set(Some(|op| {
-        let _freed_or_recurring = finalize(op);
+        let _ignored = finalize(op); // an error only means that the action recurs
     }));
     match start(op) {
         Progress::Running => {
             if let Some(resource) = op.rsc.text() {
-                queues().actions.add_running(&resource, op);
+                lock_queues().actions.add_running(&resource, op);
             }
             Ok(())
         }
@@ -68,26 +71,28 @@ fn execute_with(start: fn(Op) -> Progress, op: Op) -> Result<(), NotDone> {
     }
 }
 
+/// Returns whether an action has a process or systemd request, or its callback is running.
 fn is_in_flight(op: Op) -> bool {
-    op.private().job.borrow().is_some() || op.private().finishing.get()
+    op.private().job.borrow().is_some() || op.private().is_finishing.get()
 }
 
-/// Notifies the caller that an action has ended or could not start. Then frees it, unless it recurs.
+/// Notifies the caller that an action has ended or could not start, and starts blocked actions. Schedules the next run
+/// of a recurring action that is not cancelled, and returns [`NotDone::Busy`]. Frees any other action.
 fn finalize(op: Op) -> Result<(), NotDone> {
     if op.is_recurring() {
         if op.cancel.get() != 0 {
             results::set_cancelled(op);
-            forget_recurring(op);
+            stop_recurring(op);
         } else {
             let next = Source::after(op.interval_ms.get(), move || run_again(op));
             op.private().repeat.replace(Some(next));
         }
     }
-    op.private().finishing.set(true);
+    op.private().is_finishing.set(true);
     op.call(op.private().callback.get());
-    op.private().finishing.set(false);
+    op.private().is_finishing.set(false);
     op.pid.set(0);
-    queues().actions.remove(op);
+    lock_queues().actions.remove(op);
     start_blocked();
     if op.is_recurring() && op.cancel.get() == 0 {
         return Err(NotDone::Busy);
@@ -99,28 +104,29 @@ fn finalize(op: Op) -> Result<(), NotDone> {
 
 /// Starts actions that were blocked by one that has ended.
 fn start_blocked() {
-    if std::mem::replace(&mut queues().is_starting_blocked, true) {
+    if std::mem::replace(&mut lock_queues().is_starting_blocked, true) {
         return;
     }
     loop {
-        let next = queues().actions.take_unblocked();
+        let next = lock_queues().actions.take_unblocked();
         match next {
             // an action that can't start notifies its caller itself
             Some((_, op)) => drop(execute(op)),
             None => break,
         }
     }
-    queues().is_starting_blocked = false;
+    lock_queues().is_starting_blocked = false;
 }
 
-fn forget_recurring(op: Op) {
+/// Removes an action from the table of recurring ones and stops its timer. Does not free it.
+fn stop_recurring(op: Op) {
     let (standard, name) = (op.standard.text().unwrap_or_default(), op.name());
     log!(Info, c"cancel_recurring_action", "Cancelling {standard} operation {name}");
-    queues().recurring.retain(|_, other| *other != op);
+    lock_queues().recurring.retain(|_, other| *other != op);
     op.private().repeat.take();
 }
 
-/// Runs a recurring action again.
+/// Clears a recurring action's output and timer, then starts or queues it.
 fn run_again(op: Op) {
     log!(Debug, c"recurring_action_timer", "{}", core_agents::log::repetition_text(&op.name()));
     op.stdout_data.clear();
@@ -129,29 +135,31 @@ fn run_again(op: Op) {
     let _ignored = start_or_queue(op); // an action that can't start notifies its caller itself
 }
 
-/// Starts an action, or queues it if another one is running on its resource.
+/// Starts an action, or queues it if another one is running on its resource. A duplicate of a recurring action is
+/// merged into the existing one and freed.
 fn start_or_queue(op: Op) -> Result<(), NotDone> {
     if op.is_recurring()
         && let Some(name) = op.id.get()
     {
-        let existing = queues().recurring.get(&name).copied().filter(|existing| *existing != op);
+        let existing = lock_queues().recurring.get(&name).copied().filter(|existing| *existing != op);
         if let Some(existing) = existing {
-            merge(existing, op);
+            merge_duplicate(existing, op);
             return Ok(());
         }
-        queues().recurring.insert(name, op);
+        lock_queues().recurring.insert(name, op);
     }
     if op.flags.get() & NON_BLOCKED == 0
         && let Some(resource) = op.rsc.text()
-        && queues().actions.block(&resource, op)
+        && lock_queues().actions.block(&resource, op)
     {
         return Ok(());
     }
     execute(op)
 }
 
-/// Updates an existing recurring action from another one of the same name, and frees the other one.
-fn merge(existing: Op, other: Op) {
+/// Moves the callback and its data from `other`, if it has one, to the recurring action of the same name. Frees
+/// `other`.
+fn merge_duplicate(existing: Op, other: Op) {
     if let Some(callback) = other.private().callback.get() {
         existing.private().callback.set(Some(callback));
         existing.cb_data.set(other.cb_data.replace(std::ptr::null_mut()));
@@ -160,14 +168,14 @@ fn merge(existing: Op, other: Op) {
     unsafe { services_action_free(other.as_ptr()) };
 }
 
-/// Returns the recurring action with this name.
+/// Returns the recurring action with the key `NAME_ACTION_INTERVAL`, or `None`. `interval` is in milliseconds.
 ///
 /// # Safety
 /// The texts are null or strings.
-unsafe fn recurring(name: *const c_char, action: *const c_char, interval: c_uint) -> Option<Op> {
+unsafe fn find_recurring(name: *const c_char, action: *const c_char, interval: c_uint) -> Option<Op> {
     // SAFETY: the caller's contract, passed on
     let (name, action) = unsafe { (text(name)?, text(action)?) };
-    queues().recurring.get(&CString::new(format!("{name}_{action}_{interval}")).ok()?).copied()
+    lock_queues().recurring.get(&CString::new(format!("{name}_{action}_{interval}")).ok()?).copied()
 }
 
 functions! {
@@ -230,10 +238,10 @@ functions! {
         name: *const c_char, action: *const c_char, interval_ms: c_uint
     ) -> gboolean, or GFALSE => {
         // SAFETY: the caller's contract, passed on
-        let Some(op) = (unsafe { recurring(name, action, interval_ms) }) else { return GFALSE };
+        let Some(op) = (unsafe { find_recurring(name, action, interval_ms) }) else { return GFALSE };
         op.cancel.set(1);
-        forget_recurring(op);
-        if op.private().finishing.get() {
+        stop_recurring(op);
+        if op.private().is_finishing.get() {
             return GTRUE;
         }
         if is_in_flight(op) {
@@ -246,7 +254,7 @@ functions! {
         }
         results::set_cancelled(op);
         op.call(op.private().callback.get());
-        queues().actions.remove(op);
+        lock_queues().actions.remove(op);
         // SAFETY: of this library, and no table contains it any more
         unsafe { services_action_free(op.as_ptr()) };
         start_blocked();
@@ -261,8 +269,8 @@ functions! {
         name: *const c_char, action: *const c_char, interval_ms: c_uint
     ) -> gboolean, or GFALSE => {
         // SAFETY: the caller's contract, passed on
-        let Some(op) = (unsafe { recurring(name, action, interval_ms) }) else { return GFALSE };
-        let is_blocked = queues().actions.is_blocked(op);
+        let Some(op) = (unsafe { find_recurring(name, action, interval_ms) }) else { return GFALSE };
+        let is_blocked = lock_queues().actions.is_blocked(op);
         if !is_blocked && !is_in_flight(op) {
             run_again(op);
         }

@@ -34,7 +34,7 @@ pub(crate) struct Private {
     /// Called when the running action has ended.
     pub(crate) on_end: Cell<Option<fn(Op)>>,
     /// Whether the caller is being notified of the action's end.
-    pub(crate) finishing: Cell<bool>,
+    pub(crate) is_finishing: Cell<bool>,
 }
 
 /// The running part of an action.
@@ -88,6 +88,8 @@ pub(crate) struct Op(NonNull<ServiceAction>);
 unsafe impl Send for Op {}
 
 impl Op {
+    /// Wraps a C caller's action. Returns `None` for null.
+    ///
     /// # Safety
     /// `action` is null, which gives `None`, or of this library, and lives as long as the result is used.
     pub(crate) unsafe fn of(action: *mut ServiceAction) -> Option<Op> {
@@ -146,6 +148,7 @@ impl Op {
         self.0.as_ptr()
     }
 
+    /// Returns the library's private data, which is in the action's field `opaque`.
     pub(crate) fn private(&self) -> &Private {
         // SAFETY: made by `new` together with the action; only `free` ends it
         unsafe { &*self.opaque.get().cast::<Private>() }
@@ -171,6 +174,7 @@ impl Op {
         self.standard.text().map_or(Class::Program, |name| Class::of(&name))
     }
 
+    /// Returns whether the action has an interval, even if it is cancelled.
     pub(crate) fn is_recurring(self) -> bool {
         self.interval_ms.get() != 0
     }

@@ -34,6 +34,7 @@ enum ReplyTarget {
     Reload,
 }
 
+/// The connection to the system bus, and the calls and jobs that actions wait for.
 #[derive(Default)]
 struct Systemd {
     /// Whether the first attempt found no bus. A connection that is lost later is opened again.
@@ -54,19 +55,21 @@ thread_local! {
     static SYSTEMD: RefCell<Systemd> = RefCell::default();
 }
 
-fn with<T>(body: impl FnOnce(&mut Systemd) -> T) -> T {
+/// Calls `body` with this thread's state of the bus. `body` must not call this function again.
+fn with_systemd<T>(body: impl FnOnce(&mut Systemd) -> T) -> T {
     SYSTEMD.with_borrow_mut(body)
 }
 
-/// Returns the connection to the bus, or `None` if there is no bus.
+/// Returns the connection to the system bus, and connects if there is none or it was lost. Returns `None` if that
+/// fails; if the very first attempt failed, no other is made.
 fn bus() -> Option<Rc<Bus>> {
-    if let Some(bus) = with(|systemd| systemd.bus.clone()) {
+    if let Some(bus) = with_systemd(|systemd| systemd.bus.clone()) {
         if bus.is_connected() {
             return Some(bus);
         }
         log!(Warning, c"systemd_init", "{BUS_CLOSED}");
         disconnect();
-    } else if with(|systemd| systemd.is_absent) {
+    } else if with_systemd(|systemd| systemd.is_absent) {
         return None;
     }
     let connected = Bus::connect().map(Rc::new);
@@ -75,7 +78,7 @@ fn bus() -> Option<Rc<Bus>> {
     }
     let bus = connected.ok();
     let source = bus.as_ref().map(|bus| Source::readable(bus.as_fd(), Priority::Normal, read_replies));
-    with(|systemd| {
+    with_systemd(|systemd| {
         (systemd.bus, systemd.source, systemd.watches_jobs) = (bus.clone(), source, false);
         systemd.had_bus |= systemd.bus.is_some();
         systemd.is_absent = !systemd.had_bus;
@@ -86,7 +89,7 @@ fn bus() -> Option<Rc<Bus>> {
 /// Drops a lost connection. Reports to all waiting callers that there is no reply.
 fn disconnect() {
     let (source, bus, pending) =
-        with(|systemd| (systemd.source.take(), systemd.bus.take(), std::mem::take(&mut systemd.pending)));
+        with_systemd(|systemd| (systemd.source.take(), systemd.bus.take(), std::mem::take(&mut systemd.pending)));
     // the source is dropped before the descriptor that it watches
     drop(source);
     drop(bus);
@@ -97,17 +100,17 @@ fn disconnect() {
 
 /// Handles the received messages. Returns whether the connection is still open.
 fn read_replies() -> bool {
-    let Some(bus) = with(|systemd| systemd.bus.clone()) else { return false };
+    let Some(bus) = with_systemd(|systemd| systemd.bus.clone()) else { return false };
     for received in bus.take() {
         match received {
             Received::Reply(number, reply) => {
-                if let Some((target, call)) = with(|systemd| systemd.pending.remove(&number)) {
+                if let Some((target, call)) = with_systemd(|systemd| systemd.pending.remove(&number)) {
                     handle_reply(target, reply.to(&call));
                 }
             }
             Received::JobRemoved(job) => {
-                if let Some(op) = with(|systemd| systemd.jobs.remove(&job)) {
-                    job_ended(op);
+                if let Some(op) = with_systemd(|systemd| systemd.jobs.remove(&job)) {
+                    on_job_removed(op);
                 }
             }
         }
@@ -116,8 +119,8 @@ fn read_replies() -> bool {
         return true;
     }
     // the next call connects again
-    if with(|systemd| systemd.bus.as_ref().is_some_and(|current| Rc::ptr_eq(current, &bus))) {
-        let pending = with(|systemd| std::mem::take(&mut systemd.pending));
+    if with_systemd(|systemd| systemd.bus.as_ref().is_some_and(|current| Rc::ptr_eq(current, &bus))) {
+        let pending = with_systemd(|systemd| std::mem::take(&mut systemd.pending));
         for (target, _) in pending.into_values() {
             handle_reply(target, no_reply());
         }
@@ -125,6 +128,7 @@ fn read_replies() -> bool {
     false
 }
 
+/// Passes systemd's reply to the action that waits for it. For a reload, only logs a refusal.
 fn handle_reply(target: ReplyTarget, reply: UnitAnswer) {
     match (target, reply) {
         (ReplyTarget::Action(op), reply) => handle_action_reply(op, reply),
@@ -135,31 +139,35 @@ fn handle_reply(target: ReplyTarget, reply: UnitAnswer) {
     }
 }
 
-/// Sends a call and waits for its reply.
+/// Sends a call and blocks until its reply or `limit`. Messages for asynchronous actions that arrive meanwhile are
+/// handled in the main loop's next iteration.
 fn call_and_wait(bus: &Bus, call: &UnitCall, limit: Duration) -> UnitAnswer {
     let reply = bus.ask(call, limit);
-    if with(|systemd| !systemd.pending.is_empty() || !systemd.jobs.is_empty()) {
+    if with_systemd(|systemd| !systemd.pending.is_empty() || !systemd.jobs.is_empty()) {
         let deferred_read = Source::after(0, || {
             read_replies();
         });
-        let _replaced = with(|systemd| systemd.deferred_read.replace(deferred_read));
+        // dropping an earlier timer cancels it; one read is enough
+        let _ignored = with_systemd(|systemd| systemd.deferred_read.replace(deferred_read));
     }
     reply
 }
 
-/// Returns the time limit for a reply.
-fn limit(op: Op) -> Duration {
+/// Returns the time limit for a reply: the action's timeout, or the bus's default if that is not positive.
+fn reply_timeout(op: Op) -> Duration {
     u64::try_from(op.timeout.get()).ok().filter(|time| *time > 0).map_or(TIMEOUT, Duration::from_millis)
 }
 
-fn object(bus: &Bus, name: &str) -> Option<String> {
+/// Makes systemd load a unit and returns its D-Bus object path, or `None` if that fails. Blocks.
+fn load_unit(bus: &Bus, name: &str) -> Option<String> {
     match call_and_wait(bus, &UnitCall::Load(unit_file(name, true)), TIMEOUT) {
         UnitAnswer::Path(object) => Some(object),
         _ => None,
     }
 }
 
-fn property(bus: &Bus, object: &str, name: &'static str, limit: Duration) -> Option<String> {
+/// Returns a text property of the unit at the D-Bus path `object`, or `None` if the query fails. Blocks.
+fn get_property(bus: &Bus, object: &str, name: &'static str, limit: Duration) -> Option<String> {
     match call_and_wait(bus, &UnitCall::Property(object.to_owned(), name), limit) {
         UnitAnswer::Text(value) => Some(value),
         answer => {
@@ -171,7 +179,7 @@ fn property(bus: &Bus, object: &str, name: &'static str, limit: Duration) -> Opt
     }
 }
 
-/// Returns the units that can be resources.
+/// Returns the names of the units that can be resources. The list is empty without a bus or after an error.
 pub(crate) fn list() -> Vec<String> {
     let Some(bus) = bus() else { return Vec::new() };
     match call_and_wait(&bus, &UnitCall::List, TIMEOUT) {
@@ -189,15 +197,16 @@ pub(crate) fn list() -> Vec<String> {
     }
 }
 
-/// Returns whether the unit exists.
+/// Returns whether systemd knows the unit, according to its `LoadState`. Returns false without a bus.
 pub(crate) fn exists(name: &str) -> bool {
     let Some(bus) = bus().filter(|_| !name.is_empty()) else { return false };
-    let state = object(&bus, name).and_then(|object| property(&bus, &object, "LoadState", TIMEOUT));
+    let state = load_unit(&bus, name).and_then(|object| get_property(&bus, &object, "LoadState", TIMEOUT));
     state.is_some_and(|state| is_unit_there(&state))
 }
 
-fn metadata(bus: &Bus, name: &str, limit: Duration) -> String {
-    let description = object(bus, name).and_then(|object| property(bus, &object, "Description", limit));
+/// Returns agent meta-data XML for a unit, with systemd's description or a generic one.
+fn generate_metadata(bus: &Bus, name: &str, limit: Duration) -> String {
+    let description = load_unit(bus, name).and_then(|object| get_property(bus, &object, "Description", limit));
     unit_metadata(name, &description.unwrap_or_else(|| format!("Systemd unit file for {name}")))
 }
 
@@ -217,15 +226,15 @@ fn start_action(op: Op) -> Option<Outcome> {
         return Some(Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::Error, NO_BUS));
     };
     let is_synchronous = op.synchronous.get() != 0;
-    let (kind, resource) = (if is_synchronous { "" } else { "a" }, for_resource(op));
+    let (kind, resource) = (if is_synchronous { "" } else { "a" }, resource_log_suffix(op));
     log!(Debug, EXECUTE, "Performing {kind}synchronous {action} op on systemd unit {agent}{resource}");
     if action.eq_ignore_ascii_case("meta-data") {
-        op.stdout_data.set(metadata(&bus, &agent, limit(op)).as_bytes());
+        op.stdout_data.set(generate_metadata(&bus, &agent, reply_timeout(op)).as_bytes());
         return Some(Outcome::new(ocf::OK, ExecStatus::Done));
     }
     let (mut unit, mut call) = UnitAction::begin(&agent, &action, is_synchronous);
     if !is_synchronous {
-        if !with(|systemd| std::mem::replace(&mut systemd.watches_jobs, true)) {
+        if !with_systemd(|systemd| std::mem::replace(&mut systemd.watches_jobs, true)) {
             bus.watch_jobs();
         }
         let timeout = Source::after(op.timeout.get().cast_unsigned().saturating_add(GRACE), move || on_timeout(op));
@@ -233,7 +242,7 @@ fn start_action(op: Op) -> Option<Outcome> {
         return send_call(op, &bus, job, call);
     }
     loop {
-        let reply = call_and_wait(&bus, &call, limit(op));
+        let reply = call_and_wait(&bus, &call, reply_timeout(op));
         log_refusal(op, &reply);
         match unit.next(reply) {
             UnitStep::Over(outcome) => return Some(outcome),
@@ -246,7 +255,8 @@ fn start_action(op: Op) -> Option<Outcome> {
     }
 }
 
-fn for_resource(op: Op) -> String {
+/// Returns " for resource ID" for log lines, or an empty text if the action has no resource.
+fn resource_log_suffix(op: Op) -> String {
     op.rsc.text().map_or_else(String::new, |resource| format!(" for resource {resource}"))
 }
 
@@ -254,7 +264,7 @@ fn for_resource(op: Op) -> String {
 fn log_refusal(op: Op, reply: &UnitAnswer) {
     if let UnitAnswer::Refused(_, reason) = reply {
         let (action, agent) = (op.action.text().unwrap_or_default(), op.agent.text().unwrap_or_default());
-        let resource = for_resource(op);
+        let resource = resource_log_suffix(op);
         log!(
             Info,
             c"set_result_from_method_error",
@@ -263,7 +273,8 @@ fn log_refusal(op: Op, reply: &UnitAnswer) {
     }
 }
 
-/// Writes or removes the unit's override file, then reloads systemd.
+/// Writes or removes the unit's override file. If that succeeds, requests a reload of systemd without waiting. Does
+/// nothing for `None`.
 fn apply_override(op: Op, bus: &Bus, change: Option<Override>) {
     let (Some(change), Some(agent)) = (change, op.agent.text()) else { return };
     let changed = match change {
@@ -280,33 +291,35 @@ fn apply_override(op: Op, bus: &Bus, change: Option<Override>) {
     if changed.is_ok()
         && let Some(number) = bus.send(&UnitCall::Reload)
     {
-        with(|systemd| systemd.pending.insert(number, (ReplyTarget::Reload, UnitCall::Reload)));
+        with_systemd(|systemd| systemd.pending.insert(number, (ReplyTarget::Reload, UnitCall::Reload)));
     }
 }
 
-/// Sends an action's call. Returns the action's result if the call can't be sent.
+/// Sends an action's call without waiting, and marks the action as pending. Returns `None`, or the action's result if
+/// the call can't be sent.
 fn send_call(op: Op, bus: &Bus, mut job: UnitJob, call: UnitCall) -> Option<Outcome> {
     let Some(number) = bus.send(&call) else {
         return Some(Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::Error, CALL_NOT_SENT));
     };
     results::set(op, &Outcome::new(ocf::UNKNOWN, ExecStatus::Pending));
-    with(|systemd| systemd.pending.insert(number, (ReplyTarget::Action(op), call)));
+    with_systemd(|systemd| systemd.pending.insert(number, (ReplyTarget::Action(op), call)));
     job.number = number;
     op.private().job.replace(Some(Job::Unit(Box::new(job))));
     None
 }
 
-/// Handles a reply for a running action.
+/// Advances an asynchronous action by systemd's reply: sends the next call, retries later, waits for the job or ends
+/// the action.
 fn handle_action_reply(op: Op, reply: UnitAnswer) {
     let Some(Job::Unit(mut job)) = op.private().job.take() else { return };
     if let Some(result) = job.result.take() {
         let is_open = matches!(&reply, UnitAnswer::Path(open) if Some(open.as_str()) == job.unit.job());
-        return if is_open || reply.is_away() { wait_for_job(op, *job, result) } else { end(op, &result) };
+        return if is_open || reply.is_away() { wait_for_job(op, *job, result) } else { finish_action(op, &result) };
     }
     log_refusal(op, &reply);
     match job.unit.next(reply) {
         UnitStep::Over(outcome) if job.unit.job().is_some() => wait_for_job(op, *job, outcome),
-        UnitStep::Over(outcome) => end(op, &outcome),
+        UnitStep::Over(outcome) => finish_action(op, &outcome),
         UnitStep::Ask(change, call) => send_next_call(op, *job, change, Some(call)),
         UnitStep::Repeat => schedule_retry(op, *job),
     }
@@ -322,13 +335,14 @@ fn send_next_call(op: Op, job: UnitJob, change: Option<Override>, call: Option<U
         _ => Some(Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::Error, NO_BUS)),
     };
     if let Some(outcome) = outcome {
-        end(op, &outcome);
+        finish_action(op, &outcome);
     }
 }
 
-/// Ends an action whose [`UnitJob`] has been removed.
-fn end(op: Op, outcome: &Outcome) {
-    with(|systemd| systemd.jobs.retain(|_, other| *other != op));
+/// Sets the result of an action whose [`UnitJob`] has been removed, and notifies the caller. The action may be freed
+/// then.
+fn finish_action(op: Op, outcome: &Outcome) {
+    with_systemd(|systemd| systemd.jobs.retain(|_, other| *other != op));
     results::set(op, outcome);
     op.end();
 }
@@ -336,7 +350,7 @@ fn end(op: Op, outcome: &Outcome) {
 /// Keeps a result until systemd signals the end of its job. The signal may get lost, so the job is also polled.
 fn wait_for_job(op: Op, mut job: UnitJob, result: Outcome) {
     if let Some(path) = job.unit.job().map(str::to_owned) {
-        with(|systemd| systemd.jobs.insert(path, op));
+        with_systemd(|systemd| systemd.jobs.insert(path, op));
     }
     job.result = Some(result);
     schedule_retry(op, job);
@@ -353,19 +367,19 @@ fn schedule_retry(op: Op, mut job: UnitJob) {
     op.private().job.replace(Some(Job::Unit(Box::new(job))));
 }
 
-/// Ends the action that waited for a job.
-fn job_ended(op: Op) {
+/// Ends the action that waited for a systemd job, with the result that was stored for it.
+fn on_job_removed(op: Op) {
     let Some(Job::Unit(mut job)) = op.private().job.take() else { return };
-    with(|systemd| systemd.pending.remove(&job.number));
+    with_systemd(|systemd| systemd.pending.remove(&job.number));
     if let Some(result) = job.result.take() {
         drop(job);
-        end(op, &result);
+        finish_action(op, &result);
     }
 }
 
 /// Ends an action that exceeded its timeout and [`GRACE`].
 fn on_timeout(op: Op) {
-    forget(op);
+    abandon_request(op);
     let (action, agent) = (op.action.text().unwrap_or_default(), op.agent.text().unwrap_or_default());
     let resource = op.rsc.text().unwrap_or_else(|| "(null)".to_owned());
     log!(Info, c"systemd_timeout_callback", "{action} action for systemd unit {agent} named '{resource}' timed out");
@@ -374,12 +388,13 @@ fn on_timeout(op: Op) {
     op.end();
 }
 
-/// Stops waiting for replies for an action.
-pub(crate) fn forget(op: Op) {
+/// Drops an action's job and timers, so that later replies and signals of systemd for it are ignored. Does not notify
+/// the caller.
+pub(crate) fn abandon_request(op: Op) {
     let job = op.private().job.take();
     if let Some(Job::Unit(job)) = &job {
         log!(Debug, c"services_action_cleanup", "Will ignore any result of canceled systemd op {}", op.name());
-        with(|systemd| {
+        with_systemd(|systemd| {
             systemd.pending.remove(&job.number);
             systemd.jobs.retain(|_, other| *other != op);
         });

@@ -25,6 +25,8 @@ unsafe fn take_names(list: *mut GList) -> Vec<CString> {
     names
 }
 
+/// Returns libcrmservice's list of the agents of a standard and a provider. Null stands for all.
+///
 /// # Safety
 /// The texts are null or strings.
 unsafe fn service_agents(standard: *const c_char, provider: *const c_char) -> Vec<CString> {
@@ -32,7 +34,7 @@ unsafe fn service_agents(standard: *const c_char, provider: *const c_char) -> Ve
     unsafe { take_names(foreign::resources_list_agents(standard, provider)) }
 }
 
-/// Returns the fence agents.
+/// Returns the names of this host's fence agents, as libstonithd lists them without the fencer.
 fn fence_agents() -> Vec<CString> {
     // SAFETY: stonith_api_new(): always safe; the result is used and freed only by its own functions
     unsafe {
@@ -58,7 +60,7 @@ fn fence_agents() -> Vec<CString> {
     }
 }
 
-/// Appends names to a caller's list and returns their number.
+/// Appends names to a caller's list and returns their number. Returns `-EINVAL` for null.
 ///
 /// # Safety
 /// `list` is null or points to a list.
@@ -82,6 +84,9 @@ fn provider_has_agent(provider: &CStr, agent: &CStr) -> bool {
 }
 
 functions! {
+    /// Appends the agents of a standard and a provider to a list; a null standard stands for all, including fence
+    /// agents. Returns their number, or `-EPROTONOSUPPORT` if there are none.
+    ///
     /// # Safety
     /// `list` is null or points to a list. The texts are null or strings.
     local fn list_agents(
@@ -107,6 +112,8 @@ functions! {
         unsafe { append_names(list, &names) }
     }
 
+    /// Appends the OCF providers that have `agent`, or all for null, to a list. Returns their number.
+    ///
     /// # Safety
     /// `agent` is null or a string. `list` is null or points to a list.
     local fn list_ocf_providers(_lrmd: *mut Lrmd, agent: *const c_char, list: *mut *mut List) -> c_int, or EINVAL => {
@@ -121,6 +128,8 @@ functions! {
         unsafe { append_names(list, &names) }
     }
 
+    /// Appends this host's standards to a list, including `stonith` if it has fence agents. Returns their number.
+    ///
     /// # Safety
     /// `list` is null or points to a list.
     local fn list_standards(_lrmd: *mut Lrmd, list: *mut *mut List) -> c_int, or EINVAL => {

@@ -36,7 +36,7 @@ struct Alert {
 }
 
 impl Pairs {
-    /// Adds a variable under both names that alert agents know it by.
+    /// Adds a variable for an alert agent twice, as `CRM_notify_NAME` and `CRM_alert_NAME`.
     fn add(&mut self, name: &str, value: &str) {
         for prefix in ["CRM_notify", "CRM_alert"] {
             self.0.push((c_text(&format!("{prefix}_{name}")), c_text(value)));
@@ -45,22 +45,25 @@ impl Pairs {
 }
 
 /// The time of an event.
-struct Moment {
+struct EventTime {
     time: *mut foreign::PreciseTime,
     epoch: libc::time_t,
 }
 
-impl Moment {
-    fn now() -> Moment {
+impl EventTime {
+    fn now() -> EventTime {
         let mut epoch = 0;
         // SAFETY: pcmk__time_hr_now(): a valid pointer; returns a structure for free(3), or null
         let time = unsafe { foreign::pcmk__time_hr_now(&raw mut epoch) };
-        Moment { time, epoch }
+        EventTime { time, epoch }
     }
 
+    /// Adds the variables `timestamp_epoch` and `timestamp_usec` and, unless `format` is null, `timestamp` in that
+    /// format.
+    ///
     /// # Safety
     /// `format` is null or a string.
-    unsafe fn add_to(&self, format: *const c_char, variables: &mut Pairs) {
+    unsafe fn add_timestamps(&self, format: *const c_char, variables: &mut Pairs) {
         // SAFETY: null or libcrmcommon's
         let Some(time) = (unsafe { self.time.as_ref() }) else { return };
         // SAFETY: pcmk__time_format_hr(): a string and a time; returns a string for free(3), or null
@@ -76,13 +79,14 @@ impl Moment {
     }
 }
 
-impl Drop for Moment {
+impl Drop for EventTime {
     fn drop(&mut self) {
         // SAFETY: free(3): null or libcrmcommon's malloc
         unsafe { libc::free(self.time.cast()) };
     }
 }
 
+/// Copies an entry of an alert's environment to the [`Pairs`] in `variables`, for `g_hash_table_foreach()`. Skips null.
 unsafe extern "C" fn add_variable(name: gpointer, value: gpointer, variables: gpointer) {
     if name.is_null() || value.is_null() {
         return;
@@ -95,6 +99,8 @@ unsafe extern "C" fn add_variable(name: gpointer, value: gpointer, variables: gp
 }
 
 impl Alert {
+    /// Returns whether the alert is configured for this kind of event and, for an attribute change, for this attribute.
+    ///
     /// # Safety
     /// The alert is valid, as libcrmcommon creates it.
     unsafe fn is_for(&self, kind: Kind, attribute: Option<&CStr>) -> bool {
@@ -108,16 +114,17 @@ impl Alert {
             && (kind != ATTRIBUTE || attribute.is_some_and(|attribute| self.attributes.is_null() || named(attribute)))
     }
 
-    /// Returns the variables for the alert agent.
+    /// Returns the environment for the alert agent: `common`, the recipient, the timestamps and the alert's own
+    /// variables.
     ///
     /// # Safety
     /// The alert is valid, as libcrmcommon creates it.
-    unsafe fn variables(&self, common: &Pairs, moment: &Moment) -> Pairs {
+    unsafe fn variables(&self, common: &Pairs, moment: &EventTime) -> Pairs {
         let mut variables = Pairs(common.0.clone());
         // SAFETY: null or strings; null or a table
         unsafe {
             variables.add("recipient", &text(self.recipient).unwrap_or_default());
-            moment.add_to(self.time_format, &mut variables);
+            moment.add_timestamps(self.time_format, &mut variables);
             if !self.environment.is_null() {
                 glib_sys::g_hash_table_foreach(self.environment, Some(add_variable), (&raw mut variables).cast());
             }
@@ -126,11 +133,18 @@ impl Alert {
     }
 }
 
-/// Has the executor run the agents of all alerts for this kind of event.
+/// Requests that the executor run the agents of all alerts for this kind of event. Returns 0, -1 if some requests
+/// failed, or -2 if all failed.
 ///
 /// # Safety
 /// `lrmd` is of this library; `list` is null or a list of alerts.
-unsafe fn send(lrmd: *mut Lrmd, list: *mut GList, kind: Kind, attribute: Option<&CStr>, mut common: Pairs) -> c_int {
+unsafe fn send_alerts(
+    lrmd: *mut Lrmd,
+    list: *mut GList,
+    kind: Kind,
+    attribute: Option<&CStr>,
+    mut common: Pairs,
+) -> c_int {
     const FUNCTION: &CStr = c"exec_alert_list";
     common.add("kind", kind.1);
     common.add("version", core_types::PACEMAKER_VERSION);
@@ -147,12 +161,12 @@ unsafe fn send(lrmd: *mut Lrmd, list: *mut GList, kind: Kind, attribute: Option<
         }
         // SAFETY: a valid alert
         let (id, to, variables) = unsafe {
-            let variables = alert.variables(&common, moment.get_or_insert_with(Moment::now));
+            let variables = alert.variables(&common, moment.get_or_insert_with(EventTime::now));
             (text(alert.id).unwrap_or_default(), text(alert.recipient).unwrap_or_default(), variables)
         };
         log!(Info, FUNCTION, "Sending {} alert via {id} to {to}", kind.1);
         // SAFETY: of this library, by the caller's contract; the called function frees the list
-        let code = unsafe { exec(lrmd, alert, variables.to_list()) };
+        let code = unsafe { request_alert(lrmd, alert, variables.to_list()) };
         if code < 0 {
             log!(Error, FUNCTION, "Could not execute alert {id}: {} | rc={code}", results::describe(code));
             failed = true;
@@ -167,9 +181,12 @@ unsafe fn send(lrmd: *mut Lrmd, list: *mut GList, kind: Kind, attribute: Option<
     }
 }
 
+/// Requests that the executor run one alert's agent, through the connection's function table. A negative result is an
+/// error.
+///
 /// # Safety
 /// `lrmd` is of this library. `variables` is a list, which is freed.
-unsafe fn exec(lrmd: *mut Lrmd, alert: &Alert, variables: *mut KeyValue) -> c_int {
+unsafe fn request_alert(lrmd: *mut Lrmd, alert: &Alert, variables: *mut KeyValue) -> c_int {
     // SAFETY: of this library; a caller may have replaced the function in its table
     unsafe {
         let operations = lrmd.as_ref().and_then(|lrmd| lrmd.operations.as_ref());
@@ -248,7 +265,7 @@ functions! {
             variables.add("nodeid", &id.cast_signed().to_string());
             variables.0.append(&mut variables_of([("attribute_name", name), ("attribute_value", value)]).0);
             let name: Option<CString> = if name.is_null() { None } else { Some(CStr::from_ptr(name).to_owned()) };
-            send(lrmd, list, ATTRIBUTE, name.as_deref(), variables)
+            send_alerts(lrmd, list, ATTRIBUTE, name.as_deref(), variables)
         }
     }
 
@@ -266,7 +283,7 @@ functions! {
         unsafe {
             let mut variables = variables_of([("node", node), ("desc", state)]);
             variables.add("nodeid", &id.cast_signed().to_string());
-            send(lrmd, list, NODE, None, variables)
+            send_alerts(lrmd, list, NODE, None, variables)
         }
     }
 
@@ -284,7 +301,7 @@ functions! {
         unsafe {
             let mut variables = variables_of([("node", target), ("task", task), ("desc", description)]);
             variables.add("rc", &code.to_string());
-            send(lrmd, list, FENCING, None, variables)
+            send_alerts(lrmd, list, FENCING, None, variables)
         }
     }
 
@@ -299,6 +316,8 @@ functions! {
             return ALL_FAILED;
         }
         // SAFETY: the caller's contract
-        unsafe { operation_variables(node, event).map_or(0, |variables| send(lrmd, list, RESOURCE, None, variables)) }
+        unsafe {
+            operation_variables(node, event).map_or(0, |variables| send_alerts(lrmd, list, RESOURCE, None, variables))
+        }
     }
 }

@@ -18,10 +18,11 @@ pub(crate) const ENOMSG: c_int = -libc::ENOMSG;
 const EPROTO: c_int = -libc::EPROTO;
 const ECOMM: c_int = -libc::ECOMM;
 
-/// The way to an executor. `connection` is always the connection that owns the transport.
+/// A transport to an executor: local IPC or TLS. `connection` is always the connection that owns the transport.
 pub(crate) trait Transport {
     /// Returns whether the executor runs on this host.
     fn is_local(&self) -> bool;
+    /// Returns whether the transport is open, as far as known. The client may not be registered yet.
     fn is_connected(&self) -> bool;
     /// Connects and returns the descriptor. `in_loop` selects whether the main loop handles events.
     fn connect(self: Rc<Self>, connection: &Rc<Connection>, in_loop: bool) -> Result<RawFd, c_int>;
@@ -59,6 +60,7 @@ pub(crate) struct Connection {
 }
 
 impl Connection {
+    /// Creates the private data of `handle`, without callbacks. Does not connect.
     pub(crate) fn new(handle: *mut Lrmd, remote_name: Option<CString>, transport: Rc<dyn Transport>) -> Connection {
         Connection {
             handle: Cell::new(handle),
@@ -100,10 +102,12 @@ impl Connection {
         self.remote_name.as_deref()
     }
 
+    /// Returns whether the executor runs on this host, not on a remote node.
     pub(crate) fn is_local(&self) -> bool {
         self.transport.is_local()
     }
 
+    /// Returns whether the transport is open, as far as known.
     pub(crate) fn is_connected(&self) -> bool {
         self.transport.is_connected()
     }
@@ -163,7 +167,7 @@ impl Connection {
     /// Sends a request. Returns the result in its reply, and the reply.
     pub(crate) fn request(self: &Rc<Self>, command: &Command) -> Result<(c_int, Document), c_int> {
         const FUNCTION: &CStr = c"lrmd_send_command";
-        let message = self.prepare(command)?;
+        let message = self.build_message(command)?;
         let received = self.exchange(&message, command.timeout());
         self.log_disconnection();
         let reply = received.inspect_err(|code| {
@@ -183,27 +187,31 @@ impl Connection {
     }
 
     /// Sends a request and returns its result, or a negative errno if there is no reply.
-    pub(crate) fn result(self: &Rc<Self>, request: &Command) -> c_int {
+    pub(crate) fn request_result(self: &Rc<Self>, request: &Command) -> c_int {
         self.request(request).map_or_else(|code| code, |(result, _)| result)
     }
 
-    /// Like [`Connection::result`], but does not wait for the reply of a remote executor.
-    pub(crate) fn notify(self: &Rc<Self>, request: &Command) -> c_int {
+    /// Sends a request and returns a local executor's result. For a remote executor, returns 0 without waiting for the
+    /// reply. An error is a negative errno.
+    pub(crate) fn request_or_post(self: &Rc<Self>, request: &Command) -> c_int {
         if self.is_local() {
-            return self.result(request);
+            return self.request_result(request);
         }
-        let sent = self.prepare(request).and_then(|message| self.post(&message));
+        let sent = self.build_message(request).and_then(|message| self.post(&message));
         self.log_disconnection();
         sent.unwrap_or_else(|code| code)
     }
 
-    fn prepare(&self, request: &Command) -> Result<Document, c_int> {
+    /// Returns a request's XML with this client's id. Fails with `-ENOTCONN` without a connection, and `-EINVAL` before
+    /// the registration.
+    fn build_message(&self, request: &Command) -> Result<Document, c_int> {
         if !self.is_connected() {
             return Err(ENOTCONN);
         }
         self.token.borrow().as_deref().map(|token| request.document(token)).ok_or(EINVAL)
     }
 
+    /// Logs an error if the connection is lost, and does nothing otherwise.
     fn log_disconnection(&self) {
         if !self.is_connected() {
             log!(Error, c"lrmd_send_command", "Executor disconnected");
@@ -255,6 +263,7 @@ impl Connection {
         Rc::clone(&self.transport).connect_async(self, name, timeout)
     }
 
+    /// Closes the transport and clears the client id. An event reports it if the main loop handled events.
     pub(crate) fn disconnect(&self) {
         let (kind, name) = if self.is_local() {
             ("IPC", "local".into())
@@ -267,7 +276,8 @@ impl Connection {
     }
 }
 
-/// Returns the client id in the reply to a registration.
+/// Returns the client id in the reply to a registration. Logs and returns `-EPROTO` if the protocol versions differ or
+/// the reply is invalid.
 fn client_id(reply: &Document) -> Result<String, c_int> {
     const FUNCTION: &CStr = c"lrmd_handshake";
     let Welcome { rc, operation, version, client } = Welcome::of(reply);

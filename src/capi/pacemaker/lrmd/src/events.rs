@@ -1,7 +1,7 @@
 //! Creates events from notifications, and copies and frees them for callers.
 
 use crate::types::{Event, EventCallback, event};
-use capi_ffi::pacemaker::{allocate, c_text, copy, free, functions, give_text, insert, table};
+use capi_ffi::pacemaker::{allocate, c_text, copy, free, functions, insert, malloc_text, table};
 use core_messages::executor::{self as messages, Operation, ResultNotice};
 use core_xml::Document;
 use glib_sys::{GHashTable, gpointer};
@@ -19,7 +19,7 @@ impl Event {
     }
 }
 
-/// Returns the parameters in a notification.
+/// Returns the operation's parameters in a notification as a new GLib table, which the caller frees.
 fn parameters(notice: &Document) -> *mut GHashTable {
     let table = table();
     for (name, value) in ResultNotice::parameters_in(notice) {
@@ -29,6 +29,7 @@ fn parameters(notice: &Document) -> *mut GHashTable {
     table
 }
 
+/// Returns the `enum lrmd_callback_event` for a notification's operation, or `None` if it has no event.
 fn kind_of(operation: Operation) -> Option<u32> {
     Some(match operation {
         Operation::Register => event::REGISTER,
@@ -70,8 +71,8 @@ pub(crate) unsafe fn report(callback: EventCallback, remote_name: Option<&CStr>,
         event.action = action;
         event.user_data = user_data;
         // the callback may take ownership of these
-        event.output = result.output.map_or(null_mut(), give_text);
-        event.exit_reason = result.reason.map_or(null_mut(), give_text);
+        event.output = result.output.map_or(null_mut(), malloc_text);
+        event.exit_reason = result.reason.map_or(null_mut(), malloc_text);
         event.parameters = parameters(notice);
     }
     let place = &raw mut event;
@@ -86,6 +87,7 @@ pub(crate) unsafe fn report(callback: EventCallback, remote_name: Option<&CStr>,
     }
 }
 
+/// Inserts copies of a key and a value into `table`, for `g_hash_table_foreach()`.
 unsafe extern "C" fn copy_pair(key: gpointer, value: gpointer, table: gpointer) {
     // SAFETY: g_hash_table_foreach(): strings of the table that is copied, and the copy
     unsafe { insert(table.cast(), key.cast(), value.cast()) };

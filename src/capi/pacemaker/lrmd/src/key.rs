@@ -8,16 +8,16 @@ use std::time::{Duration, Instant};
 use sys_pcmk_client::{KeyLocation, key_locations, read_key};
 
 /// How long a key is used before its file is read again.
-const FRESH: Duration = Duration::from_secs(60);
+const CACHE_LIFETIME: Duration = Duration::from_secs(60);
 const INIT: &CStr = c"lrmd__init_remote_key";
 
 /// The cached key and the time when it was read.
 static CACHE: Mutex<Option<(Instant, Vec<u8>)>> = Mutex::new(None);
 
 /// Returns the key in a file. While the cached key is fresh, returns that one, wherever it came from.
-fn get(location: &str) -> Result<Vec<u8>, c_int> {
+fn read_cached(location: &str) -> Result<Vec<u8>, c_int> {
     let mut cache = CACHE.lock().unwrap_or_else(PoisonError::into_inner);
-    if let Some((_, key)) = cache.as_ref().filter(|(read, _)| read.elapsed() < FRESH) {
+    if let Some((_, key)) = cache.as_ref().filter(|(read, _)| read.elapsed() < CACHE_LIFETIME) {
         return Ok(key.clone());
     }
     *cache = None;
@@ -37,12 +37,12 @@ fn configured_location() -> Option<&'static str> {
 ///
 /// # Errors
 /// `ENOKEY` if no location has one.
-pub(crate) fn find() -> Result<Vec<u8>, c_int> {
+pub(crate) fn load_key() -> Result<Vec<u8>, c_int> {
     let configured = configured_location();
     let locations = key_locations(configured);
     let mut first = None;
     for KeyLocation { path: location, kind } in &locations {
-        match get(location) {
+        match read_cached(location) {
             Ok(key) => {
                 if let (Some(errno), Some(configured)) = (first, configured) {
                     let which = kind.unwrap_or_default();
@@ -77,7 +77,7 @@ pub(crate) fn find() -> Result<Vec<u8>, c_int> {
 ///
 /// # Errors
 /// `ENOMEM` if there is no memory.
-pub(crate) fn datum(key: &[u8]) -> Result<gnutls_datum_t, c_int> {
+pub(crate) fn to_gnutls_datum(key: &[u8]) -> Result<gnutls_datum_t, c_int> {
     let size = u32::try_from(key.len()).map_err(|_| libc::ENOMEM)?;
     // SAFETY: gnutls_malloc: a function of GnuTLS, set when the library is loaded
     let place = unsafe { foreign::gnutls_malloc.map(|allocate| allocate(key.len())) };
@@ -96,7 +96,7 @@ functions! {
         if key.is_null() {
             return libc::ENOKEY;
         }
-        match find().and_then(|found| datum(&found)) {
+        match load_key().and_then(|found| to_gnutls_datum(&found)) {
             Ok(found) => {
                 // SAFETY: valid for a write, by the caller's contract
                 unsafe { key.write(found) };

@@ -33,6 +33,8 @@ pub(crate) unsafe fn pairs<'a>(list: *const KeyValue) -> impl Iterator<Item = (&
 pub(crate) struct Names(Builder<List>);
 
 impl Names {
+    /// Creates a builder that appends to the end of a caller's list.
+    ///
     /// # Safety
     /// `head` points to a list, which nothing else changes while the builder is used.
     pub(crate) unsafe fn new(head: *mut *mut List) -> Names {
@@ -40,6 +42,7 @@ impl Names {
         Names(unsafe { Builder::new(head, |element| &raw mut (*element).next) })
     }
 
+    /// Appends a copy of a name. Appends nothing if there is no memory for the element.
     pub(crate) fn push(&mut self, name: &CStr) {
         let element = allocate::<List>();
         // SAFETY: null, or cleared and not shared yet; strdup(3): a string

@@ -2,7 +2,7 @@
 
 use crate::connection::{Connection, ENOMSG, ENOTCONN, Transport};
 use crate::types::event;
-use capi_ffi::pacemaker::{Ipc, Watch, Watched, log, parse, take_events};
+use capi_ffi::pacemaker::{Ipc, Watch, Watched, dispatch_events, log, parse};
 use core_messages::executor;
 use core_xml::Document;
 use std::cell::{Cell, RefCell};
@@ -32,7 +32,7 @@ struct Listener {
 
 impl Watched for Listener {
     fn readable(&self, live: &Cell<bool>) -> bool {
-        take_events(&self.ipc, &|| live.get(), |text| handle_event(&self.connection, text))
+        dispatch_events(&self.ipc, &|| live.get(), |text| handle_event(&self.connection, text))
     }
 
     fn ended(&self) {
@@ -53,7 +53,7 @@ fn handle_event(connection: &Connection, text: &str) {
 }
 
 /// Converts a timeout in milliseconds. 0 stands for the default, a negative value for no limit.
-fn limit(milliseconds: c_int) -> Option<Duration> {
+fn to_timeout(milliseconds: c_int) -> Option<Duration> {
     match u64::try_from(milliseconds) {
         Ok(0) => Some(TIMEOUT),
         Ok(milliseconds) => Some(Duration::from_millis(milliseconds)),
@@ -62,6 +62,7 @@ fn limit(milliseconds: c_int) -> Option<Duration> {
 }
 
 impl Local {
+    /// Returns a shared reference to the IPC connection, or `None` while disconnected.
     fn ipc(&self) -> Option<Rc<RefCell<Ipc>>> {
         self.ipc.borrow().clone()
     }
@@ -83,7 +84,7 @@ impl Transport for Local {
         timeout: c_int,
     ) -> Result<Document, c_int> {
         let ipc = self.ipc().ok_or(ENOTCONN)?;
-        let reply = ipc.borrow_mut().call(&message.direct_text(), limit(timeout));
+        let reply = ipc.borrow_mut().call(&message.direct_text(), to_timeout(timeout));
         parse(&reply.map_err(|errno| -(errno as c_int))?).ok_or(ENOMSG)
     }
 
@@ -151,7 +152,7 @@ impl Transport for Local {
         let live = Cell::new(true);
         while !capi_ffi::pacemaker::is_unwinding() && self.poll() > 0 {
             let Some(ipc) = self.ipc() else { return };
-            if !take_events(&ipc, &|| live.get(), |text| handle_event(connection, text)) {
+            if !dispatch_events(&ipc, &|| live.get(), |text| handle_event(connection, text)) {
                 return;
             }
         }

@@ -23,6 +23,8 @@ const EIO: c_int = -libc::EIO;
 struct Action(*mut ServiceAction);
 
 impl Action {
+    /// Creates a `meta-data` action for an agent without starting it. Returns `None` if libcrmservice returns null.
+    ///
     /// # Safety
     /// The texts are null or strings. `parameters` is null or a table, which the action frees.
     unsafe fn new(
@@ -47,12 +49,14 @@ impl Action {
         if action.is_null() { None } else { Some(Action(action)) }
     }
 
+    /// Returns the action's `svc_action_t`.
     fn fields(&self) -> &ServiceAction {
         // SAFETY: an action of libcrmservice that is not freed
         unsafe { &*self.0 }
     }
 
-    fn is_ready(&self) -> bool {
+    /// Returns whether the action can be run. If not, libcrmservice has already set its result.
+    fn can_start(&self) -> bool {
         self.fields().rc.get() == NOT_STARTED
     }
 }
@@ -64,7 +68,7 @@ impl Drop for Action {
     }
 }
 
-/// Gets a fence agent's meta-data.
+/// Writes a fence agent's meta-data from libstonithd to `output`; the caller frees it. Returns 0 or a negative code.
 ///
 /// # Safety
 /// The texts are null or strings. `output` is valid for a write.
@@ -86,6 +90,9 @@ unsafe fn fence_agent_metadata(provider: *const c_char, kind: *const c_char, out
     }
 }
 
+/// Gets a resource agent's meta-data synchronously and writes it to `output`; the caller frees it. `names` are
+/// standard, provider and type. Returns 0 or a negative errno.
+///
 /// # Safety
 /// `standard` and `kind` are strings, `provider` is null or a string. `parameters` is a table, which is freed. `output` is valid
 /// for a write.
@@ -98,7 +105,7 @@ unsafe fn resource_agent_metadata(
     let [standard, provider, kind] = names;
     // SAFETY: the caller's contract, passed on
     let Some(action) = (unsafe { Action::new(kind, names, parameters) }) else { return -libc::ENOMEM };
-    if !action.is_ready() {
+    if !action.can_start() {
         return EINVAL;
     }
     // SAFETY: services_action_sync(): an action that was not started
@@ -124,6 +131,8 @@ struct Recipient {
 }
 
 impl Recipient {
+    /// Calls the caller's callback with an exit status, an execution status, a reason and the agent's output.
+    ///
     /// # Safety
     /// `reason`, `stdout` and `stderr` are null or strings.
     unsafe fn report(&self, code: c_int, status: c_int, reason: *const c_char, [stdout, stderr]: [*mut c_char; 2]) {
@@ -143,6 +152,8 @@ impl Recipient {
         unsafe { self.report(code.cast_signed(), status, reason.as_ptr(), [null_mut(); 2]) };
     }
 
+    /// Calls the caller's callback with the result and the output of an action.
+    ///
     /// # Safety
     /// `action` is an action of libcrmservice.
     unsafe fn report_action(&self, action: *mut ServiceAction) {
@@ -156,10 +167,10 @@ impl Recipient {
     }
 }
 
-/// Reports the result of an agent that has ended.
-unsafe extern "C-unwind" fn completed(action: *mut ServiceAction) {
+/// Reports the result of an agent that has ended to the [`Recipient`] in its `cb_data`, and frees the recipient.
+unsafe extern "C-unwind" fn on_action_end(action: *mut ServiceAction) {
     guarded((), || {
-        // SAFETY: an action of libcrmservice that `start` started with this callback; it is called once
+        // SAFETY: an action of libcrmservice that `start_metadata_action` started with this callback; it is called once
         unsafe {
             let recipient = Box::from_raw((*action).cb_data.get().cast::<Recipient>());
             recipient.report_action(action);
@@ -167,9 +178,12 @@ unsafe extern "C-unwind" fn completed(action: *mut ServiceAction) {
     });
 }
 
+/// Starts a resource agent's `meta-data` action in the main loop, which reports the result to `recipient`. If the
+/// action cannot be created, reports that at once. Returns a standard code.
+///
 /// # Safety
 /// `resource` has a standard and a type.
-unsafe fn start(resource: &ResourceInfo, recipient: Recipient) -> c_int {
+unsafe fn start_metadata_action(resource: &ResourceInfo, recipient: Recipient) -> c_int {
     let name = if resource.id.is_null() { resource.kind } else { resource.id };
     let names = [resource.standard, resource.provider, resource.kind].map(<*mut c_char>::cast_const);
     // SAFETY: null or strings, by the caller's contract
@@ -181,13 +195,13 @@ unsafe fn start(resource: &ResourceInfo, recipient: Recipient) -> c_int {
         );
         return libc::ENOMEM;
     };
-    if !action.is_ready() {
+    if !action.can_start() {
         // SAFETY: an action created above
         unsafe { recipient.report_action(action.0) };
         return libc::EINVAL;
     }
     let recipient = Box::into_raw(Box::new(recipient));
-    let callback = capi_ffi::c_callback!(completed, fn(*mut ServiceAction));
+    let callback = capi_ffi::c_callback!(on_action_end, fn(*mut ServiceAction));
     // SAFETY: an action that was not started; once it is started, libcrmservice owns it
     unsafe {
         action.fields().cb_data.set(recipient.cast());
@@ -202,6 +216,8 @@ unsafe fn start(resource: &ResourceInfo, recipient: Recipient) -> c_int {
 }
 
 functions! {
+    /// Calls `get_metadata_params()` of the connection's function table without parameters.
+    ///
     /// # Safety
     /// `lrmd` is of this library. The texts are null or strings. `output` is null or valid for a write.
     local fn get_metadata(
@@ -216,6 +232,9 @@ functions! {
         }
     }
 
+    /// Gets an agent's meta-data on this host, synchronously, and writes it to `output`; the caller frees it. Fence
+    /// agents do not get `parameters`. Returns 0 or a negative code.
+    ///
     /// # Safety
     /// The texts are null or strings. `output` is null or valid for a write. `parameters` is null or a list, which is freed.
     local fn get_metadata_params(
@@ -268,7 +287,7 @@ functions! {
                 let request = || foreign::stonith__metadata_async(resource.kind, TIMEOUT / 1000, Some(callback), data);
                 return capi_ffi::pacemaker::call(request).unwrap_or(libc::ECANCELED);
             }
-            start(resource, recipient)
+            start_metadata_action(resource, recipient)
         }
     }
 }

@@ -13,8 +13,9 @@ use std::ptr::null_mut;
 use std::rc::Rc;
 use sys_xml::node::XmlNode;
 
-/// Creates a connection to the local executor or, given a node name, a server and a port, to a remote one.
-fn make(address: Option<(CString, CString, c_int)>) -> *mut Lrmd {
+/// Creates a disconnected `lrmd_t` for the local executor or, given a node name, a server and a port, for a remote one.
+/// Returns null if there is no memory.
+fn new_handle(address: Option<(CString, CString, c_int)>) -> *mut Lrmd {
     let lrmd = allocate::<Lrmd>();
     let (remote_name, transport): (_, Rc<dyn Transport>) = match address {
         None => (None, Rc::new(Local::default())),
@@ -28,11 +29,14 @@ fn make(address: Option<(CString, CString, c_int)>) -> *mut Lrmd {
     lrmd
 }
 
+/// Creates a disconnected `lrmd_t` from a C caller's arguments; it is local if both names are null. One null name
+/// defaults to the other, and port 0 to the default port.
+///
 /// # Safety
 /// The names are null or strings.
-unsafe fn make_for(name: *const c_char, server: *const c_char, port: c_int) -> *mut Lrmd {
+unsafe fn new_handle_for(name: *const c_char, server: *const c_char, port: c_int) -> *mut Lrmd {
     if name.is_null() && server.is_null() {
-        return make(None);
+        return new_handle(None);
     }
     // SAFETY: strings, by the caller's contract; if one is null, the other one stands for both
     let (name, server) = unsafe {
@@ -41,7 +45,7 @@ unsafe fn make_for(name: *const c_char, server: *const c_char, port: c_int) -> *
     };
     // SAFETY: crm_default_remote_port(): always safe
     let port = if port == 0 { unsafe { foreign::crm_default_remote_port() } } else { port };
-    make(Some((name, server, port)))
+    new_handle(Some((name, server, port)))
 }
 
 functions! {
@@ -57,7 +61,7 @@ functions! {
         }
         // SAFETY: valid for a write, and null or strings, by the caller's contract
         unsafe {
-            *api = make_for(name, server, port);
+            *api = new_handle_for(name, server, port);
             if (*api).is_null() { libc::ENOMEM } else { 0 }
         }
     }
@@ -67,7 +71,7 @@ functions! {
     /// # Safety
     /// As every function of this library, only one thread at a time may call this.
     export fn lrmd_api_new() -> *mut Lrmd, or null_mut() => {
-        make(None)
+        new_handle(None)
     }
 
     /// Creates a connection to a remote node's executor.
@@ -76,7 +80,7 @@ functions! {
     /// The names are null or strings.
     export fn lrmd_remote_api_new(name: *const c_char, server: *const c_char, port: c_int) -> *mut Lrmd, or null_mut() => {
         // SAFETY: the caller's contract, passed on
-        unsafe { make_for(name, server, port) }
+        unsafe { new_handle_for(name, server, port) }
     }
 
     /// Disconnects, which is reported with an event, and frees the object.
@@ -88,7 +92,7 @@ functions! {
         let Some(connection) = (unsafe { Connection::of(lrmd) }) else { return };
         connection.disconnect();
         connection.clear_handle();
-        // SAFETY: created by `make`, and not used any more
+        // SAFETY: created by `new_handle`, and not used any more
         unsafe {
             drop(Box::from_raw((*lrmd).operations));
             drop(Rc::from_raw((*lrmd).own.cast::<Connection>()));

@@ -6,7 +6,7 @@ use crate::lists::{lrmd_key_value_freeall, pairs};
 use crate::resources::lrmd_new_rsc_info;
 use crate::types::{EventCallback, Lrmd, OperationInfo, Operations, ResourceInfo};
 use crate::{agents, metadata};
-use capi_ffi::pacemaker::{KeyValue, allocate, c_text, functions, give_text, log, results, text};
+use capi_ffi::pacemaker::{KeyValue, allocate, c_text, functions, log, malloc_text, results, text};
 use capi_ffi::set;
 use core_messages::executor::{Command, Execution, RecurringOperation, Registration, recurring_in};
 use core_types::text::from_bytes;
@@ -45,8 +45,8 @@ pub(crate) fn has_providers(standard: &str) -> bool {
     abilities & foreign::pcmk_ra_caps_pcmk_ra_cap_provider != 0
 }
 
-/// Returns the resource in a reply, or null if data is missing.
-fn information(id: &str, reply: &Document) -> *mut ResourceInfo {
+/// Returns a new `lrmd_rsc_info_t` for the resource in a reply, or null if data is missing. The caller frees it.
+fn resource_info_in(id: &str, reply: &Document) -> *mut ResourceInfo {
     let Registration { class: standard, provider, kind, .. } = Registration::of(reply, reply.root());
     let (Some(standard), Some(kind)) = (standard, kind) else { return null_mut() };
     if has_providers(standard) && provider.is_none() {
@@ -58,8 +58,8 @@ fn information(id: &str, reply: &Document) -> *mut ResourceInfo {
     unsafe { lrmd_new_rsc_info(c_text(id).as_ptr(), c_text(standard).as_ptr(), provider, c_text(kind).as_ptr()) }
 }
 
-/// Prepends a resource's recurring operations to a list.
-fn recurring<'a>(
+/// Prepends a new `lrmd_op_info_t` for each recurring operation of a resource to a list. Returns the list's new head.
+fn prepend_recurring<'a>(
     list: *mut GList,
     (id, operations): (Option<&'a str>, impl Iterator<Item = RecurringOperation<'a>>),
 ) -> *mut GList {
@@ -68,12 +68,12 @@ fn recurring<'a>(
         return list;
     };
     operations.fold(list, |list, RecurringOperation { action, interval, timeout }| {
-        let given = |text: Option<&str>| text.map_or(null_mut(), give_text);
+        let given = |text: Option<&str>| text.map_or(null_mut(), malloc_text);
         let place = allocate::<OperationInfo>();
         // SAFETY: null, or cleared and not shared yet
         let Some(info) = (unsafe { place.as_mut() }) else { return list };
         *info = OperationInfo {
-            resource: give_text(id),
+            resource: malloc_text(id),
             action: given(action),
             interval: given(interval),
             timeout: given(timeout),
@@ -93,6 +93,9 @@ unsafe fn parameters<'a>(list: *const KeyValue) -> impl Iterator<Item = (Cow<'a,
 }
 
 functions! {
+    /// Connects and registers as `name`. With a null `fd`, the main loop handles events; otherwise `fd` receives the
+    /// descriptor. Returns 0 or a negative errno.
+    ///
     /// # Safety
     /// `lrmd` is null or of this library. `name` is null or a string. `fd` is null or valid for a write.
     local fn connect(lrmd: *mut Lrmd, name: *const c_char, fd: *mut c_int) -> c_int, or ENOTCONN => {
@@ -103,6 +106,9 @@ functions! {
         }
     }
 
+    /// Starts to connect; an event reports the result. Returns `-EINVAL` if no callback is set. `timeout` is in
+    /// milliseconds and only counts for remote executors.
+    ///
     /// # Safety
     /// `lrmd` is null or of this library; `name` is null or a string.
     local fn connect_async(lrmd: *mut Lrmd, name: *const c_char, timeout: c_int) -> c_int, or ENOTCONN => {
@@ -114,6 +120,8 @@ functions! {
         connection.connect_async(name.as_deref(), timeout).err().unwrap_or(0)
     }
 
+    /// Returns 1 if the connection is open, as far as known, and otherwise 0.
+    ///
     /// # Safety
     /// `lrmd` is null or of this library.
     local fn is_connected(lrmd: *mut Lrmd) -> c_int, or 0 => {
@@ -121,14 +129,19 @@ functions! {
         unsafe { Connection::of(lrmd) }.is_some_and(|connection| connection.is_connected()).into()
     }
 
+    /// Sends a request that only tests the connection. Does not wait for a remote executor's reply. Returns 0 or a
+    /// negative errno.
+    ///
     /// # Safety
     /// `lrmd` is null or of this library.
     local fn poke_connection(lrmd: *mut Lrmd) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract
         let Some(connection) = (unsafe { Connection::of(lrmd) }) else { return EINVAL };
-        connection.notify(&Command::poke()).min(0)
+        connection.request_or_post(&Command::poke()).min(0)
     }
 
+    /// Closes the connection and returns 0. An event reports it if the main loop handled events.
+    ///
     /// # Safety
     /// `lrmd` is null or of this library.
     local fn disconnect(lrmd: *mut Lrmd) -> c_int, or EINVAL => {
@@ -138,6 +151,9 @@ functions! {
         0
     }
 
+    /// Registers a resource with the executor and returns its result. Returns `-EINVAL` if the id, the standard, the
+    /// type or a required provider is null.
+    ///
     /// # Safety
     /// `lrmd` is null or of this library; the texts are null or strings.
     local fn register_rsc(
@@ -155,17 +171,22 @@ functions! {
         }
         let resource =
             Registration { id: Some(&id), class: Some(&standard), provider: provider.as_deref(), kind: Some(&kind) };
-        connection.result(&Command::register(&resource).with_options(options))
+        connection.request_result(&Command::register(&resource).with_options(options))
     }
 
+    /// Removes a resource from the executor. Returns the executor's result, or a negative errno without a reply.
+    ///
     /// # Safety
     /// `lrmd` is null or of this library; `id` is null or a string.
     local fn unregister_rsc(lrmd: *mut Lrmd, id: *const c_char, options: c_uint) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract
         let (Some(connection), id) = (unsafe { (Connection::of(lrmd), text(id)) }) else { return EINVAL };
-        connection.result(&Command::unregister(id.as_deref()).with_options(options))
+        connection.request_result(&Command::unregister(id.as_deref()).with_options(options))
     }
 
+    /// Queries a registered resource's agent. Returns null if the resource is unknown or the request fails. The caller
+    /// frees the result.
+    ///
     /// # Safety
     /// `lrmd` is null or of this library; `id` is null or a string.
     local fn get_rsc_info(lrmd: *mut Lrmd, id: *const c_char, options: c_uint) -> *mut ResourceInfo, or null_mut() => {
@@ -173,9 +194,12 @@ functions! {
         let (Some(connection), id) = (unsafe { (Connection::of(lrmd), text(id)) }) else { return null_mut() };
         let request = Command::information(id.as_deref()).with_options(options);
         let Ok((_, reply)) = connection.request(&request) else { return null_mut() };
-        information(&id.unwrap_or_default(), &reply)
+        resource_info_in(&id.unwrap_or_default(), &reply)
     }
 
+    /// Queries the executor's recurring operations. `output` receives a list of `lrmd_op_info_t`, which the caller
+    /// frees. Returns 0 or a negative code.
+    ///
     /// # Safety
     /// `lrmd` is null or of this library. `id` is a string, or null for all resources. `output` is null or valid for a write.
     local fn get_recurring_ops(
@@ -193,12 +217,14 @@ functions! {
             Ok((0, reply)) => reply,
             Ok((code, _)) | Err(code) => return code,
         };
-        let list = recurring_in(&reply).fold(null_mut(), recurring);
+        let list = recurring_in(&reply).fold(null_mut(), prepend_recurring);
         // SAFETY: valid for a write
         unsafe { set(output, list) };
         0
     }
 
+    /// Sets the one callback for all events of the connection. Null removes it.
+    ///
     /// # Safety
     /// `lrmd` is null or of this library.
     local fn set_callback(lrmd: *mut Lrmd, callback: Option<EventCallback>) -> (), or () => {
@@ -208,6 +234,9 @@ functions! {
         }
     }
 
+    /// Requests an operation on a resource; an event reports its result. Times are in milliseconds. Returns the call id
+    /// or a negative code.
+    ///
     /// # Safety
     /// `lrmd` is null or of this library. The texts are null or strings. `parameters` is null or a list, which is freed.
     local fn exec(
@@ -225,9 +254,12 @@ functions! {
             lrmd_key_value_freeall(parameters);
             request
         };
-        connection.map_or(EINVAL, |connection| connection.result(&request))
+        connection.map_or(EINVAL, |connection| connection.request_result(&request))
     }
 
+    /// Requests that the executor run the alert agent at `path`. `timeout` is in milliseconds. A negative result is an
+    /// error.
+    ///
     /// # Safety
     /// As for `exec`.
     local fn exec_alert(
@@ -241,9 +273,12 @@ functions! {
             lrmd_key_value_freeall(parameters);
             request
         };
-        connection.map_or(EINVAL, |connection| connection.result(&request))
+        connection.map_or(EINVAL, |connection| connection.request_result(&request))
     }
 
+    /// Cancels a resource's operation with this action and interval in milliseconds. Returns the executor's result, or
+    /// a negative errno without a reply.
+    ///
     /// # Safety
     /// `lrmd` is null or of this library; the texts are null or strings.
     local fn cancel(lrmd: *mut Lrmd, id: *const c_char, action: *const c_char, interval: c_uint) -> c_int, or EINVAL => {
@@ -251,10 +286,11 @@ functions! {
         let (Some(connection), [id, action]) = (unsafe { (Connection::of(lrmd), [text(id), text(action)]) }) else {
             return EINVAL;
         };
-        connection.result(&Command::cancel(id.as_deref(), action.as_deref(), interval))
+        connection.request_result(&Command::cancel(id.as_deref(), action.as_deref(), interval))
     }
 
-    /// Has a remote executor check the cluster's options. Returns a standard result code.
+    /// Requests that a remote executor check `stonith-watchdog-timeout`, which is sent only if the node uses watchdog
+    /// fencing. Returns a standard result code.
     ///
     /// # Safety
     /// `lrmd` is null or of this library. `options` is null or a table of strings.
@@ -272,6 +308,6 @@ functions! {
             let timeout = text(timeout.cast_const().cast());
             timeout.filter(|_| foreign::stonith__watchdog_fencing_enabled_for_node(name) != 0)
         };
-        results::legacy_to_rc(connection.notify(&Command::check(watchdog.as_deref())).min(0))
+        results::legacy_to_rc(connection.request_or_post(&Command::check(watchdog.as_deref())).min(0))
     }
 }

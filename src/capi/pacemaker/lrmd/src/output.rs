@@ -12,19 +12,22 @@ use sys_xml::node::{self, XmlNode};
 
 static RENDERERS: Renderers = Renderers { list, providers_for, agents, providers };
 
+/// Adds an element to XML output and makes it the parent of the following ones. It has `attribute` unless `value` is
+/// null.
+///
 /// # Safety
 /// `out` is a live object. `name` is a string, `value` is null or a string.
-unsafe fn parent(out: *mut OutputObject, name: &CStr, attribute: &CStr, value: *const c_char) -> *mut XmlNode {
+unsafe fn begin_parent(out: *mut OutputObject, name: &CStr, attribute: &CStr, value: *const c_char) -> *mut XmlNode {
     let end: *const c_char = null();
     // SAFETY: pcmk__output_xml_create_parent(): pairs of strings, terminated by null; a null value ends them, too
     unsafe { foreign::pcmk__output_xml_create_parent(out, name.as_ptr(), attribute.as_ptr(), value, end) }
 }
 
-/// Adds an element for each name, and frees the list.
+/// Adds an element for each name, and frees the list. Returns 0.
 ///
 /// # Safety
 /// `out` is a live object; `items` is null or a list of this library.
-unsafe fn elements(out: *mut OutputObject, items: *mut List, element: &CStr) -> c_int {
+unsafe fn add_name_elements(out: *mut OutputObject, items: *mut List, element: &CStr) -> c_int {
     // SAFETY: the caller's contract
     unsafe {
         for name in names(items) {
@@ -46,6 +49,8 @@ unsafe fn non_empty<'a>(text: *const c_char) -> Option<&'a CStr> {
 }
 
 functions! {
+    /// Prints names as a list with a title, and frees them.
+    ///
     /// # Safety
     /// `out` is a live object; `items` is null or a list of this library; `title` is a string.
     local fn list(out: *mut OutputObject, items: *mut List, title: *const c_char) -> c_int, or libc::EINVAL => {
@@ -57,16 +62,20 @@ functions! {
         0
     }
 
+    /// Prints the XML of `alternatives-list`: the providers that have `agent`. Frees the list.
+    ///
     /// # Safety
     /// As for `list`; `agent` is null or a string.
     local fn providers_for(out: *mut OutputObject, items: *mut List, agent: *const c_char) -> c_int, or libc::EINVAL => {
         // SAFETY: the caller's contract
         unsafe {
-            parent(out, c"providers", c"for", agent);
-            elements(out, items, c"provider")
+            begin_parent(out, c"providers", c"for", agent);
+            add_name_elements(out, items, c"provider")
         }
     }
 
+    /// Prints `agents-list`, as XML or as a list titled with the provider or else the standard. Frees the list.
+    ///
     /// # Safety
     /// As for `list`; the texts are null or strings.
     local fn agents(
@@ -76,11 +85,11 @@ functions! {
         unsafe {
             let provider = non_empty(provider);
             if xml {
-                let node = parent(out, c"agents", c"standard", standard);
+                let node = begin_parent(out, c"agents", c"standard", standard);
                 if let (Some(provider), false) = (provider, node.is_null()) {
                     node::set_attribute(node, "provider", Some(&from_bytes(provider.to_bytes())));
                 }
-                return elements(out, items, c"agent");
+                return add_name_elements(out, items, c"agent");
             }
             let named = provider.or_else(|| non_empty(standard)).unwrap_or_default();
             let title = CString::new([named.to_bytes(), b" agents"].concat()).unwrap_or_default();
@@ -88,16 +97,19 @@ functions! {
         }
     }
 
+    /// Prints the XML of `providers-list`: OCF providers, with `agent` as an attribute unless it is null. Frees the
+    /// list.
+    ///
     /// # Safety
     /// As for `list`; `agent` is null or a string.
     local fn providers(out: *mut OutputObject, items: *mut List, agent: *const c_char) -> c_int, or libc::EINVAL => {
         // SAFETY: the caller's contract
         unsafe {
-            let node = parent(out, c"providers", c"standard", c"ocf".as_ptr());
+            let node = begin_parent(out, c"providers", c"standard", c"ocf".as_ptr());
             if !agent.is_null() && !node.is_null() {
                 node::set_attribute(node, "agent", Some(&from_bytes(CStr::from_ptr(agent).to_bytes())));
             }
-            elements(out, items, c"provider")
+            add_name_elements(out, items, c"provider")
         }
     }
 

@@ -38,9 +38,11 @@ pub(crate) struct Proxy {
 #[unsafe(no_mangle)]
 pub(crate) static mut proxy_table: *mut GHashTable = null_mut();
 
+/// Sends a proxy message to the remote executor without waiting for a reply. Ignores a failure.
+///
 /// # Safety
 /// `lrmd` is null or of this library.
-unsafe fn post(lrmd: *mut Lrmd, message: ProxyMessage<'_>) {
+unsafe fn send_to_remote(lrmd: *mut Lrmd, message: ProxyMessage<'_>) {
     // SAFETY: null or of this library, by the caller's contract
     if let Some(connection) = unsafe { Connection::of(lrmd) } {
         // a lost connection is reported with an event
@@ -48,13 +50,18 @@ unsafe fn post(lrmd: *mut Lrmd, message: ProxyMessage<'_>) {
     }
 }
 
+/// Notifies the remote executor that a client's session has ended or could not be opened.
+///
 /// # Safety
 /// `lrmd` is null or of this library; `session` is null or a string.
 unsafe fn send_destroy(lrmd: *mut Lrmd, session: *const c_char) {
     // SAFETY: the caller's contract, passed on
-    unsafe { post(lrmd, ProxyMessage::Destroy { session: text(session).as_deref() }) };
+    unsafe { send_to_remote(lrmd, ProxyMessage::Destroy { session: text(session).as_deref() }) };
 }
 
+/// Closes a proxy's connection to its daemon, whose destroy callback may free the proxy. Does nothing for null or
+/// without a connection.
+///
 /// # Safety
 /// `proxy` is null or live.
 unsafe fn disconnect(proxy: *mut Proxy) {
@@ -66,6 +73,8 @@ unsafe fn disconnect(proxy: *mut Proxy) {
     }
 }
 
+/// Returns whether a program's or IPC channel's name stands for the controller. Returns false for null.
+///
 /// # Safety
 /// `name` is null or a string.
 unsafe fn is_controller(name: *const c_char) -> bool {
@@ -77,12 +86,13 @@ unsafe fn is_controller(name: *const c_char) -> bool {
 ///
 /// # Safety
 /// `proxy` has a connection.
-unsafe fn daemon(proxy: &Proxy) -> String {
+unsafe fn daemon_name(proxy: &Proxy) -> String {
     // SAFETY: crm_ipc_name(): a connection; null or a string
     unsafe { text(foreign::crm_ipc_name(proxy.ipc)) }.unwrap_or_default()
 }
 
-/// Passes a request on to the daemon.
+/// Passes a client's request on to the daemon. With `crm_ipc_proxied`, does not wait: records `id` for the reply, or
+/// sends a nack if sending fails. Otherwise waits for the reply and relays it.
 ///
 /// # Safety
 /// `proxy` is live and has a connection. `request` is a node, which is changed.
@@ -99,7 +109,7 @@ unsafe fn relay_request(proxy: *mut Proxy, request: *mut XmlNode, id: c_int, fla
             foreign::crm_ipc_send((*proxy).ipc, request, flags, REPLY_TIMEOUT, &raw mut reply)
         };
         if code < 0 {
-            let (daemon, node) = (daemon(&*proxy), text((*proxy).node).unwrap_or_default());
+            let (daemon, node) = (daemon_name(&*proxy), text((*proxy).node).unwrap_or_default());
             let reason = results::describe(code);
             log!(Error, FUNCTION, "Could not relay request {id} from {node} to {daemon}: {reason} ({code})");
         }
@@ -143,16 +153,19 @@ unsafe fn send_nack(proxy: &Proxy, id: c_int, code: c_int) {
     unsafe { send_response(proxy, &nack, id) };
 }
 
+/// Sends `payload` to the proxy's client as the reply to its request `id`.
+///
 /// # Safety
 /// `proxy` is live.
 unsafe fn send_response(proxy: &Proxy, payload: &Document, id: c_int) {
     // SAFETY: a string; null or of this library
     unsafe {
-        post(proxy.lrmd, ProxyMessage::Response { session: text(proxy.session).as_deref(), id, payload });
+        send_to_remote(proxy.lrmd, ProxyMessage::Response { session: text(proxy.session).as_deref(), id, payload });
     }
 }
 
-/// Handles a client's request.
+/// Relays a client's request to its daemon, with the remote node as the ACL user. Ends the session if `proxy` is null,
+/// and closes the proxy if its connection is lost.
 ///
 /// # Safety
 /// `proxy` is null or live. `relayed` is a node. `node_name` is a string.
@@ -182,9 +195,11 @@ unsafe fn handle_request(
     }
 }
 
+/// Returns the proxy of a session in `proxy_table`, or null if there is no such session or no table.
+///
 /// # Safety
 /// `session` is null or a string.
-unsafe fn find(session: *const c_char) -> *mut Proxy {
+unsafe fn find_proxy(session: *const c_char) -> *mut Proxy {
     // SAFETY: null, or the caller's table of proxies by session
     unsafe {
         let table = proxy_table;
@@ -202,7 +217,7 @@ functions! {
     /// `lrmd` is null or of this library.
     export fn remote_proxy_ack_shutdown(lrmd: *mut Lrmd) -> (), or () => {
         // SAFETY: the caller's contract, passed on
-        unsafe { post(lrmd, ProxyMessage::ShutdownAccepted) };
+        unsafe { send_to_remote(lrmd, ProxyMessage::ShutdownAccepted) };
     }
 
     /// Reports to a remote node that its shutdown request will not be handled.
@@ -211,7 +226,7 @@ functions! {
     /// `lrmd` is null or of this library.
     export fn remote_proxy_nack_shutdown(lrmd: *mut Lrmd) -> (), or () => {
         // SAFETY: the caller's contract, passed on
-        unsafe { post(lrmd, ProxyMessage::ShutdownRefused) };
+        unsafe { send_to_remote(lrmd, ProxyMessage::ShutdownRefused) };
     }
 
     /// Sends a daemon's event to its client.
@@ -222,7 +237,10 @@ functions! {
         // SAFETY: null or live, null or a node, by the caller's contract
         unsafe {
             let (Some(proxy), Some(payload)) = (proxy.as_ref(), node::read(event)) else { return };
-            post(proxy.lrmd, ProxyMessage::Event { session: text(proxy.session).as_deref(), payload: &payload });
+            send_to_remote(
+                proxy.lrmd,
+                ProxyMessage::Event { session: text(proxy.session).as_deref(), payload: &payload },
+            );
         }
     }
 
@@ -270,7 +288,10 @@ functions! {
                 let id = std::mem::take(&mut proxy.last_request);
                 send_response(proxy, &payload, id.cast_signed());
             } else {
-                post(proxy.lrmd, ProxyMessage::Event { session: text(proxy.session).as_deref(), payload: &payload });
+                send_to_remote(
+                    proxy.lrmd,
+                    ProxyMessage::Event { session: text(proxy.session).as_deref(), payload: &payload },
+                );
             }
         }
         1
@@ -347,7 +368,7 @@ functions! {
             let Some(message) = node::attributes_of(relayed) else { return };
             let Some(ProxyRequest { operation, session, id, flags }) = ProxyRequest::of(&message) else { return };
             let session = capi_ffi::pacemaker::c_text(session);
-            let proxy = find(session.as_ptr());
+            let proxy = find_proxy(session.as_ptr());
             match operation {
                 ProxyOperation::Destroy => disconnect(proxy),
                 ProxyOperation::Request => {

@@ -6,7 +6,7 @@ use crate::connection::{Connection, ENOMSG, ENOTCONN, Transport};
 use crate::foreign;
 use crate::key;
 use crate::types::event;
-use capi_ffi::pacemaker::{Refused, Remote as Session, Watch, Watched, c_callback, guarded, log, parse, results};
+use capi_ffi::pacemaker::{Remote as Session, RemoteError, Watch, Watched, c_callback, guarded, log, parse, results};
 use core_messages::executor::{REMOTE_ID, REMOTE_KIND, call_of, remote_kind, set_remote_id};
 use core_xml::Document;
 use glib_sys::{GFALSE, gboolean, gpointer};
@@ -48,7 +48,7 @@ pub(crate) struct Remote {
     dispatch_source: Cell<c_uint>,
 }
 
-/// What the main loop's sources and callbacks need.
+/// The data of the main loop's sources and callbacks: a transport and its connection.
 #[derive(Clone)]
 struct Listener {
     remote: Rc<Remote>,
@@ -70,15 +70,18 @@ impl Watched for Listener {
 /// The id of the last message of any connection.
 static LAST: AtomicI32 = AtomicI32::new(0);
 
+/// Returns the id for the next message. All connections share the counter, which restarts at 1 after an overflow.
 fn next_id() -> c_int {
     let next = |last: i32| Some(last.checked_add(1).unwrap_or(1));
     LAST.fetch_update(Ordering::Relaxed, Ordering::Relaxed, next).map_or(1, |last| last.checked_add(1).unwrap_or(1))
 }
 
+/// Returns whether a remote message has this type, such as reply or notification, ignoring case.
 fn is_kind(message: &Document, kind: &str) -> bool {
     message.attribute(message.root(), REMOTE_KIND).is_some_and(|own| own.eq_ignore_ascii_case(kind))
 }
 
+/// Initializes GnuTLS through libcrmcommon. Only the first call in a process does anything.
 fn init_gnutls() {
     static ONCE: Once = Once::new();
     // SAFETY: crm_gnutls_global_init(): called once per process, as libcrmcommon requires
@@ -96,13 +99,15 @@ unsafe extern "C-unwind" fn dispatch_pending(data: gpointer) -> gboolean {
     })
 }
 
+/// Frees the [`Listener`] of [`Remote::schedule_dispatch`] when GLib destroys the source.
 unsafe extern "C-unwind" fn free_source_data(data: gpointer) {
     // SAFETY: made by `schedule_dispatch`; the source calls this once
     guarded((), || drop(unsafe { Box::from_raw(data.cast::<Listener>()) }));
 }
 
-/// Handles the result of libcrmcommon's connection attempt.
-unsafe extern "C-unwind" fn connected(data: *mut c_void, code: c_int, socket: c_int) {
+/// Completes an asynchronous connection when libcrmcommon's TCP attempt has ended, and reports the result with an
+/// event. `code` is a standard code.
+unsafe extern "C-unwind" fn on_tcp_connected(data: *mut c_void, code: c_int, socket: c_int) {
     guarded((), || {
         // SAFETY: `attempt` of a transport that still has it: disconnecting stops libcrmcommon's timer
         let Listener { remote, connection } = unsafe { &*data.cast::<Listener>() }.clone();
@@ -114,6 +119,7 @@ unsafe extern "C-unwind" fn connected(data: *mut c_void, code: c_int, socket: c_
 }
 
 impl Remote {
+    /// Creates a transport for a server and port. Does not connect.
     pub(crate) fn new(server: CString, port: c_int) -> Remote {
         Remote {
             server,
@@ -128,10 +134,12 @@ impl Remote {
         }
     }
 
+    /// Returns the data for a source or callback, which keeps this transport and its connection alive.
     fn listener(self: &Rc<Self>, connection: &Rc<Connection>) -> Listener {
         Listener { remote: Rc::clone(self), connection: Rc::clone(connection) }
     }
 
+    /// Returns a shared reference to the TLS session, or `None` while disconnected.
     fn session(&self) -> Option<Shared> {
         self.session.borrow().clone()
     }
@@ -140,12 +148,13 @@ impl Remote {
     fn stop_attempt(&self) {
         let timer = self.timer.take();
         if timer > 0 {
-            // SAFETY: g_source_remove(): libcrmcommon's timer, which is active until `connected` is called
+            // SAFETY: g_source_remove(): libcrmcommon's timer, which is active until `on_tcp_connected` is called
             unsafe { glib_sys::g_source_remove(timer.cast_unsigned()) };
         }
         drop(self.attempt.take());
     }
 
+    /// Returns `server:port` for log lines and the client's name.
     fn address(&self) -> String {
         format!("{}:{}", self.server.to_string_lossy(), self.port)
     }
@@ -157,6 +166,7 @@ impl Remote {
         connection.report_event(event::DISCONNECT, 0);
     }
 
+    /// Drops the TLS session and the queued notifications, and cancels their dispatch. No event reports it.
     fn drop_session(&self) {
         let source = self.dispatch_source.take();
         if source != 0 {
@@ -167,24 +177,27 @@ impl Remote {
         drop((session, pending));
     }
 
+    /// Adds the session's descriptor to the main loop, in place of an earlier one.
     fn watch(self: &Rc<Self>, connection: &Rc<Connection>, fd: RawFd) {
         *self.watch.borrow_mut() = Some(Watch::new(fd, Rc::new(self.listener(connection))));
     }
 
+    /// Logs that the TCP connection failed, under the reference's function name `function`.
     fn log_failure(&self, function: &CStr, code: c_int) {
         let (address, reason) = (self.address(), results::describe(code));
         log!(Warning, function, "Pacemaker Remote connection to {address} failed: {reason} | rc={code}");
     }
 
-    /// Creates a TLS session over a connected socket. Returns the descriptor.
-    fn establish(&self, connection: &Connection, function: &CStr, socket: c_int) -> Result<RawFd, c_int> {
+    /// Starts a TLS session with the shared key over a connected socket, and returns the descriptor. After a failure,
+    /// reports a disconnection and returns a negative errno.
+    fn start_tls_session(&self, connection: &Connection, function: &CStr, socket: c_int) -> Result<RawFd, c_int> {
         // SAFETY: libcrmcommon passed the ownership of the socket
         let socket = unsafe { OwnedFd::from_raw_fd(socket) };
         let address = self.address();
-        let session = key::find().map_err(|code| -code).and_then(|key| {
+        let session = key::load_key().map_err(|code| -code).and_then(|key| {
             Session::with_key(TcpStream::from(socket), USER, &key).map_err(|refused| match refused {
-                Refused::Unreachable => ENOTCONN,
-                Refused::NoSession => -libc::EKEYREJECTED,
+                RemoteError::Unreachable => ENOTCONN,
+                RemoteError::TlsFailed => -libc::EKEYREJECTED,
             })
         });
         let session = session.inspect_err(|code| {
@@ -207,14 +220,14 @@ impl Remote {
             log!(Info, FUNCTION, "Could not connect to Pacemaker Remote at {address}: {reason} | rc={code}");
             return Err(results::rc_to_legacy(code));
         }
-        let fd = self.establish(connection, FUNCTION, socket)?;
+        let fd = self.start_tls_session(connection, FUNCTION, socket)?;
         self.watch(connection, fd);
         // the caller's name is not kept, as in the reference
         connection.register(Some(&format!("pacemaker-remote-{}", self.address())))
     }
 
-    /// Sends a request. Returns the session and the request's id.
-    fn request(&self, connection: &Connection, message: &Document) -> Result<(Shared, c_int), c_int> {
+    /// Sends a request with a new id, and returns the session and the id. Disconnects if sending fails.
+    fn send_request(&self, connection: &Connection, message: &Document) -> Result<(Shared, c_int), c_int> {
         let Some(session) = self.session() else { return Err(ENOTCONN) };
         let id = next_id();
         let mut message = message.clone();
@@ -234,8 +247,9 @@ impl Remote {
         Ok((session, id))
     }
 
-    /// Waits for the reply to a request. Returns a standard result code if there is none.
-    fn reply(
+    /// Waits for the reply with this id, and queues notifications meanwhile. `timeout` is in milliseconds; outside 1 to
+    /// [`TIMEOUT`], that limit applies. An error is a standard code.
+    fn await_reply(
         self: &Rc<Self>,
         connection: &Rc<Connection>,
         session: &RefCell<Session>,
@@ -286,6 +300,8 @@ impl Remote {
         }
     }
 
+    /// Makes the main loop handle queued notifications in its next iteration. Does nothing if that is scheduled
+    /// already, or if the connection is not in the main loop.
     fn schedule_dispatch(self: &Rc<Self>, connection: &Rc<Connection>) {
         if self.dispatch_source.get() != 0 || self.watch.borrow().is_none() {
             return;
@@ -299,14 +315,14 @@ impl Remote {
         self.dispatch_source.set(source);
     }
 
-    /// Returns the next received message, or `None` if none is complete.
+    /// Returns the next received message without blocking, or `None` if none is complete. Skips invalid XML.
     ///
     /// # Errors
     /// An errno if the connection is lost.
-    fn take(session: &RefCell<Session>) -> Result<Option<Document>, nix::errno::Errno> {
+    fn try_receive(session: &RefCell<Session>) -> Result<Option<Document>, nix::errno::Errno> {
         // a main loop that runs during a synchronous call
         let Ok(mut session) = session.try_borrow_mut() else { return Ok(None) };
-        while let Some(text) = session.take()? {
+        while let Some(text) = session.try_receive()? {
             if let Some(message) = parse(&text) {
                 return Ok(Some(message));
             }
@@ -345,14 +361,14 @@ impl Transport for Remote {
             self.report_disconnection(connection);
             return Err(ENOTCONN);
         }
-        let fd = self.establish(connection, FUNCTION, socket)?;
+        let fd = self.start_tls_session(connection, FUNCTION, socket)?;
         if in_loop {
             self.watch(connection, fd);
         }
         Ok(fd)
     }
 
-    /// Registers with a name of its own, as the reference does.
+    /// Starts to connect. Ignores `name` and registers as `pacemaker-remote-SERVER:PORT`, as the reference does.
     fn connect_async(
         self: Rc<Self>,
         connection: &Rc<Connection>,
@@ -374,7 +390,7 @@ impl Transport for Remote {
                 &raw mut timer,
                 &raw mut socket,
                 data.cast(),
-                Some(connected),
+                Some(on_tcp_connected),
             )
         };
         if code != 0 {
@@ -400,7 +416,7 @@ impl Transport for Remote {
     }
 
     fn post(&self, connection: &Connection, message: &Document) -> Result<c_int, c_int> {
-        self.request(connection, message)?;
+        self.send_request(connection, message)?;
         self.unclaimed_replies.update(|count| count.saturating_add(1));
         Ok(0)
     }
@@ -411,8 +427,8 @@ impl Transport for Remote {
         message: &Document,
         timeout: c_int,
     ) -> Result<Document, c_int> {
-        let (session, id) = self.request(connection, message)?;
-        let reply = self.reply(connection, &session, id, timeout).map_err(|code| {
+        let (session, id) = self.send_request(connection, message)?;
+        let reply = self.await_reply(connection, &session, id, timeout).map_err(|code| {
             let reason = results::describe(results::rc_to_legacy(code));
             log!(
                 Error,
@@ -434,7 +450,7 @@ impl Transport for Remote {
         if !self.pending.borrow().is_empty() {
             return 1;
         }
-        match Remote::take(&session) {
+        match Remote::try_receive(&session) {
             Ok(None) => 0,
             Ok(Some(message)) => {
                 self.pending.borrow_mut().push_back(message);
@@ -450,7 +466,7 @@ impl Transport for Remote {
         let ended = || self.session().is_none_or(|now| !Rc::ptr_eq(&now, &session));
         loop {
             let queued = self.pending.borrow_mut().pop_front();
-            let message = match queued.map_or_else(|| Remote::take(&session), |message| Ok(Some(message))) {
+            let message = match queued.map_or_else(|| Remote::try_receive(&session), |message| Ok(Some(message))) {
                 Ok(Some(message)) => message,
                 Ok(None) => return,
                 Err(_) => break,

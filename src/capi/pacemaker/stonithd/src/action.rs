@@ -65,6 +65,7 @@ impl Drop for Action {
 }
 
 impl Action {
+    /// Creates an action that has not run yet. `timeout` is in seconds, for all attempts together.
     pub(crate) fn new(agent: &str, action: &str, parameters: BTreeMap<String, String>, timeout: c_int) -> Action {
         let none = null_mut();
         let timeout = Duration::from_secs(u64::try_from(timeout).unwrap_or(0));
@@ -85,6 +86,7 @@ impl Action {
         }
     }
 
+    /// Returns the result of the last attempt; its status is unknown before the first one.
     pub(crate) fn result(&self) -> &ActionResult {
         &self.result
     }
@@ -94,6 +96,7 @@ impl Action {
         [&mut self.result.stdout, &mut self.result.stderr].map(|text| std::mem::replace(text, null_mut()))
     }
 
+    /// Frees the exit reason and the output, and sets the exit status and the execution status.
     fn clear_result(&mut self, exit_status: c_int, status: ExecStatus) {
         let ActionResult { exit_reason, stdout, stderr, .. } = &mut self.result;
         for text in [exit_reason, stdout, stderr] {
@@ -135,7 +138,7 @@ impl Action {
         created
     }
 
-    /// Takes over the result of an attempt.
+    /// Copies the result of an attempt and moves its output into this action. Logs standard error as warnings.
     ///
     /// # Safety
     /// `attempt` is a live action of libcrmservice.
@@ -159,7 +162,8 @@ impl Action {
         }
     }
 
-    /// Returns whether to try a failed action again, with what is left of its timeout.
+    /// Returns whether to try again: the attempt failed, but not by a timeout or a missing agent, and attempts and time
+    /// are left. Updates the timeout of the next attempt.
     fn can_retry(&mut self) -> bool {
         let status = ExecStatus::of(self.result.execution_status);
         if (self.result.exit_status, status) == (ocf::OK, ExecStatus::Done) {
@@ -180,7 +184,7 @@ impl Action {
         !is_hopeless && passed < self.timeout * RETRY_UNTIL / 100
     }
 
-    /// Runs the action and waits for its end.
+    /// Runs the action, with retries, and blocks until the last attempt has ended.
     pub(crate) fn run(&mut self) {
         loop {
             let attempt = self.next_attempt();
@@ -204,7 +208,7 @@ impl Action {
 ///
 /// # Safety
 /// `action` is live. It may be freed when this returns.
-unsafe fn start(action: *mut Action) -> Result<(), c_int> {
+unsafe fn start_attempt(action: *mut Action) -> Result<(), c_int> {
     // SAFETY: live, by the caller's contract; nothing else uses it now
     let attempt = unsafe { (*action).next_attempt() };
     // SAFETY: null or a new action; its fields are cells
@@ -231,9 +235,10 @@ unsafe fn finish(action: *mut Action) {
     drop(unsafe { Box::from_raw(action) });
 }
 
+/// Records the process id of an attempt, marks the action as pending and calls the caller's fork callback.
 unsafe extern "C-unwind" fn on_fork(attempt: *mut ServiceAction) {
     guarded((), || {
-        // SAFETY: an action that `start` has created; its data is live until `finish`
+        // SAFETY: an action that `start_attempt` has created; its data is live until `finish`
         let (action, pid) = unsafe { ((*attempt).cb_data.get().cast::<Action>(), (*attempt).pid.get()) };
         // SAFETY: the same; nothing else uses it now
         let caller = unsafe {
@@ -248,9 +253,11 @@ unsafe extern "C-unwind" fn on_fork(attempt: *mut ServiceAction) {
     });
 }
 
+/// Records the result of an attempt. Schedules another one after [`RETRY_DELAY`], or reports the result and frees the
+/// action.
 unsafe extern "C-unwind" fn on_end(attempt: *mut ServiceAction) {
     guarded((), || {
-        // SAFETY: an action that `start` has created; its data is live until `finish`
+        // SAFETY: an action that `start_attempt` has created; its data is live until `finish`
         let action = unsafe { (*attempt).cb_data.get().cast::<Action>() };
         // SAFETY: the same; nothing else uses it now
         let can_retry = unsafe {
@@ -264,7 +271,7 @@ unsafe extern "C-unwind" fn on_end(attempt: *mut ServiceAction) {
         let retry = move || {
             // SAFETY: live, because only `finish` frees it, which is not called during a pause
             unsafe {
-                if start(action).is_err() {
+                if start_attempt(action).is_err() {
                     finish(action);
                 }
             }
@@ -274,11 +281,11 @@ unsafe extern "C-unwind" fn on_end(attempt: *mut ServiceAction) {
     });
 }
 
-/// Returns the texts in a table. A null value becomes an empty one.
+/// Copies a GLib table of strings to a map. A null value becomes an empty one.
 ///
 /// # Safety
 /// `table` is null or a table of strings.
-unsafe fn texts(table: *mut GHashTable) -> BTreeMap<String, String> {
+unsafe fn table_to_map(table: *mut GHashTable) -> BTreeMap<String, String> {
     // SAFETY: the caller's contract, passed on
     let entries = unsafe { entries(table) }.into_iter();
     let text = |text: &CStr| from_bytes(text.to_bytes()).into_owned();
@@ -299,7 +306,7 @@ functions! {
         let [agent, action, target, host_argument] = [agent, action, target, host_arg].map(|each| unsafe { text(each) });
         let (agent, action) = (agent.unwrap_or_default(), action.unwrap_or_default());
         // SAFETY: the same
-        let (device, ports) = unsafe { (texts(params), texts(port_map)) };
+        let (device, ports) = unsafe { (table_to_map(params), table_to_map(port_map)) };
         let fence = FenceAction {
             agent: &agent,
             action: &action,
@@ -354,7 +361,7 @@ functions! {
         // SAFETY: live, by the caller's contract
         unsafe {
             (*action).caller = Some(Caller { ended, forked, data });
-            start(action).err().unwrap_or(0)
+            start_attempt(action).err().unwrap_or(0)
         }
     }
 }

@@ -32,13 +32,14 @@ impl Namespace {
         Namespace::ALL.into_iter().find(|namespace| *namespace as u32 == number).unwrap_or(Namespace::Invalid)
     }
 
-    /// Returns the namespace with a name. `None` stands for any.
+    /// Returns the namespace with a name, or [`Namespace::Invalid`] for an unknown one. `None` stands for any.
     pub(crate) fn named(name: Option<&str>) -> Namespace {
         let Some(name) = name.filter(|name| *name != "any") else { return Namespace::Any };
         let is_named = |namespace: &Namespace| provider_namespace(name).is_some_and(|name| namespace.name() == name);
         Namespace::ALL.into_iter().find(is_named).unwrap_or(Namespace::Invalid)
     }
 
+    /// Returns the namespace's name as a C string, such as `stonith-ng` or `heartbeat`.
     fn c_name(self) -> &'static CStr {
         match self {
             Namespace::Any => c"any",
@@ -49,11 +50,13 @@ impl Namespace {
         }
     }
 
+    /// Returns the namespace's name in messages, such as `stonith-ng` or `heartbeat`.
     pub(crate) fn name(self) -> &'static str {
         self.c_name().to_str().unwrap_or_default()
     }
 
-    /// Returns the namespace in which an agent exists. `name` only counts if it is `internal`.
+    /// Returns the namespace in which an agent exists. `name` only counts if it is `internal`. Logs an error and
+    /// returns [`Namespace::Invalid`] for an unknown agent.
     pub(crate) fn of_agent(agent: &str, name: Option<&str>) -> Namespace {
         if name == Some("internal") {
             return Namespace::Internal;

@@ -33,7 +33,7 @@ pub(crate) struct Registration {
 }
 
 /// Passes a result to a callback. `number` is that of the call, or the negative errno of a call that was not sent.
-pub(crate) fn show(
+pub(crate) fn invoke_callback(
     st: *mut Stonith,
     number: c_int,
     result: &FenceResult,
@@ -83,7 +83,7 @@ impl Callbacks {
             registration.callback.filter(|_| is_wanted).map(|callback| (callback, registration.user_data))
         });
         match callback {
-            Some((callback, user_data)) => show(st, number, result, callback, user_data),
+            Some((callback, user_data)) => invoke_callback(st, number, result, callback, user_data),
             None if self.global.get().is_none() && !result.is_well() => {
                 let Outcome { code, status, reason } = &result.outcome;
                 let reason = reason.as_deref().map_or_else(String::new, |reason| format!(": {reason}"));
@@ -98,7 +98,7 @@ impl Callbacks {
         }
         // the first callback may have deleted the connection, and with it this one
         if let Some(callback) = self.global.get() {
-            show(st, number, result, callback, null_mut());
+            invoke_callback(st, number, result, callback, null_mut());
         }
     }
 

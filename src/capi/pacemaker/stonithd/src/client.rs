@@ -6,7 +6,7 @@ use crate::callbacks::Callbacks;
 use crate::notifications::Notifications;
 use crate::results::legacy_code;
 use crate::types::{Stonith, state};
-use capi_ffi::pacemaker::{Ipc, Source, Watch, Watched, log, parse, results, take_events};
+use capi_ffi::pacemaker::{Ipc, Source, Watch, Watched, dispatch_events, log, parse, results};
 use core_agents::{ExecStatus, Outcome};
 use core_messages::fencer::{self, Call, FenceResult, Notification, Options, Request, code};
 use core_xml::{Document, Form};
@@ -59,7 +59,7 @@ struct Listener {
 impl Watched for Listener {
     fn readable(&self, live: &Cell<bool>) -> bool {
         self.client.is_delivering.set(true);
-        let is_open = take_events(&self.ipc, &|| live.get(), |text| self.client.receive(text));
+        let is_open = dispatch_events(&self.ipc, &|| live.get(), |text| self.client.handle_message(text));
         self.client.is_delivering.set(false);
         // a callback may have disconnected, and even connected again
         if !live.get() && !self.client.is_connected() {
@@ -95,6 +95,7 @@ impl Answer {
 }
 
 impl Client {
+    /// Creates the private data of `handle`, without callbacks. Does not connect.
     pub(crate) fn new(handle: *mut Stonith) -> Client {
         Client {
             handle: Cell::new(handle),
@@ -133,15 +134,18 @@ impl Client {
         self.handle.set(null_mut());
     }
 
+    /// Returns the `stonith_t`, or `None` once it is deleted.
     fn fields(&self) -> Option<&Stonith> {
         // SAFETY: null or live: `detach` is called before it is freed; its fields are cells
         unsafe { self.handle.get().as_ref() }
     }
 
+    /// Returns whether the field `state` of the `stonith_t` says connected. Does not check the socket.
     pub(crate) fn is_connected(&self) -> bool {
         self.fields().is_some_and(|fields| fields.state.get() != state::DISCONNECTED)
     }
 
+    /// Clears the client id and sets the state to disconnected. Neither closes the connection nor reports an event.
     fn mark_disconnected(&self) {
         self.token.take();
         if let Some(fields) = self.fields() {
@@ -186,7 +190,8 @@ impl Client {
         Ok(())
     }
 
-    /// Disconnects. If the main loop handled events, this is an event, too. A callback that disconnects returns before it.
+    /// Disconnects. If the main loop handled events, reports `st_notify_disconnect`; inside a callback, only after that
+    /// callback has returned.
     pub(crate) fn disconnect(&self) {
         log!(Debug, c"stonith_api_signoff", "Disconnecting from the fencer");
         let was_in_loop = self.link.take().is_some_and(|link| link.watch.is_some());
@@ -196,10 +201,12 @@ impl Client {
         }
     }
 
+    /// Calls the callbacks that are registered for `st_notify_disconnect`.
     fn report_disconnection(&self) {
         self.notifications.report_disconnection(self.handle());
     }
 
+    /// Returns a shared reference to the IPC connection, or `None` if there is none.
     fn ipc(&self) -> Option<Rc<RefCell<Ipc>>> {
         self.link.borrow().as_ref().map(|link| Rc::clone(&link.ipc))
     }
@@ -234,7 +241,8 @@ impl Client {
         reply.map_or(Ok(Answer::Sent(number)), |text| read_reply(&text, number))
     }
 
-    /// Subscribes to an event, or unsubscribes.
+    /// Subscribes to an event at the fencer, or unsubscribes, and waits for the acknowledgement. Does nothing while
+    /// disconnected, and only logs a failure.
     pub(crate) fn subscribe(&self, event: &str, is_wanted: bool) {
         let Some(ipc) = self.ipc().filter(|_| self.is_connected()) else { return };
         let acknowledged = ipc.borrow_mut().call(&fencer::subscription(event, is_wanted).direct_text(), None);
@@ -244,8 +252,9 @@ impl Client {
         }
     }
 
-    /// Creates the time limit for a result. The fencer reports its own timeouts, so that this one only passes if it does not.
-    pub(crate) fn limit(self: &Rc<Self>, number: c_int, seconds: c_int) -> Option<Source> {
+    /// Starts a timer that reports a timeout to the callbacks of call `number` after `seconds` plus [`GRACE`]. The
+    /// fencer normally reports its own timeout first. Returns `None` unless `seconds` is positive.
+    pub(crate) fn start_result_timer(self: &Rc<Self>, number: c_int, seconds: c_int) -> Option<Source> {
         let seconds = u64::try_from(seconds).ok().filter(|seconds| *seconds > 0)?;
         let milliseconds = u32::try_from((seconds + GRACE.as_secs()) * 1000).unwrap_or(u32::MAX);
         let client = Rc::downgrade(self);
@@ -259,8 +268,8 @@ impl Client {
         Some(Source::after(milliseconds, time_out))
     }
 
-    /// Passes a message that is not a reply to the callbacks.
-    fn receive(self: &Rc<Self>, text: &str) {
+    /// Handles an asynchronous message: passes a result or an event to its callbacks, or updates a call's timer.
+    fn handle_message(self: &Rc<Self>, text: &str) {
         const FUNCTION: &CStr = c"stonith_dispatch_internal";
         let Some(message) = parse(text) else {
             log!(Warning, FUNCTION, "Received malformed message from fencer: {text}");
@@ -269,7 +278,7 @@ impl Client {
         match Notification::of(&message) {
             Some(Notification::Result(call, result)) => self.callbacks.report(self.handle(), call, &result),
             Some(Notification::Timeout(call, seconds)) => {
-                self.callbacks.update_timer(call, || self.limit(call, seconds));
+                self.callbacks.update_timer(call, || self.start_result_timer(call, seconds));
             }
             Some(Notification::Event(event, details)) => self.notifications.report(self.handle(), &event, &details),
             None => {
@@ -289,7 +298,7 @@ impl Client {
             }
             // a callback may have connected again
             let is_live = || self.ipc().is_some_and(|current| Rc::ptr_eq(&current, &ipc));
-            if !take_events(&ipc, &is_live, |text| self.receive(text)) && is_live() {
+            if !dispatch_events(&ipc, &is_live, |text| self.handle_message(text)) && is_live() {
                 break;
             }
         }
@@ -313,7 +322,7 @@ fn register(ipc: &mut Ipc, name: Option<&str>) -> Result<String, c_int> {
     })
 }
 
-/// Reads the reply to the call with this number.
+/// Parses the reply to the call with this number. Returns `-ENOMSG` if it is invalid or belongs to another call.
 fn read_reply(text: &str, number: c_int) -> Result<Answer, c_int> {
     let reply = parse(text).ok_or(ENOMSG)?;
     match Notification::of(&reply) {

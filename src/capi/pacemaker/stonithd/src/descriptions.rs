@@ -6,7 +6,7 @@ use crate::foreign::{self, show_time};
 use crate::history::has_ended;
 use crate::results::{stonith__event_execution_status, stonith__event_exit_reason, stonith__event_exit_status};
 use crate::types::{Event, History};
-use capi_ffi::pacemaker::{free, functions, give_text, text};
+use capi_ffi::pacemaker::{free, functions, malloc_text, text};
 use core_agents::{ExecStatus, targets_in};
 use core_messages::fencer::State;
 use glib_sys::{GList, gpointer};
@@ -32,7 +32,7 @@ pub(crate) fn format_time(time: libc::time_t) -> String {
 }
 
 /// Returns a more readable name of a fence action.
-fn name_action(action: Option<&str>) -> &str {
+fn readable_action(action: Option<&str>) -> &str {
     match action {
         None => "fencing",
         Some("on") => "unfencing",
@@ -60,7 +60,7 @@ pub(crate) unsafe fn describe(history: &History, is_full: bool, later: Option<&s
         _ => ("pending", None),
     };
     let reason = reason.map_or_else(String::new, |reason| format!(" ({reason})"));
-    let mut described = format!("{} of {target}", name_action(action.as_deref()));
+    let mut described = format!("{} of {target}", readable_action(action.as_deref()));
     if options & SHOW_DETAIL == 0 {
         described += &delegate.map_or_else(String::new, |delegate| format!(" by {delegate}"));
         let last = if is_full { "" } else { " last" };
@@ -125,7 +125,7 @@ functions! {
                 )
             }
         };
-        give_text(&described)
+        malloc_text(&described)
     }
 
     /// Describes an operation for the tools' output. The caller frees the text with g_free().
@@ -138,7 +138,7 @@ functions! {
         // SAFETY: the caller's contract, passed on
         let (Some(event), later) = (unsafe { (event.as_ref(), text(later)) }) else { return null_mut() };
         // SAFETY: the same
-        give_text(&unsafe { describe(event, full, later.as_deref(), options) })
+        malloc_text(&unsafe { describe(event, full, later.as_deref(), options) })
     }
 
     /// Returns a more readable name of a fence action.
@@ -181,7 +181,7 @@ functions! {
         // SAFETY: the caller's contract, passed on
         let names = unsafe { text(list) }.map_or_else(Vec::new, |list| targets_in(&list));
         names.iter().rev().fold(null_mut(), |names, name| {
-            let name: gpointer = give_text(name).cast();
+            let name: gpointer = malloc_text(name).cast();
             // SAFETY: g_list_prepend(): null or the list created here
             unsafe { glib_sys::g_list_prepend(names, name) }
         })

@@ -4,7 +4,7 @@ use crate::agents::Namespace;
 use crate::client::{Answer, Client, EINVAL};
 use crate::lists::pairs;
 use crate::types::Stonith;
-use capi_ffi::pacemaker::{Builder, KeyValue, c_text, functions, give_text, text};
+use capi_ffi::pacemaker::{Builder, KeyValue, c_text, functions, malloc_text, text};
 use core_agents::PLUGIN_AGENT;
 use core_messages::fencer::{Device, Offers, Request};
 use std::collections::BTreeMap;
@@ -16,7 +16,7 @@ use sys_xml::node::{self, XmlNode};
 ///
 /// # Safety
 /// `params` is null or a list.
-unsafe fn device(
+unsafe fn build_device(
     id: String,
     namespace: Namespace,
     agent: String,
@@ -42,12 +42,13 @@ unsafe fn device(
     }
 }
 
-/// Sends a request without output. Returns its result or the number of the call.
+/// Sends a request and discards any output. Returns 0 or a negative errno, or the call id of an asynchronous request.
 pub(crate) fn send(client: &Client, request: Request, options: c_int, timeout: c_int) -> c_int {
     client.request(request, options, timeout).map_or_else(|code| code, |answer| answer.code())
 }
 
-/// Runs an action of a device.
+/// Requests that the fencer run an action of the device `id`, for `target` unless that is null. `timeout` is in
+/// seconds.
 ///
 /// # Safety
 /// `st` is null or of this library. The texts are null or strings.
@@ -66,6 +67,8 @@ unsafe fn execute(
 }
 
 functions! {
+    /// Removes a device from the fencer. Returns the same as [`send`].
+    ///
     /// # Safety
     /// `st` is null or of this library; `id` is null or a string.
     local fn remove_device(st: *mut Stonith, options: c_int, id: *const c_char) -> c_int, or EINVAL => {
@@ -74,6 +77,8 @@ functions! {
         send(&client, Request::RemoveDevice(id), options, 0)
     }
 
+    /// Registers a device with the fencer. A null namespace is detected from the agent. Returns the same as [`send`].
+    ///
     /// # Safety
     /// `st` is null or of this library. The texts are null or strings. `params` is null or a list.
     local fn register_device(
@@ -84,10 +89,13 @@ functions! {
         let (client, id, namespace, agent) = unsafe { (Client::of(st), text(id), text(namespace), text(agent)) };
         let (Some(client), Some(id), Some(agent)) = (client, id, agent) else { return EINVAL };
         // SAFETY: the caller's contract, passed on
-        let device = unsafe { device(id, Namespace::named(namespace.as_deref()), agent, params, None) };
+        let device = unsafe { build_device(id, Namespace::named(namespace.as_deref()), agent, params, None) };
         send(&client, Request::AddDevice(device), options, 0)
     }
 
+    /// Runs a device's `list` action. For a synchronous call, `output` receives the agent's output, which the caller
+    /// frees. Returns the same as [`send`].
+    ///
     /// # Safety
     /// `st` is null or of this library; `id` is null or a string; `output` is null or valid for a write.
     local fn list(
@@ -102,11 +110,13 @@ functions! {
             && let Some(text) = &result.output
         {
             // SAFETY: null or valid for a write, by the caller's contract
-            unsafe { capi_ffi::set(output, give_text(text)) };
+            unsafe { capi_ffi::set(output, malloc_text(text)) };
         }
         answer.code()
     }
 
+    /// Runs a device's `monitor` action. Returns the same as [`send`].
+    ///
     /// # Safety
     /// `st` is null or of this library; `id` is null or a string.
     local fn monitor(st: *mut Stonith, options: c_int, id: *const c_char, timeout: c_int) -> c_int, or EINVAL => {
@@ -114,6 +124,8 @@ functions! {
         unsafe { execute(st, options, [id, null()], "monitor", timeout) }.map_or_else(|code| code, |answer| answer.code())
     }
 
+    /// Runs a device's `status` action for the node `target`. Returns the same as [`send`].
+    ///
     /// # Safety
     /// `st` is null or of this library. The texts are null or strings.
     local fn status(
@@ -160,7 +172,7 @@ functions! {
             return null_mut();
         };
         // SAFETY: the same
-        let device = unsafe { device(id, Namespace::of(namespace), agent, params, provides) };
+        let device = unsafe { build_device(id, Namespace::of(namespace), agent, params, provides) };
         node::create(&device.element()).map_or(null_mut(), |node| node.as_ptr())
     }
 }

@@ -8,6 +8,8 @@ use core_messages::fencer::{Options, Request};
 use std::ffi::{c_char, c_int};
 
 functions! {
+    /// Requests fencing like `fence_with_delay()`, with a delay of 0.
+    ///
     /// # Safety
     /// `st` is null or of this library. The texts are null or strings.
     local fn fence(
@@ -17,6 +19,9 @@ functions! {
         unsafe { fence_with_delay(st, options, target, action, timeout, tolerance, 0) }
     }
 
+    /// Requests that the fencer carry out `action` on `target` after `delay`. The fencer skips this if the target was
+    /// fenced within the last `tolerance`. Times are in seconds. Returns the same as [`send`].
+    ///
     /// # Safety
     /// As `fence()`.
     local fn fence_with_delay(
@@ -29,6 +34,8 @@ functions! {
         send(&client, Request::Fence { target, action, tolerance, delay }, options, timeout)
     }
 
+    /// Reports to the fencer that a person has turned `target` off, so that it counts as fenced.
+    ///
     /// # Safety
     /// `st` is null or of this library; `target` is null or a string.
     local fn confirm(st: *mut Stonith, options: c_int, target: *const c_char) -> c_int, or EINVAL => {

@@ -4,7 +4,7 @@
 
 use crate::client::{Answer, Client, EINVAL};
 use crate::types::{History, Stonith};
-use capi_ffi::pacemaker::{Builder, allocate, free, functions, give_text, text};
+use capi_ffi::pacemaker::{Builder, allocate, free, functions, malloc_text, text};
 use core_messages::fencer::{HistoryEntry, Options, Request, State, history_in};
 use std::cmp::Reverse;
 use std::ffi::{c_char, c_int, c_void};
@@ -31,15 +31,15 @@ pub(crate) fn has_ended(operation: &History) -> bool {
     State::of(operation.state).has_ended()
 }
 
-/// Allocates an element of a C list.
-fn give(entry: &HistoryEntry) -> *mut History {
+/// Copies an entry to a new `stonith_history_t`, which the caller frees. Returns null if there is no memory.
+fn to_c_history(entry: &HistoryEntry) -> *mut History {
     let place = allocate::<History>();
     // SAFETY: null, or cleared and not shared yet
     if let Some(element) = unsafe { place.as_mut() } {
-        let given = |text: Option<&str>| text.map_or(null_mut(), give_text);
+        let given = |text: Option<&str>| text.map_or(null_mut(), malloc_text);
         *element = History {
-            target: give_text(&entry.target),
-            action: give_text(&entry.action),
+            target: malloc_text(&entry.target),
+            action: malloc_text(&entry.action),
             origin: given(entry.origin.as_deref()),
             delegate: given(entry.delegate.as_deref()),
             client: given(entry.client_name.as_deref()),
@@ -53,7 +53,8 @@ fn give(entry: &HistoryEntry) -> *mut History {
     place
 }
 
-/// Returns the name of the node that later succeeded with an operation that failed, or null.
+/// Returns the delegate that later succeeded with the same action on the target of `failed`, or null. Prefers the
+/// delegate that failed. Searches only the elements before `failed`, so the list must be sorted.
 ///
 /// # Safety
 /// `failed` is an element of `list`.
@@ -89,7 +90,8 @@ pub(crate) unsafe fn later_success(failed: *const History, list: *mut History) -
 }
 
 functions! {
-    /// Gets the operations on a node, or all.
+    /// Queries the fencing operations on `target`, or on all nodes for null, always synchronously. The caller frees the
+    /// list. Returns 0 or a negative errno.
     ///
     /// # Safety
     /// `st` is null or of this library; `target` is null or a string; `history` is null or valid for a write.
@@ -110,7 +112,7 @@ functions! {
         {
             // SAFETY: points to the empty list above; elements are of this library
             let mut list = unsafe { Builder::new(history, |element| &raw mut (*element).next) };
-            history_in(reply).iter().for_each(|entry| list.push(give(entry)));
+            history_in(reply).iter().for_each(|entry| list.push(to_c_history(entry)));
         }
         answer.code()
     }

@@ -15,7 +15,7 @@ use sys_xml::node::{self, XmlNode};
 ///
 /// # Safety
 /// The texts are null or strings. `devices` is null or a list.
-unsafe fn level(target: [*const c_char; 4], index: c_int, devices: *const KeyValue) -> Option<Level> {
+unsafe fn read_level(target: [*const c_char; 4], index: c_int, devices: *const KeyValue) -> Option<Level> {
     // SAFETY: the caller's contract, passed on
     let [node, pattern, name, value] = target.map(|each| unsafe { text(each) });
     let by_attribute = || Some(Target::Attribute { name: name?, value: value? });
@@ -25,33 +25,54 @@ unsafe fn level(target: [*const c_char; 4], index: c_int, devices: *const KeyVal
     Some(Level { target, index, devices })
 }
 
-/// Sends a request about a level.
+/// Sends the request that `make` creates from a level. Returns `-EINVAL` without a level, and otherwise the same as
+/// [`send`].
 ///
 /// # Safety
 /// `st` is null or of this library.
-unsafe fn request(st: *mut Stonith, options: c_int, level: Option<Level>, make: fn(Level) -> Request) -> c_int {
+unsafe fn send_level_request(
+    st: *mut Stonith,
+    options: c_int,
+    level: Option<Level>,
+    make: fn(Level) -> Request,
+) -> c_int {
     // SAFETY: the caller's contract, passed on
     let (Some(client), Some(level)) = (unsafe { Client::of(st) }, level) else { return EINVAL };
     send(&client, make(level), options, 0)
 }
 
 functions! {
+    /// Removes level `index` from the fencing topology of a node.
+    ///
     /// # Safety
     /// `st` is null or of this library; `node` is null or a string.
     local fn remove_level(st: *mut Stonith, options: c_int, node: *const c_char, index: c_int) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
-        unsafe { request(st, options, level([node, null(), null(), null()], index, null()), Request::RemoveLevel) }
+        unsafe {
+            send_level_request(
+                st, options, read_level([node, null(), null(), null()], index, null()), Request::RemoveLevel,
+            )
+        }
     }
 
+    /// Registers level `index` in the fencing topology of a node. The values in `devices` are the ids of its devices.
+    ///
     /// # Safety
     /// `st` is null or of this library; `node` is null or a string; `devices` is null or a list.
     local fn register_level(
         st: *mut Stonith, options: c_int, node: *const c_char, index: c_int, devices: *const KeyValue
     ) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
-        unsafe { request(st, options, level([node, null(), null(), null()], index, devices), Request::AddLevel) }
+        unsafe {
+            send_level_request(
+                st, options, read_level([node, null(), null(), null()], index, devices), Request::AddLevel,
+            )
+        }
     }
 
+    /// Removes a topology level. Its target is the first that is given of a node, a pattern, and an attribute with a
+    /// value.
+    ///
     /// # Safety
     /// `st` is null or of this library. The texts are null or strings.
     local fn remove_level_full(
@@ -59,9 +80,16 @@ functions! {
         value: *const c_char, index: c_int
     ) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
-        unsafe { request(st, options, level([node, pattern, attribute, value], index, null()), Request::RemoveLevel) }
+        unsafe {
+            send_level_request(
+                st, options, read_level([node, pattern, attribute, value], index, null()), Request::RemoveLevel,
+            )
+        }
     }
 
+    /// Registers a topology level. Its target is the first that is given of a node, a pattern, and an attribute with a
+    /// value.
+    ///
     /// # Safety
     /// `st` is null or of this library. The texts are null or strings. `devices` is null or a list.
     local fn register_level_full(
@@ -69,7 +97,11 @@ functions! {
         value: *const c_char, index: c_int, devices: *const KeyValue
     ) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
-        unsafe { request(st, options, level([node, pattern, attribute, value], index, devices), Request::AddLevel) }
+        unsafe {
+            send_level_request(
+                st, options, read_level([node, pattern, attribute, value], index, devices), Request::AddLevel,
+            )
+        }
     }
 
     /// Creates the definition of a level. Returns null without a target. The caller frees the node.
@@ -81,7 +113,7 @@ functions! {
         devices: *const KeyValue
     ) -> *mut XmlNode, or null_mut() => {
         // SAFETY: the caller's contract, passed on
-        let level = unsafe { level([node, pattern, attribute, value], index, devices) };
+        let level = unsafe { read_level([node, pattern, attribute, value], index, devices) };
         level.and_then(|level| node::create(&level.element())).map_or(null_mut(), |node| node.as_ptr())
     }
 }

@@ -3,7 +3,7 @@
 //! Counterpart: parts of `lib/fencing/{st_actions,st_client}.c` (2.1.5).
 
 use crate::results::legacy_code_of_agent;
-use capi_ffi::pacemaker::{ActionResult, free, functions, give_text, text};
+use capi_ffi::pacemaker::{ActionResult, free, functions, malloc_text, text};
 use core_agents::{ExecStatus, Outcome};
 use core_messages::fencer::{FenceResult, Options, command_with_data};
 use core_xml::Document;
@@ -63,7 +63,7 @@ functions! {
         (result.exit_status, result.execution_status) = (outcome.code, outcome.status as c_int);
         let texts = [(&mut result.exit_reason, outcome.reason), (&mut result.stdout, output), (&mut result.stderr, None)];
         for (place, text) in texts {
-            let old = std::mem::replace(place, text.as_deref().map_or(null_mut(), give_text));
+            let old = std::mem::replace(place, text.as_deref().map_or(null_mut(), malloc_text));
             // SAFETY: null or allocated with malloc(3), by the caller's contract
             unsafe { free(old) };
         }

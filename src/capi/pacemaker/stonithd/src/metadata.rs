@@ -9,7 +9,9 @@ use crate::foreign::dump_xml_formatted_with_text;
 use crate::plugins;
 use crate::results::{CResult, legacy_code_of_agent};
 use crate::types::Stonith;
-use capi_ffi::pacemaker::{ActionCallback, call, free, functions, give_text, log, parse, results::legacy_to_rc, text};
+use capi_ffi::pacemaker::{
+    ActionCallback, call, free, functions, log, malloc_text, parse, results::legacy_to_rc, text,
+};
 use core_agents::{ExecStatus, Outcome, complete_fence_metadata, has_fence_parameter};
 use core_messages::fencer::{FenceResult, Supports, code};
 use core_xml::Document;
@@ -27,11 +29,12 @@ const NO_AGENT: c_int = 105;
 /// The result for invalid metadata (`pcmk_err_schema_validation`).
 const INVALID: c_int = -203;
 
-/// Runs a program for its metadata.
+/// Runs a fence agent's `metadata` action synchronously. Returns the XML with the actions `start` and `stop` added, and
+/// `action`, `plug` and `port` made optional. `timeout` is in seconds.
 ///
 /// # Errors
 /// A negative errno or result code of pacemaker.
-pub(crate) fn of_program(agent: &str, timeout: c_int) -> Result<Document, c_int> {
+pub(crate) fn program_metadata(agent: &str, timeout: c_int) -> Result<Document, c_int> {
     const FUNCTION: &CStr = c"stonith__rhcs_get_metadata";
     let parameters = BTreeMap::from([("action".to_owned(), "metadata".to_owned())]);
     let mut action = Action::new(agent, "metadata", parameters, timeout);
@@ -58,7 +61,7 @@ pub(crate) fn of_program(agent: &str, timeout: c_int) -> Result<Document, c_int>
 }
 
 /// Returns metadata as text for people. The caller frees it with free(3). Returns null if libxml2 can't handle it.
-fn format(metadata: &Document) -> *mut c_char {
+fn format_metadata(metadata: &Document) -> *mut c_char {
     let Some(created) = node::create(metadata) else { return null_mut() };
     // SAFETY: a node created above, which is not used any more
     unsafe {
@@ -68,14 +71,15 @@ fn format(metadata: &Document) -> *mut c_char {
     }
 }
 
-/// Returns the metadata of an agent. The caller frees it with free(3).
-fn get(agent: &str, namespace: Namespace, timeout: c_int) -> Result<*mut c_char, c_int> {
+/// Returns the metadata of a program or a Linux-HA plugin, which the caller frees with free(3). Fails with `-ENODEV`
+/// for other namespaces.
+fn metadata_text(agent: &str, namespace: Namespace, timeout: c_int) -> Result<*mut c_char, c_int> {
     match namespace {
         Namespace::Program => {
-            let formatted = format(&of_program(agent, timeout)?);
+            let formatted = format_metadata(&program_metadata(agent, timeout)?);
             if formatted.is_null() { Err(INVALID) } else { Ok(formatted) }
         }
-        Namespace::Plugin => plugins::metadata(agent).map(|text| give_text(&text)).ok_or(EINVAL),
+        Namespace::Plugin => plugins::metadata(agent).map(|text| malloc_text(&text)).ok_or(EINVAL),
         _ => {
             log!(Error, c"stonith_api_device_metadata", "Can't get fence agent '{agent}' meta-data: No such agent");
             Err(-libc::ENODEV)
@@ -92,6 +96,9 @@ fn report(result: &FenceResult, callback: ActionCallback, data: *mut c_void) {
 }
 
 functions! {
+    /// Gets an agent's metadata on this host, synchronously; the caller frees `output`. `timeout` is in seconds;
+    /// [`TIMEOUT`] applies unless it is positive. Returns 0 or a negative code.
+    ///
     /// # Safety
     /// The texts are null or strings; `output` is null or valid for a write.
     local fn metadata(
@@ -101,7 +108,7 @@ functions! {
         // SAFETY: the caller's contract, passed on
         let (Some(agent), namespace) = (unsafe { (text(agent), text(namespace)) }) else { return EINVAL };
         let namespace = Namespace::of_agent(&agent, namespace.as_deref());
-        match get(&agent, namespace, if timeout > 0 { timeout } else { TIMEOUT }) {
+        match metadata_text(&agent, namespace, if timeout > 0 { timeout } else { TIMEOUT }) {
             // SAFETY: valid for a write, by the caller's contract
             Ok(text) if !output.is_null() => unsafe { output.write(text) },
             // SAFETY: not used any more

@@ -42,6 +42,9 @@ const TABLE: Functions = Functions {
 };
 
 functions! {
+    /// Connects and registers as `name`. With a null `fd`, the main loop handles events; otherwise `fd` receives the
+    /// descriptor. Returns 0 or a negative errno.
+    ///
     /// # Safety
     /// `st` is null or of this library. `name` is null or a string. `fd` is null or valid for a write.
     local fn connect(st: *mut Stonith, name: *const c_char, fd: *mut c_int) -> c_int, or ENOTCONN => {
@@ -52,6 +55,8 @@ functions! {
         }
     }
 
+    /// Closes the connection and returns 0. Registered callbacks stay.
+    ///
     /// # Safety
     /// `st` is null or of this library.
     local fn disconnect(st: *mut Stonith) -> c_int, or EINVAL => {
@@ -61,6 +66,8 @@ functions! {
         0
     }
 
+    /// Disconnects if necessary, removes all callbacks and frees the `stonith_t`.
+    ///
     /// # Safety
     /// `st` is null or of this library. It is not used any more.
     local fn free(st: *mut Stonith) -> c_int, or EINVAL => {

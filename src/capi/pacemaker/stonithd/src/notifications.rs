@@ -20,6 +20,7 @@ const DISCONNECTED: &str = "st_notify_disconnect";
 #[derive(Default)]
 pub(crate) struct Notifications(RefCell<Vec<Rc<Registration>>>);
 
+/// A callback for one event.
 struct Registration {
     event: String,
     callback: Option<EventCallback>,
@@ -33,11 +34,12 @@ impl Notifications {
         let registered: Vec<_> = self.0.borrow().iter().filter(|each| each.event == event).cloned().collect();
         for registration in registered {
             if let Some(callback) = registration.callback.filter(|_| registration.is_live.get()) {
-                show(st, operation, details, callback);
+                invoke_callback(st, operation, details, callback);
             }
         }
     }
 
+    /// Passes an event of the fencer to the callbacks that are registered for its name.
     pub(crate) fn report(&self, st: *mut Stonith, event: &str, details: &Details) {
         self.deliver(st, event, Some(event), details);
     }
@@ -78,8 +80,8 @@ impl Notifications {
     }
 }
 
-/// Passes an event to a callback.
-fn show(st: *mut Stonith, operation: Option<&str>, details: &Details, callback: EventCallback) {
+/// Calls a callback with a `stonith_event_t` built from `details`, which is valid only during the call.
+fn invoke_callback(st: *mut Stonith, operation: Option<&str>, details: &Details, callback: EventCallback) {
     let result = CResult::new(&details.result);
     let texts = [
         operation,

@@ -73,7 +73,7 @@ static RENDERERS: Renderers = Renderers { list, event, last_fenced, validation }
 ///
 /// # Safety
 /// `out` is live.
-unsafe fn element(out: *mut OutputObject, name: &CStr, attributes: &[(&str, Option<&str>)]) -> *mut XmlNode {
+unsafe fn add_element(out: *mut OutputObject, name: &CStr, attributes: &[(&str, Option<&str>)]) -> *mut XmlNode {
     let end: *const c_char = null();
     // SAFETY: pcmk__output_create_xml_node(): a live object, strings, terminated by null; a new node
     unsafe {
@@ -89,7 +89,7 @@ unsafe fn element(out: *mut OutputObject, name: &CStr, attributes: &[(&str, Opti
 ///
 /// # Safety
 /// `out` is live.
-unsafe fn line(out: *mut OutputObject, line: &str) {
+unsafe fn print_line(out: *mut OutputObject, line: &str) {
     let line = c_text(line);
     // SAFETY: a live object; the format takes one string
     unsafe {
@@ -105,7 +105,7 @@ unsafe fn line(out: *mut OutputObject, line: &str) {
 ///
 /// # Safety
 /// `names` is null or a list of strings; `node` is null or a string.
-unsafe fn contains(names: *mut GList, node: *const c_char) -> bool {
+unsafe fn contains_node(names: *mut GList, node: *const c_char) -> bool {
     // SAFETY: null or an element, by the caller's contract
     let mut elements = std::iter::successors(unsafe { names.as_ref() }, |each| unsafe { each.next.as_ref() });
     // SAFETY: null or a string
@@ -117,14 +117,15 @@ unsafe fn contains(names: *mut GList, node: *const c_char) -> bool {
     })
 }
 
-/// Returns the operations to list.
+/// Returns the operations of this kind whose target is in `arguments.nodes`. For pending ones, the history must be
+/// sorted.
 ///
 /// # Safety
 /// The lists in `arguments` are live.
-unsafe fn select(kind: Kind, arguments: &ListArguments) -> Vec<*mut History> {
+unsafe fn select_operations(kind: Kind, arguments: &ListArguments) -> Vec<*mut History> {
     // SAFETY: the caller's contract, passed on; elements are live
     let all = unsafe { elements(arguments.history) }
-        .filter(|each| unsafe { contains(arguments.nodes, (**each).target) })
+        .filter(|each| unsafe { contains_node(arguments.nodes, (**each).target) })
         .map(|each| (each, State::of(unsafe { (*each).state })));
     let is_wanted = |(each, state): (*mut History, State)| match kind {
         Kind::Failed => (state == State::Failed).then_some(each),
@@ -136,7 +137,7 @@ unsafe fn select(kind: Kind, arguments: &ListArguments) -> Vec<*mut History> {
 }
 
 /// Returns the date and time in the C library's form, without its line end.
-fn format_plain(time: libc::time_t) -> String {
+fn format_ctime(time: libc::time_t) -> String {
     let mut buffer = [0; 26];
     // SAFETY: ctime_r(3): a time and 26 bytes; null or a string in the buffer
     let formatted = unsafe { text(libc::ctime_r(&raw const time, buffer.as_mut_ptr())) };
@@ -144,6 +145,9 @@ fn format_plain(time: libc::time_t) -> String {
 }
 
 functions! {
+    /// Prints the fencing operations that `arguments` selects, as a list with a title. Returns [`NO_OUTPUT`] if there
+    /// are none. For the full history in XML, prints only the status if its request failed.
+    ///
     /// # Safety
     /// `out` is a live object. `arguments` is live, with lists that are null or live.
     local fn list(out: *mut OutputObject, arguments: *const ListArguments) -> c_int, or libc::EINVAL => {
@@ -158,13 +162,13 @@ functions! {
         // SAFETY: the caller's contract, passed on
         unsafe {
             if kind == Kind::All && arguments.code != 0 && OutputObject::format(out) == c"xml" {
-                element(out, c"fence_history", &[("status", Some(&arguments.code.to_string()))]);
+                add_element(out, c"fence_history", &[("status", Some(&arguments.code.to_string()))]);
                 return 0;
             }
-            let selected = select(kind, arguments);
+            let selected = select_operations(kind, arguments);
             let (Some(message), false) = ((*out).message, selected.is_empty()) else { return NO_OUTPUT };
             if arguments.spacer {
-                OutputObject::space(out);
+                OutputObject::print_spacer(out);
             }
             OutputObject::begin_list(out, title);
             let is_full = c_int::from(arguments.sections & ALL_SECTIONS == ALL_SECTIONS);
@@ -179,6 +183,9 @@ functions! {
         0
     }
 
+    /// Prints one fencing operation in the object's format. With `only_time`, text output has only the completion time
+    /// in seconds since 1970.
+    ///
     /// # Safety
     /// `out` is a live object; `event` is live; `later` is null or a string.
     local fn event(
@@ -204,12 +211,15 @@ functions! {
             } else if only_time {
                 foreign::pcmk__formatted_printf(out, c"%lld\n".as_ptr(), c_longlong::from(event.completed));
             } else {
-                line(out, &describe(event, is_full, later.as_deref(), options));
+                print_line(out, &describe(event, is_full, later.as_deref(), options));
             }
         }
         0
     }
 
+    /// Prints when a node was last fenced. `when` is 0 for never; then XML and HTML get nothing and [`NO_OUTPUT`] is
+    /// returned.
+    ///
     /// # Safety
     /// `out` is a live object; `target` is null or a string.
     local fn last_fenced(out: *mut OutputObject, target: *const c_char, when: libc::time_t) -> c_int, or libc::EINVAL => {
@@ -221,18 +231,20 @@ functions! {
                 return NO_OUTPUT;
             }
             if when == 0 {
-                line(out, &format!("Node {target} has never been fenced"));
+                print_line(out, &format!("Node {target} has never been fenced"));
             } else if format == c"xml" {
-                element(out, c"last-fenced", &[("target", Some(&target)), ("when", Some(&format_time(when)))]);
+                add_element(out, c"last-fenced", &[("target", Some(&target)), ("when", Some(&format_time(when)))]);
             } else {
                 // in HTML, the line end is part of the text
                 let end = if is_text { "" } else { "\n" };
-                line(out, &format!("Node {target} last fenced at: {}{end}", format_plain(when)));
+                print_line(out, &format!("Node {target} last fenced at: {}{end}", format_ctime(when)));
             }
         }
         0
     }
 
+    /// Prints the result and the output of an agent's validation. Returns `code`, which is 0 for a success.
+    ///
     /// # Safety
     /// `out` is a live object. The texts are null or strings.
     local fn validation(
@@ -245,15 +257,15 @@ functions! {
             if OutputObject::format(out) == c"xml" {
                 let valid = if code == 0 { "true" } else { "false" };
                 let attributes = [("agent", Some(&*agent)), ("valid", Some(valid)), ("device", device.as_deref())];
-                foreign::pcmk__output_xml_push_parent(out, element(out, c"validate", &attributes));
-                OutputObject::program_output(out, code, stdout, stderr);
+                foreign::pcmk__output_xml_push_parent(out, add_element(out, c"validate", &attributes));
+                OutputObject::print_program_output(out, code, stdout, stderr);
                 foreign::pcmk__output_xml_pop_parent(out);
                 return code;
             }
             let device = device.map_or_else(String::new, |device| format!(" on {device}"));
             let result = if code == 0 { "succeeded" } else { "failed" };
-            line(out, &format!("Validation of {agent}{device} {result}"));
-            OutputObject::program_output(out, code, stdout, stderr);
+            print_line(out, &format!("Validation of {agent}{device} {result}"));
+            OutputObject::print_program_output(out, code, stdout, stderr);
         }
         code
     }
@@ -268,6 +280,8 @@ functions! {
     }
 }
 
+/// Adds a `fence_event` element for one fencing operation to XML output.
+///
 /// # Safety
 /// `out` is live. The strings of `event` are null or live.
 unsafe fn print_xml_event(out: *mut OutputObject, event: &History) {
@@ -293,5 +307,5 @@ unsafe fn print_xml_event(out: *mut OutputObject, event: &History) {
     ];
     let attributes = attributes.each_ref().map(|(name, value)| (*name, value.as_deref()));
     // SAFETY: live, by the caller's contract
-    unsafe { element(out, c"fence_event", &attributes) };
+    unsafe { add_element(out, c"fence_event", &attributes) };
 }

@@ -47,6 +47,7 @@ fn open(name: &str) -> Result<ManuallyDrop<Library>, libloading::Error> {
 }
 
 impl Functions {
+    /// Loads libpils and libstonith and looks up the functions. Fails if a library or a symbol is missing.
     fn load() -> Result<Functions, libloading::Error> {
         open(LOADER)?;
         let library = open(LIBRARY)?;
@@ -78,6 +79,7 @@ fn library() -> Option<&'static Functions> {
 struct Plugin(*mut c_void, &'static Functions);
 
 impl Plugin {
+    /// Loads the plugin with this name. Returns `None` if it or libstonith is not installed.
     fn load(name: &str) -> Option<Plugin> {
         let functions = library()?;
         // SAFETY: stonith_new(): a string
@@ -85,6 +87,7 @@ impl Plugin {
         (!object.is_null()).then_some(Plugin(object, functions))
     }
 
+    /// Returns one of the plugin's descriptive texts, or `None` if it has none.
     fn info(&self, info: Info) -> Option<String> {
         // SAFETY: stonith_get_info(): a live object; null or a string, which is copied
         unsafe { text((self.1.get_info)(self.0, info as c_int)) }
@@ -114,6 +117,7 @@ pub(crate) fn names() -> Vec<CString> {
     }
 }
 
+/// Returns whether a Linux-HA plugin of this name can be loaded.
 pub(crate) fn exists(name: &str) -> bool {
     Plugin::load(name).is_some()
 }

@@ -14,6 +14,9 @@ const ENOTUNIQ: c_int = -libc::ENOTUNIQ;
 const REGISTER: &CStr = c"stonith_api_add_callback";
 
 functions! {
+    /// Adds a callback for an event and subscribes to it at the fencer. Returns `-ENOTUNIQ` if the event already has
+    /// this callback.
+    ///
     /// # Safety
     /// `st` is null or of this library; `event` is null or a string.
     local fn register_notification(
@@ -44,7 +47,8 @@ functions! {
         0
     }
 
-    /// Registers a callback for the result of a call. Returns 0 for a call that has failed already: then the callback has been called.
+    /// Registers a callback for the result of call `number`, or of all calls for 0, and returns 1. A negative `number`
+    /// is the error of a failed call: it is reported at once, and the result is 0. `timeout` is in seconds.
     ///
     /// # Safety
     /// `st` is null or of this library. `name` is null or a string. The callback accepts the data.
@@ -57,7 +61,7 @@ functions! {
         let Some(client) = client else { return EINVAL };
         let options = Options::from_bits_retain(options);
         if number >= 0 {
-            let timer = if number > 0 { client.limit(number, timeout) } else { None };
+            let timer = if number > 0 { client.start_result_timer(number, timeout) } else { None };
             client.callbacks.add(number, Registration { callback, user_data, options, name, timer });
             return 1;
         }
@@ -65,7 +69,7 @@ functions! {
             log!(Warning, REGISTER, "Fencer call failed: {}", results::describe(number));
         } else if let Some(callback) = callback {
             let status = errno::outcome(number.saturating_neg()).status;
-            callbacks::show(st, number, &Outcome::new(code::ERROR, status).into(), callback, user_data);
+            callbacks::invoke_callback(st, number, &Outcome::new(code::ERROR, status).into(), callback, user_data);
         }
         0
     }

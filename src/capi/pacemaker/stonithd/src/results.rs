@@ -21,6 +21,7 @@ pub(crate) struct CResult {
 }
 
 impl CResult {
+    /// Copies a result to a `pcmk__action_result_t`. Its output becomes standard output; standard error is null.
     pub(crate) fn new(result: &FenceResult) -> CResult {
         let Outcome { code, status, reason } = &result.outcome;
         let texts = [reason, &result.output].map(|text| text.as_deref().map(c_text));
@@ -70,23 +71,27 @@ pub(crate) unsafe fn legacy_code_of_agent(result: &ActionResult) -> c_int {
 ///
 /// # Safety
 /// `opaque` is null or points to a live result.
-unsafe fn opaque<'a>(opaque: *const c_void) -> Option<&'a ActionResult> {
+unsafe fn result_in_opaque<'a>(opaque: *const c_void) -> Option<&'a ActionResult> {
     // SAFETY: the caller's contract, passed on
     unsafe { opaque.cast::<ActionResult>().as_ref() }
 }
 
+/// Returns the full result in the data of a result callback, or `None` for null.
+///
 /// # Safety
 /// `data` is null or data that this library passed to a callback that has not returned.
-unsafe fn of_call<'a>(data: *const CallbackData) -> Option<&'a ActionResult> {
+unsafe fn result_of_call<'a>(data: *const CallbackData) -> Option<&'a ActionResult> {
     // SAFETY: the caller's contract, passed on
-    unsafe { opaque(data.as_ref()?.result) }
+    unsafe { result_in_opaque(data.as_ref()?.result) }
 }
 
+/// Returns the full result in an event, or `None` for null.
+///
 /// # Safety
 /// `event` is null or an event that this library passed to a callback that has not returned.
-unsafe fn of_event<'a>(event: *const Event) -> Option<&'a ActionResult> {
+unsafe fn result_of_event<'a>(event: *const Event) -> Option<&'a ActionResult> {
     // SAFETY: the caller's contract, passed on
-    unsafe { opaque(event.as_ref()?.result) }
+    unsafe { result_in_opaque(event.as_ref()?.result) }
 }
 
 functions! {
@@ -96,7 +101,7 @@ functions! {
     /// `data` is null or a callback's, which has not returned.
     export fn stonith__exit_status(data: *const CallbackData) -> c_int, or NO_RESULT => {
         // SAFETY: the caller's contract, passed on
-        unsafe { of_call(data) }.map_or(NO_RESULT, |result| result.exit_status)
+        unsafe { result_of_call(data) }.map_or(NO_RESULT, |result| result.exit_status)
     }
 
     /// Returns the execution status of a call.
@@ -105,7 +110,7 @@ functions! {
     /// As `stonith__exit_status()`.
     export fn stonith__execution_status(data: *const CallbackData) -> c_int, or ExecStatus::Unknown as c_int => {
         // SAFETY: the caller's contract, passed on
-        unsafe { of_call(data) }.map_or(ExecStatus::Unknown as c_int, |result| result.execution_status)
+        unsafe { result_of_call(data) }.map_or(ExecStatus::Unknown as c_int, |result| result.execution_status)
     }
 
     /// Returns the exit reason of a call, or null.
@@ -114,7 +119,7 @@ functions! {
     /// As `stonith__exit_status()`.
     export fn stonith__exit_reason(data: *const CallbackData) -> *const c_char, or null() => {
         // SAFETY: the caller's contract, passed on
-        unsafe { of_call(data) }.map_or(null(), |result| result.exit_reason)
+        unsafe { result_of_call(data) }.map_or(null(), |result| result.exit_reason)
     }
 
     /// Returns the exit status in an event.
@@ -123,7 +128,7 @@ functions! {
     /// `event` is null or a callback's, which has not returned.
     export fn stonith__event_exit_status(event: *const Event) -> c_int, or NO_RESULT => {
         // SAFETY: the caller's contract, passed on
-        unsafe { of_event(event) }.map_or(NO_RESULT, |result| result.exit_status)
+        unsafe { result_of_event(event) }.map_or(NO_RESULT, |result| result.exit_status)
     }
 
     /// Returns the execution status in an event.
@@ -132,7 +137,7 @@ functions! {
     /// As `stonith__event_exit_status()`.
     export fn stonith__event_execution_status(event: *const Event) -> c_int, or ExecStatus::Unknown as c_int => {
         // SAFETY: the caller's contract, passed on
-        unsafe { of_event(event) }.map_or(ExecStatus::Unknown as c_int, |result| result.execution_status)
+        unsafe { result_of_event(event) }.map_or(ExecStatus::Unknown as c_int, |result| result.execution_status)
     }
 
     /// Returns the exit reason in an event, or null.
@@ -141,7 +146,7 @@ functions! {
     /// As `stonith__event_exit_status()`.
     export fn stonith__event_exit_reason(event: *const Event) -> *const c_char, or null() => {
         // SAFETY: the caller's contract, passed on
-        unsafe { of_event(event) }.map_or(null(), |result| result.exit_reason)
+        unsafe { result_of_event(event) }.map_or(null(), |result| result.exit_reason)
     }
 
     /// Returns the standard code for an agent's result.
@@ -153,7 +158,7 @@ functions! {
         unsafe { result.as_ref().map_or(RC_ERROR, |result| standard_code(result)) }
     }
 
-    /// Returns the execution status that a function's result of old versions stands for.
+    /// Returns the execution status for a legacy result, which is 0 or a negative errno.
     ///
     /// # Safety
     /// Always safe.

@@ -72,6 +72,7 @@ impl Node {
         (self.name.clone().unwrap_or_else(|| self.id.to_string()), options | Options::SYNCHRONOUS)
     }
 
+    /// Returns `ID/NAME` for syslog lines.
     fn describe(&self) -> String {
         format!("{}/{}", self.id, self.name.as_deref().unwrap_or("(null)"))
     }
@@ -103,8 +104,8 @@ fn kick(node: &Node, timeout: c_int, action: &str) -> c_int {
     code
 }
 
-/// Returns when a node was last fenced, in seconds since 1970, or 0. If `in_progress` is set, returns the current time if the node
-/// is being fenced.
+/// Returns when a node was last fenced successfully, in seconds since 1970, or 0. With `in_progress`, returns the
+/// current time if the node is being fenced, and otherwise 0.
 fn last_fenced(node: &Node, in_progress: bool) -> Result<i64, c_int> {
     let session = Session::open()?;
     let (target, options) = node.target();
@@ -122,8 +123,9 @@ fn last_fenced(node: &Node, in_progress: bool) -> Result<i64, c_int> {
     Ok(successful.map(|operation| operation.ended.0).max().unwrap_or(0))
 }
 
-/// Returns whether a node fences itself by its watchdog, according to the fencer.
-fn fences_itself(client: &Client, node: &str) -> bool {
+/// Queries the fencer whether the watchdog device covers a node; an empty list covers all. Returns false if there is no
+/// such device or the query fails.
+fn uses_watchdog_fencing(client: &Client, node: &str) -> bool {
     const FUNCTION: &CStr = c"stonith__watchdog_fencing_enabled_for_node_api";
     let request = Request::Execute { device: WATCHDOG.to_owned(), action: "list".to_owned(), target: None };
     let answer = client.request(request, Options::SYNCHRONOUS.bits(), 0);
@@ -202,10 +204,10 @@ functions! {
         let result = match client {
             // SAFETY: null
             Some(client) if client.is_connected() || unsafe { client.connect(Some(NAME), null_mut()) }.is_ok() => {
-                fences_itself(&client, &node)
+                uses_watchdog_fencing(&client, &node)
             }
             Some(_) => false,
-            None => Session::open().is_ok_and(|session| fences_itself(&session.client, &node)),
+            None => Session::open().is_ok_and(|session| uses_watchdog_fencing(&session.client, &node)),
         };
         if result { GTRUE } else { GFALSE }
     }

@@ -9,7 +9,7 @@ use crate::lists::pairs;
 use crate::metadata::{self, TIMEOUT};
 use crate::results::legacy_code_of_agent;
 use crate::types::Stonith;
-use capi_ffi::pacemaker::{KeyValue, free, functions, give_text, log, text};
+use capi_ffi::pacemaker::{KeyValue, free, functions, log, malloc_text, text};
 use capi_ffi::set;
 use core_agents::{FenceAction, HOST_ARGUMENT, SECRET, host_argument, is_pacemaker_parameter};
 use core_types::text::from_vec;
@@ -34,13 +34,14 @@ fn insert_secrets(resource: &str, parameters: &mut BTreeMap<String, String>) {
     }
 }
 
-/// Runs a program's action `validate-all`. Returns its result, standard output and standard error.
-fn run(agent: &str, device: &BTreeMap<String, String>, timeout: c_int) -> (c_int, [*mut c_char; 2]) {
+/// Runs a fence agent's `validate-all` action, usually after its `metadata` action; `timeout` covers both, in seconds.
+/// Returns 0 or a negative code, and standard output and standard error, which the caller frees.
+fn run_validate_all(agent: &str, device: &BTreeMap<String, String>, timeout: c_int) -> (c_int, [*mut c_char; 2]) {
     let begin = Instant::now();
     let host_argument = if device.contains_key(HOST_ARGUMENT) {
         "port"
     } else {
-        match metadata::of_program(agent, timeout) {
+        match metadata::program_metadata(agent, timeout) {
             Ok(metadata) => host_argument(&metadata),
             Err(code) if code == -libc::ETIME => return (code, [null_mut(); 2]),
             Err(_) => "port",
@@ -58,6 +59,9 @@ fn run(agent: &str, device: &BTreeMap<String, String>, timeout: c_int) -> (c_int
 }
 
 functions! {
+    /// Validates a device's parameters with its agent on this host, synchronously. The caller frees both outputs.
+    /// Returns 0 or a negative code, such as `-EOPNOTSUPP` for a Linux-HA plugin.
+    ///
     /// # Safety
     /// The texts are null or strings; `params` is null or a list. `output` and `error_output` are null or valid for a write.
     local fn validate(
@@ -76,7 +80,7 @@ functions! {
         }
         let namespace = Namespace::of_agent(&agent, namespace.as_deref());
         let (code, texts) = match namespace {
-            Namespace::Program => run(&agent, &device, if timeout > 0 { timeout } else { TIMEOUT }),
+            Namespace::Program => run_validate_all(&agent, &device, if timeout > 0 { timeout } else { TIMEOUT }),
             Namespace::Plugin => {
                 log!(Error, FUNCTION, "Cannot validate Linux-HA fence agents");
                 (-libc::EOPNOTSUPP, [null_mut(); 2])
@@ -88,7 +92,7 @@ functions! {
                     (-libc::EOPNOTSUPP, format!("Agent {agent} does not support validation"))
                 };
                 log!(Error, FUNCTION, "{reason}");
-                (code, [null_mut(), give_text(&reason)])
+                (code, [null_mut(), malloc_text(&reason)])
             }
         };
         for (place, text) in [output, error_output].into_iter().zip(texts) {
