@@ -39,7 +39,8 @@ pub struct Interface {
     pub status: Vec<u8>,
 }
 
-fn read<T: FromBytes + KnownLayout + Immutable>(message: &[u8]) -> Result<T, CsError> {
+/// Copies a `T` from the start of a message. `CS_ERR_LIBRARY` if the message is too short.
+fn decode_prefix<T: FromBytes + KnownLayout + Immutable>(message: &[u8]) -> Result<T, CsError> {
     T::read_from_prefix(message).map(|(value, _)| value).map_err(|_| CsError::Library)
 }
 
@@ -77,6 +78,7 @@ impl Cfg {
         request_status(&self.client, &[request])
     }
 
+    /// Sends a request that consists of a header with this id, and returns the daemon's result.
     fn request_status_by_id(&self, id: i32) -> Result<(), CsError> {
         self.request_status(RequestHeader::new(id, size_of::<RequestHeader>()).as_bytes())
     }
@@ -85,7 +87,7 @@ impl Cfg {
     pub fn ring_status(&self) -> Result<Vec<Interface>, CsError> {
         let mut reply = vec![0; size_of::<RingStatusReply>()];
         let header = RequestHeader::new(request::RING_STATUS, size_of::<RequestHeader>());
-        let ring = read::<RingStatusReply>(request_reply(&self.client, &[header.as_bytes()], &mut reply)?)?;
+        let ring = decode_prefix::<RingStatusReply>(request_reply(&self.client, &[header.as_bytes()], &mut reply)?)?;
         let texts = ring.names.iter().zip(&ring.statuses).take(ring.count as usize);
         let interface = |(name, status): (&[u8; _], &[u8; _])| Interface {
             name: wire::field_text(name).to_vec(),
@@ -94,18 +96,18 @@ impl Cfg {
         Ok(texts.map(interface).collect())
     }
 
-    /// Returns a node's links as the local node sees them.
+    /// Returns a node's links as the local node sees them. `CS_ERR_NOT_SUPPORTED` if the reply is not of version 1.
     pub fn node_status(&self, nodeid: u32) -> Result<NodeStatusV1, CsError> {
         let request = NodeStatusRequest::new(nodeid);
         let mut reply = [0; size_of::<NodeStatusReply>()];
-        let answer = read::<NodeStatusReply>(request_reply(&self.client, &[request.as_bytes()], &mut reply)?)?;
+        let answer = decode_prefix::<NodeStatusReply>(request_reply(&self.client, &[request.as_bytes()], &mut reply)?)?;
         if answer.status.version != wire::NODE_STATUS_V1 {
             return Err(CsError::NotSupported);
         }
         Ok(answer.status)
     }
 
-    /// Requests an event for each shutdown.
+    /// Requests an event whenever a client tries to shut corosync down. Answer each with [`Cfg::reply_to_shutdown`].
     pub fn track_start(&self, flags: u8) -> Result<(), CsError> {
         self.request_status(TrackRequest::new(flags).as_bytes())
     }
@@ -141,11 +143,11 @@ impl Cfg {
         let mut reply = vec![0; size_of::<AddressesReply>() + ADDRESSES_MAX * ADDRESS_LEN];
         let reply =
             request_reply(&self.client, &[NumberRequest::new(request::NODE_ADDRESSES, nodeid).as_bytes()], &mut reply)?;
-        let head = read::<AddressesReply>(reply)?;
+        let head = decode_prefix::<AddressesReply>(reply)?;
         let addresses = reply[size_of::<AddressesReply>()..].chunks_exact(ADDRESS_LEN);
         let of_family = |bytes: &[u8]| match head.family as i32 {
-            libc::AF_INET => read::<[u8; 4]>(bytes).map(|bytes| Ipv4Addr::from(bytes).into()),
-            libc::AF_INET6 => read::<[u8; 16]>(bytes).map(|bytes| Ipv6Addr::from(bytes).into()),
+            libc::AF_INET => decode_prefix::<[u8; 4]>(bytes).map(|bytes| Ipv4Addr::from(bytes).into()),
+            libc::AF_INET6 => decode_prefix::<[u8; 16]>(bytes).map(|bytes| Ipv6Addr::from(bytes).into()),
             _ => Err(CsError::Library),
         };
         addresses.take(head.count as usize).map(of_family).collect()
@@ -155,7 +157,7 @@ impl Cfg {
     pub fn local_node(&self) -> Result<u32, CsError> {
         let header = RequestHeader::new(request::LOCAL_GET, size_of::<RequestHeader>());
         let mut reply = [0; size_of::<NumberReply>()];
-        Ok(read::<NumberReply>(request_reply(&self.client, &[header.as_bytes()], &mut reply)?)?.number)
+        Ok(decode_prefix::<NumberReply>(request_reply(&self.client, &[header.as_bytes()], &mut reply)?)?.number)
     }
 
     /// Makes every node reload corosync.conf. Waits for the local node only.
@@ -178,7 +180,9 @@ impl Cfg {
         })
     }
 
-    /// Passes the next shutdown to `on_shutdown`; see [`crate::take`].
+    /// Receives at most one shutdown request into `buffer` and passes its flags to `on_shutdown`. Returns `Ok(None)` if
+    /// there was none, [`Flow::Stop`] if the connection is lost, else [`Flow::Continue`]. Even `flags` that wait do so
+    /// only for about a millisecond.
     pub fn take(
         &self,
         flags: Dispatch,
@@ -192,10 +196,10 @@ impl Cfg {
     }
 }
 
-/// Returns the flags in a shutdown event, the only event of this service.
+/// Returns the flags in a shutdown event, the only event of this service. `CS_ERR_LIBRARY` for any other message.
 fn shutdown_flags(id: i32, message: &[u8]) -> Result<u32, CsError> {
     if id != response::TEST_SHUTDOWN {
         return Err(CsError::Library);
     }
-    Ok(read::<NumberReply>(message)?.number)
+    Ok(decode_prefix::<NumberReply>(message)?.number)
 }

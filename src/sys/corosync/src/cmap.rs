@@ -84,11 +84,13 @@ pub struct Event<'a> {
     pub old: EventValue<'a>,
 }
 
-fn name(key: &[u8]) -> Result<MarName, CsError> {
+/// Returns a key in wire format. `CS_ERR_NAME_TOO_LONG` if it has [`NAME_MAX`] bytes or more.
+fn encode_key(key: &[u8]) -> Result<MarName, CsError> {
     MarName::new(key).filter(|_| key.len() < NAME_MAX).ok_or(CsError::NameTooLong)
 }
 
-fn read<T: FromBytes + KnownLayout + Immutable>(message: &[u8]) -> Result<(T, &[u8]), CsError> {
+/// Copies a `T` from the start of a message, and returns the rest, too. `CS_ERR_LIBRARY` if the message is too short.
+fn decode_prefix<T: FromBytes + KnownLayout + Immutable>(message: &[u8]) -> Result<(T, &[u8]), CsError> {
     T::read_from_prefix(message).map_err(|_| CsError::Library)
 }
 
@@ -107,7 +109,7 @@ impl<T: Clone> Cmap<T> {
         Ok(Cmap { client, buffer: Mutex::default(), trackers })
     }
 
-    fn trackers(&self) -> MutexGuard<'_, Trackers<T>> {
+    fn lock_trackers(&self) -> MutexGuard<'_, Trackers<T>> {
         self.trackers.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -125,7 +127,7 @@ impl<T: Clone> Cmap<T> {
     fn request_handle(&self, request: &[u8]) -> Result<u64, CsError> {
         let mut reply = [0; size_of::<HandleResponse>()];
         let got = self.request_reply(&[request], &mut reply)?;
-        read::<HandleResponse>(&reply[..got]).map(|(response, _)| response.handle)
+        decode_prefix::<HandleResponse>(&reply[..got]).map(|(response, _)| response.handle)
     }
 
     /// Chooses the map (`CMAP_MAP_*`).
@@ -150,30 +152,30 @@ impl<T: Clone> Cmap<T> {
 
     /// Sets a key. `kind` is the value's type (`CMAP_VALUETYPE_*`).
     pub fn set(&self, key: &[u8], kind: u8, value: &[u8]) -> Result<(), CsError> {
-        self.request_status(&[SetRequest::new(name(key)?, kind, value).as_bytes(), value])
+        self.request_status(&[SetRequest::new(encode_key(key)?, kind, value).as_bytes(), value])
     }
 
     /// Deletes a key.
     pub fn delete(&self, key: &[u8]) -> Result<(), CsError> {
         let header = RequestHeader::new(request::DELETE, size_of::<KeyRequest>());
-        self.request_status(&[KeyRequest { header, key: name(key)? }.as_bytes()])
+        self.request_status(&[KeyRequest { header, key: encode_key(key)? }.as_bytes()])
     }
 
     /// Adds to an integer key.
     pub fn adjust(&self, key: &[u8], step: i32) -> Result<(), CsError> {
-        self.request_status(&[AdjustRequest::new(name(key)?, step).as_bytes()])
+        self.request_status(&[AdjustRequest::new(encode_key(key)?, step).as_bytes()])
     }
 
     /// Returns the value of a key if it has at most `room` bytes, else `CS_ERR_INVALID_PARAM`. With `room` 0, only type
     /// and length are returned.
     pub fn get(&self, key: &[u8], room: usize) -> Result<GetResult, CsError> {
-        let key = name(key)?;
+        let key = encode_key(key)?;
         // no value is longer, and the reference's daemon always fills the whole requested length
         let room = room.min(GET_MAX);
         let header = RequestHeader::new(request::GET, size_of::<GetRequest>());
         let mut reply = vec![0; size_of::<GetResponse>() + room];
         let got = self.request_reply(&[GetRequest { header, key, value_len: room as u64 }.as_bytes()], &mut reply)?;
-        let (head, value) = read::<GetResponse>(&reply[..got])?;
+        let (head, value) = decode_prefix::<GetResponse>(&reply[..got])?;
         let length = usize::try_from(head.value_len).map_err(|_| CsError::Library)?;
         let value = match room {
             0 => Vec::new(),
@@ -182,10 +184,10 @@ impl<T: Clone> Cmap<T> {
         Ok(GetResult { kind: head.kind, length, value })
     }
 
-    /// Starts an iteration over the keys with a prefix, or over all.
+    /// Starts an iteration over the keys with a prefix, or over all. Returns its handle.
     pub fn iter_init(&self, prefix: Option<&[u8]>) -> Result<u64, CsError> {
         let header = RequestHeader::new(request::ITER_INIT, size_of::<KeyRequest>());
-        self.request_handle(KeyRequest { header, key: name(prefix.unwrap_or_default())? }.as_bytes())
+        self.request_handle(KeyRequest { header, key: encode_key(prefix.unwrap_or_default())? }.as_bytes())
     }
 
     /// Returns the next key of an iteration. `CS_ERR_NO_SECTIONS` after the last one.
@@ -193,7 +195,7 @@ impl<T: Clone> Cmap<T> {
         let header = RequestHeader::new(request::ITER_NEXT, size_of::<HandleRequest>());
         let mut reply = [0; size_of::<IterNextResponse>()];
         let got = self.request_reply(&[HandleRequest { header, handle: iteration }.as_bytes()], &mut reply)?;
-        let (next, _) = read::<IterNextResponse>(&reply[..got])?;
+        let (next, _) = decode_prefix::<IterNextResponse>(&reply[..got])?;
         let key = next.key.get().filter(|key| key.len() < NAME_MAX).ok_or(CsError::Library)?.to_vec();
         let length = usize::try_from(next.value_len).map_err(|_| CsError::Library)?;
         Ok(Entry { key, length, kind: next.kind })
@@ -205,18 +207,19 @@ impl<T: Clone> Cmap<T> {
         self.request_status(&[HandleRequest { header, handle: iteration }.as_bytes()])
     }
 
-    /// Adds a tracker for a key, a prefix or all keys. `data` comes back with each of its events.
+    /// Adds a tracker for a key, a prefix or all keys. `data` comes back with each of its events. Returns the daemon's
+    /// handle for the tracker.
     pub fn track_add(&self, key: Option<&[u8]>, track_type: i32, data: T) -> Result<u64, CsError> {
-        let key = name(key.unwrap_or_default())?;
+        let key = encode_key(key.unwrap_or_default())?;
         let instance = {
-            let mut trackers = self.trackers();
+            let mut trackers = self.lock_trackers();
             trackers.last_instance += 1;
             let instance = trackers.last_instance;
             trackers.live.insert(instance, (0, data));
             instance
         };
         let handle = self.request_handle(TrackRequest::new(key, track_type, instance).as_bytes());
-        match (handle, self.trackers().live.entry(instance)) {
+        match (handle, self.lock_trackers().live.entry(instance)) {
             (Ok(handle), std::collections::btree_map::Entry::Occupied(mut tracker)) => tracker.get_mut().0 = handle,
             (Err(_), std::collections::btree_map::Entry::Occupied(tracker)) => drop(tracker.remove()),
             _ => {}
@@ -224,11 +227,11 @@ impl<T: Clone> Cmap<T> {
         handle
     }
 
-    /// Ends a tracker.
+    /// Ends a tracker. Its events that are still queued do not reach the callback.
     pub fn track_delete(&self, tracker: u64) -> Result<(), CsError> {
         let header = RequestHeader::new(request::TRACK_DELETE, size_of::<HandleRequest>());
         let instance = self.request_handle(HandleRequest { header, handle: tracker }.as_bytes())?;
-        self.trackers().live.remove(&instance).map(|_| ()).ok_or(CsError::BadHandle)
+        self.lock_trackers().live.remove(&instance).map(|_| ()).ok_or(CsError::BadHandle)
     }
 
     /// Calls `on_event` for each event as `flags` say. Returns `CS_ERR_BAD_HANDLE` once the callback returns true
@@ -239,7 +242,9 @@ impl<T: Clone> Cmap<T> {
         })
     }
 
-    /// Passes the next event to `on_event`; see [`crate::take`].
+    /// Receives at most one change into `buffer` and passes it to `on_event` with its tracker's data. Returns
+    /// `Ok(None)` if there was none; even `flags` that wait do so only for about a millisecond. Returns [`Flow::Stop`]
+    /// for a lost connection, or for a deleted tracker if `flags` select one event; else [`Flow::Continue`].
     pub fn take(
         &self,
         flags: Dispatch,
@@ -253,6 +258,8 @@ impl<T: Clone> Cmap<T> {
         crate::take(&self.client, buffer, flags, |id, message| self.handle_event(flags, id, message, &mut on_event))
     }
 
+    /// Decodes a change and passes it to `on_event`, unless its tracker was deleted. Stops the dispatch if `on_event`
+    /// returns true. `CS_ERR_LIBRARY` for an unknown or malformed event.
     fn handle_event(
         &self,
         flags: Dispatch,
@@ -263,11 +270,11 @@ impl<T: Clone> Cmap<T> {
         if id != wire::response::NOTIFY {
             return Err(CsError::Library);
         }
-        let (head, values) = read::<NotifyEvent>(message)?;
-        let Some((tracker, data)) = self.trackers().live.get(&head.instance).cloned() else {
+        let (head, values) = decode_prefix::<NotifyEvent>(message)?;
+        let Some((tracker, data)) = self.lock_trackers().live.get(&head.instance).cloned() else {
             return Ok(flow_after_deleted_tracker(flags));
         };
-        let (new, old) = split(values, head.new_len, head.old_len).ok_or(CsError::Library)?;
+        let (new, old) = split_values(values, head.new_len, head.old_len).ok_or(CsError::Library)?;
         let event = Event {
             tracker,
             event: head.event,
@@ -289,7 +296,8 @@ fn flow_after_deleted_tracker(flags: Dispatch) -> Flow {
     }
 }
 
-fn split(values: &[u8], new_len: u64, old_len: u64) -> Option<(&[u8], &[u8])> {
+/// Returns the new and the old value that follow an event's header; `None` if `values` is too short for them.
+fn split_values(values: &[u8], new_len: u64, old_len: u64) -> Option<(&[u8], &[u8])> {
     let (new, rest) = values.split_at_checked(usize::try_from(new_len).ok()?)?;
     Some((new, rest.get(..usize::try_from(old_len).ok()?)?))
 }

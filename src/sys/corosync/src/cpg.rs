@@ -32,8 +32,8 @@ pub const PIECES_MAX: usize = 63;
 const ASSEMBLIES_MAX: usize = 4096;
 
 /// Number of retries for a fragment that the daemon can't accept yet, and the delay between them.
-const PART_RETRIES: u32 = 100;
-const PART_RETRY_DELAY: Duration = Duration::from_millis(10);
+const FRAGMENT_RETRIES: u32 = 100;
+const FRAGMENT_RETRY_DELAY: Duration = Duration::from_millis(10);
 
 /// A connection to the cpg service.
 pub struct Cpg {
@@ -101,15 +101,17 @@ pub enum Event<'a> {
     },
 }
 
-fn read<T: FromBytes + KnownLayout + Immutable>(message: &[u8]) -> Result<(T, &[u8]), CsError> {
+/// Copies a `T` from the start of a message, and returns the rest, too. `CS_ERR_LIBRARY` if the message is too short.
+fn decode_prefix<T: FromBytes + KnownLayout + Immutable>(message: &[u8]) -> Result<(T, &[u8]), CsError> {
     T::read_from_prefix(message).map_err(|_| CsError::Library)
 }
 
-fn addresses(bytes: &[u8], count: u32) -> Result<(Vec<Address>, &[u8]), CsError> {
+/// Decodes `count` group members, and returns the bytes after them, too. `CS_ERR_LIBRARY` if there are fewer.
+fn decode_addresses(bytes: &[u8], count: u32) -> Result<(Vec<Address>, &[u8]), CsError> {
     let mut rest = bytes;
     let mut list = Vec::new();
     for _ in 0..count {
-        let (address, after) = read(rest)?;
+        let (address, after) = decode_prefix(rest)?;
         list.push(address);
         rest = after;
     }
@@ -155,7 +157,7 @@ impl Cpg {
     /// Sends a request and returns the reply if its result is CS_OK.
     fn request_reply<T: FromBytes + IntoBytes + KnownLayout + Immutable>(&self, request: &[u8]) -> Result<T, CsError> {
         let mut reply = T::new_zeroed();
-        read::<T>(request_reply(&self.client, &[request], reply.as_mut_bytes())?).map(|(reply, _)| reply)
+        decode_prefix::<T>(request_reply(&self.client, &[request], reply.as_mut_bytes())?).map(|(reply, _)| reply)
     }
 
     /// Joins a group. Retries without a limit while the daemon reports that the connection is still leaving a group.
@@ -169,6 +171,8 @@ impl Cpg {
         self.retry_while_busy(LeaveRequest::new(group, std::process::id()).as_bytes())
     }
 
+    /// Repeats a request, without a pause or a limit, until the daemon's result is not `CS_ERR_BUSY`. Returns that
+    /// result.
     fn retry_while_busy(&self, request: &[u8]) -> Result<(), CsError> {
         loop {
             match self.call(request)? {
@@ -178,20 +182,22 @@ impl Cpg {
         }
     }
 
-    /// Notifies the daemon that this connection is about to close.
+    /// Notifies the daemon that this connection is about to close. Ignores the result in the reply.
     pub fn finalize(&self) -> Result<(), CsError> {
         let header = RequestHeader::new(request::FINALIZE, size_of::<RequestHeader>());
         self.call(header.as_bytes()).map(|_| ())
     }
 
-    /// Multicasts a message to the group. `pieces` are the buffers that it consists of.
+    /// Multicasts a message to the group. `pieces` are the buffers that it consists of. Does not wait for a reply
+    /// unless it is longer than [`ATOMIC_MAX`]. `CS_ERR_TRY_AGAIN` if the daemon is short of room,
+    /// `CS_ERR_INVALID_PARAM` for more than [`PIECES_MAX`] buffers.
     pub fn mcast(&self, guarantee: u32, pieces: &[&[u8]]) -> Result<(), CsError> {
         if pieces.len() > PIECES_MAX {
             return Err(CsError::InvalidParam);
         }
         let length = pieces.iter().map(|piece| piece.len()).sum::<usize>();
         if length > ATOMIC_MAX {
-            return self.mcast_parts(guarantee, pieces, length);
+            return self.mcast_fragments(guarantee, pieces, length);
         }
         let head = McastRequest::new(guarantee, length);
         let mut parts: [&[u8]; PIECES_MAX + 1] = [&[]; PIECES_MAX + 1];
@@ -200,7 +206,8 @@ impl Cpg {
         self.client.send_bulk(&parts[..=pieces.len()]).map_err(|errno| CsError::from_errno(errno as i32))
     }
 
-    fn mcast_parts(&self, guarantee: u32, pieces: &[&[u8]], length: usize) -> Result<(), CsError> {
+    /// Multicasts a message of `length` bytes in fragments of at most [`ATOMIC_MAX`] bytes. Stops at the first error.
+    fn mcast_fragments(&self, guarantee: u32, pieces: &[&[u8]], length: usize) -> Result<(), CsError> {
         let msglen = u32::try_from(length).map_err(|_| CsError::TooBig)?;
         let mut sent = 0;
         for chunk in pieces.iter().flat_map(|piece| piece.chunks(ATOMIC_MAX)) {
@@ -210,24 +217,26 @@ impl Cpg {
                 _ => partial::CONTINUED,
             };
             let head = PartialMcastRequest::new(guarantee, msglen, chunk.len(), part);
-            self.send_part(&[head.as_bytes(), chunk])?;
+            self.send_fragment(&[head.as_bytes(), chunk])?;
             sent += chunk.len();
         }
         Ok(())
     }
 
-    fn send_part(&self, parts: &[&[u8]]) -> Result<(), CsError> {
+    /// Sends one fragment and returns the daemon's result. While the daemon has no room, sleeps and retries up to
+    /// [`FRAGMENT_RETRIES`] times.
+    fn send_fragment(&self, parts: &[&[u8]]) -> Result<(), CsError> {
         let mut reply = [0; size_of::<ResponseHeader>()];
         let mut retries = 0;
         let got = loop {
             let result = self.client.call_bulk(parts, &mut reply, -1);
             match result.map_err(|errno| CsError::from_errno(errno as i32)) {
-                Err(CsError::TryAgain) if retries < PART_RETRIES => sleep(PART_RETRY_DELAY),
+                Err(CsError::TryAgain) if retries < FRAGMENT_RETRIES => sleep(FRAGMENT_RETRY_DELAY),
                 result => break result?,
             }
             retries += 1;
         };
-        let (header, _) = read::<ResponseHeader>(reply.get(..got).ok_or(CsError::Library)?)?;
+        let (header, _) = decode_prefix::<ResponseHeader>(reply.get(..got).ok_or(CsError::Library)?)?;
         CsError::check(header.error)
     }
 
@@ -273,7 +282,7 @@ impl Cpg {
         self.call(request.as_bytes()).map(|_| ())
     }
 
-    /// Ends the sharing of a file.
+    /// Makes the daemon unmap the shared file at its address `server_address`. Ignores the result in the reply.
     pub fn buffer_free(&self, map_size: u64, server_address: u64) -> Result<(), CsError> {
         let header = RequestHeader::new(request::ZC_FREE, size_of::<ZcFreeRequest>());
         self.call(ZcFreeRequest { header, map_size, server_address }.as_bytes()).map(|_| ())
@@ -286,7 +295,8 @@ impl Cpg {
     }
 
     /// Calls `on_event` for each event as `flags` say. Returns CS_ERR_BAD_HANDLE once the callback returns true because
-    /// it finalized the connection. No lock is held during callbacks.
+    /// it finalized the connection. No lock is held during callbacks. The callback gets `None` for a fragment that
+    /// completes no message.
     pub fn dispatch(
         &self,
         flags: Dispatch,
@@ -298,7 +308,9 @@ impl Cpg {
         })
     }
 
-    /// Passes the next event to `on_event`; see [`crate::take`].
+    /// Receives at most one event into `buffer` and passes it to `on_event`, which gets `None` for a fragment that
+    /// completes no message. Returns `Ok(None)` if there was no event, [`Flow::Stop`] if the connection is lost, else
+    /// [`Flow::Continue`]. Even `flags` that wait do so only for about a millisecond.
     pub fn take(
         &self,
         flags: Dispatch,
@@ -314,27 +326,30 @@ impl Cpg {
         })
     }
 
+    /// Decodes the event with this id and passes it to `on_event`. Returns whether the callback finalized the
+    /// connection. `CS_ERR_LIBRARY` for an unknown or malformed event.
     fn handle_event(&self, id: i32, event: &mut [u8], on_event: OnEvent<'_>) -> Result<bool, CsError> {
         match id {
-            response::DELIVER => deliver(event, on_event),
-            response::PARTIAL_DELIVER => self.assemble(event, on_event),
-            response::CONFCHG => self.change(event, on_event),
-            response::TOTEM_CONFCHG => totem(event, on_event),
+            response::DELIVER => deliver_message(event, on_event),
+            response::PARTIAL_DELIVER => self.reassemble_fragment(event, on_event),
+            response::CONFCHG => self.deliver_membership_change(event, on_event),
+            response::TOTEM_CONFCHG => deliver_ring_change(event, on_event),
             _ => Err(CsError::Library),
         }
     }
 
-    fn assemblies(&self) -> MutexGuard<'_, BTreeMap<(u32, u32), Assembly>> {
+    fn lock_assemblies(&self) -> MutexGuard<'_, BTreeMap<(u32, u32), Assembly>> {
         self.assemblies.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Adds a fragment to its message. The last fragment delivers the message; one that does not fit discards it.
-    fn assemble(&self, event: &[u8], on_event: OnEvent<'_>) -> Result<bool, CsError> {
-        let (head, rest) = read::<PartialDeliverEvent>(event)?;
+    /// Adds a fragment to its sender's message, and passes the message to `on_event` after the last one; otherwise
+    /// passes `None`. A message whose fragments don't add up to its length is discarded. Returns the callback's result.
+    fn reassemble_fragment(&self, event: &[u8], on_event: OnEvent<'_>) -> Result<bool, CsError> {
+        let (head, rest) = decode_prefix::<PartialDeliverEvent>(event)?;
         let part = rest.get(..head.fraglen as usize).ok_or(CsError::Library)?;
         let sender = (head.nodeid, head.pid);
         let mut assembly = {
-            let mut assemblies = self.assemblies();
+            let mut assemblies = self.lock_assemblies();
             let under_way = assemblies.remove(&sender);
             match head.part {
                 partial::FIRST if assemblies.len() < ASSEMBLIES_MAX => {
@@ -356,21 +371,23 @@ impl Cpg {
                 Ok(on_event(Some(Event::Message { group: head.group, nodeid: head.nodeid, pid: head.pid, bytes })))
             }
             Some(part) if head.part != partial::LAST => {
-                self.assemblies().insert(sender, part);
+                self.lock_assemblies().insert(sender, part);
                 Ok(on_event(None))
             }
             _ => Ok(on_event(None)),
         }
     }
 
-    fn change(&self, event: &[u8], on_event: OnEvent<'_>) -> Result<bool, CsError> {
-        let (head, rest) = read::<ConfchgEvent>(event)?;
-        let (members, rest) = addresses(rest, head.members)?;
-        let (left, rest) = addresses(rest, head.left)?;
-        let (joined, _) = addresses(rest, head.joined)?;
+    /// Passes a change of the group to `on_event`, and discards incomplete messages of processes that left. Returns the
+    /// callback's result.
+    fn deliver_membership_change(&self, event: &[u8], on_event: OnEvent<'_>) -> Result<bool, CsError> {
+        let (head, rest) = decode_prefix::<ConfchgEvent>(event)?;
+        let (members, rest) = decode_addresses(rest, head.members)?;
+        let (left, rest) = decode_addresses(rest, head.left)?;
+        let (joined, _) = decode_addresses(rest, head.joined)?;
         let change = Event::Change { group: head.group, members: &members, left: &left, joined: &joined };
         let finalized = on_event(Some(change));
-        let mut assemblies = self.assemblies();
+        let mut assemblies = self.lock_assemblies();
         for gone in &left {
             assemblies.remove(&(gone.nodeid, gone.pid));
         }
@@ -382,19 +399,21 @@ impl Cpg {
 /// connection.
 type OnEvent<'a> = &'a mut dyn FnMut(Option<Event<'_>>) -> bool;
 
-fn deliver(event: &mut [u8], on_event: OnEvent<'_>) -> Result<bool, CsError> {
+/// Passes a message that came in one event to `on_event`, without a copy. Returns the callback's result.
+fn deliver_message(event: &mut [u8], on_event: OnEvent<'_>) -> Result<bool, CsError> {
     debug_assert!(EVENT_MAX >= size_of::<DeliverEvent>() + ATOMIC_MAX);
-    let (head, _) = read::<DeliverEvent>(event)?;
+    let (head, _) = decode_prefix::<DeliverEvent>(event)?;
     let message = event.get_mut(size_of::<DeliverEvent>()..).and_then(|rest| rest.get_mut(..head.msglen as usize));
     let bytes = Bytes::Received(message.ok_or(CsError::Library)?);
     Ok(on_event(Some(Event::Message { group: head.group, nodeid: head.nodeid, pid: head.pid, bytes })))
 }
 
-fn totem(event: &[u8], on_event: OnEvent<'_>) -> Result<bool, CsError> {
-    let (head, mut rest) = read::<TotemConfchgEvent>(event)?;
+/// Passes a new ring's id and members to `on_event`. Returns the callback's result.
+fn deliver_ring_change(event: &[u8], on_event: OnEvent<'_>) -> Result<bool, CsError> {
+    let (head, mut rest) = decode_prefix::<TotemConfchgEvent>(event)?;
     let mut members = Vec::new();
     for _ in 0..head.count {
-        let (member, after) = read::<u32>(rest)?;
+        let (member, after) = decode_prefix::<u32>(rest)?;
         members.push(member);
         rest = after;
     }

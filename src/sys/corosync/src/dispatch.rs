@@ -86,10 +86,10 @@ pub fn dispatch_mut(
     flags: Dispatch,
     mut handle: impl FnMut(i32, &mut [u8]) -> Result<Flow, CsError>,
 ) -> Result<(), CsError> {
-    let take = || std::mem::take(&mut *buffer.lock().unwrap_or_else(PoisonError::into_inner));
-    let mut event = take();
+    let take_buffer = || std::mem::take(&mut *buffer.lock().unwrap_or_else(PoisonError::into_inner));
+    let mut event = take_buffer();
     event.resize(EVENT_MAX, 0);
-    let result = run(client, &mut event, flags, &mut handle);
+    let result = handle_events(client, &mut event, flags, &mut handle);
     // the next call reports a lost connection
     let _ignored = client.settle();
     *buffer.lock().unwrap_or_else(PoisonError::into_inner) = event;
@@ -99,8 +99,9 @@ pub fn dispatch_mut(
 /// A handler for an event: its id, and all its bytes.
 type Handler<'a> = dyn FnMut(i32, &mut [u8]) -> Result<Flow, CsError> + 'a;
 
-/// Receives one event into `buffer` and passes it to `handle`. Returns `None` if there was none; flags that wait do so
-/// for [`TAKE_TIMEOUT`]. An event is always handled completely, because the caller may never call again.
+/// Receives at most one event into `buffer` and passes its id and bytes to `handle`. Returns `Ok(None)` if there was
+/// none, `Flow::Stop(Ok(()))` if the connection is lost, else the result of `handle`. Flags that wait do so for
+/// [`TAKE_TIMEOUT`] only. The event's notification is read, too, because the caller may never call again.
 pub fn take(
     client: &Client,
     buffer: &mut [u8],
@@ -108,13 +109,15 @@ pub fn take(
     mut handle: impl FnMut(i32, &mut [u8]) -> Result<Flow, CsError>,
 ) -> Result<Option<Flow>, CsError> {
     let timeout = if flags.waits() { TAKE_TIMEOUT } else { 0 };
-    let result = receive(client, buffer, timeout, &mut handle);
+    let result = handle_next_event(client, buffer, timeout, &mut handle);
     // the next call reports a lost connection
     let _ignored = client.settle();
     result
 }
 
-fn receive(
+/// Waits up to `timeout` milliseconds (-1: no limit) for an event and passes it to `handle`. Returns `Ok(None)` if
+/// there was none, `Flow::Stop(Ok(()))` if the connection is lost, else the result of `handle`.
+fn handle_next_event(
     client: &Client,
     buffer: &mut [u8],
     timeout: i32,
@@ -131,10 +134,11 @@ fn receive(
     handle(header.id, event).map(Some)
 }
 
-fn run(client: &Client, buffer: &mut [u8], flags: Dispatch, handle: &mut Handler<'_>) -> Result<(), CsError> {
+/// Passes events to `handle` until `flags` end the dispatch, `handle` stops it, or the connection is lost.
+fn handle_events(client: &Client, buffer: &mut [u8], flags: Dispatch, handle: &mut Handler<'_>) -> Result<(), CsError> {
     let timeout = if flags.waits() { -1 } else { 0 };
     loop {
-        match receive(client, buffer, timeout, handle)? {
+        match handle_next_event(client, buffer, timeout, handle)? {
             Some(Flow::Stop(result)) => return result,
             Some(Flow::Continue) if flags.is_one() => return Ok(()),
             None if !flags.waits() => return flags.nothing(),

@@ -71,7 +71,8 @@ pub struct Quorum {
     buffer: Mutex<Vec<u8>>,
 }
 
-fn read<T: FromBytes + KnownLayout + Immutable>(message: &[u8]) -> Result<T, CsError> {
+/// Copies a `T` from the start of a message. `CS_ERR_LIBRARY` if the message is too short.
+fn decode_prefix<T: FromBytes + KnownLayout + Immutable>(message: &[u8]) -> Result<T, CsError> {
     T::read_from_prefix(message).map(|(value, _)| value).map_err(|_| CsError::Library)
 }
 
@@ -86,9 +87,9 @@ impl Quorum {
         let client = connect(wire::SERVICE, REQUEST_MAX)?;
         let quorum = Quorum { client, model, buffer: Mutex::default() };
         let kind = match model {
-            Model::V0 => quorum.number(header_only(request::GET_TYPE).as_bytes())?,
+            Model::V0 => quorum.request_number(header_only(request::GET_TYPE).as_bytes())?,
             Model::V1 => {
-                quorum.number(NumberRequest::new(request::MODEL_GET_TYPE as i32, wire::model::V1).as_bytes())?
+                quorum.request_number(NumberRequest::new(request::MODEL_GET_TYPE as i32, wire::model::V1).as_bytes())?
             }
         };
         Ok((quorum, kind))
@@ -104,14 +105,15 @@ impl Quorum {
         self.client.event_fds()
     }
 
-    fn number(&self, request: &[u8]) -> Result<u32, CsError> {
+    /// Sends a request and returns the number in its reply, or the daemon's error.
+    fn request_number(&self, request: &[u8]) -> Result<u32, CsError> {
         let mut reply = [0; size_of::<NumberReply>()];
-        Ok(read::<NumberReply>(request_reply(&self.client, &[request], &mut reply)?)?.number)
+        Ok(decode_prefix::<NumberReply>(request_reply(&self.client, &[request], &mut reply)?)?.number)
     }
 
     /// Returns 1 if this partition is quorate, else 0.
     pub fn is_quorate(&self) -> Result<u32, CsError> {
-        self.number(header_only(request::GET_QUORATE).as_bytes())
+        self.request_number(header_only(request::GET_QUORATE).as_bytes())
     }
 
     /// Requests the events that `flags` ([`wire::track`]) select.
@@ -134,12 +136,14 @@ impl Quorum {
     /// finalized the connection, and `CS_ERR_LIBRARY` for an event of another model. No lock is held during callbacks.
     pub fn dispatch(&self, flags: Dispatch, mut on_event: impl FnMut(Event) -> bool) -> Result<(), CsError> {
         crate::dispatch(&self.client, &self.buffer, flags, |id, message| {
-            let finalized = on_event(event(self.model, id, message)?);
+            let finalized = on_event(decode_event(self.model, id, message)?);
             Ok(if finalized { Flow::Stop(Err(CsError::BadHandle)) } else { Flow::Continue })
         })
     }
 
-    /// Passes the next event to `on_event`; see [`crate::take`].
+    /// Receives at most one event into `buffer` and passes it to `on_event`. Returns `Ok(None)` if there was none,
+    /// [`Flow::Stop`] if the connection is lost, else [`Flow::Continue`]. Even `flags` that wait do so only for about a
+    /// millisecond.
     pub fn take(
         &self,
         flags: Dispatch,
@@ -147,7 +151,7 @@ impl Quorum {
         mut on_event: impl FnMut(Event),
     ) -> Result<Option<Flow>, CsError> {
         crate::take(&self.client, buffer, flags, |id, message| {
-            on_event(event(self.model, id, message)?);
+            on_event(decode_event(self.model, id, message)?);
             Ok(Flow::Continue)
         })
     }
@@ -160,31 +164,33 @@ impl AsFd for Quorum {
     }
 }
 
-fn event(model: Model, id: i32, message: &[u8]) -> Result<Event, CsError> {
+/// Decodes the event with this id. `CS_ERR_LIBRARY` if it is too short or does not belong to `model`.
+fn decode_event(model: Model, id: i32, message: &[u8]) -> Result<Event, CsError> {
     match (model, id) {
         (Model::V0, response::NOTIFICATION) => {
-            let head = read::<QuorumEvent>(message)?;
-            let [members] = lists::<QuorumEvent, 1>(message, [head.members])?;
+            let head = decode_prefix::<QuorumEvent>(message)?;
+            let [members] = decode_node_lists::<QuorumEvent, 1>(message, [head.members])?;
             let ring = RingId { representative: NodeId(0), seq: head.ring_seq };
             Ok(Event::Quorum { quorate: head.quorate as u32, ring, members })
         }
         (Model::V1, response::QUORUM_V1) => {
-            let head = read::<QuorumEventV1>(message)?;
-            let [members] = lists::<QuorumEventV1, 1>(message, [head.members])?;
+            let head = decode_prefix::<QuorumEventV1>(message)?;
+            let [members] = decode_node_lists::<QuorumEventV1, 1>(message, [head.members])?;
             Ok(Event::Quorum { quorate: head.quorate as u32, ring: head.ring.into(), members })
         }
         (Model::V1, response::NODELIST_V1) => {
-            let head = read::<NodelistEvent>(message)?;
+            let head = decode_prefix::<NodelistEvent>(message)?;
             let counts = [head.members, head.joined, head.left];
-            let [members, joined, left] = lists::<NodelistEvent, 3>(message, counts)?;
+            let [members, joined, left] = decode_node_lists::<NodelistEvent, 3>(message, counts)?;
             Ok(Event::Nodelist { ring: head.ring.into(), members, joined, left })
         }
         _ => Err(CsError::Library),
     }
 }
 
-/// Returns the lists at the end of an event that starts with a `T`.
-fn lists<T, const N: usize>(message: &[u8], counts: [u32; N]) -> Result<[Vec<u32>; N], CsError> {
+/// Returns the lists of node ids at the end of an event that starts with a `T`. `counts` has their lengths.
+/// `CS_ERR_LIBRARY` if the event is too short.
+fn decode_node_lists<T, const N: usize>(message: &[u8], counts: [u32; N]) -> Result<[Vec<u32>; N], CsError> {
     wire::nodes::<T>(message, &counts).and_then(|lists| lists.try_into().ok()).ok_or(CsError::Library)
 }
 
@@ -198,9 +204,9 @@ mod tests {
         let message = wire::event(&head, &[NodeId(1), NodeId(2)]);
         let ring = RingId { representative: NodeId(0), seq: 8 };
         let expected = Event::Quorum { quorate: 1, ring, members: vec![1, 2] };
-        assert_eq!(event(Model::V0, response::NOTIFICATION, &message), Ok(expected));
-        assert_eq!(event(Model::V1, response::NOTIFICATION, &message), Err(CsError::Library));
-        assert_eq!(event(Model::V0, response::NODELIST_V1, &message), Err(CsError::Library));
+        assert_eq!(decode_event(Model::V0, response::NOTIFICATION, &message), Ok(expected));
+        assert_eq!(decode_event(Model::V1, response::NOTIFICATION, &message), Err(CsError::Library));
+        assert_eq!(decode_event(Model::V0, response::NODELIST_V1, &message), Err(CsError::Library));
     }
 
     #[test]
@@ -208,7 +214,7 @@ mod tests {
         let mut head = NodelistEvent::new(RingId::default(), 1, 1, 0);
         head.joined = u32::MAX;
         let message = wire::event(&head, &[NodeId(1), NodeId(2)]);
-        assert_eq!(event(Model::V1, response::NODELIST_V1, &message), Err(CsError::Library));
-        assert_eq!(event(Model::V1, response::NODELIST_V1, &message[..30]), Err(CsError::Library));
+        assert_eq!(decode_event(Model::V1, response::NODELIST_V1, &message), Err(CsError::Library));
+        assert_eq!(decode_event(Model::V1, response::NODELIST_V1, &message[..30]), Err(CsError::Library));
     }
 }

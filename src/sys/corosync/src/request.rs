@@ -27,7 +27,7 @@ pub(crate) fn request_status(client: &Client, request: &[&[u8]]) -> Result<(), C
     request_reply(client, request, &mut [0; size_of::<ResponseHeader>()]).map(|_| ())
 }
 
-/// Returns the daemon's result in a reply.
+/// Returns the daemon's result (`cs_error_t`) in a reply's header. `CS_ERR_LIBRARY` if the reply is too short.
 pub(crate) fn result(reply: &[u8]) -> Result<i32, CsError> {
     ResponseHeader::read_from_prefix(reply).map(|(header, _)| header.error).map_err(|_| CsError::Library)
 }

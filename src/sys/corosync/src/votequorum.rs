@@ -57,7 +57,8 @@ pub struct Votequorum {
     buffer: Mutex<Vec<u8>>,
 }
 
-fn read<T: FromBytes + KnownLayout + Immutable>(message: &[u8]) -> Result<T, CsError> {
+/// Copies a `T` from the start of a message. `CS_ERR_LIBRARY` if the message is too short.
+fn decode_prefix<T: FromBytes + KnownLayout + Immutable>(message: &[u8]) -> Result<T, CsError> {
     T::read_from_prefix(message).map(|(value, _)| value).map_err(|_| CsError::Library)
 }
 
@@ -94,7 +95,7 @@ impl Votequorum {
     /// Returns what the daemon knows of a node. Node 0 is the local node.
     pub fn info(&self, nodeid: u32) -> Result<InfoReply, CsError> {
         let mut reply = [0; size_of::<InfoReply>()];
-        read::<InfoReply>(request_reply(
+        decode_prefix::<InfoReply>(request_reply(
             &self.client,
             &[NumberRequest::new(request::GET_INFO as i32, nodeid).as_bytes()],
             &mut reply,
@@ -151,12 +152,14 @@ impl Votequorum {
     /// finalized the connection. No lock is held during callbacks.
     pub fn dispatch(&self, flags: Dispatch, mut on_event: impl FnMut(Event) -> bool) -> Result<(), CsError> {
         crate::dispatch(&self.client, &self.buffer, flags, |id, message| {
-            let finalized = on_event(event(id, message)?);
+            let finalized = on_event(decode_event(id, message)?);
             Ok(if finalized { Flow::Stop(Err(CsError::BadHandle)) } else { Flow::Continue })
         })
     }
 
-    /// Passes the next event to `on_event`; see [`crate::take`].
+    /// Receives at most one event into `buffer` and passes it to `on_event`. Returns `Ok(None)` if there was none,
+    /// [`Flow::Stop`] if the connection is lost, else [`Flow::Continue`]. Even `flags` that wait do so only for about a
+    /// millisecond.
     pub fn take(
         &self,
         flags: Dispatch,
@@ -164,34 +167,35 @@ impl Votequorum {
         mut on_event: impl FnMut(Event),
     ) -> Result<Option<Flow>, CsError> {
         crate::take(&self.client, buffer, flags, |id, message| {
-            on_event(event(id, message)?);
+            on_event(decode_event(id, message)?);
             Ok(Flow::Continue)
         })
     }
 }
 
-fn event(id: i32, message: &[u8]) -> Result<Event, CsError> {
+/// Decodes the event with this id. `CS_ERR_LIBRARY` if it is unknown or too short.
+fn decode_event(id: i32, message: &[u8]) -> Result<Event, CsError> {
     match id {
         response::QUORUM => {
-            let head = read::<QuorumEvent>(message)?;
-            let nodes = list::<QuorumEvent, ListedNode>(message, head.count)?;
+            let head = decode_prefix::<QuorumEvent>(message)?;
+            let nodes = decode_list::<QuorumEvent, ListedNode>(message, head.count)?;
             Ok(Event::Quorum { context: head.context, quorate: head.quorate, nodes })
         }
         response::NODELIST => {
-            let head = read::<NodelistEvent>(message)?;
-            let members = list::<NodelistEvent, u32>(message, head.count)?;
+            let head = decode_prefix::<NodelistEvent>(message)?;
+            let members = decode_list::<NodelistEvent, u32>(message, head.count)?;
             Ok(Event::Nodelist { context: head.context, ring: head.ring.into(), members })
         }
         response::EXPECTED_VOTES => {
-            let head = read::<ExpectedVotesEvent>(message)?;
+            let head = decode_prefix::<ExpectedVotesEvent>(message)?;
             Ok(Event::ExpectedVotes { context: head.context, votes: head.expected_votes })
         }
         _ => Err(CsError::Library),
     }
 }
 
-/// Returns the list that follows an event's structure.
-fn list<T, U: FromBytes>(message: &[u8], count: u32) -> Result<Vec<U>, CsError> {
+/// Returns the `count` items that follow an event's structure `T`. `CS_ERR_LIBRARY` if the event is too short.
+fn decode_list<T, U: FromBytes>(message: &[u8], count: u32) -> Result<Vec<U>, CsError> {
     let size = usize::try_from(count).ok().and_then(|count| count.checked_mul(size_of::<U>()));
     let bytes = size.and_then(|size| message.get(size_of::<T>()..)?.get(..size)).ok_or(CsError::Library)?;
     bytes.chunks_exact(size_of::<U>()).map(|item| U::read_from_bytes(item).map_err(|_| CsError::Library)).collect()
@@ -207,14 +211,14 @@ mod tests {
         let node = ListedNode { nodeid: 3, state: 2 };
         let message = [head.as_bytes(), node.as_bytes()].concat();
         let expected = Event::Quorum { context: 7, quorate: 1, nodes: vec![node] };
-        assert_eq!(event(response::QUORUM, &message), Ok(expected));
+        assert_eq!(decode_event(response::QUORUM, &message), Ok(expected));
         for count in [2, u32::MAX] {
             head.count = count;
             let message = [head.as_bytes(), node.as_bytes()].concat();
-            assert_eq!(event(response::QUORUM, &message), Err(CsError::Library));
+            assert_eq!(decode_event(response::QUORUM, &message), Err(CsError::Library));
         }
-        assert_eq!(event(response::NODELIST, &message[..40]), Err(CsError::Library));
-        assert_eq!(event(response::STATUS, &message), Err(CsError::Library));
+        assert_eq!(decode_event(response::NODELIST, &message[..40]), Err(CsError::Library));
+        assert_eq!(decode_event(response::STATUS, &message), Err(CsError::Library));
     }
 
     #[test]

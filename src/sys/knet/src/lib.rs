@@ -146,7 +146,7 @@ pub fn compression_models() -> Vec<String> {
     core_knet::compression::Model::ALL.map(|model| model.name().to_owned()).to_vec()
 }
 
-/// Returns a node's id as knet uses it.
+/// Returns a node's id in the 16 bits that knet uses. `InvalidInput` if it does not fit.
 fn node_id(node: NodeId) -> io::Result<u16> {
     u16::try_from(node.0).map_err(|_| io::Error::new(io::ErrorKind::InvalidInput, "knet's node ids end at 65535"))
 }

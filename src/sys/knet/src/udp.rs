@@ -30,7 +30,7 @@ const RANDOM_CHUNK: usize = 4096;
 
 /// A socket and its local address.
 #[derive(Debug)]
-struct Bound {
+struct BoundSocket {
     local: SocketAddr,
     socket: SegmentedSocket,
 }
@@ -38,17 +38,17 @@ struct Bound {
 /// The state machine's access to sockets, random numbers and the log.
 #[derive(Debug, Default)]
 struct Network {
-    sockets: Vec<Bound>,
+    sockets: Vec<BoundSocket>,
     random: Vec<u8>,
     lines: VecDeque<LogLine>,
 }
 
 /// Packets that were received together and are not processed yet.
 #[derive(Debug)]
-struct Waiting {
+struct WaitingPackets {
     packets: Vec<u8>,
-    run: Batch,
-    taken: usize,
+    batch: Batch,
+    processed: usize,
 }
 
 /// The state machine with its sockets and its timer.
@@ -62,11 +62,13 @@ pub(crate) struct UdpLinks {
     timer: TimerFd,
     /// The time at which the timer fires.
     armed: Nanos,
-    waiting: Waiting,
+    waiting: WaitingPackets,
     frame: Vec<u8>,
 }
 
 impl UdpLinks {
+    /// Creates the links of node `local`, without any yet. Tests with a socket whether large buffers are allowed; if
+    /// not, fails with `ENAMETOOLONG` unless `fallback` is set.
     pub(crate) fn new(local: NodeId, fallback: bool) -> io::Result<UdpLinks> {
         let poll = Epoll::new(EpollCreateFlags::EPOLL_CLOEXEC)?;
         let timer = TimerFd::new(ClockId::CLOCK_MONOTONIC, TimerFlags::TFD_CLOEXEC | TimerFlags::TFD_NONBLOCK)?;
@@ -77,7 +79,7 @@ impl UdpLinks {
             Err(error) if fallback && error.raw_os_error() == Some(Errno::ENAMETOOLONG as i32) => false,
             Err(error) => return Err(error),
         };
-        let run = Batch { from: anywhere, length: 0, size: 1 };
+        let batch = Batch { from: anywhere, length: 0, size: 1 };
         Ok(UdpLinks {
             machine: Knet::new(node_id(local)?),
             network: Network::default(),
@@ -85,13 +87,13 @@ impl UdpLinks {
             poll,
             timer,
             armed: Nanos::MAX,
-            waiting: Waiting { packets: vec![0; BATCH_MAX], run, taken: 0 },
+            waiting: WaitingPackets { packets: vec![0; BATCH_MAX], batch, processed: 0 },
             frame: Vec::new(),
         })
     }
 
-    /// Sets the timer, unless it already fires early enough.
-    fn arm(&mut self) -> io::Result<()> {
+    /// Sets the timer to the state machine's next timeout, unless it already fires early enough.
+    fn arm_timer(&mut self) -> io::Result<()> {
         let due = self.machine.next_timeout();
         if due < self.armed {
             let at = TimeSpec::from(Duration::from_nanos(due.max(1)));
@@ -103,11 +105,11 @@ impl UdpLinks {
 
     /// Processes received packets until one completes a frame. Returns whether one did.
     fn process_waiting(&mut self, now: Nanos) -> bool {
-        let Waiting { packets, run, taken } = &mut self.waiting;
-        while *taken < run.length {
-            let end = run.length.min(*taken + run.size);
-            let packet = &packets[std::mem::replace(taken, end)..end];
-            if self.machine.receive(run.from, packet, now, &mut self.frame, &mut self.network) {
+        let WaitingPackets { packets, batch, processed } = &mut self.waiting;
+        while *processed < batch.length {
+            let end = batch.length.min(*processed + batch.size);
+            let packet = &packets[std::mem::replace(processed, end)..end];
+            if self.machine.receive(batch.from, packet, now, &mut self.frame, &mut self.network) {
                 return true;
             }
         }
@@ -119,13 +121,13 @@ impl UdpLinks {
         let mut events = [EpollEvent::empty(); EVENTS_PER_CALL];
         let count = self.poll.wait(&mut events, EpollTimeout::ZERO)?;
         for event in &events[..count] {
-            let place = event.data() as usize;
+            let index = event.data() as usize;
             if event.events().contains(EpollFlags::EPOLLERR) {
-                self.handle_network_errors(place, now);
+                self.handle_network_errors(index, now);
             }
-            let Some(Bound { socket, .. }) = self.network.sockets.get(place) else { continue };
-            if let Some(run) = socket.receive(&mut self.waiting.packets)? {
-                (self.waiting.run, self.waiting.taken) = (run, 0);
+            let Some(BoundSocket { socket, .. }) = self.network.sockets.get(index) else { continue };
+            if let Some(batch) = socket.receive(&mut self.waiting.packets)? {
+                (self.waiting.batch, self.waiting.processed) = (batch, 0);
                 return Ok(true);
             }
         }
@@ -133,9 +135,9 @@ impl UdpLinks {
     }
 
     /// Handles reports of unreachable peers. Their number per call is limited, because any host can send them.
-    fn handle_network_errors(&mut self, place: usize, now: Nanos) {
+    fn handle_network_errors(&mut self, index: usize, now: Nanos) {
         for _ in 0..EVENTS_PER_CALL {
-            match self.network.sockets.get(place).and_then(|bound| bound.socket.fault()) {
+            match self.network.sockets.get(index).and_then(|bound| bound.socket.next_network_error()) {
                 Some(NetworkError::Unreachable(peer)) => self.machine.unreachable(peer, now, &mut self.network),
                 Some(NetworkError::TooLong { .. }) => {}
                 None => return,
@@ -147,11 +149,11 @@ impl UdpLinks {
     fn run_timers(&mut self, now: Nanos) -> io::Result<()> {
         if now >= self.armed {
             // reading makes the descriptor unreadable again; the value is not needed
-            let _ = self.timer.wait();
+            let _ignored = self.timer.wait();
             self.armed = Nanos::MAX;
         }
         self.machine.timeout(now, &mut self.network);
-        self.arm()
+        self.arm_timer()
     }
 
     /// Opens a socket for a local address, unless there is one.
@@ -160,9 +162,9 @@ impl UdpLinks {
             return Ok(());
         }
         let socket = SegmentedSocket::bind(local, self.force)?;
-        let place = self.network.sockets.len() as u64;
-        self.poll.add(&socket, EpollEvent::new(EpollFlags::EPOLLIN, place))?;
-        self.network.sockets.push(Bound { local, socket });
+        let index = self.network.sockets.len() as u64;
+        self.poll.add(&socket, EpollEvent::new(EpollFlags::EPOLLIN, index))?;
+        self.network.sockets.push(BoundSocket { local, socket });
         Ok(())
     }
 
@@ -170,8 +172,8 @@ impl UdpLinks {
     fn close_unused(&mut self) -> io::Result<()> {
         let used: Vec<_> = self.machine.links().filter_map(|(node, link)| self.machine.endpoints(node, link)).collect();
         self.network.sockets.retain(|bound| used.iter().any(|ends| ends.local == bound.local));
-        for (place, bound) in self.network.sockets.iter().enumerate() {
-            self.poll.modify(&bound.socket, &mut EpollEvent::new(EpollFlags::EPOLLIN, place as u64))?;
+        for (index, bound) in self.network.sockets.iter().enumerate() {
+            self.poll.modify(&bound.socket, &mut EpollEvent::new(EpollFlags::EPOLLIN, index as u64))?;
         }
         Ok(())
     }
@@ -184,7 +186,7 @@ impl Links for UdpLinks {
 
     fn send(&mut self, to: Option<NodeId>, frame: &[u8]) -> io::Result<()> {
         self.machine.send(to, frame, now(), &mut self.network);
-        self.arm()
+        self.arm_timer()
     }
 
     fn receive(&mut self, buffer: &mut [u8]) -> io::Result<Received> {
@@ -222,18 +224,18 @@ impl Links for UdpLinks {
 
     fn set_mtu(&mut self, mtu: u32) -> io::Result<()> {
         self.machine.set_mtu((mtu != 0).then_some(mtu), &mut self.network);
-        self.arm()
+        self.arm_timer()
     }
 
     fn set_crypto(&mut self, crypto: &Crypto<'_>, index: u8) -> io::Result<()> {
         let none = crypto.model == "none" || (crypto.cipher == "none" && crypto.hash == "none");
         let keys = Keys::new(crypto.cipher, crypto.hash, crypto.key);
         let keys = if none { None } else { Some(keys.map_err(|_| Errno::EINVAL)?) };
-        self.machine.set_keys(index, keys).map_err(refused)
+        self.machine.set_keys(index, keys).map_err(to_libknet_error)
     }
 
     fn use_crypto(&mut self, index: u8) -> io::Result<()> {
-        self.machine.use_keys(index, &mut self.network).map_err(refused)
+        self.machine.use_keys(index, &mut self.network).map_err(to_libknet_error)
     }
 
     fn allow_clear(&mut self, allow: bool) -> io::Result<()> {
@@ -258,11 +260,11 @@ impl Links for UdpLinks {
     }
 
     fn add_node(&mut self, node: NodeId, policy: Policy) -> io::Result<()> {
-        self.machine.add_node(node, policy).map_err(refused)
+        self.machine.add_node(node, policy).map_err(to_libknet_error)
     }
 
     fn remove_node(&mut self, node: NodeId) -> io::Result<()> {
-        self.machine.remove_node(node).map_err(refused)
+        self.machine.remove_node(node).map_err(to_libknet_error)
     }
 
     fn add_link(&mut self, node: NodeId, link: u8, protocol: Protocol, ends: Endpoints) -> io::Result<()> {
@@ -270,29 +272,29 @@ impl Links for UdpLinks {
             return Err(Errno::EPROTONOSUPPORT.into());
         }
         self.bind(ends.local)?;
-        self.machine.add_link(node, link, ends, now()).map_err(refused)
+        self.machine.add_link(node, link, ends, now()).map_err(to_libknet_error)
     }
 
     fn set_priority(&mut self, node: NodeId, link: u8, priority: u8) -> io::Result<()> {
-        self.machine.set_priority(node, link, priority, &mut self.network).map_err(refused)
+        self.machine.set_priority(node, link, priority, &mut self.network).map_err(to_libknet_error)
     }
 
     fn set_pings(&mut self, node: NodeId, link: u8, pings: Pings) -> io::Result<()> {
-        self.machine.set_pings(node, link, pings).map_err(refused)?;
-        self.arm()
+        self.machine.set_pings(node, link, pings).map_err(to_libknet_error)?;
+        self.arm_timer()
     }
 
     fn set_pong_count(&mut self, node: NodeId, link: u8, count: u8) -> io::Result<()> {
-        self.machine.set_pong_count(node, link, count).map_err(refused)
+        self.machine.set_pong_count(node, link, count).map_err(to_libknet_error)
     }
 
     fn enable_link(&mut self, node: NodeId, link: u8, on: bool) -> io::Result<()> {
-        self.machine.enable_link(node, link, on, &mut self.network).map_err(refused)?;
-        self.arm()
+        self.machine.enable_link(node, link, on, &mut self.network).map_err(to_libknet_error)?;
+        self.arm_timer()
     }
 
     fn remove_link(&mut self, node: NodeId, link: u8) -> io::Result<()> {
-        self.machine.remove_link(node, link).map_err(refused)?;
+        self.machine.remove_link(node, link).map_err(to_libknet_error)?;
         self.close_unused()
     }
 
@@ -320,7 +322,7 @@ impl Links for UdpLinks {
 impl Shell for Network {
     fn send(&mut self, ends: &Endpoints, packets: &[u8], size: usize) -> Result<(), core_knet::SendError> {
         let bound = self.sockets.iter().find(|bound| bound.local == ends.local);
-        let Some(Bound { socket, .. }) = bound else { return Err(core_knet::SendError::Failed) };
+        let Some(BoundSocket { socket, .. }) = bound else { return Err(core_knet::SendError::Failed) };
         socket.send(ends.remote, packets, size).map_err(|error| match error {
             sys_net::SendError::TooLong { mtu } => core_knet::SendError::TooLong(mtu),
             sys_net::SendError::Other(_) => core_knet::SendError::Failed,
@@ -346,8 +348,8 @@ impl Shell for Network {
     }
 }
 
-/// Converts a refusal to the error that libknet returns.
-fn refused(refused: Refused) -> io::Error {
+/// Converts the state machine's refusal to the error that libknet returns: `EINVAL` or `EBUSY`.
+fn to_libknet_error(refused: Refused) -> io::Error {
     match refused {
         Refused::Invalid => Errno::EINVAL,
         Refused::Busy => Errno::EBUSY,
@@ -355,6 +357,7 @@ fn refused(refused: Refused) -> io::Error {
     .into()
 }
 
+/// Returns the time of the monotonic clock, or 0 if it can't be read.
 fn now() -> Nanos {
     clock_gettime(nix::time::ClockId::CLOCK_MONOTONIC).map_or(0, |time| Duration::from(time).as_nanos() as Nanos)
 }

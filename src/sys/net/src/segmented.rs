@@ -37,7 +37,7 @@ const RECEIVE_TRIES: u32 = 1000;
 const SEND_RETRY_DELAY: Duration = Duration::from_micros(250);
 const SEND_DELAYS_MAX: u32 = 20;
 /// Entries of the error queue that are read at once. The number is limited because other hosts fill the queue.
-const FAULTS_MAX: usize = 16;
+const ERRORS_MAX: usize = 16;
 
 /// Bytes of a control message's header; its data follow without a gap.
 const HEADER: usize = size_of::<libc::cmsghdr>();
@@ -95,7 +95,7 @@ pub enum SendError {
 /// A bound socket.
 ///
 /// Unread network errors make its descriptor poll as erroneous, and take up room for received datagrams. Callers that
-/// poll it must therefore call [`SegmentedSocket::fault`] until it returns `None`.
+/// poll it must therefore call [`SegmentedSocket::next_network_error`] until it returns `None`.
 #[derive(Debug)]
 pub struct SegmentedSocket {
     socket: Socket,
@@ -104,7 +104,7 @@ pub struct SegmentedSocket {
     /// Delays left. 0 after the socket stayed full, until it accepts datagrams again: sends do not wait in this time.
     delays_left: Cell<u32>,
     /// Errors that were read from the error queue and not returned yet.
-    faults: RefCell<VecDeque<NetworkError>>,
+    errors: RefCell<VecDeque<NetworkError>>,
 }
 
 impl SegmentedSocket {
@@ -114,7 +114,7 @@ impl SegmentedSocket {
     pub fn bind(local: SocketAddr, force: bool) -> io::Result<SegmentedSocket> {
         let socket = Socket::new(Domain::for_address(local), Type::DGRAM, Some(Protocol::UDP))?;
         socket.set_nonblocking(true)?;
-        enlarge(&socket, force)?;
+        enlarge_buffers(&socket, force)?;
         socket.set_priority(PRIORITY)?;
         // both options apply to IPv6 sockets, too, though IPv6 packets do not show the type of service
         socket.set_tos_v4(libc::IPTOS_LOWDELAY.into())?;
@@ -129,14 +129,14 @@ impl SegmentedSocket {
             setsockopt(&socket, sockopt::Ipv4RecvErr, &true)?;
         }
         // kernels without this option receive single datagrams, but would send a batch as one datagram
-        let _ = setsockopt(&socket, sockopt::UdpGroSegment, &true);
+        let _ignored = setsockopt(&socket, sockopt::UdpGroSegment, &true);
         let segments = setsockopt(&socket, sockopt::UdpGsoSegment, &0).is_ok();
         socket.bind(&local.into())?;
         Ok(SegmentedSocket {
             socket,
             segments: Cell::new(segments),
             delays_left: Cell::new(SEND_DELAYS_MAX),
-            faults: RefCell::default(),
+            errors: RefCell::default(),
         })
     }
 
@@ -147,14 +147,14 @@ impl SegmentedSocket {
         let (to, mut rest, mut segments) = (SockAddr::from(to), datagrams, self.segments.get());
         while !rest.is_empty() {
             let count = if segments { most.clamp(1, SEGMENTS_MAX) } else { 1 };
-            let (run, after) = rest.split_at(rest.len().min(count * size));
-            match self.transmit(&to, run, size) {
+            let (batch, after) = rest.split_at(rest.len().min(count * size));
+            match self.send_batch(&to, batch, size) {
                 Ok(()) => rest = after,
                 // either batches are not supported or the datagrams are too long: a single one shows which
-                Err(Errno::EIO | Errno::EINVAL | Errno::EOPNOTSUPP | Errno::EMSGSIZE) if run.len() > size => {
+                Err(Errno::EIO | Errno::EINVAL | Errno::EOPNOTSUPP | Errno::EMSGSIZE) if batch.len() > size => {
                     segments = false;
                 }
-                Err(Errno::EMSGSIZE) => return Err(SendError::TooLong { mtu: self.mtu() }),
+                Err(Errno::EMSGSIZE) => return Err(SendError::TooLong { mtu: self.read_reported_mtu() }),
                 Err(Errno::EAGAIN | Errno::ENOBUFS) => return Err(io::Error::from(io::ErrorKind::WouldBlock).into()),
                 Err(errno) => return Err(io::Error::from(errno).into()),
             }
@@ -165,9 +165,9 @@ impl SegmentedSocket {
     }
 
     /// Sends one batch. Retries if the socket is full or reports an error, which may be that of an earlier datagram.
-    fn transmit(&self, to: &SockAddr, run: &[u8], size: usize) -> Result<(), Errno> {
-        let (buffers, control) = ([IoSlice::new(run)], segment_control(size));
-        let control = if run.len() > size { &control[..] } else { &[] };
+    fn send_batch(&self, to: &SockAddr, batch: &[u8], size: usize) -> Result<(), Errno> {
+        let (buffers, control) = ([IoSlice::new(batch)], segment_control(size));
+        let control = if batch.len() > size { &control[..] } else { &[] };
         let message = MsgHdr::new().with_addr(to).with_buffers(&buffers).with_control(control);
         let mut tries = 1..TRIES;
         loop {
@@ -189,14 +189,15 @@ impl SegmentedSocket {
         Some(())
     }
 
-    /// Returns the interface's MTU after a datagram was too long for it. Keeps other errors that it reads.
-    fn mtu(&self) -> Option<u32> {
-        let (mut faults, mut found) = (self.faults.borrow_mut(), None);
-        while faults.len() < FAULTS_MAX {
-            match self.next_fault() {
+    /// Returns the interface's MTU from the error queue after a datagram was too long; `None` if it is not there. Keeps
+    /// other errors that it reads for [`SegmentedSocket::next_network_error`].
+    fn read_reported_mtu(&self) -> Option<u32> {
+        let (mut errors, mut found) = (self.errors.borrow_mut(), None);
+        while errors.len() < ERRORS_MAX {
+            match self.read_error_queue() {
                 // there is one for each attempt
                 Some(NetworkError::TooLong { mtu }) => found = Some(mtu),
-                Some(fault) => faults.push_back(fault),
+                Some(error) => errors.push_back(error),
                 None => break,
             }
         }
@@ -208,21 +209,23 @@ impl SegmentedSocket {
     pub fn receive(&self, buffer: &mut [u8]) -> io::Result<Option<Batch>> {
         let mut tries = 1..RECEIVE_TRIES;
         loop {
-            match self.next_run(buffer) {
+            match self.receive_once(buffer) {
                 Ok(None) => {}
-                Ok(run) => return Ok(run),
+                Ok(batch) => return Ok(batch),
                 Err(Errno::EAGAIN) => return Ok(None),
                 Err(errno) => tries.next().map(drop).ok_or(errno)?,
             }
         }
     }
 
-    fn next_run(&self, buffer: &mut [u8]) -> Result<Option<Batch>, Errno> {
+    /// Makes one call of recvmsg(2). Returns `None` if the batch is empty, does not fit `buffer` or has no IP sender.
+    /// `EAGAIN` if there is no batch.
+    fn receive_once(&self, buffer: &mut [u8]) -> Result<Option<Batch>, Errno> {
         let (mut control, mut buffers) = (Control([0; CONTROL_MAX]), [IoSliceMut::new(buffer)]);
         let socket = self.socket.as_raw_fd();
         let message = recvmsg(socket, &mut buffers, Some(&mut control.0), MsgFlags::empty())?;
         let (length, whole) = (message.bytes, !message.flags.contains(MsgFlags::MSG_TRUNC));
-        let Some(from) = message.address.as_ref().and_then(address).filter(|_| whole && length > 0) else {
+        let Some(from) = message.address.as_ref().and_then(to_socket_address).filter(|_| whole && length > 0) else {
             return Ok(None);
         };
         let size = message.cmsgs()?.find_map(|message| match message {
@@ -234,19 +237,21 @@ impl SegmentedSocket {
 
     /// Returns the next error that the network reported for sent datagrams, or `None`. Call this after
     /// [`SendError::TooLong`], too: polling does not report errors that were read then.
-    pub fn fault(&self) -> Option<NetworkError> {
-        let kept = self.faults.borrow_mut().pop_front();
-        kept.or_else(|| self.next_fault())
+    pub fn next_network_error(&self) -> Option<NetworkError> {
+        let kept = self.errors.borrow_mut().pop_front();
+        kept.or_else(|| self.read_error_queue())
     }
 
-    fn next_fault(&self) -> Option<NetworkError> {
-        for _ in 0..FAULTS_MAX {
+    /// Returns the next entry of the kernel's error queue that concerns a link. `None` if there is none among the next
+    /// [`ERRORS_MAX`].
+    fn read_error_queue(&self) -> Option<NetworkError> {
+        for _ in 0..ERRORS_MAX {
             let mut control = Control([0; CONTROL_MAX]);
             let socket = self.socket.as_raw_fd();
             let message = recvmsg(socket, &mut [], Some(&mut control.0), MsgFlags::MSG_ERRQUEUE).ok()?;
-            let fault = message.cmsgs().ok()?.find_map(|error| fault(&error, message.address.as_ref()));
-            if fault.is_some() {
-                return fault;
+            let error = message.cmsgs().ok()?.find_map(|error| to_network_error(&error, message.address.as_ref()));
+            if error.is_some() {
+                return error;
             }
         }
         None
@@ -259,7 +264,9 @@ impl AsFd for SegmentedSocket {
     }
 }
 
-fn enlarge(socket: &Socket, force: bool) -> nix::Result<()> {
+/// Requests [`SOCKET_BUFFER`] bytes for both of a socket's buffers. `force` exceeds the system's limits; `ENAMETOOLONG`
+/// if that is not permitted.
+fn enlarge_buffers(socket: &Socket, force: bool) -> nix::Result<()> {
     let refused = |errno| if errno == Errno::EPERM { Errno::ENAMETOOLONG } else { errno };
     setsockopt(socket, sockopt::RcvBuf, &SOCKET_BUFFER)?;
     if force && getsockopt(socket, sockopt::RcvBuf)? < SOCKET_BUFFER {
@@ -284,14 +291,15 @@ fn segment_control(size: usize) -> [u8; HEADER + 2] {
     message
 }
 
-fn address(storage: &SockaddrStorage) -> Option<SocketAddr> {
+/// Converts an IPv4 or IPv6 address; `None` for other families.
+fn to_socket_address(storage: &SockaddrStorage) -> Option<SocketAddr> {
     let v4 = storage.as_sockaddr_in().map(|&address| address.into());
     v4.or_else(|| storage.as_sockaddr_in6().map(|&address| address.into()))
 }
 
 /// Converts an entry of the error queue. `to` is the datagram's destination. Returns `None` for errors that do not
 /// concern a link.
-fn fault(message: &ControlMessageOwned, to: Option<&SockaddrStorage>) -> Option<NetworkError> {
+fn to_network_error(message: &ControlMessageOwned, to: Option<&SockaddrStorage>) -> Option<NetworkError> {
     let (ControlMessageOwned::Ipv4RecvErr(error, _) | ControlMessageOwned::Ipv6RecvErr(error, _)) = message else {
         return None;
     };
@@ -306,7 +314,7 @@ fn fault(message: &ControlMessageOwned, to: Option<&SockaddrStorage>) -> Option<
             | Errno::EHOSTUNREACH
             | Errno::EHOSTDOWN
             | Errno::ENETDOWN,
-        ) => to.and_then(address).map(NetworkError::Unreachable),
+        ) => to.and_then(to_socket_address).map(NetworkError::Unreachable),
         _ => None,
     }
 }
@@ -330,8 +338,8 @@ mod tests {
 
     fn receive<'a>(socket: &SegmentedSocket, buffer: &'a mut [u8]) -> (Batch, Vec<&'a [u8]>) {
         for _ in 0..5000 {
-            if let Some(run) = socket.receive(buffer).unwrap() {
-                return (run, buffer[..run.length].chunks(run.size).collect());
+            if let Some(batch) = socket.receive(buffer).unwrap() {
+                return (batch, buffer[..batch.length].chunks(batch.size).collect());
             }
             sleep(Duration::from_millis(1));
         }
@@ -376,8 +384,8 @@ mod tests {
                 one.send(to, &sent, size).unwrap();
                 let (mut expected, mut runs) = (sent.chunks(size).peekable(), 0);
                 while expected.peek().is_some() {
-                    let (run, datagrams) = receive(&two, &mut buffer);
-                    assert_eq!(run.from, from);
+                    let (batch, datagrams) = receive(&two, &mut buffer);
+                    assert_eq!(batch.from, from);
                     datagrams
                         .into_iter()
                         .for_each(|datagram| assert!(expected.next() == Some(datagram), "{size} {length}"));
@@ -420,7 +428,7 @@ mod tests {
             let ((one, from), (two, to)) = (bind(local), bind(local));
             // a port that no other test can get
             let closed = SocketAddr::new(to.ip(), 1);
-            assert_eq!(one.fault(), None);
+            assert_eq!(one.next_network_error(), None);
             for _ in 0..3 {
                 one.send(closed, &bytes(300), 100).unwrap();
                 let mut erroneous = [PollFd::new(one.as_fd(), PollFlags::empty())];
@@ -431,10 +439,10 @@ mod tests {
                 two.send(from, b"two", 3).unwrap();
                 assert_eq!(receive(&one, &mut buffer).1, [b"two"]);
             }
-            let faults: Vec<_> = std::iter::from_fn(|| one.fault()).collect();
+            let errors: Vec<_> = std::iter::from_fn(|| one.next_network_error()).collect();
             assert!(
-                !faults.is_empty() && faults.iter().all(|&fault| fault == NetworkError::Unreachable(closed)),
-                "{faults:?}"
+                !errors.is_empty() && errors.iter().all(|&error| error == NetworkError::Unreachable(closed)),
+                "{errors:?}"
             );
         }
     }
@@ -463,7 +471,7 @@ mod tests {
                 socket.send(to, &bytes(count * most), most).unwrap();
                 let error = socket.send(to, &bytes(count * (most + 1)), most + 1).unwrap_err();
                 assert!(matches!(error, SendError::TooLong { mtu: Some(1500) }), "{error:?}");
-                assert_eq!(socket.fault(), None);
+                assert_eq!(socket.next_network_error(), None);
                 assert!(socket.segments.get());
             }
         });

@@ -54,15 +54,15 @@ impl Udp {
         // closing a socket removes it from the poll set
         self.sockets = None;
         let send_port = self.to.port.checked_sub(1).ok_or(io::ErrorKind::InvalidInput)?;
-        let send = open(own)?;
+        let send = open_socket(own)?;
         send.bind(&SocketAddr::new(own, send_port).into())?;
         send.set_send_buffer_size(SOCKET_BUFFER)?;
-        let token = open(own)?;
+        let token = open_socket(own)?;
         token.bind(&SocketAddr::new(own, self.to.port).into())?;
         token.set_priority(PRIORITY)?;
-        let group = open(own)?;
+        let group = open_socket(own)?;
         group.set_recv_buffer_size(SOCKET_BUFFER)?;
-        self.join(&group, &send, own, index)?;
+        self.join_group(&group, &send, own, index)?;
         // after the options: IPv6 applies them only at bind
         group.bind(&SocketAddr::new(self.to.address, self.to.port).into())?;
         let sockets = Sockets { own, group: group.into(), token: token.into(), send: send.into() };
@@ -73,7 +73,9 @@ impl Udp {
         Ok(())
     }
 
-    fn join(&self, group: &Socket, send: &Socket, own: IpAddr, index: u32) -> io::Result<()> {
+    /// Makes `group` join the multicast group on the device with the address `own` or, for IPv6, the `index`. Sets the
+    /// device and TTL of `send`, without loopback. A broadcast needs no join. Fails if the address families differ.
+    fn join_group(&self, group: &Socket, send: &Socket, own: IpAddr, index: u32) -> io::Result<()> {
         if self.to.broadcast {
             group.set_broadcast(true)?;
             send.set_broadcast(true)?;
@@ -112,6 +114,7 @@ impl Udp {
         self.send(self.to.address, frame)
     }
 
+    /// Returns the sockets, or `NotConnected` if they are not bound.
     fn sockets(&self) -> io::Result<&Sockets> {
         self.sockets.as_ref().ok_or_else(|| io::ErrorKind::NotConnected.into())
     }
@@ -142,7 +145,8 @@ impl AsFd for Udp {
     }
 }
 
-fn open(own: IpAddr) -> io::Result<Socket> {
+/// Opens an unbound, non-blocking UDP socket of the family of `own`, with `SO_REUSEADDR`.
+fn open_socket(own: IpAddr) -> io::Result<Socket> {
     let domain = if own.is_ipv4() { Domain::IPV4 } else { Domain::IPV6 };
     let socket = Socket::new(domain, Type::DGRAM, Some(Protocol::UDP))?;
     socket.set_nonblocking(true)?;

@@ -72,6 +72,7 @@ impl Udpu {
         }
     }
 
+    /// Returns whether a peer has this address, regardless of the port.
     fn is_peer(&self, address: IpAddr) -> bool {
         self.peers.values().any(|peer| peer.ip() == address)
     }

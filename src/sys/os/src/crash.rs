@@ -35,7 +35,7 @@ pub fn on_crash(hook: fn()) {
     for signal in [libc::SIGSEGV, libc::SIGABRT] {
         // SAFETY: a plain structure for which all zeros is a value.
         let mut action: libc::sigaction = unsafe { mem::zeroed() };
-        action.sa_sigaction = handle as extern "C" fn(libc::c_int) as usize;
+        action.sa_sigaction = on_fatal_signal as extern "C" fn(libc::c_int) as usize;
         // The stack may have overflowed. The default action is restored before the handler starts.
         action.sa_flags = libc::SA_ONSTACK | libc::SA_RESETHAND;
         // SAFETY: sigaction(2): a filled structure; the old action is not requested.
@@ -43,7 +43,8 @@ pub fn on_crash(hook: fn()) {
     }
 }
 
-extern "C" fn handle(signal: libc::c_int) {
+/// Runs the crash hook, then raises the signal again so that it ends the process.
+extern "C" fn on_fatal_signal(signal: libc::c_int) {
     if let Some(hook) = CRASH_HOOK.get() {
         hook();
     }

@@ -46,6 +46,7 @@ impl LockFile {
     }
 }
 
+/// Locks the whole file for writing without waiting. [`LockError::AlreadyRunning`] if another process has a lock.
 fn lock(file: &File) -> Result<(), LockError> {
     let whole = libc::flock {
         l_type: libc::F_WRLCK as libc::c_short,

@@ -26,17 +26,17 @@ pub fn user_id(name: &str) -> Result<Option<u32>, Errno> {
     Ok(User::from_name(name)?.map(|user| user.uid.as_raw()))
 }
 
-/// Returns a user's id and the id of its group.
+/// Returns a user's id and the id of its login group, or `None` if there is no such user.
 pub fn user_ids(name: &str) -> Result<Option<(u32, u32)>, Errno> {
     Ok(User::from_name(name)?.map(|user| (user.uid.as_raw(), user.gid.as_raw())))
 }
 
-/// Returns a group's id.
+/// Returns a group's id, or `None` if there is no such group.
 pub fn group_id(name: &str) -> Result<Option<u32>, Errno> {
     Ok(Group::from_name(name)?.map(|group| group.gid.as_raw()))
 }
 
-/// Returns a user's name.
+/// Returns a user's name, or `None` if no user has this id.
 pub fn user_name(id: u32) -> Result<Option<String>, Errno> {
     Ok(User::from_uid(Uid::from_raw(id))?.map(|user| user.name))
 }
@@ -83,6 +83,7 @@ pub fn interface_addresses() -> Result<Vec<InterfaceAddress>, Errno> {
     Ok(addresses.collect())
 }
 
+/// Returns the IP address in a socket address; `None` for families other than IPv4 and IPv6.
 fn ip(address: &SockaddrStorage) -> Option<IpAddr> {
     let v4 = address.as_sockaddr_in().map(|v4| IpAddr::V4(v4.ip()));
     v4.or_else(|| address.as_sockaddr_in6().map(|v6| IpAddr::V6(v6.ip())))
@@ -123,18 +124,20 @@ pub fn resolve(name: &str, family: Family) -> Vec<IpAddr> {
     addresses
 }
 
-/// Returns the name of an address, or the address as text if it has no name.
+/// Returns the name of an address, or the address as text if it has no name. `None` if the resolver fails.
 pub fn name_of(address: IpAddr) -> Option<String> {
     let mut name = [0u8; libc::NI_MAXHOST as usize];
     let found = match SocketAddr::new(address, 0) {
-        SocketAddr::V4(v4) => name_into(&SockaddrIn::from(v4), &mut name),
-        SocketAddr::V6(v6) => name_into(&SockaddrIn6::from(v6), &mut name),
+        SocketAddr::V4(v4) => look_up_name(&SockaddrIn::from(v4), &mut name),
+        SocketAddr::V6(v6) => look_up_name(&SockaddrIn6::from(v6), &mut name),
     };
     let name = CStr::from_bytes_until_nul(&name).ok().filter(|_| found)?;
     name.to_str().ok().map(str::to_owned)
 }
 
-fn name_into(address: &impl SockaddrLike, name: &mut [u8]) -> bool {
+/// Writes an address's host name, or else the address as text, to `name` with a NUL (getnameinfo(3)). Returns false if
+/// that fails.
+fn look_up_name(address: &impl SockaddrLike, name: &mut [u8]) -> bool {
     let room = name.len() as libc::socklen_t;
     // SAFETY: the address is `len()` bytes long, the buffer `room` bytes; no service name is asked for.
     let result = unsafe {

@@ -14,7 +14,7 @@ use std::time::Duration;
 /// Moves the process to the background. The parent exits with 0. The child leads a new session and has /dev/null as standard
 /// input, output and error. Fails if the process has several threads. The error names the call that failed.
 pub fn detach() -> Result<(), (&'static str, Errno)> {
-    if threads() != Some(1) {
+    if thread_count() != Some(1) {
         return Err(("fork", Errno::EBUSY));
     }
     // SAFETY: fork(2) copies only the calling thread; there is no other, as just checked.
@@ -27,7 +27,8 @@ pub fn detach() -> Result<(), (&'static str, Errno)> {
     dup2_stdin(&null).and_then(|()| dup2_stdout(&null)).and_then(|()| dup2_stderr(&null)).map_err(|e| ("dup2", e))
 }
 
-fn threads() -> Option<usize> {
+/// Returns the number of this process's threads; `None` if /proc can't be read.
+fn thread_count() -> Option<usize> {
     std::fs::read_dir("/proc/self/task").ok().map(Iterator::count)
 }
 

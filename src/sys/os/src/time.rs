@@ -72,6 +72,7 @@ pub fn local_time_at(seconds: u64) -> LocalTime {
     }
 }
 
+/// Converts seconds since 1970 to the local date and time (localtime_r(3)).
 fn broken_down(seconds: u64) -> libc::tm {
     let seconds = libc::time_t::try_from(seconds).unwrap_or(0);
     // SAFETY: tm is plain data for which all zeros is valid; a null time zone name is allowed.

@@ -38,7 +38,8 @@ pub(crate) struct Conversation<'a> {
 }
 
 impl<'a> Conversation<'a> {
-    pub(crate) fn answering(password: &'a CStr) -> Conversation<'a> {
+    /// Returns a conversation that answers every prompt of PAM with this password.
+    pub(crate) fn with_password(password: &'a CStr) -> Conversation<'a> {
         Conversation { answer, data: password.as_ptr().cast_mut().cast(), lives: PhantomData }
     }
 }
@@ -89,7 +90,7 @@ mod tests {
         let questions: Vec<Question> =
             styles.iter().map(|style| Question { style: *style, text: c"?".as_ptr() }).collect();
         let pointers: Vec<*const Question> = questions.iter().map(std::ptr::from_ref).collect();
-        let conversation = Conversation::answering(c"secret");
+        let conversation = Conversation::with_password(c"secret");
         let mut answers = null_mut();
         let count = c_int::try_from(styles.len()).unwrap();
         // SAFETY: questions, a writable pointer and a password, as pam_conv(3) requires

@@ -29,16 +29,16 @@ pub enum Refused {
     Internal(PamError),
     /// PAM reports no authenticated user.
     #[error("Unknown user authenticated.")]
-    Nobody,
+    NoUser,
     /// PAM authenticated another user.
     #[error("User mismatch: {0} vs. {1}.")]
-    Other(String, String),
+    UserMismatch(String, String),
     /// The user may not log in now.
     #[error("Access denied: {0}")]
     Account(PamError),
     /// An argument contains a NUL, so it can't be a C string.
     #[error("a NUL in the service, the user or the password")]
-    Text,
+    ContainsNul,
 }
 
 /// An error of PAM.
@@ -57,9 +57,9 @@ impl Pam {
     /// # Errors
     /// The reason why the user is refused.
     pub fn authenticate(&self, service: &str, user: &str, password: &str) -> Result<(), Refused> {
-        let text = |text: &str| CString::new(to_bytes(text)).map_err(|_| Refused::Text);
+        let text = |text: &str| CString::new(to_bytes(text)).map_err(|_| Refused::ContainsNul);
         let (service, name, password) = (text(service)?, text(user)?, text(password)?);
-        let conversation = Conversation::answering(&password);
+        let conversation = Conversation::with_password(&password);
         let mut transaction = Transaction { pam: self, handle: null_mut(), last: PAM_SUCCESS };
         // SAFETY: pam_start(3): strings, a conversation that outlives the transaction, and a place
         let code = unsafe { (self.start)(service.as_ptr(), name.as_ptr(), &conversation, &mut transaction.handle) };
@@ -67,9 +67,9 @@ impl Pam {
         // SAFETY: pam_authenticate(3): a transaction that was started
         let code = unsafe { (self.authenticate)(transaction.handle, 0) };
         transaction.check(code).map_err(|error| Refused::Password(user.to_owned(), error))?;
-        let authenticated = transaction.user().map_err(Refused::Internal)?.ok_or(Refused::Nobody)?;
+        let authenticated = transaction.user().map_err(Refused::Internal)?.ok_or(Refused::NoUser)?;
         if !authenticated.eq_ignore_ascii_case(user) {
-            return Err(Refused::Other(authenticated, user.to_owned()));
+            return Err(Refused::UserMismatch(authenticated, user.to_owned()));
         }
         // SAFETY: pam_acct_mgmt(3): a transaction that was started
         let code = unsafe { (self.acct_mgmt)(transaction.handle, 0) };
@@ -86,6 +86,7 @@ struct Transaction<'a> {
 }
 
 impl Transaction<'_> {
+    /// Records a PAM function's result for pam_end(3). Anything but `PAM_SUCCESS` gives an error with PAM's text.
     fn check(&mut self, code: c_int) -> Result<(), PamError> {
         self.last = code;
         if code == PAM_SUCCESS {
@@ -97,7 +98,7 @@ impl Transaction<'_> {
         Err(PamError { text: unsafe { text_of(text) }.unwrap_or_default(), code })
     }
 
-    /// Returns the transaction's user, which modules may have changed.
+    /// Returns the transaction's user, which modules may have changed; `None` if it has none.
     fn user(&mut self) -> Result<Option<String>, PamError> {
         let mut user = null();
         // SAFETY: pam_get_item(3): a transaction that was started, an item, and a place
@@ -151,7 +152,7 @@ mod tests {
     fn arguments_with_a_nul_are_refused() {
         let Some(pam) = pam() else { return };
         for (service, user, password) in [("a\0", "b", "c"), ("a", "b\0", "c"), ("a", "b", "c\0")] {
-            assert_eq!(pam.authenticate(service, user, password), Err(Refused::Text));
+            assert_eq!(pam.authenticate(service, user, password), Err(Refused::ContainsNul));
         }
     }
 }

@@ -37,8 +37,8 @@ impl<U: Ord> Default for AdmissionGate<U> {
 }
 
 impl<U: Ord + Copy> AdmissionGate<U> {
-    /// Returns a slot for a new handshake. Returns `None` if the user has too many and all their clients sent their
-    /// requests.
+    /// Returns a slot for a new handshake. If the user has too many, drops the oldest whose client has not sent its
+    /// request. Returns `None` if there is no such handshake to drop.
     pub fn enter(&self, user: U) -> Option<HandshakeSlot<U>> {
         let count = self.0.borrow().get(&user).map_or(0, VecDeque::len);
         if count >= HANDSHAKES_MAX && !self.drop_oldest(user) {

@@ -21,23 +21,26 @@ pub(crate) struct Capture {
 }
 
 impl Capture {
+    /// Makes a pipe's read end non-blocking and captures it. Only the last `max` bytes are kept.
     pub(crate) fn new(pipe: OwnedFd, max: usize) -> Result<Capture, Errno> {
         fcntl(&pipe, FcntlArg::F_SETFL(OFlag::O_NONBLOCK))?;
         Ok(Capture { pipe: Some(pipe), text: Vec::new(), max })
     }
 
+    /// Returns the pipe; `None` once it is closed.
     pub(crate) fn fd(&self) -> Option<BorrowedFd<'_>> {
         self.pipe.as_ref().map(AsFd::as_fd)
     }
 
-    /// Reads available output. Returns whether there may be more.
+    /// Reads available output without waiting, and closes the pipe at its end or after an error. Returns whether there
+    /// may be more.
     pub(crate) fn read(&mut self) -> bool {
         let mut chunk = [0; CHUNK];
         for _ in 0..CHUNKS_MAX {
             let Some(pipe) = &self.pipe else { return false };
             match nix::unistd::read(pipe, &mut chunk) {
                 Ok(0) => self.pipe = None,
-                Ok(length) => self.keep(&chunk[..length]),
+                Ok(length) => self.append_output(&chunk[..length]),
                 Err(Errno::EINTR) => {}
                 Err(Errno::EAGAIN) => return false,
                 Err(_) => self.pipe = None,
@@ -46,7 +49,8 @@ impl Capture {
         true
     }
 
-    fn keep(&mut self, bytes: &[u8]) {
+    /// Appends output. Trims it once it is more than twice as long as the limit.
+    fn append_output(&mut self, bytes: &[u8]) {
         self.text.extend_from_slice(bytes);
         // done rarely, because it moves all bytes that are kept
         if self.text.len() > 2 * self.max {
@@ -54,13 +58,14 @@ impl Capture {
         }
     }
 
+    /// Discards all but the last `max` bytes.
     fn trim(&mut self) {
         let surplus = self.text.len().saturating_sub(self.max);
         self.text.drain(..surplus);
     }
 
     /// Closes the pipe and returns the output without NULs.
-    pub(crate) fn take(&mut self) -> Vec<u8> {
+    pub(crate) fn take_output(&mut self) -> Vec<u8> {
         self.pipe = None;
         self.trim();
         let mut text = std::mem::take(&mut self.text);
@@ -88,7 +93,7 @@ mod tests {
         drop(writer);
         while capture.read() {}
         assert!(capture.fd().is_none());
-        let text = capture.take();
+        let text = capture.take_output();
         assert!(text.ends_with(b"x\n\xff reason"), "{:?}", &text[text.len() - 20..]);
         assert_eq!(text.len(), OUTPUT_MAX - 1);
     }
@@ -100,6 +105,6 @@ mod tests {
         assert!(!capture.read());
         writer.write_all(&[b'x'; 64 << 10]).unwrap();
         assert!(!capture.read());
-        assert_eq!(capture.take().len(), 64 << 10);
+        assert_eq!(capture.take_output().len(), 64 << 10);
     }
 }

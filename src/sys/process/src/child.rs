@@ -84,11 +84,11 @@ impl Spawner {
     pub fn spawn(&self, program: Program<'_>) -> Result<Child, SpawnError> {
         nix::sys::stat::stat(program.path).map_err(SpawnError::Unseen)?;
         if self.guest {
-            let started = guest::start(program).map_err(not_spawned)?;
-            return Child::reported(started, self.output_max).map_err(SpawnError::NoProcess);
+            let started = guest::start(program).map_err(to_spawn_error)?;
+            return Child::from_waiter(started, self.output_max).map_err(SpawnError::NoProcess);
         }
-        let (executable, streams) = Executable::new(program, &self.environment).map_err(not_spawned)?;
-        let pid = direct::start(&executable).map_err(not_spawned)?;
+        let (executable, streams) = Executable::new(program, &self.environment).map_err(to_spawn_error)?;
+        let pid = direct::start(&executable).map_err(to_spawn_error)?;
         drop(executable); // the child alone keeps the other ends of its streams
         if self.nice != 0 {
             // SAFETY: setpriority(2) takes plain integers; the child still exists, because nothing has waited for it.
@@ -102,8 +102,8 @@ impl Spawner {
     }
 }
 
-/// Converts the errno of a failed start.
-fn not_spawned(errno: Errno) -> SpawnError {
+/// Converts the errno of a failed start: a lack of processes, memory or descriptors is [`SpawnError::NoProcess`].
+fn to_spawn_error(errno: Errno) -> SpawnError {
     match errno {
         // errors of fork(2) and pipe(2), and rarely of execve(2)
         Errno::EAGAIN | Errno::ENOMEM | Errno::EMFILE | Errno::ENFILE => SpawnError::NoProcess(errno),
@@ -116,11 +116,11 @@ pub(crate) fn open_pidfd(pid: i32) -> Result<OwnedFd, Errno> {
     // SAFETY: pidfd_open(2) takes plain integers.
     let fd = Errno::result(unsafe { libc::syscall(libc::SYS_pidfd_open, pid, 0) })?;
     let fd = i32::try_from(fd).map_err(|_| Errno::EBADF)?;
-    // SAFETY: a descriptor that pidfd_open(2) just made, close-on-exec, and nobody else has.
+    // SAFETY: a descriptor that pidfd_open(2) just made, close-on-exec, and that has no other owner.
     Ok(unsafe { OwnedFd::from_raw_fd(fd) })
 }
 
-/// Returns how a child ended, or `None` while it runs. Its process id is free afterwards.
+/// Reaps a child that has ended and returns how it ended; `None` while it runs. Its process id is free afterwards.
 pub(crate) fn exit_of(pidfd: BorrowedFd<'_>) -> Result<Option<Exit>, Errno> {
     let flags = WaitPidFlag::WEXITED | WaitPidFlag::WNOHANG;
     Ok(match waitid(Id::PIDFd(pidfd), flags)? {
@@ -144,6 +144,7 @@ pub struct Child {
 }
 
 impl Child {
+    /// Opens a pidfd for a child that was not waited for, and captures its standard output and error.
     fn new(pid: Pid, [out, err]: [OwnedFd; 2], output_max: usize) -> Result<Child, Errno> {
         // the child was not waited for, so the number is its own
         let pidfd = open_pidfd(pid.as_raw())?;
@@ -151,8 +152,9 @@ impl Child {
         Ok(Child { pid, pidfd, report: None, out, err, exit: None })
     }
 
-    /// Creates a child that a waiter has started.
-    fn reported(started: guest::Started, output_max: usize) -> Result<Child, Errno> {
+    /// Creates a child for a program that a waiter has started (see [`guest`]). After an error, kills the program's
+    /// group and reaps the waiter.
+    fn from_waiter(started: guest::Started, output_max: usize) -> Result<Child, Errno> {
         let guest::Started { waiter, pid, report, streams } = started;
         let mut child = Child::new(waiter, streams, output_max).inspect_err(|_| {
             let _ignored = killpg(pid, Signal::SIGKILL); // it may have ended
@@ -174,6 +176,7 @@ impl Child {
         self.report.as_ref().unwrap_or(&self.pidfd).as_fd()
     }
 
+    /// Returns the pipe and the captured output of a stream.
     fn capture(&mut self, stream: Stream) -> &mut Capture {
         match stream {
             Stream::Out => &mut self.out,
@@ -191,15 +194,15 @@ impl Child {
         self.capture(stream).read()
     }
 
-    /// Returns the output without NULs, with stand-ins for bytes that are not UTF-8. What other processes still print there is
-    /// lost.
+    /// Closes a stream and returns its output without NULs, with stand-ins for bytes that are not UTF-8. What other
+    /// processes still print there is lost.
     pub fn output(&mut self, stream: Stream) -> String {
         from_vec(self.output_bytes(stream))
     }
 
-    /// Returns the output without NULs. What other processes still print there is lost.
+    /// Closes a stream and returns its output without NULs. What other processes still print there is lost.
     pub fn output_bytes(&mut self, stream: Stream) -> Vec<u8> {
-        self.capture(stream).take()
+        self.capture(stream).take_output()
     }
 
     /// Waits for the child's end and reads its output meanwhile. Returns `None` if `limit` passes first.
@@ -232,7 +235,7 @@ impl Child {
         }
     }
 
-    /// Returns how the child ended, or `None` while it runs.
+    /// Reaps the child if it has ended and returns how; `None` while it runs. Later calls return the same end.
     pub fn try_wait(&mut self) -> Result<Option<Exit>, Errno> {
         if self.exit.is_some() {
             return Ok(self.exit);

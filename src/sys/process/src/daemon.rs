@@ -77,7 +77,8 @@ impl Watched {
         self.pidfd.as_fd()
     }
 
-    /// Returns how the process ended; `None` while it runs, and if it is not a child of this process.
+    /// Reaps the process and returns how it ended. `None` while it runs, once it is reaped, and if it is not a child of
+    /// this process.
     #[must_use]
     pub fn exit(&self) -> Option<Exit> {
         exit_of(self.pidfd.as_fd()).ok().flatten()

@@ -21,19 +21,19 @@ struct Launch<'a> {
     error: AtomicI32,
 }
 
-/// Starts a program. Returns when it runs.
+/// Starts a program as a child of this process. Returns its process id once execve(2) has succeeded.
 ///
 /// # Errors
 /// The error of a system call, execve(2) included.
 pub(crate) fn start(executable: &Executable) -> Result<Pid, Errno> {
     let launch = Launch { executable, error: AtomicI32::new(0) };
-    let mut stack = Box::<[u128]>::new_uninit_slice(STACK + executable.arguments());
+    let mut stack = Box::<[u128]>::new_uninit_slice(STACK + executable.argv_len());
     let flags = libc::CLONE_VM | libc::CLONE_VFORK | libc::SIGCHLD;
     let pid = with_signals_blocked(|| {
         let launch = std::ptr::from_ref(&launch).cast_mut().cast::<c_void>();
         // SAFETY: clone(2) with a stack of the child's own, whose end is aligned. This thread waits until the child has exited or run
         // its program, so that the stack and `launch` outlive its use of them.
-        Errno::result(unsafe { libc::clone(run, stack.as_mut_ptr_range().end.cast(), flags, launch) })
+        Errno::result(unsafe { libc::clone(exec_in_child, stack.as_mut_ptr_range().end.cast(), flags, launch) })
     })?;
     let pid = Pid::from_raw(pid);
     match launch.error.load(Ordering::Relaxed) {
@@ -45,8 +45,9 @@ pub(crate) fn start(executable: &Executable) -> Result<Pid, Errno> {
     }
 }
 
-/// Runs in the child. Only makes system calls.
-extern "C" fn run(launch: *mut c_void) -> c_int {
+/// Runs in the child: resets signal handlers and executes the program. If that fails, stores the errno in the
+/// [`Launch`] and exits with 1. Only makes system calls.
+extern "C" fn exec_in_child(launch: *mut c_void) -> c_int {
     // SAFETY: `start` passes a launch that outlives the child's use of it
     let launch = unsafe { &*launch.cast::<Launch<'_>>() };
     // handlers would run in this process's memory once signals are no longer blocked
@@ -61,6 +62,6 @@ extern "C" fn run(launch: *mut c_void) -> c_int {
         }
     }
     // SAFETY: the child is new and has one thread; its handlers are gone, and signals are blocked
-    launch.error.store(unsafe { launch.executable.run() }, Ordering::Relaxed);
+    launch.error.store(unsafe { launch.executable.exec() }, Ordering::Relaxed);
     1
 }

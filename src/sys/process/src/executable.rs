@@ -22,6 +22,7 @@ struct Strings {
 }
 
 impl Strings {
+    /// Converts strings for C. `EINVAL` if one contains a NUL.
     fn new(strings: impl Iterator<Item = Vec<u8>>) -> Result<Strings, Errno> {
         let owned: Vec<CString> = strings.map(CString::new).collect::<Result<_, _>>().map_err(|_| Errno::EINVAL)?;
         let pointers = owned.iter().map(|string| string.as_ptr()).chain([null()]).collect();
@@ -57,11 +58,11 @@ fn above_streams(fd: OwnedFd) -> Result<OwnedFd, Errno> {
         return Ok(fd);
     }
     let moved = fcntl(&fd, FcntlArg::F_DUPFD_CLOEXEC(libc::STDERR_FILENO + 1))?;
-    // SAFETY: a descriptor that fcntl(2) just made, and nobody else has
+    // SAFETY: a descriptor that fcntl(2) just made, and that has no other owner
     Ok(unsafe { OwnedFd::from_raw_fd(moved) })
 }
 
-/// Creates a pipe, with its read end first.
+/// Creates a pipe, with its read end first. Both ends are close-on-exec and have numbers above 2.
 pub(crate) fn pipe() -> Result<(OwnedFd, OwnedFd), Errno> {
     let (reader, writer) = pipe2(OFlag::O_CLOEXEC)?;
     Ok((above_streams(reader)?, above_streams(writer)?))
@@ -96,8 +97,8 @@ impl Executable {
         Ok((executable, [out, err]))
     }
 
-    /// Returns the length of the list of arguments, with its end.
-    pub(crate) fn arguments(&self) -> usize {
+    /// Returns the number of entries in `argv`, including the program's name and the final null.
+    pub(crate) fn argv_len(&self) -> usize {
         self.arguments.pointers.len()
     }
 
@@ -105,7 +106,7 @@ impl Executable {
     ///
     /// # Safety
     /// The process is new, has one thread and no signal handlers, and all signals are blocked.
-    pub(crate) unsafe fn run(&self) -> c_int {
+    pub(crate) unsafe fn exec(&self) -> c_int {
         // SAFETY: system calls that take plain integers or structures that outlive them. Users and groups are set without the C
         // library, which would look for other threads. execvpe(3) gets strings that end with NUL and lists that end with null, and
         // uses no memory but the stack.

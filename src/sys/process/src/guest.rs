@@ -36,7 +36,7 @@ struct Prepared {
     failure: RawFd,
 }
 
-/// Starts a program.
+/// Starts a program through a waiter. Returns once execve(2) has succeeded.
 ///
 /// # Errors
 /// The error of a system call, execve(2) included.
@@ -56,7 +56,8 @@ pub(crate) fn start(program: Program<'_>) -> Result<Started, Errno> {
     Ok(Started { waiter, pid: Pid::from_raw(pid), report, streams })
 }
 
-/// Reads a number from the waiter or the program. Returns `None` when both have closed the pipe.
+/// Waits for one number from the waiter or the program. Returns `None` when both have closed the pipe, and also after a
+/// read error or a short read.
 fn read_number(pipe: &OwnedFd) -> Option<i32> {
     let mut number = [0; 4];
     loop {
@@ -88,7 +89,8 @@ pub(crate) fn reap_waiter(waiter: Pid) {
     {}
 }
 
-/// Copies this process with its calling thread only. The copy sends no signal when it ends.
+/// Copies this process with its calling thread only. The copy sends no signal when it ends. Returns 0 in the copy, the
+/// copy's id here, and -1 after an error.
 ///
 /// # Safety
 /// The copy only makes system calls until it exits or becomes another program.
@@ -98,6 +100,7 @@ unsafe fn copy_process() -> c_long {
     unsafe { libc::syscall(libc::SYS_clone, 0, 0, 0, 0, 0) }
 }
 
+/// Forks the waiter with all signals blocked, and returns its process id. The waiter starts the program.
 fn start_waiter(prepared: &Prepared) -> Result<Pid, Errno> {
     let copied = with_signals_blocked(|| {
         // SAFETY: the copy runs `wait_for_program` only, which makes system calls and exits
@@ -116,7 +119,8 @@ fn write_numbers<const N: usize>(pipe: RawFd, numbers: [c_int; N]) {
     let _ignored = unsafe { libc::write(pipe, numbers.as_ptr().cast(), size_of_val(&numbers)) }; // the reader may be gone
 }
 
-/// Runs the waiter. Only makes system calls.
+/// Runs in the waiter: forks the program, writes its id and later how it ended to the report pipe, and exits. Only
+/// makes system calls.
 fn wait_for_program(prepared: &Prepared) -> ! {
     // SAFETY: system calls that take plain integers, texts that end with NUL, or structures that outlive them; the second
     // copy becomes the program or exits
@@ -150,7 +154,8 @@ fn wait_for_program(prepared: &Prepared) -> ! {
     }
 }
 
-/// Drops inherited state and runs the program. Only makes system calls.
+/// Drops inherited state and runs the program. Only makes system calls. After an error, writes the errno to the failure
+/// pipe and exits.
 fn become_program(prepared: &Prepared) -> ! {
     // SAFETY: system calls that take plain integers or structures that outlive them. This process is a copy with one thread and
     // blocked signals.
@@ -164,7 +169,7 @@ fn become_program(prepared: &Prepared) -> ! {
                 libc::sched_setscheduler(0, libc::SCHED_OTHER, &none);
             }
             libc::setpriority(libc::PRIO_PROCESS, 0, 0);
-            prepared.executable.run()
+            prepared.executable.exec()
         };
         write_numbers(prepared.failure, [error]);
         libc::_exit(1)

@@ -77,6 +77,7 @@ pub(crate) fn readable_text(text: &[u8]) -> io::Result<OwnedFd> {
     Ok(reader)
 }
 
+/// Returns an anonymous file (memfd_create(2)) that contains the text, positioned at its start.
 fn file_in_memory(text: &[u8]) -> io::Result<OwnedFd> {
     let mut file = File::from(memfd_create(c"input", MFdFlags::MFD_CLOEXEC)?);
     file.write_all(text)?;
@@ -84,6 +85,7 @@ fn file_in_memory(text: &[u8]) -> io::Result<OwnedFd> {
     Ok(file.into())
 }
 
+/// Returns an error's errno, or `EINVAL` if it has none.
 pub(crate) fn errno(error: &io::Error) -> Errno {
     error.raw_os_error().map_or(Errno::EINVAL, Errno::from_raw)
 }

@@ -30,6 +30,7 @@ pub(crate) fn of_datagrams(base: &str, name: &str) -> nix::Result<UnixAddr> {
     abstract_name(&format!("{base}-{name}"))
 }
 
+/// Returns the abstract address with this name, padded with NULs as in libqb. `ENAMETOOLONG` if it does not fit.
 fn abstract_name(name: &str) -> nix::Result<UnixAddr> {
     let mut padded = [0; PATH_LEN - 1];
     let room = padded.get_mut(..name.len()).ok_or(nix::errno::Errno::ENAMETOOLONG)?;

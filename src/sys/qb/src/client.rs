@@ -59,6 +59,7 @@ impl AsFd for Client {
     }
 }
 
+/// Locks a mutex, even if a thread panicked while it held the lock.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -80,6 +81,8 @@ impl Client {
         Client::open(socket, &response, credentials)
     }
 
+    /// Opens the ring buffers or datagram sockets that the server's response to the handshake names. `EINVAL` for
+    /// invalid paths, `ENOTSUP` for another transport.
     fn open(
         socket: OwnedFd,
         response: &ConnectionResponse,
@@ -150,17 +153,20 @@ impl Client {
         self.send_with(parts, NO_STORED_REQUESTS)
     }
 
+    /// Sends a request without waiting for its reply. `EAGAIN` if there is no room or the server's flow control level
+    /// is from 1 to `limit`.
     fn send_with(&self, parts: &[&[u8]], limit: i32) -> Result<(), Errno> {
         self.check_length(parts)?;
         match &self.transport {
-            Transport::Rings(rings) => rings.send(&self.setup, &mut rings.turn(), parts, limit),
+            Transport::Rings(rings) => rings.send(&self.setup, &mut rings.lock_calls(), parts, limit),
             Transport::Datagrams(datagrams) => {
-                let _turn = datagrams.turn();
+                let _calls = datagrams.lock_calls();
                 datagrams.send(&self.setup, parts, limit)
             }
         }
     }
 
+    /// Returns `EMSGSIZE` if the parts together exceed the maximum length of a message.
     fn check_length(&self, parts: &[&[u8]]) -> Result<(), Errno> {
         let length: usize = parts.iter().map(|part| part.len()).sum();
         if length > self.max_message { Err(Errno::EMSGSIZE) } else { Ok(()) }
@@ -170,15 +176,16 @@ impl Client {
     /// if the reply is too long.
     pub fn receive(&self, reply: &mut [u8], timeout: i32) -> Result<usize, Errno> {
         match &self.transport {
-            Transport::Rings(rings) => rings.receive(&self.setup, &mut rings.turn(), reply, timeout),
+            Transport::Rings(rings) => rings.receive(&self.setup, &mut rings.lock_calls(), reply, timeout),
             Transport::Datagrams(datagrams) => {
-                let _turn = datagrams.turn();
+                let _calls = datagrams.lock_calls();
                 datagrams.receive(&self.setup, reply, timeout)
             }
         }
     }
 
-    /// Sends a request and receives its reply. Calls of other threads wait meanwhile.
+    /// Sends a request, receives its reply into `reply` and returns the reply's length. `timeout` is in milliseconds
+    /// (-1: no limit). Calls of other threads wait meanwhile.
     pub fn call(&self, parts: &[&[u8]], reply: &mut [u8], timeout: i32) -> Result<usize, Errno> {
         self.call_with(parts, NO_REQUESTS, reply, timeout)
     }
@@ -188,16 +195,17 @@ impl Client {
         self.call_with(parts, NO_STORED_REQUESTS, reply, timeout)
     }
 
+    /// Like [`Client::call`]. `EAGAIN` if the server's flow control level is from 1 to `limit`.
     fn call_with(&self, parts: &[&[u8]], limit: i32, reply: &mut [u8], timeout: i32) -> Result<usize, Errno> {
         self.check_length(parts)?;
         match &self.transport {
             Transport::Rings(rings) => {
-                let mut turn = rings.turn();
-                rings.send(&self.setup, &mut turn, parts, limit)?;
-                rings.receive(&self.setup, &mut turn, reply, timeout)
+                let mut calls = rings.lock_calls();
+                rings.send(&self.setup, &mut calls, parts, limit)?;
+                rings.receive(&self.setup, &mut calls, reply, timeout)
             }
             Transport::Datagrams(datagrams) => {
-                let _turn = datagrams.turn();
+                let _calls = datagrams.lock_calls();
                 datagrams.send(&self.setup, parts, limit)?;
                 datagrams.receive(&self.setup, reply, timeout)
             }
@@ -208,23 +216,24 @@ impl Client {
     /// Call [`Client::settle`] after the last of several events.
     pub fn event(&self, event: &mut [u8], timeout: i32) -> Result<usize, Errno> {
         match &self.transport {
-            Transport::Rings(rings) => rings.event(&self.setup, event, timeout),
-            Transport::Datagrams(datagrams) => datagrams.event(&self.setup, event, timeout),
+            Transport::Rings(rings) => rings.receive_event(&self.setup, event, timeout),
+            Transport::Datagrams(datagrams) => datagrams.receive_event(&self.setup, event, timeout),
         }
     }
 
-    /// Reads the notifications of received events from the socket unless more events wait, so that it is readable only while
-    /// they do.
+    /// Reads the notification bytes of all received events from the socket, so that [`Client::fd`] is no longer
+    /// readable. Does nothing while more events wait, or with datagram sockets. Waits for bytes that have not arrived
+    /// yet; `ENOTCONN` if the connection is lost meanwhile.
     pub fn settle(&self) -> Result<(), Errno> {
         match &self.transport {
-            Transport::Rings(rings) => rings.settle(&self.setup),
+            Transport::Rings(rings) => rings.drain_notifications(&self.setup),
             Transport::Datagrams(_) => Ok(()),
         }
     }
 
     /// Returns whether the server died, after which the client must remove its files. The end of its process may take a moment.
     fn server_died(&self) -> bool {
-        let _ignored = self.setup.state(0, PollFlags::POLLIN); // records whether the connection is lost
+        let _ignored = self.setup.wait_until_ready(0, PollFlags::POLLIN); // records whether the connection is lost
         let Some(server) = self.server.filter(|_| self.setup.is_lost()) else { return false };
         (0..SERVER_EXIT_CHECKS.0).any(|_| {
             let dead = kill(server, None) == Err(Errno::ESRCH);
@@ -247,6 +256,7 @@ impl Drop for Client {
     }
 }
 
+/// Sends all bytes, without SIGPIPE. `EAGAIN` if the socket is full.
 fn send_all(socket: &OwnedFd, mut bytes: &[u8]) -> Result<(), Errno> {
     while !bytes.is_empty() {
         match send(socket.as_raw_fd(), bytes, MsgFlags::MSG_NOSIGNAL) {
@@ -258,7 +268,8 @@ fn send_all(socket: &OwnedFd, mut bytes: &[u8]) -> Result<(), Errno> {
     Ok(())
 }
 
-/// Receives the response to the handshake, and the server's credentials.
+/// Waits, without a time limit, for the response to the handshake. Returns the server's credentials, too. `ENOTCONN` if
+/// the server closes the connection.
 fn receive_response(socket: &OwnedFd) -> Result<(Box<ConnectionResponse>, Option<UnixCredentials>), Errno> {
     let (mut bytes, mut received, mut server) = (vec![0; size_of::<ConnectionResponse>()], 0, None);
     while received < bytes.len() {

@@ -104,6 +104,8 @@ struct Files {
 }
 
 impl Files {
+    /// Creates a connection's directory in /dev/shm, with mode 0770, and chooses the names of its files. `pid` is the
+    /// client's.
     fn create(service: &str, transport: TransportType, socket: &OwnedFd, pid: i32) -> io::Result<Files> {
         let template = format!("/dev/shm/qb-{}-{pid}-{}-XXXXXX", std::process::id(), socket.as_raw_fd());
         let directory = nix::unistd::mkdtemp(template.as_str())?;
@@ -148,6 +150,8 @@ pub(crate) struct ConnectionParams<'a> {
 }
 
 impl Connection {
+    /// Creates the files and the transport for a client. Returns the connection and the response that completes the
+    /// handshake. The connection can't be used before [`Connection::with_socket`].
     pub(crate) fn new(
         socket: &OwnedFd,
         params: &ConnectionParams<'_>,
@@ -181,11 +185,13 @@ impl Connection {
         Ok((connection, answer))
     }
 
+    /// Gives the connection the socket of its completed handshake.
     pub(crate) fn with_socket(mut self, socket: OwnedFd) -> Connection {
         self.socket = Some(socket);
         self
     }
 
+    /// Returns the socket of the handshake. Panics before [`Connection::with_socket`].
     fn socket(&self) -> &OwnedFd {
         self.socket.as_ref().expect("set when the handshake ended")
     }
@@ -221,7 +227,7 @@ impl Connection {
     /// Receives the next request into `message`, which is cleared first. After [`Received::Empty`] the descriptor becomes
     /// readable for the next one.
     pub fn receive(&mut self, message: &mut Vec<u8>) -> Result<Received, Violation> {
-        match self.take(message)? {
+        match self.try_receive(message)? {
             Received::Empty => {}
             received => return Ok(received),
         }
@@ -232,9 +238,9 @@ impl Connection {
         let all_taken = self.read_notifications();
         if let Transport::Rings(rings) = &self.transport {
             // announced before the last check: a request that is written after it comes with a notification
-            rings.fall_asleep();
+            rings.announce_sleep();
         }
-        match self.take(message)? {
+        match self.try_receive(message)? {
             Received::Empty if self.hung_up => Ok(Received::Closed),
             Received::Empty if !all_taken => Ok(Received::Again),
             Received::Empty => {
@@ -245,7 +251,8 @@ impl Connection {
         }
     }
 
-    /// Spins briefly for the next request of a client that just got a reply.
+    /// Spins briefly for the next request of a client that just got a reply. Gives [`Received::Empty`] at once for
+    /// libqb's clients, datagram sockets, and during the backoff after failed spins.
     fn spin_for_request(&mut self, message: &mut Vec<u8>) -> Result<Received, Violation> {
         let is_spinning_useful = matches!(&self.transport, Transport::Rings(rings) if rings.notifies_only_if_asleep());
         if !std::mem::take(&mut self.answered) || !is_spinning_useful || !self.spin_backoff.should_spin() {
@@ -253,14 +260,16 @@ impl Connection {
         }
         let mut taken = Ok(Received::Empty);
         let has_request = spin_until(SPIN_TIME, || {
-            taken = self.take(message);
+            taken = self.try_receive(message);
             taken != Ok(Received::Empty)
         });
         self.spin_backoff.record_result(has_request);
         taken
     }
 
-    fn take(&mut self, message: &mut Vec<u8>) -> Result<Received, Violation> {
+    /// Reads one request from the transport without waiting, and counts it. A request to disconnect gives
+    /// [`Received::Closed`], and a corrupt or oversized one a [`Violation`].
+    fn try_receive(&mut self, message: &mut Vec<u8>) -> Result<Received, Violation> {
         let taken = match &mut self.transport {
             Transport::Rings(rings) => rings.receive(self.max_message, message),
             Transport::Datagrams(datagrams) => datagrams.receive(self.max_message, message),
@@ -326,11 +335,13 @@ impl Connection {
         Ok(())
     }
 
+    /// Returns [`SendError::TooLong`] if the parts together exceed the maximum length of a message.
     fn check_length(&self, parts: &[&[u8]]) -> Result<(), SendError> {
         let length: usize = parts.iter().map(|part| part.len()).sum();
         if length > self.max_message { Err(SendError::TooLong) } else { Ok(()) }
     }
 
+    /// Counts a send that found no room in `send_retries`. Returns `sent` unchanged.
     fn count_retry(&mut self, sent: Result<(), SendError>) -> Result<(), SendError> {
         self.stats.send_retries += u64::from(sent == Err(SendError::Full));
         sent
@@ -351,14 +362,15 @@ impl Connection {
         Ok(())
     }
 
-    /// Tells a Systole client whether more events wait than fit its ring buffer.
+    /// Sets the flag from which a Systole client learns that more events wait than fit its ring buffer. Does nothing
+    /// with datagram sockets.
     pub fn set_more_events(&self, more: bool) {
         if let Transport::Rings(rings) = &self.transport {
             rings.set_more_events(more);
         }
     }
 
-    /// Sets whether the client must hold its requests back (not 0).
+    /// Sets which requests the client must hold back: 0 none, 1 all, 2 those that the server would have to store.
     pub fn set_flow_control(&mut self, level: u32) {
         if self.stats.flow_control_state != level {
             match &self.transport {
@@ -378,6 +390,7 @@ pub(crate) fn hung_up(socket: &OwnedFd) -> bool {
     polled[0].any().unwrap_or(true)
 }
 
+/// Returns whether a message ends the connection: it is empty or has the id [`DISCONNECT`].
 fn is_disconnect(message: &[u8]) -> bool {
     message.is_empty() || message.get(..4) == Some(&DISCONNECT.to_ne_bytes())
 }

@@ -32,12 +32,12 @@ impl Control {
         self.0.is_broken()
     }
 
-    /// Counts a sent message.
+    /// Increments the shared number of a channel's messages that are sent and not received yet.
     pub(crate) fn count_sent(&self, channel: Channel) {
         self.0.signed(channel.sent()).fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Counts a received message.
+    /// Decrements the shared number of a channel's messages that are sent and not received yet.
     pub(crate) fn count_received(&self, channel: Channel) {
         self.0.signed(channel.sent()).fetch_sub(1, Ordering::Relaxed);
     }

@@ -54,6 +54,7 @@ pub struct Handshake {
 }
 
 impl Handshake {
+    /// Starts the handshake on an accepted socket, and makes the kernel attach the client's credentials to its request.
     pub(crate) fn new(service: &str, transport: TransportType, socket: OwnedFd) -> io::Result<Handshake> {
         setsockopt(&socket, sockopt::PassCred, &true)?;
         Ok(Handshake {

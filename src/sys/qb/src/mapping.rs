@@ -25,6 +25,7 @@ unsafe impl Sync for Mapping {}
 
 const ACCESS: libc::c_int = libc::PROT_READ | libc::PROT_WRITE;
 
+/// Calls mmap(2) for reading and writing. With a negative `fd`, only reserves addresses, without any access.
 fn map(at: *mut libc::c_void, length: usize, flags: libc::c_int, fd: libc::c_int) -> io::Result<NonNull<u8>> {
     let access = if fd < 0 { libc::PROT_NONE } else { ACCESS };
     // SAFETY: mmap(2): either a new mapping, or (MAP_FIXED) inside one that the caller made for this
@@ -54,7 +55,8 @@ impl Mapping {
         Ok(mapping)
     }
 
-    /// Makes this process survive that the other one truncates the file.
+    /// Guards the mapping against SIGBUS, which occurs if the other process truncates the file. `ENFILE` if too many
+    /// mappings are guarded.
     pub(crate) fn guarded(mut self) -> io::Result<Mapping> {
         self.guard = Some(Guard::new(self.base.as_ptr() as usize, self.length)?);
         Ok(self)
@@ -65,25 +67,26 @@ impl Mapping {
         self.guard.as_ref().is_some_and(Guard::is_broken)
     }
 
+    /// Returns the address of a `T` at an offset in bytes. Panics if it is misaligned or outside the mapping.
     fn at<T>(&self, offset: usize) -> *mut T {
         assert!(offset.is_multiple_of(align_of::<T>()) && offset + size_of::<T>() <= self.length, "inside the mapping");
         // SAFETY: inside the mapping, as just checked
         unsafe { self.base.as_ptr().add(offset).cast() }
     }
 
-    /// Returns the word at an offset.
+    /// Returns the unsigned 32-bit word at an offset in bytes. Panics if it is misaligned or outside the mapping.
     pub(crate) fn word(&self, offset: usize) -> &AtomicU32 {
         // SAFETY: aligned, inside the mapping, which lives as long as `self`; shared as an atomic only
         unsafe { AtomicU32::from_ptr(self.at(offset)) }
     }
 
-    /// Returns the signed word at an offset.
+    /// Like [`Mapping::word`], for a signed 32-bit word.
     pub(crate) fn signed(&self, offset: usize) -> &AtomicI32 {
         // SAFETY: aligned, inside the mapping, which lives as long as `self`; shared as an atomic only
         unsafe { AtomicI32::from_ptr(self.at(offset)) }
     }
 
-    /// Returns the long word at an offset.
+    /// Like [`Mapping::word`], for an unsigned 64-bit word.
     pub(crate) fn long(&self, offset: usize) -> &AtomicU64 {
         // SAFETY: aligned, inside the mapping, which lives as long as `self`; shared as an atomic only
         unsafe { AtomicU64::from_ptr(self.at(offset)) }

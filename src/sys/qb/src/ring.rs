@@ -41,8 +41,8 @@ pub(crate) enum ReadError {
     TooLong,
 }
 
-/// Returns the path of one of a ring buffer's files.
-fn part(prefix: &str, part: &str) -> PathBuf {
+/// Returns the path of a ring buffer's `header` or `data` file.
+fn file_path(prefix: &str, part: &str) -> PathBuf {
     PathBuf::from(format!("{prefix}-{part}"))
 }
 
@@ -51,7 +51,7 @@ pub(crate) fn ignore_eperm(result: io::Result<()>) -> io::Result<()> {
     result.or_else(|error| if error.raw_os_error() == Some(libc::EPERM) { Ok(()) } else { Err(error) })
 }
 
-/// Creates a file that the client may open, too.
+/// Creates a new file of `size` zero bytes with this owner and mode, so that the client may open it, too.
 pub(crate) fn create_file(path: &Path, size: usize, owner: Ownership) -> io::Result<File> {
     let file = OpenOptions::new().read(true).write(true).create_new(true).mode(0o600).open(path)?;
     // allocates all pages now: if memory is short, this fails, instead of a later access
@@ -65,7 +65,7 @@ impl Ring {
     /// Creates a ring buffer for a server, in new files with a path prefix, guarded against the client.
     pub(crate) fn create(prefix: &str, max_message: usize, owner: Ownership) -> io::Result<Ring> {
         let geometry = Geometry::for_message(max_message, page_size()).ok_or(io::ErrorKind::InvalidInput)?;
-        let (header_path, data_path) = (part(prefix, "header"), part(prefix, "data"));
+        let (header_path, data_path) = (file_path(prefix, "header"), file_path(prefix, "data"));
         let header = Mapping::once(&create_file(&header_path, header::SIZE, owner)?, header::SIZE)?.guarded()?;
         let data = Mapping::twice(&create_file(&data_path, geometry.bytes(), owner)?, geometry.bytes())?.guarded()?;
         header.word(header::WORDS).store(geometry.words(), Ordering::Relaxed);
@@ -80,8 +80,8 @@ impl Ring {
     pub(crate) fn open(prefix: &str, max_message: usize) -> io::Result<Ring> {
         let geometry = Geometry::for_message(max_message, page_size()).ok_or(io::ErrorKind::InvalidInput)?;
         let open = |path: &Path| OpenOptions::new().read(true).write(true).open(path);
-        let header = Mapping::once(&open(&part(prefix, "header"))?, header::SIZE)?;
-        let data = Mapping::twice(&open(&part(prefix, "data"))?, geometry.bytes())?;
+        let header = Mapping::once(&open(&file_path(prefix, "header"))?, header::SIZE)?;
+        let data = Mapping::twice(&open(&file_path(prefix, "data"))?, geometry.bytes())?;
         if header.word(header::WORDS).load(Ordering::Relaxed) != geometry.words() {
             return Err(io::ErrorKind::InvalidData.into());
         }
@@ -92,12 +92,12 @@ impl Ring {
     /// Removes a ring buffer's files, regardless of which end created them. Ignores missing files.
     pub(crate) fn remove_files(prefix: &str) {
         for name in ["header", "data"] {
-            let _ignored = std::fs::remove_file(part(prefix, name)); // it may be missing
+            let _ignored = std::fs::remove_file(file_path(prefix, name)); // it may be missing
         }
     }
 
-    /// Notifies the other end that this one is closed.
-    pub(crate) fn abandon(&self) {
+    /// Sets the shared reference count to 0, from which the other end learns that this one is closed.
+    pub(crate) fn mark_closed(&self) {
         self.header.signed(header::REFERENCES).store(0, Ordering::Release);
     }
 
@@ -117,12 +117,12 @@ impl Ring {
     }
 
     /// Returns the flag that is set while the server blocks. Only Systole's servers and clients use it.
-    pub(crate) fn asleep(&self) -> &AtomicU32 {
+    pub(crate) fn asleep_flag(&self) -> &AtomicU32 {
         self.header.word(header::ASLEEP)
     }
 
     /// Returns the flag that is set while more events wait for room. Only Systole's servers set it.
-    pub(crate) fn more(&self) -> &AtomicU32 {
+    pub(crate) fn more_events_flag(&self) -> &AtomicU32 {
         self.header.word(header::MORE)
     }
 
@@ -131,29 +131,34 @@ impl Ring {
         Semaphore::of(&self.header)
     }
 
+    /// Returns the data word at a position, which counts 32-bit words. The first word of a chunk is its length in
+    /// bytes.
     fn word(&self, position: u32) -> &AtomicU32 {
         self.data.word(position as usize * 4)
     }
 
+    /// Returns the second word of the chunk at a position, which shows whether it is being written, ready or read.
     fn marker(&self, position: u32) -> &AtomicU32 {
         self.word(self.geometry.after(position, 1))
     }
 
-    fn bytes_at(&self, position: u32) -> usize {
+    /// Returns the offset in bytes of the payload of the chunk at a position.
+    fn payload_offset(&self, position: u32) -> usize {
         self.geometry.after(position, CHUNK_HEADER_WORDS) as usize * 4
     }
 
     /// Continues writing at the position that other processes have reached, which share this end since a fork. For clients.
     pub(crate) fn resume_writing(&mut self) {
-        self.resume(header::WRITE);
+        self.load_position(header::WRITE);
     }
 
     /// Like [`Ring::resume_writing`], for reading.
     pub(crate) fn resume_reading(&mut self) {
-        self.resume(header::READ);
+        self.load_position(header::READ);
     }
 
-    fn resume(&mut self, word: usize) {
+    /// Adopts the position in the shared header at the offset `word`, unless it is outside the ring buffer.
+    fn load_position(&mut self, word: usize) {
         let position = self.header.word(word).load(Ordering::Acquire);
         if position < self.geometry.words() {
             self.position = position;
@@ -172,7 +177,7 @@ impl Ring {
         }
         self.word(self.position).store(0, Ordering::Relaxed);
         self.marker(self.position).store(CHUNK_WRITING, Ordering::Release);
-        let mut at = self.bytes_at(self.position);
+        let mut at = self.payload_offset(self.position);
         for part in parts {
             self.data.write(at, part);
             at += part.len();
@@ -185,7 +190,8 @@ impl Ring {
         self.semaphore().post()
     }
 
-    /// Returns the next chunk's length. Its semaphore count must have been taken.
+    /// Returns the next chunk's length. Its semaphore count must have been taken. `Corrupt` if the chunk is not marked
+    /// as ready.
     fn next_length(&self) -> Result<usize, ReadError> {
         if self.marker(self.position).load(Ordering::Acquire) != CHUNK_READY {
             return Err(ReadError::Corrupt);
@@ -193,7 +199,8 @@ impl Ring {
         Ok(self.word(self.position).load(Ordering::Relaxed) as usize)
     }
 
-    fn take_chunk(&mut self, length: usize) {
+    /// Marks the current chunk, of `length` bytes, as read, and publishes the read position after it.
+    fn release_chunk(&mut self, length: usize) {
         self.word(self.position).store(0, Ordering::Relaxed);
         self.marker(self.position).store(CHUNK_READ, Ordering::Release);
         self.position = self.geometry.after_chunk(self.position, length);
@@ -210,12 +217,13 @@ impl Ring {
             return Err(ReadError::Corrupt);
         }
         out.clear();
-        self.data.append_to(self.bytes_at(self.position), length, out);
-        self.take_chunk(length);
+        self.data.append_to(self.payload_offset(self.position), length, out);
+        self.release_chunk(length);
         if self.is_broken() { Err(ReadError::Corrupt) } else { Ok(()) }
     }
 
-    /// Copies the next chunk into `out` and returns its length. Its semaphore count must have been taken.
+    /// Copies the next chunk into `out` and returns its length. Its semaphore count must have been taken. After an
+    /// error, the chunk stays and the count is restored.
     pub(crate) fn read_counted(&mut self, out: &mut [u8]) -> Result<usize, ReadError> {
         let result = self.next_length().and_then(|length| out.get_mut(..length).ok_or(ReadError::TooLong));
         let Ok(room) = result else {
@@ -224,8 +232,8 @@ impl Ring {
             return result.map(|_| 0);
         };
         let length = room.len();
-        self.data.read(self.bytes_at(self.position), room);
-        self.take_chunk(length);
+        self.data.read(self.payload_offset(self.position), room);
+        self.release_chunk(length);
         Ok(length)
     }
 }

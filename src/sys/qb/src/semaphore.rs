@@ -23,17 +23,19 @@ const COUNT_MAX: u32 = i32::MAX as u32;
 pub(crate) struct Semaphore<'a>(&'a Mapping);
 
 impl<'a> Semaphore<'a> {
+    /// Returns the semaphore in a ring buffer's mapped header. Does not initialise it.
     pub(crate) fn of(header: &'a Mapping) -> Self {
         Semaphore(header)
     }
 
+    /// Returns the semaphore's address for the C library.
     fn raw(self) -> *mut libc::sem_t {
         self.0.pointer(SEMAPHORE)
     }
 
     /// Initialises the semaphore for use between processes, with count 0.
     pub(crate) fn create(self) -> nix::Result<()> {
-        // SAFETY: sem_init(3): aligned room for a semaphore that nobody uses yet
+        // SAFETY: sem_init(3): aligned room for a semaphore that is not in use yet
         Errno::result(unsafe { libc::sem_init(self.raw(), 1, 0) }).map(drop)
     }
 

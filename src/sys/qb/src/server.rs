@@ -49,7 +49,7 @@ impl Server {
         let flags = SockFlag::SOCK_NONBLOCK | SockFlag::SOCK_CLOEXEC;
         match accept4(self.socket.as_raw_fd(), flags) {
             Ok(fd) => {
-                // SAFETY: a descriptor that accept4(2) just made and nobody else has
+                // SAFETY: a descriptor that accept4(2) just made and that has no other owner
                 let socket = unsafe { OwnedFd::from_raw_fd(fd) };
                 Ok(Some(Handshake::new(&self.service, self.transport, socket)?))
             }

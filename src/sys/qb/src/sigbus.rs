@@ -38,7 +38,7 @@ pub(crate) struct Guard(usize);
 impl Guard {
     /// Guards `length` bytes from `start`. `ENFILE` if too many ranges are guarded.
     pub(crate) fn new(start: usize, length: usize) -> io::Result<Guard> {
-        INSTALL.call_once(install);
+        INSTALL.call_once(install_handler);
         for (index, entry) in TABLE.iter().enumerate() {
             if entry.start.compare_exchange(0, CHANGING, Ordering::AcqRel, Ordering::Relaxed).is_ok() {
                 entry.broken.store(false, Ordering::Relaxed);
@@ -68,7 +68,8 @@ fn page_of(address: usize, page_size: usize) -> usize {
     address & !(page_size - 1)
 }
 
-fn install() {
+/// Installs [`on_sigbus`] for the whole process, in place of any earlier handler of SIGBUS.
+fn install_handler() {
     PAGE_SIZE.store(page_size(), Ordering::Release);
     // SAFETY: a plain structure for which all zero is a value
     let mut action: libc::sigaction = unsafe { std::mem::zeroed() };
@@ -78,7 +79,8 @@ fn install() {
     unsafe { libc::sigaction(libc::SIGBUS, &action, ptr::null_mut()) };
 }
 
-/// Handles SIGBUS with atomics, mmap(2) and sigaction(2), which are all safe in a signal handler.
+/// Replaces the faulting page of a guarded mapping with zeros and marks the mapping as broken. For other addresses,
+/// restores the default action. Uses only atomics, mmap(2) and signal(2), which are safe in a signal handler.
 extern "C" fn on_sigbus(_signal: libc::c_int, info: *mut libc::siginfo_t, _context: *mut libc::c_void) {
     // SAFETY: SA_SIGINFO: the kernel passes a valid structure, and SIGBUS has an address
     let address = unsafe { (*info).si_addr() } as usize;

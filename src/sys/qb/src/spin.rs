@@ -32,14 +32,14 @@ pub(crate) struct SpinBackoff {
 const FAILURES_MAX: u32 = 6;
 
 impl SpinBackoff {
-    /// Returns whether to spin this time.
+    /// Returns whether to spin this time. If not, counts one skipped spin.
     pub(crate) fn should_spin(&mut self) -> bool {
         let is_due = self.skip == 0;
         self.skip = self.skip.saturating_sub(1);
         is_due
     }
 
-    /// Records whether the spin succeeded.
+    /// Records whether the spin succeeded. Each failure in a row increases the number of spins that are skipped.
     pub(crate) fn record_result(&mut self, succeeded: bool) {
         self.failures = if succeeded { 0 } else { (self.failures + 1).min(FAILURES_MAX) };
         self.skip = if succeeded { 0 } else { (1 << self.failures) - 1 };

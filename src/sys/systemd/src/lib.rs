@@ -57,20 +57,21 @@ impl Bus {
         self.channel.is_connected()
     }
 
-    /// Makes a call and waits for the reply.
+    /// Calls systemd and blocks until the reply arrives or `limit` has passed. D-Bus errors, a timeout included, give
+    /// [`UnitAnswer::Refused`].
     #[must_use]
     pub fn ask(&self, call: &UnitCall, limit: Duration) -> UnitAnswer {
-        let Some(message) = message(call) else { return UnitAnswer::Unexpected };
+        let Some(message) = build_message(call) else { return UnitAnswer::Unexpected };
         match self.channel.send_with_reply_and_block(message, limit) {
-            Ok(reply) => answer(call, reply),
-            Err(error) => refused(&error),
+            Ok(reply) => decode_reply(call, reply),
+            Err(error) => to_refusal(&error),
         }
     }
 
     /// Sends a call. Returns the number that its reply will have, or `None` if the call can't be sent.
     #[must_use]
     pub fn send(&self, call: &UnitCall) -> Option<u32> {
-        let number = self.channel.send(message(call)?).ok()?;
+        let number = self.channel.send(build_message(call)?).ok()?;
         self.channel.flush();
         Some(number)
     }
@@ -88,11 +89,12 @@ impl Bus {
         self.channel.flush();
     }
 
-    /// Returns the messages that have arrived, in their order. Does not wait.
+    /// Removes and returns the replies and `JobRemoved` signals that have arrived, in their order. Discards other
+    /// messages. Does not wait.
     pub fn take(&self) -> Vec<Received> {
         let _ignored = self.channel.read_write(Some(Duration::ZERO)); // `is_connected` reports the end
         let messages = std::iter::from_fn(|| self.channel.pop_message());
-        messages.filter_map(received).collect()
+        messages.filter_map(to_received).collect()
     }
 }
 
@@ -112,7 +114,8 @@ pub enum Received {
     JobRemoved(String),
 }
 
-fn received(message: Message) -> Option<Received> {
+/// Converts a reply or a `JobRemoved` signal; `None` for any other message.
+fn to_received(message: Message) -> Option<Received> {
     if message.msg_type() != MessageType::Signal {
         return Some(Received::Reply(message.get_reply_serial()?, Reply(message)));
     }
@@ -129,7 +132,7 @@ impl Reply {
     /// Decodes the reply to `call`.
     #[must_use]
     pub fn to(self, call: &UnitCall) -> UnitAnswer {
-        answer(call, self.0)
+        decode_reply(call, self.0)
     }
 }
 
@@ -139,11 +142,13 @@ pub fn no_reply() -> UnitAnswer {
     UnitAnswer::Refused(NO_REPLY.to_owned(), "Did not receive a reply".to_owned())
 }
 
-fn refused(error: &dbus::Error) -> UnitAnswer {
+/// Converts a D-Bus error to its name and message. An error without a name counts as a missing reply.
+fn to_refusal(error: &dbus::Error) -> UnitAnswer {
     UnitAnswer::Refused(error.name().unwrap_or(NO_REPLY).to_owned(), error.message().unwrap_or_default().to_owned())
 }
 
-fn message(call: &UnitCall) -> Option<Message> {
+/// Returns the D-Bus method call to systemd, without NULs in names. `None` if libdbus rejects it.
+fn build_message(call: &UnitCall) -> Option<Message> {
     let to_manager = |method: &str| Message::new_method_call(SYSTEMD, OBJECT, MANAGER, method).ok();
     // a message can't contain a NUL
     let clean = |text: &str| text.replace('\0', "");
@@ -154,18 +159,20 @@ fn message(call: &UnitCall) -> Option<Message> {
         UnitCall::Restart(unit) => Some(to_manager("RestartUnit")?.append2(clean(unit), MODE)),
         UnitCall::Reload => to_manager("Reload"),
         UnitCall::List => to_manager("ListUnitFiles"),
-        UnitCall::Property(object, name) => property(clean(object), name),
-        UnitCall::Job(object) => property(clean(object), "Job"),
+        UnitCall::Property(object, name) => build_property_query(clean(object), name),
+        UnitCall::Job(object) => build_property_query(clean(object), "Job"),
     }
 }
 
-fn property(object: String, name: &str) -> Option<Message> {
+/// Returns the call that gets a property of the unit at the path `object`; `None` if the path is invalid.
+fn build_property_query(object: String, name: &str) -> Option<Message> {
     Some(Message::new_method_call(SYSTEMD, object, PROPERTIES, "Get").ok()?.append2(UNIT, name))
 }
 
-fn answer(call: &UnitCall, mut reply: Message) -> UnitAnswer {
+/// Returns the value or error in the reply to `call`; [`UnitAnswer::Unexpected`] if it has another type.
+fn decode_reply(call: &UnitCall, mut reply: Message) -> UnitAnswer {
     if let Err(error) = reply.as_result() {
-        return refused(&error);
+        return to_refusal(&error);
     }
     if reply.msg_type() != MessageType::MethodReturn {
         return UnitAnswer::Unexpected;

@@ -27,7 +27,7 @@ impl Tap {
     pub fn create(namespace: OwnedFd, name: &str) -> io::Result<Tap> {
         let name = name.to_owned();
         inside(namespace, move || {
-            let request = request(&name)?;
+            let request = interface_request(&name)?;
             let file = open(DEVICE, OFlag::O_RDWR | OFlag::O_NONBLOCK | OFlag::O_CLOEXEC, Mode::empty())?;
             // SAFETY: an open descriptor and the structure that this request reads, its name ended by a NUL
             unsafe { set_interface(file.as_raw_fd(), &request) }?;
@@ -70,7 +70,7 @@ pub fn inside<T: Send + 'static>(
 }
 
 /// Returns the argument of `TUNSETIFF`: plain Ethernet frames without an additional header.
-fn request(name: &str) -> io::Result<libc::ifreq> {
+fn interface_request(name: &str) -> io::Result<libc::ifreq> {
     // SAFETY: a C structure of integers and a union of such: all zeroes is a value of it
     let mut request: libc::ifreq = unsafe { std::mem::zeroed() };
     if name.is_empty() || name.len() >= request.ifr_name.len() {
@@ -89,8 +89,8 @@ mod tests {
 
     #[test]
     fn a_name_too_long_for_the_kernel_is_refused() {
-        assert!(request("e0").is_ok());
-        assert!(request("0123456789abcdef").is_err());
-        assert!(request("").is_err());
+        assert!(interface_request("e0").is_ok());
+        assert!(interface_request("0123456789abcdef").is_err());
+        assert!(interface_request("").is_err());
     }
 }

@@ -30,12 +30,14 @@ pub struct TlsError(
     pub c_int,
 );
 
+/// Returns GnuTLS's text for an error code, or a note that the library can't be loaded.
 fn describe(code: c_int) -> String {
     let Ok(tls) = gnutls() else { return "libgnutls.so.30 can't be loaded".to_owned() };
     // SAFETY: gnutls_strerror(3): a static string for any number
     unsafe { CStr::from_ptr(tls.gnutls_strerror(code)) }.to_string_lossy().into_owned()
 }
 
+/// Converts the result of a GnuTLS function: anything but `GNUTLS_E_SUCCESS` is an error.
 fn check(code: c_int) -> Result<(), TlsError> {
     if code == ffi::GNUTLS_E_SUCCESS as c_int { Ok(()) } else { Err(TlsError(code)) }
 }
@@ -67,6 +69,7 @@ enum Credentials {
 }
 
 impl Credentials {
+    /// Allocates a client's credentials for anonymous key exchange.
     fn anonymous() -> Result<Credentials, TlsError> {
         let tls = gnutls()?;
         let mut made = null_mut();
@@ -75,6 +78,7 @@ impl Credentials {
         Ok(Credentials::Anonymous(made))
     }
 
+    /// Allocates a client's credentials with a copy of a user name and a raw pre-shared key.
     fn key(user: &CStr, key: &[u8]) -> Result<Credentials, TlsError> {
         let tls = gnutls()?;
         let size = c_uint::try_from(key.len()).map_err(|_| TlsError(ffi::GNUTLS_E_MEMORY_ERROR))?;
@@ -90,7 +94,7 @@ impl Credentials {
     }
 
     /// Returns the key exchange methods that are added to GnuTLS's priorities.
-    fn exchange(&self) -> &'static str {
+    fn key_exchange_priorities(&self) -> &'static str {
         match self {
             // pacemaker only has the first method, which some systems forbid
             Credentials::Anonymous(_) | Credentials::Server(_) => "+ANON-DH:+ANON-ECDH",
@@ -156,6 +160,8 @@ impl Session {
         Session::of_client(stream, Credentials::key(user, key)?, priorities, least_prime)
     }
 
+    /// Creates a client's session without a handshake. The server's prime must have `least_prime` bits, unless that is
+    /// 0.
     fn of_client(
         stream: TcpStream,
         credentials: Credentials,
@@ -171,11 +177,12 @@ impl Session {
         Ok(session)
     }
 
-    /// Creates a session for either end.
+    /// Creates a non-blocking session without a handshake. `role` is `GNUTLS_CLIENT` or `GNUTLS_SERVER`. The key
+    /// exchange methods of the credentials are added to `priorities`.
     fn new(stream: TcpStream, role: c_uint, credentials: Credentials, priorities: &str) -> Result<Session, TlsError> {
         let tls = gnutls()?;
         let (kind, shown) = credentials.as_raw();
-        let priorities = format!("{priorities}:{}", credentials.exchange()).replace('\0', "");
+        let priorities = format!("{priorities}:{}", credentials.key_exchange_priorities()).replace('\0', "");
         let priorities = CString::new(priorities).unwrap_or_default();
         let mut made = Session { session: null_mut(), _credentials: credentials, stream, is_established: false };
         let flags = role | ffi::GNUTLS_NONBLOCK | ffi::GNUTLS_NO_SIGNAL;

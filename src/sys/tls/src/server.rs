@@ -35,10 +35,11 @@ pub struct Server {
 /// Returns how many bits GnuTLS currently recommends for the prime of a Diffie-Hellman key exchange. 0 without GnuTLS.
 #[must_use]
 pub fn usual_prime() -> u32 {
-    bits(ffi::gnutls_sec_param_t_GNUTLS_SEC_PARAM_MEDIUM).unwrap_or(0)
+    prime_bits(ffi::gnutls_sec_param_t_GNUTLS_SEC_PARAM_MEDIUM).unwrap_or(0)
 }
 
-fn bits(level: ffi::gnutls_sec_param_t) -> Result<u32, TlsError> {
+/// Returns the length in bits of a Diffie-Hellman prime at one of GnuTLS's security levels. Fails without GnuTLS.
+fn prime_bits(level: ffi::gnutls_sec_param_t) -> Result<u32, TlsError> {
     let tls = gnutls()?;
     // SAFETY: gnutls_sec_param_to_pk_bits(3): any numbers
     Ok(unsafe { tls.gnutls_sec_param_to_pk_bits(ffi::gnutls_pk_algorithm_t_GNUTLS_PK_DH, level) })
@@ -57,7 +58,7 @@ impl Server {
             ffi::gnutls_sec_param_t_GNUTLS_SEC_PARAM_HIGH,
             ffi::gnutls_sec_param_t_GNUTLS_SEC_PARAM_ULTRA,
         ];
-        let level = levels.into_iter().find(|level| bits(*level).is_ok_and(|bits| bits >= least_prime));
+        let level = levels.into_iter().find(|level| prime_bits(*level).is_ok_and(|bits| bits >= least_prime));
         let level = level.ok_or(TlsError(ffi::GNUTLS_E_DH_PRIME_UNACCEPTABLE))?;
         let mut made = null_mut();
         // SAFETY: gnutls_anon_allocate_server_credentials(3): a writable pointer; freed with `Shared`

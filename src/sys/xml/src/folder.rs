@@ -47,22 +47,26 @@ impl Folder {
         Schemas::new(Catalogue::from_files([]), Folder::at(path))
     }
 
+    /// Returns a folder without compiled schemas. Does not access the file system.
     fn at(path: &Path) -> Folder {
         Folder { path: path.to_owned(), schemas: RefCell::default() }
     }
 
+    /// Returns the path `NAME.EXTENSION` in the folder.
     fn file(&self, name: &str, extension: &str) -> PathBuf {
         self.path.join(format!("{name}.{extension}"))
     }
 }
 
-fn error(text: String) -> Message {
+fn error_message(text: String) -> Message {
     Message::new(Severity::Error, text)
 }
 
 const TOO_DEEP: &str = "a document nests deeper than libxml2 goes";
 
 impl Engine for Folder {
+    /// Compiles a schema at its first use and validates a document with it. If the schema can't be compiled or libxml2
+    /// fails, the document counts as valid, with an error message.
     fn validate(&self, subject: Subject<'_>, schema: &str) -> Verdict {
         let mut schemas = self.schemas.borrow_mut();
         let mut messages = Vec::new();
@@ -75,7 +79,7 @@ impl Engine for Folder {
             compiled
                 .map_err(|new_messages| {
                     messages = new_messages;
-                    messages.push(error(format!("Could not find/parse {}", file.display())));
+                    messages.push(error_message(format!("Could not find/parse {}", file.display())));
                 })
                 .ok()
         });
@@ -84,13 +88,13 @@ impl Engine for Folder {
             Subject::Text { name, text } => Tree::parse(name, text),
         };
         let Some(mut tree) = tree else {
-            messages.push(error(TOO_DEEP.to_owned()));
+            messages.push(error_message(TOO_DEEP.to_owned()));
             return Verdict { valid: false, messages };
         };
         let (valid, new_messages) = compiled.as_ref().map_or((None, Vec::new()), |schema| schema.validate(&mut tree));
         messages.extend(new_messages);
         if valid.is_none() {
-            messages.push(error("Internal libxml error during validation".to_owned()));
+            messages.push(error_message("Internal libxml error during validation".to_owned()));
         }
         Verdict { valid: valid.unwrap_or(true), messages }
     }
@@ -102,7 +106,7 @@ impl Engine for Folder {
     fn transform(&self, document: &Document, stylesheet: &str) -> (Option<Document>, Vec<Message>) {
         match Tree::build(document) {
             Some(tree) => stylesheet::transform(&self.file(stylesheet, "xsl"), tree),
-            None => (None, vec![error(TOO_DEEP.to_owned())]),
+            None => (None, vec![error_message(TOO_DEEP.to_owned())]),
         }
     }
 }

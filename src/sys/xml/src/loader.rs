@@ -19,6 +19,7 @@ pub(crate) struct NoNetwork {
 }
 
 impl NoNetwork {
+    /// Waits for the lock and installs libxml2's loader without network access.
     pub(crate) fn new() -> NoNetwork {
         let one_at_a_time = LOADING.lock().unwrap_or_else(PoisonError::into_inner);
         // SAFETY: xmlInitParser(): may be called again and again, from any thread

@@ -7,7 +7,8 @@ use std::ffi::{CStr, c_char, c_void};
 /// Maximum length of a message, in bytes.
 const LENGTH_MAX: usize = 4096;
 
-fn keep(messages: &mut Vec<Message>, message: Message) {
+/// Appends a message, unless there are [`MESSAGES_MAX`] already.
+fn push_limited(messages: &mut Vec<Message>, message: Message) {
     if messages.len() < MESSAGES_MAX {
         messages.push(message);
     }
@@ -26,8 +27,9 @@ unsafe fn text(text: *const c_char) -> Option<String> {
     Some(String::from_utf8_lossy(&bytes[..bytes.len().min(LENGTH_MAX)]).into_owned())
 }
 
-/// Stores an error. This is a `xmlStructuredErrorFunc` whose context is a `Vec<Message>`.
-pub(crate) extern "C" fn take_error(context: *mut c_void, error: *mut ffi::xmlError) {
+/// Adds an error of libxml2 to the `Vec<Message>` at `context`, with its file, line and element if known. This is a
+/// `xmlStructuredErrorFunc`.
+pub(crate) extern "C" fn store_error(context: *mut c_void, error: *mut ffi::xmlError) {
     // SAFETY: xmlRelaxNGSet...StructuredErrors(): the context is the one given there, where it is borrowed mutably for as
     // long as the validator runs
     let Some(messages) = (unsafe { context.cast::<Vec<Message>>().as_mut() }) else { return };
@@ -44,7 +46,7 @@ pub(crate) extern "C" fn take_error(context: *mut c_void, error: *mut ffi::xmlEr
         ffi::xmlErrorDomain_XML_FROM_VALID => "validity",
         _ => {
             let place = file.map_or(String::new(), |file| format!("{file}:{line}: "));
-            return keep(messages, Message::new(severity, format!("{place}{message}")));
+            return push_limited(messages, Message::new(severity, format!("{place}{message}")));
         }
     };
     // SAFETY: xmlError: null, or the node of the document that is validated
@@ -53,7 +55,10 @@ pub(crate) extern "C" fn take_error(context: *mut c_void, error: *mut ffi::xmlEr
         // SAFETY: xmlNode: an element's name ends with NUL
         unsafe { text(node.name.cast()) }
     });
-    keep(messages, Message { severity, place: Some(Place { rules, file, line, element }), text: message.to_owned() });
+    push_limited(
+        messages,
+        Message { severity, place: Some(Place { rules, file, line, element }), text: message.to_owned() },
+    );
 }
 
 /// Captures what libxml2 reports only to this thread's default handler, while it exists: its parser's errors in the files of a
@@ -64,13 +69,15 @@ pub(crate) struct ErrorCapture {
 }
 
 impl ErrorCapture {
+    /// Makes libxml2 add this thread's errors to `messages`. The previous handler is restored when this is dropped.
+    ///
     /// # Safety
     /// `messages` outlives this and is not used by others meanwhile.
     pub(crate) unsafe fn new(messages: *mut Vec<Message>) -> ErrorCapture {
         // SAFETY: globals.h: the place of this thread's variable, which is there as long as the thread
         let (function, context) = unsafe { (*ffi::__xmlStructuredError(), *ffi::__xmlStructuredErrorContext()) };
         // SAFETY: xmlSetStructuredErrorFunc(): the caller's promise about the context
-        unsafe { ffi::xmlSetStructuredErrorFunc(messages.cast(), Some(take_error)) };
+        unsafe { ffi::xmlSetStructuredErrorFunc(messages.cast(), Some(store_error)) };
         ErrorCapture { function, context }
     }
 }
@@ -93,21 +100,25 @@ pub(crate) struct Sink {
 
 impl Sink {
     pub(crate) fn new() -> Sink {
-        Sink { take, line: String::new(), messages: Vec::new() }
+        Sink { take: append_to_sink, line: String::new(), messages: Vec::new() }
     }
 
+    /// Returns the messages, including a last line without a newline.
     pub(crate) fn into_messages(mut self) -> Vec<Message> {
         self.end_line();
         self.messages
     }
 
+    /// Stores the collected line as a message, unless it is empty, and starts a new one.
     fn end_line(&mut self) {
         let line = std::mem::take(&mut self.line);
         if !line.is_empty() {
-            keep(&mut self.messages, Message::of_stylesheet(&line));
+            push_limited(&mut self.messages, Message::of_stylesheet(&line));
         }
     }
 
+    /// Adds text to the current line, which is cut at about [`LENGTH_MAX`]. A newline at the text's end completes the
+    /// line.
     fn append(&mut self, text: &str) {
         let room = LENGTH_MAX.saturating_sub(self.line.len());
         self.line.extend(text.trim_end_matches('\n').chars().take(room));
@@ -117,7 +128,8 @@ impl Sink {
     }
 }
 
-extern "C" fn take(sink: *mut Sink, message: *const c_char) {
+/// Adds a formatted text of libxslt to a sink. `message.c` calls this.
+extern "C" fn append_to_sink(sink: *mut Sink, message: *const c_char) {
     // SAFETY: message.c passes on the context of xsltSetTransformErrorFunc(): a sink that lives until the transformation ends,
     // and that nothing else uses meanwhile
     let Some(sink) = (unsafe { sink.as_mut() }) else { return };

@@ -26,8 +26,8 @@ pub struct Read {
     pub nodes: HashMap<NodeId, *mut XmlNode>,
 }
 
-/// Creates an element with its content, in a new document of libxml2: free it with [`free`]. Returns `None` if it nests deeper
-/// than libxml2 can handle.
+/// Copies a document into a new document of libxml2 and returns its root element: free it with [`free`]. Returns `None`
+/// if it nests deeper than libxml2 can handle.
 #[must_use]
 pub fn create(document: &Document) -> Option<NonNull<XmlNode>> {
     let tree = Tree::build(document)?.into_ptr();
@@ -35,7 +35,7 @@ pub fn create(document: &Document) -> Option<NonNull<XmlNode>> {
     NonNull::new(unsafe { ffi::xmlDocGetRootElement(tree) })
 }
 
-/// Reads an element with its content. Returns `None` for other nodes.
+/// Copies an element of libxml2 with its content into a document. Returns `None` for null and for other nodes.
 ///
 /// # Safety
 /// `top` points to a node of a tree that is not changed meanwhile.
@@ -130,7 +130,7 @@ pub unsafe fn attribute<'a>(node: *const XmlNode, wanted: &str) -> Option<Cow<'a
         // SAFETY: an attribute's name is a string
         if unsafe { text(attribute.name) } == wanted {
             // SAFETY: an attribute of a living tree
-            return Some(unsafe { value(attribute) });
+            return Some(unsafe { attribute_value(attribute) });
         }
         at = attribute.next;
     }
@@ -255,6 +255,8 @@ pub unsafe fn free(node: *mut XmlNode) {
     }
 }
 
+/// Copies all attributes of libxml2's `node` to `element` in `document`.
+///
 /// # Safety
 /// `node` points to an element of a living tree.
 unsafe fn read_attributes(node: *const XmlNode, document: &mut Document, element: NodeId) {
@@ -263,15 +265,17 @@ unsafe fn read_attributes(node: *const XmlNode, document: &mut Document, element
     // SAFETY: null or an attribute of the element
     while let Some(attribute) = unsafe { at.as_ref() } {
         // SAFETY: an attribute of a living tree
-        let (name, value) = unsafe { (text(attribute.name), value(attribute)) };
+        let (name, value) = unsafe { (text(attribute.name), attribute_value(attribute)) };
         document.set_attribute(element, &name, &value);
         at = attribute.next;
     }
 }
 
+/// Returns an attribute's value; empty if it has none.
+///
 /// # Safety
 /// `attribute` is one of a living tree.
-unsafe fn value<'a>(attribute: &ffi::xmlAttr) -> Cow<'a, str> {
+unsafe fn attribute_value<'a>(attribute: &ffi::xmlAttr) -> Cow<'a, str> {
     // SAFETY: an attribute's content is null or a text
     match unsafe { attribute.children.as_ref() } {
         // SAFETY: a text's content is null or a string
@@ -280,6 +284,8 @@ unsafe fn value<'a>(attribute: &ffi::xmlAttr) -> Cow<'a, str> {
     }
 }
 
+/// Converts a string of libxml2, with stand-ins for bytes that are not UTF-8. Null gives the empty text.
+///
 /// # Safety
 /// `pointer` is null or a string that lives as long as `'a`.
 unsafe fn text<'a>(pointer: *const u8) -> Cow<'a, str> {

@@ -3,7 +3,7 @@
 use crate::{
     ffi,
     loader::{NoNetwork, c_path},
-    messages::{ErrorCapture, take_error},
+    messages::{ErrorCapture, store_error},
     tree::Tree,
 };
 use core_schema::Message;
@@ -33,6 +33,8 @@ impl Schema {
         Schema::compile(|| unsafe { ffi::xmlRelaxNGNewMemParserCtxt(text.as_ptr().cast(), length) })
     }
 
+    /// Compiles the schema of the parser context that `parser` creates, without network access, and frees the context.
+    /// The error has the compiler's messages.
     fn compile(parser: impl FnOnce() -> ffi::xmlRelaxNGParserCtxtPtr) -> Result<Schema, Vec<Message>> {
         let _guard = NoNetwork::new();
         let mut messages: Vec<Message> = Vec::new();
@@ -41,7 +43,7 @@ impl Schema {
         let capture = unsafe { ErrorCapture::new(context) };
         let parser = parser();
         // SAFETY: xmlRelaxNGSetParserStructuredErrors(): nothing is done for null; the context outlives the parser
-        unsafe { ffi::xmlRelaxNGSetParserStructuredErrors(parser, Some(take_error), context.cast()) };
+        unsafe { ffi::xmlRelaxNGSetParserStructuredErrors(parser, Some(store_error), context.cast()) };
         // SAFETY: xmlRelaxNGParse(): null for null
         let schema = unsafe { ffi::xmlRelaxNGParse(parser) };
         // SAFETY: xmlRelaxNGFreeParserCtxt(): nothing for null; the schema owns its documents itself
@@ -50,7 +52,8 @@ impl Schema {
         NonNull::new(schema).map(Schema).ok_or(messages)
     }
 
-    /// Validates a tree. Returns `None` for an error in libxml2 itself.
+    /// Returns whether a tree is valid, and the validator's messages. The verdict is `None` after an error in libxml2
+    /// itself.
     pub(crate) fn validate(&self, tree: &mut Tree) -> (Option<bool>, Vec<Message>) {
         let mut messages: Vec<Message> = Vec::new();
         let message_list = &raw mut messages;
@@ -59,7 +62,7 @@ impl Schema {
         // SAFETY: xmlRelaxNGNewValidCtxt(): a compiled schema, which outlives the context
         let context = unsafe { ffi::xmlRelaxNGNewValidCtxt(self.0.as_ptr()) };
         // SAFETY: xmlRelaxNGSetValidStructuredErrors(): nothing is done for null; the messages outlive the context
-        unsafe { ffi::xmlRelaxNGSetValidStructuredErrors(context, Some(take_error), message_list.cast()) };
+        unsafe { ffi::xmlRelaxNGSetValidStructuredErrors(context, Some(store_error), message_list.cast()) };
         // SAFETY: xmlRelaxNGValidateDoc(): -1 for null; nothing else uses the tree
         let result = unsafe { ffi::xmlRelaxNGValidateDoc(context, tree.as_ptr()) };
         // SAFETY: xmlRelaxNGFreeValidCtxt(): nothing for null

@@ -17,7 +17,8 @@ use std::{
 struct Stylesheet(NonNull<ffi::xsltStylesheet>);
 
 impl Stylesheet {
-    /// Compiles a stylesheet. libxslt prints errors in it on standard error.
+    /// Compiles the stylesheet in a file; `None` if it can't be read or compiled. libxslt prints errors in it on
+    /// standard error.
     fn load(path: &Path, guard: &NoNetwork) -> Option<Stylesheet> {
         let tree = read(path, guard)?.into_ptr();
         // SAFETY: xsltParseStylesheetDoc(): a valid document, which the stylesheet owns from here on
@@ -38,17 +39,18 @@ impl Stylesheet {
         let message = Some(ffi::systole_xslt_message as unsafe extern "C" fn(_, _, ...));
         // SAFETY: xsltSetTransformErrorFunc(): the sink lives longer than the context, and is what message.c expects
         unsafe { ffi::xsltSetTransformErrorFunc(context, std::ptr::from_mut(sink).cast(), message) };
-        let preferences = SandboxPreferences::on(context);
+        let preferences = SandboxPreferences::apply_to(context);
         // SAFETY: xsltApplyStylesheetUser(): the context is of this stylesheet and tree; no parameters, no output file
         let result =
             unsafe { ffi::xsltApplyStylesheetUser(stylesheet, tree.as_ptr(), null_mut(), null(), null_mut(), context) };
         // SAFETY: xsltFreeTransformContext(): created above, and no longer used
         unsafe { ffi::xsltFreeTransformContext(context) };
         drop(preferences);
-        self.text(&Tree::owning(result)?)
+        self.serialize_result(&Tree::owning(result)?)
     }
 
-    fn text(&self, result: &Tree) -> Option<String> {
+    /// Returns a result of this stylesheet as text in its output format; `None` if it is empty or can't be written.
+    fn serialize_result(&self, result: &Tree) -> Option<String> {
         let (mut text, mut length) = (null_mut(), 0);
         // SAFETY: xsltSaveResultToString(): the result of this stylesheet, and two writable pointers
         let saved =
@@ -79,7 +81,8 @@ impl Drop for Stylesheet {
 struct SandboxPreferences(*mut ffi::xsltSecurityPrefs);
 
 impl SandboxPreferences {
-    fn on(context: *mut ffi::xsltTransformContext) -> SandboxPreferences {
+    /// Forbids a transformation to write files, create folders and use the network. The result must outlive `context`.
+    fn apply_to(context: *mut ffi::xsltTransformContext) -> SandboxPreferences {
         // SAFETY: xsltNewSecurityPrefs(): new preferences, or null
         let preferences = unsafe { ffi::xsltNewSecurityPrefs() };
         for option in [

@@ -35,7 +35,7 @@ impl Tree {
             if open.len() == DEPTH_MAX {
                 return None;
             }
-            let new = builder.node(node);
+            let new = builder.create_node(node);
             open.push(match open.last() {
                 // SAFETY: xmlAddChild(): both nodes are of this tree, and the new one has no parent. If it was text beside
                 // text, the returned node replaces it
@@ -93,7 +93,7 @@ struct Builder<'a> {
 
 impl Builder<'_> {
     /// Returns texts for libxml2, valid until the next call. A NUL, which XML can't contain, ends a text.
-    fn texts<const N: usize>(&mut self, texts: [&str; N]) -> [*const u8; N] {
+    fn c_strings<const N: usize>(&mut self, texts: [&str; N]) -> [*const u8; N] {
         self.text.clear();
         let starts = texts.map(|text| {
             let start = self.text.len();
@@ -105,27 +105,27 @@ impl Builder<'_> {
     }
 
     /// Creates a node with its attributes, without a parent.
-    fn node(&mut self, node: NodeId) -> NonNull<ffi::xmlNode> {
+    fn create_node(&mut self, node: NodeId) -> NonNull<ffi::xmlNode> {
         let (document, tree) = (self.document, self.tree.as_ptr());
         match document.kind(node) {
             Kind::Element(name) => {
-                let [name] = self.texts([name]);
+                let [name] = self.c_strings([name]);
                 // SAFETY: xmlNewDocNode(): a name that ends with NUL; no namespace, no content
                 let element = unwrap_allocated(unsafe { ffi::xmlNewDocNode(tree, null_mut(), name, null()) });
                 for attribute in document.attributes(node) {
-                    let [name, value] = self.texts([attribute.name(), &relayable(attribute.value())]);
+                    let [name, value] = self.c_strings([attribute.name(), &relayable(attribute.value())]);
                     // SAFETY: xmlNewProp(): the new element, and texts that end with NUL
                     unwrap_allocated(unsafe { ffi::xmlNewProp(element.as_ptr(), name, value) });
                 }
                 element
             }
             Kind::Text(text) => {
-                let [text] = self.texts([text]);
+                let [text] = self.c_strings([text]);
                 // SAFETY: xmlNewDocText(): a text that ends with NUL
                 unwrap_allocated(unsafe { ffi::xmlNewDocText(tree, text) })
             }
             Kind::Comment(comment) => {
-                let [comment] = self.texts([comment]);
+                let [comment] = self.c_strings([comment]);
                 // SAFETY: xmlNewDocComment(): a text that ends with NUL
                 unwrap_allocated(unsafe { ffi::xmlNewDocComment(tree, comment) })
             }

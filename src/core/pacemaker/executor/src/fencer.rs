@@ -4,7 +4,7 @@ use core_agents::Outcome;
 use core_messages::fencer::{Notification, errno};
 use core_xml::Document;
 
-/// Returns the call that an event answers, with the result; `None` for other events.
+/// Returns the call id and the result in a message of the fencer; `None` if the message is not a result.
 #[must_use]
 pub fn answer_in(event: &Document) -> Option<(i32, Outcome)> {
     match Notification::of(event)? {
@@ -13,8 +13,8 @@ pub fn answer_in(event: &Document) -> Option<(i32, Outcome)> {
     }
 }
 
-/// Returns the call that a reply to a synchronous request answers, with the result as the reference's library passes it on:
-/// reduced to an error number and back. The reason is the text of that number, also after a success.
+/// Like [`answer_in`], for the reply to a synchronous request. Converts the result to an errno and back, as the
+/// reference's library does. The reason is then the text of that errno, also after a success.
 #[must_use]
 pub fn reply_in(reply: &Document) -> Option<(i32, Outcome)> {
     answer_in(reply).map(|(call, outcome)| (call, errno::outcome(errno::of(&outcome))))

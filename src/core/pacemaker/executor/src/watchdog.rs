@@ -4,8 +4,9 @@
 use core_types::Level;
 use core_values::{parse_millis, watchdog_timeout};
 
-/// Checks `stonith-watchdog-timeout` (`value`) against sbd's timeout (`sbd`). Returns a log line and whether the node may
-/// continue. `runs` returns whether sbd is running.
+/// Checks `stonith-watchdog-timeout` (`value`) against sbd's timeout (`sbd`). Returns a log line's level and text, and
+/// whether the node may continue. It may not if the option is enabled and either sbd does not run (`runs`) or sbd's
+/// timeout is longer.
 pub fn watchdog(value: Option<&str>, sbd: Option<&str>, runs: impl FnOnce() -> bool) -> (Level, String, bool) {
     let sbd_timeout = sbd.and_then(parse_millis).unwrap_or(-1);
     let timeout = watchdog_timeout(value, sbd);

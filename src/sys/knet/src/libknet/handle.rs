@@ -34,6 +34,7 @@ pub(crate) struct Handle {
 /// handle.
 static TARGET_OFFSET: AtomicUsize = AtomicUsize::new(usize::MAX);
 
+/// Converts the result of a libknet function: anything but 0 gives the error in `errno`.
 pub(super) fn check(result: c_int) -> io::Result<()> {
     if result == 0 { Ok(()) } else { Err(io::Error::last_os_error()) }
 }
@@ -45,33 +46,35 @@ impl Handle {
         TARGET_OFFSET.store(target_offset, Ordering::Relaxed);
         let id = node_id(local)?;
         let (log, log_in) = nix::unistd::pipe2(OFlag::O_NONBLOCK | OFlag::O_CLOEXEC)?;
-        let raw = open(id, &log_in, fallback)?;
+        let raw = open_handle(id, &log_in, fallback)?;
         let poll = Epoll::new(EpollCreateFlags::EPOLL_CLOEXEC)?;
         let log = LogReader(log);
         let mut handle = Handle { raw, data: 0, log, poll, nodes: BTreeSet::new(), links: BTreeSet::new() };
         // libknet writes to the pipe until the process ends
         let _kept_open = log_in.into_raw_fd();
-        handle.connect()?;
+        handle.set_up_data_channel()?;
         handle.set_forwarding(true)?;
         Ok(handle)
     }
 
-    fn connect(&mut self) -> io::Result<()> {
+    /// Installs libknet's callbacks and makes it create the descriptor for frames. Adds that and the log pipe to the
+    /// poll set.
+    fn set_up_data_channel(&mut self) -> io::Result<()> {
         let (raw, mut channel) = (self.raw.as_ptr(), 0i8);
         // SAFETY: knet_handle_enable_filter(3): a live handle; the function is static and needs no private data
-        check(unsafe { ffi::knet_handle_enable_filter(raw, std::ptr::null_mut(), Some(route)) })?;
+        check(unsafe { ffi::knet_handle_enable_filter(raw, std::ptr::null_mut(), Some(route_frame)) })?;
         // SAFETY: knet_handle_enable_sock_notify(3): likewise
         check(unsafe { ffi::knet_handle_enable_sock_notify(raw, std::ptr::null_mut(), Some(socket_error)) })?;
         // SAFETY: knet_handle_add_datafd(3): both results are writable; 0 asks libknet to make the descriptor
         check(unsafe { ffi::knet_handle_add_datafd(raw, &mut self.data, &mut channel) })?;
-        for fd in [self.data(), self.log.as_fd()] {
+        for fd in [self.data_fd(), self.log.as_fd()] {
             self.poll.add(fd, EpollEvent::new(EpollFlags::EPOLLIN, 0))?;
         }
         Ok(())
     }
 
     /// Returns the descriptor that frames are sent to and received from.
-    fn data(&self) -> BorrowedFd<'_> {
+    fn data_fd(&self) -> BorrowedFd<'_> {
         // SAFETY: libknet keeps the descriptor open as long as the handle lives
         unsafe { BorrowedFd::borrow_raw(self.data) }
     }
@@ -83,7 +86,7 @@ impl Handle {
     }
 
     /// Returns libknet's counters for all links.
-    fn count(&self) -> io::Result<HandleStatistics> {
+    fn read_statistics(&self) -> io::Result<HandleStatistics> {
         // SAFETY: a plain structure of numbers, for which all zero is a value
         let mut all: ffi::knet_handle_stats = unsafe { std::mem::zeroed() };
         let size = size_of_val(&all);
@@ -92,6 +95,7 @@ impl Handle {
         Ok(handle_counters(&all))
     }
 
+    /// Returns libknet's state and counters of a link, or libknet's error if there is no such link.
     fn raw_link_status(&self, node: NodeId, link: u8) -> io::Result<ffi::knet_link_status> {
         // SAFETY: a plain structure of numbers and byte arrays, for which all zero is a value
         let mut status: ffi::knet_link_status = unsafe { std::mem::zeroed() };
@@ -121,9 +125,9 @@ impl Links for Handle {
     fn set_crypto(&mut self, crypto: &Crypto<'_>, index: u8) -> io::Result<()> {
         // SAFETY: a plain structure of byte arrays and a length, for which all zero is a value
         let mut config: ffi::knet_handle_crypto_cfg = unsafe { std::mem::zeroed() };
-        fill(&mut config.crypto_model, crypto.model)?;
-        fill(&mut config.crypto_cipher_type, crypto.cipher)?;
-        fill(&mut config.crypto_hash_type, crypto.hash)?;
+        copy_to_c_field(&mut config.crypto_model, crypto.model)?;
+        copy_to_c_field(&mut config.crypto_cipher_type, crypto.cipher)?;
+        copy_to_c_field(&mut config.crypto_hash_type, crypto.hash)?;
         let key = config.private_key.get_mut(..crypto.key.len()).ok_or(io::ErrorKind::InvalidInput)?;
         key.copy_from_slice(crypto.key);
         config.private_key_len = crypto.key.len() as u32;
@@ -150,7 +154,7 @@ impl Links for Handle {
     fn set_compression(&mut self, compression: &Compression<'_>) -> io::Result<()> {
         // SAFETY: a plain structure of a byte array and numbers, for which all zero is a value
         let mut config: ffi::knet_handle_compress_cfg = unsafe { std::mem::zeroed() };
-        fill(&mut config.compress_model, compression.model)?;
+        copy_to_c_field(&mut config.compress_model, compression.model)?;
         config.compress_level = compression.level;
         config.compress_threshold = compression.threshold;
         // SAFETY: knet_handle_compress(3): a live handle and a filled structure, which is copied
@@ -182,7 +186,7 @@ impl Links for Handle {
     }
 
     fn add_link(&mut self, node: NodeId, link: u8, protocol: Protocol, ends: Endpoints) -> io::Result<()> {
-        let (mut local, mut remote) = (storage(ends.local), storage(ends.remote));
+        let (mut local, mut remote) = (to_sockaddr_storage(ends.local), to_sockaddr_storage(ends.remote));
         let transport = match protocol {
             Protocol::Udp => ffi::KNET_TRANSPORT_UDP,
             Protocol::Sctp => ffi::KNET_TRANSPORT_SCTP,
@@ -246,7 +250,7 @@ impl Links for Handle {
     }
 
     fn statistics(&self) -> Option<HandleStatistics> {
-        self.count().ok()
+        self.read_statistics().ok()
     }
 
     fn link_statistics(&self, node: NodeId, link: u8) -> Option<LinkStatistics> {
@@ -277,14 +281,14 @@ impl Links for Handle {
 
 impl Drop for Handle {
     fn drop(&mut self) {
-        // errors for links that are already gone don't matter here
-        let _ = self.set_forwarding(false);
+        // errors are ignored: they come from links that are already gone
+        let _ignored = self.set_forwarding(false);
         for (node, link) in std::mem::take(&mut self.links) {
-            let _ = self.enable_link(node, link, false);
-            let _ = self.remove_link(node, link);
+            let _ignored = self.enable_link(node, link, false);
+            let _ignored = self.remove_link(node, link);
         }
         for node in std::mem::take(&mut self.nodes) {
-            let _ = self.remove_node(node);
+            let _ignored = self.remove_node(node);
         }
         let raw = self.raw.as_ptr();
         // SAFETY: knet_handle_remove_datafd(3), knet_handle_free(3): a live handle, not used after this
@@ -295,7 +299,9 @@ impl Drop for Handle {
     }
 }
 
-fn open(id: u16, log: &OwnedFd, fallback: bool) -> io::Result<NonNull<ffi::knet_handle>> {
+/// Creates a libknet handle for node `id` that logs all levels to `log`. With `fallback`, retries without privileged
+/// socket buffers if those are refused.
+fn open_handle(id: u16, log: &OwnedFd, fallback: bool) -> io::Result<NonNull<ffi::knet_handle>> {
     let level = ffi::KNET_LOG_DEBUG as u8;
     let flags = u64::from(ffi::KNET_HANDLE_FLAG_PRIVILEGED);
     // SAFETY: knet_handle_new(3): an open descriptor to log to
@@ -307,20 +313,22 @@ fn open(id: u16, log: &OwnedFd, fallback: bool) -> io::Result<NonNull<ffi::knet_
     NonNull::new(raw).ok_or_else(io::Error::last_os_error)
 }
 
-fn fill(field: &mut [std::ffi::c_char; 16], text: &str) -> io::Result<()> {
+/// Copies a text into a zeroed C string field. `InvalidInput` if it leaves no room for the NUL.
+fn copy_to_c_field(field: &mut [std::ffi::c_char; 16], text: &str) -> io::Result<()> {
     let place = field.get_mut(..text.len()).filter(|_| text.len() < 16).ok_or(io::ErrorKind::InvalidInput)?;
     place.iter_mut().zip(text.bytes()).for_each(|(place, byte)| *place = byte as std::ffi::c_char);
     Ok(())
 }
 
-fn storage(address: SocketAddr) -> libc::sockaddr_storage {
+fn to_sockaddr_storage(address: SocketAddr) -> libc::sockaddr_storage {
     let address = SockaddrStorage::from(address);
     // SAFETY: nix's SockaddrStorage is a union of which sockaddr_storage is the widest member
     unsafe { std::mem::transmute_copy(&address) }
 }
 
-/// Finds the receivers of a frame. libknet calls this for each frame.
-unsafe extern "C" fn route(
+/// Finds the receivers of a frame from the node id at [`TARGET_OFFSET`]. Returns 1 for all nodes, 0 for the one that it
+/// stores in `nodes`, and -1 to drop the frame. libknet calls this for each frame.
+unsafe extern "C" fn route_frame(
     _private: *mut c_void,
     frame: *const c_uchar,
     length: isize,

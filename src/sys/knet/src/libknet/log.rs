@@ -32,6 +32,7 @@ impl AsFd for LogReader {
     }
 }
 
+/// Converts a `knet_log_msg` to a log line. Unknown levels become debug.
 fn decode(record: &[u8; RECORD]) -> LogLine {
     let at = std::mem::offset_of!(ffi::knet_log_msg, msg);
     let text = record[at..].split(|&byte| byte == 0).next().unwrap_or_default();
@@ -45,6 +46,7 @@ fn decode(record: &[u8; RECORD]) -> LogLine {
     LogLine { level, subsystem, text: String::from_utf8_lossy(text).into_owned() }
 }
 
+/// Returns libknet's name for the subsystem with this number, such as `link`.
 fn subsystem_name(number: u8) -> String {
     // SAFETY: knet_log_get_subsystem_name(3) accepts any number and returns a static string
     let name = unsafe { std::ffi::CStr::from_ptr(ffi::knet_log_get_subsystem_name(number)) };

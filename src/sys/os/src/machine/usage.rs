@@ -10,10 +10,12 @@ pub fn memory_used() -> Option<u32> {
     parse_memory(&std::fs::read_to_string("/proc/meminfo").ok()?)
 }
 
+/// Returns the 15-minute load average in the text of `/proc/loadavg`.
 fn parse_load(text: &str) -> Option<f64> {
     text.split_whitespace().nth(2)?.parse().ok()
 }
 
+/// Returns the used percentage of memory and swap from the text of `/proc/meminfo`; `None` if a line is missing.
 fn parse_memory(text: &str) -> Option<u32> {
     let kilobytes = |name: &str| {
         let line = text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(':'))?;

@@ -64,7 +64,7 @@ pub fn ocf_providers() -> Vec<OsString> {
 pub fn ocf_agents(provider: Option<&OsStr>) -> Vec<OsString> {
     let agents_of = |provider: &OsStr| list(&Path::new(OCF_AGENTS).join(provider), EntryFilter::Programs);
     match provider {
-        Some(provider) if is_name(provider) => agents_of(provider),
+        Some(provider) if is_file_name(provider) => agents_of(provider),
         Some(_) => Vec::new(),
         None => ocf_providers().iter().flat_map(|provider| agents_of(provider)).collect(),
     }
@@ -97,6 +97,7 @@ pub fn fence_agent_exists(name: &str) -> bool {
     Path::new(OsStr::from_bytes(&path)).is_file()
 }
 
+/// Returns the path of a plugin's meta-data, `PLUGIN.xml` in [`NAGIOS_METADATA`]. The file may not exist.
 fn nagios_metadata_file(plugin: &OsStr) -> PathBuf {
     let mut name = plugin.to_owned();
     name.push(".xml");
@@ -106,11 +107,12 @@ fn nagios_metadata_file(plugin: &OsStr) -> PathBuf {
 /// Returns whether an agent's file exists. False for classes whose agents are not files.
 #[must_use]
 pub fn exists(class: Class, provider: &str, kind: &str) -> bool {
-    file(class, provider, kind).is_some_and(|path| path.exists())
+    agent_path(class, provider, kind).is_some_and(|path| path.exists())
 }
 
-/// Returns the path of an agent's file, with the bytes that the name had before it became text.
-fn file(class: Class, provider: &str, kind: &str) -> Option<PathBuf> {
+/// Returns the path of an agent's file, with the bytes that the name had before it became text. `None` if
+/// [`core_agents::path`] has none for this agent.
+fn agent_path(class: Class, provider: &str, kind: &str) -> Option<PathBuf> {
     core_agents::path(class, provider, kind).map(|path| OsString::from_vec(to_bytes(&path).into_owned()).into())
 }
 
@@ -119,7 +121,7 @@ fn file(class: Class, provider: &str, kind: &str) -> Option<PathBuf> {
 /// # Errors
 /// The script can't be read.
 pub fn script_metadata(kind: &str) -> Result<String, Errno> {
-    let script = read(&file(Class::Lsb, "", kind).ok_or(Errno::ENOENT)?)?;
+    let script = read_limited(&agent_path(Class::Lsb, "", kind).ok_or(Errno::ENOENT)?)?;
     Ok(core_agents::script_metadata(kind, &from_bytes(&script)))
 }
 
@@ -128,7 +130,11 @@ pub fn script_metadata(kind: &str) -> Result<String, Errno> {
 /// # Errors
 /// `EIO` if the meta-data can't be read or is empty.
 pub fn nagios_metadata(kind: &OsStr) -> Result<Vec<u8>, Errno> {
-    let text = if is_name(kind) { read(&nagios_metadata_file(kind)).map_err(|_| Errno::EIO)? } else { Vec::new() };
+    let text = if is_file_name(kind) {
+        read_limited(&nagios_metadata_file(kind)).map_err(|_| Errno::EIO)?
+    } else {
+        Vec::new()
+    };
     if text.is_empty() { Err(Errno::EIO) } else { Ok(text) }
 }
 
@@ -149,12 +155,12 @@ pub enum SecretError {
 /// # Errors
 /// The secret can't be read or does not match its digest.
 pub fn secret(resource: &str, parameter: &str) -> Result<Vec<u8>, SecretError> {
-    if [resource, parameter].iter().any(|name| name.is_empty() || !is_name(OsStr::new(name))) {
+    if [resource, parameter].iter().any(|name| name.is_empty() || !is_file_name(OsStr::new(name))) {
         return Err(SecretError::Unreadable);
     }
     let folder = Path::new(SECRETS).join(resource);
     let line = |name: &str| {
-        let file = read(&folder.join(name)).map_err(|_| SecretError::Unreadable)?;
+        let file = read_limited(&folder.join(name)).map_err(|_| SecretError::Unreadable)?;
         let line = core_agents::secret_line(&file).to_vec();
         if file.is_empty() { Err(SecretError::Unreadable) } else { Ok(line) }
     };
@@ -192,20 +198,24 @@ pub fn remove_override(agent: &str) -> Result<(), (PathBuf, std::io::Error)> {
     fs::remove_file(&file).map_err(|error| (file, error))
 }
 
+/// Returns the folder, file name and text of the override of an agent's unit. `InvalidInput` if the agent's name allows
+/// none.
 fn override_of(agent: &str) -> Result<(PathBuf, &'static str, String), (PathBuf, std::io::Error)> {
     let found = core_agents::unit_override(agent);
     let (folder, name, text) = found.ok_or_else(|| (agent.into(), std::io::ErrorKind::InvalidInput.into()))?;
     Ok((Path::new(OVERRIDES).join(folder), name, text))
 }
 
-fn read(path: &Path) -> Result<Vec<u8>, Errno> {
+/// Returns the first [`READ_MAX`] bytes of a file. The rest is left out without an error.
+fn read_limited(path: &Path) -> Result<Vec<u8>, Errno> {
     let errno = |error: std::io::Error| error.raw_os_error().map_or(Errno::EIO, Errno::from_raw);
     let mut text = Vec::new();
     fs::File::open(path).map_err(errno)?.take(READ_MAX).read_to_end(&mut text).map_err(errno)?;
     Ok(text)
 }
 
-fn is_name(text: &OsStr) -> bool {
+/// Returns whether a text can't lead out of a folder: it has no slash, and is neither `.` nor `..`.
+fn is_file_name(text: &OsStr) -> bool {
     let bytes = text.to_owned().into_vec();
     !bytes.contains(&b'/') && !matches!(&bytes[..], b"." | b"..")
 }

@@ -9,7 +9,7 @@ pub fn now() -> DateTime {
     moment(&sys_os::local_time())
 }
 
-/// Converts a local time.
+/// Converts a local time to the type that rules use, in whole seconds. An invalid date becomes the start of 1970.
 #[must_use]
 pub fn moment(at: &LocalTime) -> DateTime {
     let seconds = (i32::from(at.hour) * 60 + i32::from(at.minute)) * 60 + i32::from(at.second);

@@ -40,7 +40,7 @@ pub enum ReadError {
     Content(#[from] LoadError),
 }
 
-/// Returns the path of the digest of a file.
+/// Returns the path of a CIB file's digest: the same path with `.sig` appended.
 #[must_use]
 pub fn digest_of(path: &Path) -> PathBuf {
     let mut name = path.as_os_str().to_owned();
@@ -64,7 +64,7 @@ pub fn read_and_verify(path: &Path, digest: &Path, lines: &mut Vec<LogLine>) -> 
         ));
     })?;
     let expected = read(digest);
-    let verified = stored::verify(content, digest_in(&expected, digest, lines));
+    let verified = stored::verify(content, to_stored_digest(&expected, digest, lines));
     match &verified {
         Err(LoadError::Modified) => {
             let text = format!("Digest comparison failed: {name} does not match {}", digest.display());
@@ -78,7 +78,9 @@ pub fn read_and_verify(path: &Path, digest: &Path, lines: &mut Vec<LogLine>) -> 
     Ok(verified?)
 }
 
-fn digest_in<'a>(content: &'a io::Result<Vec<u8>>, path: &Path, lines: &mut Vec<LogLine>) -> Digest<'a> {
+/// Converts the result of reading the digest file at `path`. Adds a log line to `lines` if the file is missing or can't
+/// be read.
+fn to_stored_digest<'a>(content: &'a io::Result<Vec<u8>>, path: &Path, lines: &mut Vec<LogLine>) -> Digest<'a> {
     const FUNCTION: &str = "cib_file_verify_digest";
     let name = path.display();
     match content {
@@ -98,6 +100,7 @@ fn digest_in<'a>(content: &'a io::Result<Vec<u8>>, path: &Path, lines: &mut Vec<
     }
 }
 
+/// Returns the first [`SIZE_MAX`] bytes of a file. The rest is left out without an error.
 fn read(path: &Path) -> io::Result<Vec<u8>> {
     let mut content = Vec::new();
     File::open(path)?.take(SIZE_MAX).read_to_end(&mut content)?;
@@ -113,7 +116,8 @@ pub fn os_error(error: &io::Error) -> String {
     }
 }
 
-/// Writes a new file with a unique name to a directory. The file is on disk when this returns.
+/// Writes a new file with a unique name (`cib.XXXXXX`) and mode 0600 to a directory, and returns its path. The file is
+/// on disk when this returns, or removed after an error.
 fn write_new(directory: &Path, content: &str, owner: Option<Owner>) -> io::Result<PathBuf> {
     let (fd, path) = nix::unistd::mkstemp(&directory.join("cib.XXXXXX"))?;
     let mut file = File::from(fd);

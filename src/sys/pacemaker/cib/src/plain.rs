@@ -24,6 +24,7 @@ pub enum FileError {
 const EROFS: i32 = nix::libc::EROFS;
 const EINVAL: i32 = nix::libc::EINVAL;
 
+/// Returns whether a file's name ends with `.bz2`. The content is not checked.
 fn is_compressed(path: &Path) -> bool {
     path.extension().is_some_and(|extension| extension == "bz2")
 }

@@ -24,6 +24,8 @@ pub fn shadow_file(name: &OsStr, folder: &Path, lines: &mut Vec<LogLine>) -> Pat
     path.into()
 }
 
+/// Returns the folder of this user's shadow CIBs: `cluster_folder` for root and the cluster's user, else `~/.cib`,
+/// which is created. Falls back to the folder for temporary files. Adds problems to `lines`.
 fn shadow_folder(cluster_folder: &Path, lines: &mut Vec<LogLine>) -> PathBuf {
     let id = geteuid();
     let account = User::from_uid(id).ok().flatten();

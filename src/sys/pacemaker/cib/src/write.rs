@@ -47,6 +47,7 @@ struct Identity {
 }
 
 impl FileStamps {
+    /// Returns the current metadata of a CIB file and its digest; `None` if either can't be examined.
     fn of(path: &Path) -> Option<FileStamps> {
         let identity = |path: &Path| {
             let data = fs::symlink_metadata(path).ok()?;
@@ -57,11 +58,11 @@ impl FileStamps {
     }
 }
 
-/// Writes a CIB to the file `name` in `directory`. New files belong to `owner`, if given. `seen` has the metadata from the last
-/// write.
+/// Writes a CIB and its digest to the file `name` in `directory`, after checking and backing up the old one. New files
+/// belong to `owner`, if given. `seen` has the metadata from the last write, and is updated.
 ///
 /// # Errors
-/// The old CIB is still there. `lines` has the reason.
+/// The step that failed; `lines` has the reason. The old CIB is still there, in its place or as a backup.
 pub fn write(
     (directory, name): (&Path, &str),
     cib: &Cib,
@@ -85,7 +86,8 @@ pub fn write(
     Ok(())
 }
 
-/// Fails if another program changed the CIB.
+/// Fails if the CIB on disk can't be read or does not match its digest. A missing file passes. Files that still have
+/// the `known` metadata are not read.
 fn verify_old(path: &Path, known: Option<FileStamps>, lines: &mut Vec<LogLine>) -> Result<(), Failed> {
     if known.is_some() && known == FileStamps::of(path) {
         return Ok(());
@@ -172,6 +174,7 @@ fn store_backup_number(counter: &Path, number: u32, owner: Option<Owner>) -> io:
     file.sync_all()
 }
 
+/// Turns the error for a missing file into a success.
 fn ignore_not_found(result: io::Result<()>) -> io::Result<()> {
     match result {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),

@@ -47,6 +47,7 @@ pub fn query_cib(name: &str) -> Result<Document, QueryError> {
     }
 }
 
+/// Sends a request with this message id to the CIB manager and returns its parsed reply. Blocks for up to [`TIMEOUT`].
 fn call(client: &Client, id: i32, request: &Document) -> Result<Document, QueryError> {
     let text = request.text(request.root(), Form::Compact);
     let message = encode(text, id, Flags::CLIENT_RESPONSE, client.max_message()).map_err(|_| QueryError::Invalid)?;

@@ -34,19 +34,20 @@ pub enum ConnectError {
     },
 }
 
-/// Connects to a service. Messages may have `least` bytes, or more if `PCMK_ipc_buffer` allows it.
+/// Connects to a daemon's IPC socket, and checks that it runs as root, or as the cluster's user or group. Messages may
+/// have `least` bytes, or more if `PCMK_ipc_buffer` allows it.
 ///
 /// # Errors
 /// See [`ConnectError`].
 pub fn connect(service: &str, least: usize) -> Result<Client, ConnectError> {
     let setting = ["PCMK_ipc_buffer", "HA_ipc_buffer"].into_iter().find_map(|name| std::env::var(name).ok());
     let client = Client::connect(service, least.max(buffer_size(setting.as_deref()) as usize))?;
-    verify(&client)?;
+    verify_server_user(&client)?;
     Ok(client)
 }
 
 /// Checks that the service runs as root, or as the daemons' user or group.
-fn verify(client: &Client) -> Result<(), ConnectError> {
+fn verify_server_user(client: &Client) -> Result<(), ConnectError> {
     let (user, group) = client.server_user().ok_or(Errno::ENOTCONN)?;
     let expected_user = sys_os::user_id(DAEMON_USER)?.ok_or(Errno::EINVAL)?;
     let expected_group = sys_os::group_id(DAEMON_GROUP)?.ok_or(Errno::EINVAL)?;

@@ -32,7 +32,7 @@ impl Alerts {
         Alerts { alerts: RefCell::default(), executor: Mutex::default(), name, buffer, logger }
     }
 
-    /// Reads the alerts from the local CIB.
+    /// Replaces the alerts by those in the local CIB. After a failed query there are none.
     pub async fn read(&self, cib: &Cib) {
         let query = CibCommand {
             operation: Operation::Query.name().to_owned(),
@@ -46,7 +46,7 @@ impl Alerts {
         self.alerts.replace(alerts.unwrap_or_default());
     }
 
-    /// Sends the alerts about an event.
+    /// Makes the executor run each alert agent that is configured for an event. Logs failures.
     pub async fn send(&self, event: Event<'_>) {
         let alerts: Vec<Alert> = self.alerts.borrow().iter().filter(|alert| alert.is_for(event)).cloned().collect();
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
@@ -81,6 +81,7 @@ impl Alerts {
         false
     }
 
+    /// Signs on to the executor. Returns the connection and the client id for its requests; `None` if that fails.
     async fn connect(&self) -> Option<(Connection, String)> {
         let hello = executor::registration(Some(self.name), false);
         let (connection, reply) = Connection::open(executor::NAME, self.buffer, &hello).await?;

@@ -45,6 +45,7 @@ pub(crate) fn disable() {
     *RECORDER.lock().unwrap_or_else(PoisonError::into_inner) = None;
 }
 
+/// Adds a log line with the current time to the blackbox. Does nothing while the blackbox is disabled.
 pub(crate) fn record(function: &str, level: Level, text: &str) {
     let mut recorder = RECORDER.lock().unwrap_or_else(PoisonError::into_inner);
     if let Some(recorder) = &mut *recorder {
@@ -65,7 +66,8 @@ pub(crate) fn store() -> io::Result<PathBuf> {
     Ok(path)
 }
 
-/// Writes a file. Allocates nothing and waits for no lock, because a crash may happen anywhere.
+/// Writes the recorded lines to a file. Allocates nothing and waits for no lock, because a crash may happen anywhere.
+/// `WouldBlock` if the blackbox is in use, `NotFound` if it is disabled.
 fn write(path: &Path) -> io::Result<()> {
     let Ok(recorder) = RECORDER.try_lock() else { return Err(io::ErrorKind::WouldBlock.into()) };
     let Some(recorder) = &*recorder else { return Err(io::ErrorKind::NotFound.into()) };

@@ -22,11 +22,14 @@ pub struct Cib {
 }
 
 impl Cib {
-    /// Connects as a client with this name. `buffer` is the size of the IPC buffer in bytes.
+    /// Connects as a client with this name. `buffer` is the size of the IPC buffer in bytes. Returns `None` if the
+    /// connection or the registration fails.
     pub async fn connect(name: &str, buffer: usize) -> Option<Cib> {
         Cib::connect_to(socket::COMMANDS, name, buffer).await
     }
 
+    /// Connects to one of the CIB manager's sockets and registers as `name`; `None` if either fails. The IPC buffer has
+    /// at least [`CIB_BUFFER_MIN`] bytes.
     async fn connect_to(socket: &'static str, name: &str, buffer: usize) -> Option<Cib> {
         let (connection, reply) =
             Connection::open(socket, buffer.max(CIB_BUFFER_MIN), &cib::registration(Some(name))).await?;
@@ -34,16 +37,18 @@ impl Cib {
         Some(Cib { connection, token, last_call: Rc::new(Cell::new(1)) })
     }
 
+    /// Returns a new call id. It starts again at 1 after the maximum.
     fn next_call(&self) -> i32 {
         let call = self.last_call.get().checked_add(1).unwrap_or(1);
         self.last_call.set(call);
         call
     }
 
-    /// Performs a request and returns its output. The number of the error is that of a reply ([`CibError::rc`]).
+    /// Sends a request and waits up to [`CALL_TIMEOUT`] for its result. Returns the reply's output; `None` if it has
+    /// none.
     ///
     /// # Errors
-    /// The number of the error, negative.
+    /// A negative code as in the CIB manager's replies ([`CibError::rc`]).
     pub async fn call(&self, mut command: Command) -> Result<Option<Document>, i32> {
         command.options |= CallOptions::SYNC_CALL;
         let call = self.next_call();
@@ -62,7 +67,7 @@ impl Cib {
     /// Returns the local manager's whole CIB.
     ///
     /// # Errors
-    /// The number of the error, negative.
+    /// A negative code as in the CIB manager's replies ([`CibError::rc`]).
     pub async fn whole(&self) -> Result<Document, i32> {
         let operation = Operation::Query.name().to_owned();
         let query = Command { operation, options: CallOptions::SCOPE_LOCAL, ..Command::default() };
@@ -104,6 +109,7 @@ pub struct CibQueue {
 
 impl CibQueue {
     /// Connects as a client with this name, and subscribes to changes. `buffer` is the size of the IPC buffer in bytes.
+    /// Returns `None` if either fails.
     pub async fn connect(name: &str, buffer: usize) -> Option<CibQueue> {
         let cib = Cib::connect_to(socket::ASYNCHRONOUS, name, buffer).await?;
         for notification in [Notification::Diff, Notification::Replace] {
@@ -112,7 +118,8 @@ impl CibQueue {
         Some(CibQueue { cib, requests: RefCell::default(), open: RefCell::default(), wake: Notify::new() })
     }
 
-    /// Sends a request after all earlier ones.
+    /// Queues a request, which [`CibQueue::run`] sends after all earlier ones. `number` comes back in its
+    /// [`CibEvent::Answer`].
     pub fn post(&self, number: u32, command: Command) {
         self.requests.borrow_mut().push_back((number, command));
         self.wake.notify_one();

@@ -41,7 +41,8 @@ enum SlowClient {
 }
 
 impl Client {
-    /// Sends queued events as far as there is room.
+    /// Sends queued events and the rest of a reply as far as there is room, and schedules the next attempt. Ends the
+    /// connection if the backlog is too long. Returns what to log about a slow client, if anything.
     fn flush(&mut self, now: Duration) -> Option<SlowClient> {
         let connection = &mut self.connection;
         let flushed = self.queue.flush(now, |event| match connection.event(&[event]) {
@@ -70,7 +71,8 @@ impl Client {
         slow
     }
 
-    /// Sends the rest of a reply, as far as there is room.
+    /// Sends the rest of a reply, as far as there is room. Fails only with `Full`; parts that fail otherwise are
+    /// dropped.
     fn continue_reply(&mut self) -> Result<(), SendError> {
         while let Some(part) = self.reply.front() {
             let sent = self.connection.respond(&[part]);
@@ -82,7 +84,7 @@ impl Client {
         Ok(())
     }
 
-    /// Ends the connection.
+    /// Marks the connection as ended and wakes the client's task, which closes it.
     fn end(&mut self) {
         self.ended = true;
         self.wake.notify_one();
@@ -140,6 +142,7 @@ impl Connections {
         ClientId(self.last.get())
     }
 
+    /// Adds a client. Returns its new id, and the signal that wakes its task for a new timer or the connection's end.
     pub(crate) fn insert(&self, pid: u32, uid: u32, connection: Connection) -> (ClientId, Rc<Notify>) {
         let id = self.next_id();
         let wake = Rc::new(Notify::new());
@@ -159,6 +162,7 @@ impl Connections {
         (id, wake)
     }
 
+    /// Closes a client's connection and discards its queued events.
     pub(crate) fn remove(&self, id: ClientId) {
         drop(self.clients.borrow_mut().remove(&id));
     }
@@ -169,17 +173,19 @@ impl Connections {
     }
 
     /// Returns the number of a user's connections.
-    pub(crate) fn of_user(&self, uid: u32) -> usize {
+    pub(crate) fn count_of_user(&self, uid: u32) -> usize {
         self.clients.borrow().values().filter(|client| client.uid == uid).count()
     }
 
-    fn with<T>(&self, id: ClientId, act: impl FnOnce(&mut Client) -> T) -> Option<T> {
+    /// Calls `act` with a client and returns its result; `None` if the client is unknown or its connection is to end.
+    fn with_client<T>(&self, id: ClientId, act: impl FnOnce(&mut Client) -> T) -> Option<T> {
         self.clients.borrow_mut().get_mut(&id).filter(|client| !client.ended).map(act)
     }
 
-    /// Receives a client's next request. Returns `None` if the connection has ended.
+    /// Receives a client's next request into `bytes`. Gives [`Received::Again`] while parts of a request are missing.
+    /// Returns `None` if the connection has ended or the client broke the protocol.
     pub(crate) fn receive(&self, id: ClientId, bytes: &mut Vec<u8>) -> Option<Received> {
-        let received = self.with(id, |client| {
+        let received = self.with_client(id, |client| {
             let received = client.connection.receive(bytes).ok()?;
             // the other parts of the request may be there
             let is_part = received == Received::Message && !client.format.receive(bytes);
@@ -197,7 +203,7 @@ impl Connections {
         &self.logger
     }
 
-    /// Logs the beginning of a message.
+    /// Logs the first [`TRACED_MAX`] bytes of a message's payload at trace level. `what` starts the line.
     fn trace(&self, function: &'static str, what: &str, id: ClientId, bytes: &[u8]) {
         if self.logger.is_logged(Level::Trace, function) {
             let payload = bytes.get(HEADER_SIZE..).unwrap_or_default();
@@ -210,11 +216,12 @@ impl Connections {
 
     /// Returns the time until a client's queued events are sent again, if there are any. The outer `None` means that the
     /// connection is to end.
-    pub(crate) fn due(&self, id: ClientId) -> Option<Option<Duration>> {
-        self.with(id, |client| client.due.map(|due| due.saturating_sub(self.age())))
+    pub(crate) fn time_until_flush(&self, id: ClientId) -> Option<Option<Duration>> {
+        self.with_client(id, |client| client.due.map(|due| due.saturating_sub(self.age())))
     }
 
-    /// Sends a client the reply to its request. A client that passes it on to another host gets it as an event.
+    /// Sends a client the reply to its request; a failure is logged. A client that passes it on to another host gets it
+    /// as an event.
     pub fn respond(&self, to: ClientId, message: &[u8]) {
         self.trace("pcmk__ipc_send_iov", "Response", to, message);
         let mut clients = self.clients.borrow_mut();
@@ -247,7 +254,7 @@ impl Connections {
         self.flush(to);
     }
 
-    /// Returns the maximum length of a message to a client, in bytes.
+    /// Returns the maximum length of a message to a client, in bytes. 0 for an unknown client.
     #[must_use]
     pub fn max_message(&self, id: ClientId) -> usize {
         self.clients.borrow().get(&id).map_or(0, |client| client.connection.max_message())
@@ -260,10 +267,13 @@ impl Connections {
         }
     }
 
-    /// Sends a client's queued events.
+    /// Sends a client's queued events and the rest of its reply as far as there is room. Logs a long backlog, and
+    /// disconnects the client if it is too long.
     pub(crate) fn flush(&self, id: ClientId) {
         const FUNCTION: &str = "crm_ipcs_flush_events";
-        let Some((pid, Some(slow))) = self.with(id, |client| (client.pid, client.flush(self.age()))) else { return };
+        let Some((pid, Some(slow))) = self.with_client(id, |client| (client.pid, client.flush(self.age()))) else {
+            return;
+        };
         match slow {
             SlowClient::Warned(waiting) => {
                 let text = format!("Client with process ID {pid} has a backlog of {waiting} messages");

@@ -60,7 +60,7 @@ pub struct Cluster {
 }
 
 /// The result of reading events.
-enum Read {
+enum ReadResult {
     /// There may be more events.
     More,
     /// No events are left.
@@ -176,10 +176,10 @@ impl Cluster {
             tokio::select! {
                 ready = readable.ready() => {
                     let Ok(mut ready) = ready else { return };
-                    match self.read(&mut on_event) {
-                        Read::More => yield_now().await,
-                        Read::All => ready.clear_ready(),
-                        Read::Lost => return,
+                    match self.dispatch_events(&mut on_event) {
+                        ReadResult::More => yield_now().await,
+                        ReadResult::All => ready.clear_ready(),
+                        ReadResult::Lost => return,
                     }
                 }
                 () = self.wake.notified() => {}
@@ -188,7 +188,9 @@ impl Cluster {
         }
     }
 
-    fn read(&self, on_event: &mut impl FnMut(ClusterEvent)) -> Read {
+    /// Passes up to [`EVENTS_MAX`] pending CPG events to `on_event` as messages and memberships, without waiting. Logs
+    /// and returns [`ReadResult::Lost`] if the connection is lost or this process was removed from the group.
+    fn dispatch_events(&self, on_event: &mut impl FnMut(ClusterEvent)) -> ReadResult {
         const FUNCTION: &str = "pcmk_cpg_dispatch";
         for _ in 0..EVENTS_MAX {
             // a lost connection delivers no event, and shows in no other way
@@ -197,7 +199,7 @@ impl Cluster {
                 alive = true;
                 match event {
                     Some(Event::Message { nodeid, bytes, .. }) => {
-                        let (learned, event) = self.message(nodeid, &bytes);
+                        let (learned, event) = self.decode_message(nodeid, &bytes);
                         if learned {
                             on_event(ClusterEvent::Members(self.members.borrow().hosts()));
                         }
@@ -209,7 +211,7 @@ impl Cluster {
                         let change = Change { members, left, joined };
                         let before = self.members.borrow().hosts_before(change);
                         before.into_iter().for_each(|hosts| on_event(ClusterEvent::Members(hosts)));
-                        evicted = !self.change(change);
+                        evicted = !self.apply_membership_change(change);
                         on_event(ClusterEvent::Members(self.members.borrow().hosts()));
                     }
                     Some(Event::Totem { .. }) | None => {}
@@ -217,27 +219,28 @@ impl Cluster {
                 false
             });
             match result {
-                Err(CsError::TryAgain) => return Read::All,
+                Err(CsError::TryAgain) => return ReadResult::All,
                 Ok(()) if evicted => {
                     self.logger.log(Level::Error, FUNCTION, "Evicted from CPG membership");
-                    return Read::Lost;
+                    return ReadResult::Lost;
                 }
                 Ok(()) if alive => {}
                 Ok(()) => {
                     self.logger.log(Level::Error, FUNCTION, "Connection to the CPG API failed: it is closed");
-                    return Read::Lost;
+                    return ReadResult::Lost;
                 }
                 Err(error) => {
                     self.logger.log(Level::Error, FUNCTION, &format!("Connection to the CPG API failed: {error}"));
-                    return Read::Lost;
+                    return ReadResult::Lost;
                 }
             }
         }
-        Read::More
+        ReadResult::More
     }
 
-    /// Decodes a message. Returns whether its sender's name is new, and `None` if it is invalid or for another node.
-    fn message(&self, node: u32, bytes: &[u8]) -> (bool, Option<ClusterEvent>) {
+    /// Decodes a message from a node and records the sender's name. Returns whether that name is new, and the event.
+    /// The event is `None` if the message is invalid, is for another node, or has a sender without a name.
+    fn decode_message(&self, node: u32, bytes: &[u8]) -> (bool, Option<ClusterEvent>) {
         const FUNCTION: &str = "pcmk_message_common_cs";
         let mut members = self.members.borrow_mut();
         let message = match decode(bytes, node, members.own()) {
@@ -262,8 +265,8 @@ impl Cluster {
         (learned, Some(ClusterEvent::Message { from, text: message.text }))
     }
 
-    /// Handles a change of the group. Returns whether this process is still a member.
-    fn change(&self, change: Change<'_>) -> bool {
+    /// Updates the members after a change of the group and logs it. Returns whether this process is still a member.
+    fn apply_membership_change(&self, change: Change<'_>) -> bool {
         let mut members = self.members.borrow_mut();
         let (lines, is_in) = members.change(change, &|node| node_name(node, &self.logger));
         self.logger.log_all(&lines);
@@ -280,7 +283,7 @@ impl Cluster {
 }
 
 /// Returns whether the cluster uses corosync: according to the environment, or else if it accepts connections
-/// (`get_cluster_type()`).
+/// (`get_cluster_type()`). Logs the result.
 fn is_corosync(logger: &Logger) -> bool {
     let (known, is_corosync) = match option("cluster_type") {
         Some(name) => {
@@ -301,7 +304,8 @@ fn is_corosync(logger: &Logger) -> bool {
     true
 }
 
-/// Repeats a call while corosync is busy.
+/// Makes a call up to `attempts` times while corosync is busy, and returns the last result. Blocks the thread for n
+/// seconds after the nth attempt.
 fn retry_while_busy<T>(attempts: u32, call: impl Fn() -> Result<T, CsError>) -> Result<T, CsError> {
     let mut attempt = 1;
     loop {
@@ -329,42 +333,43 @@ fn connect_to_map(logger: &Logger) -> Option<Cmap<()>> {
     map.ok().filter(is_authentic)
 }
 
-/// Returns a text in corosync's map.
-fn text_in(map: &Cmap<()>, key: &str) -> Option<String> {
+/// Returns the string value of a key in corosync's map; `None` if it can't be read or is not UTF-8.
+fn read_string(map: &Cmap<()>, key: &str) -> Option<String> {
     let bytes = map.get(key.as_bytes(), GET_MAX).ok()?.value;
     Some(std::ffi::CStr::from_bytes_until_nul(&bytes).ok()?.to_str().ok()?.to_owned())
 }
 
 /// Returns the nodes in corosync's node list. A node without a name there has its first address, if that is a name.
-fn nodes_in(map: &Cmap<()>) -> Vec<Host> {
+fn read_node_list(map: &Cmap<()>) -> Vec<Host> {
     let number = |index: u32| {
         let value = map.get(format!("nodelist.node.{index}.nodeid").as_bytes(), GET_MAX).ok()?.value;
         Some(u32::from_ne_bytes(value.try_into().ok()?))
     };
     let node = |index| {
-        let text = |what: &str| text_in(map, &format!("nodelist.node.{index}.{what}"));
+        let text = |what: &str| read_string(map, &format!("nodelist.node.{index}.{what}"));
         let name = text("name").or_else(|| text("ring0_addr").filter(|name| !is_address(name)));
         Some(Host { node: number(index)?, name: name.unwrap_or_default() })
     };
     (0..NODES_MAX).map_while(node).collect()
 }
 
-/// Returns the nodes in corosync's node list. Names may be empty.
+/// Returns the nodes in corosync's node list. Names may be empty. The list is empty if corosync's map can't be read.
 #[must_use]
 pub fn configured_nodes(logger: &Logger) -> Vec<Host> {
-    connect_to_map(logger).map(|map| nodes_in(&map)).unwrap_or_default()
+    connect_to_map(logger).map(|map| read_node_list(&map)).unwrap_or_default()
 }
 
 /// Returns the cluster's name in corosync's configuration.
 #[must_use]
 pub fn cluster_name(logger: &Logger) -> Option<String> {
-    text_in(&connect_to_map(logger)?, "totem.cluster_name").filter(|name| !name.is_empty())
+    read_string(&connect_to_map(logger)?, "totem.cluster_name").filter(|name| !name.is_empty())
 }
 
-/// Returns a node's name from corosync's node list (`pcmk__corosync_name()`).
+/// Returns a node's name from corosync's node list (`pcmk__corosync_name()`). Logs and returns `None` if the node has
+/// none there or corosync's map can't be read.
 #[must_use]
 pub fn node_name(node: u32, logger: &Logger) -> Option<String> {
-    let nodes = nodes_in(&connect_to_map(logger)?);
+    let nodes = read_node_list(&connect_to_map(logger)?);
     let name = nodes.into_iter().find(|host| host.node == node).map(|host| host.name);
     let name = name.filter(|name| !name.is_empty());
     if name.is_none() {

@@ -28,19 +28,20 @@ pub enum CallError {
 pub struct Connection(Arc<Client>);
 
 impl Connection {
-    /// Connects. `buffer` is the least size of the IPC buffer in bytes.
+    /// Connects to a daemon's socket; `None` if that fails. `buffer` is the minimum size of the IPC buffer in bytes.
     pub async fn connect(socket: &'static str, buffer: usize) -> Option<Connection> {
         let client = spawn_blocking(move || connect(socket, buffer)).await.ok()?.ok()?;
         Some(Connection(Arc::new(client)))
     }
 
-    /// Connects and sends the first message. Returns its reply, too.
+    /// Connects and sends `hello` as the first request. Returns the connection and the reply; `None` if a step fails.
     pub async fn open(socket: &'static str, buffer: usize, hello: &Document) -> Option<(Connection, Document)> {
         let connection = Connection::connect(socket, buffer).await?;
         let reply = connection.call(1, hello, CALL_TIMEOUT).await.ok()?;
         Some((connection, reply))
     }
 
+    /// Returns a message in pacemaker's IPC format. Fails if it does not fit this connection's buffer.
     fn encode(&self, id: i32, message: &Document, flags: Flags) -> Result<Vec<u8>, EncodeError> {
         encode(message.text(message.root(), Form::Compact), id, flags, self.0.max_message())
     }
@@ -56,7 +57,7 @@ impl Connection {
         let exchange = move || {
             let mut reply = vec![0; client.max_message()];
             let length = client.call(&[&message], &mut reply, timeout).ok()?;
-            message_in(&reply[..length]).map(|(_, reply)| reply)
+            decode_message(&reply[..length]).map(|(_, reply)| reply)
         };
         spawn_blocking(exchange).await.ok().flatten().ok_or(CallError::Lost)
     }
@@ -82,19 +83,19 @@ impl Connection {
         }
     }
 
-    /// Passes events to a function until the connection is lost. Ignores what is no message.
+    /// Passes events to a function until the connection is lost. Skips events that can't be decoded.
     pub async fn listen(&self, mut handle: impl FnMut(Document)) {
         self.listen_with_flags(|_, message| handle(message)).await;
     }
 
-    /// Passes events with their flags to a function until the connection is lost. Ignores what is no message.
+    /// Passes events with their flags to a function until the connection is lost. Skips events that can't be decoded.
     pub async fn listen_with_flags(&self, mut handle: impl FnMut(Flags, Document)) {
         let Ok(readable) = Readable::of(&*self.0) else { return };
         let mut bytes = vec![0; self.0.max_message()];
         while let Ok(mut ready) = readable.ready().await {
             match self.0.event(&mut bytes, 0) {
                 Ok(length) => {
-                    if let Some((flags, message)) = message_in(&bytes[..length]) {
+                    if let Some((flags, message)) = decode_message(&bytes[..length]) {
                         handle(flags, message);
                     }
                 }
@@ -105,7 +106,8 @@ impl Connection {
     }
 }
 
-fn message_in(bytes: &[u8]) -> Option<(Flags, Document)> {
+/// Returns the flags and the XML of an IPC message; `None` if it is invalid.
+fn decode_message(bytes: &[u8]) -> Option<(Flags, Document)> {
     let message = decode(bytes, TEXT_MAX).ok()?;
     Some((message.flags, Document::parse(&message.text, Limits::default()).ok()?))
 }

@@ -35,7 +35,7 @@ pub struct Environment {
     pub unknown: Vec<String>,
 }
 
-/// Returns an option's value, or `None` if it is not set.
+/// Returns the value of the environment variable `PCMK_name`, or else of `HA_name`; `None` if neither is set.
 #[must_use]
 pub fn option(name: &str) -> Option<String> {
     ["PCMK_", "HA_"].iter().find_map(|prefix| std::env::var(format!("{prefix}{name}")).ok())
@@ -51,10 +51,12 @@ impl Environment {
     /// Reads the process's environment. Some options apply only to daemons that they name.
     #[must_use]
     pub fn read(daemon: &str) -> Environment {
-        Environment::of(daemon, &option)
+        Environment::from_options(daemon, &option)
     }
 
-    fn of(daemon: &str, variable: &dyn Fn(&str) -> Option<String>) -> Environment {
+    /// Builds a daemon's settings, with defaults for unset options. `variable` returns an option's value by its name
+    /// without a prefix.
+    fn from_options(daemon: &str, variable: &dyn Fn(&str) -> Option<String>) -> Environment {
         let mut unknown = Vec::new();
         let is_none = |text: &String| text.eq_ignore_ascii_case("none");
         let enabled = |name| variable(name).is_some_and(|text| is_true(&text) || text.contains(daemon));
@@ -72,7 +74,7 @@ impl Environment {
             log_file: Some(log_file).filter(|name| !is_none(name) && name != "/dev/null").map(PathBuf::from),
             log_mode: variable("logfile_mode").and_then(|text| u32::from_str_radix(&text, 8).ok()),
             facility: if is_none(&facility) { None } else { Facility::named(&facility).or(Some(Facility::DAEMON)) },
-            priority: variable("logpriority").map_or(Level::Notice, |text| level(&text)),
+            priority: variable("logpriority").map_or(Level::Notice, |text| parse_level(&text)),
             stderr: enabled("stderr"),
             debug: enabled("debug"),
             trace: Trace::new(variable),
@@ -84,8 +86,8 @@ impl Environment {
     }
 }
 
-/// `crm_priority2int()`
-fn level(name: &str) -> Level {
+/// Returns the level with this name, or notice for an unknown one (`crm_priority2int()`).
+fn parse_level(name: &str) -> Level {
     match name {
         "emerg" => Level::Emergency,
         "alert" => Level::Alert,
@@ -105,7 +107,7 @@ mod tests {
 
     fn with(settings: &[(&str, &str)]) -> Environment {
         let find = |name: &str| settings.iter().find(|row| row.0 == name).map(|row| row.1.to_owned());
-        Environment::of("pacemaker-based", &find)
+        Environment::from_options("pacemaker-based", &find)
     }
 
     #[test]

@@ -9,6 +9,7 @@ pub fn feature_set() -> Option<String> {
     feature_set_in(&String::from_utf8_lossy(&printed.stdout)).map(str::to_owned)
 }
 
+/// Returns the version after `Supporting v` in the output of `pacemakerd --features`; `None` without such a line.
 fn feature_set_in(printed: &str) -> Option<&str> {
     printed.lines().find_map(|line| line.trim_start().strip_prefix("Supporting v")?.split(':').next())
 }

@@ -63,7 +63,7 @@ pub trait Service: Sized + 'static {
     fn handle_request(self: &Rc<Self>, from: ClientId, bytes: &[u8]);
 }
 
-/// Opens sockets.
+/// Opens a listening IPC socket for each name, in this order. [`serve`] accepts their clients.
 ///
 /// # Errors
 /// The system's error; `AddrInUse` if another process listens.
@@ -90,13 +90,14 @@ async fn control_blackbox<S: Service>(service: Rc<S>) {
     }
 }
 
-/// Starts accepting clients on the caller's thread, which must be in a `LocalSet`.
+/// Starts accepting clients on the caller's thread, which must be in a `LocalSet`. Also starts handling the signals for
+/// the blackbox.
 pub fn serve<S: Service>(service: &Rc<S>, sockets: Vec<Server>) {
     spawn_local(control_blackbox(service.clone()));
     for (index, server) in sockets.into_iter().enumerate() {
         let service = service.clone();
         spawn_local(async move {
-            if let Err(error) = listen(&service, server, index).await {
+            if let Err(error) = accept_clients(&service, server, index).await {
                 let text = format!("An IPC socket failed: {error}");
                 service.log(Level::Error, service.accept_function(), &text);
             }
@@ -104,7 +105,9 @@ pub fn serve<S: Service>(service: &Rc<S>, sockets: Vec<Server>) {
     }
 }
 
-async fn listen<S: Service>(service: &Rc<S>, server: Server, index: usize) -> std::io::Result<()> {
+/// Accepts the clients of a socket and starts a task for each. `index` is the socket's number for
+/// [`Service::connected`]. Returns only if the socket can't be polled.
+async fn accept_clients<S: Service>(service: &Rc<S>, server: Server, index: usize) -> std::io::Result<()> {
     let listener = Readable::of(server.fd())?;
     loop {
         let mut ready = listener.ready().await?;
@@ -129,7 +132,7 @@ async fn handle_connection<S: Service>(
     index: usize,
 ) {
     let hello = tokio::select! {
-        hello = tokio::time::timeout(HANDSHAKE_TIMEOUT, hello(&mut handshake)) => hello,
+        hello = tokio::time::timeout(HANDSHAKE_TIMEOUT, await_hello(&mut handshake)) => hello,
         () = slot.dropped() => return,
     };
     drop(slot);
@@ -143,7 +146,7 @@ async fn handle_connection<S: Service>(
 }
 
 /// Waits for the end of the client's handshake. Returns `None` if the handshake fails.
-async fn hello(handshake: &mut Handshake) -> Option<Hello> {
+async fn await_hello(handshake: &mut Handshake) -> Option<Hello> {
     let socket = Readable::of(handshake.fd()).ok()?;
     loop {
         let mut ready = socket.ready().await.ok()?;
@@ -155,7 +158,9 @@ async fn hello(handshake: &mut Handshake) -> Option<Hello> {
     }
 }
 
-/// Accepts a connection. The permissions of its files admit root, the cluster's user and members of its group.
+/// Accepts a connection and reports the client to the service. Returns its id, its socket and the signal that wakes its
+/// task. `None` during shutdown, beyond [`CONNECTIONS_MAX`] or after an error. The permissions of its files admit root,
+/// the cluster's user and members of its group.
 fn admit<S: Service>(
     service: &Rc<S>,
     handshake: Handshake,
@@ -169,7 +174,7 @@ fn admit<S: Service>(
         handshake.refuse(nix::errno::Errno::EPERM as i32);
         return None;
     }
-    if hello.uid != 0 && connections.of_user(hello.uid) >= CONNECTIONS_MAX {
+    if hello.uid != 0 && connections.count_of_user(hello.uid) >= CONNECTIONS_MAX {
         let text = format!("Refusing IPC client [{}]: user {} has {CONNECTIONS_MAX} connections", hello.pid, hello.uid);
         service.log(Level::Warning, service.accept_function(), &text);
         handshake.refuse(nix::errno::Errno::EAGAIN as i32);
@@ -190,7 +195,8 @@ fn admit<S: Service>(
     Some((id, socket, wake))
 }
 
-/// Returns who a client is (`pcmk__new_client()`). Fails if the kernel gives no random numbers.
+/// Returns a client's user name and privilege with a new UUID (`pcmk__new_client()`). `None` if the kernel gives no
+/// UUID.
 fn identify<S: Service>(service: &Rc<S>, hello: &Hello) -> Option<Peer> {
     let Hello { pid, uid, gid, .. } = *hello;
     let uuid = sys_os::uuid().ok()?;
@@ -226,7 +232,7 @@ enum Remaining {
     Disconnected,
 }
 
-/// Handles some requests of a client.
+/// Passes up to [`REQUESTS_MAX`] requests of a client to the service, without waiting.
 fn handle_requests<S: Service>(service: &Rc<S>, id: ClientId) -> Remaining {
     let mut bytes = Vec::new();
     for _ in 0..REQUESTS_MAX {
@@ -240,9 +246,10 @@ fn handle_requests<S: Service>(service: &Rc<S>, id: ClientId) -> Remaining {
     Remaining::More
 }
 
+/// Handles a client's requests and retries its queued events until either side ends the connection.
 async fn serve_client<S: Service>(service: &Rc<S>, id: ClientId, socket: &Readable, wake: &Notify) {
     loop {
-        let Some(due) = service.connections().due(id) else { return };
+        let Some(due) = service.connections().time_until_flush(id) else { return };
         let flush = async {
             match due {
                 Some(wait) => tokio::time::sleep(wait).await,

@@ -37,7 +37,7 @@ impl Logger {
     pub fn open(daemon: &'static CStr, environment: &Environment, more: &[PathBuf], verbose: u8) -> Logger {
         let (mut files, mut failures) = (Vec::new(), Vec::new());
         for path in environment.log_file.iter().chain(more) {
-            match open(path, environment.log_mode) {
+            match open_log_file(path, environment.log_mode) {
                 Ok(file) => files.push(file),
                 Err(error) => failures.push(format!("Logging to '{}' is disabled: {error}", path.display())),
             }
@@ -63,7 +63,7 @@ impl Logger {
         logger
     }
 
-    /// Logs a line.
+    /// Logs a line to the targets whose level allows it. `function` is the name of the reference's function.
     pub fn log(&self, level: Level, function: &str, text: &str) {
         self.write(std::iter::once((level, function, text)));
     }
@@ -99,9 +99,11 @@ impl Logger {
         }
     }
 
+    /// Writes lines (level, function, text) to syslog, the blackbox, standard error and the files, as their levels
+    /// allow. An error or a traced function stores an enabled blackbox, at most once per [`STORE_INTERVAL`].
     fn write<'a>(&self, lines: impl Iterator<Item = (Level, &'a str, &'a str)>) {
         let (mut output, mut stamped) = (String::new(), String::new());
-        let stamp = LazyCell::new(|| self.stamp());
+        let stamp = LazyCell::new(|| self.line_prefix());
         let mut problem = None;
         for (level, function, text) in lines {
             if let Some((syslog, priority)) = &self.syslog
@@ -143,7 +145,7 @@ impl Logger {
     }
 
     /// Returns the beginning of a line in a file: time, host, daemon and process id.
-    fn stamp(&self) -> String {
+    fn line_prefix(&self) -> String {
         let now = sys_os::local_time();
         format!(
             "{} {:02} {:02}:{:02}:{:02}.{:03} {} {:<20}[{}] ",
@@ -160,8 +162,9 @@ impl Logger {
     }
 }
 
-/// Opens a log file that the cluster's group can write to.
-fn open(path: &Path, mode: Option<u32>) -> std::io::Result<File> {
+/// Opens or creates a log file for appending. Tries to set its `mode`, and to give it to the cluster's user and group
+/// unless that group can already read and write it.
+fn open_log_file(path: &Path, mode: Option<u32>) -> std::io::Result<File> {
     let file = OpenOptions::new().append(true).create(true).mode(MODE).open(path)?;
     let ids = (sys_os::user_id(USER), sys_os::group_id(GROUP));
     let metadata = file.metadata()?;

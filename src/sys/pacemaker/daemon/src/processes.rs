@@ -61,7 +61,8 @@ impl<I: Copy + Eq + Hash + 'static> Processes<I> {
         }
     }
 
-    /// Reads a process's stream. Returns whether it is still open.
+    /// Reads a process's available output, and clears `ready` if none is left. Returns whether the stream is still
+    /// open.
     fn read(&self, id: I, stream: Stream, mut ready: Ready<'_>) -> bool {
         let mut children = self.children.borrow_mut();
         let Some(child) = children.get_mut(&id) else { return false };
@@ -80,6 +81,7 @@ struct Watch {
 }
 
 impl Watch {
+    /// Registers the descriptors for a child's end and its open streams with the event loop.
     fn of(child: &mut Child) -> io::Result<Watch> {
         let end = Readable::of(child.end_fd())?;
         let out = child.stream(Stream::Out).map(Readable::of).transpose()?;
@@ -102,7 +104,8 @@ async fn wait_for_output(stream: Option<&Readable>) -> Ready<'_> {
     std::future::pending().await
 }
 
-/// Reads a process's output until it ends.
+/// Reads a process's output until it ends, then removes the process and calls `on_end`. A failed wait is reported as an
+/// end by SIGCHLD.
 async fn watch_process<I: Copy + Eq + Hash + 'static>(processes: Rc<Processes<I>>, id: I, mut watch: Watch) {
     let exit = loop {
         tokio::select! {

@@ -53,6 +53,7 @@ impl RemoteLink {
         RemoteLink::new(stream, |stream| session(stream).map(Stream::Tls).map_err(io::Error::other))
     }
 
+    /// Creates a link with `TCP_NODELAY` and keep-alive. `wrap` adds TLS to the socket, or leaves it plain.
     fn new(stream: TcpStream, wrap: impl FnOnce(net::TcpStream) -> io::Result<Stream>) -> io::Result<RemoteLink> {
         stream.set_nodelay(true)?;
         // detects hosts that disappeared without closing the connection
@@ -71,7 +72,7 @@ impl RemoteLink {
         self.when_ready(Interest::READABLE | Interest::WRITABLE, Stream::handshake).await
     }
 
-    /// Performs an operation when the socket is ready.
+    /// Performs an operation when the socket is ready. Repeats it while it would block or is interrupted.
     async fn when_ready<T>(
         &self,
         interest: Interest,
@@ -85,7 +86,7 @@ impl RemoteLink {
         }
     }
 
-    /// Waits for more data.
+    /// Waits for data and appends up to [`READ_SIZE`] bytes to `incoming`. [`Ended::Closed`] at the end of the stream.
     async fn read_into(&self, incoming: &mut StreamDecoder) -> Result<(), Ended> {
         let mut buffer = [0; READ_SIZE];
         match self.when_ready(Interest::READABLE, |stream| stream.read(&mut buffer)).await? {

@@ -30,7 +30,8 @@ pub fn sbd() -> Option<u32> {
     written.filter(is_sbd).or_else(|| find_process(SBD))
 }
 
-/// Returns the id of a process that runs a program with this name.
+/// Returns the id of a process with this name; `None` if there is none. Ignores case, and compares only the first
+/// [`PROCESS_NAME_MAX`] bytes.
 #[must_use]
 pub fn find_process(name: &str) -> Option<u32> {
     let name = &name[..name.len().min(PROCESS_NAME_MAX)];
@@ -39,15 +40,15 @@ pub fn find_process(name: &str) -> Option<u32> {
     pids.find(|pid| sys_os::process_name(*pid).is_some_and(|found| found.eq_ignore_ascii_case(name)))
 }
 
-/// Resets the host at once. With sbd, its watchdog does. A process that may not do so asks pacemakerd. `origin` is the name of the
-/// reference's function.
+/// Resets the host at once. If sbd runs, kills it so that its watchdog resets the host. A process that is not root
+/// exits and leaves the reset to pacemakerd. `origin` is the name of the reference's function.
 pub fn reset_host(origin: &str, logger: &Logger) -> ! {
     const FUNCTION: &str = "pcmk__panic";
     let log = |text: &str| logger.log(Level::Emergency, FUNCTION, text);
     if let Some(pid) = sbd() {
         log(&format!("Signaling sbd[{pid}] to panic the system: {origin}"));
         if kill(Pid::from_raw(pid.cast_signed()), Signal::SIGKILL).is_ok() {
-            leave();
+            exit_for_reset();
         }
     }
     log(&format!("Panicking the system directly: {origin}"));
@@ -70,11 +71,11 @@ pub fn reset_host(origin: &str, logger: &Logger) -> ! {
     }
     let Err(error) = reboot(RebootMode::RB_AUTOBOOT);
     log(&format!("Reboot failed: {error}"));
-    leave()
+    exit_for_reset()
 }
 
 /// Ends the process so that pacemakerd resets the host or, without it, the node stays down.
-fn leave() -> ! {
+fn exit_for_reset() -> ! {
     let code = if getppid().as_raw() > 1 { exit::RESET } else { exit::FATAL };
     std::process::exit(code.into())
 }

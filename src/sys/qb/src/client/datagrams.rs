@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 /// The sockets and the control file. Calls of several threads run one after another.
 #[derive(Debug)]
 pub(super) struct Datagrams {
-    turn: Mutex<()>,
+    call_lock: Mutex<()>,
     calls: OwnedFd,
     events: OwnedFd,
     control: Control,
@@ -30,7 +30,7 @@ impl Datagrams {
         let errno = |error: std::io::Error| Errno::from_raw(error.raw_os_error().unwrap_or(libc::EINVAL));
         let file = OpenOptions::new().read(true).write(true).open(control_path).map_err(errno)?;
         Ok(Datagrams {
-            turn: Mutex::new(()),
+            call_lock: Mutex::new(()),
             calls: open_socket(base, RESPONSE, REQUEST, max_message)?,
             events: open_socket(base, EVENT, EVENT_TX, max_message)?,
             control: Control::open(&file).map_err(errno)?,
@@ -44,10 +44,11 @@ impl Datagrams {
     }
 
     /// Waits for the calls of other threads, and keeps later ones waiting.
-    pub(super) fn turn(&self) -> MutexGuard<'_, ()> {
-        lock(&self.turn)
+    pub(super) fn lock_calls(&self) -> MutexGuard<'_, ()> {
+        lock(&self.call_lock)
     }
 
+    /// Sends a request. `EAGAIN` if there is no room or the server's flow control level is from 1 to `limit`.
     pub(super) fn send(&self, setup: &SetupSocket, parts: &[&[u8]], limit: i32) -> Result<(), Errno> {
         if (1..=limit).contains(&self.control.flow_control().load(Ordering::Acquire)) {
             return Err(Errno::EAGAIN);
@@ -57,36 +58,41 @@ impl Datagrams {
         Ok(())
     }
 
+    /// Waits for a reply, copies it into `reply` and returns its length. `ETIMEDOUT` after `timeout` milliseconds (-1:
+    /// no limit), `ENOTCONN` if the connection is lost.
     pub(super) fn receive(&self, setup: &SetupSocket, reply: &mut [u8], timeout: i32) -> Result<usize, Errno> {
         let until = u64::try_from(timeout).ok().map(|timeout| Instant::now() + Duration::from_millis(timeout));
         loop {
-            match self.take(&self.calls, Channel::Response, reply) {
+            match self.try_receive(&self.calls, Channel::Response, reply) {
                 Err(Errno::EAGAIN) => {}
                 result => return result.map_err(|errno| setup.record_error(errno)),
             }
             let left = until.map_or(POLL_INTERVAL, |until| until.saturating_duration_since(Instant::now()));
             if left.is_zero() {
                 setup
-                    .state_with(&self.calls, 0)
+                    .wait_until_readable(&self.calls, 0)
                     .or_else(|errno| if errno == Errno::EAGAIN { Ok(()) } else { Err(errno) })?;
                 return Err(Errno::ETIMEDOUT);
             }
             let wait = left.min(POLL_INTERVAL).as_millis().max(1) as i32;
-            match setup.state_with(&self.calls, wait) {
+            match setup.wait_until_readable(&self.calls, wait) {
                 Ok(()) | Err(Errno::EAGAIN) => {}
                 // the server may have sent a last reply since
-                Err(errno) => return self.take(&self.calls, Channel::Response, reply).map_err(|_| errno),
+                Err(errno) => return self.try_receive(&self.calls, Channel::Response, reply).map_err(|_| errno),
             }
         }
     }
 
-    pub(super) fn event(&self, setup: &SetupSocket, event: &mut [u8], timeout: i32) -> Result<usize, Errno> {
-        setup.state_with(&self.events, timeout)?;
-        self.take(&self.events, Channel::Event, event).map_err(|errno| setup.record_error(errno))
+    /// Waits for an event, copies it into `event` and returns its length. `EAGAIN` after `timeout` milliseconds (-1: no
+    /// limit) or a signal.
+    pub(super) fn receive_event(&self, setup: &SetupSocket, event: &mut [u8], timeout: i32) -> Result<usize, Errno> {
+        setup.wait_until_readable(&self.events, timeout)?;
+        self.try_receive(&self.events, Channel::Event, event).map_err(|errno| setup.record_error(errno))
     }
 
-    /// Receives the next message. If it is too long for `out`, it stays, and the error is `ENOBUFS`.
-    fn take(&self, socket: &OwnedFd, channel: Channel, out: &mut [u8]) -> Result<usize, Errno> {
+    /// Receives the next message without waiting, and returns its length. `EAGAIN` if there is none. If it is too long
+    /// for `out`, it stays, and the error is `ENOBUFS`.
+    fn try_receive(&self, socket: &OwnedFd, channel: Channel, out: &mut [u8]) -> Result<usize, Errno> {
         let length = datagram::next_length(socket)?;
         let room = out.get_mut(..length).ok_or(Errno::ENOBUFS)?;
         let length = recv(socket.as_raw_fd(), room, MsgFlags::MSG_DONTWAIT)?;

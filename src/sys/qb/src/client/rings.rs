@@ -44,7 +44,7 @@ impl Events {
     /// there after each long message that it sends would read less than it sends. Returns whether there is an event now.
     fn await_refill(&self) -> bool {
         let start = Instant::now();
-        while self.ring.more().load(Ordering::Acquire) != 0 && start.elapsed() < REFILL_TIMEOUT {
+        while self.ring.more_events_flag().load(Ordering::Acquire) != 0 && start.elapsed() < REFILL_TIMEOUT {
             if self.ring.semaphore().wait(Duration::from_millis(1)).is_ok() {
                 return true;
             }
@@ -54,6 +54,7 @@ impl Events {
 }
 
 impl Rings {
+    /// Maps the server's ring buffers for requests, replies and events, whose files have these path prefixes.
     pub(super) fn open(prefixes: [&str; 3], max_message: usize, server_is_systole: bool) -> Result<Rings, Errno> {
         let ring = |prefix| {
             let ring = Ring::open(prefix, max_message);
@@ -68,10 +69,12 @@ impl Rings {
     }
 
     /// Waits for the calls of other threads, and keeps later ones waiting.
-    pub(super) fn turn(&self) -> MutexGuard<'_, Calls> {
+    pub(super) fn lock_calls(&self) -> MutexGuard<'_, Calls> {
         lock(&self.calls)
     }
 
+    /// Writes a request and wakes the server, unless it is Systole's and awake. `EAGAIN` if there is no room or the
+    /// server's flow control level is from 1 to `limit`; `ENOTCONN` if the connection is lost.
     pub(super) fn send(
         &self,
         setup: &SetupSocket,
@@ -82,22 +85,26 @@ impl Rings {
         if !calls.request.is_connected() {
             return Err(setup.record_error(Errno::ENOTCONN));
         }
-        setup.check_often()?;
+        setup.check_periodically()?;
         if (1..=limit).contains(&calls.request.flow_control().load(Ordering::Acquire)) {
             return Err(Errno::EAGAIN);
         }
         calls.request.resume_writing();
         match calls.request.write(parts) {
             Ok(()) => {}
-            Err(Errno::EAGAIN) => return Err(setup.state(0, PollFlags::POLLIN).err().unwrap_or(Errno::EAGAIN)),
+            Err(Errno::EAGAIN) => {
+                return Err(setup.wait_until_ready(0, PollFlags::POLLIN).err().unwrap_or(Errno::EAGAIN));
+            }
             Err(errno) => return Err(errno),
         }
-        if self.server_is_systole && calls.request.asleep().swap(0, Ordering::SeqCst) == 0 {
+        if self.server_is_systole && calls.request.asleep_flag().swap(0, Ordering::SeqCst) == 0 {
             return Ok(());
         }
         setup.notify()
     }
 
+    /// Waits for a reply, copies it into `reply` and returns its length. `ETIMEDOUT` after `timeout` milliseconds (-1:
+    /// no limit), `ENOTCONN` if the connection is lost and no reply is left.
     pub(super) fn receive(
         &self,
         setup: &SetupSocket,
@@ -128,13 +135,15 @@ impl Rings {
         calls.response.read_counted(reply).map_err(errno_of)
     }
 
-    pub(super) fn event(&self, setup: &SetupSocket, event: &mut [u8], timeout: i32) -> Result<usize, Errno> {
+    /// Waits for an event, copies it into `event` and returns its length. `EAGAIN` after `timeout` milliseconds (-1: no
+    /// limit) or a signal. Its notification may stay on the socket until [`Rings::drain_notifications`].
+    pub(super) fn receive_event(&self, setup: &SetupSocket, event: &mut [u8], timeout: i32) -> Result<usize, Errno> {
         let mut events = lock(&self.events);
         if !events.ring.semaphore().try_wait() && !events.await_refill() {
             setup.read_notifications(&mut events.unread_notifications, true)?;
             if timeout == 0 || !spin_briefly(|| events.ring.semaphore().try_wait()) {
                 drop(events);
-                setup.state(timeout, PollFlags::POLLIN)?;
+                setup.wait_until_ready(timeout, PollFlags::POLLIN)?;
                 events = lock(&self.events);
                 if !events.ring.semaphore().try_wait() {
                     return Err(Errno::EAGAIN);
@@ -150,7 +159,8 @@ impl Rings {
         Ok(length)
     }
 
-    pub(super) fn settle(&self, setup: &SetupSocket) -> Result<(), Errno> {
+    /// Reads the notifications of all received events from the socket, unless more events wait in the ring buffer.
+    pub(super) fn drain_notifications(&self, setup: &SetupSocket) -> Result<(), Errno> {
         let mut events = lock(&self.events);
         if events.ring.semaphore().value() > 0 {
             return Ok(());
@@ -162,7 +172,7 @@ impl Rings {
     pub(super) fn close(&self, server_died: bool) {
         let calls = lock(&self.calls);
         for ring in [&calls.request, &calls.response, &lock(&self.events).ring] {
-            ring.abandon();
+            ring.mark_closed();
         }
         if server_died {
             self.prefixes.iter().for_each(|prefix| Ring::remove_files(prefix));
@@ -173,6 +183,7 @@ impl Rings {
     }
 }
 
+/// Converts a read error to the errno that the client's callers get.
 fn errno_of(error: ReadError) -> Errno {
     match error {
         ReadError::TooLong => Errno::ENOBUFS,

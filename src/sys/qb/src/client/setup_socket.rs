@@ -37,7 +37,7 @@ pub(super) struct SetupSocket {
 }
 
 /// Returns the time of the kernel's last clock tick, in nanoseconds. Needs no system call.
-fn tick() -> u64 {
+fn coarse_time() -> u64 {
     let time = nix::time::clock_gettime(nix::time::ClockId::CLOCK_MONOTONIC_COARSE);
     time.map_or(0, |time| Duration::from(time).as_nanos() as u64)
 }
@@ -52,9 +52,9 @@ impl SetupSocket {
         if self.is_lost() || hung_up(&self.socket) { Err(self.record_error(Errno::ENOTCONN)) } else { Ok(()) }
     }
 
-    /// Like [`SetupSocket::check`], for each of many requests: most rely on the last check.
-    pub(super) fn check_often(&self) -> Result<(), Errno> {
-        let now = tick();
+    /// Like [`SetupSocket::check`], but polls the socket only once per clock tick or [`UNCHECKED_MAX`] calls.
+    pub(super) fn check_periodically(&self) -> Result<(), Errno> {
+        let now = coarse_time();
         let unchecked = self.unchecked.fetch_add(1, Ordering::Relaxed);
         if !self.is_lost() && unchecked < UNCHECKED_MAX && self.checked.load(Ordering::Relaxed) == now {
             return Ok(());
@@ -73,6 +73,7 @@ impl SetupSocket {
         let _ignored = shutdown(self.socket.as_raw_fd(), Shutdown::Both); // it may have ended already
     }
 
+    /// Returns whether an earlier error showed that the connection is lost. Does not poll the socket.
     pub(super) fn is_lost(&self) -> bool {
         self.lost.load(Ordering::Relaxed)
     }
@@ -85,19 +86,22 @@ impl SetupSocket {
         errno
     }
 
-    /// Waits until the socket is ready (`qb_ipc_us_ready`). `EAGAIN` after the timeout or a signal, `ENOTCONN` if the
-    /// connection is lost.
-    pub(super) fn state(&self, timeout: i32, events: PollFlags) -> Result<(), Errno> {
-        self.ready(&mut [PollFd::new(self.socket.as_fd(), events)], timeout)
+    /// Waits until the socket has one of `events` (`qb_ipc_us_ready`). `EAGAIN` after `timeout` milliseconds or a
+    /// signal, `ENOTCONN` if the connection is lost.
+    pub(super) fn wait_until_ready(&self, timeout: i32, events: PollFlags) -> Result<(), Errno> {
+        self.poll_first(&mut [PollFd::new(self.socket.as_fd(), events)], timeout)
     }
 
-    /// Like [`SetupSocket::state`], until `other` is readable. Still checks this socket for the server's end.
-    pub(super) fn state_with(&self, other: &OwnedFd, timeout: i32) -> Result<(), Errno> {
+    /// Like [`SetupSocket::wait_until_ready`], until `other` is readable. Still checks this socket for the server's
+    /// end.
+    pub(super) fn wait_until_readable(&self, other: &OwnedFd, timeout: i32) -> Result<(), Errno> {
         let polled = [other, &self.socket].map(|fd| PollFd::new(fd.as_fd(), PollFlags::POLLIN));
-        self.ready(&mut { polled }, timeout)
+        self.poll_first(&mut { polled }, timeout)
     }
 
-    fn ready(&self, polled: &mut [PollFd<'_>], timeout: i32) -> Result<(), Errno> {
+    /// Waits until the first descriptor is ready. `EAGAIN` after `timeout` milliseconds or a signal. `ENOTCONN`, which
+    /// is recorded, if any descriptor is closed or only another one is ready.
+    fn poll_first(&self, polled: &mut [PollFd<'_>], timeout: i32) -> Result<(), Errno> {
         let timeout = PollTimeout::try_from(timeout).unwrap_or(PollTimeout::MAX);
         match poll(polled, timeout) {
             Ok(0) | Err(Errno::EINTR) => return Err(Errno::EAGAIN),
@@ -119,7 +123,7 @@ impl SetupSocket {
                 Ok(_) => return Ok(()),
                 Err(Errno::EINTR) => {}
                 Err(Errno::EAGAIN) => {
-                    self.state(-1, PollFlags::POLLOUT)?;
+                    self.wait_until_ready(-1, PollFlags::POLLOUT)?;
                 }
                 Err(Errno::EPIPE | Errno::ECONNRESET) => return Err(self.record_error(Errno::ENOTCONN)),
                 Err(errno) => return Err(self.record_error(errno)),
@@ -127,7 +131,8 @@ impl SetupSocket {
         }
     }
 
-    /// Reads `count` notifications. Waits for those that have not arrived yet if `wait` is set.
+    /// Reads up to `count` notification bytes and subtracts them from it. Waits for those that have not arrived yet if
+    /// `wait` is set. `ENOTCONN` if the connection is lost.
     pub(super) fn read_notifications(&self, count: &mut usize, wait: bool) -> Result<(), Errno> {
         let mut bytes = [0; 256];
         while *count > 0 {
@@ -146,7 +151,7 @@ impl SetupSocket {
                 Ok(taken) => *count -= taken,
                 Err(Errno::EINTR) => {}
                 Err(Errno::EAGAIN) if !wait => return Ok(()),
-                Err(Errno::EAGAIN) => match self.state(-1, PollFlags::POLLIN) {
+                Err(Errno::EAGAIN) => match self.wait_until_ready(-1, PollFlags::POLLIN) {
                     Err(errno) if is_lost(errno) => return Err(errno),
                     _ => {}
                 },

@@ -48,6 +48,7 @@ struct ClientSocket {
 }
 
 impl ClientSocket {
+    /// Binds a socket to the address `BASE-SERVER_NAME`. It is connected to `BASE-CLIENT_NAME` later.
     fn new(base: &str, (server_name, client_name): (&str, &str), max_message: usize) -> nix::Result<ClientSocket> {
         let socket = datagram::new(max_message)?;
         bind(socket.as_raw_fd(), &address::of_datagrams(base, server_name)?)?;
@@ -59,6 +60,7 @@ impl ClientSocket {
         })
     }
 
+    /// Connects to the client's socket, unless that is done. Fails while the client has not bound it.
     fn connect(&mut self) -> nix::Result<()> {
         if !self.is_connected {
             connect(self.socket.as_raw_fd(), &self.client)?;
@@ -67,6 +69,7 @@ impl ClientSocket {
         Ok(())
     }
 
+    /// Sends one message without waiting. `Full` if there is no room or the client's socket does not exist.
     fn send(&mut self, parts: &[&[u8]]) -> Result<(), SendError> {
         // the client is about to bind its socket, or is gone, which is about to be noticed
         self.connect().map_err(|_| SendError::Full)?;
@@ -85,6 +88,8 @@ impl ClientSocket {
 }
 
 impl Datagrams {
+    /// Creates the control file and the server's sockets for requests and events. `connection` is the socket of the
+    /// handshake; `client` has the process id and the user id.
     pub(super) fn create(
         files: &Files,
         connection: &OwnedFd,
@@ -104,11 +109,13 @@ impl Datagrams {
         Ok(Datagrams { ready, requests, events, control, client, is_proven: false })
     }
 
+    /// Returns a descriptor that is readable when a request waits or the client has disconnected.
     pub(super) fn fd(&self) -> BorrowedFd<'_> {
         self.ready.0.as_fd()
     }
 
-    /// Receives the next request into `out`, if there is one. It may have up to `max` bytes.
+    /// Receives the next request into `out` without waiting, and discards messages of other senders. `Empty` if there
+    /// is none; `Corrupt` if it exceeds `max` bytes, the socket fails or the control file was truncated.
     pub(super) fn receive(&mut self, max: usize, out: &mut Vec<u8>) -> Result<(), ReadError> {
         let _ignored = self.requests.connect(); // the client's socket may not exist yet
         for _ in 0..FOREIGN_MAX {
@@ -118,7 +125,7 @@ impl Datagrams {
                 Err(_) => return Err(ReadError::Corrupt),
             };
             out.resize(length.min(max), 0);
-            if !self.take(out)? {
+            if !self.receive_from_client(out)? {
                 continue;
             }
             self.control.count_received(Channel::Request);
@@ -127,8 +134,9 @@ impl Datagrams {
         Err(ReadError::Empty)
     }
 
-    /// Receives the next message. Returns false if it is not from the client.
-    fn take(&mut self, out: &mut [u8]) -> Result<bool, ReadError> {
+    /// Removes the next message from the socket and copies it into `out`. Returns false if it is not from the client,
+    /// or after a signal.
+    fn receive_from_client(&mut self, out: &mut [u8]) -> Result<bool, ReadError> {
         let mut space = nix::cmsg_space!(UnixCredentials);
         let mut parts = [IoSliceMut::new(out)];
         let fd = self.requests.socket.as_raw_fd();
@@ -152,21 +160,25 @@ impl Datagrams {
         Ok(is_client)
     }
 
+    /// Sends a reply without waiting, and counts it in the control file.
     pub(super) fn respond(&mut self, parts: &[&[u8]]) -> Result<(), SendError> {
         self.requests.send(parts)?;
         self.count_sent(Channel::Response)
     }
 
+    /// Sends an event without waiting, and counts it in the control file.
     pub(super) fn event(&mut self, parts: &[&[u8]]) -> Result<(), SendError> {
         self.events.send(parts)?;
         self.count_sent(Channel::Event)
     }
 
+    /// Counts a sent message in the control file. `Gone` if the client has truncated that file.
     fn count_sent(&self, channel: Channel) -> Result<(), SendError> {
         self.control.count_sent(channel);
         if self.control.is_broken() { Err(SendError::Gone) } else { Ok(()) }
     }
 
+    /// Stores the flow control level in the control file, where the client checks it before each request.
     pub(super) fn set_flow_control(&self, level: i32) {
         self.control.flow_control().store(level, Ordering::Release);
     }

@@ -30,7 +30,8 @@ pub(super) struct Alert {
 }
 
 impl Executor {
-    /// Runs an alert agent. Returns 0 or a negative errno.
+    /// Requests the start of an alert agent. Returns 0, also during shutdown, when nothing is started. Returns
+    /// `-EINVAL` for a request without an alert, and `-ENOBUFS` if [`ALERTS_MAX`] agents run.
     pub(super) fn run_alert(&mut self, client: &str, request: &Request<'_>) -> i32 {
         let Some(alert) = request.alert() else { return INVALID };
         if self.draining {
@@ -63,6 +64,7 @@ impl Executor {
         Some(Duration::from_millis(longest.unsigned_abs().into()) + GRACE)
     }
 
+    /// Records an alert agent's process id and starts the timer for its timeout, if it has one.
     pub(super) fn alert_started(&mut self, id: OperationId, pid: u32, now: Now) {
         let Some(alert) = self.alerts.get_mut(&id) else { return };
         alert.pid = pid;
@@ -73,7 +75,7 @@ impl Executor {
         }
     }
 
-    /// Kills an alert agent after its timeout.
+    /// Kills an alert agent with its process group after its timeout.
     pub(super) fn time_out_alert(&mut self, id: OperationId) {
         if let Some(alert) = self.alerts.get_mut(&id) {
             (alert.timer, alert.timed_out) = (None, true);
@@ -81,7 +83,7 @@ impl Executor {
         }
     }
 
-    /// Handles a failure to start an alert agent.
+    /// Removes an alert whose agent could not be started, and logs the reason.
     pub(super) fn alert_not_started(&mut self, id: OperationId, reason: &str) {
         if let Some(alert) = self.alerts.remove(&id) {
             let text =
@@ -90,6 +92,7 @@ impl Executor {
         }
     }
 
+    /// Removes an alert whose agent has ended, and logs the result. No client is notified.
     pub(super) fn alert_ended(&mut self, id: OperationId, exit: &ProcessExit) {
         let Some(alert) = self.alerts.remove(&id) else { return };
         if let Some(timer) = alert.timer {

@@ -21,24 +21,25 @@ pub(super) enum Device {
 
 const LOST: &str = "Lost connection to fencer";
 
+/// Returns a result with the fencer's generic error code.
 fn failed(status: ExecStatus, reason: &str) -> Outcome {
     Outcome::with_reason(code::ERROR, status, reason)
 }
 
-/// Returns the result of a request whose reply is missing or unreadable.
+/// Returns the failure to report for a request to the fencer whose reply is missing or unreadable.
 #[must_use]
 pub fn lost_reply() -> Outcome {
     failed(ExecStatus::Error, "Communication error on send")
 }
 
-/// Returns the result of a request without a connection.
+/// Returns the failure to report for a request to the fencer when there is no connection to it.
 #[must_use]
 pub fn no_connection() -> Outcome {
     failed(ExecStatus::NotConnected, "No connection to fencer")
 }
 
 impl Device {
-    /// Returns the result of a probe.
+    /// Returns the result of a probe in the fencer's codes. The fencer is not queried.
     fn probe_result(self) -> Outcome {
         match self {
             Device::Started => Outcome::new(code::OK, ExecStatus::Done),
@@ -48,14 +49,15 @@ impl Device {
     }
 }
 
-/// Creates the request to check whether a device works. `timeout` is in milliseconds.
-fn monitor(device: String, timeout: i32) -> Call {
+/// Returns the request that makes the fencer run a device's monitor action. `timeout` is in milliseconds.
+fn monitor_request(device: String, timeout: i32) -> Call {
     let request = Request::Execute { device, action: "monitor".to_owned(), target: None };
     Call { request, options: Options::empty(), timeout: timeout / 1000 }
 }
 
-/// Converts a fencer's result to a resource's.
-fn outcome_of(action: &str, cancelled: bool, answer: Outcome) -> Outcome {
+/// Converts the fencer's result of an action to an OCF exit code and a status. A stop without a connection to the
+/// fencer counts as a success.
+fn to_resource_outcome(action: &str, cancelled: bool, answer: Outcome) -> Outcome {
     let code = if answer.code == code::OK { ocf::OK } else { ocf::UNKNOWN_ERROR };
     let (code, status) = match answer.status {
         _ if cancelled => (code, ExecStatus::Cancelled),
@@ -74,8 +76,9 @@ fn outcome_of(action: &str, cancelled: bool, answer: Outcome) -> Outcome {
 }
 
 impl Executor {
-    /// Runs an operation on a fence device.
-    pub(super) fn begin_fence(&mut self, id: OperationId, now: Now) {
+    /// Sends the fencer the request for an operation on a fence device: start registers the device, stop removes it,
+    /// and a recurring monitor checks it. Probes and unknown actions complete at once.
+    pub(super) fn begin_device_operation(&mut self, id: OperationId, now: Now) {
         let Some(operation) = self.operations.get_mut(&id) else { return };
         let Some(resource) = self.resources.get(&operation.resource) else { return };
         operation.class = Class::Stonith;
@@ -83,7 +86,7 @@ impl Executor {
         let request = match operation.action.to_ascii_lowercase().as_str() {
             "monitor" if operation.interval == 0 => {
                 let probe_result = resource.device.probe_result();
-                return self.fence_complete(id, probe_result, now);
+                return self.complete_device_operation(id, probe_result, now);
             }
             "start" => Call::synchronous(Request::AddDevice(fencer::Device {
                 id: device,
@@ -93,27 +96,28 @@ impl Executor {
                 parameters: operation.parameters.clone(),
             })),
             "stop" => Call::synchronous(Request::RemoveDevice(device)),
-            "monitor" => monitor(device, operation.timeout),
+            "monitor" => monitor_request(device, operation.timeout),
             _ => {
                 let answer = failed(ExecStatus::Error, "Invalid fence device action (bug?)");
-                return self.fence_complete(id, answer, now);
+                return self.complete_device_operation(id, answer, now);
             }
         };
         operation.state = State::Fencing { registering: matches!(request.request, Request::AddDevice(_)) };
         self.actions.push(Action::Fence(id, request));
     }
 
-    /// Handles a result of the fencer.
+    /// Handles the fencer's result for an operation on a fence device. A successful registration is followed by a
+    /// monitor; any other result completes the operation. Ignored if the operation no longer waits for the fencer.
     pub fn fenced(&mut self, id: OperationId, answer: Outcome, now: Now) {
         let Some(operation) = self.operations.get_mut(&id) else { return };
         match operation.state {
             // a registered device counts as started only after a successful monitor
             State::Fencing { registering: true } if answer.is_well() => {
                 operation.state = State::Fencing { registering: false };
-                let request = monitor(operation.resource.clone(), operation.timeout);
+                let request = monitor_request(operation.resource.clone(), operation.timeout);
                 self.actions.push(Action::Fence(id, request));
             }
-            State::Fencing { .. } => self.fence_complete(id, answer, now),
+            State::Fencing { .. } => self.complete_device_operation(id, answer, now),
             // it failed when the fencer was lost
             _ => {}
         }
@@ -134,18 +138,19 @@ impl Executor {
             affected.extend(resource.pending.drain(..));
         }
         for id in affected {
-            self.fence_complete(id, failed(ExecStatus::NotConnected, LOST), now);
+            self.complete_device_operation(id, failed(ExecStatus::NotConnected, LOST), now);
         }
         self.start_ready_operations(now);
     }
 
-    /// Handles the result of an operation on a fence device (`stonith_action_complete()`).
-    fn fence_complete(&mut self, id: OperationId, answer: Outcome, now: Now) {
+    /// Reports the result of an operation on a fence device (`stonith_action_complete()`). Records a successful start
+    /// or stop for later probes, and schedules the next run of a recurring operation.
+    fn complete_device_operation(&mut self, id: OperationId, answer: Outcome, now: Now) {
         self.set_timer(id, None);
         let Some(operation) = self.operations.get_mut(&id) else { return };
-        let outcome = outcome_of(&operation.action, operation.cancelled, answer);
+        let outcome = to_resource_outcome(&operation.action, operation.cancelled, answer);
         operation.code = outcome.code;
-        let recurs = operation.recurs() && outcome.status != ExecStatus::Cancelled;
+        let recurs = operation.is_recurring() && outcome.status != ExecStatus::Cancelled;
         let pause = Duration::from_millis(operation.interval.into());
         let name = operation.resource.clone();
         let resource = self.resources.get_mut(&name);
@@ -164,11 +169,11 @@ impl Executor {
             operation.state = State::Waiting;
             self.set_timer(id, Some(now.monotonic + pause));
         }
-        self.finish(id, &outcome, &super::run::Output::default(), false, now);
+        self.report_and_finalize(id, &outcome, &super::run::Output::default(), false, now);
     }
 
     /// Moves a recurring operation of a fence device to the end of its resource's pending operations.
-    pub(super) fn requeue(&mut self, id: OperationId, now: Duration) {
+    pub(super) fn requeue_device_monitor(&mut self, id: OperationId, now: Duration) {
         let Some(operation) = self.operations.get_mut(&id) else { return };
         let name = operation.resource.clone();
         let Some(resource) = self.resources.get_mut(&name) else { return };

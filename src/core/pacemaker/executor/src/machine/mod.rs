@@ -103,15 +103,16 @@ struct Resource {
 
 impl Resource {
     fn is_fence_device(&self) -> bool {
-        self.is_of("stonith")
+        self.has_class("stonith")
     }
 
     /// Returns whether the resource's agent is a Nagios plugin.
     fn is_plugin(&self) -> bool {
-        self.is_of("nagios")
+        self.has_class("nagios")
     }
 
-    fn is_of(&self, class: &str) -> bool {
+    /// Returns whether the resource was registered with this agent class, ignoring case.
+    fn has_class(&self, class: &str) -> bool {
         self.class.as_deref().is_some_and(|own| own.eq_ignore_ascii_case(class))
     }
 }
@@ -161,14 +162,14 @@ impl Executor {
         self.clients.len()
     }
 
-    /// Adds a client and notifies the others.
+    /// Adds a client, and announces it to the clients that have sent a request.
     pub fn connect(&mut self, id: ClientId, identity: ClientIdentity) {
         let ClientIdentity { uuid, pid, privileged } = identity;
         self.clients.insert(id, Client { uuid, pid, privileged, name: None });
         self.notify_all(new_client());
     }
 
-    /// Removes a client. Cancels its recurring operations if their resource was registered with that option.
+    /// Removes a client. Cancels its recurring operations on resources that were registered with [`DROP_RECURRING`].
     pub fn disconnect(&mut self, id: ClientId, now: Now) {
         if self.clients.remove(&id).is_none() {
             return;
@@ -182,10 +183,12 @@ impl Executor {
         self.start_ready_operations(now);
     }
 
+    /// Queues a log line for the daemon. `function` is the name of the reference's function.
     fn log(&mut self, level: Level, function: &'static str, text: String) {
         self.actions.push(Action::Log(LogLine { level, function, text }));
     }
 
+    /// Replaces an operation's only timer with one that expires at the monotonic `time`. `None` cancels it.
     fn set_timer(&mut self, id: OperationId, time: Option<Duration>) {
         let Some(operation) = self.operations.get_mut(&id) else { return };
         if let Some(old) = std::mem::replace(&mut operation.timer, time) {
@@ -196,6 +199,7 @@ impl Executor {
         }
     }
 
+    /// Queues a resource, at most once, so that [`Executor::start_ready_operations`] tries its next operation.
     fn mark_ready(&mut self, resource: &str) {
         if !self.ready.iter().any(|name| name == resource) {
             self.ready.push_back(resource.to_owned());

@@ -25,13 +25,16 @@ impl Executor {
         self.notify(all, notice);
     }
 
+    /// Queues an event for these clients. Does nothing if there are none.
     fn notify(&mut self, clients: Vec<ClientId>, notice: Document) {
         if !clients.is_empty() {
             self.actions.push(Action::Notify(clients, Rc::new(notice)));
         }
     }
 
-    /// Reports an operation's result (`send_cmd_complete_notify()`). Skips unchanged results if the client only wants changes.
+    /// Logs an operation's result and sends it to all clients, or only to its originator if the request says so
+    /// (`send_cmd_complete_notify()`). An unchanged result is not sent if the request only wants changes. `deleted`
+    /// means that the resource was unregistered.
     pub(super) fn notify_result(
         &mut self,
         id: OperationId,
@@ -80,7 +83,7 @@ impl Executor {
                 execution,
                 queue,
                 resource: Some(&operation.resource),
-                action: Some(operation.requested()),
+                action: Some(operation.requested_action()),
                 user_data: operation.user_data.as_deref(),
                 reason: outcome.reason.as_deref(),
                 output: stderr.or(Some(output.stdout.as_str()).filter(|text| is_filled(text))),

@@ -22,9 +22,9 @@ pub(super) enum State {
     /// Waiting for the fencer.
     Fencing { registering: bool },
     /// Waiting for the class of its agent, which depends on the agents on this host.
-    Finding,
+    FindingClass,
     /// Waiting for systemd.
-    Asking,
+    CallingSystemd,
     /// Waiting for the next run of a recurring operation.
     Waiting,
     /// A recurring operation whose first run showed that it cannot run. Kept until its resource is removed.
@@ -90,10 +90,11 @@ pub(super) struct Operation {
     pub(super) code: i32,
     pub(super) last_notified: Option<LastNotified>,
     /// Notifications to send to all clients after its end.
-    pub(super) afterwards: Vec<Document>,
+    pub(super) deferred_notices: Vec<Document>,
 }
 
 impl Operation {
+    /// Creates a pending operation from a client's request. `now` is the monotonic time at which it is queued.
     pub(super) fn new(client: ClientId, call: i32, request: &Request<'_>, resource: &str, now: Duration) -> Operation {
         Operation {
             client,
@@ -123,18 +124,20 @@ impl Operation {
             changed_epoch: 0,
             code: ocf::OK,
             last_notified: None,
-            afterwards: Vec::new(),
+            deferred_notices: Vec::new(),
         }
     }
 
-    pub(super) fn recurs(&self) -> bool {
+    pub(super) fn is_recurring(&self) -> bool {
         self.interval > 0
     }
 
-    pub(super) fn is(&self, action: &str, interval: u32) -> bool {
+    /// Returns whether the operation has this action, ignoring case, and this interval in milliseconds.
+    pub(super) fn has_action(&self, action: &str, interval: u32) -> bool {
         self.interval == interval && self.action.eq_ignore_ascii_case(action)
     }
 
+    /// Returns whether the action is `monitor`, which includes probes.
     pub(super) fn is_monitor(&self) -> bool {
         self.action.eq_ignore_ascii_case("monitor")
     }
@@ -143,7 +146,11 @@ impl Operation {
     pub(super) fn is_in_flight(&self) -> bool {
         matches!(
             self.state,
-            State::Starting | State::Running { .. } | State::Fencing { .. } | State::Finding | State::Asking
+            State::Starting
+                | State::Running { .. }
+                | State::Fencing { .. }
+                | State::FindingClass
+                | State::CallingSystemd
         )
     }
 
@@ -152,23 +159,25 @@ impl Operation {
         !self.parameters.get("CRM_meta_on_fail").is_some_and(|value| value.eq_ignore_ascii_case("block"))
     }
 
-    /// Returns the action that was requested originally.
-    pub(super) fn requested(&self) -> &str {
+    /// Returns the action that the client requested. It differs from `action` while a unit's start or stop is
+    /// monitored.
+    pub(super) fn requested_action(&self) -> &str {
         self.first_attempt.as_ref().map_or(&self.action, |first_attempt| &first_attempt.action)
     }
 
-    /// Returns the operation's name in log lines.
+    /// Returns the operation key for log lines: `RESOURCE_ACTION_INTERVAL`.
     pub(super) fn key(&self) -> String {
         format!("{}_{}_{}", self.resource, self.class.action(&self.action), self.interval)
     }
 }
 
-/// Converts a timeout as the reference's unsigned timers do: negative values are long.
+/// Converts milliseconds to a duration as the reference's unsigned timers do: a negative value becomes 24 days or more.
 pub(super) fn unsigned_millis(millis: i32) -> Duration {
     Duration::from_millis(u64::from(millis.cast_unsigned()))
 }
 
 impl super::Executor {
+    /// Returns an id that was never used. Operations and alerts share these ids.
     pub(super) fn new_id(&mut self) -> OperationId {
         self.last_operation += 1;
         OperationId(self.last_operation)

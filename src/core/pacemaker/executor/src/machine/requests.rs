@@ -35,18 +35,20 @@ struct Handled {
 }
 
 impl Handled {
-    fn with(code: i32) -> Handled {
+    /// Returns a result whose reply has only this code, and of which other clients are not notified.
+    fn with_code(code: i32) -> Handled {
         Handled { code, reply: None, notify: false }
     }
 }
 
 impl Executor {
-    /// Answers a request that could not be read, so that the client does not wait for a reply.
+    /// Replies with `-EPROTO` to a request that could not be read, so that the client does not keep waiting.
     pub fn refuse(&mut self, from: ClientId, message: i32) {
         self.actions.push(Action::Reply(from, message, messages::reply("process_lrmd_message", PROTOCOL, 0)));
     }
 
-    /// Handles a client's request. `message` is the id of its message.
+    /// Handles a client's request, queues the reply and starts operations that are ready. `message` is the id of the
+    /// IPC message. Unprivileged clients may only sign on and poke.
     pub fn receive(&mut self, from: ClientId, message: i32, request: &Document, now: Now) {
         let request = Request::new(request);
         let Some(client) = self.clients.get_mut(&from) else { return };
@@ -60,24 +62,24 @@ impl Executor {
         let requested = Requested::named(operation);
         let handled = match requested {
             Some(Requested::SignOn) => self.sign_on(&request, call, &uuid),
-            Some(Requested::Poke) => Handled { notify: true, ..Handled::with(OK) },
+            Some(Requested::Poke) => Handled { notify: true, ..Handled::with_code(OK) },
             None | Some(Requested::NewClient) => {
                 let text = format!("Unknown IPC request '{operation}' from client {name}");
                 self.log(Level::Error, "process_lrmd_message", text);
-                Handled::with(UNSUPPORTED)
+                Handled::with_code(UNSUPPORTED)
             }
-            Some(_) if !allowed => Handled::with(NOT_ALLOWED),
+            Some(_) if !allowed => Handled::with_code(NOT_ALLOWED),
             Some(Requested::Register) => self.register(&request, now),
-            Some(Requested::Information) => self.information(&request, call),
+            Some(Requested::Information) => self.describe_resource(&request, call),
             Some(Requested::Unregister) => self.unregister(&request, now),
-            Some(Requested::Execute) => Handled::with(self.execute(from, call, &request, now)),
-            Some(Requested::Cancel) => Handled::with(self.cancel_requested(&request, now)),
-            Some(Requested::Recurring) => self.recurring(&request, call),
-            Some(Requested::Relay) => Handled::with(NO_PROXY),
-            Some(Requested::Alert) => Handled::with(self.run_alert(&uuid, &request)),
+            Some(Requested::Execute) => Handled::with_code(self.queue_operation(from, call, &request, now)),
+            Some(Requested::Cancel) => Handled::with_code(self.handle_cancel_request(&request, now)),
+            Some(Requested::Recurring) => self.list_recurring(&request, call),
+            Some(Requested::Relay) => Handled::with_code(NO_PROXY),
+            Some(Requested::Alert) => Handled::with_code(self.run_alert(&uuid, &request)),
             Some(Requested::Check) => {
                 self.actions.push(Action::CheckWatchdog(request.watchdog().map(str::to_owned)));
-                Handled::with(OK)
+                Handled::with_code(OK)
             }
         };
         if handled.code == NOT_ALLOWED {
@@ -105,11 +107,13 @@ impl Executor {
         let running = request.resource_id().and_then(|name| self.run_queues.running_on(name));
         let operation = running.and_then(|id| self.operations.get_mut(&id));
         match operation.filter(|operation| operation.cancelled) {
-            Some(operation) => operation.afterwards.push(notice),
+            Some(operation) => operation.deferred_notices.push(notice),
             None => self.notify_all(notice),
         }
     }
 
+    /// Returns the reply to a client's first request, with the client's `uuid`. Its code is `-EPROTO` for an
+    /// incompatible protocol version, and `-EPROTONOSUPPORT` for an IPC provider.
     fn sign_on(&mut self, request: &Request<'_>, call: i32, uuid: &str) -> Handled {
         let mut code = OK;
         if !request.is_compatible() {
@@ -124,8 +128,10 @@ impl Executor {
         Handled { code, reply: Some(messages::signed_on(code, call, uuid)), notify: false }
     }
 
+    /// Registers a resource. Changes nothing if it is registered with the same agent; with another agent, replaces it
+    /// and cancels its pending and recurring operations. Fails without an id or beyond [`RESOURCES_MAX`].
     fn register(&mut self, request: &Request<'_>, now: Now) -> Handled {
-        let Some(name) = request.resource_id() else { return Handled::with(INVALID) };
+        let Some(name) = request.resource_id() else { return Handled::with_code(INVALID) };
         let same = |one: Option<&str>, other: Option<&str>| match (one, other) {
             (Some(one), Some(other)) => one.eq_ignore_ascii_case(other),
             (one, other) => one == other,
@@ -139,10 +145,10 @@ impl Executor {
         }) {
             let text = format!("Ignoring duplicate registration of '{name}'");
             self.log(Level::Notice, "process_lrmd_rsc_register", text);
-            return Handled { notify: true, ..Handled::with(OK) };
+            return Handled { notify: true, ..Handled::with_code(OK) };
         }
         if existing.is_none() && self.resources.len() >= RESOURCES_MAX {
-            return Handled::with(NO_ROOM);
+            return Handled::with_code(NO_ROOM);
         }
         let owned = |text: Option<&str>| text.map(str::to_owned);
         let resource = Resource {
@@ -159,10 +165,12 @@ impl Executor {
             self.drop_resource(old, now);
         }
         self.log(Level::Info, "process_lrmd_rsc_register", format!("Cached agent information for '{name}'"));
-        Handled { notify: true, ..Handled::with(OK) }
+        Handled { notify: true, ..Handled::with_code(OK) }
     }
 
-    fn information(&mut self, request: &Request<'_>, call: i32) -> Handled {
+    /// Returns a reply with a resource's class, provider and type. The reply has `-ENODEV` if the resource is not
+    /// registered.
+    fn describe_resource(&mut self, request: &Request<'_>, call: i32) -> Handled {
         let found = request.resource_id().and_then(|id| Some((id, self.resources.get(id)?)));
         let code = if found.is_some() { OK } else { NO_RESOURCE };
         let registration = found.map(|(id, resource)| Registration {
@@ -176,22 +184,25 @@ impl Executor {
             let text = format!("Agent information for '{id}' not in cache");
             self.log(Level::Info, "process_lrmd_get_rsc_info", text);
         }
-        Handled { reply: Some(reply), ..Handled::with(OK) }
+        Handled { reply: Some(reply), ..Handled::with_code(OK) }
     }
 
+    /// Removes a resource and cancels its pending and recurring operations. The code is `-EINPROGRESS` if an operation
+    /// was active, and 0 for a resource that is not registered.
     fn unregister(&mut self, request: &Request<'_>, now: Now) -> Handled {
-        let Some(name) = request.resource_id() else { return Handled::with(NO_RESOURCE) };
+        let Some(name) = request.resource_id() else { return Handled::with_code(NO_RESOURCE) };
         let Some(resource) = self.resources.remove(name) else {
             let text = format!("Ignoring unregistration of resource '{name}', which is not registered");
             self.log(Level::Info, "process_lrmd_rsc_unregister", text);
-            return Handled { notify: true, ..Handled::with(OK) };
+            return Handled { notify: true, ..Handled::with_code(OK) };
         };
         let code = if resource.active.is_some() { IN_PROGRESS } else { OK };
         self.drop_resource(resource, now);
-        Handled { notify: true, ..Handled::with(code) }
+        Handled { notify: true, ..Handled::with_code(code) }
     }
 
-    /// Disconnects all clients and kills recurring operations. Others run to their end.
+    /// Forgets all clients and resources, cancels pending and recurring operations, and starts no more alerts. Other
+    /// running operations continue to their end.
     pub fn shut_down(&mut self, now: Now) {
         self.clients.clear();
         self.draining = true;
@@ -215,13 +226,15 @@ impl Executor {
         }
     }
 
+    /// Logs that a request named a resource that is not registered. `function` is the name of the reference's function.
     fn log_missing_resource(&mut self, function: &'static str, name: &str) {
         let text = format!("Resource '{name}' not found ({} active resources)", self.resources.len());
         self.log(Level::Info, function, text);
     }
 
-    /// Queues an operation. Returns the call's number or a negative errno.
-    fn execute(&mut self, from: ClientId, call: i32, request: &Request<'_>, now: Now) -> i32 {
+    /// Queues the requested operation, or merges it into an equal recurring one. A stop first cancels the resource's
+    /// recurring operations. Returns the call id or a negative errno.
+    fn queue_operation(&mut self, from: ClientId, call: i32, request: &Request<'_>, now: Now) -> i32 {
         let Some(name) = request.resource_id() else { return INVALID };
         let Some(resource) = self.resources.get(name) else {
             self.log_missing_resource("process_lrmd_rsc_exec", name);
@@ -231,10 +244,10 @@ impl Executor {
             return NO_ROOM;
         }
         let operation = Operation::new(from, call, request, name, now.monotonic);
-        if operation.recurs()
+        if operation.is_recurring()
             && let Some(id) = self.find_recurring(name, &operation)
         {
-            self.merge(id, operation, now);
+            self.merge_recurring(id, operation, now);
             return call;
         }
         if operation.action.eq_ignore_ascii_case("stop") {
@@ -253,17 +266,20 @@ impl Executor {
         call
     }
 
-    /// Returns an equal recurring operation, if any.
+    /// Returns the resource's pending or recurring operation with the same action and interval, unless it is cancelled.
     fn find_recurring(&self, name: &str, operation: &Operation) -> Option<OperationId> {
         let resource = self.resources.get(name)?;
         resource.pending.iter().chain(&resource.recurring).copied().find(|id| {
             let existing = self.operations.get(id);
-            existing.is_some_and(|existing| !existing.cancelled && existing.is(&operation.action, operation.interval))
+            existing.is_some_and(|existing| {
+                !existing.cancelled && existing.has_action(&operation.action, operation.interval)
+            })
         })
     }
 
-    /// Merges a repeated request into the existing recurring operation. If it waits for its next run, runs it immediately.
-    fn merge(&mut self, id: OperationId, new: Operation, now: Now) {
+    /// Gives an existing recurring operation the call id and user data of a duplicate request. Its next result is
+    /// reported even if unchanged. If it waits for its next run, it runs immediately.
+    fn merge_recurring(&mut self, id: OperationId, new: Operation, now: Now) {
         let Some(existing) = self.operations.get_mut(&id) else { return };
         (existing.last_notified, existing.user_data, existing.call) = (None, new.user_data, new.call);
         let is_waiting = existing.state == State::Waiting;
@@ -271,19 +287,25 @@ impl Executor {
             format!("Duplicate recurring op entry detected ({}), merging with previous op entry", existing.key());
         self.log(Level::Warning, "merge_recurring_duplicate", text);
         if is_waiting {
-            self.repeat(id, now);
+            self.repeat_recurring(id, now);
         }
     }
 
-    fn cancel_requested(&mut self, request: &Request<'_>, now: Now) -> i32 {
+    /// Cancels the operation that a request names. Returns the code of [`Executor::cancel_operation`], or `-EINVAL`
+    /// without a resource or an action.
+    fn handle_cancel_request(&mut self, request: &Request<'_>, now: Now) -> i32 {
         let (Some(name), Some(action)) = (request.resource_id(), request.action()) else { return INVALID };
-        self.cancel(name, action, request.interval(), now)
+        self.cancel_operation(name, action, request.interval(), now)
     }
 
-    fn cancel(&mut self, name: &str, action: &str, interval: u32, now: Now) -> i32 {
+    /// Cancels a resource's pending or recurring operation with this action and interval. Returns 0, `-ENODEV` for an
+    /// unknown resource, or `-EOPNOTSUPP` if there is no such operation to cancel.
+    fn cancel_operation(&mut self, name: &str, action: &str, interval: u32, now: Now) -> i32 {
         let Some(resource) = self.resources.get(name) else { return NO_RESOURCE };
         let is_match = |id: &&OperationId| {
-            self.operations.get(id).is_some_and(|operation| !operation.cancelled && operation.is(action, interval))
+            self.operations
+                .get(id)
+                .is_some_and(|operation| !operation.cancelled && operation.has_action(action, interval))
         };
         if let Some(id) = resource.pending.iter().find(is_match).copied() {
             self.cancel_pending(id, now, false);
@@ -301,15 +323,17 @@ impl Executor {
             .iter()
             .chain(&resource.pending)
             .filter_map(|id| self.operations.get(id))
-            .filter(|operation| operation.recurs() && client.is_none_or(|client| client == operation.client))
+            .filter(|operation| operation.is_recurring() && client.is_none_or(|client| client == operation.client))
             .map(|operation| (operation.action.clone(), operation.interval))
             .collect();
         for (action, interval) in all {
-            let _ignored = self.cancel(name, &action, interval, now); // may have been cancelled already
+            let _ignored = self.cancel_operation(name, &action, interval, now); // may have been cancelled already
         }
     }
 
-    fn recurring(&mut self, request: &Request<'_>, call: i32) -> Handled {
+    /// Returns a reply that lists the recurring operations of the requested resource, or of all. Leaves out those that
+    /// have not started yet or are cancelled. The reply has `-ENODEV` for an unknown resource.
+    fn list_recurring(&mut self, request: &Request<'_>, call: i32) -> Handled {
         let requested = request.recurring_of();
         let code = match requested {
             Some(name) if !self.resources.contains_key(name) => {
@@ -327,6 +351,6 @@ impl Executor {
             let rows = operations.map(|operation| (operation.action.as_str(), operation.interval, operation.timeout));
             messages::list_recurring(&mut reply, name, rows);
         }
-        Handled { reply: Some(reply), ..Handled::with(OK) }
+        Handled { reply: Some(reply), ..Handled::with_code(OK) }
     }
 }

@@ -12,7 +12,7 @@ const PAUSE_MAX: i64 = 2000;
 const ADVICE: &str = "Investigate reason for timeout, and adjust configured operation timeout if necessary";
 
 impl Operation {
-    /// Stores the original values before the first retry.
+    /// Stores the action, timeout and times before the first retry changes them. Later calls change nothing.
     pub(super) fn record_first_attempt(&mut self) {
         let now =
             || FirstAttempt { action: self.action.clone(), timeout: self.timeout, run: self.run, queued: self.queued };
@@ -22,7 +22,7 @@ impl Operation {
 
 impl FirstAttempt {
     /// Returns the time since the first run and the time left until the timeout, in milliseconds.
-    pub(super) fn times(&self, now: Now) -> (i64, i64) {
+    pub(super) fn elapsed_and_remaining(&self, now: Now) -> (i64, i64) {
         let elapsed = self.run.map_or(Duration::ZERO, |run| now.monotonic.saturating_sub(run));
         let elapsed = i64::try_from(elapsed.as_millis()).unwrap_or(i64::MAX);
         (elapsed, i64::from(self.timeout).saturating_sub(elapsed))
@@ -30,14 +30,15 @@ impl FirstAttempt {
 }
 
 impl Executor {
-    /// Schedules another run of an operation. If its timeout leaves no time for it, returns the final result.
+    /// Schedules another run of an operation after a pause, and returns `None`. If the original timeout leaves no time
+    /// for it, returns a timeout as the final result. [`Operation::record_first_attempt`] must have been called.
     pub(super) fn schedule_retry(&mut self, id: OperationId, outcome: &Outcome, now: Now) -> Option<Outcome> {
         let operation = self.operations.get_mut(&id)?;
         let first_attempt = operation.first_attempt.as_ref()?;
-        let (elapsed, left) = first_attempt.times(now);
+        let (elapsed, left) = first_attempt.elapsed_and_remaining(now);
         let times = format!("elapsed={elapsed}ms, remaining={left}ms");
         let (name, requested) = (&operation.resource, &first_attempt.action);
-        let pause = pause(i64::from(first_attempt.timeout), left);
+        let pause = retry_delay(i64::from(first_attempt.timeout), left);
         if pause >= left {
             let text = format!("Giving up on {name} {requested} (rc={}): timeout ({times})", operation.code);
             self.log(Level::Notice, "action_complete", text);
@@ -57,7 +58,7 @@ impl Executor {
         None
     }
 
-    /// Appends an operation to its resource's pending operations.
+    /// Appends the active operation to its resource's pending operations, with a start delay of `pause` milliseconds.
     fn requeue_operation(&mut self, id: OperationId, pause: i64, now: Now) {
         let Some(operation) = self.operations.get_mut(&id) else { return };
         let name = operation.resource.clone();
@@ -71,10 +72,10 @@ impl Executor {
             resource.pending.push_back(id);
         }
         self.mark_ready(&name);
-        self.leave_queue(id, now);
+        self.release_run_queue(id, now);
     }
 
-    /// Restores the times of an operation's first run.
+    /// Restores the timeout, run time and queue time of a retried operation's first run, for its result.
     pub(super) fn restore_times(&mut self, id: OperationId) {
         if let Some(operation) = self.operations.get_mut(&id)
             && let Some(first_attempt) = &operation.first_attempt
@@ -84,16 +85,17 @@ impl Executor {
         }
     }
 
-    /// Returns the final result of a Nagios plugin; `None` if it will run again. A probe only runs `--version`, so its success
-    /// means "not running". A start is repeated until it succeeds or times out.
+    /// Returns an operation's final result; `None` if it will run again. Only Nagios plugins are affected: a successful
+    /// probe is recorded as "not running", because it only runs `--version`. A start is repeated until it succeeds or
+    /// times out.
     pub(super) fn finish_plugin(&mut self, id: OperationId, outcome: Outcome, now: Now) -> Option<Outcome> {
         let operation = self.operations.get_mut(&id)?;
         if !self.resources.get(&operation.resource).is_some_and(super::Resource::is_plugin) {
             return Some(outcome);
         }
-        if operation.is("monitor", 0) && outcome.is_well() {
+        if operation.has_action("monitor", 0) && outcome.is_well() {
             operation.code = ocf::NOT_RUNNING;
-        } else if operation.is("start", 0) && !outcome.is_well() {
+        } else if operation.has_action("start", 0) && !outcome.is_well() {
             operation.record_first_attempt();
             let final_outcome = self.schedule_retry(id, &outcome, now)?;
             self.restore_times(id);
@@ -104,8 +106,9 @@ impl Executor {
     }
 }
 
-/// Returns the pause before the next run in milliseconds, for an operation's timeout and the time left of it.
-fn pause(timeout: i64, left: i64) -> i64 {
+/// Returns the pause before the next run: a tenth of `timeout`, or half of the time `left` if that does not suffice, at
+/// most [`PAUSE_MAX`]. All values are in milliseconds.
+fn retry_delay(timeout: i64, left: i64) -> i64 {
     let pause = timeout / 10;
     let pause = if pause >= left && left > 20 { left / 2 } else { pause };
     pause.min(PAUSE_MAX)

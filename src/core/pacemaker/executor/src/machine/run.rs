@@ -19,7 +19,8 @@ pub(super) struct Output {
 }
 
 impl Executor {
-    /// Starts the next pending operation of each resource in the ready queue.
+    /// Starts the next pending operation of each resource in the ready queue. Skips resources that have an active
+    /// operation, or whose next one waits for its start delay.
     pub(super) fn start_ready_operations(&mut self, now: Now) {
         while let Some(name) = self.ready.pop_front() {
             let Some(resource) = self.resources.get_mut(&name) else { continue };
@@ -35,22 +36,23 @@ impl Executor {
             resource.pending.pop_front();
             resource.active = Some(id);
             (operation.run, operation.run_epoch) = (Some(now.monotonic), now.epoch);
-            if operation.recurs() {
+            if operation.is_recurring() {
                 resource.recurring.push(id);
             }
             let level = if operation.is_monitor() { Level::Debug } else { Level::Info };
             let text = format!("executing - rsc:{name} action:{} call_id:{}", operation.action, operation.call);
             self.log(level, "log_execute", text);
-            self.begin(id, now);
+            self.begin_operation(id, now);
         }
     }
 
-    /// Runs an operation for the first time.
-    fn begin(&mut self, id: OperationId, now: Now) {
+    /// Selects how an operation that has become active is run (process, systemd or fencer), and starts it. Finishes it
+    /// at once if its agent can't be used, or if it stops a Nagios plugin.
+    fn begin_operation(&mut self, id: OperationId, now: Now) {
         let Some(operation) = self.operations.get_mut(&id) else { return };
         let Some(resource) = self.resources.get(&operation.resource) else { return };
         if resource.is_fence_device() {
-            return self.begin_fence(id, now);
+            return self.begin_device_operation(id, now);
         }
         if resource.is_plugin() && operation.action.eq_ignore_ascii_case("stop") {
             // the service runs elsewhere
@@ -62,36 +64,38 @@ impl Executor {
             provider: resource.provider.as_deref(),
             kind: resource.kind.as_deref(),
         };
-        match agent.select_backend(&operation.action, operation.recurs(), &operation.parameters) {
+        match agent.select_backend(&operation.action, operation.is_recurring(), &operation.parameters) {
             Err(outcome) => self.finish_without_run(id, outcome, now),
-            Ok(Backend::Service) => self.find_service(id),
-            Ok(backend) => self.begin_with(id, backend, now),
+            Ok(Backend::Service) => self.request_service_class(id),
+            Ok(backend) => self.begin_with_backend(id, backend, now),
         }
     }
 
-    /// Runs an operation for the first time with the selected backend.
-    pub(super) fn begin_with(&mut self, id: OperationId, backend: Backend, now: Now) {
+    /// Stores an operation's command or unit, and starts it unless it is blocked. Does nothing for
+    /// [`Backend::Service`], whose class must be found first.
+    pub(super) fn begin_with_backend(&mut self, id: OperationId, backend: Backend, now: Now) {
         let Some(operation) = self.operations.get_mut(&id) else { return };
         match backend {
             Backend::Process(class, invocation) => (operation.class, operation.invocation) = (class, Some(invocation)),
             Backend::Unit(unit) => (operation.class, operation.unit) = (Class::Systemd, Some(unit)),
             Backend::Service => return,
         }
-        self.enter_queue(id, now);
+        self.start_or_block(id, now);
     }
 
-    /// Starts an operation, or queues it until the current process for its resource name has ended.
-    fn enter_queue(&mut self, id: OperationId, now: Now) {
+    /// Starts an operation, or blocks it until the running operation for its resource name has ended.
+    fn start_or_block(&mut self, id: OperationId, now: Now) {
         let Some(operation) = self.operations.get_mut(&id) else { return };
         if self.run_queues.block(&operation.resource, id) {
             operation.state = State::Blocked;
         } else {
             self.run_queues.add_running(&operation.resource, id);
-            self.start(id, now);
+            self.start_run(id, now);
         }
     }
 
-    fn start(&mut self, id: OperationId, now: Now) {
+    /// Begins one run of an operation: requests its process from the daemon, or calls systemd for a unit.
+    fn start_run(&mut self, id: OperationId, now: Now) {
         let Some(operation) = self.operations.get_mut(&id) else { return };
         if operation.unit.is_some() {
             return self.begin_unit(id, now);
@@ -101,20 +105,22 @@ impl Executor {
         self.actions.extend(invocation.map(|invocation| Action::Start(id, invocation)));
     }
 
-    /// Runs a recurring operation again.
-    pub(super) fn repeat(&mut self, id: OperationId, now: Now) {
+    /// Runs a recurring operation again and cancels its timer. That of a fence device first waits behind its resource's
+    /// pending operations.
+    pub(super) fn repeat_recurring(&mut self, id: OperationId, now: Now) {
         self.set_timer(id, None);
         if let Some(operation) = self.operations.get(&id) {
             if operation.class == Class::Stonith {
-                return self.requeue(id, now.monotonic);
+                return self.requeue_device_monitor(id, now.monotonic);
             }
             let text = core_agents::log::repetition_text(&operation.key());
             self.log(Level::Debug, "recurring_action_timer", text);
-            self.enter_queue(id, now);
+            self.start_or_block(id, now);
         }
     }
 
-    /// Handles the start of an operation's process.
+    /// Records the process id of an operation or alert, and starts the timer for its timeout. Kills the process if the
+    /// operation was cancelled meanwhile.
     pub fn started(&mut self, id: OperationId, pid: u32, now: Now) {
         let Some(operation) = self.operations.get_mut(&id) else { return self.alert_started(id, pid, now) };
         operation.pid = Some(pid);
@@ -127,7 +133,8 @@ impl Executor {
         }
     }
 
-    /// Handles a failure to start an operation's process.
+    /// Completes an operation or alert whose process could not be started. A recurring operation is not repeated if its
+    /// OCF agent is missing at the first run.
     pub fn not_started(&mut self, id: OperationId, error: StartError, now: Now) {
         let Some(operation) = self.operations.get_mut(&id) else { return self.alert_not_started(id, error.reason()) };
         let (class, action) = (operation.class, operation.action.clone());
@@ -141,7 +148,7 @@ impl Executor {
                     format!("Cannot prepare {action} operation for {}: No such file or directory", operation.resource);
                 let outcome = missing(kind);
                 self.log(Level::Info, "services__create_resource_action", text);
-                self.leave_queue(id, now);
+                self.release_run_queue(id, now);
                 self.finish_without_run(id, outcome, now);
                 return self.start_ready_operations(now);
             }
@@ -153,11 +160,12 @@ impl Executor {
                 outcome
             }
         };
-        self.complete(id, outcome, &output, now);
+        self.complete_run(id, outcome, &output, now);
         self.start_ready_operations(now);
     }
 
-    /// Handles the end of an operation's process.
+    /// Handles the end of an operation's or alert's process. For an operation, logs the output, reports the result and
+    /// starts the next operations.
     pub fn ended(&mut self, id: OperationId, exit: ProcessExit, now: Now) {
         let Some(operation) = self.operations.get(&id) else { return self.alert_ended(id, &exit) };
         let (key, pid) = (operation.key(), operation.pid.unwrap_or(0));
@@ -179,10 +187,11 @@ impl Executor {
             self.log_output(Level::Info, &format!("{key}[{pid}] error output"), &stderr);
             self.log_output(Level::Debug, &format!("{key}[{pid}] output"), &stdout);
         }
-        self.complete(id, outcome, &Output { stdout, stderr }, now);
+        self.complete_run(id, outcome, &Output { stdout, stderr }, now);
         self.start_ready_operations(now);
     }
 
+    /// Logs an agent's output line by line after `prefix`. Empty output gives one line at trace level.
     fn log_output(&mut self, level: Level, prefix: &str, text: &str) {
         if text.is_empty() {
             return self.log(Level::Trace, "log_op_output", format!("{prefix} [ -- empty -- ]"));
@@ -190,11 +199,12 @@ impl Executor {
         output_lines(prefix, text).for_each(|line| self.log(level, "log_op_output", line));
     }
 
-    /// Handles the result of one run. Schedules the next run of a recurring operation.
-    pub(super) fn complete(&mut self, id: OperationId, mut outcome: Outcome, output: &Output, now: Now) {
+    /// Reports the result of one run, unless a Nagios plugin is retried, and starts the operation that it blocked.
+    /// Schedules the next run of a recurring operation that is not cancelled.
+    pub(super) fn complete_run(&mut self, id: OperationId, mut outcome: Outcome, output: &Output, now: Now) {
         self.set_timer(id, None);
         let Some(operation) = self.operations.get_mut(&id) else { return };
-        if operation.recurs() {
+        if operation.is_recurring() {
             if operation.cancelled {
                 (outcome.status, outcome.reason) = (ExecStatus::Cancelled, None);
             } else {
@@ -203,14 +213,15 @@ impl Executor {
                 self.set_timer(id, Some(now.monotonic + pause));
             }
         }
-        self.record(id, &outcome, now);
+        self.record_exit_code(id, &outcome, now);
         let Some(outcome) = self.finish_plugin(id, outcome, now) else { return };
-        self.finish(id, &outcome, output, false, now);
-        self.leave_queue(id, now);
+        self.report_and_finalize(id, &outcome, output, false, now);
+        self.release_run_queue(id, now);
     }
 
-    /// Records a result as an OCF exit code.
-    pub(super) fn record(&mut self, id: OperationId, outcome: &Outcome, now: Now) {
+    /// Stores a result's code as an OCF exit code. Updates the time of the last change if the agent's code differs from
+    /// the stored one.
+    pub(super) fn record_exit_code(&mut self, id: OperationId, outcome: &Outcome, now: Now) {
         let Some(operation) = self.operations.get_mut(&id) else { return };
         if operation.code != outcome.code {
             operation.changed_epoch = now.epoch;
@@ -218,19 +229,28 @@ impl Executor {
         operation.code = operation.class.to_ocf(&operation.action, outcome.code);
     }
 
-    /// Finishes an operation for which no process is needed or possible.
+    /// Reports the result of an operation for which no process is needed or possible. A recurring one stays dormant and
+    /// is not repeated.
     pub(super) fn finish_without_run(&mut self, id: OperationId, outcome: Outcome, now: Now) {
         if let Some(operation) = self.operations.get_mut(&id) {
             operation.state = State::Dormant;
             operation.code = outcome.code;
-            self.finish(id, &outcome, &Output::default(), false, now);
+            self.report_and_finalize(id, &outcome, &Output::default(), false, now);
         }
     }
 
-    /// Reports a result and removes the operation if it has ended (`cmd_finalize()`). `gone` means that its resource was removed.
-    pub(super) fn finish(&mut self, id: OperationId, outcome: &Outcome, output: &Output, gone: bool, now: Now) {
+    /// Reports a result and lets the resource's next operation start (`cmd_finalize()`). Removes the operation unless
+    /// it recurs and is not cancelled. `gone` means that its resource was removed.
+    pub(super) fn report_and_finalize(
+        &mut self,
+        id: OperationId,
+        outcome: &Outcome,
+        output: &Output,
+        gone: bool,
+        now: Now,
+    ) {
         let Some(operation) = self.operations.get(&id) else { return };
-        let (name, recurs) = (operation.resource.clone(), operation.recurs());
+        let (name, recurs) = (operation.resource.clone(), operation.is_recurring());
         let resource = self.resources.get_mut(&name).filter(|_| !gone);
         let deleted = resource.is_none();
         if let Some(resource) = resource
@@ -252,43 +272,45 @@ impl Executor {
             resource.recurring.retain(|other| *other != id);
         }
         self.set_timer(id, None);
-        let afterwards = self.operations.remove(&id).map(|operation| operation.afterwards);
-        afterwards.into_iter().flatten().for_each(|notice| self.notify_all(notice));
+        let deferred_notices = self.operations.remove(&id).map(|operation| operation.deferred_notices);
+        deferred_notices.into_iter().flatten().for_each(|notice| self.notify_all(notice));
     }
 
-    /// Removes an operation that is no longer running. Starts the operation that waited for it.
-    pub(super) fn leave_queue(&mut self, id: OperationId, now: Now) {
+    /// Removes an operation from the run queue of its resource name, and starts the operation that it blocked.
+    pub(super) fn release_run_queue(&mut self, id: OperationId, now: Now) {
         self.run_queues.remove(id);
         while let Some((name, next)) = self.run_queues.take_unblocked() {
             self.run_queues.add_running(&name, next);
-            self.start(next, now);
+            self.start_run(next, now);
         }
     }
 
-    /// Cancels an operation that has not started yet.
+    /// Reports an operation that has not started yet as cancelled, and removes it. `gone` means that its resource was
+    /// removed.
     pub(super) fn cancel_pending(&mut self, id: OperationId, now: Now, gone: bool) {
         let Some(operation) = self.operations.get(&id) else { return };
         let name = operation.resource.clone();
         let outcome = Outcome { code: operation.code, status: ExecStatus::Cancelled, reason: None };
-        self.finish(id, &outcome, &Output::default(), gone, now);
+        self.report_and_finalize(id, &outcome, &Output::default(), gone, now);
         // its start delay may have delayed others
         self.mark_ready(&name);
     }
 
-    /// Cancels a recurring operation that has started at least once. Returns false if there was nothing to cancel.
+    /// Cancels a recurring operation that has started at least once. A running process is killed, and the result is
+    /// reported when it has ended. Returns false if the operation is unknown, dormant or already cancelled.
     pub(super) fn cancel_recurring(&mut self, id: OperationId, now: Now) -> bool {
         let Some(operation) = self.operations.get_mut(&id) else { return false };
         if operation.state == State::Dormant || operation.cancelled {
             return false;
         }
         let (key, class) = (operation.key(), operation.class.name());
-        let (is_in_flight, is_asking) = (operation.is_in_flight(), operation.state == State::Asking);
+        let (is_in_flight, is_calling_systemd) = (operation.is_in_flight(), operation.state == State::CallingSystemd);
         let running = operation.pid;
         operation.cancelled = true;
         let code = operation.code;
         self.log(Level::Info, "cancel_recurring_action", format!("Cancelling {class} operation {key}"));
-        if is_asking {
-            self.forget_unit(id, now);
+        if is_calling_systemd {
+            self.cancel_unit_operation(id, now);
             return true;
         }
         if is_in_flight {
@@ -301,10 +323,12 @@ impl Executor {
         }
         self.run_queues.remove(id);
         let outcome = Outcome { code, status: ExecStatus::Cancelled, reason: None };
-        self.finish(id, &outcome, &Output::default(), false, now);
+        self.report_and_finalize(id, &outcome, &Output::default(), false, now);
         true
     }
 
+    /// Makes the daemon send SIGKILL to an operation's process, and to its group if [`super::Operation::kills_group`]
+    /// says so.
     fn kill(&mut self, id: OperationId) {
         let Some(operation) = self.operations.get(&id) else { return };
         let (group, pid) = (operation.kills_group(), operation.pid.unwrap_or(0));
@@ -324,7 +348,7 @@ impl Executor {
             let (name, key, pid) = (operation.resource.clone(), operation.key(), operation.pid.unwrap_or(0));
             match operation.state {
                 State::Pending => self.mark_ready(&name),
-                State::Waiting => self.repeat(id, now),
+                State::Waiting => self.repeat_recurring(id, now),
                 State::Running { timed_out: false } => {
                     operation.state = State::Running { timed_out: true };
                     self.kill(id);
@@ -335,8 +359,8 @@ impl Executor {
                     let text = format!("{key} process (PID {pid}) will not die!");
                     self.log(Level::Warning, "child_timeout_callback", text);
                 }
-                State::Asking => self.retry_systemd(id, now),
-                State::Blocked | State::Starting | State::Fencing { .. } | State::Finding | State::Dormant => {}
+                State::CallingSystemd => self.retry_systemd(id, now),
+                State::Blocked | State::Starting | State::Fencing { .. } | State::FindingClass | State::Dormant => {}
             }
         }
         self.start_ready_operations(now);

@@ -28,29 +28,31 @@ pub struct UnitQuestion {
 }
 
 impl Executor {
-    /// Requests the actual class of an agent of class "service".
-    pub(super) fn find_service(&mut self, id: OperationId) {
+    /// Requests the actual class (LSB or systemd) of an agent of class "service". [`Executor::found`] gets the reply.
+    pub(super) fn request_service_class(&mut self, id: OperationId) {
         let Some(operation) = self.operations.get_mut(&id) else { return };
         let kind = self.resources.get(&operation.resource).and_then(|resource| resource.kind.clone());
-        operation.state = State::Finding;
+        operation.state = State::FindingClass;
         operation.unit = kind.clone();
         self.actions.push(Action::Find(id, kind.unwrap_or_default()));
     }
 
-    /// Handles the actual class of an agent of class "service"; `None` if no such agent was found.
+    /// Starts an operation of class "service" with the actual class of its agent, unless it was cancelled meanwhile.
+    /// `None` means that no such agent was found; LSB is then assumed.
     pub fn found(&mut self, id: OperationId, class: Option<Class>, now: Now) {
-        let Some(operation) = self.operations.get_mut(&id).filter(|operation| operation.state == State::Finding) else {
+        let Some(operation) = self.operations.get_mut(&id).filter(|operation| operation.state == State::FindingClass)
+        else {
             return;
         };
         let (kind, name) = (operation.unit.take().unwrap_or_default(), operation.resource.clone());
         if operation.cancelled {
             let outcome = Outcome::new(operation.code, ExecStatus::Cancelled);
-            self.finish(id, &outcome, &Output::default(), false, now);
+            self.report_and_finalize(id, &outcome, &Output::default(), false, now);
             return self.start_ready_operations(now);
         }
         let class_name = class.unwrap_or(Class::Lsb).name();
         let agent = Agent { resource: &name, class: Some(class_name), provider: None, kind: Some(&kind) };
-        let backend = agent.select_backend(&operation.action, operation.recurs(), &operation.parameters);
+        let backend = agent.select_backend(&operation.action, operation.is_recurring(), &operation.parameters);
         let (level, text) = match class {
             Some(_) => (Level::Debug, format!("Found {class_name} agent {kind} for {name}")),
             None => (Level::Info, format!("Assuming resource class lsb for agent {kind} for {name}")),
@@ -58,26 +60,29 @@ impl Executor {
         self.log(level, "expand_resource_class", text);
         match backend {
             Err(outcome) => self.finish_without_run(id, outcome, now),
-            Ok(backend) => self.begin_with(id, backend, now),
+            Ok(backend) => self.begin_with_backend(id, backend, now),
         }
         self.start_ready_operations(now);
     }
 
-    /// Runs an operation on a unit.
+    /// Sends the first call to systemd for an operation on a unit. Sets the deadline to the timeout plus [`GRACE`].
     pub(super) fn begin_unit(&mut self, id: OperationId, now: Now) {
         let Some(operation) = self.operations.get_mut(&id) else { return };
         let Some(unit) = operation.unit.clone() else { return };
         let action = operation.class.action(&operation.action).to_owned();
         let (unit_action, call) = UnitAction::begin(&unit, &action, false);
-        (operation.state, operation.unit_action) = (State::Asking, Some(unit_action.after_job(operation.job.clone())));
+        (operation.state, operation.unit_action) =
+            (State::CallingSystemd, Some(unit_action.after_job(operation.job.clone())));
         operation.deadline = now.monotonic + unsigned_millis(operation.timeout) + GRACE;
         let name = &operation.resource;
         let text = format!("Performing asynchronous {action} op on systemd unit {unit} for resource {name}");
         self.log(Level::Debug, "services__execute_systemd", text);
-        self.ask_systemd(id, None, call, now);
+        self.call_systemd(id, None, call, now);
     }
 
-    fn ask_systemd(&mut self, id: OperationId, change: Option<Override>, call: UnitCall, now: Now) {
+    /// Queues a call to systemd, after an optional change of the unit's override file. Sets the timer for a missing
+    /// reply.
+    fn call_systemd(&mut self, id: OperationId, change: Option<Override>, call: UnitCall, now: Now) {
         let Some(operation) = self.operations.get(&id) else { return };
         let unit = operation.unit.clone().unwrap_or_default();
         self.actions.push(Action::Ask(id, UnitQuestion { unit, change, call }));
@@ -100,7 +105,7 @@ impl Executor {
         match operation.unit_action.as_ref().and_then(UnitAction::repeated) {
             Some(call) => {
                 self.actions.push(Action::Forget(id));
-                self.ask_systemd(id, None, call, now);
+                self.call_systemd(id, None, call, now);
             }
             None => self.set_timer(id, Some(deadline)),
         }
@@ -122,9 +127,11 @@ impl Executor {
         }
     }
 
-    /// Handles systemd's reply, or the reason why it could not be called.
+    /// Handles systemd's reply, or the reason why it could not be called: sends the next call, waits to repeat this
+    /// one, or handles the result. Ignored if the operation no longer waits for systemd.
     pub fn answered(&mut self, id: OperationId, answer: Result<UnitAnswer, &'static str>, now: Now) {
-        let Some(operation) = self.operations.get_mut(&id).filter(|operation| operation.state == State::Asking) else {
+        let Some(operation) = self.operations.get_mut(&id).filter(|operation| operation.state == State::CallingSystemd)
+        else {
             return;
         };
         let (Some(unit_action), Some(unit)) = (&mut operation.unit_action, &operation.unit) else { return };
@@ -143,7 +150,7 @@ impl Executor {
             self.log(Level::Info, "set_result_from_method_error", text);
         }
         match step {
-            UnitStep::Ask(change, call) => self.ask_systemd(id, change, call, now),
+            UnitStep::Ask(change, call) => self.call_systemd(id, change, call, now),
             UnitStep::Repeat => self.wait_for_systemd(id, RETRY_DELAY, now),
             UnitStep::Over(outcome) => self.handle_unit_result(id, outcome, now),
         }
@@ -163,31 +170,32 @@ impl Executor {
     }
 
     /// Ends a recurring operation on a unit that was cancelled while systemd was being called.
-    pub(super) fn forget_unit(&mut self, id: OperationId, now: Now) {
+    pub(super) fn cancel_unit_operation(&mut self, id: OperationId, now: Now) {
         let key = self.operations.get(&id).map(super::operation::Operation::key).unwrap_or_default();
         let text = format!("Will ignore any result of canceled systemd op {key}");
         self.log(Level::Debug, "services_action_cleanup", text);
         self.actions.push(Action::Forget(id));
         let outcome = Outcome::new(ocf::UNKNOWN, ExecStatus::Cancelled);
-        self.record(id, &outcome, now);
-        self.finish(id, &outcome, &Output::default(), false, now);
-        self.leave_queue(id, now);
+        self.record_exit_code(id, &outcome, now);
+        self.report_and_finalize(id, &outcome, &Output::default(), false, now);
+        self.release_run_queue(id, now);
     }
 
-    /// Handles the result of a sequence of calls to systemd.
+    /// Records the result of a sequence of calls to systemd. Reports it unless a start or stop is still in progress.
     fn handle_unit_result(&mut self, id: OperationId, outcome: Outcome, now: Now) {
-        self.record(id, &outcome, now);
+        self.record_exit_code(id, &outcome, now);
         if let Some(outcome) = self.check_progress(id, outcome, now) {
             self.restore_times(id);
-            self.complete(id, outcome, &Output::default(), now);
+            self.complete_run(id, outcome, &Output::default(), now);
         }
     }
 
-    /// Returns the final result of an operation; `None` while a start or stop is in progress, after scheduling another check.
+    /// Returns the final result of an operation; `None` while a start or stop is in progress, after scheduling another
+    /// check. A start or stop that systemd has accepted becomes a monitor of the unit.
     fn check_progress(&mut self, id: OperationId, outcome: Outcome, now: Now) -> Option<Outcome> {
         let operation = self.operations.get_mut(&id)?;
         operation.job = operation.unit_action.as_ref().and_then(UnitAction::job).map(str::to_owned);
-        if operation.recurs() || !self.resources.contains_key(&operation.resource) {
+        if operation.is_recurring() || !self.resources.contains_key(&operation.resource) {
             return Some(outcome);
         }
         let is_same = |action: &str, other: &str| action.eq_ignore_ascii_case(other);
@@ -203,7 +211,7 @@ impl Executor {
         let first_attempt = operation.first_attempt.as_ref()?;
         let is_stop = is_same(&first_attempt.action, "stop");
         if !has_begun && outcome.status != ExecStatus::Pending && !(outcome.is_well() && is_stop) {
-            let (elapsed, left) = first_attempt.times(now);
+            let (elapsed, left) = first_attempt.elapsed_and_remaining(now);
             let name = format!("{} systemd {}", operation.resource, first_attempt.action);
             let text = format!("{name} is now complete (elapsed={elapsed}ms, remaining={left}ms)");
             self.log(Level::Debug, "action_complete", text);
@@ -213,7 +221,8 @@ impl Executor {
     }
 }
 
-/// Converts the final state of a unit to the result of its start or stop.
+/// Converts the final state of a unit to the result of its start or stop. "Not running" is a success after a stop, and
+/// an error after a start.
 fn final_outcome(outcome: Outcome, is_stop: bool) -> Outcome {
     match (outcome.code, outcome.status) {
         (ocf::NOT_RUNNING, ExecStatus::Done) if is_stop => Outcome { code: ocf::OK, ..outcome },
