@@ -12,7 +12,8 @@ pub(crate) const PATH: &str = "/run/crm/attrd-values";
 /// Where the next version is written.
 const NEW_PATH: &str = "/run/crm/attrd-values.new";
 
-/// Returns the first line. A backup from another run of pacemakerd does not count: the reference's daemon may have run since.
+/// Returns the backup's first line, which has the pid of pacemakerd. A backup from another run of pacemakerd is
+/// ignored, because the reference's daemon may have run since.
 fn header() -> String {
     format!("pacemakerd {}\n", parent_id())
 }
@@ -31,23 +32,24 @@ impl BackupFile {
     /// Changes the file. If that fails, the file is removed, because it would bring old values back.
     pub(crate) fn change(&mut self, change: &Backup) -> io::Result<()> {
         let result = match (change, &mut self.0) {
-            (Backup::Replace(text), _) => create(text).map(|file| self.0 = Some(file)),
+            (Backup::Replace(text), _) => replace_file(text).map(|file| self.0 = Some(file)),
             (Backup::Append(text), Some(file)) => file.write_all(text.as_bytes()),
             (Backup::Append(_), None) => Ok(()),
         };
         result.inspect_err(|_| self.remove())
     }
 
+    /// Closes and deletes the backup and an unfinished new version. Ignores errors.
     pub(crate) fn remove(&mut self) {
         self.0 = None;
-        // both may be missing
-        let _ = [PATH, NEW_PATH].map(fs::remove_file);
+        let _ignored = [PATH, NEW_PATH].map(fs::remove_file); // both may be missing
     }
 }
 
-fn create(text: &str) -> io::Result<File> {
+/// Replaces the backup atomically with the header and `text`. Returns the open file, for appending.
+fn replace_file(text: &str) -> io::Result<File> {
     // the folder belongs to the cluster's user, and root must not follow a link there
-    let _ = fs::remove_file(NEW_PATH);
+    let _ignored = fs::remove_file(NEW_PATH); // it is usually missing
     let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(NEW_PATH)?;
     file.write_all((header() + text).as_bytes())?;
     fs::rename(NEW_PATH, PATH)?;

@@ -53,6 +53,7 @@ struct Joined {
 }
 
 impl Joined {
+    /// Returns a handle to the current connection, which can be held across an `await`.
     fn cib(&self) -> Cib {
         self.cib.borrow().clone()
     }
@@ -67,7 +68,7 @@ pub(crate) struct Daemon {
     joined: OnceCell<Joined>,
     backup: RefCell<BackupFile>,
     /// Requests that arrived before the daemon joined the cluster.
-    early: RefCell<Vec<Request>>,
+    early_requests: RefCell<Vec<Request>>,
     /// Names of the clients' users.
     users: RefCell<BTreeMap<ClientId, String>>,
     alerts: Alerts,
@@ -89,7 +90,7 @@ impl Daemon {
             started: Instant::now(),
             joined: OnceCell::new(),
             backup: RefCell::default(),
-            early: RefCell::default(),
+            early_requests: RefCell::default(),
             users: RefCell::default(),
             rescheduled: Notify::new(),
             status_changed: Notify::new(),
@@ -97,21 +98,25 @@ impl Daemon {
         }
     }
 
+    /// Returns the time since the daemon's start, and its processor time, which is its age in elections.
     fn clocks(&self) -> Clocks {
         Clocks { now: self.started.elapsed(), age: sys_os::cpu_time() }
     }
 
-    /// Calls a function of the state machine and carries out the resulting actions.
-    fn act<T>(self: &Rc<Daemon>, act: impl FnOnce(&mut Attributes, Clocks) -> T) -> Option<T> {
+    /// Calls a function of the state machine and carries out the resulting actions. Returns `None` without calling it
+    /// if the daemon has not joined the cluster yet.
+    fn with_attributes<T>(self: &Rc<Daemon>, call: impl FnOnce(&mut Attributes, Clocks) -> T) -> Option<T> {
         let joined = self.joined.get()?;
         let mut attributes = joined.attributes.borrow_mut();
-        let result = act(&mut attributes, self.clocks());
+        let result = call(&mut attributes, self.clocks());
         let actions = attributes.take_actions();
         drop(attributes);
         self.carry_out(joined, actions);
         Some(result)
     }
 
+    /// Carries out the state machine's actions, then writes their log lines and wakes the timer. CIB requests and
+    /// alerts run in tasks of their own.
     fn carry_out(self: &Rc<Daemon>, joined: &Joined, actions: Vec<Action>) {
         let mut lines = Vec::new();
         for action in actions {
@@ -123,7 +128,7 @@ impl Daemon {
                     let (daemon, cib) = (self.clone(), joined.cib());
                     spawn_local(async move {
                         let result = cib.call(command).await.map(drop);
-                        daemon.act(|attributes, clocks| attributes.written(&name, result, clocks));
+                        daemon.with_attributes(|attributes, clocks| attributes.written(&name, result, clocks));
                     });
                 }
                 Action::Delete(command) => {
@@ -147,6 +152,7 @@ impl Daemon {
         self.rescheduled.notify_one();
     }
 
+    /// Replaces the backup file or appends to it. On an error, logs a warning; the backup is then removed.
     fn change_backup(&self, change: &Backup) {
         if let Err(error) = self.backup.borrow_mut().change(change) {
             let text = format!(
@@ -176,7 +182,7 @@ impl Daemon {
         };
         log(Level::Info, "Cluster connection active");
         let recovered = loop {
-            if let Ok(recovered) = self.prepare_cib(&cib, &cluster.own_name()).await {
+            if let Ok(recovered) = self.recover_or_erase_values(&cib, &cluster.own_name()).await {
                 break recovered;
             }
             // the CIB manager has probably died
@@ -186,9 +192,9 @@ impl Daemon {
         };
         let attributes = RefCell::new(Attributes::new(cluster.own()));
         let joined = self.joined.get_or_init(|| Joined { attributes, cluster, cib: RefCell::new(cib) });
-        self.act(|attributes, _| attributes.start(recovered));
+        self.with_attributes(|attributes, _| attributes.start(recovered));
         log(Level::Notice, "Pacemaker node attribute manager successfully started and accepting connections");
-        self.early.take().iter().for_each(|request| self.answer(request));
+        self.early_requests.take().iter().for_each(|request| self.process_request(request));
         spawn_local(self.clone().follow_status());
         spawn_local(self.clone().follow_alerts());
         spawn_local(self.clone().run_timers());
@@ -200,7 +206,8 @@ impl Daemon {
         exit::DISCONNECT
     }
 
-    /// Receives notifications of the CIB. If the CIB manager dies, connects to the next one, which gets all values again.
+    /// Receives notifications of the CIB. If the CIB manager dies, connects to the next one, which gets all values
+    /// again. Returns only if that fails.
     async fn follow_cib(&self, joined: &Joined) {
         loop {
             joined.cib().listen(|event| self.handle_cib_event(&event)).await;
@@ -212,6 +219,8 @@ impl Daemon {
         }
     }
 
+    /// Connects to the CIB manager and subscribes to changes and replacements. Returns `None` after [`CIB_ATTEMPTS`]
+    /// failed attempts, or at once if a subscription fails.
     async fn connect_to_cib(&self) -> Option<Cib> {
         for attempt in 0..CIB_ATTEMPTS {
             if let Some(cib) = Cib::connect(attributes::NAME, self.environment.buffer as usize).await {
@@ -226,9 +235,9 @@ impl Daemon {
         None
     }
 
-    /// Reads the local node's values if the daemon was restarted, or else removes them from the CIB. Fails if the values cannot
-    /// be read.
-    async fn prepare_cib(&self, cib: &Cib, host: &str) -> Result<Option<Recovered>, i32> {
+    /// Returns the local node's values after a respawn, from the backup or else from the CIB. After a regular start,
+    /// erases them from the CIB and returns `None`. The error is the result of a failed query.
+    async fn recover_or_erase_values(&self, cib: &Cib, host: &str) -> Result<Option<Recovered>, i32> {
         const FUNCTION: &str = "attrd_erase_attrs";
         if sys_pcmk::is_respawned() {
             if let Some(values) = backup::read() {
@@ -254,14 +263,15 @@ impl Daemon {
         Ok(None)
     }
 
+    /// Passes a membership change or a peer's message to the state machine. Logs and drops invalid XML.
     fn handle_cluster_event(self: &Rc<Daemon>, event: ClusterEvent) {
         match event {
             ClusterEvent::Members(members) => {
-                self.act(|attributes, clocks| attributes.handle_members(&members, clocks));
+                self.with_attributes(|attributes, clocks| attributes.handle_members(&members, clocks));
             }
             ClusterEvent::Message { from, text } => match Document::parse(&text, Limits::default()) {
                 Ok(message) => {
-                    self.act(|attributes, clocks| attributes.handle_peer(&from, &message, clocks));
+                    self.with_attributes(|attributes, clocks| attributes.handle_peer(&from, &message, clocks));
                 }
                 Err(error) => {
                     let text = format!("Invalid XML in message from {from}: {error}");
@@ -271,6 +281,7 @@ impl Daemon {
         }
     }
 
+    /// Wakes the tasks that read the status and the alerts, if a CIB notification concerns them.
     fn handle_cib_event(&self, event: &Document) {
         if is_relevant(event) {
             self.status_changed.notify_one();
@@ -285,7 +296,7 @@ impl Daemon {
         let Some(joined) = self.joined.get() else { return };
         loop {
             self.status_changed.notified().await;
-            self.act(|attributes, _| attributes.begin_status());
+            self.with_attributes(|attributes, _| attributes.begin_status());
             let mut results = Vec::new();
             for query in status_queries() {
                 match joined.cib().call(query).await {
@@ -302,7 +313,7 @@ impl Daemon {
             }
             if let [values, nodes] = results.as_slice() {
                 let (values, nodes) = (values.as_ref(), nodes.as_ref());
-                self.act(|attributes, clocks| attributes.handle_status(values, nodes, clocks));
+                self.with_attributes(|attributes, clocks| attributes.handle_status(values, nodes, clocks));
             }
         }
     }
@@ -324,7 +335,7 @@ impl Daemon {
             let wait = deadline.unwrap_or_default().saturating_sub(self.started.elapsed());
             tokio::select! {
                 () = tokio::time::sleep(wait), if deadline.is_some() => {
-                    self.act(Attributes::tick);
+                    self.with_attributes(Attributes::tick);
                 }
                 () = self.rescheduled.notified() => {}
             }
@@ -339,9 +350,10 @@ impl Daemon {
         }
     }
 
-    /// Handles a request and replies to it.
-    fn answer(self: &Rc<Daemon>, request: &Request) {
-        let handle = |message| self.act(|attributes, _| attributes.handle_request(&request.user, message));
+    /// Passes a request to the state machine, and sends the reply if the client waits for one. Refuses unreadable
+    /// requests, and all before the daemon has joined the cluster.
+    fn process_request(self: &Rc<Daemon>, request: &Request) {
+        let handle = |message| self.with_attributes(|attributes, _| attributes.handle_request(&request.user, message));
         let reply = request.message.as_ref().and_then(handle).unwrap_or_else(|| {
             self.log(Level::Error, "attrd_ipc_dispatch", "Refusing a message that is unreadable or came too early");
             NACK.document()
@@ -393,10 +405,10 @@ impl Service for Daemon {
         let user = self.users.borrow().get(&from).cloned().unwrap_or_default();
         let is_awaited = flags.contains(Flags::CLIENT_RESPONSE);
         let request = Request { client: from, user, id, is_awaited, message };
-        if self.joined.get().is_none() && self.early.borrow().len() < EARLY_MAX {
-            self.early.borrow_mut().push(request);
+        if self.joined.get().is_none() && self.early_requests.borrow().len() < EARLY_MAX {
+            self.early_requests.borrow_mut().push(request);
         } else {
-            self.answer(&request);
+            self.process_request(&request);
         }
     }
 }

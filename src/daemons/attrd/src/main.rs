@@ -23,6 +23,7 @@ fn main() -> ExitCode {
     arguments::parse(std::env::args_os().skip(1)).execute(run)
 }
 
+/// Opens the log and runs the daemon in an event loop. Returns the exit code.
 fn run(verbose: u8) -> u8 {
     sys_os::limit_malloc_retention();
     let environment = Environment::read("pacemaker-attrd");
@@ -44,6 +45,8 @@ fn run(verbose: u8) -> u8 {
     code
 }
 
+/// Opens the socket and runs the daemon until SIGTERM or a lost connection, then removes the backup. Returns the exit
+/// code, which is 0 if another instance is running.
 async fn serve(environment: Environment, logger: &Rc<Logger>) -> u8 {
     let log = |level, text: &str| logger.log(level, "main", text);
     log(Level::Notice, "Starting Pacemaker node attribute manager");

@@ -85,12 +85,12 @@ impl Daemon {
     }
 
     /// Calls a function of the manager and carries out the resulting actions.
-    fn act(&self, act: impl FnOnce(&mut Manager, System<'_>)) {
+    fn with_manager(&self, call: impl FnOnce(&mut Manager, System<'_>)) {
         let local = sys_os::local_time();
         let text = local.text();
-        let now = Now { seconds: self.seconds(), text: &text, local: sys_cib::moment(&local) };
+        let now = Now { seconds: self.uptime_seconds(), text: &text, local: sys_cib::moment(&local) };
         let mut manager = self.manager.borrow_mut();
-        act(&mut manager, System { now, host: &self.host });
+        call(&mut manager, System { now, host: &self.host });
         let (actions, deadline) = (manager.take_actions(), manager.deadline());
         drop(manager);
         self.host.log_messages(&self.logger);
@@ -100,11 +100,13 @@ impl Daemon {
         }
     }
 
-    fn seconds(&self) -> u64 {
+    /// Returns the whole seconds since the daemon's start, which is the manager's clock.
+    fn uptime_seconds(&self) -> u64 {
         self.connections.age().as_secs()
     }
 
-    /// Closes all connections, accepts no new ones, and asks the cluster to let this node leave.
+    /// Closes all connections, accepts no new ones, and announces the shutdown to the peers. Does nothing when called
+    /// again.
     pub(crate) fn shut_down(&self) {
         if self.shutting_down.replace(true) {
             return;
@@ -113,11 +115,11 @@ impl Daemon {
         self.log(Level::Info, "cib_shutdown", &format!("Disconnected {ended} clients"));
         self.log(Level::Info, "cib_shutdown", "All clients disconnected (0)");
         let active = self.cluster.as_ref().map_or(1, Cluster::active);
-        self.act(|manager, system| manager.shut_down(active, system.now));
+        self.with_manager(|manager, system| manager.shut_down(active, system.now));
     }
 
     /// Returns an attribute of the CIB's root element.
-    pub(crate) fn setting(&self, name: &str) -> Option<String> {
+    pub(crate) fn cib_attribute(&self, name: &str) -> Option<String> {
         let manager = self.manager.borrow();
         let cib = manager.cib().document();
         cib.attribute(cib.root(), name).map(str::to_owned)
@@ -126,7 +128,7 @@ impl Daemon {
     /// Registers a client that has logged in from another host.
     pub(crate) fn remote_connected(&self, id: ClientId, uuid: String, login: Login) {
         let channel = Channel::Remote { name: login.name };
-        self.act(|manager, _| {
+        self.with_manager(|manager, _| {
             manager.connect(id, ClientIdentity { uuid, user: login.user, writer: true, channel });
             manager.welcome(id);
         });
@@ -135,7 +137,7 @@ impl Daemon {
     /// Handles a message from a client on another host.
     pub(crate) fn handle_remote_request(&self, from: ClientId, text: &str) {
         match Document::parse(text, Limits::default()) {
-            Ok(request) => self.act(|manager, system| manager.receive_remote(from, request, system)),
+            Ok(request) => self.with_manager(|manager, system| manager.receive_remote(from, request, system)),
             Err(error) => {
                 let text = format!("Invalid XML in message from client {from:?}: {error}");
                 self.log(Level::Error, "pcmk__remote_message_xml", &text);
@@ -148,6 +150,7 @@ impl Daemon {
         self.manager.borrow_mut().disconnect(id);
     }
 
+    /// Makes [`Daemon::wait_for_exit`] return this exit code. The first code counts.
     fn request_exit(&self, code: u8) {
         if self.exit.get().is_none() {
             self.exit.set(Some(code));
@@ -156,7 +159,7 @@ impl Daemon {
     }
 
     /// Waits until the daemon has to end. Returns its exit code.
-    pub(crate) async fn ended(&self) -> u8 {
+    pub(crate) async fn wait_for_exit(&self) -> u8 {
         loop {
             if let Some(code) = self.exit.get() {
                 return code;
@@ -165,7 +168,7 @@ impl Daemon {
         }
     }
 
-    /// Leaves the cluster, if connected.
+    /// Leaves the cluster, unless there is none or the exit code says that the connection to it is lost.
     pub(crate) fn leave(&self, code: u8) {
         if let Some(cluster) = self.cluster.as_ref().filter(|_| code != exit::DISCONNECT) {
             cluster.leave();
@@ -179,7 +182,7 @@ impl Daemon {
             let wait = Duration::from_secs(deadline.unwrap_or(u64::MAX)).saturating_sub(self.connections.age());
             tokio::select! {
                 () = tokio::time::sleep(wait), if deadline.is_some() => {
-                    self.act(Manager::tick);
+                    self.with_manager(Manager::tick);
                 }
                 () = self.rescheduled.notified() => {}
             }
@@ -198,11 +201,12 @@ impl Daemon {
         self.request_exit(exit::DISCONNECT);
     }
 
+    /// Passes the number of members or a peer's message to the manager. Logs and drops invalid XML.
     fn handle_cluster_event(&self, event: ClusterEvent) {
         match event {
-            ClusterEvent::Members(members) => self.act(|manager, _| manager.count_peers(members.len())),
+            ClusterEvent::Members(members) => self.with_manager(|manager, _| manager.count_peers(members.len())),
             ClusterEvent::Message { from, text } => match Document::parse(&text, Limits::default()) {
-                Ok(message) => self.act(|manager, system| manager.receive_from_peer(&from, message, system)),
+                Ok(message) => self.with_manager(|manager, system| manager.receive_from_peer(&from, message, system)),
                 Err(error) => {
                     let text = format!("Invalid XML in message from {from}: {error}");
                     self.log(Level::Error, "cib_cs_dispatch", &text);
@@ -211,12 +215,14 @@ impl Daemon {
         }
     }
 
+    /// Requests a write to disk, unless the manager reports its CIB as broken. `operation` is for the log.
     fn request_write(&self, operation: &str) {
         if self.manager.borrow().broken().is_none() {
             self.disk.request_write(operation);
         }
     }
 
+    /// Enables writes to disk again (SIGPIPE). The CIB is written at its next change.
     pub(crate) fn enable_writes(&self) {
         self.disk.enable_writes();
     }
@@ -272,17 +278,17 @@ impl Service for Daemon {
         match decode(bytes, TEXT_MAX) {
             Ok(Message { id, flags, text }) => match Document::parse(&text, Limits::default()) {
                 Ok(request) => {
-                    self.act(|manager, system| manager.receive(from, envelope(id, flags), request, system));
+                    self.with_manager(|manager, system| manager.receive(from, envelope(id, flags), request, system));
                 }
                 Err(error) => {
                     let text = format!("Invalid XML in message from client {from:?}: {error}");
                     self.log(Level::Error, "cib_common_callback", &text);
-                    self.act(|manager, _| manager.refuse(from, Some(envelope(id, flags))));
+                    self.with_manager(|manager, _| manager.refuse(from, Some(envelope(id, flags))));
                 }
             },
             Err((error, header)) => {
                 self.log(Level::Error, "pcmk__client_data2xml", &error.to_string());
-                self.act(|manager, _| manager.refuse(from, header.map(|(id, flags)| envelope(id, flags))));
+                self.with_manager(|manager, _| manager.refuse(from, header.map(|(id, flags)| envelope(id, flags))));
             }
         }
     }

@@ -39,6 +39,7 @@ impl Disk {
         }
     }
 
+    /// Accepts requests to write from now on. Does not start a write.
     pub(crate) fn enable_writes(&self) {
         self.enabled.set(true);
     }
@@ -67,7 +68,8 @@ impl Disk {
         }
     }
 
-    /// Writes the newest CIB whenever a write was requested. Changes during a write and the pause after it are written together.
+    /// Writes the newest CIB whenever a write was requested. Changes during a write and the pause after it are written
+    /// together. A failed write disables further requests.
     async fn run(self: Rc<Disk>, newest: impl Fn() -> Cib) {
         let mut file_stamps = None;
         loop {

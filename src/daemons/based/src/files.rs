@@ -21,8 +21,8 @@ pub(crate) fn archive(path: &Path, lines: &mut Vec<LogLine>) -> io::Result<()> {
     })
 }
 
-/// Returns whether the cluster's user or group can write to a file (`pcmk__daemon_can_write()`). If the file is missing, checks
-/// its directory.
+/// Returns whether a file belongs to the cluster's user or group and grants it read or write access
+/// (`pcmk__daemon_can_write()`). Checks the directory if `file` is `None` or missing. Adds the reasons to `lines`.
 pub(crate) fn can_write(directory: &Path, file: Option<&str>, lines: &mut Vec<LogLine>) -> bool {
     const FUNCTION: &str = "pcmk__daemon_can_write";
     let mut target = directory.to_owned();

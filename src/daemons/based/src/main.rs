@@ -34,6 +34,7 @@ fn main() -> ExitCode {
     arguments::parse(std::env::args_os().skip(1)).execute(run)
 }
 
+/// Opens the log and runs the daemon; with `--stand-alone`, first becomes the cluster's user. Returns the exit code.
 fn run(options: Options) -> u8 {
     if options.stand_alone
         && let Err((what, errno)) = sys_os::become_user(USER)
@@ -51,6 +52,8 @@ fn run(options: Options) -> u8 {
     code
 }
 
+/// Reads the CIB, serves clients and peers until the daemon ends, and waits for the last write. Returns the exit code,
+/// as an error if the start fails.
 fn serve(options: Options, environment: &Environment, logger: &Rc<Logger>) -> Result<u8, u8> {
     logger.log(Level::Notice, "main", "Starting Pacemaker CIB manager");
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
@@ -60,13 +63,13 @@ fn serve(options: Options, environment: &Environment, logger: &Rc<Logger>) -> Re
     })?;
     let daemon = Rc::new(startup::start(options, environment, logger.clone())?);
     let code = tokio::task::LocalSet::new().block_on(&runtime, async {
-        open(&daemon)?;
+        open_sockets(&daemon)?;
         daemon.start_writing();
         logger.log(Level::Notice, "main", "Pacemaker CIB manager successfully started and accepting connections");
         spawn_local(daemon.clone().listen());
         spawn_local(daemon.clone().run_timers());
         let code = tokio::select! {
-            code = daemon.ended() => code,
+            code = daemon.wait_for_exit() => code,
             code = catch_signals(&daemon) => code,
         };
         daemon.leave(code);
@@ -79,7 +82,7 @@ fn serve(options: Options, environment: &Environment, logger: &Rc<Logger>) -> Re
 }
 
 /// Opens the sockets and starts to accept clients. Returns the exit code if this fails.
-fn open(daemon: &Rc<Daemon>) -> Result<(), u8> {
+fn open_sockets(daemon: &Rc<Daemon>) -> Result<(), u8> {
     let sockets = sys_pcmk::bind(&SERVICES.map(|service| service.0), &daemon.environment).map_err(|error| {
         let lines = [
             (Level::Error, format!("Could not start IPC server: {error}")),
@@ -94,7 +97,8 @@ fn open(daemon: &Rc<Daemon>) -> Result<(), u8> {
     Ok(())
 }
 
-/// Handles signals: SIGTERM ends the daemon, SIGPIPE enables writes to disk again.
+/// Handles signals: SIGTERM begins the shutdown, SIGPIPE enables writes to disk again. Returns an exit code only if the
+/// handlers cannot be installed.
 async fn catch_signals(daemon: &Rc<Daemon>) -> u8 {
     let (Ok(mut terminate), Ok(mut pipe)) = (signal(SignalKind::terminate()), signal(SignalKind::pipe())) else {
         daemon.log(Level::Error, "main", "Could not install signal handlers");

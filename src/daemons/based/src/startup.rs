@@ -34,14 +34,14 @@ pub(crate) fn start(options: Options, environment: &Environment, logger: Rc<Logg
         logger.log(Level::Notice, "main", &format!("Using custom config location: {}", root.display()));
     }
     let mut files = Files { path: &root, logger: &logger };
-    if !files.logged(|lines| files::can_write(&root, None, lines)) {
+    if !files.log_lines_of(|lines| files::can_write(&root, None, lines)) {
         logger.log(Level::Error, "main", &format!("Terminating due to bad permissions on {}", root.display()));
         let root = root.display();
         sys_os::print_error(format_args!("ERROR: Bad permissions on {root} (see logs for details)\n"));
         return Err(exit::FATAL);
     }
     let host = ThisHost::new(&logger);
-    let is_writable = |name| files.logged(|lines| files::can_write(&root, Some(name), lines));
+    let is_writable = |name| files.log_lines_of(|lines| files::can_write(&root, Some(name), lines));
     let selected = match [stored::LIVE, stored::DIGEST].map(is_writable).contains(&false) {
         true => None,
         false => select_cib(&mut files, !options.stand_alone, host.latest()).ok(),
@@ -75,8 +75,8 @@ struct Files<'a> {
 }
 
 impl Files<'_> {
-    /// Calls a function that returns log lines. Writes these lines.
-    fn logged<T>(&self, call: impl FnOnce(&mut Vec<LogLine>) -> T) -> T {
+    /// Calls a function with an empty list of log lines, writes the lines that it adds, and returns its result.
+    fn log_lines_of<T>(&self, call: impl FnOnce(&mut Vec<LogLine>) -> T) -> T {
         let mut lines = Vec::new();
         let result = call(&mut lines);
         self.logger.log_all(&lines);
@@ -91,7 +91,7 @@ impl Folder for Files<'_> {
 
     fn read(&mut self, name: &str) -> Option<Result<Document, LoadError>> {
         let path = self.path.join(name);
-        match self.logged(|lines| read_and_verify(&path, &digest_of(&path), lines)) {
+        match self.log_lines_of(|lines| read_and_verify(&path, &digest_of(&path), lines)) {
             Ok(document) => Some(Ok(document)),
             Err(ReadError::Content(reason)) => Some(Err(reason)),
             Err(ReadError::Io(_)) => None,
@@ -110,7 +110,7 @@ impl Folder for Files<'_> {
     fn archive(&mut self) -> bool {
         let files = [stored::LIVE, stored::DIGEST].map(|name| self.path.join(name));
         let mut existing = files.iter().filter(|path| path.exists());
-        self.logged(|lines| existing.all(|path| files::archive(path, lines).is_ok()))
+        self.log_lines_of(|lines| existing.all(|path| files::archive(path, lines).is_ok()))
     }
 
     fn log(&mut self, level: Level, function: &'static str, text: String) {

@@ -5,7 +5,7 @@ use core_controller::Agent;
 use std::{collections::BTreeMap, ffi::OsStr, path::Path, time::Duration};
 use sys_process::{Exit, Input, Program, Spawner, Stream};
 
-/// Time that an agent has.
+/// Timeout of an agent's `meta-data` action.
 const TIMEOUT: Duration = Duration::from_secs(30);
 const ACTION: &str = "meta-data";
 
@@ -15,7 +15,7 @@ pub(crate) fn metadata(spawner: &Spawner, agent: &Agent) -> Option<String> {
         Class::Nagios => String::from_utf8(sys_agents::nagios_metadata(OsStr::new(&agent.kind)).ok()?).ok(),
         Class::Stonith => {
             let path = Path::new(FENCE_AGENTS).join(&agent.kind);
-            run(spawner, &path, &[], &[], Input::Text(b"action=metadata\n"))
+            capture_output(spawner, &path, &[], &[], Input::Text(b"action=metadata\n"))
         }
         _ => {
             let provider = agent.provider.as_deref();
@@ -27,12 +27,13 @@ pub(crate) fn metadata(spawner: &Spawner, agent: &Agent) -> Option<String> {
             let environment: Vec<_> = invocation.environment.iter().collect();
             let environment: Vec<(&OsStr, Option<&OsStr>)> =
                 environment.iter().map(|(name, value)| (OsStr::new(name), Some(OsStr::new(value)))).collect();
-            run(spawner, Path::new(&invocation.path), &arguments, &environment, Input::Nothing)
+            capture_output(spawner, Path::new(&invocation.path), &arguments, &environment, Input::Nothing)
         }
     }
 }
 
-fn run(
+/// Runs an agent and returns its standard output. Returns `None` unless it exits with 0. Kills it after [`TIMEOUT`].
+fn capture_output(
     spawner: &Spawner,
     path: &Path,
     arguments: &[&OsStr],

@@ -6,7 +6,8 @@ use core_xml::Document;
 use std::rc::Rc;
 use sys_pcmk::{CALL_TIMEOUT, Connection};
 
-/// Sends changes. None gets lost while the attribute daemon is restarted.
+/// Sends queued changes to the attribute daemon in order, forever. Reconnects and repeats a change until it is
+/// acknowledged, so that none gets lost during a restart. `buffer` is the IPC buffer's size in bytes.
 pub(crate) async fn serve(buffer: usize, changes: Rc<Queue<Document>>) {
     let mut connection: Option<Connection> = None;
     loop {

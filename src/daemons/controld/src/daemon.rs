@@ -4,12 +4,12 @@ use crate::{
     agents, attributes,
     executor::Executor,
     fencer::{self, Order},
-    load::Meter,
+    load::LoadMeter,
     machine::Machine,
     queues::{Queue, RETRY_DELAY, Worker},
     quorum,
     remote::Remotes,
-    scheduler::{self, Question},
+    scheduler::{self, PlanRequest},
 };
 use core_controller::{Action, Controller, Settings};
 use core_messages::{
@@ -62,15 +62,16 @@ pub(crate) struct Daemon {
     remotes: Rc<Remotes>,
     fencer: Worker<Order>,
     attributes: Worker<Document>,
-    scheduler: Worker<Question>,
+    scheduler: Worker<PlanRequest>,
     clients: RefCell<BTreeMap<ClientId, Peer>>,
     last_event: Cell<i32>,
-    code: Cell<Option<u8>>,
+    exit_code: Cell<Option<u8>>,
     /// Wakes the task that reads alerts from the CIB.
     alerts_changed: Notify,
 }
 
-/// Returns what the state machine has to know about this node and the cluster.
+/// Returns what the state machine has to know about this node and the cluster. Returns `None` if no UUID can be
+/// created.
 fn settings(logger: &Logger) -> Option<Settings> {
     let is_respawned = sys_pcmk::is_respawned();
     Some(Settings {
@@ -131,15 +132,18 @@ impl Daemon {
             machine,
             clients: RefCell::default(),
             last_event: Cell::new(0),
-            code: Cell::new(None),
+            exit_code: Cell::new(None),
             alerts_changed: Notify::new(),
         })
     }
 
+    /// Returns the options that were read from environment variables at the start.
     pub(crate) fn settings(&self) -> &Environment {
         &self.environment
     }
 
+    /// Carries out one action of the controller without waiting. Requests to other daemons are queued; their results
+    /// reach the controller later.
     fn carry_out(self: &Rc<Daemon>, action: Action) {
         match action {
             Action::Send(to, message) => {
@@ -171,7 +175,7 @@ impl Daemon {
                 spawn_local(async move { daemon.alerts.send(alert.event()).await });
             }
             Action::Reset(origin) => sys_pcmk::reset_host(origin, self.machine.logger()),
-            Action::Exit(code) => self.code.set(self.code.get().or(Some(code))),
+            Action::Exit(code) => self.exit_code.set(self.exit_code.get().or(Some(code))),
             Action::Log(_) => {} // the machine has logged it
         }
     }
@@ -190,13 +194,14 @@ impl Daemon {
             code = self.run_controller() => return code,
             () = self.cluster.listen(|event| self.handle_cluster_event(event)) => ("cluster layer", exit::DISCONNECT),
             () = follow_quorum => ("quorum service", exit::DISCONNECT),
-            () = self.cib.run(|event| self.handle_cib(event)) => ("CIB manager", exit::ERROR),
+            () = self.cib.run(|event| self.handle_cib_event(event)) => ("CIB manager", exit::ERROR),
             () = self.executor.serve(&self.machine, &self.commands) => ("executor", exit::ERROR),
         };
         self.log(Level::Critical, "crmd_cs_destroy", &format!("Lost connection to {lost}, shutting down"));
         code
     }
 
+    /// Passes a change of the CPG group or a peer's message to the controller. Logs and drops invalid XML.
     fn handle_cluster_event(self: &Rc<Daemon>, event: ClusterEvent) {
         match event {
             ClusterEvent::Members(members) => {
@@ -212,7 +217,9 @@ impl Daemon {
         }
     }
 
-    fn handle_cib(self: &Rc<Daemon>, event: CibEvent) {
+    /// Passes a reply or notification of the CIB manager to the controller. Has the alerts read again if they may have
+    /// changed.
+    fn handle_cib_event(self: &Rc<Daemon>, event: CibEvent) {
         match event {
             CibEvent::Answer(number, result) => {
                 self.machine.handle(|controller, now| controller.cib_answered(number, result, now));
@@ -226,13 +233,13 @@ impl Daemon {
         }
     }
 
-    /// Carries out the controller's actions. Returns the exit code once the controller is to end and its last changes are in the
-    /// CIB.
+    /// Carries out the controller's actions until it exits, and returns the exit code. Before a regular exit, waits up
+    /// to [`LAST_CHANGES_TIMEOUT`] for queued changes of the CIB and of attributes.
     async fn run_controller(self: &Rc<Daemon>) -> u8 {
         let mut ends_at = None;
         loop {
             self.machine.take_actions().into_iter().for_each(|action| self.carry_out(action));
-            if let Some(code) = self.code.get() {
+            if let Some(code) = self.exit_code.get() {
                 let ends_at = *ends_at.get_or_insert_with(|| Instant::now() + LAST_CHANGES_TIMEOUT);
                 if code != exit::OK || (self.cib.is_idle() && self.attributes.is_idle()) || Instant::now() >= ends_at {
                     return code;
@@ -257,8 +264,9 @@ impl Daemon {
         }
     }
 
+    /// Passes this node's load to the controller now and after every [`LOAD_INTERVAL`], forever.
     async fn measure_load(self: Rc<Daemon>) {
-        let mut meter = Meter::default();
+        let mut meter = LoadMeter::default();
         loop {
             let load = meter.read();
             self.machine.handle(|controller, now| controller.handle_load(load, now));
@@ -266,11 +274,13 @@ impl Daemon {
         }
     }
 
+    /// Requests the controller's shutdown (SIGTERM). [`Daemon::run`] returns once it is complete.
     pub(crate) fn stop(self: &Rc<Daemon>) {
         self.machine.handle(Controller::stop);
     }
 
-    /// Closes all connections. After an error, the others must see that this controller was lost.
+    /// Closes all client connections. Leaves the CPG group only if `code` is 0: after an error, the peers must see that
+    /// this controller was lost.
     pub(crate) fn leave(&self, code: u8) {
         self.connections.close();
         if code == exit::OK {
@@ -278,7 +288,7 @@ impl Daemon {
         }
     }
 
-    /// Sends a message to the client with this id.
+    /// Sends a message as an event to the client with the UUID `to`. Logs and drops it if there is no such client.
     fn respond(&self, to: &str, message: &Document) {
         let clients = self.clients.borrow();
         match clients.iter().find(|(_, client)| client.uuid == to) {

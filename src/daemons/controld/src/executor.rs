@@ -16,7 +16,8 @@ pub(crate) struct Executor {
 }
 
 impl Executor {
-    /// Connects. The executor may still be starting.
+    /// Connects and registers. Retries for about 30 seconds, because the executor may still be starting. Returns `None`
+    /// if that fails.
     pub(crate) async fn connect(buffer: usize) -> Option<Executor> {
         let hello = executor::registration(Some("crmd"), false);
         for _ in 0..ATTEMPTS {
@@ -29,6 +30,8 @@ impl Executor {
         None
     }
 
+    /// Sends a request and waits for its reply, at most for its timeout plus [`CALL_TIMEOUT`]. Returns the reply's
+    /// result: 0, a call id or a negative errno. Returns `None` without a valid reply.
     async fn call(&self, command: &Command) -> Option<i32> {
         let id = self.last_message.get().wrapping_add(1);
         self.last_message.set(id);

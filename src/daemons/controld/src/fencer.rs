@@ -20,6 +20,8 @@ pub(crate) enum Order {
     Synchronize,
 }
 
+/// Registers with the fencer and subscribes to fencing events. Returns the connection and the client id, or `None` if a
+/// step fails.
 async fn connect(buffer: usize) -> Option<(Connection, String)> {
     let (connection, reply) = Connection::open(fencer::NAME, buffer, &fencer::registration(Some(CLIENT))).await?;
     let token = fencer::client_id(&reply)?.to_owned();
@@ -28,7 +30,8 @@ async fn connect(buffer: usize) -> Option<(Connection, String)> {
     Some((connection, token))
 }
 
-/// Sends orders and receives results. Connects again if the fencer was restarted.
+/// Sends orders and passes results and fencing events to the controller, forever. If the fencer is lost, reports
+/// pending orders as ended without a result, and connects again.
 pub(crate) async fn serve(machine: Rc<Machine>, orders: Rc<Queue<Order>>) {
     const FUNCTION: &str = "te_connect_stonith";
     loop {

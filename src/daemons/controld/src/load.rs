@@ -3,9 +3,9 @@
 use core_controller::Load;
 use std::{fs, time::Instant};
 
-/// Reads the load. The CIB manager's part is an average since the last reading.
+/// A reader of the load. The CIB manager's part is an average since the last reading.
 #[derive(Default)]
-pub(crate) struct Meter {
+pub(crate) struct LoadMeter {
     /// Processor time of the CIB manager in ticks, and when it was read.
     last: Option<(u64, Instant)>,
 }
@@ -13,7 +13,9 @@ pub(crate) struct Meter {
 /// Ticks in a second of the kernel's counters for processes, on all of Debian's architectures.
 const TICKS: f64 = 100.0;
 
-impl Meter {
+impl LoadMeter {
+    /// Returns the load average of the last minute, and the CIB manager's share of one core since the last call. Values
+    /// that cannot be read are 0.
     pub(crate) fn read(&mut self) -> Load {
         let average = fs::read_to_string("/proc/loadavg").ok();
         let average = average.and_then(|text| text.split(' ').next()?.parse().ok()).unwrap_or(0.0);

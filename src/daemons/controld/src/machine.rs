@@ -50,7 +50,7 @@ impl Machine {
         self.changed.notify_one();
     }
 
-    /// Returns what to do, in this order.
+    /// Removes and returns the actions that were not carried out yet, oldest first. Log lines are not among them.
     pub(crate) fn take_actions(&self) -> Vec<Action> {
         self.actions.take()
     }
@@ -74,6 +74,7 @@ impl Machine {
     }
 }
 
+/// Returns the controller's clocks: the time since `started`, the processor time, and the seconds since 1970.
 fn now_since(started: Instant) -> Now {
     let epoch = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |time| time.as_secs());
     let clocks = Clocks { now: started.elapsed(), age: sys_os::cpu_time() };

@@ -35,6 +35,7 @@ fn main() -> ExitCode {
     arguments::parse(std::env::args_os().skip(1)).execute(run)
 }
 
+/// Opens the log and runs the daemon in an event loop. Returns the exit code.
 fn run(verbose: u8) -> u8 {
     sys_os::limit_malloc_retention();
     let environment = Environment::read("pacemaker-controld");
@@ -63,6 +64,8 @@ fn run(verbose: u8) -> u8 {
     code
 }
 
+/// Connects to the other daemons, opens the socket and runs the controller until it ends. SIGTERM begins its shutdown.
+/// Returns the exit code.
 async fn serve(environment: Environment, spawner: Spawner, logger: &Rc<Logger>) -> u8 {
     let log = |level, text: &str| logger.log(level, "main", text);
     log(Level::Notice, "Starting Pacemaker controller");

@@ -50,9 +50,10 @@ pub(crate) struct Worker<T> {
 }
 
 impl<T> Worker<T> {
-    pub(crate) fn start<F: Future<Output = ()> + 'static>(work: impl FnOnce(Rc<Queue<T>>) -> F) -> Worker<T> {
+    /// Spawns the future that `consume` creates for a new, empty queue.
+    pub(crate) fn start<F: Future<Output = ()> + 'static>(consume: impl FnOnce(Rc<Queue<T>>) -> F) -> Worker<T> {
         let queue = Rc::new(Queue::default());
-        let task = spawn_local(work(queue.clone())).abort_handle();
+        let task = spawn_local(consume(queue.clone())).abort_handle();
         Worker { queue, task }
     }
 
@@ -60,6 +61,7 @@ impl<T> Worker<T> {
         self.queue.push(item);
     }
 
+    /// Returns whether the queue is empty. The task may still be handling the last item.
     pub(crate) fn is_idle(&self) -> bool {
         self.queue.is_empty()
     }

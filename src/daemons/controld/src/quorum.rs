@@ -13,7 +13,8 @@ use sys_poll::Readable;
 /// Requests the current state and all changes (`CS_TRACK_CURRENT | CS_TRACK_CHANGES`).
 const TRACK: u32 = 0x1 | 0x2;
 
-/// Connects to the quorum service. Returns `None` if corosync has no quorum provider.
+/// Connects to the quorum service and tracks its state. Returns `None` if that fails or corosync has no quorum
+/// provider.
 pub(crate) fn connect() -> Option<Quorum> {
     let (quorum, kind) = Quorum::connect(Model::V0).ok()?;
     (kind == 1).then_some(())?;

@@ -61,14 +61,15 @@ impl Remotes {
         self.0.borrow_mut().remove(node);
     }
 
-    /// Sends a message to a client on a node.
+    /// Queues a message for a client on a node. Drops it without a connection.
     fn send(&self, node: &str, message: Document) {
         if let Some(remote) = self.0.borrow().get(node) {
             remote.outgoing.push(Outgoing::Message(message));
         }
     }
 
-    /// Does what the controller wants for a node.
+    /// Opens, uses or closes the connection to a remote node or the session of one of its clients. Connecting replaces
+    /// an existing connection; other actions do nothing without one.
     pub(crate) fn carry_out(self: &Rc<Remotes>, machine: &Rc<Machine>, node: String, action: RemoteAction) {
         match action {
             RemoteAction::Connect { address, port, timeout } => {
@@ -101,7 +102,8 @@ impl Remotes {
     }
 }
 
-/// Connects to a node's executor and serves the connection until it is lost.
+/// Connects to a node's executor within `limit`, and serves the connection until it is lost. Reports the attempt's
+/// result and the loss to the controller.
 async fn serve(
     remotes: Rc<Remotes>,
     machine: Rc<Machine>,
@@ -111,7 +113,7 @@ async fn serve(
     outgoing: Rc<Queue<Outgoing>>,
 ) {
     let (host, port) = (address.0.clone(), address.1);
-    let result = timeout(limit, connect(address)).await.unwrap_or_else(|_| Err(temporary("no answer")));
+    let result = timeout(limit, connect(address)).await.unwrap_or_else(|_| Err(temporary_failure("no answer")));
     let mut channel = match result {
         Ok(channel) => channel,
         Err(failure) => {
@@ -128,40 +130,41 @@ async fn serve(
     remotes.forget(&node);
     machine.log(Level::Info, "lrmd_tls_dispatch", &format!("Lost {node} executor connection: {reason}"));
     // requests without a reply
-    let waiting: Vec<u32> = channel.open.take().into_values().collect();
+    let waiting: Vec<u32> = channel.unanswered.take().into_values().collect();
     for number in waiting {
         machine.handle(|controller, now| controller.executor_answered(number, None, now));
     }
     machine.handle(|controller, now| controller.remote_lost(&node, now));
 }
 
-fn temporary(reason: impl ToString) -> ConnectFailure {
+/// Returns a failure to connect after which another attempt may succeed.
+fn temporary_failure(reason: impl ToString) -> ConnectFailure {
     ConnectFailure { reason: reason.to_string(), is_final: false }
 }
 
 /// Connects, proves with the common key that both ends belong to the cluster, and registers.
 async fn connect((host, port): (String, u16)) -> Result<Channel, ConnectFailure> {
-    let stream = TcpStream::connect((host.as_str(), port)).await.map_err(temporary)?;
+    let stream = TcpStream::connect((host.as_str(), port)).await.map_err(temporary_failure)?;
     let refused = |reason: String| ConnectFailure { reason, is_final: true };
-    let key = spawn_blocking(sys_pcmk_client::find_key).await.map_err(temporary)?.map_err(refused)?;
+    let key = spawn_blocking(sys_pcmk_client::find_key).await.map_err(temporary_failure)?.map_err(refused)?;
     let session = |stream| Session::with_key(stream, USER, &key, &priorities(), least_prime());
-    let link = RemoteLink::encrypted(stream, session).map_err(temporary)?;
+    let link = RemoteLink::encrypted(stream, session).map_err(temporary_failure)?;
     link.handshake().await.map_err(|error| match is_refusal(&error) {
         true => refused(format!("Key was rejected by service: {error}")),
-        false => temporary(error),
+        false => temporary_failure(error),
     })?;
     let mut channel = Channel {
         link,
         incoming: StreamDecoder::default(),
         early: VecDeque::new(),
         token: String::new(),
-        last: Cell::new(0),
-        open: RefCell::default(),
+        last_id: Cell::new(0),
+        unanswered: RefCell::default(),
     };
     let name = format!("pacemaker-remote-{host}:{port}");
-    let id = channel.send(registration(Some(&name), true)).await.map_err(temporary)?;
+    let id = channel.send(registration(Some(&name), true)).await.map_err(temporary_failure)?;
     loop {
-        let message = receive(&channel.link, &mut channel.incoming).await.map_err(temporary)?;
+        let message = receive(&channel.link, &mut channel.incoming).await.map_err(temporary_failure)?;
         if message.integer(message.root(), REMOTE_ID) != Some(id) {
             channel.early.push_back(message);
             continue;
@@ -171,7 +174,7 @@ async fn connect((host, port): (String, u16)) -> Result<Channel, ConnectFailure>
                 channel.token = token.to_owned();
                 Ok(channel)
             }
-            None => Err(temporary("the executor refused the registration")),
+            None => Err(temporary_failure("the executor refused the registration")),
         };
     }
 }
@@ -195,25 +198,27 @@ struct Channel {
     /// Id that the executor assigned.
     token: String,
     /// Id of the last request.
-    last: Cell<i32>,
+    last_id: Cell<i32>,
     /// Requests without a reply, with the controller's numbers.
-    open: RefCell<BTreeMap<i32, u32>>,
+    unanswered: RefCell<BTreeMap<i32, u32>>,
 }
 
 impl Channel {
+    /// Returns the id for the next request. Ids count from 1, and start again after `i32::MAX`.
     fn next_id(&self) -> i32 {
-        self.last.set(self.last.get().checked_add(1).unwrap_or(1));
-        self.last.get()
+        self.last_id.set(self.last_id.get().checked_add(1).unwrap_or(1));
+        self.last_id.get()
     }
 
     /// Sends a request. Returns the id of its reply.
     async fn send(&self, message: Document) -> io::Result<i32> {
         let id = self.next_id();
-        self.send_with(message, id).await?;
+        self.send_with_id(message, id).await?;
         Ok(id)
     }
 
-    async fn send_with(&self, mut message: Document, id: i32) -> io::Result<()> {
+    /// Marks a message as a request with this id and sends it. Does not wait for the reply.
+    async fn send_with_id(&self, mut message: Document, id: i32) -> io::Result<()> {
         set_remote_id(&mut message, id);
         let text = message.text(message.root(), Form::Compact);
         self.link.send(&encode_remote(text, u64::from(id.unsigned_abs()))).await
@@ -230,10 +235,10 @@ impl Channel {
                 let id = self.next_id();
                 let sent = match outgoing.next().await {
                     Outgoing::Command(number, command) => {
-                        self.open.borrow_mut().insert(id, number);
-                        self.send_with(command.document(&self.token), id).await
+                        self.unanswered.borrow_mut().insert(id, number);
+                        self.send_with_id(command.document(&self.token), id).await
                     }
-                    Outgoing::Message(message) => self.send_with(message, id).await,
+                    Outgoing::Message(message) => self.send_with_id(message, id).await,
                 };
                 if let Err(error) = sent {
                     return error.to_string();
@@ -243,7 +248,7 @@ impl Channel {
         let receive = async {
             loop {
                 match receive(&self.link, &mut incoming).await {
-                    Ok(message) => self.handle(machine, node, &message),
+                    Ok(message) => self.handle_message(machine, node, &message),
                     Err(ended) => return ended.to_string(),
                 }
             }
@@ -254,12 +259,13 @@ impl Channel {
         }
     }
 
-    fn handle(&self, machine: &Machine, node: &str, message: &Document) {
+    /// Passes a notification or the result in a reply to the controller. Drops replies that no request waits for.
+    fn handle_message(&self, machine: &Machine, node: &str, message: &Document) {
         let root = message.root();
         if message.attribute(root, REMOTE_KIND) == Some(remote_kind::NOTIFICATION) {
             return machine.handle(|controller, now| controller.executed(Some(node), message, now));
         }
-        let answered = message.integer(root, REMOTE_ID).and_then(|id| self.open.borrow_mut().remove(&id));
+        let answered = message.integer(root, REMOTE_ID).and_then(|id| self.unanswered.borrow_mut().remove(&id));
         if let Some(number) = answered {
             let result = rc_of(message);
             machine.handle(|controller, now| controller.executor_answered(number, result, now));

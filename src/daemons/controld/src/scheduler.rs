@@ -14,22 +14,23 @@ use tokio::task::spawn_local;
 /// Minimum size of the IPC buffer in bytes: the scheduler gets the whole CIB, and answers with the transition.
 const BUFFER_MIN: usize = 2 << 20;
 
-/// A reference for the reply, and a CIB.
-pub(crate) type Question = (String, Document);
+/// A request for a transition: a reference that the reply repeats, and the CIB.
+pub(crate) type PlanRequest = (String, Document);
 
-/// Sends questions and receives transitions. If the scheduler is lost, the controller asks again.
-pub(crate) async fn serve(machine: Rc<Machine>, questions: Rc<Queue<Question>>) {
+/// Sends requests to the scheduler and receives transitions, forever. Connects when needed. Reports a lost or failed
+/// connection to the controller, which repeats its request.
+pub(crate) async fn serve(machine: Rc<Machine>, requests: Rc<Queue<PlanRequest>>) {
     let mut connection: Option<Connection> = None;
     loop {
-        let (reference, cib) = questions.next().await;
-        let question = scheduler::plan(&reference, &cib);
+        let (reference, cib) = requests.next().await;
+        let request = scheduler::plan(&reference, &cib);
         if let Some(known) = &connection
-            && known.call(1, &question, CALL_TIMEOUT).await.is_ok()
+            && known.call(1, &request, CALL_TIMEOUT).await.is_ok()
         {
             continue;
         }
         let buffer = machine.buffer.max(BUFFER_MIN);
-        connection = Connection::open(scheduler::NAME, buffer, &question).await.map(|(new, _)| new);
+        connection = Connection::open(scheduler::NAME, buffer, &request).await.map(|(new, _)| new);
         match &connection {
             Some(new) => {
                 let (machine, new) = (machine.clone(), new.clone());
@@ -46,6 +47,7 @@ pub(crate) async fn serve(machine: Rc<Machine>, questions: Rc<Queue<Question>>) 
     }
 }
 
+/// Passes the transition graph in a scheduler's reply to the controller. Ignores other messages.
 fn handle_plan(machine: &Machine, message: &Document) {
     if let Some((reference, graph, input)) = scheduler::planned_in(message) {
         machine.handle(|controller, now| controller.planned(reference, graph, input, now));

@@ -16,16 +16,18 @@ const OPTIONS: [Known; 4] = [
     option(b'v', "Display version, git revision and some useful information about Corosync and exit."),
 ];
 
+/// Describes a short option. Only `-c` takes a value.
 const fn option(short: u8, help: &'static str) -> Known {
     Known { short, long: None, takes_value: short == b'c', help }
 }
 
-/// Returns the text for mistakes.
+/// Returns the list of options, which is printed after an invalid argument.
 fn usage() -> String {
     let options = OPTIONS.iter().map(|option| format!("        -{}     : {}\n", char::from(option.short), option.help));
     "usage:\n".to_owned() + &options.collect::<String>()
 }
 
+/// The options for running the daemon: `-c`, `-f` and `-t`.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Arguments {
     pub(crate) file: PathBuf,
@@ -33,6 +35,7 @@ pub(crate) struct Arguments {
     pub(crate) test: bool,
 }
 
+/// What the command line requests: to run the daemon, or to print its version.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Command {
     Run(Arguments),

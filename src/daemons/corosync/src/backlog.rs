@@ -10,6 +10,7 @@ const BLOCK: usize = 64 << 10;
 /// The size of the length in front of each event, in bytes.
 const PREFIX: usize = size_of::<usize>();
 
+/// The events that wait for room in one client's ring buffer.
 #[derive(Default)]
 pub(crate) struct Backlog {
     /// Events with their lengths, one after the other. No event spans two blocks.
@@ -18,6 +19,7 @@ pub(crate) struct Backlog {
     front: usize,
     events: usize,
     bytes: usize,
+    /// Blocks of removed events, which are freed when the backlog is dropped.
     cleared: VecDeque<Vec<u8>>,
     /// The size of all backlogs that share this counter, in bytes.
     all: Rc<Cell<usize>>,
@@ -40,12 +42,13 @@ impl Backlog {
         self.bytes
     }
 
+    /// Appends one event that consists of `parts`. Allocates a block if the last one has no room.
     pub(crate) fn push(&mut self, parts: &[&[u8]]) {
         let length: usize = parts.iter().map(|part| part.len()).sum();
         let needed = PREFIX + length;
         if self.blocks.back().is_none_or(|block| block.capacity() - block.len() < needed) {
             let block = Vec::with_capacity(BLOCK.max(needed));
-            self.count(block.capacity() as isize);
+            self.add_to_size(block.capacity() as isize);
             self.blocks.push_back(block);
         }
         if let Some(block) = self.blocks.back_mut() {
@@ -61,6 +64,7 @@ impl Backlog {
         rest.get(..usize::from_ne_bytes(*prefix))
     }
 
+    /// Removes the oldest event, if any, and frees its block if that is now used up.
     pub(crate) fn pop(&mut self) {
         let Some(length) = self.first().map(<[u8]>::len) else { return };
         self.front += PREFIX + length;
@@ -68,18 +72,19 @@ impl Backlog {
         if self.blocks.front().is_some_and(|block| block.len() <= self.front) {
             let empty = self.blocks.pop_front().map_or(0, |block| block.capacity());
             self.front = 0;
-            self.count(-(empty as isize));
+            self.add_to_size(-(empty as isize));
         }
     }
 
     /// Removes all events. Dropping the backlog frees their memory, which may take milliseconds.
     pub(crate) fn clear(&mut self) {
-        self.count(-(self.bytes as isize));
+        self.add_to_size(-(self.bytes as isize));
         self.cleared.append(&mut self.blocks);
         (self.front, self.events) = (0, 0);
     }
 
-    fn count(&mut self, bytes: isize) {
+    /// Adds `bytes`, which may be negative, to the size of this backlog and to that of all backlogs.
+    fn add_to_size(&mut self, bytes: isize) {
         self.bytes = self.bytes.saturating_add_signed(bytes);
         self.all.set(self.all.get().saturating_add_signed(bytes));
     }

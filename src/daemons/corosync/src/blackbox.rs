@@ -25,6 +25,7 @@ const PATH_MAX: usize = 512;
 static RECORDER: Mutex<Option<Blackbox>> = Mutex::new(None);
 static DIRECTORY: OnceLock<PathBuf> = OnceLock::new();
 
+/// The reason why the flight data was not stored completely.
 pub(crate) enum NotStored {
     File(io::Error),
     /// The file was written, but not the link to the newest file.
@@ -54,6 +55,7 @@ pub(crate) fn install_crash_hooks(directory: &Path) {
     }
 }
 
+/// Adds a log line with the current time to the flight data. Does nothing if recording is disabled.
 pub(crate) fn record(subsystem: &str, level: Level, text: fmt::Arguments<'_>) {
     let mut recorder = RECORDER.lock().unwrap_or_else(PoisonError::into_inner);
     if let Some(recorder) = &mut *recorder {
@@ -68,14 +70,15 @@ pub(crate) fn store() -> Result<(), NotStored> {
     let (year, month, day) = (now.year, now.month, now.day);
     let (hour, minute, second, pid) = (now.hour, now.minute, now.second, std::process::id());
     let name = format_args!("fdata-{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}-{pid}");
-    let file = path(&mut file, name).map_err(NotStored::File)?;
-    let link = path(&mut link, format_args!("fdata")).map_err(NotStored::File)?;
-    write(file).map_err(NotStored::File)?;
+    let file = format_path(&mut file, name).map_err(NotStored::File)?;
+    let link = format_path(&mut link, format_args!("fdata")).map_err(NotStored::File)?;
+    write_file(file).map_err(NotStored::File)?;
     let _ignored = fs::remove_file(link); // there may be no link yet
     symlink(file, link).map_err(|_| NotStored::Link { to: file.to_owned(), link: link.to_owned() })
 }
 
-fn write(path: &str) -> io::Result<()> {
+/// Writes the flight data to a file in libqb's format. Fails if recording is disabled or a line is being recorded.
+fn write_file(path: &str) -> io::Result<()> {
     // The lock is held while a line is recorded. A crash at that moment stores nothing.
     let Ok(recorder) = RECORDER.try_lock() else { return Err(io::ErrorKind::WouldBlock.into()) };
     let Some(recorder) = &*recorder else { return Err(io::Error::from_raw_os_error(libc::ENOENT)) };
@@ -87,8 +90,9 @@ fn write(path: &str) -> io::Result<()> {
     file.set_len(recorder.file_size())
 }
 
-/// Formats the path of a file in the state directory.
-fn path<'a>(buffer: &'a mut [u8], name: fmt::Arguments<'_>) -> io::Result<&'a str> {
+/// Formats the path of a file in the state directory into `buffer`, without allocating. Fails if the directory is not
+/// set, or if the path is too long or not UTF-8.
+fn format_path<'a>(buffer: &'a mut [u8], name: fmt::Arguments<'_>) -> io::Result<&'a str> {
     let directory = DIRECTORY.get().ok_or(io::ErrorKind::NotFound)?;
     let mut rest = &mut *buffer;
     rest.write_all(directory.as_os_str().as_bytes())?;

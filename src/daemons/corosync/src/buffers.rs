@@ -18,6 +18,7 @@ const PREFIX: &str = "corosync_zerocopy-";
 /// Maximum number of buffers of all clients. Each needs a descriptor.
 const BUFFERS_MAX: usize = 256;
 
+/// The open files of zero-copy buffers, by buffer id.
 #[derive(Default)]
 pub(crate) struct SharedFiles(HashMap<u64, File>);
 

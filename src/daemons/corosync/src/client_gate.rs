@@ -38,14 +38,18 @@ impl User {
     /// Returns whether the user may keep a new descriptor for a connection or a buffer. The kernel assigns the lowest
     /// free number, so all lower ones are in use.
     pub(crate) fn may_keep(self, descriptor: &impl AsRawFd) -> bool {
-        self.is_below(descriptor, 0)
+        self.is_within_limit(descriptor, 0)
     }
 
+    /// Returns whether the user may use a new descriptor for a handshake, which has [`FOR_HANDSHAKES`] more than
+    /// connections.
     fn may_handshake_on(self, descriptor: &impl AsRawFd) -> bool {
-        self.is_below(descriptor, FOR_HANDSHAKES)
+        self.is_within_limit(descriptor, FOR_HANDSHAKES)
     }
 
-    fn is_below(self, descriptor: &impl AsRawFd, more: u64) -> bool {
+    /// Returns whether a descriptor's number is below the user's bound plus `more`. Returns false if the process's
+    /// limit cannot be read.
+    fn is_within_limit(self, descriptor: &impl AsRawFd, more: u64) -> bool {
         let number = u64::try_from(descriptor.as_raw_fd()).unwrap_or(u64::MAX);
         sys_os::descriptor_limit().is_ok_and(|limit| number < self.bound(limit) + more)
     }
@@ -74,6 +78,7 @@ pub(crate) fn is_allowed(map: &Map, peer: Peer) -> bool {
         || named(format!("uidgid.config.gid.{}", peer.gid))
 }
 
+/// The limits on pending handshakes and on the rate of connects and disconnects.
 pub(crate) struct ClientGate {
     turn: Semaphore,
     gate: AdmissionGate<User>,

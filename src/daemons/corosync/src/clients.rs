@@ -11,6 +11,7 @@ use std::rc::Rc;
 use sys_qb::{Connection, SendError};
 use tokio::sync::Notify;
 
+/// The state of a client's connection.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum State {
     Open,
@@ -20,6 +21,7 @@ enum State {
     Closing,
 }
 
+/// A process that is connected to a service.
 pub(crate) struct Client {
     pub(crate) service: ServiceId,
     pub(crate) peer: Peer,
@@ -62,6 +64,7 @@ impl Client {
         }
     }
 
+    /// Returns the number of events in the backlog.
     pub(crate) fn queued(&self) -> usize {
         self.backlog.events()
     }
@@ -75,14 +78,15 @@ impl Client {
         self.queued() > 0 && self.pace.is_held(clock::tick(), self.backlog.bytes())
     }
 
-    /// Sends an event, or queues it behind those that wait already.
+    /// Writes an event to the ring buffer, or queues it behind those that wait already. Disconnects the client on an
+    /// error or if its backlog exceeds [`QUEUED_MAX`] bytes.
     fn event(&mut self, parts: &[&[u8]]) {
         if self.state != State::Open {
             return;
         }
         if self.queued() == 0 {
             match self.connection.event(parts) {
-                Ok(()) => return self.count(),
+                Ok(()) => return self.record_event_sent(),
                 Err(SendError::Full) => {}
                 Err(_) => return self.stop_events(State::Closing),
             }
@@ -95,7 +99,8 @@ impl Client {
         }
     }
 
-    fn count(&mut self) {
+    /// Counts an event that was written to the ring buffer, and notes that the client must be notified.
+    fn record_event_sent(&mut self) {
         self.counts.sent = self.counts.sent.wrapping_add(1);
         self.unnotified = true;
     }
@@ -112,7 +117,7 @@ impl Client {
                     return false;
                 }
             }
-            self.count();
+            self.record_event_sent();
             self.backlog.pop();
         }
         if before > 0 {
@@ -134,7 +139,7 @@ impl Client {
         self.unnotified || self.queued() > 0
     }
 
-    /// Drops the waiting events and sends no more.
+    /// Drops the waiting events and sends no more. [`State::Closing`] also ends the client's task.
     fn stop_events(&mut self, state: State) {
         self.backlog.clear();
         self.unnotified = false;
@@ -148,6 +153,7 @@ impl Client {
     }
 }
 
+/// All connected clients, by connection id.
 #[derive(Default)]
 pub(crate) struct Clients {
     clients: BTreeMap<ConnId, Client>,
@@ -162,6 +168,7 @@ pub(crate) struct Clients {
 }
 
 impl Clients {
+    /// Adds a client and returns its connection id. Ids are never reused.
     pub(crate) fn insert(&mut self, mut client: Client) -> ConnId {
         self.last += 1;
         client.backlog = Backlog::counted_in(&self.waiting);
@@ -194,12 +201,14 @@ impl Clients {
         self.clients.iter()
     }
 
+    /// Removes and returns a client, and counts its connection as closed. Returns `None` for an unknown id.
     pub(crate) fn remove(&mut self, conn: ConnId) -> Option<Client> {
         let client = self.clients.remove(&conn)?;
         self.closed += 1;
         Some(client)
     }
 
+    /// Sends a response, after as many waiting events as fit. Disconnects the client if the response cannot be sent.
     pub(crate) fn respond(&mut self, conn: ConnId, parts: &[&[u8]]) {
         let Some(client) = self.clients.get_mut(&conn) else { return };
         if client.unnotified || client.queued() > 0 {
@@ -211,6 +220,8 @@ impl Clients {
         }
     }
 
+    /// Sends or queues an event; [`Clients::notify`] wakes the client later. If all backlogs exceed
+    /// [`QUEUED_TOTAL_MAX`] bytes, disconnects the client with the largest.
     pub(crate) fn event(&mut self, conn: ConnId, parts: &[&[u8]]) {
         let Some(client) = self.clients.get_mut(&conn) else { return };
         if !client.unnotified && client.queued() == 0 {
@@ -224,12 +235,14 @@ impl Clients {
         }
     }
 
+    /// Drops a client's waiting events and makes its task close the connection.
     pub(crate) fn disconnect(&mut self, conn: ConnId) {
         if let Some(client) = self.clients.get_mut(&conn) {
             client.stop_events(State::Closing);
         }
     }
 
+    /// Resets the counters of all clients and the number of closed connections (`stats.clear.ipc`).
     pub(crate) fn clear_statistics(&mut self) {
         self.closed = 0;
         for client in self.clients.values_mut() {
@@ -238,7 +251,8 @@ impl Clients {
         }
     }
 
-    pub(crate) fn are_behind(&self) -> bool {
+    /// Returns whether an event or notification could not be sent, so that [`Clients::flush`] must be called later.
+    pub(crate) fn need_flush(&self) -> bool {
         self.behind
     }
 

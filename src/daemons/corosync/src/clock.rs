@@ -4,6 +4,7 @@ use core_types::Nanos;
 use nix::time::{ClockId, clock_gettime};
 use std::time::Duration;
 
+/// Returns a clock's time in nanoseconds. Panics if the kernel lacks the clock.
 fn read(clock: ClockId) -> Nanos {
     let time: Duration = clock_gettime(clock).expect("Linux has this clock").into();
     time.as_nanos() as Nanos

@@ -13,22 +13,24 @@ const FILE_MAX: u64 = 16 << 20;
 
 /// Reads all files of a configuration. The error is the message for the user.
 pub(crate) fn read_files(main: &Path) -> Result<Files, String> {
-    let contents = read(main).map_err(|error| format!("Can't read file {}: {}", main.display(), strip_code(&error)))?;
+    let contents =
+        read(main).map_err(|error| format!("Can't read file {}: {}", main.display(), error_without_errno(&error)))?;
     let name = main.display().to_string();
     Ok(Files { main: (name, contents), uidgid: read_uidgid(main) })
 }
 
 /// Returns the system's message for an error, without the number that Rust adds.
-pub(crate) fn strip_code(error: &io::Error) -> String {
+pub(crate) fn error_without_errno(error: &io::Error) -> String {
     let text = error.to_string();
     text.split(" (os error").next().unwrap_or_default().to_owned()
 }
 
 /// Returns the system's message and number of an error, in the reference's log format.
-pub(crate) fn with_code(error: &io::Error) -> String {
-    format!("{} ({})", strip_code(error), error.raw_os_error().unwrap_or(0))
+pub(crate) fn error_with_errno(error: &io::Error) -> String {
+    format!("{} ({})", error_without_errno(error), error.raw_os_error().unwrap_or(0))
 }
 
+/// Reads a file. Silently ignores everything after [`FILE_MAX`] bytes.
 fn read(path: &Path) -> io::Result<Vec<u8>> {
     let mut contents = Vec::new();
     File::open(path)?.take(FILE_MAX).read_to_end(&mut contents)?;
@@ -87,9 +89,9 @@ impl SystemInfo for Machine {
     }
 
     fn read_key(&self, path: &str, max: usize) -> Result<Vec<u8>, KeyError> {
-        let file = File::open(path).map_err(|error| KeyError::Open(strip_code(&error)))?;
+        let file = File::open(path).map_err(|error| KeyError::Open(error_without_errno(&error)))?;
         let mut key = Vec::new();
-        file.take(max as u64).read_to_end(&mut key).map_err(|error| KeyError::Read(strip_code(&error)))?;
+        file.take(max as u64).read_to_end(&mut key).map_err(|error| KeyError::Read(error_without_errno(&error)))?;
         Ok(key)
     }
 }

@@ -30,6 +30,7 @@ pub(crate) enum Served {
     Closed,
 }
 
+/// The engine and its shell, with the signals that wake the daemon's tasks.
 pub(crate) struct Daemon {
     inner: RefCell<Inner>,
     /// Signals that deferred requests may be tried again.
@@ -39,6 +40,7 @@ pub(crate) struct Daemon {
     /// Signals that events wait for slow clients.
     pub(crate) behind: Notify,
     pub(crate) client_gate: ClientGate,
+    /// Whether a client's task waits for [`Daemon::room`].
     deferred: Cell<bool>,
 }
 
@@ -65,11 +67,11 @@ impl Daemon {
         let inner = &mut *self.inner.borrow_mut();
         let wake_before = inner.engine.next_deadline();
         let result = call(&mut inner.engine, &mut inner.shell);
-        inner.shell.counted.clients.notify();
-        if inner.shell.counted.clients.are_behind() {
+        inner.shell.io.clients.notify();
+        if inner.shell.io.clients.need_flush() {
             self.behind.notify_one();
         }
-        if inner.engine.next_deadline() < wake_before || inner.shell.has_work() {
+        if inner.engine.next_deadline() < wake_before || inner.shell.has_pending_requests() {
             self.changed.notify_one();
         }
         if self.deferred.get() && inner.engine.has_room() {
@@ -79,7 +81,8 @@ impl Daemon {
         result
     }
 
-    /// Returns an error for the handshake if the process may not be a client now.
+    /// Checks whether a process may become a client now. The error is for the handshake's reply: `EAGAIN` while no
+    /// clients are served, `EACCES` for a user without access, `EMFILE` if descriptors are short.
     pub(crate) fn authorise(&self, peer: Peer, handshake: &Handshake) -> Result<(), Errno> {
         self.with(|engine, shell| {
             if !shell.serving {
@@ -105,7 +108,7 @@ impl Daemon {
     pub(crate) fn add_client(&self, client: Client) -> ConnId {
         self.with(|engine, shell| {
             let (service, peer) = (client.service, client.peer);
-            let conn = shell.counted.clients.insert(client);
+            let conn = shell.io.clients.insert(client);
             engine.client_connected(shell, conn, service, peer);
             engine.run(shell);
             conn
@@ -115,13 +118,15 @@ impl Daemon {
     /// Removes a client whose connection ended. The caller drops what is left of it.
     pub(crate) fn remove_client(&self, conn: ConnId) -> Option<Client> {
         self.with(|engine, shell| {
-            let client = shell.counted.clients.remove(conn);
+            let client = shell.io.clients.remove(conn);
             engine.client_gone(shell, conn);
             engine.run(shell);
             client
         })
     }
 
+    /// Handles a batch of a client's requests, then runs the engine. After [`Served::Deferred`], [`Daemon::room`]
+    /// signals when to try again.
     pub(crate) fn handle_batch(&self, conn: ConnId) -> Served {
         let mut buffer = std::mem::take(&mut self.inner.borrow_mut().buffer);
         let served = self.with(|engine, shell| {
@@ -129,7 +134,7 @@ impl Daemon {
             engine.run(shell);
             match served {
                 // the engine's run made room
-                Served::Deferred if engine.has_room() && !shell.counted.clients.is_behind(conn) => Served::MorePending,
+                Served::Deferred if engine.has_room() && !shell.io.clients.is_behind(conn) => Served::MorePending,
                 served => served,
             }
         });
@@ -150,15 +155,18 @@ impl Daemon {
         self.inner.borrow().engine.next_deadline()
     }
 
-    pub(crate) fn clients_are_behind(&self) -> bool {
-        self.inner.borrow().shell.counted.clients.are_behind()
+    /// Returns whether events or notifications wait to be sent to a slow client.
+    pub(crate) fn clients_need_flush(&self) -> bool {
+        self.inner.borrow().shell.io.clients.need_flush()
     }
 }
 
+/// Passes a client's requests to the engine, a deferred one first. Stops when none is left, when one must wait, or at
+/// [`BATCH_MAX`], [`BATCH_BYTES_MAX`] or a tick of the coarse clock.
 fn run_batch(engine: &mut Engine, shell: &mut DaemonShell, conn: ConnId, buffer: &mut Vec<u8>) -> Served {
     let (mut bytes, start) = (0, clock::tick());
     for _ in 0..BATCH_MAX {
-        let client = shell.counted.clients.get(conn).filter(|client| !client.is_closing());
+        let client = shell.io.clients.get(conn).filter(|client| !client.is_closing());
         let Some(client) = client else { return Served::Closed };
         match client.deferred.take() {
             Some(message) => *buffer = message,
@@ -171,7 +179,7 @@ fn run_batch(engine: &mut Engine, shell: &mut DaemonShell, conn: ConnId, buffer:
         }
         bytes += buffer.len();
         if engine.client_request(shell, conn, buffer) == Admission::Later {
-            if let Some(client) = shell.counted.clients.get(conn) {
+            if let Some(client) = shell.io.clients.get(conn) {
                 client.deferred = Some(std::mem::take(buffer));
             }
             return Served::Deferred;

@@ -36,6 +36,8 @@ pub(crate) async fn listen(daemon: Rc<Daemon>, service: ServiceId, server: Serve
     }
 }
 
+/// Completes a client's handshake within [`HANDSHAKE_TIMEOUT`] and checks its access. Then serves the client until its
+/// connection ends, and removes it.
 async fn handle_connection(
     daemon: Rc<Daemon>,
     service: ServiceId,
@@ -52,10 +54,10 @@ async fn handle_connection(
     if let Err(errno) = daemon.authorise(peer, &handshake) {
         return handshake.refuse(errno as i32);
     }
-    let connected = daemon.client_gate.run_in_turn(|| connect(&daemon, service, peer, handshake)).await;
+    let connected = daemon.client_gate.run_in_turn(|| accept_client(&daemon, service, peer, handshake)).await;
     drop(slot);
     if let Some((conn, socket, end)) = connected {
-        serve(&daemon, conn, socket, &end).await;
+        serve_requests(&daemon, conn, socket, &end).await;
         let client = daemon.remove_client(conn);
         daemon.client_gate.run_in_turn(|| drop_client(client)).await;
     }
@@ -73,6 +75,7 @@ async fn finish_handshake(handshake: &mut Handshake, socket: Readable) -> Option
     }
 }
 
+/// Frees a client's connection and backlog. If the daemon disconnected it, also returns freed memory to the system.
 fn drop_client(client: Option<Client>) {
     let is_closing = client.as_ref().is_some_and(Client::is_closing);
     drop(client);
@@ -82,7 +85,9 @@ fn drop_client(client: Option<Client>) {
     }
 }
 
-fn connect(
+/// Accepts a handshake and registers the client. Returns its id, its socket to poll, and the signal that ends its task.
+/// Returns `None` if the connection cannot be set up.
+fn accept_client(
     daemon: &Daemon,
     service: ServiceId,
     peer: Peer,
@@ -96,7 +101,8 @@ fn connect(
     Some((daemon.add_client(client), socket, end))
 }
 
-async fn serve(daemon: &Daemon, conn: ConnId, socket: Readable, end: &Notify) {
+/// Handles a client's requests in batches, until its connection is closed or `end` is notified.
+async fn serve_requests(daemon: &Daemon, conn: ConnId, socket: Readable, end: &Notify) {
     loop {
         let mut ready = tokio::select! {
             ready = socket.ready() => match ready { Ok(ready) => ready, Err(_) => return },

@@ -1,7 +1,7 @@
 //! Writes log lines to the targets that `logging.*` configures.
 
 use crate::blackbox::{self, NotStored};
-use crate::configuration::with_code;
+use crate::configuration::error_with_errno;
 use core_icmap::Map;
 use core_log::{Logging, Record, Stamp, Target};
 use core_types::{CsError, Level};
@@ -12,6 +12,7 @@ use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use sys_os::Syslog;
 
+/// The log's configuration and its open targets.
 pub(crate) struct Logger {
     logging: Logging,
     files: HashMap<String, File>,
@@ -38,8 +39,8 @@ impl Logger {
         })?;
         let mut opened = HashMap::new();
         for name in logging.files().filter(|&name| !self.files.contains_key(name)) {
-            let file = open(name).map_err(|error| {
-                let cause = with_code(&error);
+            let file = open_log_file(name).map_err(|error| {
+                let cause = error_with_errno(&error);
                 let reason = format!("parse error in config: Can't open logfile '{name}' for reason: {cause}.");
                 let mut keys = map.iter("logging.").map(|(key, _)| key);
                 let key = keys.find(|key| key.ends_with(".logfile") && map.text(key) == Some(name));
@@ -63,12 +64,12 @@ impl Logger {
     pub(crate) fn reopen(&mut self) -> Result<(), CsError> {
         let mut result = Ok(());
         for name in self.logging.clone().files() {
-            match open(name) {
+            match open_log_file(name) {
                 Ok(new) => {
                     self.files.insert(name.to_owned(), new);
                 }
                 Err(error) => {
-                    let cause = with_code(&error);
+                    let cause = error_with_errno(&error);
                     self.log("QB", Level::Warning, format_args!("Unable to reopen log file {name}: {cause}"));
                     result = Err(CsError::from_errno(error.raw_os_error().unwrap_or(0)));
                 }
@@ -82,7 +83,7 @@ impl Logger {
         match blackbox::store() {
             Ok(()) => {}
             Err(NotStored::File(error)) => {
-                let cause = with_code(&error);
+                let cause = error_with_errno(&error);
                 self.log("MAIN", Level::Error, format_args!("Can't store blackbox file: {cause}"));
             }
             Err(NotStored::Link { to, link }) => {
@@ -92,6 +93,8 @@ impl Logger {
         }
     }
 
+    /// Records a line in the flight data and writes it to the targets that are configured for its subsystem and level.
+    /// Ignores write errors.
     pub(crate) fn log(&mut self, subsystem: &str, level: Level, text: fmt::Arguments<'_>) {
         blackbox::record(subsystem, level, text);
         let route = self.logging.route(subsystem, level);
@@ -113,7 +116,7 @@ impl Logger {
         if route.stderr {
             self.logging.line(Target::Stderr, &record, line);
             line.push('\n');
-            let _ignored = std::io::stderr().write_all(line.as_bytes()); // nobody may read it
+            let _ignored = std::io::stderr().write_all(line.as_bytes()); // standard error may be closed
         }
         if let Some(file) = route.file.and_then(|name| self.files.get_mut(name)) {
             self.logging.line(Target::File, &record, line);
@@ -127,6 +130,7 @@ impl Logger {
     }
 }
 
-fn open(name: &str) -> io::Result<File> {
+/// Opens a file for appending. Creates it with mode 0600 if it is missing.
+fn open_log_file(name: &str) -> io::Result<File> {
     OpenOptions::new().append(true).create(true).mode(0o600).open(name)
 }

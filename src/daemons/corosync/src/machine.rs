@@ -47,6 +47,6 @@ impl Watchdog for HardwareWatchdog {
 impl HardwareWatchdog {
     /// Sends a request to the device, if it is open. Ignores errors, as not every device supports every request.
     fn on_device(&self, request: impl FnOnce(&sys_os::machine::Watchdog) -> io::Result<()>) {
-        let _ignored = self.0.as_ref().map(request);
+        let _ignored = self.0.as_ref().map(request); // the device may not support it
     }
 }

@@ -56,6 +56,8 @@ fn main() -> ExitCode {
     ExitCode::from(code as u8)
 }
 
+/// Reads the configuration and, unless it is only tested (`-t`), starts and runs the daemon. Detaches from the terminal
+/// without `-f`. Returns the exit code.
 fn run(arguments: &Arguments) -> i32 {
     let mut configured = match startup::configure(&arguments.file, arguments.test) {
         Ok(configured) => configured,
@@ -64,14 +66,14 @@ fn run(arguments: &Arguments) -> i32 {
     if arguments.test {
         return log_exit(&mut configured.logger, 0);
     }
-    configured.schedule();
+    configured.set_scheduling();
     if !arguments.foreground
         && let Err((what, errno)) = sys_os::detach()
     {
         configured.logger.log("MAIN", Level::Error, format_args!("{what}: {}", errno.desc()));
         return log_exit(&mut configured.logger, exit::FORK);
     }
-    let (runtime, signals) = match event_loop() {
+    let (runtime, signals) = match create_event_loop() {
         Ok(made) => made,
         Err(error) => {
             configured.logger.log("MAIN", Level::Error, format_args!("Can't start the event loop: {error}"));
@@ -88,7 +90,7 @@ fn run(arguments: &Arguments) -> i32 {
 }
 
 /// Creates the event loop. Catches signals from now on, as any process notified of the start may end the daemon.
-fn event_loop() -> std::io::Result<(Runtime, Signals)> {
+fn create_event_loop() -> std::io::Result<(Runtime, Signals)> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let signals = {
         let _inside = runtime.enter();
@@ -97,6 +99,8 @@ fn event_loop() -> std::io::Result<(Runtime, Signals)> {
     Ok((runtime, signals))
 }
 
+/// Loads the services and runs the main loop until the daemon ends. Then stores the last ring id and releases the lock
+/// file. Returns the exit code.
 fn serve(ready: Ready, runtime: &Runtime, signals: Signals) -> i32 {
     let Ready { mut engine, mut shell, services, running, links, lock } = ready;
     if let Err(reason) = engine.load(&mut shell, services) {
@@ -114,7 +118,7 @@ fn serve(ready: Ready, runtime: &Runtime, signals: Signals) -> i32 {
     daemon.with(|_, shell| log_exit(&mut shell.logger, code))
 }
 
-/// Logs the end of the daemon with its exit code.
+/// Logs the end of the daemon with its exit code, and returns that code.
 fn log_exit(logger: &mut Logger, code: i32) -> i32 {
     if code == 0 {
         logger.log("MAIN", Level::Notice, format_args!("Corosync Cluster Engine exiting normally"));

@@ -23,12 +23,13 @@ pub(crate) async fn watch(daemon: Rc<Daemon>, token: u32) {
     }
 }
 
+/// Adds a pause to `stats.schedmiss` and logs a warning.
 fn record_pause(daemon: &Daemon, pause: Nanos, threshold: Nanos) {
     let at = clock::wall() / MILLIS;
     let millis = |nanos: Nanos| nanos as f32 / MILLIS as f32;
     let (pause, threshold) = (millis(pause), millis(threshold));
     daemon.with(|_, shell| {
-        shell.counted.schedmiss.add(SchedmissStats { timestamp: at, delay: pause });
+        shell.io.schedmiss.add(SchedmissStats { timestamp: at, delay: pause });
         let line = format_args!(
             "Corosync main process was not scheduled (@{at}) for {pause:.4} ms (threshold is {threshold:.4} ms). \
              Consider token timeout increase."

@@ -8,13 +8,14 @@ use core_config::{TotemConfig, TransportChange, setting_changes, transport_chang
 use core_engine::Engine;
 use core_types::{CsError, Level};
 
-pub(crate) struct Running {
+/// The totem configuration in effect, and the file that a reload reads.
+pub(crate) struct RunningConfig {
     pub(crate) machine: Machine,
     pub(crate) totem: TotemConfig,
 }
 
 /// Reads the files again and applies what changed. New keys are only loaded; `cfg` makes the ring switch to them.
-pub(crate) fn reload(engine: &mut Engine, shell: &mut DaemonShell, running: &mut Running) -> Result<(), CsError> {
+pub(crate) fn reload(engine: &mut Engine, shell: &mut DaemonShell, running: &mut RunningConfig) -> Result<(), CsError> {
     let files = read_files(&running.machine.file).map_err(|reason| {
         shell.log("CFG", Level::Error, format_args!("Unable to reload config file: {reason}"));
         CsError::InvalidParam
@@ -37,14 +38,16 @@ pub(crate) fn reload(engine: &mut Engine, shell: &mut DaemonShell, running: &mut
     Ok(())
 }
 
-fn apply_transport_changes(shell: &mut DaemonShell, running: &mut Running, changes: &[TransportChange]) {
+/// Applies changes to the transport and logs the outcome. Errors are only logged.
+fn apply_transport_changes(shell: &mut DaemonShell, running: &mut RunningConfig, changes: &[TransportChange]) {
     let mut lines = Vec::new();
-    if let Err(reason) = shell.counted.network.apply_changes(&running.totem, changes, &mut lines) {
+    if let Err(reason) = shell.io.network.apply_changes(&running.totem, changes, &mut lines) {
         lines.push((Level::Error, reason));
     }
     log_lines(shell, lines);
 }
 
+/// Writes lines to the log under the subsystem `TOTEM`.
 fn log_lines(shell: &mut DaemonShell, lines: Lines) {
     for (level, line) in lines {
         shell.log("TOTEM", level, format_args!("{line}"));
@@ -52,13 +55,15 @@ fn log_lines(shell: &mut DaemonShell, lines: Lines) {
 }
 
 /// Performs a phase of a key change: sends with the new keys or, if `forget` is set, removes the old ones.
-pub(crate) fn switch_crypto(shell: &mut DaemonShell, running: &Running, forget: bool) {
+pub(crate) fn switch_crypto(shell: &mut DaemonShell, running: &RunningConfig, forget: bool) {
     let mut lines = Vec::new();
-    shell.counted.network.switch_crypto(&running.totem, forget, &mut lines);
+    shell.io.network.switch_crypto(&running.totem, forget, &mut lines);
     log_lines(shell, lines);
 }
 
-pub(crate) fn apply_settings(engine: &mut Engine, shell: &mut DaemonShell, running: &mut Running) {
+/// Applies the logging and totem keys that were changed in the map since the last call. Discards the changes while a
+/// reload is in progress. Errors are only logged.
+pub(crate) fn apply_settings(engine: &mut Engine, shell: &mut DaemonShell, running: &mut RunningConfig) {
     let changes = std::mem::take(&mut shell.settings);
     if changes.is_empty() || engine.map().u8("config.reload_in_progress") == Some(1) {
         return;

@@ -30,10 +30,10 @@ impl RingIds {
     /// Reads the last number (0 if there is none) and stores the first numbers ahead, so that an unwritable directory
     /// is an error at start.
     pub(crate) fn open(directory: &Path, node: NodeId) -> io::Result<RingIds> {
-        let read = fs::read(directory.join(name(node))).ok().and_then(|bytes| bytes.try_into().ok());
+        let read = fs::read(directory.join(file_name(node))).ok().and_then(|bytes| bytes.try_into().ok());
         let used = read.map_or(0, u64::from_ne_bytes);
         let mut ids = RingIds { directory: directory.to_owned(), node, used, safe: used, storing: None };
-        ids.store_now(used)?;
+        ids.store_ahead(used)?;
         Ok(ids)
     }
 
@@ -50,7 +50,7 @@ impl RingIds {
             self.collect_stored(true);
         }
         if seq > self.safe {
-            self.store_now(seq)?;
+            self.store_ahead(seq)?;
         }
         if self.safe - seq < AHEAD / 2 && self.storing.is_none() {
             let (directory, node, safe) = (self.directory.clone(), self.node, seq.saturating_add(AHEAD));
@@ -65,7 +65,8 @@ impl RingIds {
         store(&self.directory, self.node, self.used)
     }
 
-    fn store_now(&mut self, seq: u64) -> io::Result<()> {
+    /// Stores the number [`AHEAD`] above `seq`, and blocks until it is on disk.
+    fn store_ahead(&mut self, seq: u64) -> io::Result<()> {
         let safe = seq.saturating_add(AHEAD);
         store(&self.directory, self.node, safe)?;
         self.safe = safe;
@@ -83,13 +84,13 @@ impl RingIds {
     }
 }
 
-fn name(node: NodeId) -> String {
+fn file_name(node: NodeId) -> String {
     format!("ringid_{node}")
 }
 
 /// Stores a number. Once this returns, the number survives a crash.
 fn store(directory: &Path, node: NodeId, seq: u64) -> io::Result<()> {
-    state_file::store(directory, &name(node), 0o600, &seq.to_ne_bytes())
+    state_file::store(directory, &file_name(node), 0o600, &seq.to_ne_bytes())
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 
 use crate::daemon::Daemon;
 use crate::network::FRAME_MAX;
-use crate::reload::Running;
+use crate::reload::RunningConfig;
 use crate::shell::DaemonShell;
 use crate::{clock, ipc, pauses, reload};
 use core_config::TransportKind;
@@ -31,7 +31,7 @@ const SENT_INTERVAL: Duration = Duration::from_millis(1);
 const FRAMES_MAX: usize = 64;
 
 /// Runs until the daemon is to exit. Returns its exit code.
-pub(crate) async fn run(daemon: Rc<Daemon>, mut running: Running, mut signals: Signals) -> i32 {
+pub(crate) async fn run(daemon: Rc<Daemon>, mut running: RunningConfig, mut signals: Signals) -> i32 {
     let mut frame = vec![0; FRAME_MAX];
     for (service, server) in daemon.with(|_, shell| std::mem::take(&mut shell.servers)) {
         spawn_local(listen(daemon.clone(), service, server));
@@ -43,7 +43,7 @@ pub(crate) async fn run(daemon: Rc<Daemon>, mut running: Running, mut signals: S
     spawn_local(pauses::watch(daemon.clone(), running.totem.timers.token));
     let mut receives = false;
     loop {
-        if !receives && daemon.with(|_, shell| shell.counted.network.fd().is_some()) {
+        if !receives && daemon.with(|_, shell| shell.io.network.fd().is_some()) {
             receives = true;
             spawn_local(receive_frames(daemon.clone()));
         }
@@ -73,6 +73,7 @@ pub(crate) async fn run(daemon: Rc<Daemon>, mut running: Running, mut signals: S
     }
 }
 
+/// Accepts a service's clients. If its socket fails, logs the error and returns; the daemon continues.
 async fn listen(daemon: Rc<Daemon>, service: ServiceId, server: Server) {
     if let Err(error) = ipc::listen(daemon.clone(), service, server).await {
         let lost = format!("{} service's socket failed: {error}", service.name());
@@ -80,6 +81,7 @@ async fn listen(daemon: Rc<Daemon>, service: ServiceId, server: Server) {
     }
 }
 
+/// The signals that end the daemon (SIGINT, SIGQUIT, SIGTERM) or log its state (SIGUSR2).
 pub(crate) struct Signals {
     interrupt: Signal,
     quit: Signal,
@@ -121,6 +123,7 @@ async fn watch_interface(daemon: Rc<Daemon>, downcheck: u32) {
     }
 }
 
+/// Sleeps until the engine's current deadline, or forever if it has none. Does not notice later changes.
 async fn wait_for_deadline(daemon: &Daemon) {
     match daemon.next_deadline() {
         Some(at) => tokio::time::sleep(Duration::from_nanos(at.saturating_sub(clock::monotonic()))).await,
@@ -134,9 +137,9 @@ async fn flush_clients(daemon: Rc<Daemon>) {
     loop {
         daemon.behind.notified().await;
         let mut eager_until = clock::monotonic() + FLUSH_EAGERLY;
-        while daemon.clients_are_behind() {
+        while daemon.clients_need_flush() {
             let now = clock::monotonic();
-            if daemon.with(|_, shell| shell.counted.clients.flush()) {
+            if daemon.with(|_, shell| shell.io.clients.flush()) {
                 eager_until = now + FLUSH_EAGERLY;
             }
             if now < eager_until {
@@ -148,8 +151,10 @@ async fn flush_clients(daemon: Rc<Daemon>) {
     }
 }
 
+/// Passes frames to the engine as they arrive, and lets other tasks run between batches. Returns if the transport has
+/// no descriptor or polling fails.
 async fn receive_frames(daemon: Rc<Daemon>) {
-    let socket = daemon.with(|_, shell| shell.counted.network.fd().and_then(|fd| Readable::of(fd).ok()));
+    let socket = daemon.with(|_, shell| shell.io.network.fd().and_then(|fd| Readable::of(fd).ok()));
     let Some(socket) = socket else { return };
     let mut buffer = vec![0; FRAME_MAX];
     while let Ok(mut ready) = socket.ready().await {
@@ -165,10 +170,10 @@ async fn receive_frames(daemon: Rc<Daemon>) {
 /// be complete before the next message.
 fn handle_frames(engine: &mut Engine, shell: &mut DaemonShell, buffer: &mut [u8]) -> bool {
     for _ in 0..FRAMES_MAX {
-        if shell.has_work() {
+        if shell.has_pending_requests() {
             return true;
         }
-        let received = shell.counted.network.receive(buffer);
+        let received = shell.io.network.receive(buffer);
         if shell.log_link_events() {
             engine.nodes_appeared(shell);
         }
@@ -182,7 +187,7 @@ fn handle_frames(engine: &mut Engine, shell: &mut DaemonShell, buffer: &mut [u8]
 }
 
 /// Handles a service's request. Returns the exit code if the daemon must exit.
-async fn handle_request(daemon: &Daemon, request: Request, running: &mut Running) -> Option<i32> {
+async fn handle_request(daemon: &Daemon, request: Request, running: &mut RunningConfig) -> Option<i32> {
     match request {
         Request::Shutdown => return Some(shut_down(daemon, running).await),
         Request::Exit(code) => return Some(code),
@@ -191,8 +196,8 @@ async fn handle_request(daemon: &Daemon, request: Request, running: &mut Running
             engine.reloaded(shell, result);
         }),
         Request::DumpState => daemon.with(|engine, shell| engine.dump(shell)),
-        Request::Reboot => log_refusal(daemon, "restart", sys_os::machine::restart()),
-        Request::PowerOff => log_refusal(daemon, "power off", sys_os::machine::power_off()),
+        Request::Reboot => log_power_request_error(daemon, "restart", sys_os::machine::restart()),
+        Request::PowerOff => log_power_request_error(daemon, "power off", sys_os::machine::power_off()),
         Request::ClearStats(which) => daemon.with(|engine, shell| clear_statistics(engine, shell, which)),
         Request::CryptoReconfig => daemon.with(|_, shell| reload::switch_crypto(shell, running, false)),
         Request::CryptoCleanup => daemon.with(|_, shell| reload::switch_crypto(shell, running, true)),
@@ -200,25 +205,28 @@ async fn handle_request(daemon: &Daemon, request: Request, running: &mut Running
     None
 }
 
-fn log_refusal(daemon: &Daemon, what: &str, errno: nix::errno::Errno) {
+/// Logs that the kernel refused to restart or power off the machine.
+fn log_power_request_error(daemon: &Daemon, what: &str, errno: nix::errno::Errno) {
     log(daemon, Level::Error, &format!("Can't {what} the machine: {}", errno.desc()));
 }
 
 /// Clears the counters of `stats.clear.*`. As in the reference, all but `ipc` and `schedmiss` also clear totem's.
 fn clear_statistics(engine: &mut Engine, shell: &mut DaemonShell, which: &str) {
     match which {
-        "ipc" => shell.counted.clients.clear_statistics(),
-        "schedmiss" => shell.counted.schedmiss.clear(),
+        "ipc" => shell.io.clients.clear_statistics(),
+        "schedmiss" => shell.io.schedmiss.clear(),
         _ => engine.clear_totem_statistics(),
     }
 }
 
+/// Logs a line under the subsystem `MAIN`.
 fn log(daemon: &Daemon, level: Level, line: &str) {
     daemon.with(|_, shell| shell.log("MAIN", level, format_args!("{line}")));
 }
 
-/// Stops the services, waits until the ring has sent their last messages, and leaves the ring.
-async fn shut_down(daemon: &Daemon, running: &Running) -> i32 {
+/// Stops the services, waits up to one token timeout until the ring has sent their last messages, and leaves the ring.
+/// Returns the exit code 0.
+async fn shut_down(daemon: &Daemon, running: &RunningConfig) -> i32 {
     daemon.with(|engine, shell| {
         shell.serve_clients(false);
         engine.stop(shell);

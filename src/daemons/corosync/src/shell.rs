@@ -1,9 +1,9 @@
 //! Implements the engine's [`Shell`].
 
-use crate::configuration::with_code;
+use crate::configuration::error_with_errno;
 use crate::logger::Logger;
 use crate::ring_id::RingIds;
-use crate::stats::Counted;
+use crate::stats::DaemonIo;
 use crate::{blackbox, clock};
 use core_engine::statistics::Statistics;
 use core_engine::{Destination, Shell};
@@ -20,7 +20,7 @@ const HOSTS: &str = "host";
 
 /// Everything that the engine reaches through [`Shell`].
 pub(crate) struct DaemonShell {
-    pub(crate) counted: Counted,
+    pub(crate) io: DaemonIo,
     pub(crate) logger: Logger,
     pub(crate) ring_ids: RingIds,
     /// The transport between clients and services.
@@ -35,9 +35,9 @@ pub(crate) struct DaemonShell {
 }
 
 impl DaemonShell {
-    pub(crate) fn new(counted: Counted, logger: Logger, ring_ids: RingIds, ipc: TransportType) -> DaemonShell {
+    pub(crate) fn new(io: DaemonIo, logger: Logger, ring_ids: RingIds, ipc: TransportType) -> DaemonShell {
         DaemonShell {
-            counted,
+            io,
             logger,
             ring_ids,
             ipc,
@@ -48,7 +48,8 @@ impl DaemonShell {
         }
     }
 
-    pub(crate) fn has_work(&self) -> bool {
+    /// Returns whether services' requests or changed settings wait for the main loop.
+    pub(crate) fn has_pending_requests(&self) -> bool {
         !self.requests.is_empty() || !self.settings.is_empty()
     }
 
@@ -61,17 +62,17 @@ impl DaemonShell {
     /// Logs the new events of links. Returns whether the last unreachable node became reachable.
     pub(crate) fn log_link_events(&mut self) -> bool {
         let mut changed = false;
-        while let Some(line) = self.counted.network.next_line() {
+        while let Some(line) = self.io.network.next_line() {
             changed |= line.subsystem == HOSTS;
             self.logger.log("KNET", line.level, format_args!("{}: {}", line.subsystem, line.text));
         }
-        changed && self.counted.network.last_node_became_reachable()
+        changed && self.io.network.last_node_became_reachable()
     }
 
     /// Checks the network interface. Returns whether it went down or came up.
     pub(crate) fn poll_interface(&mut self, token_lost: bool) -> bool {
         let mut lines = Vec::new();
-        let changed = self.counted.network.check_interface(token_lost, &mut lines);
+        let changed = self.io.network.check_interface(token_lost, &mut lines);
         for (level, line) in lines {
             self.logger.log("TOTEM", level, format_args!("{line}"));
         }
@@ -89,7 +90,7 @@ impl Shell for DaemonShell {
     }
 
     fn send(&mut self, destination: Destination, frame: &[u8]) -> bool {
-        self.counted.network.send(destination, frame)
+        self.io.network.send(destination, frame)
     }
 
     fn check_interface(&mut self) {
@@ -97,14 +98,15 @@ impl Shell for DaemonShell {
     }
 
     fn discard_received(&mut self) {
-        self.counted.network.discard_received();
+        self.io.network.discard_received();
     }
 
     fn store_ring_id(&mut self, ring: RingId) -> bool {
         let stored = self.ring_ids.record_use(ring.seq);
         if let Err(error) = &stored {
             let seq = ring.seq;
-            let failed = format_args!("Couldn't store new ring id {seq:x} to stable storage: {}", with_code(error));
+            let failed =
+                format_args!("Couldn't store new ring id {seq:x} to stable storage: {}", error_with_errno(error));
             self.logger.log("MAIN", Level::Error, failed);
             self.requests.push_back(Request::Exit(crate::exit::STORE_RING_ID));
         }
@@ -116,15 +118,15 @@ impl Shell for DaemonShell {
     }
 
     fn set_members(&mut self, members: &[NodeId]) {
-        self.counted.network.set_members(members);
+        self.io.network.set_members(members);
     }
 
     fn respond(&mut self, conn: ConnId, parts: &[&[u8]]) {
-        self.counted.clients.respond(conn, parts);
+        self.io.clients.respond(conn, parts);
     }
 
     fn refused(&mut self, conn: ConnId, error: CsError) {
-        if let Some(client) = self.counted.clients.get(conn) {
+        if let Some(client) = self.io.clients.get(conn) {
             match error {
                 CsError::TryAgain => client.counts.overload += 1,
                 _ => client.counts.invalid_request += 1,
@@ -133,15 +135,15 @@ impl Shell for DaemonShell {
     }
 
     fn event(&mut self, conn: ConnId, parts: &[&[u8]]) {
-        self.counted.clients.event(conn, parts);
+        self.io.clients.event(conn, parts);
     }
 
     fn accepts_message(&mut self, conn: ConnId) -> bool {
-        self.counted.clients.accepts_message(conn)
+        self.io.clients.accepts_message(conn)
     }
 
     fn disconnect(&mut self, conn: ConnId) {
-        self.counted.clients.disconnect(conn);
+        self.io.clients.disconnect(conn);
     }
 
     fn listen(&mut self, service: ServiceId) -> Result<(), String> {
@@ -150,7 +152,7 @@ impl Shell for DaemonShell {
         match Server::bind(name, self.ipc) {
             Ok(server) => self.servers.push((service, server)),
             Err(error) => {
-                let cause = with_code(&error);
+                let cause = error_with_errno(&error);
                 self.log("QB", Level::Error, format_args!("Could not bind AF_UNIX ({name}): {cause}"));
                 self.log("MAIN", Level::Error, format_args!("Can't initialize IPC"));
                 return Err("qb_ipcs_run error".into());
@@ -190,18 +192,18 @@ impl Shell for DaemonShell {
     }
 
     fn addresses(&self, node: NodeId) -> Vec<(u8, IpAddr)> {
-        self.counted.network.addresses(node)
+        self.io.network.addresses(node)
     }
 
     fn links(&self, node: NodeId) -> Option<Vec<Link>> {
-        self.counted.network.links(node)
+        self.io.network.links(node)
     }
 
     fn node_status(&self, node: NodeId, heard: bool) -> Result<NodeStatus, CsError> {
-        self.counted.network.node_status(node, heard)
+        self.io.network.node_status(node, heard)
     }
 
     fn statistics(&self) -> &dyn Statistics {
-        &self.counted
+        &self.io
     }
 }

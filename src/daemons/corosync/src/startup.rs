@@ -5,11 +5,11 @@ use crate::configuration::{Machine, read_files};
 use crate::logger::Logger;
 use crate::machine::HardwareWatchdog;
 use crate::network::Network;
-use crate::reload::Running;
+use crate::reload::RunningConfig;
 use crate::ring_id::RingIds;
 use crate::shell::DaemonShell;
 use crate::state_file::ServiceState;
-use crate::stats::Counted;
+use crate::stats::DaemonIo;
 use crate::totem_config::totem_config;
 use crate::{blackbox, clock, exit};
 use core_config::{CgroupMove, Priority, ProcessOptions, Sources, TotemConfig, Warning};
@@ -33,6 +33,7 @@ pub(crate) const FEATURES: &str = "monitoring watchdog systemd";
 /// The exit code of a failed start. The reason was logged or printed already.
 pub(crate) struct Failed(pub(crate) i32);
 
+/// A daemon that has read its configuration and opened its log, but no sockets.
 pub(crate) struct Configured {
     machine: Machine,
     map: Map,
@@ -43,17 +44,19 @@ pub(crate) struct Configured {
     links: Vec<(Level, String)>,
 }
 
+/// A daemon that holds the lock file and has opened its transport, but has not loaded its services.
 pub(crate) struct Ready {
     pub(crate) engine: Engine,
     pub(crate) shell: DaemonShell,
     pub(crate) services: Vec<Box<dyn Service>>,
-    pub(crate) running: Running,
+    pub(crate) running: RunningConfig,
     /// Log lines about the links, for after the services are loaded.
     pub(crate) links: Vec<(Level, String)>,
     pub(crate) lock: LockFile,
 }
 
-/// Reads and checks the configuration. With `test` (`-t`), logs no lines about starting.
+/// Reads and checks the configuration, opens the log and changes to the state directory. With `test` (`-t`), logs no
+/// lines about starting.
 pub(crate) fn configure(file: &Path, test: bool) -> Result<Configured, Failed> {
     let machine = Machine { file: file.to_owned() };
     let mut map = Map::new();
@@ -74,7 +77,7 @@ pub(crate) fn configure(file: &Path, test: bool) -> Result<Configured, Failed> {
     }
     let state_dir = PathBuf::from(map.text("system.state_dir").unwrap_or(STATE_DIR));
     if let Err(error) = std::env::set_current_dir(&state_dir) {
-        let (directory, reason) = (state_dir.display(), crate::configuration::strip_code(&error));
+        let (directory, reason) = (state_dir.display(), crate::configuration::error_without_errno(&error));
         logger.log("MAIN", Level::Error, format_args!("Cannot chdir to state directory {directory}. {reason}"));
         return Err(Failed(exit::STATE_DIR));
     }
@@ -83,6 +86,8 @@ pub(crate) fn configure(file: &Path, test: bool) -> Result<Configured, Failed> {
     Ok(Configured { machine, map, totem, options, logger, state_dir, links: Vec::new() })
 }
 
+/// Reads the configuration files into `map`. Returns where each key came from. Writes an error to standard error and
+/// syslog, as the log is not configured yet.
 fn parse(machine: &Machine, map: &mut Map) -> Result<Sources, Failed> {
     let parsed = read_files(&machine.file)
         .and_then(|files| core_config::parse(&files, machine, map).map_err(|error| error.to_string()));
@@ -93,6 +98,8 @@ fn parse(machine: &Machine, map: &mut Map) -> Result<Sources, Failed> {
     })
 }
 
+/// Reads and validates totem's configuration and the process's options. Logs warnings, and an error with its place in
+/// the file.
 fn read_totem(
     machine: &Machine,
     map: &mut Map,
@@ -115,7 +122,7 @@ fn read_totem(
 
 impl Configured {
     /// Sets real-time scheduling or the priority. Errors are logged and not fatal.
-    pub(crate) fn schedule(&mut self) {
+    pub(crate) fn set_scheduling(&mut self) {
         let options = &self.options;
         if options.move_to_root_cgroup == CgroupMove::Yes {
             self.logger.move_to_root_cgroup();
@@ -123,10 +130,10 @@ impl Configured {
         let mut priority = options.priority;
         if options.sched_rr {
             let quiet = options.move_to_root_cgroup == CgroupMove::Auto;
-            let mut set = self.logger.round_robin(quiet);
+            let mut set = self.logger.set_round_robin(quiet);
             if !set && quiet {
                 self.logger.move_to_root_cgroup();
-                set = self.logger.round_robin(false);
+                set = self.logger.set_round_robin(false);
             }
             priority = if set { Priority::Nice(0) } else { Priority::Max };
         }
@@ -159,16 +166,18 @@ impl Configured {
         };
         match self.open() {
             Ok((engine, network, services, ring_ids)) => {
-                let counted = Counted { clients: Default::default(), network, schedmiss: Default::default() };
+                let io = DaemonIo { clients: Default::default(), network, schedmiss: Default::default() };
                 let ipc = if self.options.socket_ipc { TransportType::Socket } else { TransportType::Shm };
-                let shell = DaemonShell::new(counted, self.logger, ring_ids, ipc);
-                let running = Running { machine: self.machine, totem: self.totem };
+                let shell = DaemonShell::new(io, self.logger, ring_ids, ipc);
+                let running = RunningConfig { machine: self.machine, totem: self.totem };
                 Ok(Ready { engine, shell, services, running, links: self.links, lock })
             }
             Err(failed) => Err(Box::new((failed, self.logger))),
         }
     }
 
+    /// Opens the ring id file and the transport, and creates the engine and the services. Moves the map into the
+    /// engine. Logs the reason of a failure.
     #[allow(clippy::type_complexity, reason = "its only caller destructures the result")]
     fn open(&mut self) -> Result<(Engine, Network, Vec<Box<dyn Service>>, RingIds), Failed> {
         let name = match self.totem.transport {
@@ -179,7 +188,7 @@ impl Configured {
         self.logger.log("TOTEM", Level::Notice, format_args!("Initializing transport ({name})."));
         let nodeid = self.totem.nodeid;
         let ring_ids = RingIds::open(&self.state_dir, nodeid).map_err(|error| {
-            let (directory, reason) = (self.state_dir.display(), crate::configuration::with_code(&error));
+            let (directory, reason) = (self.state_dir.display(), crate::configuration::error_with_errno(&error));
             let line = format_args!("Couldn't create ringid file '{directory}/ringid_{nodeid}': {reason}");
             self.logger.log("MAIN", Level::Error, line);
             Failed(exit::STORE_RING_ID)
@@ -201,6 +210,7 @@ impl Configured {
     }
 }
 
+/// Writes the lines from opening the transport to the log, under the subsystem `TOTEM`.
 pub(crate) fn log_links(logger: &mut Logger, lines: &[(Level, String)]) {
     for (level, line) in lines {
         logger.log("TOTEM", *level, format_args!("{line}"));
@@ -225,6 +235,7 @@ fn services(map: &Map, state_dir: &Path) -> Vec<Box<dyn Service>> {
 }
 
 impl Logger {
+    /// Moves this process to the root cgroup, where real-time scheduling is allowed. A failure is only logged.
     fn move_to_root_cgroup(&mut self) {
         match sys_os::move_to_root_cgroup() {
             Ok(Some(version)) => {
@@ -238,7 +249,7 @@ impl Logger {
     }
 
     /// Sets round robin scheduling at the highest priority. Returns whether that worked.
-    fn round_robin(&mut self, quiet: bool) -> bool {
+    fn set_round_robin(&mut self, quiet: bool) -> bool {
         let set = sys_os::highest_rr_priority().and_then(|priority| {
             sys_os::round_robin(priority).inspect_err(|errno| {
                 if !quiet {

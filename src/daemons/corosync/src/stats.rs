@@ -6,18 +6,19 @@ use core_engine::statistics::{IpcsConn, IpcsConnStats, IpcsGlobalStats, PROCNAME
 use core_knet::{HandleStatistics, LinkStatistics};
 use core_types::{ConnId, NodeId};
 
-/// The sources of the counters.
-pub(crate) struct Counted {
+/// The clients, the network and the scheduling pauses, kept together because their counters make up the statistics map.
+pub(crate) struct DaemonIo {
     pub(crate) clients: Clients,
     pub(crate) network: Network,
     pub(crate) schedmiss: Schedmiss,
 }
 
-fn named(conn: ConnId, client: &Client) -> IpcsConn {
+/// Returns what identifies a connection in the keys of `stats.ipcs`: its service, process id and connection id.
+fn connection_key(conn: ConnId, client: &Client) -> IpcsConn {
     IpcsConn { service: client.service as u16, pid: client.peer.pid, id: conn.0 }
 }
 
-impl Statistics for Counted {
+impl Statistics for DaemonIo {
     fn knet_handle(&self) -> Option<HandleStatistics> {
         self.network.knet_handle_stats()
     }
@@ -35,11 +36,11 @@ impl Statistics for Counted {
     }
 
     fn ipcs_conns(&self) -> Vec<IpcsConn> {
-        self.clients.iter().map(|(&conn, client)| named(conn, client)).collect()
+        self.clients.iter().map(|(&conn, client)| connection_key(conn, client)).collect()
     }
 
     fn ipcs_conn(&self, wanted: IpcsConn) -> Option<IpcsConnStats> {
-        let (_, client) = self.clients.iter().find(|&(&conn, client)| named(conn, client) == wanted)?;
+        let (_, client) = self.clients.iter().find(|&(&conn, client)| connection_key(conn, client) == wanted)?;
         let (rings, queued) = (client.connection.stats(), client.queued());
         Some(IpcsConnStats {
             queueing: i32::from(queued > 0),

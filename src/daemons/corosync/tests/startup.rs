@@ -1,10 +1,10 @@
 //! Tests the daemon as its administrator uses it: exit codes and messages of failed starts, changes at run time, and
 //! hostile clients. Each test runs in its own namespaces, so it cannot reach a daemon of this host.
 
+#[path = "startup/blackbox.rs"]
+mod blackbox;
 #[path = "startup/daemon.rs"]
 mod daemon;
-#[path = "startup/flight.rs"]
-mod flight;
 #[path = "startup/hostile.rs"]
 mod hostile;
 #[path = "startup/life.rs"]

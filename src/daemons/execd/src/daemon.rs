@@ -58,6 +58,7 @@ impl Daemon {
         }
     }
 
+    /// Returns the executor's clocks: the time since the daemon's start, and the seconds since 1970.
     fn now(&self) -> Now {
         let epoch = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         Now { monotonic: self.connections.age(), epoch: epoch.as_secs().try_into().unwrap_or(i64::MAX) }
@@ -74,7 +75,7 @@ impl Daemon {
                 }
             };
             tokio::select! {
-                () = wait => self.act(Executor::tick),
+                () = wait => self.with_executor(Executor::tick),
                 () = self.timer.notified() => {}
             }
         }
@@ -84,20 +85,21 @@ impl Daemon {
     pub(crate) async fn run_events(self: Rc<Daemon>) {
         loop {
             self.events.added().await;
-            self.act(|_, _| {});
+            self.with_executor(|_, _| {});
         }
     }
 
     /// Calls a function of the executor after it has handled all earlier events. Carries out the resulting actions.
-    fn act(&self, act: impl FnOnce(&mut Executor, Now)) {
+    fn with_executor(&self, call: impl FnOnce(&mut Executor, Now)) {
         while let Some(event) = self.events.next() {
             self.handle_event(event);
         }
         let now = self.now();
-        act(&mut self.executor.borrow_mut(), now);
+        call(&mut self.executor.borrow_mut(), now);
         self.run_actions();
     }
 
+    /// Passes an event of a process, the fencer or systemd to the executor, and carries out the resulting actions.
     fn handle_event(&self, event: Event) {
         let now = self.now();
         let mut executor = self.executor.borrow_mut();
@@ -125,15 +127,15 @@ impl Daemon {
                     Action::Reply(to, message, reply) => self.reply(to, message, &reply),
                     Action::Notify(to, notice) => to.into_iter().for_each(|to| self.notify(to, &notice)),
                     Action::Start(id, invocation) => {
-                        self.begin(id, processes::start(&self.processes, &self.logger, id, &invocation));
+                        self.report_start(id, processes::start(&self.processes, &self.logger, id, &invocation));
                     }
                     Action::Kill(id, group) => self.processes.kill(id, group),
                     Action::Fence(id, request) => {
                         drop(spawn_local(fencer::send_request(self.fencer.clone(), id, request)));
                     }
                     Action::Ask(id, question) => units::call_systemd(&self.systemd, id, question),
-                    Action::Forget(id) => units::forget(&self.systemd, id),
-                    Action::Find(id, kind) => units::find(&self.systemd, id, kind),
+                    Action::Forget(id) => units::ignore_reply(&self.systemd, id),
+                    Action::Find(id, kind) => units::find_service_class(&self.systemd, id, kind),
                     Action::CheckWatchdog(value) => self.check_watchdog(value.as_deref()),
                     Action::Log(line) => self.log(line.level, line.function, &line.text),
                 }
@@ -154,7 +156,9 @@ impl Daemon {
         }
     }
 
-    fn begin(&self, id: OperationId, started: Result<u32, StartError>) {
+    /// Reports to the executor an agent's process id, or why it did not start. The caller carries out the resulting
+    /// actions.
+    fn report_start(&self, id: OperationId, started: Result<u32, StartError>) {
         let now = self.now();
         let mut executor = self.executor.borrow_mut();
         match started {
@@ -163,12 +167,14 @@ impl Daemon {
         }
     }
 
-    fn limit(&self) -> usize {
+    /// Returns the maximum size of an encoded message in bytes, which is the configured IPC buffer's.
+    fn max_message(&self) -> usize {
         self.environment.buffer as usize
     }
 
+    /// Sends the reply to a client's request with the id `message`. Logs and drops a reply that is too long.
     fn reply(&self, to: ClientId, message: i32, reply: &Document) {
-        match encode(reply.text(reply.root(), Form::Compact), message, Flags::SERVER_FREE, self.limit()) {
+        match encode(reply.text(reply.root(), Form::Compact), message, Flags::SERVER_FREE, self.max_message()) {
             Ok(bytes) => self.connections.respond(to, &bytes),
             Err(error) => self.log(Level::Error, "pcmk__ipc_prepare_iov", &error.to_string()),
         }
@@ -179,7 +185,7 @@ impl Daemon {
         self.last_event.set(self.last_event.get().wrapping_add(1));
         let flags = Flags::SERVER_EVENT | Flags::SERVER_FREE;
         let encoded = |notice: &Document| {
-            encode(notice.text(notice.root(), Form::Compact), self.last_event.get(), flags, self.limit())
+            encode(notice.text(notice.root(), Form::Compact), self.last_event.get(), flags, self.max_message())
         };
         let bytes = encoded(notice).or_else(|error| {
             let shorter = without_output(notice).ok_or(error)?;
@@ -200,11 +206,11 @@ impl Daemon {
         let text = format!("Terminating with {} clients", self.executor.borrow().clients());
         self.log(Level::Info, "lrmd_exit", &text);
         self.connections.close();
-        self.act(Executor::shut_down);
+        self.with_executor(Executor::shut_down);
     }
 
     /// Waits for running alert agents, limited by their timeouts.
-    pub(crate) async fn drain(self: &Rc<Daemon>) {
+    pub(crate) async fn wait_for_alerts(self: &Rc<Daemon>) {
         let Some(limit) = self.executor.borrow().alerts_to_await() else { return };
         let ended = async {
             while self.executor.borrow().alerts_to_await().is_some() {
@@ -235,11 +241,11 @@ impl Service for Daemon {
 
     fn connected(self: &Rc<Daemon>, id: ClientId, peer: Peer, _socket: usize) {
         let Peer { uuid, pid, is_privileged: privileged, .. } = peer;
-        self.act(|executor, _| executor.connect(id, ClientIdentity { uuid, pid, privileged }));
+        self.with_executor(|executor, _| executor.connect(id, ClientIdentity { uuid, pid, privileged }));
     }
 
     fn client_disconnected(self: &Rc<Daemon>, id: ClientId) {
-        self.act(|executor, now| executor.disconnect(id, now));
+        self.with_executor(|executor, now| executor.disconnect(id, now));
     }
 
     fn handle_request(self: &Rc<Daemon>, from: ClientId, bytes: &[u8]) {
@@ -259,12 +265,12 @@ impl Service for Daemon {
         };
         match (message, request) {
             (Some(message), Ok(request)) => {
-                self.act(|executor, now| executor.receive(from, message, &request, now));
+                self.with_executor(|executor, now| executor.receive(from, message, &request, now));
             }
             (message, request) => {
                 self.log(Level::Error, "pcmk__client_data2xml", &request.err().unwrap_or_default());
                 if let Some(message) = message {
-                    self.act(|executor, _| executor.refuse(from, message));
+                    self.with_executor(|executor, _| executor.refuse(from, message));
                 }
             }
         }

@@ -32,12 +32,14 @@ impl Fencer {
         Fencer { link: Mutex::default(), buffer, events, logger }
     }
 
+    /// Queues the result of an operation on a fence device as an event for the executor.
     fn report(&self, id: OperationId, answer: Outcome) {
         self.events.add(Event::Fenced(id, answer));
     }
 
-    /// Returns the result of a request that was not answered.
-    fn failure(&self, error: CallError, lost: Outcome) -> Outcome {
+    /// Returns the result of a request that was not answered: `lost` if the connection is lost, or "not connected" if
+    /// the request is too long, which is logged.
+    fn outcome_of_error(&self, error: CallError, lost: Outcome) -> Outcome {
         match error {
             CallError::TooLong(error) => {
                 self.logger.log(Level::Error, "pcmk__ipc_prepare_iov", &error.to_string());
@@ -59,14 +61,14 @@ struct Link {
 
 /// Sends a request to the fencer and reports the result to the executor.
 pub(crate) async fn send_request(fencer: Rc<Fencer>, id: OperationId, request: Call) {
-    let Some(link) = link(&fencer).await else { return fencer.report(id, no_connection()) };
+    let Some(link) = get_or_connect(&fencer).await else { return fencer.report(id, no_connection()) };
     link.last_call.set(link.last_call.get().checked_add(1).unwrap_or(1));
     let call = link.last_call.get();
     let message = request.document(&link.token, call);
     if request.is_synchronous() {
         let answer = match link.connection.call(call, &message, CALL_TIMEOUT).await {
             Ok(reply) => reply_in(&reply).filter(|(answered, _)| *answered == call).map(|(_, answer)| answer),
-            Err(error) => Some(fencer.failure(error, lost_reply())),
+            Err(error) => Some(fencer.outcome_of_error(error, lost_reply())),
         };
         fencer.report(id, answer.unwrap_or_else(lost_reply));
     } else {
@@ -74,13 +76,14 @@ pub(crate) async fn send_request(fencer: Rc<Fencer>, id: OperationId, request: C
         if let Err(error) = link.connection.send(call, &message).await
             && link.waiting.borrow_mut().remove(&call).is_some()
         {
-            fencer.report(id, fencer.failure(error, no_connection()));
+            fencer.report(id, fencer.outcome_of_error(error, no_connection()));
         }
     }
 }
 
-/// Returns the connection, after opening it if necessary.
-async fn link(fencer: &Rc<Fencer>) -> Option<Rc<Link>> {
+/// Returns the connection, after opening it if necessary. Logs an error and returns `None` after [`ATTEMPTS`] failed
+/// attempts.
+async fn get_or_connect(fencer: &Rc<Fencer>) -> Option<Rc<Link>> {
     let mut kept = fencer.link.lock().await;
     if kept.is_none() {
         for attempt in 0..ATTEMPTS {
@@ -102,6 +105,7 @@ async fn link(fencer: &Rc<Fencer>) -> Option<Rc<Link>> {
     kept.clone()
 }
 
+/// Makes one attempt to connect and register. Returns `None` if it fails.
 async fn connect(buffer: usize) -> Option<Link> {
     let hello = fencer::registration(Some("pacemaker-execd"));
     let (connection, reply) = Connection::open(fencer::NAME, buffer, &hello).await?;
@@ -109,7 +113,8 @@ async fn connect(buffer: usize) -> Option<Link> {
     Some(Link { connection, token, last_call: Cell::new(1), waiting: RefCell::default() })
 }
 
-/// Receives events until the connection is lost.
+/// Reports the results of asynchronous calls until the connection is lost. Then forgets the connection and reports its
+/// loss.
 async fn listen(fencer: Rc<Fencer>, link: Rc<Link>) {
     let report = |event| {
         let answer = answer_in(&event);

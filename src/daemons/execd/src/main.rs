@@ -35,6 +35,7 @@ fn main() -> ExitCode {
     arguments::parse(std::env::args_os().skip(1)).execute(run)
 }
 
+/// Prepares the start of agents, opens the log and runs the daemon. Returns the exit code.
 fn run(options: Options) -> u8 {
     let environment = Environment::read("pacemaker-execd");
     // before any file is opened: agents do not inherit descriptors that are open now
@@ -72,6 +73,7 @@ fn agent_environment(environment: &Environment) -> Vec<(String, Option<String>)>
     changed
 }
 
+/// Creates the agents' temporary directory, opens the socket and serves clients until SIGTERM. Returns the exit code.
 fn serve(environment: Environment, spawner: Spawner, logger: &Rc<Logger>) -> u8 {
     logger.log(Level::Notice, "main", "Starting Pacemaker local executor");
     if let Err(error) = std::fs::DirBuilder::new().recursive(true).mode(0o755).create(TEMPORARY) {
@@ -119,6 +121,6 @@ async fn run_until_terminated(daemon: &Rc<Daemon>) -> u8 {
     let text = format!("Caught 'Terminated' signal | {number} (invoking handler)");
     daemon.log(Level::Notice, "crm_signal_dispatch", &text);
     daemon.shut_down();
-    daemon.drain().await;
+    daemon.wait_for_alerts().await;
     exit::OK
 }

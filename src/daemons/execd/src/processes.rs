@@ -11,7 +11,8 @@ use std::rc::Rc;
 use sys_pcmk::{Logger, Processes, USER};
 use sys_process::{Input, Program};
 
-/// Starts an agent. Returns its process id.
+/// Starts an agent with its secrets, and returns its process id. If the daemon is root, an unprivileged agent runs as
+/// the cluster's user.
 pub(crate) fn start(
     processes: &Rc<Processes<OperationId>>,
     logger: &Logger,

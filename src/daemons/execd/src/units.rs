@@ -24,7 +24,7 @@ const SEARCHES: (u32, Duration) = (30, Duration::from_secs(1));
 pub(crate) struct Systemd {
     bus: RefCell<Option<Rc<Bus>>>,
     /// Recipients of the replies, by the id of their call.
-    waiting: RefCell<HashMap<u32, Waiting>>,
+    waiting: RefCell<HashMap<u32, ReplyRecipient>>,
     events: Rc<Events>,
     logger: Rc<Logger>,
 }
@@ -36,19 +36,20 @@ impl Systemd {
 }
 
 /// The recipient of a reply. Operations receive theirs immediately, before any later signal.
-enum Waiting {
+enum ReplyRecipient {
     Operation(OperationId, UnitCall),
     Task(oneshot::Sender<Reply>),
 }
 
-/// Calls systemd for an operation.
+/// Changes the unit's override file if requested, and sends an operation's call to systemd. The reply or the failure to
+/// send arrives as [`Event::Answered`].
 pub(crate) fn call_systemd(systemd: &Rc<Systemd>, id: OperationId, question: UnitQuestion) {
     if let Some(change) = question.change {
         apply_override(systemd, change, &question.unit);
     }
-    let sent = bus(systemd).ok_or(NO_BUS).and_then(|bus| {
+    let sent = get_or_connect(systemd).ok_or(NO_BUS).and_then(|bus| {
         let number = bus.send(&question.call).ok_or(CALL_NOT_SENT)?;
-        systemd.waiting.borrow_mut().insert(number, Waiting::Operation(id, question.call));
+        systemd.waiting.borrow_mut().insert(number, ReplyRecipient::Operation(id, question.call));
         Ok(())
     });
     if let Err(reason) = sent {
@@ -57,13 +58,14 @@ pub(crate) fn call_systemd(systemd: &Rc<Systemd>, id: OperationId, question: Uni
 }
 
 /// Ignores the reply to an operation's call.
-pub(crate) fn forget(systemd: &Systemd, id: OperationId) {
-    let is_other = |waiting: &Waiting| !matches!(waiting, Waiting::Operation(other, _) if *other == id);
+pub(crate) fn ignore_reply(systemd: &Systemd, id: OperationId) {
+    let is_other = |waiting: &ReplyRecipient| !matches!(waiting, ReplyRecipient::Operation(other, _) if *other == id);
     systemd.waiting.borrow_mut().retain(|_, waiting| is_other(waiting));
 }
 
-/// Searches an agent of class "service". An init script takes precedence over a unit.
-pub(crate) fn find(systemd: &Rc<Systemd>, id: OperationId, kind: String) {
+/// Determines in a new task whether an agent of class "service" is an init script or else a unit. The result arrives as
+/// [`Event::Found`].
+pub(crate) fn find_service_class(systemd: &Rc<Systemd>, id: OperationId, kind: String) {
     let systemd = systemd.clone();
     spawn_local(async move {
         let found = match sys_agents::exists(Class::Lsb, "", &kind) {
@@ -75,14 +77,18 @@ pub(crate) fn find(systemd: &Rc<Systemd>, id: OperationId, kind: String) {
     });
 }
 
+/// Returns whether systemd has a unit for this agent, loaded or masked. Returns false if systemd cannot be reached.
 async fn is_unit(systemd: &Rc<Systemd>, name: &str) -> bool {
-    let UnitAnswer::Path(object) = search(systemd, &UnitCall::Load(unit_file(name, true))).await else { return false };
-    let state = search(systemd, &UnitCall::Property(object, "LoadState")).await;
+    let UnitAnswer::Path(object) = call_with_retries(systemd, &UnitCall::Load(unit_file(name, true))).await else {
+        return false;
+    };
+    let state = call_with_retries(systemd, &UnitCall::Property(object, "LoadState")).await;
     matches!(state, UnitAnswer::Text(state) if is_unit_there(&state))
 }
 
-/// Repeats a call until systemd is connected to the bus.
-async fn search(systemd: &Rc<Systemd>, call: &UnitCall) -> UnitAnswer {
+/// Makes a call, and repeats it while systemd is off the bus, as limited by [`SEARCHES`]. Returns
+/// [`UnitAnswer::Unexpected`] if the call cannot be sent.
+async fn call_with_retries(systemd: &Rc<Systemd>, call: &UnitCall) -> UnitAnswer {
     let (attempts, pause) = SEARCHES;
     for _ in 1..attempts {
         let Ok(sent) = send(systemd, call.clone()) else { return UnitAnswer::Unexpected };
@@ -96,14 +102,15 @@ async fn search(systemd: &Rc<Systemd>, call: &UnitCall) -> UnitAnswer {
 }
 
 /// A call that was sent. Dropping it, as when its task is aborted, ignores the reply.
-struct Sent {
+struct PendingCall {
     systemd: Rc<Systemd>,
     call: UnitCall,
     number: u32,
     reply: oneshot::Receiver<Reply>,
 }
 
-impl Sent {
+impl PendingCall {
+    /// Waits for the reply without a timeout. A lost connection gives [`no_reply`].
     async fn answer(mut self) -> UnitAnswer {
         let reply = (&mut self.reply).await;
         reply.map_or_else(|_ignored| no_reply(), |reply| reply.to(&self.call))
@@ -115,24 +122,24 @@ impl Sent {
     }
 }
 
-impl Drop for Sent {
+impl Drop for PendingCall {
     fn drop(&mut self) {
         self.systemd.waiting.borrow_mut().remove(&self.number);
     }
 }
 
 /// Sends a call to systemd, or returns an error text.
-fn send(systemd: &Rc<Systemd>, call: UnitCall) -> Result<Sent, &'static str> {
-    let bus = bus(systemd).ok_or(NO_BUS)?;
+fn send(systemd: &Rc<Systemd>, call: UnitCall) -> Result<PendingCall, &'static str> {
+    let bus = get_or_connect(systemd).ok_or(NO_BUS)?;
     let number = bus.send(&call).ok_or(CALL_NOT_SENT)?;
     let (sender, reply) = oneshot::channel();
-    systemd.waiting.borrow_mut().insert(number, Waiting::Task(sender));
-    Ok(Sent { systemd: systemd.clone(), call, number, reply })
+    systemd.waiting.borrow_mut().insert(number, ReplyRecipient::Task(sender));
+    Ok(PendingCall { systemd: systemd.clone(), call, number, reply })
 }
 
 /// Returns the connection and opens it if necessary. Returns `None` if there is no bus. A later call tries again, unlike in the
 /// reference.
-fn bus(systemd: &Rc<Systemd>) -> Option<Rc<Bus>> {
+fn get_or_connect(systemd: &Rc<Systemd>) -> Option<Rc<Bus>> {
     let known = systemd.bus.borrow().clone();
     if let Some(bus) = known {
         if bus.is_connected() {
@@ -173,10 +180,10 @@ async fn receive_replies(systemd: Rc<Systemd>, bus: Rc<Bus>, readable: Readable)
             };
             let waiting = systemd.waiting.borrow_mut().remove(&number);
             match waiting {
-                Some(Waiting::Operation(id, call)) => {
+                Some(ReplyRecipient::Operation(id, call)) => {
                     systemd.events.add(Event::Answered(id, Ok(reply.to(&call))));
                 }
-                Some(Waiting::Task(sender)) => {
+                Some(ReplyRecipient::Task(sender)) => {
                     let _ignored = sender.send(reply); // the task may have timed out
                 }
                 None => {}
@@ -202,7 +209,7 @@ async fn receive_replies(systemd: Rc<Systemd>, bus: Rc<Bus>, readable: Readable)
 fn fail_waiting_calls(systemd: &Rc<Systemd>) {
     let waiting = std::mem::take(&mut *systemd.waiting.borrow_mut());
     for waiting in waiting.into_values() {
-        if let Waiting::Operation(id, _) = waiting {
+        if let ReplyRecipient::Operation(id, _) = waiting {
             systemd.events.add(Event::Answered(id, Ok(no_reply())));
         }
     }

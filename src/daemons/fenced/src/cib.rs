@@ -34,7 +34,7 @@ pub(crate) async fn follow(daemon: Rc<Daemon>) {
     let read = async {
         loop {
             match cib.whole().await {
-                Ok(whole) => daemon.act(|fencer, now| fencer.replace_cib(whole, sys_cib::now(), now)),
+                Ok(whole) => daemon.with_fencer(|fencer, now| fencer.replace_cib(whole, sys_cib::now(), now)),
                 Err(rc) => {
                     daemon.log(Level::Error, "update_cib_cache_cb", &format!("Couldn't retrieve the CIB: error {rc}"));
                     tokio::time::sleep(RETRY_DELAY).await;
@@ -45,7 +45,7 @@ pub(crate) async fn follow(daemon: Rc<Daemon>) {
         }
     };
     tokio::select! {
-        () = cib.listen(|event| daemon.act(|fencer, now| fencer.follow_cib(&event, sys_cib::now(), now))) => {}
+        () = cib.listen(|event| daemon.with_fencer(|fencer, now| fencer.follow_cib(&event, sys_cib::now(), now))) => {}
         () = read => {}
     }
     daemon.log(Level::Critical, "cib_connection_destroy", "Lost connection to the CIB manager, shutting down");

@@ -27,6 +27,7 @@ struct ProcessExits {
 }
 
 impl ProcessExits {
+    /// Queues an agent's exit or failed start, and wakes the task that passes it to the fencer.
     fn add(&self, run: RunId, ending: Ending) {
         self.queue.borrow_mut().push_back((run, ending));
         self.added.notify_one();
@@ -83,6 +84,7 @@ impl Daemon {
         }
     }
 
+    /// Returns the fencer's clocks, since the daemon's start and since 1970, with a new random number.
     fn now(&self) -> Now {
         let epoch = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         Now { monotonic: self.connections.age(), epoch, random: sys_os::random() }
@@ -99,7 +101,7 @@ impl Daemon {
                 }
             };
             tokio::select! {
-                () = wait => self.act(Fencer::tick),
+                () = wait => self.with_fencer(Fencer::tick),
                 () = self.timer.notified() => {}
             }
         }
@@ -111,16 +113,16 @@ impl Daemon {
             self.exits.added.notified().await;
             loop {
                 let Some((run, ending)) = self.exits.queue.borrow_mut().pop_front() else { break };
-                self.act(|fencer, now| fencer.ended(run, ending, now));
+                self.with_fencer(|fencer, now| fencer.ended(run, ending, now));
             }
         }
     }
 
     /// Calls a function of the fencer and carries out the resulting actions. Agents do not wait for the log, which may have a
     /// line for each device.
-    pub(crate) fn act(&self, act: impl FnOnce(&mut Fencer, Now)) {
+    pub(crate) fn with_fencer(&self, call: impl FnOnce(&mut Fencer, Now)) {
         let now = self.now();
-        act(&mut self.fencer.borrow_mut(), now);
+        call(&mut self.fencer.borrow_mut(), now);
         let actions = self.fencer.borrow_mut().take_actions();
         let mut lines = Vec::new();
         for action in actions {
@@ -142,7 +144,7 @@ impl Daemon {
                         cluster.send(node.as_deref(), &message.text(message.root(), Form::Compact));
                     }
                 }
-                Action::Run(run, agent) => self.run(run, &agent),
+                Action::Run(run, agent) => self.start_agent(run, &agent),
                 Action::Kill(run) => self.processes.kill(run, true),
                 Action::Panic => {
                     self.logger.log_all(&std::mem::take(&mut lines));
@@ -157,7 +159,7 @@ impl Daemon {
     }
 
     /// Starts a fence agent. If that fails, reports its exit at once.
-    fn run(&self, run: RunId, agent: &Agent) {
+    fn start_agent(&self, run: RunId, agent: &Agent) {
         let started = agent.input(|name| sys_agents::secret(&agent.device, name).ok()).and_then(|input| {
             let path = Path::new(&agent.path);
             let program = Program { path, arguments: &[], environment: &[], user: None, input: Input::Text(&input) };
@@ -169,7 +171,8 @@ impl Daemon {
         }
     }
 
-    /// Sends a message to clients. If it is too long, leaves out the agent's output, so that the result arrives.
+    /// Sends a message to clients. If it is too long, leaves out the agent's output, so that the result arrives. If it
+    /// is still too long, sends a refusal.
     fn send(&self, to: impl IntoIterator<Item = Address>, message: &Document) {
         const FUNCTION: &str = "pcmk__ipc_prepare_iov";
         for Address { client, request } in to {
@@ -206,11 +209,12 @@ impl Daemon {
         self.log(Level::Critical, "stonith_peer_cs_destroy", "Lost connection to cluster layer, shutting down");
     }
 
+    /// Passes a membership change or a peer's message to the fencer. Logs and drops invalid XML.
     fn handle_cluster_event(&self, event: ClusterEvent) {
         match event {
-            ClusterEvent::Members(hosts) => self.act(|fencer, now| fencer.set_members(&hosts, now)),
+            ClusterEvent::Members(hosts) => self.with_fencer(|fencer, now| fencer.set_members(&hosts, now)),
             ClusterEvent::Message { from, text } => match Document::parse(&text, Limits::default()) {
-                Ok(message) => self.act(|fencer, now| fencer.receive_from_peer(&from, &message, now)),
+                Ok(message) => self.with_fencer(|fencer, now| fencer.receive_from_peer(&from, &message, now)),
                 Err(error) => {
                     let text = format!("Invalid XML in message from {from}: {error}");
                     self.log(Level::Error, "stonith_peer_ais_callback", &text);
@@ -219,7 +223,7 @@ impl Daemon {
         }
     }
 
-    /// Closes all connections.
+    /// Closes all client connections and leaves the cluster.
     pub(crate) fn shut_down(&self) {
         let text = format!("Terminating with {} clients", self.fencer.borrow().client_count());
         self.log(Level::Info, "stonith_shutdown", &text);
@@ -265,11 +269,11 @@ impl Service for Daemon {
             Err((error, header)) => (header, Err(error.to_string())),
         };
         match (header, request) {
-            (Some(header), Ok(request)) => self.act(|fencer, now| fencer.receive(from, header, request, now)),
+            (Some(header), Ok(request)) => self.with_fencer(|fencer, now| fencer.receive(from, header, request, now)),
             (header, request) => {
                 self.log(Level::Error, "pcmk__client_data2xml", &request.err().unwrap_or_default());
                 if let Some(header) = header {
-                    self.act(|fencer, _| fencer.reject(from, header));
+                    self.with_fencer(|fencer, _| fencer.reject(from, header));
                 }
             }
         }

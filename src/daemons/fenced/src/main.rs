@@ -28,6 +28,7 @@ fn main() -> ExitCode {
     arguments::parse(std::env::args_os().skip(1)).execute(run)
 }
 
+/// Prepares the start of agents, opens the log and runs the daemon. Returns the exit code.
 fn run(options: Options) -> u8 {
     let environment = Environment::read("pacemaker-fenced");
     // before any file is opened: agents do not inherit descriptors that are open now
@@ -45,6 +46,8 @@ fn run(options: Options) -> u8 {
     code
 }
 
+/// Joins the cluster unless the fencer is stand-alone, opens the socket and runs the fencer until it ends. Returns the
+/// exit code, which is 0 if another instance is running.
 fn serve(options: &Options, environment: Environment, spawner: Spawner, logger: &Rc<Logger>) -> u8 {
     let log = |level, text: &str| logger.log(level, "main", text);
     log(Level::Notice, "Starting Pacemaker fencer");

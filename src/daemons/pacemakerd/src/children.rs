@@ -15,8 +15,9 @@ const VALGRIND: &str = "/usr/bin/valgrind";
 /// Options for measuring where a daemon spends its time.
 const CALLGRIND: [&str; 2] = ["--tool=callgrind", "--callgrind-out-file=/run/crm/callgrind.out.%p"];
 
-/// Returns the program and options that run a daemon, if a setting asks for that: it is `yes`, or names the daemon.
-fn runner(daemon: &str, setting: impl Fn(&str) -> Option<String>) -> Vec<&'static str> {
+/// Returns the valgrind command that runs a daemon, if `callgrind_enabled` or `valgrind_enabled` is true or names the
+/// daemon. Otherwise the list is empty.
+fn valgrind_command(daemon: &str, setting: impl Fn(&str) -> Option<String>) -> Vec<&'static str> {
     let is_wanted = |name| setting(name).is_some_and(|text| is_true(&text) || text.contains(daemon));
     if is_wanted("callgrind_enabled") {
         [&[VALGRIND], &CALLGRIND[..]].concat()
@@ -27,7 +28,8 @@ fn runner(daemon: &str, setting: impl Fn(&str) -> Option<String>) -> Vec<&'stati
     }
 }
 
-/// Starts a daemon with these additional variables.
+/// Starts a daemon with these additional environment variables, as the cluster's user unless it needs root. Fails if
+/// that user does not exist.
 pub(crate) fn start(daemon: Daemon, environment: &[(String, String)]) -> std::io::Result<Watched> {
     let definition = daemon.definition();
     let user = match sys_os::user_ids(USER)? {
@@ -36,13 +38,13 @@ pub(crate) fn start(daemon: Daemon, environment: &[(String, String)]) -> std::io
         None => return Err(std::io::Error::other(format!("there is no user {USER}"))),
     };
     let path = format!("{FOLDER}/{}", definition.name);
-    let mut program = runner(definition.name, sys_pcmk::option);
+    let mut program = valgrind_command(definition.name, sys_pcmk::option);
     program.push(&path);
     Watched::start(&program, environment, user)
 }
 
-/// Returns how a process ended.
-pub(crate) fn ending(process: &Watched) -> Ending {
+/// Returns the exit code or signal of a process that has ended; [`Ending::Unknown`] if it is not known.
+pub(crate) fn exit_status(process: &Watched) -> Ending {
     match process.exit() {
         Some(Exit::Code(code)) => Ending::Code(code),
         Some(Exit::Signal(signal)) => Ending::Signal(signal, Exit::describe_signal(signal)),
@@ -50,8 +52,8 @@ pub(crate) fn ending(process: &Watched) -> Ending {
     }
 }
 
-/// Sends a signal.
-pub(crate) fn send(process: &Watched, signal: Signal) {
+/// Sends SIGTERM, SIGSEGV or SIGKILL to a process.
+pub(crate) fn send_signal(process: &Watched, signal: Signal) {
     process.signal(match signal {
         Signal::Terminate => nix::sys::signal::Signal::SIGTERM,
         Signal::Fault => nix::sys::signal::Signal::SIGSEGV,
@@ -59,9 +61,9 @@ pub(crate) fn send(process: &Watched, signal: Signal) {
     });
 }
 
-/// Connects to a daemon's socket, which shows that it handles its clients. `pid` is the expected process. A busy daemon answers
-/// late, and this call waits for it.
-pub(crate) async fn check(daemon: Daemon, pid: Option<u32>) -> (Liveness, Option<u32>) {
+/// Connects to a daemon's socket, which shows that it handles its clients. `pid` is the expected process. Returns the
+/// result and the process that serves the socket. Waits for a busy daemon.
+pub(crate) async fn check_liveness(daemon: Daemon, pid: Option<u32>) -> (Liveness, Option<u32>) {
     let definition = daemon.definition();
     let dial = move || Client::connect(definition.socket, BUFFER_DEFAULT as usize);
     let Ok(Ok(client)) = spawn_blocking(dial).await else { return (Liveness::Silent, None) };
@@ -83,10 +85,12 @@ mod tests {
     #[test]
     fn settings_select_the_daemons_that_valgrind_runs() {
         let run = |daemon: &str| {
-            runner(daemon, |name| (name == "valgrind_enabled").then(|| "pacemaker-based,pacemaker-execd".to_owned()))
+            valgrind_command(daemon, |name| {
+                (name == "valgrind_enabled").then(|| "pacemaker-based,pacemaker-execd".to_owned())
+            })
         };
         assert_eq!(run("pacemaker-execd"), [VALGRIND]);
         assert!(run("pacemaker-fenced").is_empty());
-        assert_eq!(runner("pacemaker-fenced", |_| Some("yes".to_owned())).len(), 3);
+        assert_eq!(valgrind_command("pacemaker-fenced", |_| Some("yes".to_owned())).len(), 3);
     }
 }

@@ -1,4 +1,4 @@
-//! Corosync: its settings, permission for the daemons, and its wish to stop.
+//! Reads corosync's settings, grants the daemons access to it, and refuses its shutdown requests.
 
 use core_cfg::wire::shutdown;
 use core_types::{CsError, Level};
@@ -17,10 +17,11 @@ const PAUSE: Duration = Duration::from_secs(1);
 const UINT8: u8 = 2;
 /// Maximum length of a setting, in bytes.
 const SETTING_MAX: usize = 64;
-/// Refuses corosync's wish to stop.
+/// The reply that refuses a shutdown request.
 const NO: u32 = 0;
 
-/// Runs a call that may block, again while corosync is not ready.
+/// Runs a blocking call on another thread, up to [`ATTEMPTS`] times until it succeeds. Repeats it after any error, and
+/// returns the last one.
 async fn retry<T: Send + 'static>(
     call: impl Fn() -> Result<T, CsError> + Clone + Send + 'static,
 ) -> Result<T, CsError> {
@@ -66,6 +67,8 @@ pub(crate) async fn read_settings(logger: &Logger) -> Option<bool> {
     Some(is_true(String::from_utf8_lossy(&debug).trim_end_matches('\0')))
 }
 
+/// Connects to the cfg service and subscribes to shutdown requests. Returns [`CsError::Access`] if corosync does not
+/// run as root.
 fn connect() -> Result<Arc<Cfg>, CsError> {
     let cfg = Cfg::connect()?;
     if cfg.server_uid() != Some(0) {
@@ -75,8 +78,9 @@ fn connect() -> Result<Arc<Cfg>, CsError> {
     Ok(Arc::new(cfg))
 }
 
-/// Asks corosync not to stop without permission. Returns the connection.
-pub(crate) async fn watch(logger: &Logger) -> Option<Arc<Cfg>> {
+/// Subscribes to corosync's shutdown requests, with retries. Returns the connection, or logs the error and returns
+/// `None`.
+pub(crate) async fn track_shutdown_requests(logger: &Logger) -> Option<Arc<Cfg>> {
     let connected = retry(connect).await;
     let report = |error: &CsError| {
         let text = format!("Could not connect to Corosync CFG: {error} | rc={}", *error as i32);
@@ -85,21 +89,21 @@ pub(crate) async fn watch(logger: &Logger) -> Option<Arc<Cfg>> {
     connected.inspect_err(report).ok()
 }
 
-/// Refuses each of corosync's wishes to stop, until the connection is lost.
-async fn refuse_stops(cfg: &Arc<Cfg>, logger: &Logger) {
+/// Logs and refuses each of corosync's shutdown requests, until the connection is lost.
+async fn refuse_shutdown_requests(cfg: &Arc<Cfg>, logger: &Logger) {
     let Ok(readable) = Readable::of(&**cfg) else { return };
     while let Ok(mut ready) = readable.ready().await {
-        let mut wishes = Vec::new();
+        let mut requests = Vec::new();
         if cfg
             .dispatch(Dispatch::All, |flags| {
-                wishes.push(flags);
+                requests.push(flags);
                 false
             })
             .is_err()
         {
             return;
         }
-        for flags in &wishes {
+        for flags in &requests {
             let kind = match *flags {
                 shutdown::IMMEDIATE => "immediate",
                 shutdown::REGARDLESS => "forced",
@@ -109,17 +113,18 @@ async fn refuse_stops(cfg: &Arc<Cfg>, logger: &Logger) {
             logger.log(Level::Info, "cfg_shutdown_callback", &text);
             let _ignored = cfg.reply_to_shutdown(NO); // corosync has ended
         }
-        if wishes.is_empty() {
+        if requests.is_empty() {
             ready.clear_ready();
         }
     }
 }
 
-/// Keeps the connection. Calls `returned` each time that corosync is back after a loss.
-pub(crate) async fn keep(mut cfg: Arc<Cfg>, logger: Rc<Logger>, returned: impl Fn()) {
+/// Refuses corosync's shutdown requests forever, and reconnects when the connection is lost. Calls `returned` each time
+/// that corosync is back and its settings were read.
+pub(crate) async fn stay_connected(mut cfg: Arc<Cfg>, logger: Rc<Logger>, returned: impl Fn()) {
     const FUNCTION: &str = "cluster_reconnect_cb";
     loop {
-        refuse_stops(&cfg, &logger).await;
+        refuse_shutdown_requests(&cfg, &logger).await;
         let text = "Lost connection to cluster layer (connection will be reattempted once per second)";
         logger.log(Level::Warning, "cfg_connection_destroy", text);
         cfg = loop {
@@ -136,12 +141,12 @@ pub(crate) async fn keep(mut cfg: Arc<Cfg>, logger: Rc<Logger>, returned: impl F
     }
 }
 
-/// Returns whether corosync accepts members of groups.
-pub(crate) async fn is_there() -> bool {
+/// Returns whether a connection to corosync's CPG service succeeds.
+pub(crate) async fn is_running() -> bool {
     matches!(spawn_blocking(|| Cpg::connect(0).is_ok()).await, Ok(true))
 }
 
-/// Asks corosync to stop.
+/// Requests corosync's immediate shutdown. A failure is only logged.
 pub(crate) async fn stop(logger: &Logger) {
     const FUNCTION: &str = "pcmkd_shutdown_corosync";
     logger.log(Level::Info, FUNCTION, "Asking Corosync to shut down");

@@ -21,7 +21,7 @@ use sys_poll::Readable;
 use sys_process::Watched;
 use tokio::{sync::Notify, task::spawn_local};
 
-/// pacemakerd.
+/// The launcher's state machine, with its child daemons and its clients.
 pub(crate) struct Daemon {
     connections: Connections,
     environment: Environment,
@@ -35,15 +35,16 @@ pub(crate) struct Daemon {
     variables: Vec<(String, String)>,
     clients: RefCell<BTreeMap<ClientId, Peer>>,
     last_event: Cell<i32>,
-    code: Cell<Option<u8>>,
+    exit_code: Cell<Option<u8>>,
     /// Whether corosync stops, too.
     stops_corosync: Cell<bool>,
     /// Wakes the timer after each change.
     wake: Notify,
 }
 
-/// Returns the variables of the daemons. Each setting has an older name, too.
-fn variables(is_standby: bool, debug: bool, has_sbd: bool) -> Vec<(String, String)> {
+/// Returns the environment variables that are added for all daemons. Most settings are set with the prefix `PCMK_` and
+/// the older `HA_`.
+fn child_environment(is_standby: bool, debug: bool, has_sbd: bool) -> Vec<(String, String)> {
     let flag = |flag| if flag { "1" } else { "0" };
     let mut settings = vec![("mcp", "true"), ("cluster_type", "corosync"), ("quorum_type", "corosync")];
     if option("debug").is_none() {
@@ -80,10 +81,10 @@ impl Daemon {
             started,
             processes: RefCell::default(),
             checking: RefCell::default(),
-            variables: variables(is_standby, debug, settings.has_sbd),
+            variables: child_environment(is_standby, debug, settings.has_sbd),
             clients: RefCell::default(),
             last_event: Cell::new(0),
-            code: Cell::new(None),
+            exit_code: Cell::new(None),
             stops_corosync: Cell::new(false),
             wake: Notify::new(),
         }
@@ -93,9 +94,9 @@ impl Daemon {
         now_since(self.started)
     }
 
-    /// Passes something to the launcher and carries out its decisions.
-    fn act(self: &Rc<Daemon>, act: impl FnOnce(&mut Launcher, Now)) {
-        act(&mut self.launcher.borrow_mut(), self.now());
+    /// Calls a function of the launcher, carries out actions until there are none left, and wakes the timer.
+    fn with_launcher(self: &Rc<Daemon>, call: impl FnOnce(&mut Launcher, Now)) {
+        call(&mut self.launcher.borrow_mut(), self.now());
         loop {
             let actions = self.launcher.borrow_mut().take_actions();
             if actions.is_empty() {
@@ -106,6 +107,7 @@ impl Daemon {
         self.wake.notify_one();
     }
 
+    /// Carries out one action of the launcher. Exiting and stopping corosync are only recorded, for [`Daemon::run`].
     fn carry_out(self: &Rc<Daemon>, action: Action) {
         match action {
             Action::Start(child) => {
@@ -123,19 +125,20 @@ impl Daemon {
             }
             Action::Signal(child, signal) => {
                 if let Some(process) = self.processes.borrow().get(&child) {
-                    children::send(process, signal);
+                    children::send_signal(process, signal);
                 }
             }
             Action::Check(child) => self.check(child),
             Action::Adopt(child, pid) => drop(self.adopt(child, pid)),
             Action::StopCorosync => self.stops_corosync.set(true),
             Action::Reset(origin) => sys_pcmk::reset_host(origin, &self.logger),
-            Action::Exit(code) => self.code.set(self.code.get().or(Some(code))),
+            Action::Exit(code) => self.exit_code.set(self.exit_code.get().or(Some(code))),
             Action::Log(line) => self.log(line.level, line.function, &line.text),
         }
     }
 
-    /// Reports the end of a process. Returns its id.
+    /// Records a daemon's process, and starts a task that reports its end to the launcher unless it was replaced.
+    /// Returns the process id.
     fn watch(self: &Rc<Daemon>, child: Child, process: Watched) -> u32 {
         let (pid, process) = (process.pid(), Rc::new(process));
         self.processes.borrow_mut().insert(child, process.clone());
@@ -144,12 +147,12 @@ impl Daemon {
             if let Ok(ended) = Readable::of(process.end_fd()) {
                 let _ignored = ended.ready().await; // readable or broken: it has ended
             }
-            let ending = children::ending(&process);
+            let ending = children::exit_status(&process);
             let is_current = daemon.processes.borrow().get(&child).is_some_and(|current| current.pid() == pid);
             if is_current {
                 daemon.processes.borrow_mut().remove(&child);
-                let has_cluster = !child.definition().needs_cluster || corosync::is_there().await;
-                daemon.act(|launcher, now| launcher.ended(child, &ending, has_cluster, now));
+                let has_cluster = !child.definition().needs_cluster || corosync::is_running().await;
+                daemon.with_launcher(|launcher, now| launcher.ended(child, &ending, has_cluster, now));
             }
         });
         pid
@@ -160,7 +163,8 @@ impl Daemon {
         Watched::attach(pid).map(|process| self.watch(child, process)).is_ok()
     }
 
-    /// Checks whether a daemon handles its clients.
+    /// Starts a task that checks whether a daemon handles its clients, and reports the result to the launcher. Does
+    /// nothing while an earlier check of this daemon runs.
     fn check(self: &Rc<Daemon>, child: Child) {
         if self.checking.borrow().contains(&child) {
             return;
@@ -169,27 +173,29 @@ impl Daemon {
         let daemon = self.clone();
         spawn_local(async move {
             let pid = daemon.processes.borrow().get(&child).map(|process| process.pid());
-            let (liveness, _) = children::check(child, pid).await;
+            let (liveness, _) = children::check_liveness(child, pid).await;
             daemon.checking.borrow_mut().retain(|checked| *checked != child);
             // the result is about a process that may have ended meanwhile
             if daemon.processes.borrow().get(&child).map(|process| process.pid()) == pid {
-                daemon.act(|launcher, now| launcher.checked(child, liveness, now));
+                daemon.with_launcher(|launcher, now| launcher.checked(child, liveness, now));
             }
         });
     }
 
-    /// Looks for daemons that an earlier pacemakerd has left. They may still be starting, and have no socket yet. Returns an exit
-    /// code if they cannot be used.
+    /// Adopts the daemons that an earlier pacemakerd has left, even those that have no socket yet. Returns an exit code
+    /// if a daemon's socket is served by the wrong user.
     pub(crate) async fn adopt_running(self: &Rc<Daemon>) -> Result<(), u8> {
         for child in DAEMONS {
-            let (liveness, server) = children::check(child, None).await;
+            let (liveness, server) = children::check_liveness(child, None).await;
             match (liveness, server.or_else(|| sys_pcmk::find_process(child.definition().name))) {
                 (Liveness::Foreign, _) => {
                     let text = format!("The socket of {} belongs to another program", child.definition().name);
                     self.log(Level::Critical, "find_and_track_existing_processes", &text);
                     return Err(exit::CANNOT_CREATE);
                 }
-                (_, Some(pid)) if self.adopt(child, pid) => self.act(|launcher, _| launcher.adopt(child, pid)),
+                (_, Some(pid)) if self.adopt(child, pid) => {
+                    self.with_launcher(|launcher, _| launcher.adopt(child, pid));
+                }
                 _ => {}
             }
         }
@@ -198,23 +204,24 @@ impl Daemon {
 
     /// Starts the daemons that do not run.
     pub(crate) fn start(self: &Rc<Daemon>) {
-        self.act(|launcher, _| launcher.start());
+        self.with_launcher(|launcher, _| launcher.start());
     }
 
+    /// Begins to stop the daemons. [`Daemon::run`] returns once they have ended.
     pub(crate) fn stop(self: &Rc<Daemon>) {
-        self.act(Launcher::stop);
+        self.with_launcher(Launcher::stop);
     }
 
     /// Starts the daemons that wait for corosync.
     pub(crate) fn cluster_returned(self: &Rc<Daemon>) {
-        self.act(|launcher, _| launcher.cluster_returned());
+        self.with_launcher(|launcher, _| launcher.cluster_returned());
     }
 
     /// Runs the launcher's timer. Returns the exit code once everything has stopped.
     pub(crate) async fn run(self: Rc<Daemon>) -> u8 {
         loop {
-            if let Some(code) = self.code.get() {
-                self.delay_end().await;
+            if let Some(code) = self.exit_code.get() {
+                self.delay_exit().await;
                 if self.stops_corosync.get() {
                     corosync::stop(&self.logger).await;
                 }
@@ -222,14 +229,15 @@ impl Daemon {
             }
             let deadline = self.started + self.launcher.borrow().deadline();
             tokio::select! {
-                () = tokio::time::sleep_until(deadline.into()) => self.act(Launcher::tick),
+                () = tokio::time::sleep_until(deadline.into()) => self.with_launcher(Launcher::tick),
                 () = self.wake.notified() => {}
             }
         }
     }
 
-    /// Waits as long as `PCMK_shutdown_delay` says, with everything on disk.
-    async fn delay_end(&self) {
+    /// Syncs the file systems and waits for `PCMK_shutdown_delay`. Does nothing if that is not set, and only warns if
+    /// it is invalid.
+    async fn delay_exit(&self) {
         let Some(text) = option("shutdown_delay") else { return };
         let Some(delay) = parse_millis(&text).and_then(|delay| u64::try_from(delay).ok()) else {
             self.log(Level::Warning, "run", &format!("PCMK_shutdown_delay={text} is not a time, such as 5s"));
@@ -240,6 +248,7 @@ impl Daemon {
         tokio::time::sleep(Duration::from_millis(delay)).await;
     }
 
+    /// Sends an acknowledgement or refusal as the reply to a client's message with this id.
     fn acknowledge(&self, to: ClientId, id: i32, ack: &Acknowledgement) {
         self.send(to, Some(id), &ack.document());
     }
@@ -257,6 +266,7 @@ impl Daemon {
     }
 }
 
+/// Returns the launcher's clocks: the time since `started`, and the seconds since 1970.
 fn now_since(started: Instant) -> Now {
     let epoch = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |time| time.as_secs());
     Now { monotonic: started.elapsed(), epoch }
@@ -286,7 +296,7 @@ impl Service for Daemon {
     fn client_disconnected(self: &Rc<Daemon>, id: ClientId) {
         let client = self.clients.borrow_mut().remove(&id);
         if let Some(client) = client {
-            self.act(|launcher, _| launcher.client_left(client.pid));
+            self.with_launcher(|launcher, _| launcher.client_left(client.pid));
         }
     }
 
@@ -305,7 +315,7 @@ impl Service for Daemon {
             Request::Ping(name) => {
                 self.acknowledge(from, id, &ACK_PENDING);
                 let mut answer = None;
-                self.act(|launcher, _| answer = Some(launcher.ping(name, client.pid)));
+                self.with_launcher(|launcher, _| answer = Some(launcher.ping(name, client.pid)));
                 if let Some((state, last_success)) = answer {
                     self.send(from, None, &pong(&message, state.name(), last_success));
                 }

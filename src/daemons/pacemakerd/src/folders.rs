@@ -19,7 +19,8 @@ const FOLDERS: [&str; 6] = [
 ];
 const MODE: u32 = 0o750;
 
-/// Creates missing folders and gives them to the cluster's user. Allows core dumps.
+/// Creates missing folders and makes the cluster's user their owner. Allows core dumps. Fails if that user does not
+/// exist; other errors are only logged.
 pub(crate) fn create(logger: &Logger) -> Result<(), String> {
     let (user, group) = sys_os::user_ids(USER)
         .ok()

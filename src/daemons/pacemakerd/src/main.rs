@@ -28,6 +28,7 @@ fn main() -> ExitCode {
     arguments::parse(std::env::args_os().skip(1)).execute(run)
 }
 
+/// Runs pacemakerd in an event loop or, with `--shutdown`, stops the running instance. Returns the exit code.
 fn run(options: Options) -> u8 {
     let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => runtime,
@@ -46,6 +47,8 @@ fn run(options: Options) -> u8 {
     code
 }
 
+/// Connects to corosync, adopts or starts the daemons, and supervises them until they have stopped. SIGTERM and SIGINT
+/// stop them; SIGQUIT resets the host. Returns the exit code.
 async fn serve(environment: Environment, logger: &Rc<Logger>, options: &Options) -> u8 {
     let log = |level, text: &str| logger.log(level, "main", text);
     if other::is_running().await {
@@ -65,7 +68,7 @@ async fn serve(environment: Environment, logger: &Rc<Logger>, options: &Options)
             return exit::FATAL;
         }
     };
-    let Some(cfg) = corosync::watch(logger).await else { return exit::PROTOCOL };
+    let Some(cfg) = corosync::track_shutdown_requests(logger).await else { return exit::PROTOCOL };
     let signals = [SignalKind::terminate(), SignalKind::interrupt(), SignalKind::hangup(), SignalKind::quit()];
     let [Ok(mut terminate), Ok(mut interrupt), Ok(mut hangup), Ok(mut quit)] = signals.map(signal) else {
         log(Level::Error, "Could not install signal handlers");
@@ -82,7 +85,7 @@ async fn serve(environment: Environment, logger: &Rc<Logger>, options: &Options)
         let daemon = daemon.clone();
         move || daemon.cluster_returned()
     };
-    tokio::task::spawn_local(corosync::keep(cfg, logger.clone(), returned));
+    tokio::task::spawn_local(corosync::stay_connected(cfg, logger.clone(), returned));
     let ended = daemon.clone().run();
     tokio::pin!(ended);
     loop {

@@ -29,7 +29,8 @@ pub(crate) async fn is_running() -> bool {
     Connection::open(launcher::NAME, BUFFER_DEFAULT as usize, &request("ping")).await.is_some()
 }
 
-/// Stops the running instance, and returns once it has ended.
+/// Requests the running instance's shutdown, and waits until it closes the connection. Returns the exit code, which is
+/// not 0 if there is no instance or it refuses.
 pub(crate) async fn stop() -> u8 {
     let Some((connection, _)) = Connection::open(launcher::NAME, BUFFER_DEFAULT as usize, &request("quit")).await
     else {

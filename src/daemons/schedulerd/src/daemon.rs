@@ -97,7 +97,8 @@ impl Daemon {
         reply
     }
 
-    /// Plans the transition for a CIB.
+    /// Plans the transition for a CIB, after upgrading its schema if necessary, and logs the scheduler's messages. A
+    /// CIB that the schemas refuse gets an empty transition.
     fn plan(&self, cib: &Document) -> Outcome {
         let accepted = match self.schemas.accept(cib) {
             Ok(Acceptance::Upgraded(upgraded)) => upgraded,

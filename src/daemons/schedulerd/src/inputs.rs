@@ -48,7 +48,8 @@ pub(crate) fn check_folder() -> io::Result<()> {
 }
 
 impl Inputs {
-    /// Saves an input, unless it is the last one again. `limit` is the value of the series' option.
+    /// Saves an input, unless it is the last one again or the limit is 0. `limit` is the value of the series' option.
+    /// Before writing, sets the CIB's `execution-date` to `time`, in seconds since 1970.
     pub(crate) fn save(&mut self, cib: &mut Document, time: u64, series: Series, limit: Option<&str>) -> Saved {
         let parse = |limit: &str| limit.parse().ok();
         let limit = limit.and_then(parse).or_else(|| default_option(series.option).and_then(parse)).unwrap_or(-1);
@@ -78,7 +79,7 @@ impl Inputs {
     }
 }
 
-/// Returns the number of the next file.
+/// Returns the number of the next file as text. It starts again at 0 when it reaches a positive `limit`.
 fn next_number(number: u32, limit: i64) -> String {
     let next = number.wrapping_add(1);
     if limit > 0 && i64::from(next) >= limit { 0 } else { next }.to_string()

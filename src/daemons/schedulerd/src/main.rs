@@ -23,6 +23,7 @@ fn main() -> ExitCode {
     arguments::parse(std::env::args_os().skip(1)).execute(run)
 }
 
+/// Opens the log and runs the daemon. Returns the exit code.
 fn run(verbose: u8) -> u8 {
     sys_os::limit_malloc_retention();
     let environment = Environment::read("pacemaker-schedulerd");
@@ -33,6 +34,7 @@ fn run(verbose: u8) -> u8 {
     code
 }
 
+/// Checks that inputs can be saved, opens the socket and serves clients until SIGTERM. Returns the exit code.
 fn serve(environment: Environment, logger: &Rc<Logger>) -> u8 {
     let log = |level, text: &str| logger.log(level, "main", text);
     log(Level::Notice, "Starting Pacemaker scheduler");

@@ -1,6 +1,6 @@
 //! Determines the command and environment for an action.
 
-use crate::class::{Class, NO_ENTRY, TOO_MUCH};
+use crate::class::{ARGUMENTS_TOO_LONG, Class, NO_ENTRY};
 use crate::codes::ocf;
 use crate::outcome::{ExecStatus, Outcome, REASON_PREFIX};
 use crate::plugin::plugin_arguments;
@@ -65,7 +65,11 @@ impl Agent<'_> {
         let class = Class::of(self.class.unwrap_or_default());
         let complete =
             is_filled(Some(self.resource)) && is_filled(self.class) && is_filled(self.kind) && is_filled(Some(action));
-        if !complete || (class.has_providers() && !is_filled(self.provider)) { Err(incomplete()) } else { Ok(class) }
+        if !complete || (class.has_providers() && !is_filled(self.provider)) {
+            Err(incomplete_outcome())
+        } else {
+            Ok(class)
+        }
     }
 
     /// Selects the backend for an action (`services__create_resource_action()`). For Nagios plugins, a monitor that does not
@@ -97,8 +101,8 @@ impl Agent<'_> {
                     parameters.iter().map(|(name, value)| (to_bytes(name), to_bytes(value))).collect();
                 let parameters = parameters.iter().map(|(name, value)| (name.as_ref(), value.as_ref()));
                 let arguments = plugin_arguments(action.eq_ignore_ascii_case("monitor") && !recurs, parameters);
-                let arguments =
-                    arguments.ok_or_else(|| class.unavailable(action, kind, TOO_MUCH, "Argument list too long"))?;
+                let arguments = arguments
+                    .ok_or_else(|| class.unavailable(action, kind, ARGUMENTS_TOO_LONG, "Argument list too long"))?;
                 arguments.iter().map(|argument| from_bytes(argument).into_owned()).collect()
             }
             _ => vec![class.action(action).to_owned()],
@@ -107,20 +111,23 @@ impl Agent<'_> {
     }
 }
 
-/// Returns the path of an agent's file. Returns `None` if its class has no files, or if the name contains a path to another
-/// directory.
+/// Returns the path of an agent's file. Init scripts and Nagios plugins may be named by an absolute path. Returns
+/// `None` for classes other than these and OCF, and for other names that lead out of the class's directory.
 #[must_use]
 pub fn path(class: Class, provider: &str, kind: &str) -> Option<String> {
     match class {
-        Class::Ocf if is_name(provider) && is_name(kind) => Some(format!("{OCF_AGENTS}/{provider}/{kind}")),
+        Class::Ocf if is_plain_file_name(provider) && is_plain_file_name(kind) => {
+            Some(format!("{OCF_AGENTS}/{provider}/{kind}"))
+        }
         Class::Lsb | Class::Nagios if kind.starts_with('/') => Some(kind.to_owned()),
-        Class::Lsb if is_name(kind) => Some(format!("{INIT_SCRIPTS}/{kind}")),
-        Class::Nagios if is_name(kind) => Some(format!("{NAGIOS_PLUGINS}/{kind}")),
+        Class::Lsb if is_plain_file_name(kind) => Some(format!("{INIT_SCRIPTS}/{kind}")),
+        Class::Nagios if is_plain_file_name(kind) => Some(format!("{NAGIOS_PLUGINS}/{kind}")),
         _ => None,
     }
 }
 
-fn incomplete() -> Outcome {
+/// Returns the fatal result for an action whose resource, agent or name is missing.
+fn incomplete_outcome() -> Outcome {
     Outcome {
         code: ocf::UNKNOWN_ERROR,
         status: ExecStatus::ErrorFatal,
@@ -134,11 +141,13 @@ pub fn missing(name: &str) -> Outcome {
     Class::Other.unavailable("", name, NO_ENTRY, "No such file or directory")
 }
 
-fn is_name(text: &str) -> bool {
+/// Returns whether a name stays inside its directory: it has no slash, and is neither `.` nor `..`.
+fn is_plain_file_name(text: &str) -> bool {
     !text.contains('/') && !matches!(text, "." | "..")
 }
 
-/// Returns the environment variable with a parameter for OCF agents.
+/// Returns the name of the environment variable that passes a parameter to OCF agents. It has the prefix `OCF_RESKEY_`,
+/// except for `OCF_CHECK_LEVEL`.
 #[must_use]
 pub fn ocf_variable(parameter: &str) -> String {
     if parameter == "OCF_CHECK_LEVEL" { parameter.to_owned() } else { format!("OCF_RESKEY_{parameter}") }
@@ -158,7 +167,8 @@ pub fn ocf_variables<'a>(resource: &'a str, provider: &'a str, kind: &'a str) ->
     ]
 }
 
-/// Returns the environment that OCF's resource agent API defines.
+/// Returns the environment that OCF's resource agent API defines. Leaves out parameters with a NUL, or with `=` in
+/// their name.
 fn ocf_environment(
     resource: &str,
     provider: &str,

@@ -27,7 +27,7 @@ pub enum Class {
 }
 
 impl Class {
-    /// Returns the class with a name.
+    /// Returns the class with a name, ignoring case. Unknown names become [`Class::Other`].
     #[must_use]
     pub fn of(name: &str) -> Class {
         match name.to_ascii_lowercase().as_str() {
@@ -69,7 +69,8 @@ impl Class {
         }
     }
 
-    /// Returns the name that agents of this class use for an action.
+    /// Returns the name that agents of this class use for an action: `monitor` becomes `status` for init scripts and
+    /// units.
     #[must_use]
     pub fn action(self, name: &str) -> &str {
         match self {
@@ -107,12 +108,14 @@ impl Class {
         }
     }
 
+    /// Returns whether this is the `status` or `monitor` action of an init script, which has its own exit codes.
     fn is_lsb_status(self, action: &str) -> bool {
         self == Class::Lsb && self.action(action).eq_ignore_ascii_case("status")
     }
 
-    /// Selects one of three codes: the status action of init scripts and Nagios plugins have their own.
-    fn code(self, action: &str, status: i32, nagios: i32, ocf: i32) -> i32 {
+    /// Returns `status` for the status action of init scripts, `nagios` for Nagios plugins, and `ocf` for other agents.
+    /// A program without a class always gets [`ocf::UNKNOWN_ERROR`].
+    fn select_exit_code(self, action: &str, status: i32, nagios: i32, ocf: i32) -> i32 {
         match self {
             _ if self.is_lsb_status(action) => status,
             Class::Nagios => nagios,
@@ -124,13 +127,13 @@ impl Class {
     /// Returns the exit code for an unspecified error.
     #[must_use]
     pub fn generic_error(self, action: &str) -> i32 {
-        self.code(action, lsb::STATUS_UNKNOWN, nagios::UNKNOWN, ocf::UNKNOWN_ERROR)
+        self.select_exit_code(action, lsb::STATUS_UNKNOWN, nagios::UNKNOWN, ocf::UNKNOWN_ERROR)
     }
 
     /// Returns the exit code for a parameter that cannot be used on this host.
     #[must_use]
     pub fn invalid_parameter(self, action: &str) -> i32 {
-        self.code(action, lsb::NOT_CONFIGURED, nagios::UNKNOWN, ocf::INVALID_PARAMETER)
+        self.select_exit_code(action, lsb::NOT_CONFIGURED, nagios::UNKNOWN, ocf::INVALID_PARAMETER)
     }
 
     /// Returns the result and the error output of a child that fails before it executes the agent. Only OCF agents report a
@@ -143,18 +146,20 @@ impl Class {
         }
     }
 
-    /// Returns the result if an errno prevents access to `name`. `reason` is its text.
+    /// Returns the result for an agent `name` that cannot be run because of an errno: not installed, insufficient
+    /// privileges, or a generic error. `reason` is the errno's text.
     #[must_use]
     pub fn unavailable(self, action: &str, name: &str, errno: i32, reason: &str) -> Outcome {
         let full_reason = Some(format!("{name}: {reason}"));
         let (code, status, reason) = match errno {
             NO_ENTRY | NOT_A_DIRECTORY | IS_A_DIRECTORY | INVALID | NOT_EXECUTABLE => {
-                let code = self.code(action, lsb::STATUS_NOT_INSTALLED, nagios::UNKNOWN, ocf::NOT_INSTALLED);
+                let code =
+                    self.select_exit_code(action, lsb::STATUS_NOT_INSTALLED, nagios::UNKNOWN, ocf::NOT_INSTALLED);
                 (code, ExecStatus::NotInstalled, full_reason)
             }
             ACCESS | NOT_PERMITTED => {
                 let codes = (lsb::STATUS_INSUFFICIENT_PRIVILEGES, nagios::INSUFFICIENT_PRIVILEGES);
-                let code = self.code(action, codes.0, codes.1, ocf::INSUFFICIENT_PRIVILEGES);
+                let code = self.select_exit_code(action, codes.0, codes.1, ocf::INSUFFICIENT_PRIVILEGES);
                 (code, ExecStatus::Error, full_reason)
             }
             _ => (self.generic_error(action), ExecStatus::Error, Some(reason.to_owned())),
@@ -166,7 +171,7 @@ impl Class {
 /// Numbers of Linux errors with their own results.
 const NOT_PERMITTED: i32 = 1;
 pub(crate) const NO_ENTRY: i32 = 2;
-pub(crate) const TOO_MUCH: i32 = 7;
+pub(crate) const ARGUMENTS_TOO_LONG: i32 = 7;
 const NOT_EXECUTABLE: i32 = 8;
 const ACCESS: i32 = 13;
 const NOT_A_DIRECTORY: i32 = 20;

@@ -49,7 +49,7 @@ pub mod ocf {
         }
     }
 
-    /// Converts unknown codes to [`UNKNOWN_ERROR`].
+    /// Returns a known OCF exit code unchanged, and [`UNKNOWN_ERROR`] for any other, including [`UNKNOWN`].
     #[must_use]
     pub fn of_ocf(code: i32) -> i32 {
         match code {

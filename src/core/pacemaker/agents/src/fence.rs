@@ -10,7 +10,7 @@ pub const FENCE_PREFIX: &str = "fence_";
 pub const PLUGIN_AGENT: &str = "fence_legacy";
 
 /// Parameters of a device that only pacemaker uses.
-const OWN: [&str; 9] = [
+const PACEMAKER_PARAMETERS: [&str; 9] = [
     "provides",
     "stonith-timeout",
     "pcmk_action_limit",
@@ -28,7 +28,7 @@ pub const HOST_ARGUMENT: &str = "pcmk_host_argument";
 #[must_use]
 pub fn is_pacemaker_parameter(name: &str) -> bool {
     let of_action = || name.strip_prefix("pcmk_")?.split_once('_').map(|(_, setting)| setting);
-    OWN.contains(&name) || matches!(of_action(), Some("action" | "timeout" | "retries"))
+    PACEMAKER_PARAMETERS.contains(&name) || matches!(of_action(), Some("action" | "timeout" | "retries"))
 }
 
 /// An action of a fence agent.
@@ -47,8 +47,8 @@ pub struct FenceAction<'a> {
 }
 
 impl FenceAction<'_> {
-    /// Returns what the agent reads from standard input. `device` has the device's parameters, `ports` the names that it uses for
-    /// nodes.
+    /// Returns the parameters that the agent reads from standard input: the action, the target, and those of `device`
+    /// that are not for pacemaker. `ports` maps node names to the device's names for them (`pcmk_host_map`).
     #[must_use]
     pub fn parameters(
         &self,

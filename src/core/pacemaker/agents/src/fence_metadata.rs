@@ -5,7 +5,12 @@ use core_xml::{Document, NodeId};
 /// Timeout of the actions that pacemaker adds.
 const TIMEOUT: &str = "20s";
 
-fn find<'a>(metadata: &'a Document, element: &'a str, name: &'a str) -> impl Iterator<Item = NodeId> + 'a {
+/// Returns the elements at any depth that have the tag `element` and whose attribute `name` has this value.
+fn find_named_elements<'a>(
+    metadata: &'a Document,
+    element: &'a str,
+    name: &'a str,
+) -> impl Iterator<Item = NodeId> + 'a {
     let is_named = move |node: &NodeId| metadata.attribute(*node, "name").is_some_and(|own| own == name);
     let all = metadata.walk(metadata.root()).nodes();
     all.filter(move |node| metadata.name(*node) == Some(element)).filter(is_named)
@@ -15,7 +20,7 @@ fn find<'a>(metadata: &'a Document, element: &'a str, name: &'a str) -> impl Ite
 /// parameters that it sets as optional.
 pub fn complete_fence_metadata(metadata: &mut Document) {
     let actions = metadata.walk(metadata.root()).nodes().find(|node| metadata.name(*node) == Some("actions"));
-    if let Some(actions) = actions.filter(|_| find(metadata, "action", "stop").next().is_none()) {
+    if let Some(actions) = actions.filter(|_| find_named_elements(metadata, "action", "stop").next().is_none()) {
         for name in ["stop", "start"] {
             let action = metadata.append_element(actions, "action");
             metadata.set_attribute(action, "name", name);
@@ -23,7 +28,7 @@ pub fn complete_fence_metadata(metadata: &mut Document) {
         }
     }
     for name in ["action", "plug", "port"] {
-        let parameter = find(metadata, "parameter", name).next();
+        let parameter = find_named_elements(metadata, "parameter", name).next();
         if let Some(parameter) = parameter {
             metadata.set_attribute(parameter, "required", "0");
         }
@@ -39,7 +44,7 @@ pub fn has_fence_parameter(metadata: &Document, name: &str) -> bool {
     })
 }
 
-/// Returns the parameter by which an agent gets its target.
+/// Returns the parameter by which an agent gets its target: `plug` if it has that but no `port`, or else `port`.
 #[must_use]
 pub fn host_argument(metadata: &Document) -> &'static str {
     let has = |name| has_fence_parameter(metadata, name);

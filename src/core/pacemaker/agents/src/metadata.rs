@@ -37,9 +37,11 @@ struct Header {
 }
 
 impl Header {
+    /// Parses the header after `### BEGIN INIT INFO`, up to its end marker or the first line that is not a comment. A
+    /// script without a header gives no values.
     fn read(script: &str) -> Header {
         let mut header = Header::default();
-        let mut lines = script.split_inclusive('\n').map(cut).peekable();
+        let mut lines = script.split_inclusive('\n').map(truncate_line).peekable();
         let is_begin = |line: &str| line.starts_with("### BEGIN INIT INFO");
         while lines.next_if(|line| !is_begin(line)).is_some() {}
         while let Some(line) = lines.next() {
@@ -59,7 +61,7 @@ impl Header {
         header
     }
 
-    /// Stores a header line. Returns false for other lines.
+    /// Stores a line of [`HEADER`] or the short description. Returns false for other lines and for repeated ones.
     fn store(&mut self, line: &str) -> bool {
         let fields = self.values.iter_mut().zip(HEADER.map(|(prefix, _)| prefix));
         for (field, prefix) in fields.chain([(&mut self.short, SHORT)]) {
@@ -73,7 +75,7 @@ impl Header {
 }
 
 /// Cuts a line to [`LINE_MAX`] bytes.
-fn cut(line: &str) -> &str {
+fn truncate_line(line: &str) -> &str {
     let end = (0..=LINE_MAX.min(line.len())).rev().find(|end| line.is_char_boundary(*end));
     &line[..end.unwrap_or(0)]
 }

@@ -74,7 +74,8 @@ impl<A: Copy + PartialEq> ActionQueues<A> {
         self.blocked.retain(|(_, other)| *other != action);
     }
 
-    /// Removes and returns a blocked action that can run now, with its resource. Those of a resource keep their order.
+    /// Removes and returns a blocked action that can run now, with its resource; `None` if there is none. The actions
+    /// of a resource keep their order.
     pub fn take_unblocked(&mut self) -> Option<(String, A)> {
         while let Some(freed) = self.freed.last() {
             let next = self.blocked.iter().position(|(resource, _)| resource.eq_ignore_ascii_case(freed));

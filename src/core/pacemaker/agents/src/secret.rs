@@ -24,7 +24,7 @@ pub fn lacks_secrets(resource: &str) -> String {
     format!("Considering {resource} unconfigured because unable to load CIB secrets")
 }
 
-/// Returns the secret in a file: its first line without trailing blanks.
+/// Returns the secret in a file: its first line, cut to 254 bytes, without trailing blanks.
 #[must_use]
 pub fn secret_line(file: &[u8]) -> &[u8] {
     let line = file.split(|byte| *byte == b'\n').next().unwrap_or_default();

@@ -7,16 +7,17 @@ use crate::codes::ocf;
 use crate::outcome::{ExecStatus, Outcome};
 
 /// Suffixes of units that can be resources.
-const KINDS: [&str; 5] = [".service", ".socket", ".mount", ".timer", ".path"];
+const UNIT_SUFFIXES: [&str; 5] = [".service", ".socket", ".mount", ".timer", ".path"];
 const SERVICE: &str = ".service";
 /// Instance name for a template without one.
 const INSTANCE: &str = "pacemaker";
 /// Errors for a missing unit.
-const NO_UNIT: [&str; 3] = ["InvalidName", "LoadFailed", "NoSuchUnit"];
+const MISSING_UNIT_ERRORS: [&str; 3] = ["InvalidName", "LoadFailed", "NoSuchUnit"];
 /// Errors while systemd is off the bus, as during `systemctl daemon-reexec`.
-const AWAY: [&str; 6] = ["NoReply", "ServiceUnknown", "NameHasNoOwner", "Timeout", "TimedOut", "Disconnected"];
+const OFF_BUS_ERRORS: [&str; 6] =
+    ["NoReply", "ServiceUnknown", "NameHasNoOwner", "Timeout", "TimedOut", "Disconnected"];
 const BUS_PREFIX: &str = "org.freedesktop.DBus.Error.";
-const PREFIX: &str = "org.freedesktop.systemd1.";
+const SYSTEMD_ERROR_PREFIX: &str = "org.freedesktop.systemd1.";
 
 /// A call to systemd.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -61,7 +62,9 @@ impl UnitAnswer {
     #[must_use]
     pub fn is_away(&self) -> bool {
         match self {
-            UnitAnswer::Refused(name, _) => name.strip_prefix(BUS_PREFIX).is_some_and(|error| AWAY.contains(&error)),
+            UnitAnswer::Refused(name, _) => {
+                name.strip_prefix(BUS_PREFIX).is_some_and(|error| OFF_BUS_ERRORS.contains(&error))
+            }
             _ => false,
         }
     }
@@ -156,14 +159,16 @@ impl UnitAction {
         if answer.is_away() && !self.is_awaited && self.repeated().is_some() {
             return UnitStep::Repeat;
         }
-        let step = self.step(answer);
+        let step = self.handle_reply(answer);
         if let UnitStep::Ask(_, call) = &step {
             self.call = call.clone();
         }
         step
     }
 
-    fn step(&mut self, answer: UnitAnswer) -> UnitStep {
+    /// Interprets a reply according to the current stage. Returns the next call or the action's result. A start, stop
+    /// or restart succeeds once systemd has queued its job.
+    fn handle_reply(&mut self, answer: UnitAnswer) -> UnitStep {
         match (self.stage, answer) {
             (Stage::Load, UnitAnswer::Path(object)) => self.handle_loaded(object),
             (Stage::Load, _) if !self.is_awaited => {
@@ -198,11 +203,14 @@ impl UnitAction {
         }
     }
 
+    /// Returns the call for the unit's `ActiveState`, and expects its reply next.
     fn query_state(&mut self) -> UnitStep {
         self.stage = Stage::State;
         UnitStep::Ask(None, UnitCall::Property(self.object.clone(), "ActiveState"))
     }
 
+    /// Stores the loaded unit's object and returns the action's next call. A monitor first checks an earlier job, if
+    /// there is one. Unknown actions end as not implemented.
     fn handle_loaded(&mut self, object: String) -> UnitStep {
         let file = unit_file(&self.unit, false);
         (self.stage, self.object) = (Stage::Job, object);
@@ -224,9 +232,11 @@ impl UnitAction {
         }
     }
 
-    /// Returns the result for a D-Bus error. A missing unit counts as stopped.
+    /// Returns the result for the D-Bus error with this name. A missing unit is a success for a stop, and "not
+    /// installed" for other actions.
     fn convert_error(&self, name: &str) -> Outcome {
-        let is_missing = NO_UNIT.iter().any(|error| name.contains(&format!("{PREFIX}{error}")));
+        let is_missing =
+            MISSING_UNIT_ERRORS.iter().any(|error| name.contains(&format!("{SYSTEMD_ERROR_PREFIX}{error}")));
         match self.action.as_str() {
             _ if !is_missing => {
                 Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::Error, "Unable to invoke systemd DBus method")
@@ -256,15 +266,16 @@ pub fn is_unit_there(load_state: &str) -> bool {
 }
 
 /// Returns the index of a file name's suffix if units with it can be resources.
-fn kind_at(name: &str) -> Option<usize> {
+fn suffix_index(name: &str) -> Option<usize> {
     let at = name.rfind('.')?;
-    KINDS.contains(&&name[at..]).then_some(at)
+    UNIT_SUFFIXES.contains(&&name[at..]).then_some(at)
 }
 
-/// Returns systemd's name for an agent. A template gets an instance name if `any_instance` is set or the name has a suffix.
+/// Returns systemd's name for an agent: adds `.service` if it has no unit suffix. A template gets the instance name
+/// `pacemaker` if `any_instance` is set or the name has a suffix.
 #[must_use]
 pub fn unit_file(name: &str, any_instance: bool) -> String {
-    match kind_at(name) {
+    match suffix_index(name) {
         Some(at) if name[..at].ends_with('@') => format!("{}{INSTANCE}{}", &name[..at], &name[at..]),
         Some(_) => name.to_owned(),
         None if any_instance && name.ends_with('@') => format!("{name}{INSTANCE}{SERVICE}"),
@@ -277,7 +288,7 @@ pub fn unit_file(name: &str, any_instance: bool) -> String {
 pub fn unit_agents(files: &[String]) -> Vec<String> {
     let names = files.iter().rev().filter_map(|file| {
         let name = file.rsplit('/').next().unwrap_or(file);
-        kind_at(name).map(|_| name.strip_suffix(SERVICE).unwrap_or(name).to_owned())
+        suffix_index(name).map(|_| name.strip_suffix(SERVICE).unwrap_or(name).to_owned())
     });
     let mut names: Vec<String> = names.collect();
     names.sort_by_cached_key(|name| name.to_ascii_lowercase());
@@ -324,7 +335,7 @@ mod tests {
     }
 
     fn error(name: &str) -> UnitAnswer {
-        UnitAnswer::Refused(format!("{PREFIX}{name}"), String::new())
+        UnitAnswer::Refused(format!("{SYSTEMD_ERROR_PREFIX}{name}"), String::new())
     }
 
     #[test]

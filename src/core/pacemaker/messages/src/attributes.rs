@@ -1,6 +1,6 @@
 //! Messages between attribute daemons and with their clients (`daemons/attrd/attrd_messages.c`, `lib/common/ipc_attrd.c`, 2.1.5).
 
-use crate::{cib::Acknowledgement, set, set_all};
+use crate::{cib::Acknowledgement, set_attributes, set_root_attributes};
 use core_xml::{Document, NodeId};
 
 /// Name of the daemon's socket and CPG group, and type of its messages.
@@ -108,6 +108,7 @@ impl Task {
         Task::named(name).ok_or(name)
     }
 
+    /// Returns the task with this name in messages, or `None`.
     fn named(name: &str) -> Option<Task> {
         TASKS.iter().find(|row| row.1 == name).map(|row| row.0)
     }
@@ -173,6 +174,8 @@ impl Change {
         }
     }
 
+    /// Sets the change's fields as attributes of an element. Leaves out those that are `None`; flags are always
+    /// written.
     fn write(&self, message: &mut Document, node: NodeId) {
         let host_id = self.host_id.map(|id| id.to_string());
         let flag = |is_set| Some(if is_set { "1" } else { "0" });
@@ -191,7 +194,7 @@ impl Change {
             (IS_REMOTE, flag(self.is_remote)),
             (IS_FORCED, flag(self.is_forced)),
         ];
-        set(message, node, &attributes);
+        set_attributes(message, node, &attributes);
     }
 }
 
@@ -205,14 +208,14 @@ pub fn changes_in(message: &Document) -> Vec<Change> {
 /// Creates a message with one or more changes of the same kind.
 #[must_use]
 pub fn update(changes: &[Change]) -> Document {
-    let mut message = message("attrd_update");
+    let mut message = empty_message("attrd_update");
     let root = message.root();
     match changes {
         [change] => change.write(&mut message, root),
         changes => {
             let task = changes.first().and_then(|change| change.task);
-            set_all(&mut message, &[(TASK, task.map(Task::name))]);
-            append(&mut message, CHANGE, changes);
+            set_root_attributes(&mut message, &[(TASK, task.map(Task::name))]);
+            append_changes(&mut message, CHANGE, changes);
         }
     }
     message
@@ -221,9 +224,12 @@ pub fn update(changes: &[Change]) -> Document {
 /// Creates a message with values. `is_recovered` marks those that a restarted daemon found in the CIB.
 #[must_use]
 pub fn sync_response(values: &[Change], is_recovered: bool) -> Document {
-    let mut message = message("attrd_peer_sync");
-    set_all(&mut message, &[(TASK, Some(Task::SyncResponse.name())), (IS_RECOVERED, is_recovered.then_some("1"))]);
-    append(&mut message, "attrd_add_value_xml", values);
+    let mut message = empty_message("attrd_peer_sync");
+    set_root_attributes(
+        &mut message,
+        &[(TASK, Some(Task::SyncResponse.name())), (IS_RECOVERED, is_recovered.then_some("1"))],
+    );
+    append_changes(&mut message, "attrd_add_value_xml", values);
     message
 }
 
@@ -231,11 +237,11 @@ pub fn sync_response(values: &[Change], is_recovered: bool) -> Document {
 #[must_use]
 pub fn restored(values: &[Change]) -> Document {
     let mut message = sync_response(values, true);
-    set_all(&mut message, &[(IS_RESTORED, Some("1"))]);
+    set_root_attributes(&mut message, &[(IS_RESTORED, Some("1"))]);
     message
 }
 
-/// Returns whether a message is one of [`restored`].
+/// Returns whether a message has values from a restarted daemon's backup ([`restored`]).
 #[must_use]
 pub fn is_restored(message: &Document) -> bool {
     message.attribute(message.root(), IS_RESTORED).is_some()
@@ -245,7 +251,7 @@ pub fn is_restored(message: &Document) -> bool {
 #[must_use]
 pub fn correction(changes: &[Change]) -> Document {
     let mut message = update(changes);
-    set_all(&mut message, &[(IS_RECOVERED, Some("1"))]);
+    set_root_attributes(&mut message, &[(IS_RECOVERED, Some("1"))]);
     message
 }
 
@@ -255,24 +261,26 @@ pub fn is_recovered(message: &Document) -> bool {
     message.attribute(message.root(), IS_RECOVERED).is_some()
 }
 
-fn append(message: &mut Document, element: &str, changes: &[Change]) {
+/// Appends a child with the name `element` to the message's root for each change.
+fn append_changes(message: &mut Document, element: &str, changes: &[Change]) {
     for change in changes {
         let node = message.append_element(message.root(), element);
         change.write(message, node);
     }
 }
 
-fn message(element: &str) -> Document {
+/// Creates a message of the type [`NAME`] without a task. `element` is the name of its root.
+fn empty_message(element: &str) -> Document {
     let mut message = Document::new(element);
-    set_all(&mut message, &[(TYPE, Some(NAME))]);
+    set_root_attributes(&mut message, &[(TYPE, Some(NAME))]);
     message
 }
 
 /// Creates a message that only names a task and perhaps a node.
 #[must_use]
 pub fn command(task: Task, host: Option<&str>) -> Document {
-    let mut message = message("attrd_op");
-    set_all(&mut message, &[(TASK, Some(task.name())), (HOST, host)]);
+    let mut message = empty_message("attrd_op");
+    set_root_attributes(&mut message, &[(TASK, Some(task.name())), (HOST, host)]);
     message
 }
 
@@ -294,12 +302,12 @@ pub fn host_id_of(message: &Document) -> Option<u32> {
     message.attribute(message.root(), HOST_ID)?.parse().ok()
 }
 
-/// Adds what daemons add to each message for others. `standing` is the sender's position in the last election.
+/// Adds the protocol version and the sender's election state (`standing`) to a message for peers.
 pub fn sign(message: &mut Document, standing: u32) {
-    set_all(message, &[(VERSION, Some(PROTOCOL)), (WRITER, Some(&standing.to_string()))]);
+    set_root_attributes(message, &[(VERSION, Some(PROTOCOL)), (WRITER, Some(&standing.to_string()))]);
 }
 
-/// Returns the sender's position in the last election.
+/// Returns the election state that [`sign`] added; `None` if it is missing or not a number.
 #[must_use]
 pub fn standing_of(message: &Document) -> Option<i32> {
     message.integer(message.root(), WRITER)
@@ -321,7 +329,7 @@ pub struct Failures {
 }
 
 impl Failures {
-    /// Reads a message.
+    /// Reads which failures a `clear-failure` message removes. Does not check the message's task.
     #[must_use]
     pub fn of(message: &Document) -> Failures {
         let attribute = |name| message.attribute(message.root(), name).map(str::to_owned);
@@ -334,7 +342,7 @@ impl Failures {
         }
     }
 
-    /// Creates the message.
+    /// Creates the `clear-failure` message for these failures.
     #[must_use]
     pub fn document(&self) -> Document {
         let mut message = command(Task::ClearFailure, self.host.as_deref());
@@ -344,7 +352,7 @@ impl Failures {
             (INTERVAL, self.interval.as_deref()),
             (IS_REMOTE, Some(if self.is_remote { "1" } else { "0" })),
         ];
-        set_all(&mut message, &attributes);
+        set_root_attributes(&mut message, &attributes);
         message
     }
 }
@@ -355,12 +363,15 @@ pub type Values = Vec<(String, Option<String>)>;
 /// Creates the reply to a query. `values` is `None` for an unknown attribute.
 #[must_use]
 pub fn reply(attribute: &str, values: Option<&Values>) -> Document {
-    let mut reply = message("build_query_reply");
+    let mut reply = empty_message("build_query_reply");
     let name = values.map(|_| attribute);
-    set_all(&mut reply, &[(SUBTYPE, Some(Task::Query.name())), (VERSION, Some(PROTOCOL)), (ATTRIBUTE, name)]);
+    set_root_attributes(
+        &mut reply,
+        &[(SUBTYPE, Some(Task::Query.name())), (VERSION, Some(PROTOCOL)), (ATTRIBUTE, name)],
+    );
     for (host, value) in values.into_iter().flatten() {
         let node = reply.append_element(reply.root(), NODE);
-        set(&mut reply, node, &[(HOST, Some(host)), (VALUE, value.as_deref())]);
+        set_attributes(&mut reply, node, &[(HOST, Some(host)), (VALUE, value.as_deref())]);
     }
     reply
 }

@@ -5,7 +5,7 @@
 use crate::{
     cib::Acknowledgement,
     envelope::{CONTENT, TASK},
-    set_all,
+    set_root_attributes,
 };
 use core_types::leading_integer;
 use core_xml::{Document, NodeId};
@@ -71,13 +71,13 @@ pub mod task {
     pub const THROTTLE: &str = "throttle";
     /// Reports that a remote node came up or went down.
     pub const REMOTE_STATE: &str = "remote_state";
-    /// Tells the controllers which remote nodes are in maintenance mode.
+    /// Reports to the controllers which remote nodes are in maintenance mode.
     pub const MAINTENANCE: &str = "maintenance_nodes";
-    /// Asks for the state of a controller.
+    /// Requests the state of a controller.
     pub const PING: &str = "ping";
-    /// Asks for a node's id, name and state.
+    /// Requests a node's id, name and state.
     pub const NODE_INFO: &str = "node-info";
-    /// Asks for all nodes.
+    /// Requests the list of all nodes.
     pub const LIST_NODES: &str = "list-nodes";
     /// Forgets a node.
     pub const FORGET_NODE: &str = "rm_node_cache";
@@ -103,7 +103,7 @@ pub const JOBS_MAX: &str = "crm-limit-max";
 const SENDER: &str = "src";
 const RESPONSE: &str = "response";
 
-/// What a message says about itself.
+/// The task and addresses of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Header<'a> {
     /// The task: one of [`task`].
@@ -148,12 +148,12 @@ pub fn is_hello(message: &Document) -> bool {
 
 /// Adds the name of the sender's node to a message.
 pub fn set_sender(message: &mut Document, host: &str) {
-    set_all(message, &[(SENDER, Some(host))]);
+    set_root_attributes(message, &[(SENDER, Some(host))]);
 }
 
 /// Sets the client's id and user in its message. Replaces what the client wrote there.
 pub fn set_client(message: &mut Document, id: &str, user: &str) {
-    set_all(message, &[("crm_sys_from", Some(id)), ("crm_user", Some(user))]);
+    set_root_attributes(message, &[("crm_sys_from", Some(id)), ("crm_user", Some(user))]);
 }
 
 /// Returns the user of a client's message.
@@ -162,13 +162,13 @@ pub fn user_of(message: &Document) -> Option<&str> {
     message.attribute(message.root(), "crm_user")
 }
 
-/// Returns a message's data.
+/// Returns the first element inside a message's `crm_xml`; `None` if the message has no data.
 #[must_use]
 pub fn data_in(message: &Document) -> Option<NodeId> {
     message.child(message.root(), Some(CONTENT)).and_then(|content| message.elements(content).next())
 }
 
-/// Adds data to a message.
+/// Adds a copy of the element `node` of `data` to a message, inside a new `crm_xml` element.
 pub fn add_data(message: &mut Document, data: &Document, node: NodeId) {
     let root = message.root();
     let holder = message.append_element(root, CONTENT);
@@ -189,7 +189,7 @@ pub struct TransitionKey {
 }
 
 impl TransitionKey {
-    /// Reads a key.
+    /// Parses `action:transition:expected code:controller`. Returns `None` if a part is missing or a number is invalid.
     #[must_use]
     pub fn parse(text: &str) -> Option<TransitionKey> {
         let (action, transition, expected_code, controller) = TransitionKey::split(text)?;
@@ -202,6 +202,8 @@ impl TransitionKey {
         TransitionKey::split(text).map(|(_, _, expected_code, _)| expected_code)
     }
 
+    /// Returns the action, transition, expected exit code and controller id of a key, without allocating. Returns
+    /// `None` if a part is missing or a number is invalid.
     fn split(text: &str) -> Option<(i64, i64, i32, &str)> {
         let mut rest = text;
         let mut number = || {

@@ -7,7 +7,7 @@ use crate::{
         task::{NO_VOTE, VOTE},
     },
     envelope::{Request, TASK},
-    set_all,
+    set_root_attributes,
 };
 use core_xml::Document;
 use std::time::Duration;
@@ -38,7 +38,7 @@ impl Vote {
         Vote { owner: owner.to_string(), round, age: Some(age), version: FEATURE_SET.to_owned() }
     }
 
-    /// Creates the answer that gives a vote to the owner of this one.
+    /// Creates the no-vote with which this node concedes to the owner of this vote.
     #[must_use]
     pub fn concession(&self) -> Vote {
         Vote { age: None, version: FEATURE_SET.to_owned(), ..self.clone() }
@@ -75,7 +75,7 @@ impl Vote {
             (SECONDS, age.as_ref().map(|age| &*age.0)),
             (MICROSECONDS, age.as_ref().map(|age| &*age.1)),
         ];
-        set_all(&mut message, &attributes);
+        set_root_attributes(&mut message, &attributes);
         message
     }
 }

@@ -1,6 +1,6 @@
 //! The form of messages that the controller, the scheduler and pacemakerd have in common (`lib/common/messages.c`, 2.1.5).
 
-use crate::{cib::FEATURE_SET, set_all};
+use crate::{cib::FEATURE_SET, set_root_attributes};
 use core_xml::Document;
 
 /// The element with a message's content.
@@ -39,12 +39,13 @@ impl Request<'_> {
             ("crm_sys_from", Some(self.from)),
             ("crm_host_to", self.host),
         ];
-        set_all(&mut message, &attributes);
+        set_root_attributes(&mut message, &attributes);
         message
     }
 }
 
-/// Creates the reply to a request. `origin` is the name of the reference's function.
+/// Creates the reply to a request, with a copy of `content`, addressed to the request's sender. `origin` is the name of
+/// the reference's function.
 #[must_use]
 pub fn reply(request: &Document, origin: &str, content: &Document) -> Document {
     let asked = |name| request.attribute(request.root(), name);
@@ -60,7 +61,7 @@ pub fn reply(request: &Document, origin: &str, content: &Document) -> Document {
         ("crm_sys_from", asked("crm_sys_to")),
         ("crm_host_to", asked("src").filter(|host| !host.is_empty())),
     ];
-    set_all(&mut reply, &attributes);
+    set_root_attributes(&mut reply, &attributes);
     let root = reply.root();
     let holder = reply.append_element(root, CONTENT);
     reply.insert_copy(holder, None, content, content.root());

@@ -1,7 +1,7 @@
 //! Messages of pacemakerd's clients, such as `crmadmin`, `crm_mon` and sbd (`pcmkd_messages.c`, 2.1.5).
 
 use crate::cib::Acknowledgement;
-use crate::{envelope, set_all};
+use crate::{envelope, set_root_attributes};
 use core_xml::Document;
 
 /// Pacemakerd's socket.
@@ -54,7 +54,7 @@ pub fn pong(request: &Document, state: &str, last_success: u64) -> Document {
         ("crm-timestamp", Some(&*last_success.to_string())),
         ("result", Some("ok")),
     ];
-    set_all(&mut pong, &attributes);
+    set_root_attributes(&mut pong, &attributes);
     envelope::reply(request, "handle_ping_request", &pong)
 }
 
@@ -62,11 +62,11 @@ pub fn pong(request: &Document, state: &str, last_success: u64) -> Document {
 #[must_use]
 pub fn stopping(request: &Document, is_allowed: bool) -> Document {
     let mut answer = Document::new("shutdown");
-    set_all(&mut answer, &[("op-status", Some(if is_allowed { "0" } else { "4" }))]);
+    set_root_attributes(&mut answer, &[("op-status", Some(if is_allowed { "0" } else { "4" }))]);
     envelope::reply(request, "handle_shutdown_request", &answer)
 }
 
-/// Returns whether an event accepts a request to stop, or is about something else.
+/// Returns false if an event refuses a request to stop. Returns true for any other event.
 #[must_use]
 pub fn accepts_stop(event: &Document) -> bool {
     let status = event.walk(event.root()).nodes().find_map(|node| event.attribute(node, "op-status"));

@@ -24,7 +24,7 @@ mod user;
 pub use user::{DAEMON_GROUP, DAEMON_USER, acting_user};
 
 /// Sets those attributes of an element that have a value.
-fn set(message: &mut Document, node: NodeId, attributes: &[(&str, Option<&str>)]) {
+fn set_attributes(message: &mut Document, node: NodeId, attributes: &[(&str, Option<&str>)]) {
     for (name, value) in attributes {
         if let Some(value) = value {
             message.set_attribute(node, name, value);
@@ -33,7 +33,7 @@ fn set(message: &mut Document, node: NodeId, attributes: &[(&str, Option<&str>)]
 }
 
 /// Sets those attributes of a message's root element that have a value.
-fn set_all(message: &mut Document, attributes: &[(&str, Option<&str>)]) {
+fn set_root_attributes(message: &mut Document, attributes: &[(&str, Option<&str>)]) {
     let root = message.root();
-    set(message, root, attributes);
+    set_attributes(message, root, attributes);
 }

@@ -30,12 +30,14 @@ pub(super) struct Client {
 }
 
 impl Client {
+    /// Marks the client as disconnected and wakes its task, which closes the connection.
     fn disconnect(&self) {
         self.is_ended.set(true);
         self.end_signal.notify_one();
     }
 
-    pub(super) async fn ended(&self) {
+    /// Waits until the daemon calls [`Client::disconnect`]. Does not notice a connection that the client closes.
+    pub(super) async fn wait_for_disconnect(&self) {
         while !self.is_ended.get() {
             self.end_signal.notified().await;
         }
@@ -53,6 +55,7 @@ impl Client {
         }
     }
 
+    /// Returns whether the unsent messages exceed [`UNSENT_MAX`] or [`UNSENT_BYTES_MAX`].
     fn is_behind(&self) -> bool {
         let queue = self.queue.borrow();
         queue.len() > UNSENT_MAX || queue.bytes() > UNSENT_BYTES_MAX
@@ -126,6 +129,7 @@ impl Remotes {
         Some(client)
     }
 
+    /// Forgets a client whose connection has ended. Later messages to it are dropped.
     pub(super) fn remove(&self, id: ClientId) {
         self.clients.borrow_mut().remove(&id);
     }

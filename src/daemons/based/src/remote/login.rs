@@ -27,7 +27,8 @@ pub(super) struct Authenticator {
 }
 
 impl Authenticator {
-    /// Without PAM, refuses all logins; the reference would accept them.
+    /// Creates an authenticator for the PAM service in `CIB_pam_service`. Without PAM, it refuses all logins; the
+    /// reference would accept them.
     pub(super) fn new(pam: Option<Pam>) -> Authenticator {
         let service = std::env::var("CIB_pam_service").unwrap_or_else(|_| SERVICE.to_owned());
         Authenticator { pam, service, checks: Arc::new(Semaphore::new(CHECKS_MAX)) }

@@ -56,7 +56,7 @@ pub(crate) fn serve(daemon: &Rc<Daemon>) {
     let unauthenticated = Arc::new(Semaphore::new(UNAUTHENTICATED_MAX));
     let mut authenticator = None;
     for (encrypted, name) in PORTS {
-        let Some(text) = daemon.setting(name) else { continue };
+        let Some(text) = daemon.cib_attribute(name) else { continue };
         let number = match port(&text) {
             Ok(Some(number)) => number,
             Ok(None) => continue,
@@ -65,15 +65,16 @@ pub(crate) fn serve(daemon: &Rc<Daemon>) {
                 continue;
             }
         };
-        let Some((listener, server)) = listen(daemon, number, encrypted) else { continue };
+        let Some((listener, server)) = open_port(daemon, number, encrypted) else { continue };
         let authenticator = authenticator.get_or_insert_with(|| create_authenticator(daemon)).clone();
-        spawn_local(accept(
+        spawn_local(accept_clients(
             daemon.clone(),
             Rc::new(Port { listener, server, authenticator, unauthenticated: unauthenticated.clone() }),
         ));
     }
 }
 
+/// Loads PAM. If it is missing, logs a warning and returns an authenticator that refuses all logins.
 fn create_authenticator(daemon: &Daemon) -> Rc<Authenticator> {
     let pam = Pam::load().inspect_err(|missing| {
         let text = format!("PAM is _not_ enabled! Remote clients are refused: {missing}");
@@ -82,7 +83,8 @@ fn create_authenticator(daemon: &Daemon) -> Rc<Authenticator> {
     Rc::new(Authenticator::new(pam.ok()))
 }
 
-fn listen(daemon: &Daemon, number: u16, encrypted: bool) -> Option<(TcpListener, Option<Server>)> {
+/// Opens a TCP port, with TLS settings if `encrypted` is set. Logs the error and returns `None` if either fails.
+fn open_port(daemon: &Daemon, number: u16, encrypted: bool) -> Option<(TcpListener, Option<Server>)> {
     const FUNCTION: &str = "init_remote_listener";
     let server = if encrypted {
         daemon.log(Level::Notice, FUNCTION, &format!("Starting TLS listener on port {number}"));
@@ -114,6 +116,7 @@ fn listen(daemon: &Daemon, number: u16, encrypted: bool) -> Option<(TcpListener,
     Some((listener, server))
 }
 
+/// Listens on a TCP port of all IPv4 addresses, with `SO_REUSEADDR`.
 fn bind(number: u16) -> io::Result<TcpListener> {
     let socket = TcpSocket::new_v4()?;
     socket.set_reuseaddr(true)?;
@@ -121,7 +124,8 @@ fn bind(number: u16) -> io::Result<TcpListener> {
     socket.listen(BACKLOG)
 }
 
-async fn accept(daemon: Rc<Daemon>, port: Rc<Port>) {
+/// Accepts connections forever and starts a task for each. Pauses while [`UNAUTHENTICATED_MAX`] have not logged in.
+async fn accept_clients(daemon: Rc<Daemon>, port: Rc<Port>) {
     // the semaphore is never closed
     while let Ok(permit) = port.unauthenticated.clone().acquire_owned().await {
         match port.listener.accept().await {
@@ -136,7 +140,7 @@ async fn accept(daemon: Rc<Daemon>, port: Rc<Port>) {
     }
 }
 
-/// Serves one connection until its end.
+/// Authenticates a client and serves it until its connection ends. Holds `permit` until the login is checked.
 async fn serve_client(daemon: Rc<Daemon>, port: Rc<Port>, stream: TcpStream, permit: OwnedSemaphorePermit) {
     // the uuid comes from the kernel
     let (Ok(link), Ok(uuid)) = (port.link(stream), sys_os::uuid()) else { return };
@@ -164,7 +168,7 @@ async fn serve_client(daemon: Rc<Daemon>, port: Rc<Port>, stream: TcpStream, per
     daemon.remote_connected(id, uuid, login);
     incoming.set_limit(TEXT_MAX);
     tokio::select! {
-        () = client.ended() => {}
+        () = client.wait_for_disconnect() => {}
         _ = client.send(&link) => {}
         () = receive_requests(&daemon, id, &client, &link, &mut incoming) => {}
     }

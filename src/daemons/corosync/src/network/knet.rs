@@ -1,7 +1,7 @@
 //! Configures knet, at start and after changes of the configuration (`totemknet.c`).
 
 use super::Lines;
-use crate::configuration::with_code;
+use crate::configuration::error_with_errno;
 use core_config::{KnetProtocol, Link, Member, TotemConfig, TransportChange};
 use core_types::{Level, NodeId};
 use std::io;
@@ -23,7 +23,8 @@ impl Knet {
     /// Opens knet without links. Adds non-fatal errors to `lines`. Like the reference's, errors name libknet's
     /// functions.
     pub(crate) fn open(config: &TotemConfig, fallback: bool, lines: &mut Lines) -> Result<Knet, String> {
-        let failed = |what: &'static str| move |error: io::Error| format!("{what} failed: {}", with_code(&error));
+        let failed =
+            |what: &'static str| move |error: io::Error| format!("{what} failed: {}", error_with_errno(&error));
         let sctp = config.links.iter().any(|link| link.protocol == KnetProtocol::Sctp);
         let protocol = if sctp { Protocol::Sctp } else { Protocol::Udp };
         let links = sys_knet::open(config.nodeid, protocol, core_totem::wire::TARGET_OFFSET, fallback)
@@ -38,7 +39,9 @@ impl Knet {
         knet.set_path_mtu(config, lines);
         if config.crypto.is_used() {
             let crypto = &config.crypto;
-            knet.links.set_crypto(&keys(crypto), FIRST_CRYPTO).map_err(failed("knet_handle_crypto_set_config"))?;
+            knet.links
+                .set_crypto(&knet_crypto(crypto), FIRST_CRYPTO)
+                .map_err(failed("knet_handle_crypto_set_config"))?;
             knet.links.use_crypto(FIRST_CRYPTO).map_err(failed("knet_handle_crypto_use_config"))?;
         }
         let clear = !config.crypto.is_used();
@@ -53,21 +56,22 @@ impl Knet {
     pub(crate) fn change(&mut self, config: &TotemConfig, change: TransportChange, lines: &mut Lines) {
         match change {
             TransportChange::Local { .. } => log_local_link(change, lines),
-            TransportChange::Remove { link, member } => self.remove(link, member.nodeid, lines),
-            TransportChange::Add { link, member } => self.add(config, link, member, lines),
+            TransportChange::Remove { link, member } => self.remove_link(link, member.nodeid, lines),
+            TransportChange::Add { link, member } => self.add_member(config, link, member, lines),
             TransportChange::Compression => self.set_compression(config, lines),
             TransportChange::Crypto => self.load_crypto(config, lines),
             TransportChange::BlockUnlisted => self.set_access_lists(config, lines),
             TransportChange::PathMtu => self.set_path_mtu(config, lines),
             TransportChange::Tune { link } => {
                 for (node, number) in self.links.links().into_iter().filter(|&(_, number)| number == link) {
-                    self.tune(node, number, &config.links[usize::from(link)], lines);
+                    self.apply_link_settings(node, number, &config.links[usize::from(link)], lines);
                 }
             }
         }
     }
 
-    fn add(&mut self, config: &TotemConfig, link: u8, member: Member, lines: &mut Lines) {
+    /// Adds a link to a member, unless that is the local node. Logs an error if this fails.
+    fn add_member(&mut self, config: &TotemConfig, link: u8, member: Member, lines: &mut Lines) {
         if member.nodeid != self.local
             && let Err(what) = self.add_link(config, link, member, lines)
         {
@@ -75,9 +79,11 @@ impl Knet {
         }
     }
 
+    /// Creates, configures and enables a link to a peer. First adds the peer to knet if it is new. Returns the text of
+    /// the first fatal error.
     fn add_link(&mut self, config: &TotemConfig, number: u8, member: Member, lines: &mut Lines) -> Result<(), String> {
         let (node, link) = (member.nodeid, &config.links[usize::from(number)]);
-        let failed = |what: &str, error: io::Error| format!("{what}: {}", with_code(&error));
+        let failed = |what: &str, error: io::Error| format!("{what}: {}", error_with_errno(&error));
         if !self.links.has_node(node) {
             self.links.add_node(node, self.policy).map_err(|error| failed("knet_host_add", error))?;
         }
@@ -91,12 +97,13 @@ impl Knet {
         self.links
             .add_link(node, number, protocol, ends)
             .map_err(|error| failed("knet_link_set_config failed", error))?;
-        self.tune(node, number, link, lines);
+        self.apply_link_settings(node, number, link, lines);
         let what = format!("knet_link_set_enable for nodeid {node}, link {number} failed");
         self.links.enable_link(node, number, true).map_err(|error| failed(&what, error))
     }
 
-    fn tune(&mut self, node: NodeId, number: u8, link: &Link, lines: &mut Lines) {
+    /// Sets a link's priority, ping timers and pong count. Logs each error and continues.
+    fn apply_link_settings(&mut self, node: NodeId, number: u8, link: &Link, lines: &mut Lines) {
         let pings = Pings { interval: link.ping_interval, timeout: link.ping_timeout, precision: link.ping_precision };
         let pongs = u8::try_from(link.pong_count).unwrap_or(u8::MAX);
         let results = [
@@ -105,39 +112,46 @@ impl Knet {
             ("knet_link_set_pong_count", self.links.set_pong_count(node, number, pongs)),
         ];
         for (what, result) in results {
-            check(lines, Level::Error, &format!("{what} for nodeid {node}, link {number} failed"), result);
+            log_if_failed(lines, Level::Error, &format!("{what} for nodeid {node}, link {number} failed"), result);
         }
     }
 
-    fn remove(&mut self, link: u8, node: NodeId, lines: &mut Lines) {
+    /// Disables and removes a link to a peer, and removes the peer with its last link. Logs the first error and stops
+    /// there. Does nothing for the local node.
+    fn remove_link(&mut self, link: u8, node: NodeId, lines: &mut Lines) {
         if node == self.local {
             return;
         }
         let off = self.links.enable_link(node, link, false);
         let what = format!("knet_link_set enable(off) for nodeid {node}, link {link} failed");
-        if !check(lines, Level::Error, &what, off) {
+        if !log_if_failed(lines, Level::Error, &what, off) {
             return;
         }
         let removed = self.links.remove_link(node, link);
         let what = format!("knet_link_clear_config for nodeid {node}, link {link} failed");
-        if check(lines, Level::Error, &what, removed) && !self.links.links().iter().any(|&(other, _)| other == node) {
+        if log_if_failed(lines, Level::Error, &what, removed)
+            && !self.links.links().iter().any(|&(other, _)| other == node)
+        {
             let removed = self.links.remove_node(node);
-            check(lines, Level::Error, &format!("knet_host_remove for nodeid {node} failed"), removed);
+            log_if_failed(lines, Level::Error, &format!("knet_host_remove for nodeid {node} failed"), removed);
         }
     }
 
+    /// Applies `block_unlisted_ips`. Logs a warning if this fails.
     fn set_access_lists(&mut self, config: &TotemConfig, lines: &mut Lines) {
         let result = self.links.set_access_lists(config.timers.block_unlisted_ips);
-        check(lines, Level::Warning, "knet_handle_enable_access_lists failed", result);
+        log_if_failed(lines, Level::Warning, "knet_handle_enable_access_lists failed", result);
     }
 
+    /// Applies `knet_pmtud_interval` and `knet_mtu`. Logs a warning for each that fails.
     fn set_path_mtu(&mut self, config: &TotemConfig, lines: &mut Lines) {
         let timers = &config.timers;
         let result = self.links.set_mtu_interval(timers.knet_pmtud_interval);
-        check(lines, Level::Warning, "knet_handle_pmtud_setfreq failed", result);
-        check(lines, Level::Warning, "knet_handle_pmtud_set failed", self.links.set_mtu(timers.knet_mtu));
+        log_if_failed(lines, Level::Warning, "knet_handle_pmtud_setfreq failed", result);
+        log_if_failed(lines, Level::Warning, "knet_handle_pmtud_set failed", self.links.set_mtu(timers.knet_mtu));
     }
 
+    /// Applies the configured compression model, level and threshold. Logs an error if this fails.
     fn set_compression(&mut self, config: &TotemConfig, lines: &mut Lines) {
         let timers = &config.timers;
         let compression = Compression {
@@ -145,15 +159,15 @@ impl Knet {
             level: timers.knet_compression_level,
             threshold: timers.knet_compression_threshold,
         };
-        check(lines, Level::Error, "knet_handle_compress failed", self.links.set_compression(&compression));
+        log_if_failed(lines, Level::Error, "knet_handle_compress failed", self.links.set_compression(&compression));
     }
 
     /// Loads new keys. The old ones stay in use until [`Knet::activate_crypto`].
     fn load_crypto(&mut self, config: &TotemConfig, lines: &mut Lines) {
-        self.crypto_index = self.other_crypto();
+        self.crypto_index = self.other_crypto_index();
         let (index, crypto) = (self.crypto_index, &config.crypto);
         if !crypto.is_used() {
-            check(
+            log_if_failed(
                 lines,
                 Level::Error,
                 "knet_handle_crypto_rx_clear_traffic(ALLOW) failed",
@@ -161,7 +175,7 @@ impl Knet {
             );
         }
         let what = format!("knet_handle_crypto_set_config (index {index}) failed");
-        check(lines, Level::Error, &what, self.links.set_crypto(&keys(crypto), index));
+        log_if_failed(lines, Level::Error, &what, self.links.set_crypto(&knet_crypto(crypto), index));
         let (model, cipher, hash) = (&crypto.model, &crypto.cipher, &crypto.hash);
         let line = format!("kronosnet crypto reconfigured on index {index}: {model}/{cipher}/{hash}");
         lines.push((Level::Info, line));
@@ -171,34 +185,36 @@ impl Knet {
     pub(crate) fn activate_crypto(&mut self, config: &TotemConfig, lines: &mut Lines) {
         let index = if config.crypto.is_used() { self.crypto_index } else { 0 };
         let what = format!("knet_handle_crypto_use_config {index} failed");
-        check(lines, Level::Error, &what, self.links.use_crypto(index));
+        log_if_failed(lines, Level::Error, &what, self.links.use_crypto(index));
     }
 
     /// Removes the old keys, which no node uses any more (`CRYPTO_RECONFIG_PHASE_CLEANUP`).
     pub(crate) fn clean_crypto(&mut self, config: &TotemConfig, lines: &mut Lines) {
-        let old = self.other_crypto();
+        let old = self.other_crypto_index();
         let none = Crypto { model: "none", cipher: "none", hash: "none", key: &[] };
         let what = format!("knet_handle_crypto_set_config to clear index {old} failed");
-        check(lines, Level::Error, &what, self.links.set_crypto(&none, old));
+        log_if_failed(lines, Level::Error, &what, self.links.set_crypto(&none, old));
         if config.crypto.is_used() {
             let result = self.links.allow_clear(false);
-            check(lines, Level::Error, "knet_handle_crypto_rx_clear_traffic(DISALLOW) failed", result);
+            log_if_failed(lines, Level::Error, "knet_handle_crypto_rx_clear_traffic(DISALLOW) failed", result);
         }
     }
 
-    fn other_crypto(&self) -> u8 {
+    /// Returns the one of knet's crypto indexes 1 and 2 that does not hold the newest keys.
+    fn other_crypto_index(&self) -> u8 {
         3 - self.crypto_index
     }
 }
 
-fn keys(crypto: &core_config::Crypto) -> Crypto<'_> {
+/// Converts the configured model, cipher, hash and key to knet's type.
+fn knet_crypto(crypto: &core_config::Crypto) -> Crypto<'_> {
     Crypto { model: &crypto.model, cipher: &crypto.cipher, hash: &crypto.hash, key: &crypto.key }
 }
 
 /// Logs an error, if there is one. Returns whether the result is a success.
-fn check(lines: &mut Lines, level: Level, what: &str, result: io::Result<()>) -> bool {
+fn log_if_failed(lines: &mut Lines, level: Level, what: &str, result: io::Result<()>) -> bool {
     if let Err(error) = &result {
-        lines.push((level, format!("{what}: {}", with_code(error))));
+        lines.push((level, format!("{what}: {}", error_with_errno(error))));
     }
     result.is_ok()
 }

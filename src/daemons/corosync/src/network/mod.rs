@@ -27,6 +27,7 @@ const DISCARD_MAX: usize = 4096;
 /// The nodes' configured addresses by link.
 type Nodes = BTreeMap<NodeId, BTreeMap<u8, IpAddr>>;
 
+/// The transport that carries totem's frames.
 enum Transport {
     /// knet without peers. No handle is opened, as totem delivers a node's own messages itself.
     Alone,
@@ -35,6 +36,7 @@ enum Transport {
     Udp(Multicast),
 }
 
+/// The transport, with the configured nodes and the ring's members.
 pub(crate) struct Network {
     local: NodeId,
     nodes: Nodes,
@@ -89,14 +91,15 @@ impl Network {
         self.nodes = nodes;
         if matches!(self.transport, Transport::Alone) && others {
             self.transport = Transport::Knet(Knet::open(config, self.fallback, lines)?);
-            self.change(config, &transport_changes(None, config), lines);
+            self.change_transport(config, &transport_changes(None, config), lines);
         } else {
-            self.change(config, changes, lines);
+            self.change_transport(config, changes, lines);
         }
         Ok(())
     }
 
-    fn change(&mut self, config: &TotemConfig, changes: &[TransportChange], lines: &mut Lines) {
+    /// Logs changes of links and members, and applies all changes to the transport. Transport udp ignores them.
+    fn change_transport(&mut self, config: &TotemConfig, changes: &[TransportChange], lines: &mut Lines) {
         for &change in changes {
             match change {
                 TransportChange::Local { link, address: Some(_), .. } => {
@@ -179,6 +182,7 @@ impl Network {
         self.are_all_reachable && !before && self.nodes.keys().any(|node| !self.members.contains(node))
     }
 
+    /// Reads and drops the frames that have arrived, at most [`DISCARD_MAX`].
     pub(crate) fn discard_received(&mut self) {
         let mut buffer = vec![0; FRAME_MAX];
         for _ in 0..DISCARD_MAX {
@@ -188,6 +192,8 @@ impl Network {
         }
     }
 
+    /// Records the ring's members, for the checks of the interface and of reachable nodes. Does not change where frames
+    /// are sent.
     pub(crate) fn set_members(&mut self, members: &[NodeId]) {
         self.members = members.to_vec();
     }

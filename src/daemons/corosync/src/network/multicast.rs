@@ -1,7 +1,7 @@
 //! Implements transport udp. Its sockets are bound to the interface that [`Watch`] selects (`totemudp.c`).
 
 use super::{Lines, interfaces};
-use crate::configuration::with_code;
+use crate::configuration::error_with_errno;
 use core_config::TotemConfig;
 use core_totem::{Rebind, Watch};
 use core_types::Level;
@@ -21,12 +21,14 @@ pub(crate) struct Multicast {
 }
 
 impl Multicast {
+    /// Creates the sockets and binds them to the interface of link 0. Blocks while it retries a failed bind, up to
+    /// [`BIND_TRIES`] times. The error is the text for the log.
     pub(crate) fn open(config: &TotemConfig, lines: &mut Lines) -> Result<Multicast, String> {
         let link = &config.links[0];
         let address = link.mcast.ok_or("no multicast address on link 0")?;
         let network = link.bindnet.or(link.local).ok_or("the local node has no address on link 0")?;
         let group = Group { address, port: link.port, ttl: link.ttl, broadcast: config.broadcast };
-        let failed = |error: io::Error| format!("Unable to create sockets, exiting: {}", with_code(&error));
+        let failed = |error: io::Error| format!("Unable to create sockets, exiting: {}", error_with_errno(&error));
         let socket = Udp::new(group).map_err(failed)?;
         let mut multicast = Multicast { socket, watch: Watch::new(network) };
         let rebind = multicast.watch.check(&interfaces(), true).ok_or("this host has no network interface")?;
@@ -49,7 +51,10 @@ impl Multicast {
             if token_lost { self.watch.check(&interfaces, alone) } else { self.watch.tick(&interfaces, alone) };
         let Some(Rebind { to, notice }) = rebind else { return false };
         if let Err(error) = self.socket.bind(to.address, to.index) {
-            lines.push((Level::Error, format!("Unable to create sockets on {}: {}", to.address, with_code(&error))));
+            lines.push((
+                Level::Error,
+                format!("Unable to create sockets on {}: {}", to.address, error_with_errno(&error)),
+            ));
             self.watch.failed();
         }
         let changed = notice.is_some();

@@ -12,6 +12,7 @@ const LOOPBACK_MTU: u32 = 65535;
 const ONWIRE: (u8, u8, u8) = (0, 0, 0);
 
 impl Network {
+    /// Returns whether the configured transport is knet, even if no handle is open for lack of peers.
     fn is_knet(&self) -> bool {
         matches!(self.transport, Transport::Alone | Transport::Knet(_))
     }
@@ -26,6 +27,8 @@ impl Network {
         Some(self.nodes.get(&node)?.iter().map(|(&number, &address)| self.link(node, number, address)).collect())
     }
 
+    /// Returns the status of one link to a node. Without a status from knet, only the local node's links count as
+    /// enabled and connected.
     fn link(&self, node: NodeId, number: u8, address: IpAddr) -> Link {
         let status = match &self.transport {
             Transport::Knet(knet) if node != self.local => knet.links.link_status(node, number),

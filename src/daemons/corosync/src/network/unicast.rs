@@ -4,7 +4,7 @@
 //! is sent, so that this node forms its own ring.
 
 use super::{Lines, interfaces};
-use crate::configuration::with_code;
+use crate::configuration::error_with_errno;
 use core_config::{TotemConfig, TransportChange};
 use core_engine::Destination;
 use core_totem::{Rebind, Watch};
@@ -27,7 +27,7 @@ impl Unicast {
         let own = own.or(link.local).ok_or("the local node has no address on link 0")?;
         let local = SocketAddr::new(own, link.port);
         let socket = Udpu::bind(local, config.timers.block_unlisted_ips)
-            .map_err(|error| format!("bind token socket failed: {} on {local}", with_code(&error)))?;
+            .map_err(|error| format!("bind token socket failed: {} on {local}", error_with_errno(&error)))?;
         let mut unicast = Unicast { socket, watch: Watch::new(own) };
         unicast.check(true, true, lines);
         if unicast.is_regular() {
@@ -37,6 +37,7 @@ impl Unicast {
         }
     }
 
+    /// Adds or removes a peer, or applies `block_unlisted_ips`. Ignores other changes.
     pub(crate) fn change(&mut self, config: &TotemConfig, change: TransportChange, lines: &mut Lines) {
         match change {
             TransportChange::Add { member, .. } => {

@@ -1,11 +1,11 @@
 //! The login of a client on another host.
 
-use super::{COMMAND, set_all};
+use super::{COMMAND, set_root_attributes};
 use core_xml::{Document, Limits};
 use std::fmt;
 
 /// Maximum length of unauthenticated input in the log, in characters.
-const WORDS_MAX: usize = 80;
+const LOGGED_INPUT_MAX: usize = 80;
 const OPERATION: &str = "op";
 const AUTHENTICATE: &str = "authenticate";
 const USER: &str = "user";
@@ -18,7 +18,10 @@ pub fn login(user: &str, password: Option<&str>) -> Document {
     let mut login = Document::new(COMMAND);
     // the attribute `hidden` names the one that logs must not show
     let hidden = ("hidden", Some(PASSWORD));
-    set_all(&mut login, &[(OPERATION, Some(AUTHENTICATE)), (USER, Some(user)), (PASSWORD, password), hidden]);
+    set_root_attributes(
+        &mut login,
+        &[(OPERATION, Some(AUTHENTICATE)), (USER, Some(user)), (PASSWORD, password), hidden],
+    );
     login
 }
 
@@ -85,7 +88,7 @@ impl Login {
 /// Escapes unauthenticated input for the log and cuts it to 80 characters.
 #[must_use]
 pub fn sanitize_for_log(input: &str) -> String {
-    input.escape_debug().take(WORDS_MAX).collect()
+    input.escape_debug().take(LOGGED_INPUT_MAX).collect()
 }
 
 #[cfg(test)]
@@ -128,6 +131,6 @@ mod tests {
         }
         let error = Login::read("<cib_command op='a&#10;b'/>").unwrap_err();
         assert_eq!(error.to_string(), "Wrong operation: a\\nb");
-        assert_eq!(sanitize_for_log(&"é".repeat(1000)).chars().count(), WORDS_MAX);
+        assert_eq!(sanitize_for_log(&"é".repeat(1000)).chars().count(), LOGGED_INPUT_MAX);
     }
 }

@@ -24,7 +24,7 @@ pub use request::{
     without_data,
 };
 
-use crate::set_all;
+use crate::set_root_attributes;
 use core_xml::{Document, NodeId};
 
 /// Element with the requests of a transaction.
@@ -102,7 +102,7 @@ const OBJECT_TYPE: &str = "cib_object_type";
 pub const FEATURES: &str = "crm_feature_set";
 
 /// Adds a copy of an element to a message, inside a new element with this name.
-fn attach(message: &mut Document, name: &str, document: &Document, node: NodeId) {
+fn append_wrapped_copy(message: &mut Document, name: &str, document: &Document, node: NodeId) {
     let holder = message.append_element(message.root(), name);
     message.insert_copy(holder, None, document, node);
 }

@@ -1,8 +1,8 @@
 //! Notifications of clients, and how clients distinguish them from replies.
 
 use super::{
-    CALL_ID, CLIENT_ID, CLIENT_NAME, NAME, NOTIFY, OBJECT_TYPE, OPERATION, ORIGIN, Operation, RC, TYPE, UPDATE, attach,
-    set_all,
+    CALL_ID, CLIENT_ID, CLIENT_NAME, NAME, NOTIFY, OBJECT_TYPE, OPERATION, ORIGIN, Operation, RC, TYPE, UPDATE,
+    append_wrapped_copy, set_root_attributes,
 };
 use core_xml::{Document, NodeId};
 
@@ -70,13 +70,14 @@ impl Notification {
         NOTIFICATIONS.iter().find(|row| row.0 == self).expect("every notification has a row").1
     }
 
-    /// Creates a notification of an operation.
+    /// Creates a notification of this kind with an operation's name and result, but no data. `element` is the name of
+    /// its root.
     fn document(self, element: &str, operation: &str, rc: i32) -> Document {
         let mut notify = Document::new(element);
         let rc = rc.to_string();
         let attributes =
             [(TYPE, Some(NOTIFY)), (SUBTYPE, Some(self.name())), (OPERATION, Some(operation)), (RC, Some(&rc))];
-        set_all(&mut notify, &attributes);
+        set_root_attributes(&mut notify, &attributes);
         notify
     }
 }
@@ -88,7 +89,7 @@ fn attach_generation(message: &mut Document, name: &str, cib: &Document) {
     for attribute in cib.attributes(cib.root()) {
         generation.set_attribute(root, attribute.name(), attribute.value());
     }
-    attach(message, name, &generation, root);
+    append_wrapped_copy(message, name, &generation, root);
 }
 
 /// Attributes that the notification of a change copies from the request. Pacemaker's controller starts an election after changes
@@ -106,14 +107,14 @@ pub fn change(
 ) -> Document {
     let of_request = |name| request.attribute(request.root(), name);
     let mut notify = Notification::Diff.document("notify", of_request(OPERATION).unwrap_or_default(), rc);
-    set_all(&mut notify, &COPIED_ATTRIBUTES.map(|name| (name, of_request(name))));
+    set_root_attributes(&mut notify, &COPIED_ATTRIBUTES.map(|name| (name, of_request(name))));
     let subject = update.unwrap_or((diff, diff.root()));
-    set_all(&mut notify, &[(OBJECT_TYPE, Some(subject.0.name(subject.1).unwrap_or_default()))]);
+    set_root_attributes(&mut notify, &[(OBJECT_TYPE, Some(subject.0.name(subject.1).unwrap_or_default()))]);
     attach_generation(&mut notify, "cib_generation", cib);
     if let Some((document, node)) = update {
-        attach(&mut notify, UPDATE, document, node);
+        append_wrapped_copy(&mut notify, UPDATE, document, node);
     }
-    attach(&mut notify, UPDATE_RESULT, diff, diff.root());
+    append_wrapped_copy(&mut notify, UPDATE_RESULT, diff, diff.root());
     notify
 }
 
@@ -179,7 +180,7 @@ pub const SECTIONS: [(&str, u32); 3] = [("nodes", 1), ("alerts", 2), ("status", 
 #[must_use]
 pub fn replaced(cib: &Document, rc: i32, sections: u32) -> Document {
     let mut notify = Notification::Replace.document("notify-replace", Operation::Replace.name(), rc);
-    set_all(&mut notify, &[("cib_change_section", Some(&sections.to_string()))]);
+    set_root_attributes(&mut notify, &[("cib_change_section", Some(&sections.to_string()))]);
     attach_generation(&mut notify, "cib-replace-generation", cib);
     notify
 }
@@ -193,7 +194,7 @@ mod tests {
     fn a_change_names_its_client() {
         let mut request = Document::new("cib_command");
         let attributes = [(OPERATION, "cib_modify"), (CLIENT_NAME, "crmd"), (ORIGIN, "n1"), (USER, "u")];
-        set_all(&mut request, &attributes.map(|(name, value)| (name, Some(value))));
+        set_root_attributes(&mut request, &attributes.map(|(name, value)| (name, Some(value))));
         let notify = change(&Document::new("cib"), &request, 0, None, &Document::new("diff"));
         let found = attributes.map(|(name, _)| notify.attribute(notify.root(), name));
         assert_eq!(found, [Some("cib_modify"), Some("crmd"), Some("n1"), None]);

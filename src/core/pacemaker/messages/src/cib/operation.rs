@@ -124,6 +124,7 @@ impl Operation {
         OPERATIONS.iter().find(|row| row.1 == name).map(|row| row.0)
     }
 
+    /// Returns the operation's entry in [`OPERATIONS`].
     fn row(self) -> &'static (Operation, &'static str, bool, bool) {
         OPERATIONS.iter().find(|row| row.0 == self).expect("every operation has a row")
     }

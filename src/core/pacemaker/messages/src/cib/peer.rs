@@ -3,15 +3,15 @@
 use super::{
     ASYNC_ID, CALL_DATA, CALL_ID, CALL_OPTIONS, CLIENT_ID, CLIENT_NAME, CibError, DELEGATED, DIGEST, FEATURE_SET,
     FEATURES, HOST, NAME, NEWEST_SCHEMA, OBJECT_TYPE, OPERATION, Operation, PING_ID, RC, REPLY_TO, SECTION, TYPE,
-    UPDATE, UPGRADE_RC, USER, attach, set_all,
+    UPDATE, UPGRADE_RC, USER, append_wrapped_copy, set_root_attributes,
 };
 use core_xml::{Document, cib_digest};
 
-/// Creates a message to peers.
+/// Creates a message to peers that has only a type and an operation. `name` is the name of its root element.
 #[must_use]
 pub fn to_peers(name: &str, operation: Operation) -> Document {
     let mut message = Document::new(name);
-    set_all(&mut message, &[(TYPE, Some(NAME)), (OPERATION, Some(operation.name()))]);
+    set_root_attributes(&mut message, &[(TYPE, Some(NAME)), (OPERATION, Some(operation.name()))]);
     message
 }
 
@@ -19,7 +19,7 @@ pub fn to_peers(name: &str, operation: Operation) -> Document {
 #[must_use]
 pub fn ping(number: u64) -> Document {
     let mut ping = to_peers("ping", Operation::Ping);
-    set_all(&mut ping, &[(PING_ID, Some(&number.to_string())), (FEATURES, Some(FEATURE_SET))]);
+    set_root_attributes(&mut ping, &[(PING_ID, Some(&number.to_string())), (FEATURES, Some(FEATURE_SET))]);
     ping
 }
 
@@ -75,7 +75,7 @@ pub fn whole_cib(cib: &Document, request: &Document, origin: &str, to_all: bool)
     for (name, value) in attributes {
         message.set_attribute(root, name, value);
     }
-    attach(&mut message, CALL_DATA, cib, cib.root());
+    append_wrapped_copy(&mut message, CALL_DATA, cib, cib.root());
     message
 }
 
@@ -100,7 +100,8 @@ pub fn upgrade(request: &Document, origin: &str, decision: Result<&str, CibError
     message
 }
 
-/// Creates the reply to a ping, and returns the CIB's digest with it.
+/// Creates the reply to a ping: the CIB's digest and the attributes of its root. `sequence` is the ping's number. Also
+/// returns the digest.
 #[must_use]
 pub fn pong(cib: &Document, sequence: Option<&str>) -> (Document, String) {
     let digest = cib_digest(cib, cib.root());
@@ -116,6 +117,6 @@ pub fn pong(cib: &Document, sequence: Option<&str>) -> (Document, String) {
     for attribute in cib.attributes(cib.root()) {
         shallow.set_attribute(top, attribute.name(), attribute.value());
     }
-    attach(&mut pong, CALL_DATA, &shallow, top);
+    append_wrapped_copy(&mut pong, CALL_DATA, &shallow, top);
     (pong, digest)
 }

@@ -1,8 +1,8 @@
 //! Replies to clients and their requests.
 
 use super::{
-    CALL_DATA, CALL_ID, CALL_OPTIONS, CLIENT_ID, CallOptions, CibError, NAME, OPERATION, RC, REGISTER, TYPE, attach,
-    call_options, set_all,
+    CALL_DATA, CALL_ID, CALL_OPTIONS, CLIENT_ID, CallOptions, CibError, NAME, OPERATION, RC, REGISTER, TYPE,
+    append_wrapped_copy, call_options, set_root_attributes,
 };
 use core_xml::{Document, NodeId};
 
@@ -20,16 +20,19 @@ pub struct Reply<'a> {
 }
 
 impl Reply<'_> {
-    /// Creates the message.
+    /// Creates the reply, which repeats the request's operation, call id and client id.
     #[must_use]
     pub fn document(&self) -> Document {
         let mut reply = Document::new("cib-reply");
         let of_request = |name| (name, self.request.attribute(self.request.root(), name));
-        set_all(&mut reply, &[(TYPE, Some(NAME)), of_request(OPERATION), of_request(CALL_ID), of_request(CLIENT_ID)]);
+        set_root_attributes(
+            &mut reply,
+            &[(TYPE, Some(NAME)), of_request(OPERATION), of_request(CALL_ID), of_request(CLIENT_ID)],
+        );
         let (options, rc) = (self.options.bits().cast_signed().to_string(), self.rc.to_string());
-        set_all(&mut reply, &[(CALL_OPTIONS, Some(&options)), (RC, Some(&rc))]);
+        set_root_attributes(&mut reply, &[(CALL_OPTIONS, Some(&options)), (RC, Some(&rc))]);
         if let Some((document, node)) = self.output {
-            attach(&mut reply, CALL_DATA, document, node);
+            append_wrapped_copy(&mut reply, CALL_DATA, document, node);
         }
         reply
     }
@@ -64,7 +67,7 @@ pub fn error(request: &Document, error: CibError) -> Document {
 #[must_use]
 pub fn welcome(name: &str, uuid: &str) -> Document {
     let mut welcome = Document::new(name);
-    set_all(&mut welcome, &[(OPERATION, Some(REGISTER)), (CLIENT_ID, Some(uuid))]);
+    set_root_attributes(&mut welcome, &[(OPERATION, Some(REGISTER)), (CLIENT_ID, Some(uuid))]);
     welcome
 }
 
@@ -116,7 +119,7 @@ impl Acknowledgement {
             ("status", Some(&status)),
             ("ipc-protocol-version", self.protocol),
         ];
-        set_all(&mut ack, &attributes);
+        set_root_attributes(&mut ack, &attributes);
         ack
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{
     ASYNC_ID, CALL_DATA, CALL_ID, CALL_OPTIONS, CLIENT_NAME, COMMAND, CallOptions, HOST, NAME, NOTIFY, OPERATION,
-    ORIGIN, REGISTER, SECTION, TYPE, USER, attach, set_all,
+    ORIGIN, REGISTER, SECTION, TYPE, USER, append_wrapped_copy, set_root_attributes,
 };
 use core_xml::{Document, Kind, NodeId};
 
@@ -40,9 +40,9 @@ impl Command {
             (USER, self.user.as_deref()),
             (CALL_OPTIONS, Some(&options)),
         ];
-        set_all(&mut message, &attributes);
+        set_root_attributes(&mut message, &attributes);
         if let Some(data) = &self.data {
-            attach(&mut message, CALL_DATA, data, data.root());
+            append_wrapped_copy(&mut message, CALL_DATA, data, data.root());
         }
         message
     }
@@ -55,7 +55,7 @@ pub fn registration(name: Option<&str>) -> Document {
     let options = CallOptions::SYNC_CALL.bits().to_string();
     let attributes =
         [(TYPE, Some(NAME)), (OPERATION, Some(REGISTER)), (CLIENT_NAME, name), (CALL_OPTIONS, Some(&options))];
-    set_all(&mut message, &attributes);
+    set_root_attributes(&mut message, &attributes);
     message
 }
 
@@ -64,7 +64,7 @@ pub fn registration(name: Option<&str>) -> Document {
 pub fn remote_registration(name: Option<&str>, token: &str) -> Document {
     let command = Command { operation: REGISTER.to_owned(), ..Command::default() };
     let mut message = command.document(0, token);
-    set_all(&mut message, &[(CLIENT_NAME, name)]);
+    set_root_attributes(&mut message, &[(CLIENT_NAME, name)]);
     message
 }
 
@@ -93,7 +93,7 @@ impl<'a> Subscription<'a> {
     pub fn document(&self, element: &str) -> Document {
         let mut message = Document::new(element);
         let enabled = self.enabled.to_string();
-        set_all(&mut message, &[(OPERATION, Some(NOTIFY)), (EVENT, self.event), (ENABLED, Some(&enabled))]);
+        set_root_attributes(&mut message, &[(OPERATION, Some(NOTIFY)), (EVENT, self.event), (ENABLED, Some(&enabled))]);
         message
     }
 }
@@ -155,7 +155,8 @@ pub fn is_true(request: &Document, name: &str) -> bool {
     request.attribute(request.root(), name) == Some("true")
 }
 
-/// Returns the element with a request's data, or `None`.
+/// Returns the element with a request's data, or `None`. If the data is in a wrapper such as `cib_fragment`, returns
+/// the `cib` element in it.
 #[must_use]
 pub fn call_data(request: &Document) -> Option<NodeId> {
     let holder = request.child(request.root(), Some(CALL_DATA))?;

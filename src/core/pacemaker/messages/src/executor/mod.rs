@@ -16,7 +16,7 @@ pub use reply::{
 };
 pub use request::{AlertRequest, Command, Execution, Registration, Request, registration};
 
-use crate::set_all;
+use crate::set_root_attributes;
 use core_xml::Document;
 
 /// Name of the executor's socket, and type of clients' messages.
@@ -47,7 +47,7 @@ pub mod remote_kind {
 /// Adds to a request to another host's executor the id that its reply will have.
 pub fn set_remote_id(request: &mut Document, id: i32) {
     let id = id.to_string();
-    set_all(request, &[(REMOTE_ID, Some(&id)), (REMOTE_KIND, Some(remote_kind::REQUEST))]);
+    set_root_attributes(request, &[(REMOTE_ID, Some(&id)), (REMOTE_KIND, Some(remote_kind::REQUEST))]);
 }
 
 const TYPE: &str = "t";
@@ -140,6 +140,7 @@ impl Operation {
     }
 }
 
+/// Sets an attribute of the message's root element to a decimal number.
 fn set_number(message: &mut Document, name: &str, value: impl Into<i64>) {
     message.set_attribute(message.root(), name, &value.into().to_string());
 }

@@ -2,7 +2,7 @@
 
 use super::{
     ACTION, CALL_ID, CODE, INTERVAL, OPERATION, ORIGIN, Operation, RESOURCE_ID, START_DELAY, TIMEOUT, USER_DATA,
-    set_all, set_number,
+    set_number, set_root_attributes,
 };
 use core_values::{append_pairs, pairs_in};
 use core_xml::Document;
@@ -18,27 +18,28 @@ const CHANGED: &str = "lrmd_rcchange_time";
 const EXECUTION: &str = "lrmd_exec_time";
 const QUEUE: &str = "lrmd_queue_time";
 
-fn notice(origin: &str) -> Document {
+/// Creates a notification that has only its origin, the name of the reference's function.
+fn empty_notification(origin: &str) -> Document {
     let mut notice = Document::new("lrmd_notify");
-    set_all(&mut notice, &[(ORIGIN, Some(origin))]);
+    set_root_attributes(&mut notice, &[(ORIGIN, Some(origin))]);
     notice
 }
 
 /// Creates the notification of a new client.
 #[must_use]
 pub fn new_client() -> Document {
-    let mut notice = notice("notify_of_new_client");
-    set_all(&mut notice, &[(OPERATION, Some(Operation::NewClient.name()))]);
+    let mut notice = empty_notification("notify_of_new_client");
+    set_root_attributes(&mut notice, &[(OPERATION, Some(Operation::NewClient.name()))]);
     notice
 }
 
 /// Creates the notification of a processed request.
 #[must_use]
 pub fn request_done(code: i32, call: i32, operation: &str, resource: Option<&str>) -> Document {
-    let mut notice = notice("send_generic_notify");
+    let mut notice = empty_notification("send_generic_notify");
     set_number(&mut notice, CODE, code);
     set_number(&mut notice, CALL_ID, call);
-    set_all(&mut notice, &[(OPERATION, Some(operation)), (RESOURCE_ID, resource)]);
+    set_root_attributes(&mut notice, &[(OPERATION, Some(operation)), (RESOURCE_ID, resource)]);
     notice
 }
 
@@ -136,7 +137,7 @@ impl<'a> ResultNotice<'a> {
 /// Creates the notification of an operation's result, with the agent's parameters.
 #[must_use]
 pub fn result(fields: &ResultNotice<'_>, parameters: &BTreeMap<String, String>) -> Document {
-    let mut notice = notice("send_cmd_complete_notify");
+    let mut notice = empty_notification("send_cmd_complete_notify");
     for (name, number) in [
         (TIMEOUT, i64::from(fields.timeout)),
         (INTERVAL, fields.interval.into()),
@@ -160,7 +161,7 @@ pub fn result(fields: &ResultNotice<'_>, parameters: &BTreeMap<String, String>) 
         (REASON, fields.reason),
         (OUTPUT, fields.output),
     ];
-    set_all(&mut notice, &attributes);
+    set_root_attributes(&mut notice, &attributes);
     let root = notice.root();
     append_pairs(&mut notice, root, parameters);
     notice

@@ -1,6 +1,6 @@
 //! Messages of a remote node's clients, which the executor there and the cluster's controller relay to each other.
 
-use super::{OPERATION, set_all};
+use super::{OPERATION, set_root_attributes};
 use core_xml::Document;
 
 const PROXY_OPERATION: &str = "lrmd_ipc_op";
@@ -68,7 +68,7 @@ impl ProxyMessage<'_> {
             (MESSAGE_ID, id.as_deref()),
             (RELAY.0, Some(RELAY.1)),
         ];
-        set_all(&mut message, &attributes);
+        set_root_attributes(&mut message, &attributes);
         if let Some(payload) = payload {
             let holder = message.append_element(message.root(), PROXY_PAYLOAD);
             message.insert_copy(holder, None, payload, payload.root());
@@ -123,7 +123,7 @@ impl<'a> ProxyRequest<'a> {
     }
 }
 
-/// Returns a client's message to a daemon.
+/// Returns a copy of the message that a relayed request has for a daemon; `None` if it has none.
 #[must_use]
 pub fn payload_of(message: &Document) -> Option<Document> {
     let holder = message.child(message.root(), Some(PROXY_PAYLOAD))?;

@@ -2,7 +2,7 @@
 
 use super::{
     ACTION, CALL_ID, CLIENT_ID, CODE, INTERVAL, OPERATION, ORIGIN, Operation, PROTOCOL_VERSION, RESOURCE, RESOURCE_ID,
-    Registration, TIMEOUT, VERSION, set_all, set_number,
+    Registration, TIMEOUT, VERSION, set_number, set_root_attributes,
 };
 use core_xml::{Document, NodeId};
 
@@ -12,7 +12,7 @@ const RECURRING: &str = "lrmd_rsc_op";
 #[must_use]
 pub fn reply(origin: &str, code: i32, call: i32) -> Document {
     let mut reply = Document::new("lrmd_reply");
-    set_all(&mut reply, &[(ORIGIN, Some(origin))]);
+    set_root_attributes(&mut reply, &[(ORIGIN, Some(origin))]);
     set_number(&mut reply, CODE, code);
     set_number(&mut reply, CALL_ID, call);
     reply
@@ -35,7 +35,10 @@ pub fn call_of(reply: &Document) -> Option<i32> {
 pub fn signed_on(code: i32, call: i32, client: &str) -> Document {
     let mut reply = reply("process_lrmd_signon", code, call);
     let operation = Some(Operation::SignOn.name());
-    set_all(&mut reply, &[(OPERATION, operation), (CLIENT_ID, Some(client)), (PROTOCOL_VERSION, Some(VERSION))]);
+    set_root_attributes(
+        &mut reply,
+        &[(OPERATION, operation), (CLIENT_ID, Some(client)), (PROTOCOL_VERSION, Some(VERSION))],
+    );
     reply
 }
 
@@ -71,7 +74,7 @@ impl<'a> Welcome<'a> {
 pub fn information(code: i32, call: i32, resource: Option<Registration<'_>>) -> Document {
     let mut reply = reply("process_lrmd_get_rsc_info", code, call);
     if let Some(resource) = resource {
-        set_all(&mut reply, &resource.attributes());
+        set_root_attributes(&mut reply, &resource.attributes());
     }
     reply
 }

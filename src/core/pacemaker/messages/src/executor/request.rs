@@ -3,7 +3,7 @@
 use super::{
     ACTION, AGENT, CALL_DATA, CALL_OPTIONS, CLASS, CLIENT_NAME, INTERVAL, IS_PROVIDER, NAME, OPERATION, ORIGIN,
     Operation, PROTOCOL_VERSION, PROVIDER, RESOURCE, RESOURCE_ID, START_DELAY, TIMEOUT, TYPE, USER_DATA, VERSION,
-    VERSION_MIN, options, set_all,
+    VERSION_MIN, options, set_root_attributes,
 };
 use core_values::{append_pairs, pairs_in};
 use core_xml::{Document, NodeId};
@@ -27,7 +27,7 @@ pub fn registration(name: Option<&str>, is_provider: bool) -> Document {
         (PROTOCOL_VERSION, Some(VERSION)),
         (IS_PROVIDER, is_provider.then_some("true")),
     ];
-    set_all(&mut message, &attributes);
+    set_root_attributes(&mut message, &attributes);
     message
 }
 
@@ -57,6 +57,7 @@ impl<'a> Registration<'a> {
         }
     }
 
+    /// Returns the fields with their attribute names in messages.
     pub(super) fn attributes(&self) -> [(&'static str, Option<&'a str>); 4] {
         [(RESOURCE_ID, self.id), (CLASS, self.class), (PROVIDER, self.provider), (AGENT, self.kind)]
     }
@@ -94,8 +95,8 @@ impl Command {
     /// function.
     fn new(operation: Operation, element: &str, origin: &str, attributes: &[(&str, Option<&str>)]) -> Command {
         let mut subject = Document::new(element);
-        set_all(&mut subject, &[(ORIGIN, Some(origin))]);
-        set_all(&mut subject, attributes);
+        set_root_attributes(&mut subject, &[(ORIGIN, Some(origin))]);
+        set_root_attributes(&mut subject, attributes);
         Command { operation, options: 0, timeout: 0, subject: Some(subject) }
     }
 
@@ -203,6 +204,7 @@ impl Command {
         self.timeout
     }
 
+    /// Adds an agent's parameters to the request's data. Does nothing if the request has no data.
     fn with_parameters<N: AsRef<str>, V: AsRef<str>>(
         mut self,
         parameters: impl IntoIterator<Item = (N, V)>,
@@ -225,7 +227,7 @@ impl Command {
             (TIMEOUT, Some(&*self.timeout.to_string())),
             (CALL_OPTIONS, Some(&*self.options.to_string())),
         ];
-        set_all(&mut message, &attributes);
+        set_root_attributes(&mut message, &attributes);
         if let Some(subject) = &self.subject {
             let data = message.append_element(message.root(), CALL_DATA);
             message.insert_copy(data, None, subject, subject.root());
@@ -251,6 +253,7 @@ impl<'a> Request<'a> {
         Request { document, resource }
     }
 
+    /// Returns an attribute of the request's root element.
     fn attribute(&self, name: &str) -> Option<&'a str> {
         self.document.attribute(self.document.root(), name)
     }
@@ -294,18 +297,20 @@ impl<'a> Request<'a> {
         self.attribute(IS_PROVIDER).is_some_and(|value| value.eq_ignore_ascii_case("true"))
     }
 
-    fn of_resource(&self, name: &str) -> Option<&'a str> {
+    /// Returns an attribute of the request's first resource; `None` if the attribute or the resource is missing.
+    fn resource_attribute(&self, name: &str) -> Option<&'a str> {
         self.document.attribute(self.resource?, name)
     }
 
-    fn number_of_resource(&self, name: &str) -> i32 {
+    /// Returns a numeric attribute of the request's first resource; 0 if it is missing or invalid.
+    fn resource_number(&self, name: &str) -> i32 {
         self.resource.and_then(|node| self.document.integer(node, name)).unwrap_or(0)
     }
 
     /// Returns the id of the resource.
     #[must_use]
     pub fn resource_id(&self) -> Option<&'a str> {
-        self.of_resource(RESOURCE_ID)
+        self.resource_attribute(RESOURCE_ID)
     }
 
     /// Returns the resource's agent.
@@ -317,13 +322,13 @@ impl<'a> Request<'a> {
     /// Returns the action of the agent.
     #[must_use]
     pub fn action(&self) -> Option<&'a str> {
-        self.of_resource(ACTION)
+        self.resource_attribute(ACTION)
     }
 
     /// Returns the text that comes back with the result.
     #[must_use]
     pub fn user_data(&self) -> Option<&'a str> {
-        self.of_resource(USER_DATA)
+        self.resource_attribute(USER_DATA)
     }
 
     /// Returns `stonith-watchdog-timeout`.
@@ -337,19 +342,19 @@ impl<'a> Request<'a> {
     /// Returns the interval in milliseconds; 0 runs once.
     #[must_use]
     pub fn interval(&self) -> u32 {
-        self.of_resource(INTERVAL).and_then(|text| text.parse().ok()).unwrap_or(0)
+        self.resource_attribute(INTERVAL).and_then(|text| text.parse().ok()).unwrap_or(0)
     }
 
     /// Returns the timeout in milliseconds; 0 for none.
     #[must_use]
     pub fn timeout(&self) -> i32 {
-        self.number_of_resource(TIMEOUT)
+        self.resource_number(TIMEOUT)
     }
 
     /// Returns the start delay in milliseconds.
     #[must_use]
     pub fn start_delay(&self) -> i32 {
-        self.number_of_resource(START_DELAY)
+        self.resource_number(START_DELAY)
     }
 
     /// Returns the agent's parameters.
@@ -372,6 +377,7 @@ impl<'a> Request<'a> {
         })
     }
 
+    /// Returns copies of the agent's parameters in a resource or alert element.
     fn parameters_of(&self, node: NodeId) -> BTreeMap<String, String> {
         pairs_in(self.document, node).map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
     }

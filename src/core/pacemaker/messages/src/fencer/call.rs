@@ -3,7 +3,7 @@
 use super::device::LEVEL;
 use super::{
     ACTION, CLIENT_ID, CLIENT_NAME, COMMAND, DELAY, DEVICE, Device, Level, NAME, NOTIFY, OPERATION, ORIGIN, Operation,
-    Options, REGISTER, TARGET, TIMEOUT, TYPE, command_with_data, find, find_element, text,
+    Options, REGISTER, TARGET, TIMEOUT, TYPE, command_with_data, find_element, find_with_attribute, owned_attribute,
 };
 use crate::cib::Acknowledgement;
 use core_xml::Document;
@@ -21,7 +21,7 @@ pub const NACK: Acknowledgement =
 #[must_use]
 pub fn registration(name: Option<&str>) -> Document {
     let mut message = Document::new(COMMAND);
-    crate::set_all(&mut message, &[(TYPE, Some(NAME)), (OPERATION, Some(REGISTER)), (CLIENT_NAME, name)]);
+    crate::set_root_attributes(&mut message, &[(TYPE, Some(NAME)), (OPERATION, Some(REGISTER)), (CLIENT_NAME, name)]);
     message
 }
 
@@ -29,7 +29,7 @@ pub fn registration(name: Option<&str>) -> Document {
 #[must_use]
 pub fn welcome(client: &str) -> Document {
     let mut reply = Document::new("reply");
-    crate::set_all(&mut reply, &[(OPERATION, Some(REGISTER)), (CLIENT_ID, Some(client))]);
+    crate::set_root_attributes(&mut reply, &[(OPERATION, Some(REGISTER)), (CLIENT_ID, Some(client))]);
     reply
 }
 
@@ -45,14 +45,14 @@ pub fn client_id(reply: &Document) -> Option<&str> {
 pub fn subscription(event: &str, is_wanted: bool) -> Document {
     let mut message = Document::new("stonith_set_notification");
     let change = if is_wanted { "st_notify_activate" } else { "st_notify_deactivate" };
-    crate::set_all(&mut message, &[(OPERATION, Some(NOTIFY)), (change, Some(event))]);
+    crate::set_root_attributes(&mut message, &[(OPERATION, Some(NOTIFY)), (change, Some(event))]);
     message
 }
 
 /// A client's request with what all requests have.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Call {
-    /// What is wanted.
+    /// The operation and its arguments.
     pub request: Request,
     /// Options of the call.
     pub options: Options,
@@ -91,7 +91,7 @@ pub enum Request {
         target: String,
         /// `off`, `reboot` or `on`.
         action: String,
-        /// Enough if the same was done less than this number of seconds ago.
+        /// Number of seconds for which an earlier success of the same action on the target satisfies this request.
         tolerance: i32,
         /// Seconds by which the first device is delayed, in addition to its own delay. -1 means no delay at all.
         delay: i32,
@@ -122,25 +122,29 @@ impl Request {
     /// Reads a request. Returns `None` if it is incomplete, or not a client's.
     #[must_use]
     pub fn of(message: &Document) -> Option<Request> {
-        let target = find(message, TARGET).and_then(|node| text(message, node, TARGET));
+        let target = find_with_attribute(message, TARGET).and_then(|node| owned_attribute(message, node, TARGET));
         let device = || find_element(message, DEVICE);
         let level = || Level::of(message, find_element(message, LEVEL)?);
         Some(match Operation::of(message)? {
             Operation::AddDevice => Request::AddDevice(Device::of(message, device()?)?),
-            Operation::RemoveDevice => Request::RemoveDevice(text(message, device()?, "id")?),
+            Operation::RemoveDevice => Request::RemoveDevice(owned_attribute(message, device()?, "id")?),
             Operation::AddLevel => Request::AddLevel(level()?),
             Operation::RemoveLevel => Request::RemoveLevel(level()?),
             Operation::Execute => {
-                let node = find(message, ACTION)?;
-                Request::Execute { device: text(message, node, DEVICE)?, action: text(message, node, ACTION)?, target }
+                let node = find_with_attribute(message, ACTION)?;
+                Request::Execute {
+                    device: owned_attribute(message, node, DEVICE)?,
+                    action: owned_attribute(message, node, ACTION)?,
+                    target,
+                }
             }
             Operation::Query => Request::Query { target },
             Operation::Fence | Operation::Relay => {
-                let node = find(message, ACTION)?;
+                let node = find_with_attribute(message, ACTION)?;
                 let number = |name| message.integer(node, name).unwrap_or(0);
                 Request::Fence {
                     target: target?,
-                    action: text(message, node, ACTION)?,
+                    action: owned_attribute(message, node, ACTION)?,
                     tolerance: number(TOLERANCE),
                     delay: number(DELAY),
                 }
@@ -150,19 +154,20 @@ impl Request {
         })
     }
 
-    /// Creates the element with the request's data.
+    /// Creates the element with the request's data. `timeout` is in seconds and only used for fencing. Returns `None`
+    /// for a history request without a target.
     fn data(&self, timeout: i32) -> Option<Document> {
         let element = |name: &str, origin: Option<&str>, attributes: &[(&str, Option<&str>)]| {
             let mut element = Document::new(name);
-            crate::set_all(&mut element, &[(ORIGIN, origin)]);
-            crate::set_all(&mut element, attributes);
+            crate::set_root_attributes(&mut element, &[(ORIGIN, origin)]);
+            crate::set_root_attributes(&mut element, attributes);
             element
         };
         Some(match self {
             Request::AddDevice(device) => device.element(),
             Request::RemoveDevice(id) => element(DEVICE, Some("stonith_api_remove_device"), &[("id", Some(id))]),
             Request::AddLevel(level) => level.element(),
-            Request::RemoveLevel(level) => level.reference(),
+            Request::RemoveLevel(level) => level.removal_element(),
             Request::Execute { device, action, target } => {
                 let attributes = [(DEVICE, Some(&**device)), (ACTION, Some(action)), (TARGET, target.as_deref())];
                 element(DEVICE, Some("stonith_api_call"), &attributes)

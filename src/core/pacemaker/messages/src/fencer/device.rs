@@ -1,6 +1,6 @@
 //! Definitions of fence devices and of fencing topologies. Elements of the CIB have the same form as those in messages.
 
-use super::{DEVICE, ORIGIN, text};
+use super::{DEVICE, ORIGIN, owned_attribute};
 use core_values::{append_pairs, pairs_in};
 use core_xml::{Document, NodeId};
 use std::collections::BTreeMap;
@@ -46,7 +46,7 @@ impl Device {
             ("namespace", self.namespace.as_deref()),
             ("rsc_provides", self.provides.as_deref()),
         ];
-        crate::set_all(&mut element, &attributes);
+        crate::set_root_attributes(&mut element, &attributes);
         let root = element.root();
         append_pairs(&mut element, root, &self.parameters);
         element
@@ -56,10 +56,10 @@ impl Device {
     #[must_use]
     pub fn of(message: &Document, node: NodeId) -> Option<Device> {
         Some(Device {
-            id: text(message, node, "id")?,
-            agent: text(message, node, "agent")?,
-            namespace: text(message, node, "namespace"),
-            provides: text(message, node, "rsc_provides"),
+            id: owned_attribute(message, node, "id")?,
+            agent: owned_attribute(message, node, "agent")?,
+            namespace: owned_attribute(message, node, "namespace"),
+            provides: owned_attribute(message, node, "rsc_provides"),
             parameters: pairs_in(message, node).map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),
         })
     }
@@ -82,6 +82,7 @@ pub enum Target {
 }
 
 impl Target {
+    /// Returns the attributes that name this target in a level. The second one has a value only for a node attribute.
     fn attributes(&self) -> [(&'static str, Option<&str>); 2] {
         match self {
             Target::Name(name) => [("target", Some(name)), ("", None)],
@@ -90,8 +91,10 @@ impl Target {
         }
     }
 
+    /// Reads the target of a level. A name takes precedence over a pattern, and a pattern over an attribute. Returns
+    /// `None` without any of them.
     fn of(message: &Document, node: NodeId) -> Option<Target> {
-        let attribute = |name| text(message, node, name);
+        let attribute = |name| owned_attribute(message, node, name);
         let of_attribute = || Some((attribute("target-attribute")?, attribute("target-value")?));
         attribute("target")
             .map(Target::Name)
@@ -116,22 +119,24 @@ impl Level {
     #[must_use]
     pub fn element(&self) -> Document {
         let devices = self.devices.join(",");
-        let mut element = self.named("create_level_registration_xml", true);
-        crate::set_all(&mut element, &[("devices", Some(&*devices).filter(|devices| !devices.is_empty()))]);
+        let mut element = self.element_without_devices("create_level_registration_xml", true);
+        crate::set_root_attributes(&mut element, &[("devices", Some(&*devices).filter(|devices| !devices.is_empty()))]);
         element
     }
 
     /// Creates the element that only names the level, to remove it.
-    pub(super) fn reference(&self) -> Document {
-        self.named("stonith_api_remove_level_full", false)
+    pub(super) fn removal_element(&self) -> Document {
+        self.element_without_devices("stonith_api_remove_level_full", false)
     }
 
-    fn named(&self, origin: &str, has_id: bool) -> Document {
+    /// Creates a level's element with its target and index. `origin` is the name of the reference's function. With
+    /// `has_id`, the index is also the element's id.
+    fn element_without_devices(&self, origin: &str, has_id: bool) -> Document {
         let mut element = Document::new(LEVEL);
         let index = self.index.to_string();
         let attributes = [(ORIGIN, Some(origin)), ("id", has_id.then_some(&*index)), ("index", Some(&*index))];
-        crate::set_all(&mut element, &attributes);
-        crate::set_all(&mut element, &self.target.attributes());
+        crate::set_root_attributes(&mut element, &attributes);
+        crate::set_root_attributes(&mut element, &self.target.attributes());
         element
     }
 

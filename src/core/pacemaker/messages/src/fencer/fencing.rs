@@ -2,7 +2,8 @@
 
 use super::{
     ACTION, CALL_ID, CLIENT_ID, CLIENT_NAME, CLIENT_NODE, COMMAND, DELAY, DEVICE, FENCING_ID, NAME, OPERATION, ORIGIN,
-    Operation, Options, REPLY, TARGET, TIMEOUT, TYPE, command, find, find_element, options_in, text,
+    Operation, Options, REPLY, TARGET, TIMEOUT, TYPE, command, find_element, find_with_attribute, options_in,
+    owned_attribute,
 };
 use core_xml::{Document, NodeId};
 
@@ -41,6 +42,8 @@ pub struct Fencing {
 }
 
 impl Fencing {
+    /// Creates a message with the fields that queries and orders share: all but the delay, the device and the client's
+    /// node.
     fn message(&self, operation: Operation) -> Document {
         let mut message = command(operation, &self.id, self.call, self.options);
         let attributes = [
@@ -53,11 +56,12 @@ impl Fencing {
             (TIMEOUT, Some(&*self.timeout.to_string())),
             (RELAYED_ID, self.replaces.as_deref()),
         ];
-        crate::set_all(&mut message, &attributes);
+        crate::set_root_attributes(&mut message, &attributes);
         message
     }
 
-    /// Creates the question to all fencers: which devices can do this? They answer with [`super::Offers`].
+    /// Creates the query to all fencers for devices that can perform this operation. They answer with
+    /// [`super::Offers`].
     #[must_use]
     pub fn query(&self) -> Document {
         self.message(Operation::Query)
@@ -68,7 +72,7 @@ impl Fencing {
     pub fn order(&self) -> Document {
         let mut message = self.message(Operation::Fence);
         let delay = self.delay.to_string();
-        crate::set_all(&mut message, &[(DELAY, Some(&*delay)), (DEVICE, self.device.as_deref())]);
+        crate::set_root_attributes(&mut message, &[(DELAY, Some(&*delay)), (DEVICE, self.device.as_deref())]);
         message
     }
 
@@ -78,47 +82,49 @@ impl Fencing {
     pub fn forwarded(&self) -> Document {
         let mut message = Fencing { origin: None, device: None, ..self.clone() }.order();
         let attributes = [(OPERATION, Some(Operation::Relay.name())), (CLIENT_NODE, self.client_node.as_deref())];
-        crate::set_all(&mut message, &attributes);
+        crate::set_root_attributes(&mut message, &attributes);
         message
     }
 
     /// Reads a query, an order or a client's request. Returns `None` without a target or action.
     #[must_use]
     pub fn of(message: &Document) -> Option<Fencing> {
-        Fencing::read(message, find(message, TARGET)?)
+        Fencing::read(message, find_with_attribute(message, TARGET)?)
     }
 
     /// Reads a client's request for an action that does not fence. Its target is empty if there is none.
     #[must_use]
     pub fn of_execution(message: &Document) -> Option<Fencing> {
-        Fencing::read(message, find(message, ACTION)?)
+        Fencing::read(message, find_with_attribute(message, ACTION)?)
     }
 
+    /// Reads the operation's id, target, action, origin and device from `node`, and the other fields from the root.
+    /// Returns `None` without an action.
     fn read(message: &Document, node: NodeId) -> Option<Fencing> {
         let root = message.root();
         let number = |name| message.integer(root, name).unwrap_or(0);
         let is_forwarded = Operation::of(message) == Some(Operation::Relay);
         Some(Fencing {
-            id: text(message, node, FENCING_ID).unwrap_or_default(),
-            target: text(message, node, TARGET).unwrap_or_default(),
-            action: text(message, node, ACTION)?,
-            origin: text(message, node, ORIGIN),
-            client: text(message, root, CLIENT_ID),
-            client_name: text(message, root, CLIENT_NAME),
-            client_node: text(message, root, CLIENT_NODE),
+            id: owned_attribute(message, node, FENCING_ID).unwrap_or_default(),
+            target: owned_attribute(message, node, TARGET).unwrap_or_default(),
+            action: owned_attribute(message, node, ACTION)?,
+            origin: owned_attribute(message, node, ORIGIN),
+            client: owned_attribute(message, root, CLIENT_ID),
+            client_name: owned_attribute(message, root, CLIENT_NAME),
+            client_node: owned_attribute(message, root, CLIENT_NODE),
             call: number(CALL_ID),
             options: options_in(message),
             timeout: number(TIMEOUT),
             delay: number(DELAY),
-            device: text(message, node, DEVICE),
-            replaces: text(message, root, if is_forwarded { FENCING_ID } else { RELAYED_ID }),
+            device: owned_attribute(message, node, DEVICE),
+            replaces: owned_attribute(message, root, if is_forwarded { FENCING_ID } else { RELAYED_ID }),
         })
     }
 }
 
 /// Sets the client's id, name and node in its request. Replaces what the client wrote there.
 pub fn identify_client(request: &mut Document, id: &str, name: &str, node: &str) {
-    crate::set_all(request, &[(CLIENT_ID, Some(id)), (CLIENT_NAME, Some(name)), (CLIENT_NODE, Some(node))]);
+    crate::set_root_attributes(request, &[(CLIENT_ID, Some(id)), (CLIENT_NAME, Some(name)), (CLIENT_NODE, Some(node))]);
 }
 
 /// Returns the name that a client gives itself.
@@ -138,7 +144,7 @@ pub fn is_reply(message: &Document) -> bool {
 pub fn poke() -> Document {
     let mut message = Document::new(COMMAND);
     let attributes = [("__name__", Some(COMMAND)), (TYPE, Some(NAME)), (OPERATION, Some(Operation::Poke.name()))];
-    crate::set_all(&mut message, &attributes);
+    crate::set_root_attributes(&mut message, &attributes);
     message
 }
 
@@ -151,7 +157,7 @@ pub fn timeout_update(fencing: &Fencing, seconds: i32) -> Document {
         (CLIENT_ID, fencing.client.as_deref()),
         (TIMEOUT, Some(&*seconds.to_string())),
     ];
-    crate::set_all(&mut message, &attributes);
+    crate::set_root_attributes(&mut message, &attributes);
     message
 }
 
@@ -163,7 +169,7 @@ pub fn updated_timeout(message: &Document) -> Option<(&str, i32, i32)> {
     Some((message.attribute(root, CLIENT_ID)?, number(CALL_ID)?, number(TIMEOUT)?))
 }
 
-/// Returns the id and name in a request to forget a node (`crm_node --remove`).
+/// Returns the id and name in a request to forget a node (`crm_node --remove`). Returns `None` for other messages.
 #[must_use]
 pub fn node_to_forget(message: &Document) -> Option<(Option<u32>, Option<&str>)> {
     let root = message.root();

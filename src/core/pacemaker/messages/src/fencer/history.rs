@@ -2,7 +2,7 @@
 
 use super::{
     ACTION, BROADCAST, CALL_DATA, CALL_OPTIONS, CLIENT_NAME, DELEGATE, FENCING_ID, FenceResult, NAME, OPERATION,
-    ORIGIN, Operation, Options, SUBTYPE, State, TARGET, TYPE, code, find_element, text,
+    ORIGIN, Operation, Options, SUBTYPE, State, TARGET, TYPE, code, find_element, owned_attribute,
 };
 use core_agents::{ExecStatus, Outcome};
 use core_xml::{Document, NodeId};
@@ -31,13 +31,14 @@ pub struct HistoryEntry {
     pub client_name: Option<String>,
     /// Time of its end: seconds and nanoseconds since 1970. 0 before.
     pub ended: (i64, i64),
-    /// How far it is.
+    /// Its state.
     pub state: State,
     /// Its result.
     pub result: FenceResult,
 }
 
 impl HistoryEntry {
+    /// Appends an element with this entry and its result to `list`.
     fn write(&self, message: &mut Document, list: NodeId) {
         let node = message.append_element(list, ENTRY);
         let attributes = [
@@ -51,12 +52,13 @@ impl HistoryEntry {
             (NANOSECONDS, Some(&*self.ended.1.to_string())),
             (STATE, Some(&*(self.state as i32).to_string())),
         ];
-        crate::set(message, node, &attributes);
+        crate::set_attributes(message, node, &attributes);
         self.result.write(message, node);
     }
 
+    /// Reads an entry. Missing numbers are 0, and a missing result becomes [`ExecStatus::Unknown`].
     fn of(message: &Document, node: NodeId) -> HistoryEntry {
-        let attribute = |name| text(message, node, name);
+        let attribute = |name| owned_attribute(message, node, name);
         let number = |name| message.attribute(node, name).and_then(|text| text.parse().ok()).unwrap_or(0);
         // fencers before 2.1.3 do not say what the result was
         let has_result = message.attribute(node, "rc-code").is_some();
@@ -75,8 +77,8 @@ impl HistoryEntry {
     }
 }
 
-/// Appends a list of operations to an element.
-fn append(message: &mut Document, node: NodeId, entries: &[HistoryEntry]) -> NodeId {
+/// Appends a list of operations to an element. Returns the list's element.
+fn append_history(message: &mut Document, node: NodeId, entries: &[HistoryEntry]) -> NodeId {
     let list = message.append_element(node, LIST);
     for entry in entries {
         entry.write(message, list);
@@ -88,7 +90,7 @@ fn append(message: &mut Document, node: NodeId, entries: &[HistoryEntry]) -> Nod
 pub fn add_history(reply: &mut Document, entries: &[HistoryEntry]) {
     let root = reply.root();
     let data = reply.append_element(root, CALL_DATA);
-    append(reply, data, entries);
+    append_history(reply, data, entries);
 }
 
 /// Creates the message to all fencers about their histories: [`Options::BROADCAST`] or [`Options::CLEANUP`], which can be limited
@@ -108,14 +110,14 @@ pub fn history_broadcast(
         (OPERATION, Some(Operation::History.name())),
         (CALL_OPTIONS, Some(&*options)),
     ];
-    crate::set_all(&mut message, &attributes);
+    crate::set_root_attributes(&mut message, &attributes);
     let root = message.root();
     let holder = message.append_element(root, CALL_DATA);
     let data = message.append_element(holder, "stonith_send_broadcast_history");
-    crate::set(&mut message, data, &[(TARGET, target)]);
+    crate::set_attributes(&mut message, data, &[(TARGET, target)]);
     if !entries.is_empty() {
-        let list = append(&mut message, data, entries);
-        crate::set(&mut message, list, &[(DIFFERENTIAL, is_differential.then_some("true"))]);
+        let list = append_history(&mut message, data, entries);
+        crate::set_attributes(&mut message, list, &[(DIFFERENTIAL, is_differential.then_some("true"))]);
     }
     message
 }

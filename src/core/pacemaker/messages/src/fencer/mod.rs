@@ -99,13 +99,13 @@ pub enum Operation {
     RemoveLevel,
     /// Run an action of a device that does not fence.
     Execute,
-    /// Ask which devices can fence a target.
+    /// Query which devices can fence a target.
     Query,
     /// Fence a target.
     Fence,
     /// Get, exchange or delete the history.
     History,
-    /// Tell another node's client how long its call can take.
+    /// Notify another node's client of how long its call can take.
     TimeoutUpdate,
     /// Fence the node that forwards this client's request.
     Relay,
@@ -144,11 +144,11 @@ impl Operation {
     }
 }
 
-/// How far an operation of the fencers is (`enum op_state`).
+/// The state of a fencing operation (`enum op_state`).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[repr(i32)]
 pub enum State {
-    /// The owner asks which devices are there.
+    /// The owner queries the fencers for their devices.
     #[default]
     Query = 0,
     /// A device runs.
@@ -179,7 +179,7 @@ impl State {
 }
 
 /// Returns the first element in a message with this attribute.
-fn find(message: &Document, attribute: &str) -> Option<NodeId> {
+fn find_with_attribute(message: &Document, attribute: &str) -> Option<NodeId> {
     message.walk(message.root()).nodes().find(|node| message.attribute(*node, attribute).is_some())
 }
 
@@ -188,8 +188,8 @@ fn find_element(message: &Document, name: &str) -> Option<NodeId> {
     message.walk(message.root()).nodes().find(|node| message.name(*node) == Some(name))
 }
 
-/// Returns an attribute as a text of its own.
-fn text(message: &Document, node: NodeId, name: &str) -> Option<String> {
+/// Returns a copy of the value of an element's attribute; `None` if it is missing.
+fn owned_attribute(message: &Document, node: NodeId, name: &str) -> Option<String> {
     message.attribute(node, name).map(str::to_owned)
 }
 
@@ -211,6 +211,7 @@ pub fn call_in(message: &Document) -> Option<i32> {
     message.integer(message.root(), CALL_ID)
 }
 
+/// Creates a request without data. `token` is a client's id, or the id of a fencing operation between fencers.
 fn command(operation: Operation, token: &str, call: i32, options: Options) -> Document {
     command_with_data(operation.name(), token, call, options, None)
 }
@@ -233,7 +234,7 @@ pub fn command_with_data(
         (CALL_ID, Some(&*call.to_string())),
         (CALL_OPTIONS, Some(&*options.bits().to_string())),
     ];
-    crate::set_all(&mut message, &attributes);
+    crate::set_root_attributes(&mut message, &attributes);
     if let Some(data) = data {
         let root = message.root();
         let holder = message.append_element(root, CALL_DATA);

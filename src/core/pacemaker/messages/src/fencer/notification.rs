@@ -2,7 +2,7 @@
 
 use super::{
     ACTION, CALL_DATA, CALL_ID, CLIENT_NAME, DELEGATE, DEVICE, FENCING_ID, FenceResult, NOTIFY, OPERATION, ORIGIN,
-    Report, SUBTYPE, TARGET, TIMEOUT, TYPE, find_element, text,
+    Report, SUBTYPE, TARGET, TIMEOUT, TYPE, find_element, owned_attribute,
 };
 use core_xml::Document;
 
@@ -46,7 +46,8 @@ impl Event {
         EVENTS.iter().find(|row| row.1 == name).map(|row| row.0)
     }
 
-    /// Returns the event and whether a client wants it, from its subscription.
+    /// Reads a client's subscription. Returns the event, with true to subscribe or false to unsubscribe. Returns `None`
+    /// if the message names no known event.
     #[must_use]
     pub fn of_subscription(message: &Document) -> Option<(Event, bool)> {
         let attribute = |name| message.attribute(message.root(), name).and_then(Event::named);
@@ -60,7 +61,7 @@ impl Event {
 pub fn notification(event: Event, result: &FenceResult, data: Option<&Document>) -> Document {
     let mut message = Document::new("notify");
     let attributes = [(TYPE, Some(NOTIFY)), (SUBTYPE, Some(event.name())), (OPERATION, Some(event.name()))];
-    crate::set_all(&mut message, &attributes);
+    crate::set_root_attributes(&mut message, &attributes);
     let root = message.root();
     result.write(&mut message, root);
     if let Some(data) = data {
@@ -74,7 +75,7 @@ pub fn notification(event: Event, result: &FenceResult, data: Option<&Document>)
 #[must_use]
 pub fn device_change(event: Event, result: &FenceResult, device: Option<&str>, active: usize) -> Document {
     let mut data = Document::new(event.name());
-    crate::set_all(&mut data, &[(DEVICE, device), ("st_active", Some(&*active.to_string()))]);
+    crate::set_root_attributes(&mut data, &[(DEVICE, device), ("st_active", Some(&*active.to_string()))]);
     notification(event, result, Some(&data))
 }
 
@@ -88,7 +89,7 @@ pub fn fenced(report: &Report) -> Document {
 
 /// Adds to the notification of [`fenced`] that this node is the target and was not in the cluster when the operation began.
 pub fn mark_absent(notification: &mut Document) {
-    crate::set_all(notification, &[(WAS_ABSENT, Some("true"))]);
+    crate::set_root_attributes(notification, &[(WAS_ABSENT, Some("true"))]);
 }
 
 /// Creates the message to a client about its call: the fencers allow this number of seconds for it.
@@ -96,11 +97,14 @@ pub fn mark_absent(notification: &mut Document) {
 pub fn total_timeout(call: i32, seconds: i32) -> Document {
     let mut message = Document::new(TOTAL_TIMEOUT);
     let (call, seconds) = (call.to_string(), seconds.to_string());
-    crate::set_all(&mut message, &[(TYPE, Some(TOTAL_TIMEOUT)), (CALL_ID, Some(&call)), (TIMEOUT, Some(&seconds))]);
+    crate::set_root_attributes(
+        &mut message,
+        &[(TYPE, Some(TOTAL_TIMEOUT)), (CALL_ID, Some(&call)), (TIMEOUT, Some(&seconds))],
+    );
     message
 }
 
-/// A message of the fencer to a client that did not wait for it.
+/// A message that the fencer sends to a client as an IPC event.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Notification {
     /// The result of the call with this number.
@@ -162,9 +166,9 @@ impl Notification {
             super::NAME => Some(Notification::Result(number(CALL_ID)?, FenceResult::of(message, root))),
             TOTAL_TIMEOUT => Some(Notification::Timeout(number(CALL_ID)?, number(TIMEOUT)?)),
             NOTIFY => {
-                let name = text(message, root, SUBTYPE)?;
+                let name = owned_attribute(message, root, SUBTYPE)?;
                 let data = find_element(message, &name);
-                let attribute = |attribute| text(message, data?, attribute);
+                let attribute = |attribute| owned_attribute(message, data?, attribute);
                 let details = Details {
                     result: FenceResult::of(message, root),
                     fencing: attribute(FENCING_ID),

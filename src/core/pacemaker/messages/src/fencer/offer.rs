@@ -1,6 +1,6 @@
 //! Answers to a query: the devices of one fencer that can fence a target.
 
-use super::{ACTION, CALL_DATA, DEVICE, FENCING_ID, FenceResult, TARGET, find, text};
+use super::{ACTION, CALL_DATA, DEVICE, FENCING_ID, FenceResult, TARGET, find_with_attribute, owned_attribute};
 use bitflags::bitflags;
 use core_values::append_pairs;
 use core_xml::{Document, NodeId};
@@ -34,7 +34,8 @@ bitflags! {
     }
 }
 
-/// What applies to one action of a device on one host.
+/// The settings for one action of a device on one host: whether it is required or disallowed, its timeout and its
+/// delays.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Limits {
     /// Whether the action must run on this device, whatever others do.
@@ -50,6 +51,8 @@ pub struct Limits {
 }
 
 impl Limits {
+    /// Sets `required`, `disallowed`, the timeout and both delays as attributes of an element. Leaves out flags that
+    /// are false and numbers that are not positive.
     fn write(&self, message: &mut Document, node: NodeId) {
         let numbers = [
             (REQUIRED, i32::from(self.required)),
@@ -65,6 +68,8 @@ impl Limits {
         }
     }
 
+    /// Reads `required`, `disallowed`, the timeout and both delays from an element. Missing flags are false; missing
+    /// and negative numbers are 0.
     fn of(message: &Document, node: NodeId) -> Limits {
         let number = |name| message.integer(node, name).unwrap_or(0).max(0);
         Limits {
@@ -102,6 +107,8 @@ pub struct Offer {
 const PHASES: [&str; 2] = ["off", "on"];
 
 impl Offer {
+    /// Appends the device's element to `list`, with the settings for the action, those for `off` and `on`, and its
+    /// parameters.
     fn write(&self, message: &mut Document, list: NodeId) {
         let node = message.append_element(list, DEVICE);
         let attributes = [
@@ -111,7 +118,7 @@ impl Offer {
             (VERIFIED, Some(if self.verified { "1" } else { "0" })),
             (SUPPORTS, Some(&*self.supports.bits().to_string())),
         ];
-        crate::set(message, node, &attributes);
+        crate::set_attributes(message, node, &attributes);
         self.limits.write(message, node);
         for (name, limits) in PHASES.iter().zip(self.phases.iter().flatten()) {
             let phase = message.append_element(node, ACTION);
@@ -123,6 +130,7 @@ impl Offer {
         }
     }
 
+    /// Reads a device's element, but not its parameters. Returns `None` without an id.
     fn of(message: &Document, node: NodeId) -> Option<Offer> {
         let phase = |name| {
             let is_meant = |child: &NodeId| message.attribute(*child, "id") == Some(name);
@@ -132,9 +140,9 @@ impl Offer {
         // fencers that do not say what they support are old, and assume that all devices can turn nodes on
         let supports = message.integer(node, SUPPORTS).map_or(Supports::ON, Supports::from_bits_retain);
         Some(Offer {
-            id: text(message, node, "id")?,
-            agent: text(message, node, "agent").unwrap_or_default(),
-            namespace: text(message, node, "namespace"),
+            id: owned_attribute(message, node, "id")?,
+            agent: owned_attribute(message, node, "agent").unwrap_or_default(),
+            namespace: owned_attribute(message, node, "namespace"),
             verified: message.integer(node, VERIFIED).is_some_and(|verified| verified != 0),
             supports,
             limits: Limits::of(message, node),
@@ -162,7 +170,7 @@ impl Offers {
         let data = reply.append_element(root, CALL_DATA);
         let list = reply.append_element(data, "stonith_query_capable_device_cb");
         let count = self.devices.len().to_string();
-        crate::set(&mut reply, list, &[(TARGET, target), (COUNT, Some(&count))]);
+        crate::set_attributes(&mut reply, list, &[(TARGET, target), (COUNT, Some(&count))]);
         for device in &self.devices {
             device.write(&mut reply, list);
         }
@@ -172,9 +180,10 @@ impl Offers {
     /// Reads an answer. Returns `None` for other messages.
     #[must_use]
     pub fn of(message: &Document) -> Option<Offers> {
-        let list = find(message, COUNT)?;
+        let list = find_with_attribute(message, COUNT)?;
         let devices = message.elements(list).filter_map(|node| Offer::of(message, node)).collect();
-        let fencing = find(message, FENCING_ID).and_then(|node| text(message, node, FENCING_ID));
+        let fencing =
+            find_with_attribute(message, FENCING_ID).and_then(|node| owned_attribute(message, node, FENCING_ID));
         Some(Offers { fencing, devices })
     }
 }

@@ -3,7 +3,7 @@
 use super::{
     ACTION, BROADCAST, CALL_DATA, CALL_ID, CALL_OPTIONS, CLIENT_ID, CLIENT_NAME, DELEGATE, DEVICE, FENCING_ID,
     FenceResult, Fencing, MERGED, NAME, NOTIFY, OPERATION, ORIGIN, Operation, REPLY, SUBTYPE, State, TARGET, TYPE,
-    text,
+    owned_attribute,
 };
 use core_xml::Document;
 
@@ -11,11 +11,11 @@ use core_xml::Document;
 #[must_use]
 pub fn reply_to(request: &Document, result: &FenceResult) -> Document {
     let mut reply = Document::new(REPLY);
-    crate::set_all(&mut reply, &[(ORIGIN, Some("fenced_construct_reply")), (TYPE, Some(NAME))]);
+    crate::set_root_attributes(&mut reply, &[(ORIGIN, Some("fenced_construct_reply")), (TYPE, Some(NAME))]);
     let root = reply.root();
     result.write(&mut reply, root);
     for name in [OPERATION, CALL_ID, CLIENT_ID, CLIENT_NAME, FENCING_ID, CALL_OPTIONS] {
-        crate::set_all(&mut reply, &[(name, request.attribute(request.root(), name))]);
+        crate::set_root_attributes(&mut reply, &[(name, request.attribute(request.root(), name))]);
     }
     reply
 }
@@ -48,6 +48,8 @@ impl Report {
         self.reply(Operation::Execute)
     }
 
+    /// Creates the reply with the result of a request of this kind. A final report becomes a broadcast notification
+    /// instead.
     fn reply(&self, request: Operation) -> Document {
         let Fencing { id, target, origin, client, client_name, call, options, device, .. } = &self.fencing;
         let mut reply = Document::new(REPLY);
@@ -67,7 +69,7 @@ impl Report {
             (CALL_OPTIONS, Some(&*options.bits().to_string())),
             (MERGED, self.merged.then_some("true")),
         ];
-        crate::set_all(&mut reply, &attributes);
+        crate::set_root_attributes(&mut reply, &attributes);
         let root = reply.root();
         self.result.write(&mut reply, root);
         reply
@@ -83,7 +85,7 @@ impl Report {
             (OPERATION, Some(NOTIFY)),
             (MERGED, self.merged.then_some("true")),
         ];
-        crate::set_all(&mut message, &attributes);
+        crate::set_root_attributes(&mut message, &attributes);
         let root = message.root();
         let data = message.append_element(root, CALL_DATA);
         let node = message.append_element(data, super::Event::Fence.name());
@@ -99,7 +101,7 @@ impl Report {
             (CLIENT_ID, fencing.client.as_deref()),
             (CLIENT_NAME, fencing.client_name.as_deref()),
         ];
-        crate::set(&mut message, node, &attributes);
+        crate::set_attributes(&mut message, node, &attributes);
         self.result.write(&mut message, node);
         message
     }
@@ -108,7 +110,7 @@ impl Report {
     #[must_use]
     pub fn of(message: &Document) -> Option<Report> {
         let (root, node) = (message.root(), FenceResult::find(message)?);
-        let attribute = |name| text(message, node, name);
+        let attribute = |name| owned_attribute(message, node, name);
         let number = |name| message.integer(node, name).unwrap_or(0);
         Some(Report {
             fencing: Fencing {

@@ -147,7 +147,7 @@ impl FenceResult {
         self.outcome.is_well()
     }
 
-    /// Writes the result into an element.
+    /// Sets the result as attributes of an element, including the error number that older programs expect.
     pub fn write(&self, message: &mut Document, node: NodeId) {
         self.write_with_errno(message, node, errno::of(&self.outcome));
     }
@@ -162,7 +162,7 @@ impl FenceResult {
             (OUTPUT, self.output.as_deref()),
             (ERRNO, Some(&*(-errno).to_string())),
         ];
-        crate::set(message, node, &attributes);
+        crate::set_attributes(message, node, &attributes);
     }
 
     /// Reads the result in an element. Messages of programs before 2.1.3 only have an error number.
@@ -179,13 +179,13 @@ impl FenceResult {
                 }
             },
         };
-        FenceResult { outcome, output: super::text(message, node, OUTPUT) }
+        FenceResult { outcome, output: super::owned_attribute(message, node, OUTPUT) }
     }
 
     /// Returns the first element of a message with a result.
     #[must_use]
     pub fn find(message: &Document) -> Option<NodeId> {
-        super::find(message, CODE).or_else(|| super::find(message, ERRNO))
+        super::find_with_attribute(message, CODE).or_else(|| super::find_with_attribute(message, ERRNO))
     }
 }
 
@@ -193,10 +193,10 @@ impl FenceResult {
 #[must_use]
 pub fn without_output(message: &Document) -> Option<Document> {
     let mut shorter = message.clone();
-    while let Some(node) = super::find(&shorter, OUTPUT) {
+    while let Some(node) = super::find_with_attribute(&shorter, OUTPUT) {
         shorter.remove_attribute(node, OUTPUT);
     }
-    super::find(message, OUTPUT).map(|_| shorter)
+    super::find_with_attribute(message, OUTPUT).map(|_| shorter)
 }
 
 #[cfg(test)]

@@ -54,10 +54,10 @@ fn remove_all() {
 
 #[test]
 fn flight_data_is_stored_on_demand_and_after_a_crash() {
-    in_namespaces("flight::flight_data_is_stored_on_demand_and_after_a_crash", || {
+    in_namespaces("blackbox::flight_data_is_stored_on_demand_and_after_a_crash", || {
         if let Some(missing) = [CMAPCTL, READER].into_iter().find(|tool| !Path::new(tool).exists()) {
             return report_skipped(
-                "flight::flight_data_is_stored_on_demand_and_after_a_crash",
+                "blackbox::flight_data_is_stored_on_demand_and_after_a_crash",
                 &format!("{missing} is not installed"),
             );
         }
