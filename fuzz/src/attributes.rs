@@ -78,7 +78,7 @@ fn deliver(daemon: &mut Attributes, clocks: Clocks) {
             }
             Some(Action::Write(name, command)) => {
                 check(&command.document(1, ""));
-                daemon.written(&name, Ok(()), clocks);
+                daemon.handle_write_result(&name, Ok(()), clocks);
             }
             Some(_) => {}
         }

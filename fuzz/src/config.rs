@@ -12,8 +12,8 @@ fn start(contents: &[u8]) -> (Map, Option<TotemConfig>) {
     if parsed.is_err() {
         return (map, None);
     }
-    let _warnings = core_log::Logging::new().configure(&map);
-    let _options = ProcessOptions::read(&map);
+    let _ignored = core_log::Logging::new().configure(&map); // only panics matter
+    let _ignored = ProcessOptions::read(&map); // only panics matter
     let config = totem(&mut map);
     (map, config)
 }

@@ -56,7 +56,7 @@ struct Neighbour {
     cut: bool,
 }
 
-struct World {
+struct Harness {
     engine: Engine,
     shell: NullShell,
     neighbour: Neighbour,
@@ -73,26 +73,26 @@ fn totem(node: u32, now: Nanos) -> Totem {
 
 /// Runs a stream of steps.
 pub fn run(input: &[u8]) {
-    let mut world = World::formed();
+    let mut harness = Harness::formed();
     let mut passed = 0;
     for record in records::read(input) {
-        let millis = world.step(&record).min(PASSES_MAX - passed);
+        let millis = harness.step(&record).min(PASSES_MAX - passed);
         passed += millis;
-        world.pass(millis);
+        harness.pass(millis);
     }
-    world.neighbour.cut = false;
-    world.pass(3000);
-    assert!(world.is_answered(), "a well-behaved client is answered after the input");
-    for conn in world.clients.into_iter().flatten() {
-        world.engine.client_gone(&mut world.shell, conn);
+    harness.neighbour.cut = false;
+    harness.pass(3000);
+    assert!(harness.is_answered(), "a well-behaved client is answered after the input");
+    for conn in harness.clients.into_iter().flatten() {
+        harness.engine.client_disconnected(&mut harness.shell, conn);
     }
-    world.pass(1000);
-    assert!(world.is_answered(), "a well-behaved client is answered after the others have left");
-    assert_eq!(world.shell.exits, 0, "no input makes the daemon exit");
+    harness.pass(1000);
+    assert!(harness.is_answered(), "a well-behaved client is answered after the others have left");
+    assert_eq!(harness.shell.exits, 0, "no input makes the daemon exit");
 }
 
-impl World {
-    fn formed() -> World {
+impl Harness {
+    fn formed() -> Harness {
         let mut map = Map::new();
         map.set("quorum.provider", "corosync_votequorum").unwrap();
         map.set("nodelist.node.0.nodeid", 1u32).unwrap();
@@ -101,7 +101,8 @@ impl World {
         let shell = NullShell::at(1_000_000);
         let engine = Engine::new(NodeId(1), map, totem(1, shell.now));
         let neighbour = Neighbour { totem: totem(2, shell.now), sync: Sync::new(&[]), cut: false };
-        let mut world = World { engine, shell, neighbour, seen: Vec::new(), clients: [None; CLIENTS.len()], next: 0 };
+        let mut harness =
+            Harness { engine, shell, neighbour, seen: Vec::new(), clients: [None; CLIENTS.len()], next: 0 };
         let services: Vec<Box<dyn Service>> = vec![
             Box::new(core_cmap::Cmap::new()),
             Box::new(core_cfg::Cfg::new()),
@@ -110,19 +111,19 @@ impl World {
             Box::new(core_quorum::Quorum::new()),
             Box::new(core_votequorum::Votequorum::new(Shared::<FakeStateDirectory>::default())),
         ];
-        world.engine.load(&mut world.shell, services).unwrap();
-        world.engine.start(&mut world.shell);
-        world.neighbour.totem.start(world.shell.now);
-        (0..CLIENTS.len()).for_each(|index| world.toggle(index));
-        world.engine.client_connected(&mut world.shell, WELL_BEHAVED, ServiceId::Quorum, PEER);
-        world.pass(1500);
-        assert!(world.engine.has_room() && world.neighbour.totem.members().len() == 2, "the ring has formed");
-        world
+        harness.engine.load(&mut harness.shell, services).unwrap();
+        harness.engine.start(&mut harness.shell);
+        harness.neighbour.totem.start(harness.shell.now);
+        (0..CLIENTS.len()).for_each(|index| harness.toggle(index));
+        harness.engine.client_connected(&mut harness.shell, WELL_BEHAVED, ServiceId::Quorum, PEER);
+        harness.pass(1500);
+        assert!(harness.engine.has_room() && harness.neighbour.totem.members().len() == 2, "the ring has formed");
+        harness
     }
 
     fn toggle(&mut self, index: usize) {
         match self.clients[index].take() {
-            Some(conn) => self.engine.client_gone(&mut self.shell, conn),
+            Some(conn) => self.engine.client_disconnected(&mut self.shell, conn),
             None => {
                 let conn = ConnId(self.next);
                 self.next += 1;
@@ -142,7 +143,7 @@ impl World {
                     let _ignored = self.engine.client_request(&mut self.shell, conn, record.bytes);
                 }
             }
-            step::FRAME => self.engine.frame(&mut self.shell, record.bytes),
+            step::FRAME => self.engine.handle_frame(&mut self.shell, record.bytes),
             step::MULTICAST => {
                 let group = if record.selector == 0 { Group::Services } else { Group::Sync };
                 let totem = &mut self.neighbour.totem;
@@ -154,7 +155,7 @@ impl World {
                 let Some(at) = usize::from(record.arg).checked_rem(self.seen.len()) else { return 0 };
                 let mut frame = self.seen[at].clone();
                 edges(&mut frame, record.bytes);
-                self.engine.frame(&mut self.shell, &frame);
+                self.engine.handle_frame(&mut self.shell, &frame);
             }
             step::CLIENT => self.toggle(client),
             _ => self.neighbour.cut = !self.neighbour.cut,
@@ -180,7 +181,7 @@ impl World {
             for frame in sent {
                 self.remember(&frame);
                 if !self.neighbour.cut {
-                    self.engine.frame(&mut self.shell, &frame);
+                    self.engine.handle_frame(&mut self.shell, &frame);
                 }
             }
             // an exchange of frames takes time
@@ -234,7 +235,7 @@ impl Neighbour {
                     Step::Multicast(message) => self.multicast(now, message),
                     Step::AwaitToken => self.totem.notify_token(now),
                     Step::Process(_) => self.sync.processed(SyncStep::Done),
-                    Step::Completed => self.totem.synced(now),
+                    Step::Completed => self.totem.finish_sync(now),
                     _ => {}
                 }
                 continue;

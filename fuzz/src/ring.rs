@@ -172,7 +172,7 @@ impl Ring {
                         }
                     }
                     Action::Configuration(configuration) if !configuration.transitional => {
-                        self.nodes[index].totem.synced(self.now);
+                        self.nodes[index].totem.finish_sync(self.now);
                     }
                     Action::StoreRingId(ring) => self.nodes[index].ring_seq = ring.seq,
                     _ => {}

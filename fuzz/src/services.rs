@@ -65,7 +65,7 @@ pub(crate) struct Files {
     pub(crate) state: Shared<FakeStateDirectory>,
 }
 
-struct World {
+struct Harness {
     files: Files,
     host: FakeHost,
     ring: RingId,
@@ -80,26 +80,26 @@ pub(crate) fn run(new: fn(&Files) -> Box<dyn Service>, input: &[u8]) {
     files.buffers.borrow_mut().shareable_any = Some(Vec::new());
     let service = new(&files);
     let ring = RingId { representative: NodeId(1), seq: 4 };
-    let mut world = World { files, host: host(service.id()), ring, service, clients: [None; CLIENTS], next: 1 };
-    world.configure(input);
-    if world.service.start(&mut world.host).is_err() {
+    let mut harness = Harness { files, host: host(service.id()), ring, service, clients: [None; CLIENTS], next: 1 };
+    harness.configure(input);
+    if harness.service.start(&mut harness.host).is_err() {
         return;
     }
-    world.settle();
-    world.connect(0);
-    world.connect(1);
+    harness.settle();
+    harness.connect(0);
+    harness.connect(1);
     for record in records::read(input) {
-        world.step(&record);
-        world.settle();
+        harness.step(&record);
+        harness.settle();
     }
-    world.finish();
+    harness.finish();
 }
 
 fn nodes(mask: u16) -> Vec<NodeId> {
     (0..16).filter(|bit| mask >> bit & 1 == 1 || *bit == 0).map(|bit| NodeId(bit + 1)).collect()
 }
 
-impl World {
+impl Harness {
     fn settle(&mut self) {
         settle(&mut self.host, &mut *self.service);
         let connected = self.host.clients.get_or_insert_default();
@@ -211,11 +211,11 @@ impl World {
             (both(&before, members, true), both(&before, members, false), both(members, &before, false));
         host.members = before;
         let view = Configuration { ring, members: &stay, left: &left, joined: &[], transitional: true };
-        service.configured(host, &view);
+        service.handle_configuration(host, &view);
         host.members = members.to_vec();
         let view = Configuration { ring, members, left: &[], joined: &joined, transitional: false };
-        service.configured(host, &view);
-        if !service.syncs() {
+        service.handle_configuration(host, &view);
+        if !service.takes_part_in_sync() {
             return;
         }
         service.sync_start(host, &stay, members, ring);

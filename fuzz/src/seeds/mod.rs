@@ -285,8 +285,8 @@ pub(crate) fn service_quorum() -> Vec<Vec<u8>> {
 
 pub(crate) fn service_votequorum() -> Vec<Vec<u8>> {
     use votes::{exec as message, ipc::request as id};
-    let name = votes::name_field(b"Qdevice").expect("a short name");
-    let other = votes::name_field(b"Other").expect("a short name");
+    let name = votes::encode_name(b"Qdevice").expect("a short name");
+    let other = votes::encode_name(b"Other").expect("a short name");
     let named = body(&votes::ipc::NameRequest::new(0, name));
     let update = body(&votes::ipc::UpdateRequest::new(name, other));
     let ring = RingId { representative: NodeId(1), seq: 8 };

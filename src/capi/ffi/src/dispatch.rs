@@ -37,7 +37,7 @@ pub trait Events {
     /// Returns the descriptors to poll for events.
     fn event_fds(connection: &Self::Connection) -> [RawFd; 2];
 
-    /// Removes the next event from the connection and stores it in `frame`; see [`sys_client::take`]. Returns no flow
+    /// Removes the next event from the connection and stores it in `frame`; see [`sys_client::dispatch_next`]. Returns no flow
     /// if no event is waiting, and no call if no function is registered for the event.
     ///
     /// # Errors
@@ -212,7 +212,7 @@ fn next_step<L: Events>(
         (Some(Flow::Continue), Some(call)) => Ok(Step::Call(call)),
         (Some(Flow::Continue), None) => Ok(Step::Continue),
         (None, _) if flags.waits() => Ok(Step::Wait(L::event_fds(&connection))),
-        (None, _) => Err(flags.nothing()),
+        (None, _) => Err(flags.result_without_event()),
     }
 }
 

@@ -97,13 +97,13 @@ impl Trace {
 
     /// Returns whether some lines of a daemon's function may be logged regardless of their level.
     #[must_use]
-    pub fn may_want(&self, daemon: &str, function: &str) -> bool {
+    pub fn may_be_traced(&self, daemon: &str, function: &str) -> bool {
         self.formats.is_some() || self.selects_function(daemon, function)
     }
 
     /// Returns whether this line is logged regardless of its level.
     #[must_use]
-    pub fn wants(&self, daemon: &str, function: &str, text: &str) -> bool {
+    pub fn is_traced(&self, daemon: &str, function: &str, text: &str) -> bool {
         self.selects_function(daemon, function) || self.formats.as_ref().is_some_and(|format| format.matches(text))
     }
 
@@ -181,7 +181,7 @@ mod tests {
         let wants = |name: &str, value: &str| {
             let trace = with(name, value);
             ["main", "crm_signal_dispatch", "lrmd_exit"]
-                .map(|function| trace.wants("pacemaker-execd", function, "Caught 'Terminated' signal | 15 (now)"))
+                .map(|function| trace.is_traced("pacemaker-execd", function, "Caught 'Terminated' signal | 15 (now)"))
         };
         assert_eq!(wants("trace_functions", "lrmd_exit,main"), [true, false, true]);
         assert_eq!(wants("trace_files", "mainloop.c"), [false, true, false]);

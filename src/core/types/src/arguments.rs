@@ -6,7 +6,7 @@ use std::os::unix::ffi::{OsStrExt, OsStringExt};
 
 /// An option that a program accepts.
 #[derive(Clone, Copy, Debug)]
-pub struct Known {
+pub struct OptionSpec {
     /// The letter after one dash.
     pub short: u8,
     /// The name after two dashes. It may be abbreviated as long as it is unambiguous. If no option of a program has a long name,
@@ -26,12 +26,12 @@ pub enum Argument {
     /// An argument that belongs to no option.
     Operand(OsString),
     /// A mistake.
-    Mistake(Mistake),
+    Mistake(UsageError),
 }
 
 /// A mistake in a command line. Its text is that of getopt(3).
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Mistake {
+pub enum UsageError {
     /// There is no option with this letter.
     UnknownLetter(char),
     /// There is no option with this name.
@@ -46,15 +46,15 @@ pub enum Mistake {
     UnexpectedValue(String),
 }
 
-impl fmt::Display for Mistake {
+impl fmt::Display for UsageError {
     fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Mistake::UnknownLetter(letter) => write!(to, "invalid option -- '{letter}'"),
-            Mistake::UnknownName(name) => write!(to, "unrecognized option '--{name}'"),
-            Mistake::Ambiguous(name) => write!(to, "option '--{name}' is ambiguous"),
-            Mistake::LetterWithoutValue(letter) => write!(to, "option requires an argument -- '{letter}'"),
-            Mistake::NameWithoutValue(name) => write!(to, "option '--{name}' requires an argument"),
-            Mistake::UnexpectedValue(name) => write!(to, "option '--{name}' doesn't allow an argument"),
+            UsageError::UnknownLetter(letter) => write!(to, "invalid option -- '{letter}'"),
+            UsageError::UnknownName(name) => write!(to, "unrecognized option '--{name}'"),
+            UsageError::Ambiguous(name) => write!(to, "option '--{name}' is ambiguous"),
+            UsageError::LetterWithoutValue(letter) => write!(to, "option requires an argument -- '{letter}'"),
+            UsageError::NameWithoutValue(name) => write!(to, "option '--{name}' requires an argument"),
+            UsageError::UnexpectedValue(name) => write!(to, "option '--{name}' doesn't allow an argument"),
         }
     }
 }
@@ -62,7 +62,7 @@ impl fmt::Display for Mistake {
 /// Reads the parts of a command line one after another.
 #[derive(Debug)]
 pub struct Arguments<'a, I> {
-    known: &'a [Known],
+    known: &'a [OptionSpec],
     arguments: I,
     /// The rest of an argument with several options.
     letters: Vec<u8>,
@@ -71,7 +71,7 @@ pub struct Arguments<'a, I> {
 
 impl<'a, I: Iterator<Item = OsString>> Arguments<'a, I> {
     /// Creates a reader for arguments without the program's name.
-    pub fn new(known: &'a [Known], arguments: I) -> Arguments<'a, I> {
+    pub fn new(known: &'a [OptionSpec], arguments: I) -> Arguments<'a, I> {
         Arguments { known, arguments, letters: Vec::new(), only_operands: false }
     }
 
@@ -80,14 +80,14 @@ impl<'a, I: Iterator<Item = OsString>> Arguments<'a, I> {
     fn short_option(&mut self) -> Argument {
         let letter = self.letters.remove(0);
         match self.known.iter().find(|option| option.short == letter) {
-            None => Argument::Mistake(Mistake::UnknownLetter(char::from(letter))),
+            None => Argument::Mistake(UsageError::UnknownLetter(char::from(letter))),
             Some(option) if !option.takes_value => Argument::Option(letter, None),
             Some(_) => {
                 let joined = std::mem::take(&mut self.letters);
                 let value = if joined.is_empty() { self.arguments.next() } else { Some(OsString::from_vec(joined)) };
                 match value {
                     Some(value) => Argument::Option(letter, Some(value)),
-                    None => Argument::Mistake(Mistake::LetterWithoutValue(char::from(letter))),
+                    None => Argument::Mistake(UsageError::LetterWithoutValue(char::from(letter))),
                 }
             }
         }
@@ -105,16 +105,16 @@ impl<'a, I: Iterator<Item = OsString>> Arguments<'a, I> {
         let shown = String::from_utf8_lossy(name).into_owned();
         let (option, long) = match (matching.next(), matching.next()) {
             (Some(found), None) => found,
-            (None, _) => return Argument::Mistake(Mistake::UnknownName(shown)),
-            (Some(_), Some(_)) => return Argument::Mistake(Mistake::Ambiguous(shown)),
+            (None, _) => return Argument::Mistake(UsageError::UnknownName(shown)),
+            (Some(_), Some(_)) => return Argument::Mistake(UsageError::Ambiguous(shown)),
         };
         match value.map(|value| OsString::from_vec(value.to_vec())) {
             value if option.takes_value => match value.or_else(|| self.arguments.next()) {
                 Some(value) => Argument::Option(option.short, Some(value)),
-                None => Argument::Mistake(Mistake::NameWithoutValue(long.to_owned())),
+                None => Argument::Mistake(UsageError::NameWithoutValue(long.to_owned())),
             },
             None => Argument::Option(option.short, None),
-            Some(_) => Argument::Mistake(Mistake::UnexpectedValue(shown)),
+            Some(_) => Argument::Mistake(UsageError::UnexpectedValue(shown)),
         }
     }
 }
@@ -150,18 +150,18 @@ impl<I: Iterator<Item = OsString>> Iterator for Arguments<'_, I> {
 mod tests {
     use super::*;
 
-    const fn known(long: Option<&'static str>, short: u8, takes_value: bool) -> Known {
-        Known { short, long, takes_value, help: "" }
+    const fn known(long: Option<&'static str>, short: u8, takes_value: bool) -> OptionSpec {
+        OptionSpec { short, long, takes_value, help: "" }
     }
 
-    const KNOWN: [Known; 4] = [
+    const KNOWN: [OptionSpec; 4] = [
         known(Some("verbose"), b'V', false),
         known(Some("version"), b'$', false),
         known(Some("logfile"), b'l', true),
         known(Some("logfile-size"), b's', true),
     ];
 
-    fn read(known: &[Known], arguments: &[&str]) -> Vec<Argument> {
+    fn read(known: &[OptionSpec], arguments: &[&str]) -> Vec<Argument> {
         Arguments::new(known, arguments.iter().map(OsString::from)).collect()
     }
 
@@ -195,6 +195,6 @@ mod tests {
     #[test]
     fn without_long_names_two_dashes_begin_short_options() {
         let read = read(&[known(None, b'v', false)], &["--v"]);
-        assert_eq!(read, [Argument::Mistake(Mistake::UnknownLetter('-')), Argument::Option(b'v', None)]);
+        assert_eq!(read, [Argument::Mistake(UsageError::UnknownLetter('-')), Argument::Option(b'v', None)]);
     }
 }

@@ -3,7 +3,7 @@
 use crate::backup::{self, BackupFile};
 use core_alerts::Event;
 use core_attributes::{
-    Action, Attributes, Backup, Recovered, is_relevant, own_values_query, status_queries, values_in, wipe,
+    Action, Attributes, Backup, Recovered, delete_own_values, is_relevant, own_values_query, status_queries, values_in,
 };
 use core_messages::{
     attributes::{self, NACK},
@@ -128,7 +128,9 @@ impl Daemon {
                     let (daemon, cib) = (self.clone(), joined.cib());
                     spawn_local(async move {
                         let result = cib.call(command).await.map(drop);
-                        daemon.with_attributes(|attributes, clocks| attributes.written(&name, result, clocks));
+                        daemon.with_attributes(|attributes, clocks| {
+                            attributes.handle_write_result(&name, result, clocks);
+                        });
                     });
                 }
                 Action::Delete(command) => {
@@ -251,7 +253,7 @@ impl Daemon {
             let values = found.map(|found| values_in(&found, found.root(), host));
             return Ok(Some(Recovered::Cib(values.unwrap_or_default())));
         }
-        if let Some(command) = wipe(host) {
+        if let Some(command) = delete_own_values(host) {
             self.logger.log(Level::Info, FUNCTION, "Clearing transient attributes from CIB");
             if let Err(rc) = cib.call(command).await
                 && rc != CibError::NotFound.rc()

@@ -28,7 +28,7 @@ fn run(verbose: u8) -> u8 {
     sys_os::limit_malloc_retention();
     let environment = Environment::read("pacemaker-attrd");
     let logger = Rc::new(Logger::open(NAME, &environment, &[], verbose));
-    sys_pcmk::enter_cores(&logger);
+    sys_pcmk::enter_core_dump_dir(&logger);
     let code = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => {
             let code = tokio::task::LocalSet::new().block_on(&runtime, serve(environment, &logger));

@@ -88,7 +88,7 @@ impl Daemon {
     fn with_manager(&self, call: impl FnOnce(&mut Manager, System<'_>)) {
         let local = sys_os::local_time();
         let text = local.text();
-        let now = Now { seconds: self.uptime_seconds(), text: &text, local: sys_cib::moment(&local) };
+        let now = Now { seconds: self.uptime_seconds(), text: &text, local: sys_cib::to_date_time(&local) };
         let mut manager = self.manager.borrow_mut();
         call(&mut manager, System { now, host: &self.host });
         let (actions, deadline) = (manager.take_actions(), manager.deadline());
@@ -204,7 +204,9 @@ impl Daemon {
     /// Passes the number of members or a peer's message to the manager. Logs and drops invalid XML.
     fn handle_cluster_event(&self, event: ClusterEvent) {
         match event {
-            ClusterEvent::Members(members) => self.with_manager(|manager, _| manager.count_peers(members.len())),
+            ClusterEvent::Members(members) => {
+                self.with_manager(|manager, _| manager.finish_shutdown_if_alone(members.len()));
+            }
             ClusterEvent::Message { from, text } => match Document::parse(&text, Limits::default()) {
                 Ok(message) => self.with_manager(|manager, system| manager.receive_from_peer(&from, message, system)),
                 Err(error) => {

@@ -46,7 +46,7 @@ fn run(options: Options) -> u8 {
     sys_os::limit_malloc_retention();
     let environment = Environment::read("pacemaker-based");
     let logger = Rc::new(Logger::open(NAME, &environment, &[], options.verbose));
-    sys_pcmk::enter_cores(&logger);
+    sys_pcmk::enter_core_dump_dir(&logger);
     let code = serve(options, &environment, &logger).unwrap_or_else(|code| code);
     logger.log(Level::Info, "crm_exit", &format!("Exiting pacemaker-based | with status {code}"));
     code

@@ -77,6 +77,6 @@ impl Host for ThisHost {
     }
 
     fn newer_schemas(&self, than: &str) -> Document {
-        self.schemas.newer(than)
+        self.schemas.files_newer_than(than)
     }
 }

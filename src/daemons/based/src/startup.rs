@@ -17,7 +17,7 @@ use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::rc::Rc;
-use sys_cib::{ReadError, digest_of, read_and_verify};
+use sys_cib::{ReadError, digest_path, read_and_verify};
 use sys_pcmk::{Cluster, Environment, Logger, USER, exit};
 
 /// Name of a node without a cluster.
@@ -91,7 +91,7 @@ impl Folder for Files<'_> {
 
     fn read(&mut self, name: &str) -> Option<Result<Document, LoadError>> {
         let path = self.path.join(name);
-        match self.log_lines_of(|lines| read_and_verify(&path, &digest_of(&path), lines)) {
+        match self.log_lines_of(|lines| read_and_verify(&path, &digest_path(&path), lines)) {
             Ok(document) => Some(Ok(document)),
             Err(ReadError::Content(reason)) => Some(Err(reason)),
             Err(ReadError::Io(_)) => None,

@@ -79,7 +79,7 @@ fn settings(logger: &Logger) -> Option<Settings> {
         fencer_client: format!("{}.{}", fencer::CLIENT, std::process::id()),
         nodes: sys_pcmk::configured_nodes(logger),
         cluster_name: sys_pcmk::cluster_name(logger),
-        has_watchdog: sys_pcmk::sbd().is_some(),
+        has_watchdog: sys_pcmk::sbd_pid().is_some(),
         // a restarted controller finds the state that its node has now
         start_state: option("node_start_state").filter(|_| !is_respawned),
         is_restarted: is_respawned,

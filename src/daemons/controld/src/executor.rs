@@ -48,8 +48,9 @@ impl Executor {
                 machine.handle(|controller, now| controller.executor_answered(number, result, now));
             }
         };
-        let receive =
-            self.connection.listen(|notice| machine.handle(|controller, now| controller.executed(None, &notice, now)));
+        let receive = self
+            .connection
+            .listen(|notice| machine.handle(|controller, now| controller.handle_executor_event(None, &notice, now)));
         tokio::select! {
             () = receive => {}
             () = send => {}

@@ -42,7 +42,7 @@ fn run(verbose: u8) -> u8 {
     // before any file is opened: agents do not inherit descriptors that are open now
     let spawner = Spawner::new(Vec::new());
     let logger = Rc::new(Logger::open(NAME, &environment, &[], verbose));
-    sys_pcmk::enter_cores(&logger);
+    sys_pcmk::enter_core_dump_dir(&logger);
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let code = match (runtime, spawner) {
         (Ok(runtime), Ok(spawner)) => {

@@ -21,7 +21,7 @@ use std::{
     time::Duration,
 };
 use sys_pcmk::{Ended, RemoteLink};
-use sys_tls::{Session, is_refusal, least_prime, priorities};
+use sys_tls::{Session, is_refusal, min_prime_bits, priorities};
 use tokio::{net::TcpStream, task::spawn_blocking, time::timeout};
 
 /// The user that the key belongs to.
@@ -147,7 +147,7 @@ async fn connect((host, port): (String, u16)) -> Result<Channel, ConnectFailure>
     let stream = TcpStream::connect((host.as_str(), port)).await.map_err(temporary_failure)?;
     let refused = |reason: String| ConnectFailure { reason, is_final: true };
     let key = spawn_blocking(sys_pcmk_client::find_key).await.map_err(temporary_failure)?.map_err(refused)?;
-    let session = |stream| Session::with_key(stream, USER, &key, &priorities(), least_prime());
+    let session = |stream| Session::with_key(stream, USER, &key, &priorities(), min_prime_bits());
     let link = RemoteLink::encrypted(stream, session).map_err(temporary_failure)?;
     link.handshake().await.map_err(|error| match is_refusal(&error) {
         true => refused(format!("Key was rejected by service: {error}")),
@@ -227,7 +227,7 @@ impl Channel {
     /// Sends requests and handles messages until the connection is lost. Returns the reason.
     async fn serve(&mut self, machine: &Machine, node: &str, outgoing: &Queue<Outgoing>) -> String {
         for notice in std::mem::take(&mut self.early) {
-            machine.handle(|controller, now| controller.executed(Some(node), &notice, now));
+            machine.handle(|controller, now| controller.handle_executor_event(Some(node), &notice, now));
         }
         let mut incoming = std::mem::take(&mut self.incoming);
         let send = async {
@@ -263,7 +263,7 @@ impl Channel {
     fn handle_message(&self, machine: &Machine, node: &str, message: &Document) {
         let root = message.root();
         if message.attribute(root, REMOTE_KIND) == Some(remote_kind::NOTIFICATION) {
-            return machine.handle(|controller, now| controller.executed(Some(node), message, now));
+            return machine.handle(|controller, now| controller.handle_executor_event(Some(node), message, now));
         }
         let answered = message.integer(root, REMOTE_ID).and_then(|id| self.unanswered.borrow_mut().remove(&id));
         if let Some(number) = answered {

@@ -50,6 +50,6 @@ pub(crate) async fn serve(machine: Rc<Machine>, requests: Rc<Queue<PlanRequest>>
 /// Passes the transition graph in a scheduler's reply to the controller. Ignores other messages.
 fn handle_plan(machine: &Machine, message: &Document) {
     if let Some((reference, graph, input)) = scheduler::planned_in(message) {
-        machine.handle(|controller, now| controller.planned(reference, graph, input, now));
+        machine.handle(|controller, now| controller.handle_graph(reference, graph, input, now));
     }
 }

@@ -4,12 +4,12 @@ use crate::configuration::DEFAULT_FILE;
 use crate::startup::FEATURES;
 use core_types::{
     COROSYNC_VERSION,
-    arguments::{self, Argument, Known},
+    arguments::{self, Argument, OptionSpec},
 };
 use std::ffi::OsString;
 use std::path::PathBuf;
 
-const OPTIONS: [Known; 4] = [
+const OPTIONS: [OptionSpec; 4] = [
     option(b'c', "Corosync config file path."),
     option(b'f', "Start application in foreground."),
     option(b't', "Test configuration and exit."),
@@ -17,8 +17,8 @@ const OPTIONS: [Known; 4] = [
 ];
 
 /// Describes a short option. Only `-c` takes a value.
-const fn option(short: u8, help: &'static str) -> Known {
-    Known { short, long: None, takes_value: short == b'c', help }
+const fn option(short: u8, help: &'static str) -> OptionSpec {
+    OptionSpec { short, long: None, takes_value: short == b'c', help }
 }
 
 /// Returns the list of options, which is printed after an invalid argument.

@@ -119,7 +119,7 @@ impl Daemon {
     pub(crate) fn remove_client(&self, conn: ConnId) -> Option<Client> {
         self.with(|engine, shell| {
             let client = shell.io.clients.remove(conn);
-            engine.client_gone(shell, conn);
+            engine.client_disconnected(shell, conn);
             engine.run(shell);
             client
         })

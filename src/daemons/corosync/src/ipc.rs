@@ -22,7 +22,7 @@ pub(crate) async fn listen(daemon: Rc<Daemon>, service: ServiceId, server: Serve
         match server.accept() {
             Ok(Some(handshake)) => {
                 if let Ok(socket) = Readable::of(handshake.fd())
-                    && let Ok((uid, gid)) = handshake.dialled_by()
+                    && let Ok((uid, gid)) = handshake.peer_credentials()
                     && let user = User::of(uid, daemon.is_allowed(Peer { pid: 0, uid, gid }))
                     && let Some(slot) = daemon.client_gate.admit(user, &socket)
                 {

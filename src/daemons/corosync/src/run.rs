@@ -178,7 +178,7 @@ fn handle_frames(engine: &mut Engine, shell: &mut DaemonShell, buffer: &mut [u8]
             engine.nodes_appeared(shell);
         }
         match received {
-            Ok(Received::Frame(length)) => engine.frame(shell, &buffer[..length]),
+            Ok(Received::Frame(length)) => engine.handle_frame(shell, &buffer[..length]),
             Ok(Received::Busy) => {}
             Ok(Received::Nothing) | Err(_) => return false,
         }

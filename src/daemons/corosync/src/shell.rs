@@ -161,7 +161,7 @@ impl Shell for DaemonShell {
         Ok(())
     }
 
-    fn withdraw(&mut self, _service: ServiceId) {
+    fn remove_socket(&mut self, _service: ServiceId) {
         // The sockets are closed when the main loop ends, which follows.
         self.log("QB", Level::Info, format_args!("withdrawing server sockets"));
     }

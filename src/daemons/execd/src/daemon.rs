@@ -5,7 +5,7 @@ use crate::fencer::{self, Fencer};
 use crate::processes;
 use crate::units::{self, Systemd};
 use core_agents::StartError;
-use core_executor::{Action, ClientIdentity, Executor, Now, OperationId, watchdog};
+use core_executor::{Action, ClientIdentity, Executor, Now, OperationId, check_watchdog_timeout};
 use core_messages::executor::without_output;
 use core_pcmk_ipc::{ClientId, Flags, Message, TEXT_MAX, decode, encode};
 use core_types::Level;
@@ -105,11 +105,11 @@ impl Daemon {
         let mut executor = self.executor.borrow_mut();
         match event {
             Event::Ended(id, exit) => executor.ended(id, exit, now),
-            Event::Fenced(id, answer) => executor.fenced(id, answer, now),
+            Event::Fenced(id, answer) => executor.handle_fencer_result(id, answer, now),
             Event::FencerLost => executor.fencer_lost(now),
-            Event::Answered(id, answer) => executor.answered(id, answer, now),
+            Event::Answered(id, answer) => executor.handle_systemd_reply(id, answer, now),
             Event::JobRemoved(job) => executor.job_removed(&job, now),
-            Event::Found(id, class) => executor.found(id, class, now),
+            Event::Found(id, class) => executor.handle_service_class(id, class, now),
         }
         drop(executor);
         self.run_actions();
@@ -133,7 +133,7 @@ impl Daemon {
                     Action::Fence(id, request) => {
                         drop(spawn_local(fencer::send_request(self.fencer.clone(), id, request)));
                     }
-                    Action::Ask(id, question) => units::call_systemd(&self.systemd, id, question),
+                    Action::CallSystemd(id, question) => units::call_systemd(&self.systemd, id, question),
                     Action::Forget(id) => units::ignore_reply(&self.systemd, id),
                     Action::Find(id, kind) => units::find_service_class(&self.systemd, id, kind),
                     Action::CheckWatchdog(value) => self.check_watchdog(value.as_deref()),
@@ -147,7 +147,8 @@ impl Daemon {
     /// Ends the daemon if the cluster relies on a watchdog that does not act in time.
     fn check_watchdog(&self, value: Option<&str>) {
         let sbd = std::env::var("SBD_WATCHDOG_TIMEOUT").ok();
-        let (level, text, can_continue) = watchdog(value, sbd.as_deref(), || sys_pcmk::sbd().is_some());
+        let (level, text, can_continue) =
+            check_watchdog_timeout(value, sbd.as_deref(), || sys_pcmk::sbd_pid().is_some());
         self.log(level, "pcmk__valid_sbd_timeout", &text);
         if !can_continue {
             // immediately, without carrying out further actions

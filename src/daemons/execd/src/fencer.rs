@@ -3,7 +3,7 @@
 
 use crate::events::{Event, Events};
 use core_agents::Outcome;
-use core_executor::{OperationId, answer_in, lost_reply, no_connection, reply_in};
+use core_executor::{OperationId, decode_result, decode_sync_reply, lost_reply, no_connection};
 use core_messages::fencer::{self, Call};
 use core_types::Level;
 use std::cell::{Cell, RefCell};
@@ -67,7 +67,7 @@ pub(crate) async fn send_request(fencer: Rc<Fencer>, id: OperationId, request: C
     let message = request.document(&link.token, call);
     if request.is_synchronous() {
         let answer = match link.connection.call(call, &message, CALL_TIMEOUT).await {
-            Ok(reply) => reply_in(&reply).filter(|(answered, _)| *answered == call).map(|(_, answer)| answer),
+            Ok(reply) => decode_sync_reply(&reply).filter(|(answered, _)| *answered == call).map(|(_, answer)| answer),
             Err(error) => Some(fencer.outcome_of_error(error, lost_reply())),
         };
         fencer.report(id, answer.unwrap_or_else(lost_reply));
@@ -117,7 +117,7 @@ async fn connect(buffer: usize) -> Option<Link> {
 /// loss.
 async fn listen(fencer: Rc<Fencer>, link: Rc<Link>) {
     let report = |event| {
-        let answer = answer_in(&event);
+        let answer = decode_result(&event);
         let waiting = answer.and_then(|(call, answer)| Some((link.waiting.borrow_mut().remove(&call)?, answer)));
         if let Some((id, answer)) = waiting {
             fencer.report(id, answer);

@@ -41,7 +41,7 @@ fn run(options: Options) -> u8 {
     // before any file is opened: agents do not inherit descriptors that are open now
     let spawner = Spawner::new(agent_environment(&environment));
     let logger = Rc::new(Logger::open(NAME, &environment, &options.log_files, options.verbose));
-    sys_pcmk::enter_cores(&logger);
+    sys_pcmk::enter_core_dump_dir(&logger);
     let code = match spawner {
         Ok(spawner) => serve(environment, spawner, &logger),
         Err(errno) => {

@@ -1,6 +1,6 @@
 //! Starts agents with their user, environment and secrets.
 
-use core_agents::{Invocation, StartError, stops_without_secrets};
+use core_agents::{Invocation, StartError, stop_without_secrets_text};
 use core_executor::OperationId;
 use core_types::{Level, text::to_bytes};
 use nix::errno::Errno;
@@ -31,7 +31,7 @@ pub(crate) fn start(
     let with_secrets = invocation.with_secrets(|resource, name| sys_agents::secret(resource, name).ok());
     let with_secrets = with_secrets.ok_or(StartError::NoSecrets)?;
     if let Some(resource) = with_secrets.incomplete {
-        logger.log(Level::Info, "action_launch_child", &stops_without_secrets(resource));
+        logger.log(Level::Info, "action_launch_child", &stop_without_secrets_text(resource));
     }
     let variables = with_secrets.variables.iter();
     let environment = variables.map(|(name, value)| (OsStr::from_bytes(name), Some(OsStr::from_bytes(value))));

@@ -2,8 +2,8 @@
 
 use crate::events::{Event, Events};
 use core_agents::log::{BUS_CLOSED, CALL_NOT_SENT, NO_BUS, bus_error_text, reload_error_text};
-use core_agents::{Class, Override, UnitAnswer, UnitCall, is_unit_there, unit_file};
-use core_executor::{OperationId, UnitQuestion};
+use core_agents::{Class, Override, UnitAnswer, UnitCall, unit_exists, unit_file};
+use core_executor::{OperationId, UnitRequest};
 use core_types::Level;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use std::cell::RefCell;
@@ -43,7 +43,7 @@ enum ReplyRecipient {
 
 /// Changes the unit's override file if requested, and sends an operation's call to systemd. The reply or the failure to
 /// send arrives as [`Event::Answered`].
-pub(crate) fn call_systemd(systemd: &Rc<Systemd>, id: OperationId, question: UnitQuestion) {
+pub(crate) fn call_systemd(systemd: &Rc<Systemd>, id: OperationId, question: UnitRequest) {
     if let Some(change) = question.change {
         apply_override(systemd, change, &question.unit);
     }
@@ -83,7 +83,7 @@ async fn is_unit(systemd: &Rc<Systemd>, name: &str) -> bool {
         return false;
     };
     let state = call_with_retries(systemd, &UnitCall::Property(object, "LoadState")).await;
-    matches!(state, UnitAnswer::Text(state) if is_unit_there(&state))
+    matches!(state, UnitAnswer::Text(state) if unit_exists(&state))
 }
 
 /// Makes a call, and repeats it while systemd is off the bus, as limited by [`SEARCHES`]. Returns
@@ -93,7 +93,7 @@ async fn call_with_retries(systemd: &Rc<Systemd>, call: &UnitCall) -> UnitAnswer
     for _ in 1..attempts {
         let Ok(sent) = send(systemd, call.clone()) else { return UnitAnswer::Unexpected };
         let answer = sent.answer_or_timeout().await;
-        if !answer.is_away() {
+        if !answer.is_off_bus() {
             return answer;
         }
         tokio::time::sleep(pause).await;
@@ -170,7 +170,7 @@ fn get_or_connect(systemd: &Rc<Systemd>) -> Option<Rc<Bus>> {
 /// Receives replies until the connection is lost. Then reports this to all that wait for one.
 async fn receive_replies(systemd: Rc<Systemd>, bus: Rc<Bus>, readable: Readable) {
     while let Ok(mut ready) = readable.ready().await {
-        for received in bus.take() {
+        for received in bus.receive_pending() {
             let (number, reply) = match received {
                 Received::Reply(number, reply) => (number, reply),
                 Received::JobRemoved(job) => {

@@ -33,7 +33,7 @@ pub(crate) async fn follow(daemon: Rc<Daemon>) {
     daemon.log(Level::Info, FUNCTION, "Watching for fencing topology changes");
     let read = async {
         loop {
-            match cib.whole().await {
+            match cib.query_all().await {
                 Ok(whole) => daemon.with_fencer(|fencer, now| fencer.replace_cib(whole, sys_cib::now(), now)),
                 Err(rc) => {
                     daemon.log(Level::Error, "update_cib_cache_cb", &format!("Couldn't retrieve the CIB: error {rc}"));

@@ -1,6 +1,6 @@
 //! The state that all tasks share, and the execution of the fencer's actions.
 
-use core_fencer::{Action, Address, Agent, ClientIdentity, Ending, Fencer, Now, RunId, Settings};
+use core_fencer::{Action, Address, Agent, AgentExit, ClientIdentity, Fencer, Now, RunId, Settings};
 use core_messages::fencer::{NACK, without_output};
 use core_pcmk_ipc::{ClientId, Flags, Message, TEXT_MAX, decode, encode};
 use core_types::Level;
@@ -20,7 +20,7 @@ const ALONE: &str = "localhost";
 /// Exits of agents that the fencer has not handled yet.
 #[derive(Default)]
 struct ProcessExits {
-    queue: RefCell<VecDeque<(RunId, Ending)>>,
+    queue: RefCell<VecDeque<(RunId, AgentExit)>>,
     /// Ids of running processes.
     pids: RefCell<HashMap<RunId, u32>>,
     added: Notify,
@@ -28,7 +28,7 @@ struct ProcessExits {
 
 impl ProcessExits {
     /// Queues an agent's exit or failed start, and wakes the task that passes it to the fencer.
-    fn add(&self, run: RunId, ending: Ending) {
+    fn add(&self, run: RunId, ending: AgentExit) {
         self.queue.borrow_mut().push_back((run, ending));
         self.added.notify_one();
     }
@@ -63,7 +63,7 @@ impl Daemon {
         let ended = exits.clone();
         let processes = Processes::new(spawner, logger.clone(), move |run, exit| {
             let pid = ended.pids.borrow_mut().remove(&run).unwrap_or(0);
-            ended.add(run, Ending { pid, exit: Ok(exit) });
+            ended.add(run, AgentExit { pid, exit: Ok(exit) });
         });
         let settings = Settings {
             node: cluster.as_ref().map_or_else(|| ALONE.to_owned(), Cluster::own_name),
@@ -113,7 +113,7 @@ impl Daemon {
             self.exits.added.notified().await;
             loop {
                 let Some((run, ending)) = self.exits.queue.borrow_mut().pop_front() else { break };
-                self.with_fencer(|fencer, now| fencer.ended(run, ending, now));
+                self.with_fencer(|fencer, now| fencer.handle_agent_exit(run, ending, now));
             }
         }
     }
@@ -131,7 +131,7 @@ impl Daemon {
                     let address = self.fencer.borrow_mut().reply_address(&client, options, &message);
                     self.send(address, &message);
                 }
-                Action::Tell { client, message } => {
+                Action::SendEvent { client, message } => {
                     let address = self.fencer.borrow_mut().client_address(&client);
                     self.send(address, &message);
                 }
@@ -167,7 +167,7 @@ impl Daemon {
         });
         match started {
             Ok(pid) => drop(self.exits.pids.borrow_mut().insert(run, pid)),
-            Err(error) => self.exits.add(run, Ending { pid: 0, exit: Err(error) }),
+            Err(error) => self.exits.add(run, AgentExit { pid: 0, exit: Err(error) }),
         }
     }
 

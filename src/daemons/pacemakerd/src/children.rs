@@ -1,6 +1,6 @@
 //! The daemons' processes and sockets.
 
-use core_launcher::{Daemon, Ending, Liveness, Signal};
+use core_launcher::{Daemon, Liveness, ProcessExit, Signal};
 use core_pcmk_ipc::BUFFER_DEFAULT;
 use core_values::is_true;
 use sys_pcmk::USER;
@@ -43,12 +43,12 @@ pub(crate) fn start(daemon: Daemon, environment: &[(String, String)]) -> std::io
     Watched::start(&program, environment, user)
 }
 
-/// Returns the exit code or signal of a process that has ended; [`Ending::Unknown`] if it is not known.
-pub(crate) fn exit_status(process: &Watched) -> Ending {
+/// Returns the exit code or signal of a process that has ended; [`ProcessExit::Unknown`] if it is not known.
+pub(crate) fn exit_status(process: &Watched) -> ProcessExit {
     match process.exit() {
-        Some(Exit::Code(code)) => Ending::Code(code),
-        Some(Exit::Signal(signal)) => Ending::Signal(signal, Exit::describe_signal(signal)),
-        None => Ending::Unknown,
+        Some(Exit::Code(code)) => ProcessExit::Code(code),
+        Some(Exit::Signal(signal)) => ProcessExit::Signal(signal, Exit::describe_signal(signal)),
+        None => ProcessExit::Unknown,
     }
 }
 

@@ -16,7 +16,7 @@ use std::{
     rc::Rc,
     time::{Duration, Instant, SystemTime, UNIX_EPOCH},
 };
-use sys_pcmk::{Connections, Environment, Logger, Peer, Service, exit, option, sbd};
+use sys_pcmk::{Connections, Environment, Logger, Peer, Service, exit, option, sbd_pid};
 use sys_poll::Readable;
 use sys_process::Watched;
 use tokio::{sync::Notify, task::spawn_local};
@@ -68,7 +68,7 @@ impl Daemon {
     pub(crate) fn new(environment: Environment, logger: Rc<Logger>, is_standby: bool, debug: bool) -> Daemon {
         let is_set = |name: &str| std::env::var(name).is_ok_and(|text| is_true(&text));
         let settings = Settings {
-            has_sbd: sbd().is_some(),
+            has_sbd: sbd_pid().is_some(),
             waits_for_sbd: is_set("SBD_SYNC_RESOURCE_STARTUP"),
             fail_fast: is_set("PCMK_fail_fast"),
         };
@@ -121,7 +121,7 @@ impl Daemon {
                     self.log(Level::Critical, "start_child", &text);
                 }
                 let pid = started.ok().map(|process| self.watch(child, process));
-                self.launcher.borrow_mut().started(child, pid, self.now());
+                self.launcher.borrow_mut().handle_start(child, pid, self.now());
             }
             Action::Signal(child, signal) => {
                 if let Some(process) = self.processes.borrow().get(&child) {
@@ -152,7 +152,7 @@ impl Daemon {
             if is_current {
                 daemon.processes.borrow_mut().remove(&child);
                 let has_cluster = !child.definition().needs_cluster || corosync::is_running().await;
-                daemon.with_launcher(|launcher, now| launcher.ended(child, &ending, has_cluster, now));
+                daemon.with_launcher(|launcher, now| launcher.handle_exit(child, &ending, has_cluster, now));
             }
         });
         pid
@@ -177,7 +177,7 @@ impl Daemon {
             daemon.checking.borrow_mut().retain(|checked| *checked != child);
             // the result is about a process that may have ended meanwhile
             if daemon.processes.borrow().get(&child).map(|process| process.pid()) == pid {
-                daemon.with_launcher(|launcher, now| launcher.checked(child, liveness, now));
+                daemon.with_launcher(|launcher, now| launcher.handle_check(child, liveness, now));
             }
         });
     }

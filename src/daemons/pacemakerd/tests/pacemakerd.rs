@@ -72,7 +72,7 @@ fn daemons_are_started_again_adopted_and_stopped() {
     // a new pacemakerd uses the daemons of the killed one
     let before = pids(&host);
     assert!(shell(&host, "pkill -9 -x pacemakerd").success());
-    let _killed = pacemakerd.end();
+    let _ignored = pacemakerd.end(); // its exit code is not what is tested
     let pacemakerd = start(&host);
     wait_until(&host, "the state", TIMEOUT, || all_run(&host));
     assert_eq!(pids(&host), before);
@@ -83,7 +83,7 @@ fn daemons_are_started_again_adopted_and_stopped() {
 
     let stopped = shell(&host, &format!("{SYSTOLE} --shutdown"));
     assert!(stopped.success(), "{stopped:?}");
-    let _killed = pacemakerd.end();
+    let _ignored = pacemakerd.end(); // its exit code is not what is tested
     assert_eq!(pids(&host), [None; 6]);
     let log = std::fs::read_to_string(host.path("/run/log")).expect("a log");
     let end = log.split("Shutting down Pacemaker").last().unwrap_or_default();
@@ -99,7 +99,7 @@ fn daemons_that_are_still_starting_are_adopted() {
     wait_until(&host, "the controller starts", TIMEOUT, || pid(&host, "controld").is_some());
     assert!(shell(&host, "pkill -9 -x pacemakerd").success());
     let started = pids(&host);
-    let _killed = pacemakerd.end();
+    let _ignored = pacemakerd.end(); // its exit code is not what is tested
     let _pacemakerd = start(&host);
     wait_until(&host, "the state", TIMEOUT, || all_run(&host));
     assert_eq!(pids(&host), started);
@@ -120,7 +120,7 @@ fn valgrind_runs_a_daemon_and_the_end_is_delayed() {
     wait_until(&host, "the other daemons", TIMEOUT, || pid(&host, "controld").is_some());
     let stopped = shell(&host, &format!("{SYSTOLE} --shutdown"));
     assert!(stopped.success(), "{stopped:?}");
-    let _ended = pacemakerd.end();
+    let _ignored = pacemakerd.end(); // its exit code is not what is tested
     let log = std::fs::read_to_string(host.path("/run/log")).expect("a log");
     assert!(log.contains("Exiting after 100 ms"), "{log}");
 }

@@ -28,7 +28,7 @@ fn run(verbose: u8) -> u8 {
     sys_os::limit_malloc_retention();
     let environment = Environment::read("pacemaker-schedulerd");
     let logger = Rc::new(Logger::open(NAME, &environment, &[], verbose));
-    sys_pcmk::enter_cores(&logger);
+    sys_pcmk::enter_core_dump_dir(&logger);
     let code = serve(environment, &logger);
     logger.log(Level::Info, "crm_exit", &format!("Exiting pacemaker-schedulerd | with status {code}"));
     code

@@ -127,7 +127,7 @@ fn assert_same_replies(folder: &Path) {
     assert!(different.is_empty(), "{}", different.concat());
 }
 
-/// Nobody can follow all ways through colocations between all resources.
+/// No scheduler can follow all paths through colocations between all resources.
 #[test]
 fn a_too_complex_cib_is_refused_and_the_next_one_planned() {
     if std::env::var_os(CLIENT).is_some() {

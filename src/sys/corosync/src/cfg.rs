@@ -183,13 +183,13 @@ impl Cfg {
     /// Receives at most one shutdown request into `buffer` and passes its flags to `on_shutdown`. Returns `Ok(None)` if
     /// there was none, [`Flow::Stop`] if the connection is lost, else [`Flow::Continue`]. Even `flags` that wait do so
     /// only for about a millisecond.
-    pub fn take(
+    pub fn dispatch_next(
         &self,
         flags: Dispatch,
         buffer: &mut [u8],
         mut on_shutdown: impl FnMut(u32),
     ) -> Result<Option<Flow>, CsError> {
-        crate::take(&self.client, buffer, flags, |id, message| {
+        crate::dispatch_next(&self.client, buffer, flags, |id, message| {
             on_shutdown(shutdown_flags(id, message)?);
             Ok(Flow::Continue)
         })

@@ -245,7 +245,7 @@ impl<T: Clone> Cmap<T> {
     /// Receives at most one change into `buffer` and passes it to `on_event` with its tracker's data. Returns
     /// `Ok(None)` if there was none; even `flags` that wait do so only for about a millisecond. Returns [`Flow::Stop`]
     /// for a lost connection, or for a deleted tracker if `flags` select one event; else [`Flow::Continue`].
-    pub fn take(
+    pub fn dispatch_next(
         &self,
         flags: Dispatch,
         buffer: &mut [u8],
@@ -255,7 +255,9 @@ impl<T: Clone> Cmap<T> {
             on_event(event, data);
             false
         };
-        crate::take(&self.client, buffer, flags, |id, message| self.handle_event(flags, id, message, &mut on_event))
+        crate::dispatch_next(&self.client, buffer, flags, |id, message| {
+            self.handle_event(flags, id, message, &mut on_event)
+        })
     }
 
     /// Decodes a change and passes it to `on_event`, unless its tracker was deleted. Stops the dispatch if `on_event`

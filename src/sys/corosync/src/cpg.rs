@@ -41,10 +41,10 @@ pub struct Cpg {
     flags: u32,
     buffer: Mutex<Vec<u8>>,
     /// Messages of which only some fragments have arrived, by the sender's node id and process id.
-    assemblies: Mutex<BTreeMap<(u32, u32), Assembly>>,
+    assemblies: Mutex<BTreeMap<(u32, u32), Reassembler>>,
 }
 
-struct Assembly {
+struct Reassembler {
     length: usize,
     bytes: Vec<u8>,
 }
@@ -311,7 +311,7 @@ impl Cpg {
     /// Receives at most one event into `buffer` and passes it to `on_event`, which gets `None` for a fragment that
     /// completes no message. Returns `Ok(None)` if there was no event, [`Flow::Stop`] if the connection is lost, else
     /// [`Flow::Continue`]. Even `flags` that wait do so only for about a millisecond.
-    pub fn take(
+    pub fn dispatch_next(
         &self,
         flags: Dispatch,
         buffer: &mut [u8],
@@ -321,7 +321,7 @@ impl Cpg {
             on_event(event);
             false
         };
-        crate::take(&self.client, buffer, flags, |id, event| {
+        crate::dispatch_next(&self.client, buffer, flags, |id, event| {
             self.handle_event(id, event, &mut on_event).map(|_| Flow::Continue)
         })
     }
@@ -338,7 +338,7 @@ impl Cpg {
         }
     }
 
-    fn lock_assemblies(&self) -> MutexGuard<'_, BTreeMap<(u32, u32), Assembly>> {
+    fn lock_assemblies(&self) -> MutexGuard<'_, BTreeMap<(u32, u32), Reassembler>> {
         self.assemblies.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -353,7 +353,7 @@ impl Cpg {
             let under_way = assemblies.remove(&sender);
             match head.part {
                 partial::FIRST if assemblies.len() < ASSEMBLIES_MAX => {
-                    Some(Assembly { length: head.msglen as usize, bytes: Vec::new() })
+                    Some(Reassembler { length: head.msglen as usize, bytes: Vec::new() })
                 }
                 partial::FIRST => None,
                 _ => under_way,

@@ -50,12 +50,12 @@ impl Dispatch {
     ///
     /// # Errors
     /// `CS_ERR_TRY_AGAIN` if a single event was requested.
-    pub fn nothing(self) -> Result<(), CsError> {
+    pub fn result_without_event(self) -> Result<(), CsError> {
         if self.is_one() { Err(CsError::TryAgain) } else { Ok(()) }
     }
 }
 
-/// Maximum time that [`take`] waits for an event, in milliseconds. The caller sleeps for the rest of its timeout.
+/// Maximum time that [`dispatch_next`] waits for an event, in milliseconds. The caller sleeps for the rest of its timeout.
 const TAKE_TIMEOUT: i32 = 1;
 
 /// The next step of a dispatch after an event was handled.
@@ -91,7 +91,7 @@ pub fn dispatch_mut(
     event.resize(EVENT_MAX, 0);
     let result = handle_events(client, &mut event, flags, &mut handle);
     // the next call reports a lost connection
-    let _ignored = client.settle();
+    let _ignored = client.drain_notifications();
     *buffer.lock().unwrap_or_else(PoisonError::into_inner) = event;
     result
 }
@@ -102,7 +102,7 @@ type Handler<'a> = dyn FnMut(i32, &mut [u8]) -> Result<Flow, CsError> + 'a;
 /// Receives at most one event into `buffer` and passes its id and bytes to `handle`. Returns `Ok(None)` if there was
 /// none, `Flow::Stop(Ok(()))` if the connection is lost, else the result of `handle`. Flags that wait do so for
 /// [`TAKE_TIMEOUT`] only. The event's notification is read, too, because the caller may never call again.
-pub fn take(
+pub fn dispatch_next(
     client: &Client,
     buffer: &mut [u8],
     flags: Dispatch,
@@ -111,7 +111,7 @@ pub fn take(
     let timeout = if flags.waits() { TAKE_TIMEOUT } else { 0 };
     let result = handle_next_event(client, buffer, timeout, &mut handle);
     // the next call reports a lost connection
-    let _ignored = client.settle();
+    let _ignored = client.drain_notifications();
     result
 }
 
@@ -141,7 +141,7 @@ fn handle_events(client: &Client, buffer: &mut [u8], flags: Dispatch, handle: &m
         match handle_next_event(client, buffer, timeout, handle)? {
             Some(Flow::Stop(result)) => return result,
             Some(Flow::Continue) if flags.is_one() => return Ok(()),
-            None if !flags.waits() => return flags.nothing(),
+            None if !flags.waits() => return flags.result_without_event(),
             Some(Flow::Continue) | None => {}
         }
     }

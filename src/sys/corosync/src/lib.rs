@@ -11,4 +11,4 @@ pub mod quorum;
 mod request;
 pub mod votequorum;
 
-pub use dispatch::{Dispatch, EVENT_MAX, Flow, dispatch, dispatch_mut, take};
+pub use dispatch::{Dispatch, EVENT_MAX, Flow, dispatch, dispatch_mut, dispatch_next};

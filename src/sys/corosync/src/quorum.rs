@@ -144,13 +144,13 @@ impl Quorum {
     /// Receives at most one event into `buffer` and passes it to `on_event`. Returns `Ok(None)` if there was none,
     /// [`Flow::Stop`] if the connection is lost, else [`Flow::Continue`]. Even `flags` that wait do so only for about a
     /// millisecond.
-    pub fn take(
+    pub fn dispatch_next(
         &self,
         flags: Dispatch,
         buffer: &mut [u8],
         mut on_event: impl FnMut(Event),
     ) -> Result<Option<Flow>, CsError> {
-        crate::take(&self.client, buffer, flags, |id, message| {
+        crate::dispatch_next(&self.client, buffer, flags, |id, message| {
             on_event(decode_event(self.model, id, message)?);
             Ok(Flow::Continue)
         })

@@ -67,7 +67,7 @@ pub fn device_name(name: &[u8]) -> Result<NameField, CsError> {
     if name.is_empty() {
         return Err(CsError::InvalidParam);
     }
-    wire::name_field(name).ok_or(CsError::InvalidParam)
+    wire::encode_name(name).ok_or(CsError::InvalidParam)
 }
 
 impl Votequorum {
@@ -160,13 +160,13 @@ impl Votequorum {
     /// Receives at most one event into `buffer` and passes it to `on_event`. Returns `Ok(None)` if there was none,
     /// [`Flow::Stop`] if the connection is lost, else [`Flow::Continue`]. Even `flags` that wait do so only for about a
     /// millisecond.
-    pub fn take(
+    pub fn dispatch_next(
         &self,
         flags: Dispatch,
         buffer: &mut [u8],
         mut on_event: impl FnMut(Event),
     ) -> Result<Option<Flow>, CsError> {
-        crate::take(&self.client, buffer, flags, |id, message| {
+        crate::dispatch_next(&self.client, buffer, flags, |id, message| {
             on_event(decode_event(id, message)?);
             Ok(Flow::Continue)
         })

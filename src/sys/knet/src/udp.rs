@@ -138,7 +138,7 @@ impl UdpLinks {
     fn handle_network_errors(&mut self, index: usize, now: Nanos) {
         for _ in 0..EVENTS_PER_CALL {
             match self.network.sockets.get(index).and_then(|bound| bound.socket.next_network_error()) {
-                Some(NetworkError::Unreachable(peer)) => self.machine.unreachable(peer, now, &mut self.network),
+                Some(NetworkError::Unreachable(peer)) => self.machine.handle_unreachable(peer, now, &mut self.network),
                 Some(NetworkError::TooLong { .. }) => {}
                 None => return,
             }
@@ -152,7 +152,7 @@ impl UdpLinks {
             let _ignored = self.timer.wait();
             self.armed = Nanos::MAX;
         }
-        self.machine.timeout(now, &mut self.network);
+        self.machine.handle_timeout(now, &mut self.network);
         self.arm_timer()
     }
 

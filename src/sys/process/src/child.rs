@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SpawnError {
     /// The file can't be examined.
-    Unseen(Errno),
+    StatFailed(Errno),
     /// The system has no room for another process, or no descriptors for its pipes.
     NoProcess(Errno),
     /// The file can't be run.
@@ -82,7 +82,7 @@ impl Spawner {
     /// # Errors
     /// The child was not started.
     pub fn spawn(&self, program: Program<'_>) -> Result<Child, SpawnError> {
-        nix::sys::stat::stat(program.path).map_err(SpawnError::Unseen)?;
+        nix::sys::stat::stat(program.path).map_err(SpawnError::StatFailed)?;
         if self.guest {
             let started = guest::start(program).map_err(to_spawn_error)?;
             return Child::from_waiter(started, self.output_max).map_err(SpawnError::NoProcess);

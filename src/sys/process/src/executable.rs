@@ -81,7 +81,7 @@ impl Executable {
         let ((out, out_writer), (err, err_writer)) = (pipe()?, pipe()?);
         let input = match program.input {
             Input::Nothing => Some(std::fs::File::open("/dev/null").map_err(|error| errno(&error))?.into()),
-            Input::Parents => None,
+            Input::Inherit => None,
             Input::Text(text) => Some(readable_text(text).map_err(|error| errno(&error))?),
         };
         let path = program.path.as_os_str().as_bytes();

@@ -30,7 +30,7 @@ pub enum Input<'a> {
     /// /dev/null.
     Nothing,
     /// The parent's.
-    Parents,
+    Inherit,
     /// This text.
     Text(&'a [u8]),
 }

@@ -183,7 +183,7 @@ fn programs_that_cannot_run_return_a_reason() {
     let folder = Folder::new("errors");
     let spawner = Spawner::new(Vec::new()).expect("a spawner");
     let spawn = |path: &Path| spawner.spawn(plain(path, &[OsStr::new("x")])).map(|mut child| end(&mut child));
-    assert_eq!(spawn(Path::new("/no/such")), Err(SpawnError::Unseen(Errno::ENOENT)));
+    assert_eq!(spawn(Path::new("/no/such")), Err(SpawnError::StatFailed(Errno::ENOENT)));
     let text = folder.script("text", "echo $0 $1", 0o644);
     assert_eq!(spawn(&text), Err(SpawnError::NotRun(Errno::EACCES)));
     assert_eq!(spawn(&folder.0), Err(SpawnError::NotRun(Errno::EACCES)));

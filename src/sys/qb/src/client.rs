@@ -213,7 +213,7 @@ impl Client {
     }
 
     /// Receives an event into `event` and returns its length. `EAGAIN` after `timeout` milliseconds (-1: no limit) or a signal.
-    /// Call [`Client::settle`] after the last of several events.
+    /// Call [`Client::drain_notifications`] after the last of several events.
     pub fn event(&self, event: &mut [u8], timeout: i32) -> Result<usize, Errno> {
         match &self.transport {
             Transport::Rings(rings) => rings.receive_event(&self.setup, event, timeout),
@@ -224,7 +224,7 @@ impl Client {
     /// Reads the notification bytes of all received events from the socket, so that [`Client::fd`] is no longer
     /// readable. Does nothing while more events wait, or with datagram sockets. Waits for bytes that have not arrived
     /// yet; `ENOTCONN` if the connection is lost meanwhile.
-    pub fn settle(&self) -> Result<(), Errno> {
+    pub fn drain_notifications(&self) -> Result<(), Errno> {
         match &self.transport {
             Transport::Rings(rings) => rings.drain_notifications(&self.setup),
             Transport::Datagrams(_) => Ok(()),

@@ -74,7 +74,7 @@ impl Handshake {
     }
 
     /// Returns user and group of the connecting process. They are known before it sends anything.
-    pub fn dialled_by(&self) -> io::Result<(u32, u32)> {
+    pub fn peer_credentials(&self) -> io::Result<(u32, u32)> {
         let credentials = getsockopt(&self.socket, sockopt::PeerCredentials)?;
         Ok((credentials.uid(), credentials.gid()))
     }

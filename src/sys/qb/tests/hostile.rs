@@ -39,7 +39,7 @@ fn under_attack(name: &str, attack: impl FnOnce(&str) + Send) {
         let waited = processor_waits().saturating_sub(waits);
         assert!(took < TIMEOUT + waited, "{name}: answered after {took:?}, with {waited:?} for a processor");
         assert_eq!(client.event(&mut reply, 5000), Ok(32), "{name}");
-        client.settle().unwrap();
+        client.drain_notifications().unwrap();
     };
     check();
     std::thread::scope(|scope| {

@@ -55,7 +55,7 @@ fn replies_and_events_of_all_sizes_arrive_in_order() {
         assert_eq!(buffer[..size], message);
         assert_eq!(client.event(&mut buffer, 5000), Ok(size));
         assert_eq!(buffer[..size], message);
-        client.settle().unwrap();
+        client.drain_notifications().unwrap();
         assert_eq!(client.event(&mut buffer, 0), Err(Errno::EAGAIN));
     }
     assert_eq!(client.send(&[&[0; 2 << 20]]), Err(Errno::EMSGSIZE));

@@ -60,7 +60,7 @@ impl Bus {
     /// Calls systemd and blocks until the reply arrives or `limit` has passed. D-Bus errors, a timeout included, give
     /// [`UnitAnswer::Refused`].
     #[must_use]
-    pub fn ask(&self, call: &UnitCall, limit: Duration) -> UnitAnswer {
+    pub fn call(&self, call: &UnitCall, limit: Duration) -> UnitAnswer {
         let Some(message) = build_message(call) else { return UnitAnswer::Unexpected };
         match self.channel.send_with_reply_and_block(message, limit) {
             Ok(reply) => decode_reply(call, reply),
@@ -76,7 +76,8 @@ impl Bus {
         Some(number)
     }
 
-    /// Subscribes to signals for jobs that have ended; [`Bus::take`] returns them. No signal is missed for jobs that later
+    /// Subscribes to signals for jobs that have ended; [`Bus::receive_pending`] returns them. No signal is missed for
+    /// jobs that later
     /// calls start, unless systemd leaves the bus for a moment.
     pub fn watch_jobs(&self) {
         let rule =
@@ -91,7 +92,7 @@ impl Bus {
 
     /// Removes and returns the replies and `JobRemoved` signals that have arrived, in their order. Discards other
     /// messages. Does not wait.
-    pub fn take(&self) -> Vec<Received> {
+    pub fn receive_pending(&self) -> Vec<Received> {
         let _ignored = self.channel.read_write(Some(Duration::ZERO)); // `is_connected` reports the end
         let messages = std::iter::from_fn(|| self.channel.pop_message());
         messages.filter_map(to_received).collect()

@@ -11,8 +11,8 @@ mod server;
 mod stream;
 
 pub use policy::has_anonymous_dh;
-pub use server::{Server, usual_prime};
-pub use stream::{Stream, least_prime, priorities};
+pub use server::{Server, default_prime_bits};
+pub use stream::{Stream, min_prime_bits, priorities};
 
 use library::gnutls;
 use std::ffi::{CStr, CString, c_int, c_uint, c_void};
@@ -310,7 +310,7 @@ mod tests {
     fn sessions_exchange_data_and_announce_their_end() {
         let (listener, stream) = connected();
         let mut client = Session::anonymous(stream, "NORMAL", 2048).expect("valid priorities");
-        let serving = Server::new("NORMAL", usual_prime()).expect("a usual prime");
+        let serving = Server::new("NORMAL", default_prime_bits()).expect("a usual prime");
         let mut server = serving.session(accepted(&listener)).expect("valid priorities");
         drop(serving);
         let (first, second) = shake_hands(&mut client, &mut server);
@@ -333,8 +333,8 @@ mod tests {
         }
         // otherwise the client proposes groups itself
         const NO_GROUPS: &str = "NORMAL:-GROUP-ALL:-VERS-TLS1.3:+GROUP-SECP256R1";
-        let longer = usual_prime() + 1;
-        for (least, is_established) in [(usual_prime(), false), (longer, true)] {
+        let longer = default_prime_bits() + 1;
+        for (least, is_established) in [(default_prime_bits(), false), (longer, true)] {
             let (listener, stream) = connected();
             let mut client = Session::anonymous(stream, NO_GROUPS, longer).expect("valid priorities");
             let serving = Server::new("NORMAL", least).expect("a prime");

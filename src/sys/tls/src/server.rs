@@ -34,7 +34,7 @@ pub struct Server {
 
 /// Returns how many bits GnuTLS currently recommends for the prime of a Diffie-Hellman key exchange. 0 without GnuTLS.
 #[must_use]
-pub fn usual_prime() -> u32 {
+pub fn default_prime_bits() -> u32 {
     prime_bits(ffi::gnutls_sec_param_t_GNUTLS_SEC_PARAM_MEDIUM).unwrap_or(0)
 }
 

@@ -16,7 +16,7 @@ pub fn priorities() -> String {
 
 /// Returns the minimum length of a prime in bits, as set in the environment (`PCMK_dh_min_bits`), or 0.
 #[must_use]
-pub fn least_prime() -> u32 {
+pub fn min_prime_bits() -> u32 {
     std::env::var("PCMK_dh_min_bits").ok().and_then(|bits| bits.parse().ok()).unwrap_or(0)
 }
 

@@ -192,7 +192,7 @@ impl SimulatedNetwork {
             }
         }
         for (_, side) in self.sides.iter_mut().enumerate().filter(|&(node, _)| sleeper != Some(node)) {
-            side.knet.timeout(side.shell.now, &mut side.shell);
+            side.knet.handle_timeout(side.shell.now, &mut side.shell);
         }
     }
 

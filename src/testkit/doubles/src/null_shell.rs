@@ -70,7 +70,7 @@ impl Shell for NullShell {
     fn listen(&mut self, _service: ServiceId) -> Result<(), String> {
         Ok(())
     }
-    fn withdraw(&mut self, _service: ServiceId) {}
+    fn remove_socket(&mut self, _service: ServiceId) {}
     fn serve_clients(&mut self, _open: bool) {}
     fn map_changed(&mut self, _change: &Change) {}
     fn request(&mut self, request: Request) {

@@ -8,7 +8,7 @@ use crate::{
 };
 use core_agents::{Invocation, ProcessExit, ocf};
 use core_executor::OperationId;
-use core_fencer::{Agent, Ending, RunId};
+use core_fencer::{Agent, AgentExit, RunId};
 use std::time::Duration;
 
 /// What fence agents print about themselves.
@@ -74,7 +74,7 @@ impl Cluster {
         let is_meant = |process: &Process| matches!(&process.work, Work::Fence(own, ..) if *own == run);
         self.processes.retain(|(owner, _), process| *owner != node || !is_meant(process));
         let exit = ProcessExit { signal: Some((9, "Killed".to_owned())), ..ProcessExit::default() };
-        self.act_fencer(node, |fencer, now| fencer.ended(run, Ending { pid: 1, exit: Ok(exit) }, now));
+        self.act_fencer(node, |fencer, now| fencer.handle_agent_exit(run, AgentExit { pid: 1, exit: Ok(exit) }, now));
     }
 
     /// Carries out what a process does, and reports its end to the daemon that has started it.
@@ -99,7 +99,9 @@ impl Cluster {
                 let code = self.act_on_power(node, &action, target.as_deref(), process.since);
                 if self.nodes[node].life(Part::Fencer) == process.life && self.nodes[node].fencer.is_some() {
                     let exit = ProcessExit { code: Some(code), stdout, ..ProcessExit::default() };
-                    self.act_fencer(node, |fencer, now| fencer.ended(run, Ending { pid: 1, exit: Ok(exit) }, now));
+                    self.act_fencer(node, |fencer, now| {
+                        fencer.handle_agent_exit(run, AgentExit { pid: 1, exit: Ok(exit) }, now);
+                    });
                 }
             }
         }

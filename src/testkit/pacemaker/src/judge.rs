@@ -15,7 +15,7 @@ use std::{
 pub enum Rule {
     /// A resource that may run once never runs twice.
     Once,
-    /// Only nodes with quorum fence outside their partition, and nobody fences a node that has stopped cleanly.
+    /// Only nodes with quorum fence outside their partition, and no node fences one that has stopped cleanly.
     Fencing,
     /// The death of daemons stops no resource and fences no node.
     Daemons,

@@ -22,7 +22,7 @@ pub struct Cost {
 /// Returns the costs of a ring of `hosts`: when all start at once, and when two halves with rings of their own meet again.
 /// `default_timers` selects corosync's timers instead of the simulation's short ones.
 pub fn measure(hosts: usize, default_timers: bool) -> Result<(Cost, Cost), BrokenGuarantee> {
-    let mut cluster = Cluster::new(Plan { default_timers, ..Plan::calm(1, hosts) }, None, false);
+    let mut cluster = Cluster::new(Plan { default_timers, ..Plan::without_faults(1, hosts) }, None, false);
     cluster.start_all()?;
     let form = until_one(&mut cluster, true)?;
     cluster.run_until(cluster.moment.now + 5 * SECOND)?;
@@ -36,7 +36,7 @@ pub fn measure(hosts: usize, default_timers: bool) -> Result<(Cost, Cost), Broke
 
 /// Returns the cost until the others have a ring when one of `hosts` is stopped in order. Uses corosync's timers.
 pub fn stop_one(hosts: usize) -> Result<Cost, BrokenGuarantee> {
-    let mut cluster = Cluster::new(Plan { default_timers: true, ..Plan::calm(1, hosts) }, None, false);
+    let mut cluster = Cluster::new(Plan { default_timers: true, ..Plan::without_faults(1, hosts) }, None, false);
     cluster.start_all()?;
     until_one(&mut cluster, true)?;
     cluster.run_until(cluster.moment.now + 5 * SECOND)?;

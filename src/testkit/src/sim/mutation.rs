@@ -318,7 +318,7 @@ impl Service for FaultyService {
         self.service.deliver(&mut FaultyHost::of(host, self.mutation, false), id, &message.bytes, from, false);
     }
 
-    fn configured(&mut self, host: &mut dyn Host, configuration: &Configuration<'_>) {
+    fn handle_configuration(&mut self, host: &mut dyn Host, configuration: &Configuration<'_>) {
         let mut members = configuration.members.to_vec();
         if configuration.transitional && self.mutation == Mutation::Imagines {
             members.extend(configuration.left);
@@ -328,13 +328,13 @@ impl Service for FaultyService {
             self.deliver_late(host);
         }
         self.in_transition = configuration.transitional;
-        self.service.configured(host, &Configuration { members: &members, ..*configuration });
+        self.service.handle_configuration(host, &Configuration { members: &members, ..*configuration });
         if !configuration.transitional {
             self.deliver_late(host);
         }
     }
-    fn syncs(&self) -> bool {
-        self.service.syncs()
+    fn takes_part_in_sync(&self) -> bool {
+        self.service.takes_part_in_sync()
     }
     fn sync_start(&mut self, host: &mut dyn Host, transitional: &[NodeId], members: &[NodeId], ring: RingId) {
         self.service.sync_start(host, transitional, members, ring);

@@ -70,7 +70,7 @@ impl Plan {
     }
 
     /// Returns a run with this number of hosts, without faults and votequorum.
-    pub fn calm(seed: u64, hosts: usize) -> Plan {
+    pub fn without_faults(seed: u64, hosts: usize) -> Plan {
         let plan = Plan::with_hosts(seed, hosts);
         Plan { faults: 0, one_way: false, disks_fail: false, replays: false, voting: Voting::None, mtu: 65536, ..plan }
     }

@@ -150,7 +150,8 @@ fn start(daemons: &Daemons, folder: &Path) -> Result<Stack, String> {
 fn resources() -> String {
     let mut xml = "<resources>".to_owned();
     for number in 1..=RESOURCES {
-        let _infallible = write!(
+        // writing to a string cannot fail
+        let _ignored = write!(
             xml,
             "<primitive id='soak{number}' class='ocf' provider='pacemaker' type='Dummy'><operations>\
              <op id='soak{number}-monitor' name='monitor' interval='1s' timeout='60s'/></operations></primitive>"

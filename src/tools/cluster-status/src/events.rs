@@ -167,7 +167,7 @@ fn attribute_event(patchset: &Document, node: Element, path: &str, cib: &Documen
 
 /// Returns the event that a node was fenced, or could not be.
 pub(crate) fn fencing_event(details: &Details) -> Event {
-    let is_well = details.result.is_well();
+    let is_well = details.result.is_success();
     let reason = details.result.outcome.reason.as_ref().filter(|_| !is_well);
     new_event(
         "fencing",

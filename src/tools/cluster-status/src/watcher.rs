@@ -123,7 +123,7 @@ impl Watcher {
     pub(crate) async fn report_once(&self) -> Report {
         let Some(cib) = Cib::connect(NAME, BUFFER).await else { return Report::of_problem(NOT_RUNNING) };
         let (whole, fencing, corosync) =
-            tokio::join!(cib.whole(), fetch_fencing_history(), spawn_blocking(corosync::read));
+            tokio::join!(cib.query_all(), fetch_fencing_history(), spawn_blocking(corosync::read));
         match whole {
             Ok(whole) => {
                 self.cib.borrow_mut().replace(whole);
@@ -154,7 +154,7 @@ impl Watcher {
                 && cib.subscribe(Notification::Diff).await.is_ok()
             {
                 let read = async {
-                    while let Ok(whole) = cib.whole().await {
+                    while let Ok(whole) = cib.query_all().await {
                         self.update_cib(|follower| follower.replace(whole));
                         self.has_cib.set(true);
                         self.lost.notified().await;

@@ -3,7 +3,7 @@
 mod known;
 
 use core_scheduler::Events;
-use core_types::arguments::{Argument, Arguments, Mistake};
+use core_types::arguments::{Argument, Arguments, UsageError};
 use known::{EXPLAIN, GROUPS, HELP_GROUP, IGNORED, ON, OUTPUT_AS, OUTPUT_TO, TEXT_FANCY, help, known_options};
 use std::{
     ffi::{OsStr, OsString},
@@ -127,13 +127,13 @@ pub enum Refusal {
 }
 
 /// Describes a mistake as GLib does, because scripts may search for it.
-fn describe(mistake: &Mistake) -> String {
+fn describe(mistake: &UsageError) -> String {
     match mistake {
-        Mistake::UnknownLetter(letter) => format!("Unknown option -{letter}"),
-        Mistake::UnknownName(name) => format!("Unknown option --{name}"),
-        Mistake::LetterWithoutValue(letter) => format!("Missing argument for -{letter}"),
-        Mistake::NameWithoutValue(name) => format!("Missing argument for --{name}"),
-        Mistake::Ambiguous(_) | Mistake::UnexpectedValue(_) => mistake.to_string(),
+        UsageError::UnknownLetter(letter) => format!("Unknown option -{letter}"),
+        UsageError::UnknownName(name) => format!("Unknown option --{name}"),
+        UsageError::LetterWithoutValue(letter) => format!("Missing argument for -{letter}"),
+        UsageError::NameWithoutValue(name) => format!("Missing argument for --{name}"),
+        UsageError::Ambiguous(_) | UsageError::UnexpectedValue(_) => mistake.to_string(),
     }
 }
 

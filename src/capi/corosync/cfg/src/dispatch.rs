@@ -37,7 +37,7 @@ impl Events for CfgEvents {
         frame: &mut Frame,
     ) -> Result<(Option<Flow>, Option<Call>), CsError> {
         let mut request = None;
-        let flow = connection.cfg.take(mode, frame.event(), |flags| request = Some(flags))?;
+        let flow = connection.cfg.dispatch_next(mode, frame.event(), |flags| request = Some(flags))?;
         Ok((flow, connection.callbacks.shutdown.zip(request).map(|(function, flags)| Call(function, flags))))
     }
 

@@ -53,7 +53,7 @@ impl Events for CmapEvents {
         frame: &mut Frame,
     ) -> Result<(Option<Flow>, Option<Call>), CsError> {
         let mut call = None;
-        let flow = connection.cmap.take(flags, frame.event(), |event, callback| {
+        let flow = connection.cmap.dispatch_next(flags, frame.event(), |event, callback| {
             let mut key = [0; NAME_MAX];
             let name = event.key.to_bytes();
             key[..name.len()].copy_from_slice(name);

@@ -60,7 +60,7 @@ impl Events for CpgEvents {
     ) -> Result<(Option<Flow>, Option<Call>), CsError> {
         let functions = &connection.callbacks;
         let (mut message, mut assembled, mut change) = (None, None, None);
-        let flow = connection.cpg.take(flags, frame.event(), |event| match event {
+        let flow = connection.cpg.dispatch_next(flags, frame.event(), |event| match event {
             Some(Event::Message { group, nodeid, pid, bytes }) => {
                 let (bytes, length) = match bytes {
                     Bytes::Received(bytes) => (bytes.as_mut_ptr(), bytes.len()),

@@ -45,7 +45,7 @@ impl Events for QuorumEvents {
         frame: &mut Frame,
     ) -> Result<(Option<Flow>, Option<Call>), CsError> {
         let mut event = None;
-        let flow = connection.quorum.take(flags, frame.event(), |taken| event = Some(taken))?;
+        let flow = connection.quorum.dispatch_next(flags, frame.event(), |taken| event = Some(taken))?;
         let mut room = frame.lists();
         let mut list = |nodes: &[u32]| Ok::<List, CsError>((nodes.len() as u32, room.add(nodes)?));
         let call = match (&connection.functions, event) {

@@ -44,7 +44,7 @@ impl Events for VotequorumEvents {
     ) -> Result<(Option<Flow>, Option<Call>), CsError> {
         let functions = &connection.callbacks;
         let mut event = None;
-        let flow = connection.votequorum.take(flags, frame.event(), |taken| event = Some(taken))?;
+        let flow = connection.votequorum.dispatch_next(flags, frame.event(), |taken| event = Some(taken))?;
         let call = match event {
             Some(Event::Quorum { context, quorate, nodes }) => {
                 let (count, nodes) = (nodes.len() as u32, frame.lists().add(&nodes)?);

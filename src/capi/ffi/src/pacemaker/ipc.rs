@@ -235,6 +235,6 @@ impl Ipc {
     /// # Errors
     /// An errno if the connection is lost.
     pub fn drain_notifications(&self) -> Result<(), Errno> {
-        self.client.settle()
+        self.client.drain_notifications()
     }
 }

@@ -167,7 +167,7 @@ fn start_session(
     make: impl FnOnce(&str, u32) -> Result<sys_tls::Session, sys_tls::TlsError>,
 ) -> Result<sys_tls::Session, RemoteError> {
     let priorities = sys_tls::priorities();
-    let mut session = make(&priorities, sys_tls::least_prime()).map_err(|error| {
+    let mut session = make(&priorities, sys_tls::min_prime_bits()).map_err(|error| {
         let rc = error.0;
         let text = format!("Could not initialize {kind} TLS client session: {error} | rc={rc} priority='{priorities}'");
         crate::log!(Error, c"pcmk__new_tls_session", "{text}");

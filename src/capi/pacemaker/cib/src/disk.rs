@@ -7,7 +7,7 @@ use core_types::LogLine;
 use std::ffi::{CStr, c_char, c_int};
 use std::path::{Path, PathBuf};
 use std::ptr::null_mut;
-use sys_cib::{Failed, Owner, ReadError, digest_of, read_and_verify};
+use sys_cib::{Failed, Owner, ReadError, digest_path, read_and_verify};
 use sys_xml::node::{self, XmlNode};
 
 /// `pcmk_err_cib_corrupt`, `pcmk_err_cib_modified`, `pcmk_err_cib_backup`, `pcmk_err_cib_save`.
@@ -65,7 +65,7 @@ functions! {
             (text(path), text(digest))
         };
         let Some(path) = path.map(PathBuf::from) else { return EINVAL };
-        let digest = digest.map_or_else(|| digest_of(&path), PathBuf::from);
+        let digest = digest.map_or_else(|| digest_path(&path), PathBuf::from);
         let mut lines = Vec::new();
         let read = read_and_verify(&path, &digest, &mut lines);
         log_lines(&lines, SOURCE);

@@ -8,7 +8,7 @@ use crate::schemas::Installed;
 use capi_ffi::pacemaker::{functions, log, results};
 use core_cib::{CallOptions, Cib, CibError, FEATURE_SET, Failure, Operation, Origin, Request};
 use core_messages::cib::{DIGEST, NEWEST_SCHEMA};
-use core_xml::{XPath, names_configuration};
+use core_xml::{XPath, v1_changes_configuration};
 use glib_sys::{GFALSE, GTRUE, gboolean};
 use std::ffi::{CStr, c_char, c_int};
 use std::ptr::null_mut;
@@ -58,7 +58,7 @@ unsafe fn apply_operation(operation: Operation, call: Call) -> c_int {
         access: None,
         newest_schema: attribute(NEWEST_SCHEMA),
     };
-    match cib.operate(&request, &Installed::for_call(call.options())) {
+    match cib.perform_unchecked(&request, &Installed::for_call(call.options())) {
         // SAFETY: the CIB's root, which nothing else uses during an operation
         Ok(()) if unsafe { node::overwrite(root, cib.document()) } => 0,
         Ok(()) => EINVAL,
@@ -249,7 +249,7 @@ functions! {
             *place = to_c_node(&created);
             Some(created)
         });
-        if patchset.is_some_and(|patchset| names_configuration(&patchset)) { GTRUE } else { GFALSE }
+        if patchset.is_some_and(|patchset| v1_changes_configuration(&patchset)) { GTRUE } else { GFALSE }
     }
 
     /// Returns whether a patchset changes cluster options.

@@ -82,7 +82,7 @@ pub(crate) fn is_valid(document: &mut Document, path: &Path) -> bool {
 
 /// Prints the errors in a CIB that names no schema. Such a CIB is accepted nevertheless.
 fn print_faults(subject: Subject<'_>) {
-    for fault in with_schemas(|schemas| schemas.faults(subject)) {
+    for fault in with_schemas(|schemas| schemas.validate_against_all(subject)) {
         sys_os::print_error(format_args!("{fault}\n"));
     }
 }

@@ -35,7 +35,7 @@ struct ActionSpec<'a> {
 /// Fills in an action on a resource. If it cannot be carried out, sets its result.
 fn prepare(op: Op, spec: &ActionSpec<'_>) {
     let ActionSpec { resource, standard, provider, agent, action } = *spec;
-    let class = match (Agent { resource, class: standard, provider, kind: agent }).complete(action) {
+    let class = match (Agent { resource, class: standard, provider, kind: agent }).validate(action) {
         Ok(class) => class,
         Err(outcome) => {
             log!(Info, CREATE, "Cannot create operation for '{resource}': agent or action is incomplete (bug?)");

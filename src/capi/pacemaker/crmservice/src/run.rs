@@ -6,8 +6,8 @@ use crate::types::{Job, LEAVE_GROUP, Op, Process, Progress};
 use crate::{results, units};
 use capi_ffi::pacemaker::{Priority, Source, log};
 use core_agents::{
-    Class, Ended, ExecStatus, NO_SECRETS, NOT_RUN, Outcome, SECRET, lacks_secrets, output_lines, reason_in,
-    runs_without_secrets, stops_without_secrets,
+    Class, Ended, ExecStatus, NO_SECRETS, NOT_RUN, Outcome, SECRET, missing_secrets_text, output_lines, reason_in,
+    runs_without_secrets, stop_without_secrets_text,
 };
 use core_types::{
     Level,
@@ -107,17 +107,17 @@ fn spawn(op: Op) -> Result<Child, NotStarted> {
         arguments: &arguments,
         environment: &environment,
         user: private.user.get().filter(|(user, _)| *user != 0 && sys_os::effective_user() == 0),
-        input: text.as_deref().map_or(Input::Parents, Input::Text),
+        input: text.as_deref().map_or(Input::Inherit, Input::Text),
     };
     Spawner::for_library(OUTPUT_MAX).spawn(program).map_err(|error| {
         let path = exec.to_string_lossy();
         let (what, errno) = match error {
-            SpawnError::Unseen(errno) => ("stat", errno),
+            SpawnError::StatFailed(errno) => ("stat", errno),
             SpawnError::NoProcess(errno) => ("fork", errno),
             SpawnError::NotRun(errno) => {
                 log!(Error, LAUNCH, "Unable to execute {}: {}", op.name(), errno.desc());
                 let code = results::exec_error_outcome(op, errno as i32).code;
-                let (outcome, printed) = op.class().given_up(code, NOT_RUN);
+                let (outcome, printed) = op.class().exec_failure(code, NOT_RUN);
                 return NotStarted::ExecFailed(outcome, printed);
             }
         };
@@ -150,12 +150,12 @@ fn parameters_with_secrets(op: Op) -> Result<Vec<(CString, Option<CString>)>, No
     }
     let action = op.action.text().unwrap_or_default();
     if missing && !runs_without_secrets(&action) {
-        log!(Error, LAUNCH, "{}", lacks_secrets(&resource));
-        let (outcome, printed) = op.class().given_up(op.class().invalid_parameter(&action), NO_SECRETS);
+        log!(Error, LAUNCH, "{}", missing_secrets_text(&resource));
+        let (outcome, printed) = op.class().exec_failure(op.class().invalid_parameter(&action), NO_SECRETS);
         return Err(NotStarted::ExecFailed(outcome, printed));
     }
     if missing {
-        log!(Info, LAUNCH, "{}", stops_without_secrets(&resource));
+        log!(Info, LAUNCH, "{}", stop_without_secrets_text(&resource));
     }
     Ok(parameters)
 }
@@ -214,7 +214,7 @@ fn fence_agent_input(op: Op) -> Vec<u8> {
 /// its process group.
 fn wait_for_result(op: Op, child: &mut Child) {
     let (class, action) = (op.class(), op.action.text().unwrap_or_default());
-    let (agent, generic) = (class.agent_words(), class.generic_error(&action));
+    let (agent, generic) = (class.agent_label(), class.generic_error(&action));
     let key = format!("{}[{}]", op.name(), child.pid());
     let timeout = op.timeout.get();
     let waited = child.wait(u64::try_from(timeout).ok().map(Duration::from_millis));
@@ -339,7 +339,7 @@ fn complete(op: Op, exit: Exit) {
     let (key, action) = (op.name(), op.action.text().unwrap_or_default());
     let ended = Ended {
         class: op.class(),
-        agent: op.class().agent_words(),
+        agent: op.class().agent_label(),
         action: &action,
         key: &key,
         pid,

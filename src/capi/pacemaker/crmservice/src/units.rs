@@ -9,7 +9,7 @@ use crate::types::{Job, Op, Progress, UnitJob};
 use capi_ffi::pacemaker::{Priority, Source, log};
 use core_agents::log::{BUS_CLOSED, CALL_NOT_SENT, NO_BUS, bus_error_text, reload_error_text};
 use core_agents::{
-    ExecStatus, Outcome, Override, UnitAction, UnitAnswer, UnitCall, UnitStep, is_unit_there, ocf, unit_agents,
+    ExecStatus, Outcome, Override, UnitAction, UnitAnswer, UnitCall, UnitStep, ocf, unit_agents, unit_exists,
     unit_file, unit_metadata,
 };
 use std::cell::RefCell;
@@ -101,7 +101,7 @@ fn disconnect() {
 /// Handles the received messages. Returns whether the connection is still open.
 fn read_replies() -> bool {
     let Some(bus) = with_systemd(|systemd| systemd.bus.clone()) else { return false };
-    for received in bus.take() {
+    for received in bus.receive_pending() {
         match received {
             Received::Reply(number, reply) => {
                 if let Some((target, call)) = with_systemd(|systemd| systemd.pending.remove(&number)) {
@@ -142,7 +142,7 @@ fn handle_reply(target: ReplyTarget, reply: UnitAnswer) {
 /// Sends a call and blocks until its reply or `limit`. Messages for asynchronous actions that arrive meanwhile are
 /// handled in the main loop's next iteration.
 fn call_and_wait(bus: &Bus, call: &UnitCall, limit: Duration) -> UnitAnswer {
-    let reply = bus.ask(call, limit);
+    let reply = bus.call(call, limit);
     if with_systemd(|systemd| !systemd.pending.is_empty() || !systemd.jobs.is_empty()) {
         let deferred_read = Source::after(0, || {
             read_replies();
@@ -201,7 +201,7 @@ pub(crate) fn list() -> Vec<String> {
 pub(crate) fn exists(name: &str) -> bool {
     let Some(bus) = bus().filter(|_| !name.is_empty()) else { return false };
     let state = load_unit(&bus, name).and_then(|object| get_property(&bus, &object, "LoadState", TIMEOUT));
-    state.is_some_and(|state| is_unit_there(&state))
+    state.is_some_and(|state| unit_exists(&state))
 }
 
 /// Returns agent meta-data XML for a unit, with systemd's description or a generic one.
@@ -245,8 +245,8 @@ fn start_action(op: Op) -> Option<Outcome> {
         let reply = call_and_wait(&bus, &call, reply_timeout(op));
         log_refusal(op, &reply);
         match unit.next(reply) {
-            UnitStep::Over(outcome) => return Some(outcome),
-            UnitStep::Ask(change, next) => {
+            UnitStep::Done(outcome) => return Some(outcome),
+            UnitStep::Call(change, next) => {
                 apply_override(op, &bus, change);
                 call = next;
             }
@@ -314,13 +314,13 @@ fn handle_action_reply(op: Op, reply: UnitAnswer) {
     let Some(Job::Unit(mut job)) = op.private().job.take() else { return };
     if let Some(result) = job.result.take() {
         let is_open = matches!(&reply, UnitAnswer::Path(open) if Some(open.as_str()) == job.unit.job());
-        return if is_open || reply.is_away() { wait_for_job(op, *job, result) } else { finish_action(op, &result) };
+        return if is_open || reply.is_off_bus() { wait_for_job(op, *job, result) } else { finish_action(op, &result) };
     }
     log_refusal(op, &reply);
     match job.unit.next(reply) {
-        UnitStep::Over(outcome) if job.unit.job().is_some() => wait_for_job(op, *job, outcome),
-        UnitStep::Over(outcome) => finish_action(op, &outcome),
-        UnitStep::Ask(change, call) => send_next_call(op, *job, change, Some(call)),
+        UnitStep::Done(outcome) if job.unit.job().is_some() => wait_for_job(op, *job, outcome),
+        UnitStep::Done(outcome) => finish_action(op, &outcome),
+        UnitStep::Call(change, call) => send_next_call(op, *job, change, Some(call)),
         UnitStep::Repeat => schedule_retry(op, *job),
     }
 }

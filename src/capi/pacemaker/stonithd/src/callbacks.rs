@@ -79,12 +79,12 @@ impl Callbacks {
     pub(crate) fn report(&self, st: *mut Stonith, number: c_int, result: &FenceResult) {
         let registration = self.calls.borrow_mut().remove(&number);
         let callback = registration.as_ref().and_then(|registration| {
-            let is_wanted = result.is_well() || !registration.options.contains(Options::REPORT_ONLY_SUCCESS);
+            let is_wanted = result.is_success() || !registration.options.contains(Options::REPORT_ONLY_SUCCESS);
             registration.callback.filter(|_| is_wanted).map(|callback| (callback, registration.user_data))
         });
         match callback {
             Some((callback, user_data)) => invoke_callback(st, number, result, callback, user_data),
-            None if self.global.get().is_none() && !result.is_well() => {
+            None if self.global.get().is_none() && !result.is_success() => {
                 let Outcome { code, status, reason } = &result.outcome;
                 let reason = reason.as_deref().map_or_else(String::new, |reason| format!(": {reason}"));
                 log!(

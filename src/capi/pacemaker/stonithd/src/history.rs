@@ -108,7 +108,7 @@ functions! {
             Err(code) => return code,
         };
         if let (Answer::Done(result, reply), false) = (&answer, history.is_null())
-            && result.is_well()
+            && result.is_success()
         {
             // SAFETY: points to the empty list above; elements are of this library
             let mut list = unsafe { Builder::new(history, |element| &raw mut (*element).next) };

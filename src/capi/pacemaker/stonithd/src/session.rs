@@ -111,7 +111,7 @@ fn last_fenced(node: &Node, in_progress: bool) -> Result<i64, c_int> {
     let (target, options) = node.target();
     let answer = session.client.request(Request::History { target: Some(target) }, options.bits(), HISTORY_TIMEOUT)?;
     let Answer::Done(result, reply) = &answer else { return Err(ENOTCONN) };
-    if !result.is_well() {
+    if !result.is_success() {
         return Err(answer.code());
     }
     let operations = history_in(reply);
@@ -131,7 +131,7 @@ fn uses_watchdog_fencing(client: &Client, node: &str) -> bool {
     let answer = client.request(request, Options::SYNCHRONOUS.bits(), 0);
     match &answer {
         // without a list, all nodes do
-        Ok(Answer::Done(result, _)) if result.is_well() => result.output.as_deref().is_some_and(|list| {
+        Ok(Answer::Done(result, _)) if result.is_success() => result.output.as_deref().is_some_and(|list| {
             list.is_empty() || targets_in(list).iter().any(|target| target.eq_ignore_ascii_case(node))
         }),
         _ => {

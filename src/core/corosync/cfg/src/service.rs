@@ -242,7 +242,7 @@ impl Service for Cfg {
         self.multicast_crypto_phase(host, PHASE_ACTIVATE);
     }
 
-    fn configured(&mut self, host: &mut dyn Host, configuration: &Configuration<'_>) {
+    fn handle_configuration(&mut self, host: &mut dyn Host, configuration: &Configuration<'_>) {
         if !configuration.transitional {
             self.key_rotation.retain_members(configuration.members);
             self.rotate_keys(host, false);

@@ -311,7 +311,7 @@ fn new_keys_do_not_wait_for_nodes_that_left() {
     let members = [NodeId(1), NodeId(2)];
     let ring = RingId::default();
     let view = Configuration { ring, members: &members, left: &[NodeId(3)], joined: &[], transitional: false };
-    cfg.configured(&mut host, &view);
+    cfg.handle_configuration(&mut host, &view);
     assert_eq!(host.requests, [Request::CryptoReconfig]);
 }
 

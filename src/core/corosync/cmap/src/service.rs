@@ -6,7 +6,7 @@ use crate::stats_map::{self, KnownKeys};
 use crate::track::{Tracker, encode, event_of, notify, old_value_of};
 use crate::wire::{
     AdjustRequest, GetRequest, GetResponse, HandleRequest, HandleResponse, IterNextResponse, KeyRequest, SetMapRequest,
-    SetRequest, TrackRequest, map, request, response, terminated, track,
+    SetRequest, TrackRequest, bytes_before_nul, map, request, response, track,
 };
 use core_icmap::{Change, Value};
 use core_service::{FlowControl, Host, Peer, Service, SyncStep};
@@ -35,7 +35,7 @@ fn read_request<T: FromBytes + KnownLayout + Immutable>(message: &[u8]) -> Resul
 
 /// Converts a name to a key. A name that is not UTF-8 never matches a key.
 fn key_of(name: &MarName) -> Cow<'_, str> {
-    String::from_utf8_lossy(terminated(name))
+    String::from_utf8_lossy(bytes_before_nul(name))
 }
 
 /// Sends a reply without a body.
@@ -318,7 +318,7 @@ impl Service for Cmap {
         self.config_version.deliver(host, message, from, swapped);
     }
 
-    fn syncs(&self) -> bool {
+    fn takes_part_in_sync(&self) -> bool {
         true
     }
 

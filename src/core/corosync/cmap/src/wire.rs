@@ -330,7 +330,7 @@ impl Item {
 }
 
 /// Returns a name's bytes up to its first NUL. Like the reference, ignores `length`.
-pub fn terminated(name: &MarName) -> &[u8] {
+pub fn bytes_before_nul(name: &MarName) -> &[u8] {
     let end = name.value.iter().position(|&byte| byte == 0).unwrap_or(name.value.len());
     &name.value[..end]
 }

@@ -134,7 +134,7 @@ impl Service for Cpg {
         }
     }
 
-    fn syncs(&self) -> bool {
+    fn takes_part_in_sync(&self) -> bool {
         true
     }
 

@@ -127,7 +127,7 @@ impl Engine {
 
     /// Returns the number and the description of each loaded service that takes part in sync.
     fn syncing_services(&self) -> Vec<(u16, &'static str)> {
-        let syncing = self.services.iter().flatten().filter(|service| service.syncs());
+        let syncing = self.services.iter().flatten().filter(|service| service.takes_part_in_sync());
         syncing.map(|service| (service.id() as u16, service.description())).collect()
     }
 
@@ -141,7 +141,7 @@ impl Engine {
             let Some(mut service) = self.services[id as usize].take() else { continue };
             service.stop(&mut ServiceHost { service: id, state: &mut self.state, shell });
             if !service.requests().is_empty() {
-                shell.withdraw(id);
+                shell.remove_socket(id);
             }
             log!(shell, "SERV", Notice, "Service engine unloaded: {}", service.description());
         }
@@ -195,7 +195,7 @@ impl Engine {
 
     /// Reports the end of a client's connection to its service. Then notifies all services that the clients have
     /// changed.
-    pub fn client_gone(&mut self, shell: &mut dyn Shell, conn: ConnId) {
+    pub fn client_disconnected(&mut self, shell: &mut dyn Shell, conn: ConnId) {
         if let Some(id) = self.state.connections.remove(&conn) {
             self.with_service(shell, id, |service, local| service.disconnected(local, conn));
             self.for_each_service(shell, |service, local| service.clients_changed(local));
@@ -203,7 +203,7 @@ impl Engine {
     }
 
     /// Passes a frame from another node to totem, and calls [`Engine::run`].
-    pub fn frame(&mut self, shell: &mut dyn Shell, frame: &[u8]) {
+    pub fn handle_frame(&mut self, shell: &mut dyn Shell, frame: &[u8]) {
         self.state.now = shell.now();
         self.state.totem.handle_frame(self.state.now, frame);
         self.run(shell);

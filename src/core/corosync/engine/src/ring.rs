@@ -78,7 +78,7 @@ impl Engine {
             self.state.members.clone_from(&configuration.members);
             shell.set_members(&configuration.members);
         }
-        self.for_each_service(shell, |service, local| service.configured(local, &view));
+        self.for_each_service(shell, |service, local| service.handle_configuration(local, &view));
         if was_syncing {
             self.state.sync.abort();
         }
@@ -110,7 +110,7 @@ impl Engine {
             Step::Multicast(message) => self.state.multicast_sync(message),
             Step::AwaitToken => self.await_token(),
             Step::Start { transitional, members, ring } => self.for_each_service(shell, |service, local| {
-                if service.syncs() {
+                if service.takes_part_in_sync() {
                     service.sync_start(local, &transitional, &members, ring);
                 }
             }),
@@ -156,7 +156,7 @@ impl Engine {
     ) {
         if let Some(id) = ServiceId::ALL.into_iter().find(|&id| id as u16 == number) {
             self.with_service(shell, id, |service, local| {
-                if service.syncs() {
+                if service.takes_part_in_sync() {
                     call(service, local);
                 }
             });
@@ -167,7 +167,7 @@ impl Engine {
     fn finish_sync(&mut self, shell: &mut dyn Shell) {
         log!(shell, "MAIN", Notice, "Completed service synchronization, ready to provide service.");
         self.state.syncing = false;
-        self.state.totem.synced(self.state.now);
+        self.state.totem.finish_sync(self.state.now);
         shell.serve_clients(true);
     }
 }

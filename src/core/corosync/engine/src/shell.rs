@@ -45,12 +45,12 @@ pub trait Shell {
     fn event(&mut self, conn: ConnId, parts: &[&[u8]]);
     /// Returns whether to accept a client's next message now. Returns false while too many events wait for the client.
     fn accepts_message(&mut self, conn: ConnId) -> bool;
-    /// Ends a client's connection. The shell calls `client_gone` later.
+    /// Ends a client's connection. The shell calls `client_disconnected` later.
     fn disconnect(&mut self, conn: ConnId);
     /// Creates a service's socket. The error is the reason for the log.
     fn listen(&mut self, service: ServiceId) -> Result<(), String>;
     /// Removes a service's socket before the service is unloaded.
-    fn withdraw(&mut self, service: ServiceId);
+    fn remove_socket(&mut self, service: ServiceId);
     /// Allows or refuses new clients (`cs_ipc_allow_connections`).
     fn serve_clients(&mut self, open: bool);
 

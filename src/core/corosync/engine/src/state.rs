@@ -209,7 +209,7 @@ impl Transport for ServiceHost<'_> {
     }
 
     fn node_status(&self, node: NodeId) -> Result<NodeStatus, CsError> {
-        self.shell.node_status(node, self.state.totem.reachable(node))
+        self.shell.node_status(node, self.state.totem.knows_node(node))
     }
 
     fn stats_keys(&self) -> Vec<String> {

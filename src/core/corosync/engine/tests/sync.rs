@@ -24,7 +24,7 @@ impl Service for Waiting {
     fn description(&self) -> &'static str {
         "waits"
     }
-    fn syncs(&self) -> bool {
+    fn takes_part_in_sync(&self) -> bool {
         true
     }
     fn sync_process(&mut self, _host: &mut dyn Host) -> SyncStep {

@@ -90,7 +90,7 @@ impl Network {
                         || destination == Destination::Node(NodeId(index as u32 + 1));
                     if let Some(Node { engine, shell }) = node.as_mut().filter(|_| is_receiver) {
                         shell.now = self.now;
-                        engine.frame(shell, &frame);
+                        engine.handle_frame(shell, &frame);
                     }
                 }
             }

@@ -2,7 +2,7 @@
 //!
 //! Counterpart: the part of libknet 1.25 that corosync uses (`totemknet.c`). The packets are compatible. Nothing here has
 //! a socket, a clock or random numbers: the caller passes packets, the time and a [`Shell`] to [`Knet`], and calls
-//! [`Knet::timeout`] at [`Knet::next_timeout`].
+//! [`Knet::handle_timeout`] at [`Knet::next_timeout`].
 //!
 //! The packets of a frame have the same length, except for the last one. They are stored in one buffer, so that a shell can
 //! send them with one system call. A node is reachable when a link to it answers and its MTU is known. Frames from an

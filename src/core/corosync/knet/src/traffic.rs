@@ -223,7 +223,7 @@ impl Knet {
     }
 
     /// Marks the links to an address as down that the network reported as unreachable.
-    pub fn unreachable(&mut self, to: SocketAddr, now: Nanos, shell: &mut dyn Shell) {
+    pub fn handle_unreachable(&mut self, to: SocketAddr, now: Nanos, shell: &mut dyn Shell) {
         for (&id, node) in &mut self.nodes {
             for (&number, link) in node.links.iter_mut().filter(|(_, link)| is_same_address(link.endpoints.remote, to))
             {
@@ -233,13 +233,13 @@ impl Knet {
         self.apply_link_changes(shell);
     }
 
-    /// Returns when [`Knet::timeout`] is due.
+    /// Returns when [`Knet::handle_timeout`] is due.
     pub fn next_timeout(&self) -> Nanos {
         self.due
     }
 
     /// Handles all due timeouts. Received packets must be passed to [`Knet::receive`] first, since they may be awaited replies.
-    pub fn timeout(&mut self, now: Nanos, shell: &mut dyn Shell) {
+    pub fn handle_timeout(&mut self, now: Nanos, shell: &mut dyn Shell) {
         if now < self.due {
             return;
         }

@@ -63,7 +63,7 @@ impl Ring {
                 Action::SendToken { to, frame } => self.network.send(node, Some(to.0 as usize - 1), &frame),
                 Action::Multicast { frame } => self.network.send(node, None, &frame),
                 Action::Configuration(configuration) if !configuration.transitional => {
-                    self.totems[node].synced(self.now);
+                    self.totems[node].finish_sync(self.now);
                 }
                 _ => {}
             }

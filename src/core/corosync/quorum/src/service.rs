@@ -170,7 +170,7 @@ impl Service for Quorum {
         self.clients.remove(&conn);
     }
 
-    fn syncs(&self) -> bool {
+    fn takes_part_in_sync(&self) -> bool {
         true
     }
 

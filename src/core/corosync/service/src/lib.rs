@@ -188,9 +188,9 @@ pub trait Service {
     /// is whether the sender's byte order differs from this node's.
     fn deliver(&mut self, _host: &mut dyn Host, _id: u16, _message: &[u8], _from: NodeId, _swapped: bool) {}
     /// Handles a change of the ring (`confchg_fn`): first a transitional configuration, then a regular one.
-    fn configured(&mut self, _host: &mut dyn Host, _configuration: &Configuration<'_>) {}
+    fn handle_configuration(&mut self, _host: &mut dyn Host, _configuration: &Configuration<'_>) {}
     /// Returns whether the service takes part in sync.
-    fn syncs(&self) -> bool {
+    fn takes_part_in_sync(&self) -> bool {
         false
     }
     /// Starts a sync. `transitional` are the members that come from the same ring as this node.

@@ -37,17 +37,17 @@ enum Bound {
 
 /// A monitor for the interface of a network.
 #[derive(Clone, Debug)]
-pub struct Watch {
+pub struct InterfaceMonitor {
     network: IpAddr,
     bound: Bound,
     reported_up: bool,
     reported_down: bool,
 }
 
-impl Watch {
+impl InterfaceMonitor {
     /// Returns a monitor for the interface with this address, or else for the first one in its network.
-    pub fn new(network: IpAddr) -> Watch {
-        Watch { network, bound: Bound::Nowhere, reported_up: false, reported_down: false }
+    pub fn new(network: IpAddr) -> InterfaceMonitor {
+        InterfaceMonitor { network, bound: Bound::Nowhere, reported_up: false, reported_down: false }
     }
 
     /// Returns whether the sockets are bound to the network.
@@ -137,7 +137,7 @@ mod tests {
 
     #[test]
     fn each_state_change_is_reported_once() {
-        let mut watch = Watch::new("10.2.0.0".parse().unwrap());
+        let mut watch = InterfaceMonitor::new("10.2.0.0".parse().unwrap());
         let bound = |rebind: Option<Rebind>| rebind.map(|rebind| (rebind.to.index, rebind.notice));
         let up = || Some("The network interface [10.2.0.7] is now up.".to_owned());
         assert_eq!(bound(watch.check(&host(true), true)), Some((3, up())));
@@ -151,7 +151,7 @@ mod tests {
 
     #[test]
     fn token_loss_rebinds_unless_the_node_is_alone() {
-        let mut watch = Watch::new("10.2.0.0".parse().unwrap());
+        let mut watch = InterfaceMonitor::new("10.2.0.0".parse().unwrap());
         watch.check(&host(true), true);
         assert_eq!(watch.tick(&host(false), false), None);
         assert_eq!(watch.check(&host(true), false), Some(Rebind { to: host(true)[2], notice: None }));

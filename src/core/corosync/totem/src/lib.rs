@@ -5,7 +5,7 @@
 //! reads a clock: [`Totem`] receives each input with its time and returns [`Action`]s.
 //!
 //! To use it, pass in any number of frames, messages and timeouts. Then call [`Totem::next_action`] until it returns
-//! `None`. Complete each action and its consequences before the next call: if it ends a sync, call [`Totem::synced`].
+//! `None`. Complete each action and its consequences before the next call: if it ends a sync, call [`Totem::finish_sync`].
 //! Messages that are queued between two such rounds share frames. Then sleep until [`Totem::next_timeout`].
 //!
 //! Frames from a node to itself stay inside [`Totem`]. In a ring of one, that is all of them, the token included.
@@ -27,7 +27,7 @@ pub mod wire;
 pub use action::{Action, Configuration, Delivery};
 pub use buffer::Bytes;
 pub use config::Config;
-pub use interface::{Interface, Rebind, Watch};
+pub use interface::{Interface, InterfaceMonitor, Rebind};
 pub use pg::Group;
 pub use srp::State;
 pub use stats::{PgStats, SrpStats};

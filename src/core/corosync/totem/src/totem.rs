@@ -155,7 +155,7 @@ impl Totem {
     }
 
     /// Ends the sync phase. Messages from before the configuration change may be sent now (`totempg_trans_ack`).
-    pub fn synced(&mut self, now: Nanos) {
+    pub fn finish_sync(&mut self, now: Nanos) {
         self.srp.sender.set_syncing(false);
         self.assembler.set_syncing(false);
         if !self.srp.sender.is_idle() {
@@ -232,7 +232,7 @@ impl Totem {
 
     /// Returns whether a node is a member or, during a gather, a known node, even a failed one
     /// (`totemsrp_nodestatus_get`).
-    pub fn reachable(&self, node: NodeId) -> bool {
+    pub fn knows_node(&self, node: NodeId) -> bool {
         self.srp.procs.contains(&node)
     }
 

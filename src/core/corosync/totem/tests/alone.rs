@@ -71,7 +71,7 @@ fn an_idle_ring_stays_formed_and_rarely_wakes() {
 #[test]
 fn messages_of_all_lengths_are_delivered_in_order() {
     let (mut totem, _) = formed(0);
-    totem.synced(0);
+    totem.finish_sync(0);
     let sizes = [0, 1, 64, 320, 65_300, 65_450, 70_000, 3, 200_000, MESSAGE_SIZE_MAX - 1, 5, MESSAGE_SIZE_MAX];
     for (index, size) in sizes.into_iter().enumerate() {
         let body: Vec<u8> = (0..size).map(|at| (at * 31 + index) as u8).collect();
@@ -100,7 +100,7 @@ fn check(got: &[Delivery], sizes: &[usize], first: usize) {
 #[test]
 fn small_messages_share_a_frame() {
     let (mut totem, _) = formed(0);
-    totem.synced(0);
+    totem.finish_sync(0);
     for _ in 0..500 {
         totem.multicast(0, Group::Services, Guarantee::Agreed, &[&[1; 100]]).expect("room");
     }
@@ -113,7 +113,7 @@ fn small_messages_share_a_frame() {
 #[test]
 fn a_full_queue_refuses_messages_and_loses_none() {
     let (mut totem, _) = formed(0);
-    totem.synced(0);
+    totem.finish_sync(0);
     let message = vec![9; 100_000];
     let mut accepted = 0;
     let refused = loop {
@@ -135,7 +135,7 @@ fn a_full_queue_refuses_messages_and_loses_none() {
 #[test]
 fn sync_messages_overtake_older_ones() {
     let (mut totem, _) = formed(0);
-    totem.synced(0);
+    totem.finish_sync(0);
     totem.multicast(0, Group::Services, Guarantee::Agreed, &[b"before"]).expect("room");
     totem.force_gather(0);
     let mut seen = Vec::new();
@@ -146,7 +146,7 @@ fn sync_messages_overtake_older_ones() {
             }
             Action::Deliver(delivery) => {
                 if delivery.group == Group::Sync {
-                    totem.synced(0);
+                    totem.finish_sync(0);
                     totem.notify_token(0);
                 }
                 seen.push(delivery.message.to_vec());

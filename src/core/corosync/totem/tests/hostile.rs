@@ -49,7 +49,7 @@ impl Ring {
                         Action::SendToken { to, frame } => self.send(&frame, |other| other == to.0 as usize - 1),
                         Action::Multicast { frame, .. } => self.send(&frame, |other| other != index),
                         Action::Configuration(configuration) if !configuration.transitional => {
-                            self.nodes[index].synced(self.now);
+                            self.nodes[index].finish_sync(self.now);
                         }
                         _ => {}
                     }

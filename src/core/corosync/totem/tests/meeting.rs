@@ -12,7 +12,7 @@ fn alone() -> Totem {
     let mut totem = Totem::new(Config::new(NodeId(1)), 0);
     totem.start(0);
     drain(&mut totem, 0);
-    totem.synced(0);
+    totem.finish_sync(0);
     assert_eq!(totem.state(), State::Operational);
     totem
 }

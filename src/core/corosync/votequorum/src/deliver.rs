@@ -5,7 +5,7 @@ use crate::nodes::NodeState;
 use crate::recalculate::RecalculateOptions;
 use crate::state::{LOG, Votequorum, log_flags};
 use crate::wire::exec::{self, Nodeinfo, QdeviceReconfigure, QdeviceReg, Reconfigure, flags, param};
-use crate::wire::{QDEVICE_NODEID, field_name, name_field};
+use crate::wire::{QDEVICE_NODEID, decode_name, encode_name};
 use core_service::{Guarantee, Host, log};
 use core_types::{CsError, NodeId};
 use zerocopy::{FromBytes, IntoBytes};
@@ -28,13 +28,13 @@ pub(crate) fn send_reconfigure(host: &mut dyn Host, param: u8, node: NodeId, val
 
 /// Multicasts that the quorum device is registered or unregistered. Returns `InvalidParam` if the name is too long.
 pub(crate) fn send_qdevice_reg(host: &mut dyn Host, operation: u32, name: &[u8]) -> Result<(), CsError> {
-    let name = name_field(name).ok_or(CsError::InvalidParam)?;
+    let name = encode_name(name).ok_or(CsError::InvalidParam)?;
     multicast(host, exec::QDEVICE_REG, QdeviceReg::new(operation, name).as_bytes())
 }
 
 /// Multicasts the quorum device's new name. Returns `InvalidParam` if a name is too long.
 pub(crate) fn send_qdevice_rename(host: &mut dyn Host, old: &[u8], new: &[u8]) -> Result<(), CsError> {
-    let (old, new) = name_field(old).zip(name_field(new)).ok_or(CsError::InvalidParam)?;
+    let (old, new) = encode_name(old).zip(encode_name(new)).ok_or(CsError::InvalidParam)?;
     multicast(host, exec::QDEVICE_RECONFIGURE, QdeviceReconfigure::new(old, new).as_bytes())
 }
 
@@ -64,7 +64,7 @@ impl Votequorum {
             }
             exec::QDEVICE_RECONFIGURE => {
                 let names = parse_message::<QdeviceReconfigure>(body);
-                if let Some((old, new)) = names.as_ref().and_then(|it| field_name(&it.old).zip(field_name(&it.new))) {
+                if let Some((old, new)) = names.as_ref().and_then(|it| decode_name(&it.old).zip(decode_name(&it.new))) {
                     self.handle_qdevice_rename(host, old, new, from);
                 }
             }

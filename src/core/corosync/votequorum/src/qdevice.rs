@@ -6,7 +6,7 @@ use crate::requests::send_status;
 use crate::state::{LOG, Votequorum, set_key};
 use crate::wire::exec::{QdeviceReg, REGISTER, UNREGISTER, flags};
 use crate::wire::ipc::{MasterWinsRequest, PollRequest, UpdateRequest};
-use crate::wire::{NameField, field_name};
+use crate::wire::{NameField, decode_name};
 use core_service::{Host, log};
 use core_types::{ConnId, CsError, MILLIS, Nanos, NodeId};
 use std::fmt::Display;
@@ -34,7 +34,7 @@ impl Votequorum {
             log!(host, LOG, Info, "{line}");
             return Some(CsError::Access);
         }
-        let Some(name) = field_name(name) else { return Some(CsError::InvalidParam) };
+        let Some(name) = decode_name(name) else { return Some(CsError::InvalidParam) };
         if self.qdevice.registering.is_some() {
             log!(host, LOG, Warning, "Registration request already in progress");
             return Some(CsError::TryAgain);
@@ -54,7 +54,7 @@ impl Votequorum {
             return Err(CsError::Access);
         }
         self.qdevice.check_name(name).map_err(|_| {
-            let new = field_name(name).unwrap_or(name);
+            let new = decode_name(name).unwrap_or(name);
             let line = "A new qdevice with different name";
             log!(
                 host,
@@ -102,7 +102,7 @@ impl Votequorum {
     /// warning.
     pub(crate) fn qdevice_update(&mut self, host: &mut dyn Host, request: &UpdateRequest) -> Result<(), CsError> {
         self.check_registered(&request.old)?;
-        let new = field_name(&request.new).ok_or(CsError::InvalidParam)?;
+        let new = decode_name(&request.new).ok_or(CsError::InvalidParam)?;
         let old = self.qdevice.name.clone();
         if send_qdevice_rename(host, &old, new).is_err() {
             log!(host, LOG, Warning, "Unable to send qdevice name change to cluster");
@@ -242,7 +242,7 @@ impl Votequorum {
     /// Handles a delivered registration: completes the local one, or records another node's device name if none is
     /// known. After an unregistration, forgets the name once no member has a registered device.
     pub(crate) fn handle_qdevice_reg(&mut self, host: &mut dyn Host, reg: QdeviceReg, from: NodeId) {
-        let Some(name) = field_name(&reg.name) else { return };
+        let Some(name) = decode_name(&reg.name) else { return };
         let line = "Received qdevice op";
         log!(host, LOG, Debug, "{line} {} req from node {from} [{}]", reg.operation, display_name(name));
         match reg.operation {

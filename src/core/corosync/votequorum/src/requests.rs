@@ -6,7 +6,7 @@ use crate::state::{LOG, Votequorum};
 use crate::votes::{self, TieBreaker};
 use crate::wire::exec::{flags, param};
 use crate::wire::ipc::{InfoReply, NameRequest, SetVotesRequest, TrackRequest, info, request, response, track};
-use crate::wire::{QDEVICE_NODEID, name_field};
+use crate::wire::{QDEVICE_NODEID, encode_name};
 use core_service::{Host, log};
 use core_types::mar::ResponseHeader;
 use core_types::{ConnId, CsError, NodeId};
@@ -90,7 +90,7 @@ impl Votequorum {
         info.quorum = self.needed.into();
         info.flags = self.info_flags(node);
         info.qdevice_votes = device;
-        info.qdevice_name = name_field(&self.qdevice.name).unwrap_or([0; 255]);
+        info.qdevice_name = encode_name(&self.qdevice.name).unwrap_or([0; 255]);
         info
     }
 

@@ -191,7 +191,7 @@ impl Service for Votequorum {
         self.handle_message(host, id, body, from, swapped);
     }
 
-    fn syncs(&self) -> bool {
+    fn takes_part_in_sync(&self) -> bool {
         true
     }
 

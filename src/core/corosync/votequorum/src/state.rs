@@ -3,7 +3,7 @@
 use crate::nodes::{Node, NodeState, Nodes};
 use crate::votes::TieBreaker;
 use crate::wire::exec::flags;
-use crate::wire::{NameField, QDEVICE_NODEID, field_name};
+use crate::wire::{NameField, QDEVICE_NODEID, decode_name};
 use core_icmap::Value;
 use core_service::{Host, StateDirectory, log};
 use core_types::{ConnId, CsError, NodeId, RingId};
@@ -158,7 +158,7 @@ impl Qdevice {
 
     /// Returns `InvalidParam` unless the field contains the device's name.
     pub(crate) fn check_name(&self, name: &NameField) -> Result<(), CsError> {
-        if field_name(name) == Some(&self.name[..]) { Ok(()) } else { Err(CsError::InvalidParam) }
+        if decode_name(name) == Some(&self.name[..]) { Ok(()) } else { Err(CsError::InvalidParam) }
     }
 }
 

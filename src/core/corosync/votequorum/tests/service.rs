@@ -5,11 +5,11 @@ mod fake;
 
 use core_service::{Service, SyncStep};
 use core_types::{ConnId, NodeId};
+use core_votequorum::wire::encode_name;
 use core_votequorum::wire::exec::{self, Nodeinfo, flags};
 use core_votequorum::wire::ipc::{
     ExpectedVotesEvent, InfoReply, ListedNode, NodelistEvent, QuorumEvent, info, request, response, track,
 };
-use core_votequorum::wire::name_field;
 use fake::{Cluster, Config, Node};
 use zerocopy::{FromBytes, IntoBytes};
 
@@ -36,7 +36,7 @@ fn info_of(node: &mut Node, id: u32) -> InfoReply {
 }
 
 fn name(name: &str) -> Vec<u8> {
-    name_field(name.as_bytes()).unwrap().to_vec()
+    encode_name(name.as_bytes()).unwrap().to_vec()
 }
 
 fn named(device: &str) -> Vec<u8> {

@@ -60,7 +60,7 @@ impl Agent<'_> {
     ///
     /// # Errors
     /// The result of an action that cannot work on any node.
-    pub fn complete(self, action: &str) -> Result<Class, Outcome> {
+    pub fn validate(self, action: &str) -> Result<Class, Outcome> {
         let is_filled = |text: Option<&str>| text.is_some_and(|text| !text.is_empty());
         let class = Class::of(self.class.unwrap_or_default());
         let complete =
@@ -84,7 +84,7 @@ impl Agent<'_> {
         parameters: &BTreeMap<String, String>,
     ) -> Result<Backend, Outcome> {
         let kind = self.kind.unwrap_or_default();
-        let class = match self.complete(action)? {
+        let class = match self.validate(action)? {
             Class::Service => return Ok(Backend::Service),
             Class::Systemd => return Ok(Backend::Unit(kind.to_owned())),
             class => class,

@@ -60,7 +60,7 @@ impl Class {
 
     /// Returns the term for its agents in exit reasons.
     #[must_use]
-    pub fn agent_words(self) -> &'static str {
+    pub fn agent_label(self) -> &'static str {
         match self {
             Class::Stonith => "Fence agent",
             Class::Alert => "Alert agent",
@@ -139,7 +139,7 @@ impl Class {
     /// Returns the result and the error output of a child that fails before it executes the agent. Only OCF agents report a
     /// reason.
     #[must_use]
-    pub fn given_up(self, code: i32, reason: &str) -> (Outcome, String) {
+    pub fn exec_failure(self, code: i32, reason: &str) -> (Outcome, String) {
         match self {
             Class::Ocf => (Outcome::with_reason(code, ExecStatus::Done, reason), format!("{REASON_PREFIX}{reason}\n")),
             _ => (Outcome::new(code, ExecStatus::Done), String::new()),

@@ -11,7 +11,7 @@ use core_values::format_millis;
 pub struct Ended<'a> {
     /// Class of the agent.
     pub class: Class,
-    /// Agent in messages: [`Class::agent_words`].
+    /// Agent in messages: [`Class::agent_label`].
     pub agent: &'a str,
     /// Name of the action.
     pub action: &'a str,

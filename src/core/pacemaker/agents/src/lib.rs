@@ -37,9 +37,9 @@ pub use plugin::plugin_arguments;
 pub use process::{NOT_RUN, ProcessExit, StartError};
 pub use queues::ActionQueues;
 pub use secret::{
-    NO_SECRETS, SECRET, SecretEnvironment, is_signed, lacks_secrets, runs_without_secrets, secret_line,
-    stops_without_secrets,
+    NO_SECRETS, SECRET, SecretEnvironment, is_signed, missing_secrets_text, runs_without_secrets, secret_line,
+    stop_without_secrets_text,
 };
 pub use units::{
-    Override, UnitAction, UnitAnswer, UnitCall, UnitStep, is_unit_there, unit_agents, unit_file, unit_override,
+    Override, UnitAction, UnitAnswer, UnitCall, UnitStep, unit_agents, unit_exists, unit_file, unit_override,
 };

@@ -110,7 +110,7 @@ impl Outcome {
 
     /// Returns whether the operation succeeded (`pcmk__result_ok()`).
     #[must_use]
-    pub fn is_well(&self) -> bool {
+    pub fn is_success(&self) -> bool {
         (self.code, self.status) == (ocf::OK, ExecStatus::Done)
     }
 }

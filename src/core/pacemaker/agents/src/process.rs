@@ -2,7 +2,7 @@
 
 use crate::class::Class;
 use crate::outcome::Outcome;
-use crate::secret::{NO_SECRETS, lacks_secrets};
+use crate::secret::{NO_SECRETS, missing_secrets_text};
 use core_types::{Level, LogLine};
 
 /// Error text for a file that the kernel cannot execute.
@@ -12,7 +12,7 @@ pub const NOT_RUN: &str = "Child process was unable to execute file";
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StartError {
     /// The state of the agent's file cannot be read: an errno and its text.
-    Unseen(i32, String),
+    StatFailed(i32, String),
     /// No process could be created: an errno and its text.
     NoProcess(i32, String),
     /// The file could not be executed: an errno and its text.
@@ -26,7 +26,9 @@ impl StartError {
     #[must_use]
     pub fn reason(&self) -> &str {
         match self {
-            StartError::Unseen(_, reason) | StartError::NoProcess(_, reason) | StartError::NotRun(_, reason) => reason,
+            StartError::StatFailed(_, reason) | StartError::NoProcess(_, reason) | StartError::NotRun(_, reason) => {
+                reason
+            }
             StartError::NoSecrets => NO_SECRETS,
         }
     }
@@ -44,7 +46,7 @@ impl StartError {
     ) -> (Outcome, String, LogLine) {
         let unavailable = |errno, reason: &str| class.unavailable(action, path, errno, reason);
         match self {
-            StartError::Unseen(errno, reason) => {
+            StartError::StatFailed(errno, reason) => {
                 let text = format!("Cannot execute '{path}': {reason} | stat rc={errno}");
                 let line = LogLine::new(Level::Info, "services__execute_file", text);
                 (unavailable(*errno, reason), String::new(), line)
@@ -57,12 +59,12 @@ impl StartError {
             // in the reference, the child reports this error by its exit code
             StartError::NotRun(errno, reason) => {
                 let text = format!("Unable to execute {key}: {reason}");
-                let (outcome, stderr) = class.given_up(unavailable(*errno, reason).code, NOT_RUN);
+                let (outcome, stderr) = class.exec_failure(unavailable(*errno, reason).code, NOT_RUN);
                 (outcome, stderr, LogLine::new(Level::Error, "action_launch_child", text))
             }
             StartError::NoSecrets => {
-                let (outcome, stderr) = class.given_up(class.invalid_parameter(action), NO_SECRETS);
-                (outcome, stderr, LogLine::new(Level::Error, "action_launch_child", lacks_secrets(resource)))
+                let (outcome, stderr) = class.exec_failure(class.invalid_parameter(action), NO_SECRETS);
+                (outcome, stderr, LogLine::new(Level::Error, "action_launch_child", missing_secrets_text(resource)))
             }
         }
     }

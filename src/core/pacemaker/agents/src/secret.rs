@@ -14,13 +14,13 @@ pub const NO_SECRETS: &str = "Unable to load CIB secrets";
 
 /// Returns the log line for a stop that runs although secrets of its resource cannot be read.
 #[must_use]
-pub fn stops_without_secrets(resource: &str) -> String {
+pub fn stop_without_secrets_text(resource: &str) -> String {
     format!("Proceeding with stop operation for {resource} despite being unable to load CIB secrets")
 }
 
 /// Returns the log line for an action that does not run because secrets of its resource cannot be read.
 #[must_use]
-pub fn lacks_secrets(resource: &str) -> String {
+pub fn missing_secrets_text(resource: &str) -> String {
     format!("Considering {resource} unconfigured because unable to load CIB secrets")
 }
 

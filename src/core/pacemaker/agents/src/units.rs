@@ -60,7 +60,7 @@ pub enum UnitAnswer {
 impl UnitAnswer {
     /// Returns whether systemd was off the bus, so that the call should be repeated.
     #[must_use]
-    pub fn is_away(&self) -> bool {
+    pub fn is_off_bus(&self) -> bool {
         match self {
             UnitAnswer::Refused(name, _) => {
                 name.strip_prefix(BUS_PREFIX).is_some_and(|error| OFF_BUS_ERRORS.contains(&error))
@@ -83,11 +83,11 @@ pub enum Override {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum UnitStep {
     /// Change the override file, make this call, and pass the reply to [`UnitAction::next`].
-    Ask(Option<Override>, UnitCall),
+    Call(Option<Override>, UnitCall),
     /// Systemd is off the bus: repeat [`UnitAction::repeated`] after a pause.
     Repeat,
     /// The final result.
-    Over(Outcome),
+    Done(Outcome),
 }
 
 /// The reply that an action waits for.
@@ -156,11 +156,11 @@ impl UnitAction {
     /// Handles a reply and returns the next step. Clients that wait for the action's end get an error instead of
     /// [`UnitStep::Repeat`].
     pub fn next(&mut self, answer: UnitAnswer) -> UnitStep {
-        if answer.is_away() && !self.is_awaited && self.repeated().is_some() {
+        if answer.is_off_bus() && !self.is_awaited && self.repeated().is_some() {
             return UnitStep::Repeat;
         }
         let step = self.handle_reply(answer);
-        if let UnitStep::Ask(_, call) = &step {
+        if let UnitStep::Call(_, call) = &step {
             self.call = call.clone();
         }
         step
@@ -173,32 +173,32 @@ impl UnitAction {
             (Stage::Load, UnitAnswer::Path(object)) => self.handle_loaded(object),
             (Stage::Load, _) if !self.is_awaited => {
                 let reason = format!("No DBus object found for systemd unit {}", self.unit);
-                UnitStep::Over(Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::Error, reason))
+                UnitStep::Done(Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::Error, reason))
             }
-            (Stage::Load | Stage::Job, UnitAnswer::Refused(name, _)) => UnitStep::Over(self.convert_error(&name)),
+            (Stage::Load | Stage::Job, UnitAnswer::Refused(name, _)) => UnitStep::Done(self.convert_error(&name)),
             (Stage::Load, _) => {
                 let reason = "systemd DBus method had unexpected reply";
-                UnitStep::Over(Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::Error, reason))
+                UnitStep::Done(Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::Error, reason))
             }
             (Stage::OpenJob, UnitAnswer::Path(job)) if Some(&job) == self.job.as_ref() => {
-                UnitStep::Over(Outcome::new(ocf::UNKNOWN, ExecStatus::Pending))
+                UnitStep::Done(Outcome::new(ocf::UNKNOWN, ExecStatus::Pending))
             }
             (Stage::OpenJob, _) => {
                 self.job = None;
                 self.query_state()
             }
-            (Stage::State, UnitAnswer::Text(state)) => UnitStep::Over(state_outcome(&state)),
+            (Stage::State, UnitAnswer::Text(state)) => UnitStep::Done(state_outcome(&state)),
             (Stage::State, _) => {
                 let reason = format!("Could not get state for unit {} from DBus", self.unit);
-                UnitStep::Over(Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::Error, reason))
+                UnitStep::Done(Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::Error, reason))
             }
             (Stage::Job, UnitAnswer::Path(job)) => {
                 self.job = Some(job);
-                UnitStep::Over(Outcome::new(ocf::OK, ExecStatus::Done))
+                UnitStep::Done(Outcome::new(ocf::OK, ExecStatus::Done))
             }
             (Stage::Job, _) => {
                 let reason = "systemd DBus method had unexpected reply";
-                UnitStep::Over(Outcome::with_reason(ocf::OK, ExecStatus::Done, reason))
+                UnitStep::Done(Outcome::with_reason(ocf::OK, ExecStatus::Done, reason))
             }
         }
     }
@@ -206,7 +206,7 @@ impl UnitAction {
     /// Returns the call for the unit's `ActiveState`, and expects its reply next.
     fn query_state(&mut self) -> UnitStep {
         self.stage = Stage::State;
-        UnitStep::Ask(None, UnitCall::Property(self.object.clone(), "ActiveState"))
+        UnitStep::Call(None, UnitCall::Property(self.object.clone(), "ActiveState"))
     }
 
     /// Stores the loaded unit's object and returns the action's next call. A monitor first checks an earlier job, if
@@ -218,16 +218,16 @@ impl UnitAction {
             "monitor" | "status" => match self.job_query() {
                 Some(call) => {
                     self.stage = Stage::OpenJob;
-                    UnitStep::Ask(None, call)
+                    UnitStep::Call(None, call)
                 }
                 None => self.query_state(),
             },
-            "start" => UnitStep::Ask(Some(Override::Write), UnitCall::Start(file)),
-            "stop" => UnitStep::Ask(Some(Override::Remove), UnitCall::Stop(file)),
-            "restart" => UnitStep::Ask(None, UnitCall::Restart(file)),
+            "start" => UnitStep::Call(Some(Override::Write), UnitCall::Start(file)),
+            "stop" => UnitStep::Call(Some(Override::Remove), UnitCall::Stop(file)),
+            "restart" => UnitStep::Call(None, UnitCall::Restart(file)),
             action => {
                 let reason = format!("Action {action} not implemented for systemd resources");
-                UnitStep::Over(Outcome::with_reason(ocf::UNIMPLEMENTED, ExecStatus::Error, reason))
+                UnitStep::Done(Outcome::with_reason(ocf::UNIMPLEMENTED, ExecStatus::Error, reason))
             }
         }
     }
@@ -261,7 +261,7 @@ fn state_outcome(state: &str) -> Outcome {
 
 /// Returns whether a unit with this load state exists.
 #[must_use]
-pub fn is_unit_there(load_state: &str) -> bool {
+pub fn unit_exists(load_state: &str) -> bool {
     matches!(load_state, "loaded" | "masked")
 }
 
@@ -318,10 +318,10 @@ mod tests {
         assert_eq!(call, UnitCall::Load("web.service".to_owned()));
         let step = unit.next(UnitAnswer::Path("/u/web".to_owned()));
         let expected = match action {
-            "start" => UnitStep::Ask(Some(Override::Write), UnitCall::Start("web.service".to_owned())),
-            "stop" => UnitStep::Ask(Some(Override::Remove), UnitCall::Stop("web.service".to_owned())),
-            "restart" => UnitStep::Ask(None, UnitCall::Restart("web.service".to_owned())),
-            _ => UnitStep::Ask(None, UnitCall::Property("/u/web".to_owned(), "ActiveState")),
+            "start" => UnitStep::Call(Some(Override::Write), UnitCall::Start("web.service".to_owned())),
+            "stop" => UnitStep::Call(Some(Override::Remove), UnitCall::Stop("web.service".to_owned())),
+            "restart" => UnitStep::Call(None, UnitCall::Restart("web.service".to_owned())),
+            _ => UnitStep::Call(None, UnitCall::Property("/u/web".to_owned(), "ActiveState")),
         };
         assert_eq!(step, expected);
         unit
@@ -329,7 +329,7 @@ mod tests {
 
     fn code(step: UnitStep) -> (i32, ExecStatus) {
         match step {
-            UnitStep::Over(outcome) => (outcome.code, outcome.status),
+            UnitStep::Done(outcome) => (outcome.code, outcome.status),
             step => panic!("{step:?}"),
         }
     }
@@ -411,7 +411,7 @@ mod tests {
                 let (mut unit, call) = UnitAction::begin("web", action, false);
                 assert_eq!(unit.next(lost()), UnitStep::Repeat);
                 assert_eq!(unit.repeated(), Some(call));
-                let UnitStep::Ask(_, call) = unit.next(UnitAnswer::Path("/u/web".to_owned())) else {
+                let UnitStep::Call(_, call) = unit.next(UnitAnswer::Path("/u/web".to_owned())) else {
                     panic!("{action}")
                 };
                 assert_eq!(unit.next(lost()), UnitStep::Repeat);
@@ -433,14 +433,14 @@ mod tests {
             let (unit, _) = UnitAction::begin("web", "monitor", false);
             let mut unit = unit.after_job(start.job().map(str::to_owned));
             let asked = unit.next(UnitAnswer::Path("/u/web".to_owned()));
-            assert_eq!(asked, UnitStep::Ask(None, UnitCall::Job("/u/web".to_owned())));
+            assert_eq!(asked, UnitStep::Call(None, UnitCall::Job("/u/web".to_owned())));
             (unit.next(UnitAnswer::Path(open.to_owned())), unit.job().is_some())
         };
         let (step, is_open) = look("/job/1");
         assert_eq!(code(step), (193, ExecStatus::Pending));
         assert!(is_open);
         for ended in ["/", "/job/2"] {
-            let state = UnitStep::Ask(None, UnitCall::Property("/u/web".to_owned(), "ActiveState"));
+            let state = UnitStep::Call(None, UnitCall::Property("/u/web".to_owned(), "ActiveState"));
             assert_eq!(look(ended), (state, false));
         }
     }

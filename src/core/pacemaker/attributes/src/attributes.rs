@@ -126,7 +126,7 @@ impl Attributes {
         self.send(None, attributes::update(&[protocol]));
         if let Some(recovered) = recovered {
             let (message, values, source) = match &recovered {
-                Recovered::Backup(values) => (attributes::restored(values), values, "backup"),
+                Recovered::Backup(values) => (attributes::values_from_backup(values), values, "backup"),
                 Recovered::Cib(values) => (attributes::sync_response(values, true), values, "CIB"),
             };
             let text = format!("Continuing with {} attributes of the local node from the {source}", values.len());
@@ -154,7 +154,7 @@ impl Attributes {
 
     /// Sends a message to a member, or to all for `None`. Adds this daemon's standing in the election to it.
     pub(crate) fn send(&mut self, to: Option<&str>, mut message: Document) {
-        attributes::sign(&mut message, self.election.standing() as u32);
+        attributes::add_sender_state(&mut message, self.election.standing() as u32);
         self.add_action(Action::Send(to.map(str::to_owned), message));
     }
 

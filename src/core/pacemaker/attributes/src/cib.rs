@@ -53,7 +53,7 @@ pub fn own_values_query(host: &str) -> Option<Command> {
 
 /// Returns the command that removes the local node's values. A daemon starts with it, unless it was restarted after a crash.
 #[must_use]
-pub fn wipe(host: &str) -> Option<Command> {
+pub fn delete_own_values(host: &str) -> Option<Command> {
     path_of(host).map(delete)
 }
 

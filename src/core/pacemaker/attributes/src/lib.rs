@@ -24,4 +24,4 @@ mod writer;
 
 pub use attributes::{Action, Attributes, Recovered, ValueChange};
 pub use backup::{Backup, values_in_backup};
-pub use cib::{is_relevant, own_values_query, status_queries, values_in, wipe};
+pub use cib::{delete_own_values, is_relevant, own_values_query, status_queries, values_in};

@@ -55,7 +55,7 @@ impl Attributes {
             }
         };
         match task {
-            Task::Update if attributes::is_recovered(message) => {
+            Task::Update if attributes::is_after_restart(message) => {
                 attributes::changes_in(message)
                     .into_iter()
                     .for_each(|change| self.handle_correction(from, change, clocks));
@@ -85,7 +85,7 @@ impl Attributes {
                 }
             }
             Task::Sync => self.send(Some(from), attributes::sync_response(&self.table.changes(None), false)),
-            Task::SyncResponse if attributes::is_recovered(message) => self.handle_recovered(from, message),
+            Task::SyncResponse if attributes::is_after_restart(message) => self.handle_recovered(from, message),
             Task::SyncResponse => self.handle_sync(from, message, clocks),
             Task::Flush | Task::Query | Task::Refresh => {}
         }
@@ -262,7 +262,7 @@ impl Attributes {
         recovered.retain(|change| change.name.is_some());
         let text = format!("{from} continues with {} recovered attributes", recovered.len());
         self.log(Level::Notice, "attrd_peer_sync_response", text);
-        let is_from_backup = attributes::is_restored(message);
+        let is_from_backup = attributes::is_from_backup(message);
         let mut known = self.take_known_values(from, is_from_backup);
         self.use_recovered_values(&recovered);
         known.retain(|change| {

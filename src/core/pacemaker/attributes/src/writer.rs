@@ -79,7 +79,7 @@ impl Attributes {
     /// this daemon is the writer as well, starts an election.
     pub(crate) fn check_writer(&mut self, from: &str, message: &Document, clocks: Clocks) -> bool {
         const FUNCTION: &str = "attrd_check_for_new_writer";
-        if attributes::standing_of(message) != Some(Standing::Won as i32) {
+        if attributes::election_state_of(message) != Some(Standing::Won as i32) {
             return false;
         }
         if self.is_writer() && !self.is_local_node(from) {
@@ -165,7 +165,7 @@ impl Attributes {
 
     /// Handles the result of [`Action::Write`] for an attribute. An error is a negative errno or code of pacemaker. A
     /// failed write is repeated after a delay.
-    pub fn written(&mut self, name: &str, result: Result<(), i32>, clocks: Clocks) {
+    pub fn handle_write_result(&mut self, name: &str, result: Result<(), i32>, clocks: Clocks) {
         let Some(attribute) = self.table.0.get_mut(name) else { return };
         let written = attribute.writing.take().unwrap_or_default();
         if let Err(rc) = result {

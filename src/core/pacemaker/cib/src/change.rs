@@ -150,12 +150,12 @@ impl Cib {
     ///
     /// # Errors
     /// [`Failure`] with the reason.
-    pub fn operate(&mut self, request: &Request<'_>, schemas: &dyn Schemas) -> Result<(), Failure> {
+    pub fn perform_unchecked(&mut self, request: &Request<'_>, schemas: &dyn Schemas) -> Result<(), Failure> {
         self.valid_schema = None;
         self.document.track();
         let done = self.perform(request, schemas);
         match done {
-            Ok(()) => self.document.accept(),
+            Ok(()) => self.document.accept_changes(),
             Err(_) => self.document.revert(),
         }
         done
@@ -181,7 +181,7 @@ impl Cib {
         });
         match done {
             Ok(change) => {
-                self.document.accept();
+                self.document.accept_changes();
                 self.set_default_schema(request);
                 Ok(change)
             }

@@ -56,7 +56,7 @@ pub fn select_cib(folder: &mut impl Folder, discard_status: bool, latest: &str) 
         folder.log(Level::Warning, "readCibXmlFile", "Continuing with an empty configuration.".to_owned());
         Cib::empty(latest, 0).into_document()
     });
-    if stored::complete(&mut document, discard_status) {
+    if stored::prepare_for_start(&mut document, discard_status) {
         for text in [
             "No value for admin_epoch was specified in the configuration.",
             "The recommended course of action is to shutdown, run crm_verify and fix any errors it reports.",

@@ -87,7 +87,7 @@ pub fn verify(content: Vec<u8>, digest: Digest<'_>) -> Result<Document, LoadErro
 
 /// Prepares a CIB from disk for a start: adds a missing status and missing parts of the version, and removes `dc-uuid`.
 /// Empties the status if `discard_status` is set. Returns whether `admin_epoch` was missing.
-pub fn complete(document: &mut Document, discard_status: bool) -> bool {
+pub fn prepare_for_start(document: &mut Document, discard_status: bool) -> bool {
     let root = document.root();
     let status = document.child(root, Some("status"));
     if let Some(status) = status.filter(|_| discard_status) {
@@ -176,10 +176,10 @@ mod tests {
     fn completed_cibs_have_a_status_and_a_version() {
         let mut read =
             Document::parse("<cib epoch=\"2\" dc-uuid=\"1\"><status><a/></status></cib>", Limits::default()).unwrap();
-        assert!(complete(&mut read, true));
+        assert!(prepare_for_start(&mut read, true));
         let text = read.text(read.root(), Form::Compact);
         assert_eq!(text, "<cib epoch=\"2\" admin_epoch=\"0\" num_updates=\"0\"><status/></cib>");
-        assert!(!complete(&mut read, false));
+        assert!(!prepare_for_start(&mut read, false));
     }
 
     #[test]

@@ -229,7 +229,7 @@ impl SimulatedCluster {
         }
         self.deliver_all();
         let mut cib = parse(&self.disks[host]);
-        stored::complete(&mut cib, true);
+        stored::prepare_for_start(&mut cib, true);
         let setup = Setup { host: name(host), alone: false, user: "root".to_owned() };
         let mut manager = Manager::new(Cib::new(cib).expect("a CIB"), None, setup, &DateTime::EPOCH);
         let who = ClientIdentity {

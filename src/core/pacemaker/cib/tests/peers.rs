@@ -221,9 +221,9 @@ fn a_shutdown_ends_with_an_acknowledgement_the_last_peer_or_a_timeout() {
     };
     assert_eq!(receive_from_n2(&mut leaving(), ANSWER), [format!("{:?}", Exit::Done)]);
     let mut last = leaving();
-    last.count_peers(2);
+    last.finish_shutdown_if_alone(2);
     assert!(output(&mut last).is_empty());
-    last.count_peers(1);
+    last.finish_shutdown_if_alone(1);
     assert_eq!(output(&mut last), ["Done"]);
     let mut unacknowledged = leaving();
     let deadline = unacknowledged.deadline().unwrap();

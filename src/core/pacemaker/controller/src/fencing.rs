@@ -79,7 +79,7 @@ impl Controller {
                 let text = format!("Ignoring fence operation {number} result: Not from current transition");
                 return controller.log(Level::Info, FUNCTION, text);
             };
-            if result.is_some_and(FenceResult::is_well) {
+            if result.is_some_and(FenceResult::is_success) {
                 controller.log(
                     Level::Info,
                     FUNCTION,
@@ -125,7 +125,7 @@ impl Controller {
         let (target, action) = (text(&details.target, ""), text(&details.action, ""));
         let (delegate, client) = (text(&details.delegate, "the cluster"), text(&details.client_name, "a client"));
         let origin = text(&details.origin, "an unknown node");
-        let is_done = details.result.is_well();
+        let is_done = details.result.is_success();
         let outcome = &details.result.outcome;
         let result = if is_done { "OK".to_owned() } else { outcome.status.name().to_owned() };
         let reason = outcome.reason.as_ref().map(|reason| format!(" ({reason})")).unwrap_or_default();

@@ -112,20 +112,20 @@ pub enum Action {
     Send(Option<String>, Document),
     /// Send a message to the local client with this id.
     Respond(String, Document),
-    /// Send a request to the CIB manager, after all earlier ones. [`Controller::cib_answered`] with this number follows.
+    /// Send a request to the CIB manager, after all earlier ones. [`crate::Controller::cib_answered`] with this number follows.
     Cib(u32, Command),
     /// Send a request to this node's executor, or to that of the remote node with this name, after all earlier ones.
-    /// [`Controller::executor_answered`] with this number follows.
+    /// [`crate::Controller::executor_answered`] with this number follows.
     Execute(Option<String>, u32, executor::Command),
     /// Deal with the remote node with this name.
     Remote(String, RemoteAction),
-    /// Read an agent's meta-data. [`Controller::metadata_read`] follows.
+    /// Read an agent's meta-data. [`crate::Controller::metadata_read`] follows.
     ReadMetadata(Agent),
-    /// Send a request to the fencer. [`Controller::fencing_ended`] with this number follows.
+    /// Send a request to the fencer. [`crate::Controller::fencing_ended`] with this number follows.
     Fence(u32, fencer::Call),
     /// Have the fencers exchange their histories.
     SynchronizeFencing,
-    /// Send this CIB to the scheduler. [`Controller::planned`] with this reference follows.
+    /// Send this CIB to the scheduler. [`crate::Controller::handle_graph`] with this reference follows.
     Plan(String, Document),
     /// Send a message to the attribute daemon, after all earlier ones. It must not get lost.
     SetAttributes(Document),

@@ -87,7 +87,7 @@ impl Controller {
 
     /// Starts the transition in the scheduler's answer, unless `reference` is that of an outdated request. `input` is
     /// the file with the CIB that the graph was computed from.
-    pub fn planned(&mut self, reference: &str, graph: Document, input: &str, now: Now) {
+    pub fn handle_graph(&mut self, reference: &str, graph: Document, input: &str, now: Now) {
         self.handle_event(now, |controller| {
             if controller.plan != Plan::Asked(reference.to_owned()) {
                 let text = format!("pe_calc calculation {reference} is obsolete");

@@ -6,18 +6,18 @@ use core_xml::Document;
 
 /// Returns the call id and the result in a message of the fencer; `None` if the message is not a result.
 #[must_use]
-pub fn answer_in(event: &Document) -> Option<(i32, Outcome)> {
+pub fn decode_result(event: &Document) -> Option<(i32, Outcome)> {
     match Notification::of(event)? {
         Notification::Result(call, result) => Some((call, result.outcome)),
         Notification::Timeout(..) | Notification::Event(..) => None,
     }
 }
 
-/// Like [`answer_in`], for the reply to a synchronous request. Converts the result to an errno and back, as the
+/// Like [`decode_result`], for the reply to a synchronous request. Converts the result to an errno and back, as the
 /// reference's library does. The reason is then the text of that errno, also after a success.
 #[must_use]
-pub fn reply_in(reply: &Document) -> Option<(i32, Outcome)> {
-    answer_in(reply).map(|(call, outcome)| (call, errno::outcome(errno::of(&outcome))))
+pub fn decode_sync_reply(reply: &Document) -> Option<(i32, Outcome)> {
+    decode_result(reply).map(|(call, outcome)| (call, errno::outcome(errno::of(&outcome))))
 }
 
 #[cfg(test)]
@@ -39,7 +39,7 @@ mod tests {
             let text = format!("<st-reply t=\"stonith-ng\" st_callid=\"4\" {result}/>");
             let reply = Document::parse(&text, Limits::default()).unwrap();
             let answer = Outcome::with_reason(code, ExecStatus::of(status), reason);
-            assert_eq!(reply_in(&reply), Some((4, answer)), "{result}");
+            assert_eq!(decode_sync_reply(&reply), Some((4, answer)), "{result}");
         }
     }
 
@@ -49,8 +49,8 @@ mod tests {
         let reply =
             parse("<st-reply t=\"stonith-ng\" st_callid=\"4\" rc-code=\"1\" op-status=\"2\" exit-reason=\"slow\"/>");
         let answer = Outcome::with_reason(1, ExecStatus::Timeout, "slow");
-        assert_eq!(answer_in(&reply), Some((4, answer)));
-        assert_eq!(answer_in(&parse("<notify t=\"st_notify\" st_callid=\"4\"/>")), None);
-        assert_eq!(answer_in(&parse("<st-reply t=\"stonith-ng\" st_callid=\"4\"/>")).unwrap().1.code, 1);
+        assert_eq!(decode_result(&reply), Some((4, answer)));
+        assert_eq!(decode_result(&parse("<notify t=\"st_notify\" st_callid=\"4\"/>")), None);
+        assert_eq!(decode_result(&parse("<st-reply t=\"stonith-ng\" st_callid=\"4\"/>")).unwrap().1.code, 1);
     }
 }

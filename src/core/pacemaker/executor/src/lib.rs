@@ -20,6 +20,6 @@ mod fencer;
 mod machine;
 mod watchdog;
 
-pub use fencer::{answer_in, reply_in};
-pub use machine::{Action, ClientIdentity, Executor, Now, OperationId, UnitQuestion, lost_reply, no_connection};
-pub use watchdog::watchdog;
+pub use fencer::{decode_result, decode_sync_reply};
+pub use machine::{Action, ClientIdentity, Executor, Now, OperationId, UnitRequest, lost_reply, no_connection};
+pub use watchdog::check_watchdog_timeout;

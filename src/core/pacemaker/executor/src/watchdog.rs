@@ -7,7 +7,11 @@ use core_values::{parse_millis, watchdog_timeout};
 /// Checks `stonith-watchdog-timeout` (`value`) against sbd's timeout (`sbd`). Returns a log line's level and text, and
 /// whether the node may continue. It may not if the option is enabled and either sbd does not run (`runs`) or sbd's
 /// timeout is longer.
-pub fn watchdog(value: Option<&str>, sbd: Option<&str>, runs: impl FnOnce() -> bool) -> (Level, String, bool) {
+pub fn check_watchdog_timeout(
+    value: Option<&str>,
+    sbd: Option<&str>,
+    runs: impl FnOnce() -> bool,
+) -> (Level, String, bool) {
     let sbd_timeout = sbd.and_then(parse_millis).unwrap_or(-1);
     let timeout = watchdog_timeout(value, sbd);
     if timeout == 0 {
@@ -34,7 +38,7 @@ mod tests {
 
     #[test]
     fn a_node_continues_only_if_its_watchdog_acts_in_time() {
-        let can_continue = |value, sbd, runs| watchdog(value, sbd, || runs).2;
+        let can_continue = |value, sbd, runs| check_watchdog_timeout(value, sbd, || runs).2;
         // self-fencing is not used
         assert!(
             can_continue(None, None, false)

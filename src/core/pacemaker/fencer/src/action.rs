@@ -24,7 +24,7 @@ pub struct RunId(pub(crate) u64);
 
 /// The end of a process.
 #[derive(Clone, Debug)]
-pub struct Ending {
+pub struct AgentExit {
     /// Its id on this node; 0 if it was not started.
     pub pid: u32,
     /// How it ended, or why it was not started.
@@ -44,7 +44,7 @@ pub enum Action {
         message: Document,
     },
     /// Send an event to one client.
-    Tell {
+    SendEvent {
         /// Id of the client.
         client: String,
         /// The event.

@@ -170,15 +170,15 @@ mod tests {
     fn levels_have_bounds() {
         let (mut levels, mut output) = (Levels::default(), Output::default());
         for index in [0, 10, -1] {
-            assert!(!levels.add(&level(name("n1"), index, &["a"]), &mut output).is_well(), "{index}");
+            assert!(!levels.add(&level(name("n1"), index, &["a"]), &mut output).is_success(), "{index}");
         }
-        assert!(levels.add(&level(name("n1"), 9, &["a"; DEVICES_MAX]), &mut output).is_well());
-        assert!(!levels.add(&level(name("n1"), 9, &["a"]), &mut output).is_well());
-        assert!(!levels.add(&level(name("n1"), 1, &[&"x".repeat(TEXT_MAX + 1)]), &mut output).is_well());
+        assert!(levels.add(&level(name("n1"), 9, &["a"; DEVICES_MAX]), &mut output).is_success());
+        assert!(!levels.add(&level(name("n1"), 9, &["a"]), &mut output).is_success());
+        assert!(!levels.add(&level(name("n1"), 1, &[&"x".repeat(TEXT_MAX + 1)]), &mut output).is_success());
         for number in 1..TARGETS_MAX {
             levels.add(&level(name(&format!("x{number}")), 1, &["a"]), &mut output);
         }
-        assert!(!levels.add(&level(name("one more"), 1, &["a"]), &mut output).is_well());
+        assert!(!levels.add(&level(name("one more"), 1, &["a"]), &mut output).is_success());
     }
 
     #[test]
@@ -193,6 +193,6 @@ mod tests {
         assert!(levels.of("n2", &mut output).is_empty());
         levels.remove(&level(name("n1"), 0, &[]), &mut output);
         assert!(levels.of("n1", &mut output).is_empty());
-        assert!(levels.remove(&level(name("n1"), 3, &[]), &mut output).is_well());
+        assert!(levels.remove(&level(name("n1"), 3, &[]), &mut output).is_success());
     }
 }

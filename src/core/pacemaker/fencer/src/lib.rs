@@ -21,7 +21,7 @@ mod owner;
 #[cfg(test)]
 mod tests;
 
-pub use action::{Action, Ending, Now, RunId};
+pub use action::{Action, AgentExit, Now, RunId};
 pub use agent::Agent;
 pub use clients::{Address, ClientIdentity};
 pub use machine::{Fencer, Settings};

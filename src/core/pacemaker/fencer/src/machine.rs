@@ -1,7 +1,7 @@
 //! The fencer as a whole: passes requests and messages to its halves, and their messages to clients.
 
 use crate::Output;
-use crate::action::{Action, Ending, Now, RunId};
+use crate::action::{Action, AgentExit, Now, RunId};
 use crate::clients::{Address, ClientIdentity, Clients};
 use crate::configuration::Configuration;
 use crate::delegate::Delegate;
@@ -145,7 +145,7 @@ impl Fencer {
                 self.delegate.receive_from(peer, message, devices, now);
             }
             Some(Operation::Notify) => {
-                let failed = Report::of(message).filter(|report| report.is_final && !report.result.is_well());
+                let failed = Report::of(message).filter(|report| report.is_final && !report.result.is_success());
                 failed.iter().for_each(|report| self.delegate.forget_operation(&report.fencing.id));
             }
             _ => {}
@@ -256,8 +256,8 @@ impl Fencer {
     }
 
     /// Handles the end of an agent that [`Action::Run`] started.
-    pub fn ended(&mut self, run: RunId, ending: Ending, now: Now) {
-        self.delegate.ended(run, ending, now);
+    pub fn handle_agent_exit(&mut self, run: RunId, ending: AgentExit, now: Now) {
+        self.delegate.handle_agent_exit(run, ending, now);
         self.collect_actions();
     }
 

@@ -58,7 +58,7 @@ impl State {
 
 /// The way in which a process ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Ending {
+pub enum ProcessExit {
     /// It exited with this code.
     Code(i32),
     /// A signal with this number and description ended it.
@@ -94,11 +94,11 @@ pub enum Signal {
 /// Something that pacemakerd must do.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
-    /// Start a daemon. [`crate::Launcher::started`] follows.
+    /// Start a daemon. [`crate::Launcher::handle_start`] follows.
     Start(Daemon),
     /// Send a signal to a daemon.
     Signal(Daemon, Signal),
-    /// Check a daemon. [`crate::Launcher::checked`] follows.
+    /// Check a daemon. [`crate::Launcher::handle_check`] follows.
     Check(Daemon),
     /// Watch another process instead of the daemon's last one.
     Adopt(Daemon, u32),

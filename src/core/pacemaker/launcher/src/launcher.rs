@@ -1,7 +1,7 @@
 //! Starts daemons, starts them again and stops them.
 
 use crate::{
-    Action, DAEMONS, Daemon, Ending, Liveness, Now, Settings, Signal, State,
+    Action, DAEMONS, Daemon, Liveness, Now, ProcessExit, Settings, Signal, State,
     stop::{Overdue, Stop},
 };
 use core_messages::exit;
@@ -136,7 +136,7 @@ impl Launcher {
 
     /// Records the process of a daemon that was started. `None` means that its program cannot be run; pacemaker then
     /// shuts down for good.
-    pub fn started(&mut self, daemon: Daemon, pid: Option<u32>, now: Now) {
+    pub fn handle_start(&mut self, daemon: Daemon, pid: Option<u32>, now: Now) {
         let process = self.process(daemon);
         (process.pid, process.misses, process.waits_for_cluster) = (pid, 0, false);
         let name = daemon.definition().name;
@@ -169,32 +169,32 @@ impl Launcher {
 
     /// Logs the end of a daemon's process and restarts the daemon if appropriate. The exit codes for a fatal error and
     /// for a reset shut pacemaker down for good. `has_cluster` says whether corosync accepts connections.
-    pub fn ended(&mut self, daemon: Daemon, ending: &Ending, has_cluster: bool, now: Now) {
+    pub fn handle_exit(&mut self, daemon: Daemon, ending: &ProcessExit, has_cluster: bool, now: Now) {
         const FUNCTION: &str = "pcmk_child_exit";
         let name = daemon.definition().name;
         let pid = self.process(daemon).pid.take().unwrap_or_default();
         match ending {
-            Ending::Code(0) => {
+            ProcessExit::Code(0) => {
                 self.log(Level::Info, FUNCTION, format!("{name}[{pid}] exited with status 0 (OK)"));
             }
-            Ending::Code(code) if *code == i32::from(exit::FATAL) => {
+            ProcessExit::Code(code) if *code == i32::from(exit::FATAL) => {
                 let text = format!("Shutting cluster down because {name}[{pid}] had fatal failure");
                 self.log(Level::Warning, FUNCTION, text);
                 self.stop_after_fatal_error(daemon, now);
             }
-            Ending::Code(code) if *code == i32::from(exit::RESET) => {
+            ProcessExit::Code(code) if *code == i32::from(exit::RESET) => {
                 self.log(Level::Emergency, FUNCTION, format!("{name}[{pid}] instructed the machine to reset"));
                 self.add_action(Action::Reset(FUNCTION));
                 self.stop_after_fatal_error(daemon, now);
             }
-            Ending::Code(code) => {
+            ProcessExit::Code(code) => {
                 self.log(Level::Error, FUNCTION, format!("{name}[{pid}] exited with status {code}"));
             }
-            Ending::Signal(number, text) => {
+            ProcessExit::Signal(number, text) => {
                 let level = if *number == KILL { Level::Warning } else { Level::Error };
                 self.log(level, FUNCTION, format!("{name}[{pid}] terminated with signal {number} ({text})"));
             }
-            Ending::Unknown => {
+            ProcessExit::Unknown => {
                 let level = if self.process(daemon).restarts { Level::Error } else { Level::Notice };
                 self.log(level, "check_next_subdaemon", format!("{name}[{pid}] terminated"));
             }
@@ -249,7 +249,7 @@ impl Launcher {
 
     /// Handles the result of a check. Kills a daemon after `MISSES_MAX` failed checks in a row, or if another of its
     /// processes serves the socket. Exits if an unauthorized process serves it.
-    pub fn checked(&mut self, daemon: Daemon, liveness: Liveness, now: Now) {
+    pub fn handle_check(&mut self, daemon: Daemon, liveness: Liveness, now: Now) {
         const FUNCTION: &str = "check_next_subdaemon";
         let name = daemon.definition().name;
         let Some(pid) = self.process(daemon).pid else {

@@ -16,5 +16,5 @@ mod launcher;
 mod stop;
 
 pub use daemons::{DAEMONS, Daemon, Definition};
-pub use interface::{Action, Ending, Liveness, Now, Settings, Signal, State};
+pub use interface::{Action, Liveness, Now, ProcessExit, Settings, Signal, State};
 pub use launcher::Launcher;

@@ -1,6 +1,6 @@
 //! Tests of pacemakerd's decisions with simulated processes and a virtual clock.
 
-use core_launcher::{Action, DAEMONS, Daemon, Ending, Launcher, Liveness, Now, Settings, Signal, State};
+use core_launcher::{Action, DAEMONS, Daemon, Launcher, Liveness, Now, ProcessExit, Settings, Signal, State};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -57,11 +57,11 @@ impl Node {
                         self.next_pid += 1;
                         self.restarted.extend(self.launcher.is_restarting().then_some(daemon));
                         assert_eq!(self.running.insert(daemon, self.next_pid), None, "{daemon:?} runs twice");
-                        self.launcher.started(daemon, Some(self.next_pid), now);
+                        self.launcher.handle_start(daemon, Some(self.next_pid), now);
                     }
                     Action::Signal(daemon, signal) => self.signals.push((daemon, signal)),
                     Action::Check(daemon) if self.running.contains_key(&daemon) => {
-                        self.launcher.checked(daemon, Liveness::Serves, now);
+                        self.launcher.handle_check(daemon, Liveness::Serves, now);
                     }
                     Action::Check(_) | Action::Log(_) => {}
                     other => self.others.push(other),
@@ -70,9 +70,9 @@ impl Node {
         }
     }
 
-    fn end(&mut self, daemon: Daemon, ending: &Ending) {
+    fn end(&mut self, daemon: Daemon, ending: &ProcessExit) {
         self.running.remove(&daemon).expect("it runs");
-        self.launcher.ended(daemon, ending, self.has_cluster, self.now());
+        self.launcher.handle_exit(daemon, ending, self.has_cluster, self.now());
         self.run();
     }
 
@@ -114,7 +114,7 @@ fn a_new_pacemakerd_needs_to_start_nothing() {
     node.launcher.start();
     node.run();
     assert_eq!(node.launcher.ping("crmadmin", 1).0, State::Running);
-    node.end(Daemon::Attrd, &Ending::Unknown);
+    node.end(Daemon::Attrd, &ProcessExit::Unknown);
     assert_eq!(node.restarted, [Daemon::Attrd]);
 }
 
@@ -122,10 +122,10 @@ fn a_new_pacemakerd_needs_to_start_nothing() {
 fn a_daemon_is_started_again_until_the_limit() {
     let mut node = Node::running(Settings::default());
     for _ in 0..100 {
-        node.end(Daemon::Attrd, &Ending::Signal(9, "Killed".to_owned()));
+        node.end(Daemon::Attrd, &ProcessExit::Signal(9, "Killed".to_owned()));
         assert!(node.running.contains_key(&Daemon::Attrd));
     }
-    node.end(Daemon::Attrd, &Ending::Code(0));
+    node.end(Daemon::Attrd, &ProcessExit::Code(0));
     assert!(!node.running.contains_key(&Daemon::Attrd));
     assert_eq!(node.running.len(), 5, "the others run on");
     assert_eq!(node.others.len(), 0, "the others run on");
@@ -136,7 +136,7 @@ fn daemons_of_the_cluster_wait_for_corosync() {
     let mut node = Node::running(Settings::default());
     node.has_cluster = false;
     for daemon in [Daemon::Based, Daemon::Schedulerd] {
-        node.end(daemon, &Ending::Code(102));
+        node.end(daemon, &ProcessExit::Code(102));
     }
     assert!(!node.running.contains_key(&Daemon::Based) && node.running.contains_key(&Daemon::Schedulerd));
     node.has_cluster = true;
@@ -152,7 +152,7 @@ fn daemons_stop_one_by_one_in_reverse_order() {
     for daemon in DAEMONS.into_iter().rev() {
         assert_eq!(node.signals.pop(), Some((daemon, Signal::Terminate)));
         assert_eq!(node.signals, [], "the others must serve it");
-        node.end(daemon, &Ending::Code(0));
+        node.end(daemon, &ProcessExit::Code(0));
     }
     assert_eq!(node.others, [Action::Exit(0)]);
 }
@@ -163,7 +163,7 @@ fn only_the_controller_may_stop_for_more_than_three_minutes() {
     node.stop();
     node.wait(1000);
     assert_eq!(node.signals, [(Daemon::Controld, Signal::Terminate)]);
-    node.end(Daemon::Controld, &Ending::Code(0));
+    node.end(Daemon::Controld, &ProcessExit::Code(0));
     node.wait(179);
     assert_eq!(node.signals.len(), 2);
     node.wait(2);
@@ -173,9 +173,9 @@ fn only_the_controller_may_stop_for_more_than_three_minutes() {
 #[test]
 fn a_fatal_error_keeps_the_node_down() {
     let mut node = Node::running(Settings::default());
-    node.end(Daemon::Fenced, &Ending::Code(100));
+    node.end(Daemon::Fenced, &ProcessExit::Code(100));
     for daemon in DAEMONS.into_iter().rev().filter(|daemon| *daemon != Daemon::Fenced) {
-        node.end(daemon, &Ending::Code(0));
+        node.end(daemon, &ProcessExit::Code(0));
     }
     assert_eq!(node.others, [Action::StopCorosync, Action::Exit(100)]);
 }
@@ -184,16 +184,16 @@ fn a_fatal_error_keeps_the_node_down() {
 fn only_requests_and_settings_reset_the_host() {
     let resets = |node: &Node| node.others.iter().filter(|action| matches!(action, Action::Reset(_))).count();
     let mut node = Node::running(Settings::default());
-    node.end(Daemon::Based, &Ending::Code(1));
+    node.end(Daemon::Based, &ProcessExit::Code(1));
     assert_eq!(resets(&node), 0);
-    node.end(Daemon::Controld, &Ending::Code(101));
+    node.end(Daemon::Controld, &ProcessExit::Code(101));
     assert_eq!(resets(&node), 1);
     let mut node = Node::running(Settings { fail_fast: true, ..Settings::default() });
-    node.end(Daemon::Based, &Ending::Code(1));
+    node.end(Daemon::Based, &ProcessExit::Code(1));
     assert_eq!(resets(&node), 1);
     let mut node = Node::running(Settings { fail_fast: true, ..Settings::default() });
     node.stop();
-    node.end(Daemon::Controld, &Ending::Code(0));
+    node.end(Daemon::Controld, &ProcessExit::Code(0));
     assert_eq!(resets(&node), 0, "ends during the stop are expected");
 }
 
@@ -201,15 +201,15 @@ fn only_requests_and_settings_reset_the_host() {
 fn a_daemon_that_serves_nobody_is_killed() {
     let mut node = Node::running(Settings::default());
     for _ in 0..4 {
-        node.launcher.checked(Daemon::Based, Liveness::Silent, node.now());
+        node.launcher.handle_check(Daemon::Based, Liveness::Silent, node.now());
     }
-    node.launcher.checked(Daemon::Based, Liveness::Serves, node.now());
+    node.launcher.handle_check(Daemon::Based, Liveness::Serves, node.now());
     for _ in 0..4 {
-        node.launcher.checked(Daemon::Based, Liveness::Silent, node.now());
+        node.launcher.handle_check(Daemon::Based, Liveness::Silent, node.now());
         node.run();
     }
     assert_eq!(node.signals, [], "successes start the count again");
-    node.launcher.checked(Daemon::Based, Liveness::Silent, node.now());
+    node.launcher.handle_check(Daemon::Based, Liveness::Silent, node.now());
     node.run();
     assert_eq!(node.signals, [(Daemon::Based, Signal::Kill)]);
 }
@@ -233,7 +233,7 @@ fn start_and_end_wait_for_sbd() {
     assert_eq!(node.restarted, [], "they start for the first time");
     node.stop();
     for daemon in DAEMONS.into_iter().rev() {
-        node.end(daemon, &Ending::Code(0));
+        node.end(daemon, &ProcessExit::Code(0));
     }
     node.launcher.client_left(2);
     node.run();

@@ -235,15 +235,15 @@ pub fn sync_response(values: &[Change], is_recovered: bool) -> Document {
 
 /// Creates the message with the values of a restarted daemon that are from its backup, not from the CIB.
 #[must_use]
-pub fn restored(values: &[Change]) -> Document {
+pub fn values_from_backup(values: &[Change]) -> Document {
     let mut message = sync_response(values, true);
     set_root_attributes(&mut message, &[(IS_RESTORED, Some("1"))]);
     message
 }
 
-/// Returns whether a message has values from a restarted daemon's backup ([`restored`]).
+/// Returns whether a message has values from a restarted daemon's backup ([`values_from_backup`]).
 #[must_use]
-pub fn is_restored(message: &Document) -> bool {
+pub fn is_from_backup(message: &Document) -> bool {
     message.attribute(message.root(), IS_RESTORED).is_some()
 }
 
@@ -257,7 +257,7 @@ pub fn correction(changes: &[Change]) -> Document {
 
 /// Returns whether a message has the values that a restarted daemon has recovered, or is a [`correction`] of them.
 #[must_use]
-pub fn is_recovered(message: &Document) -> bool {
+pub fn is_after_restart(message: &Document) -> bool {
     message.attribute(message.root(), IS_RECOVERED).is_some()
 }
 
@@ -303,13 +303,13 @@ pub fn host_id_of(message: &Document) -> Option<u32> {
 }
 
 /// Adds the protocol version and the sender's election state (`standing`) to a message for peers.
-pub fn sign(message: &mut Document, standing: u32) {
+pub fn add_sender_state(message: &mut Document, standing: u32) {
     set_root_attributes(message, &[(VERSION, Some(PROTOCOL)), (WRITER, Some(&standing.to_string()))]);
 }
 
-/// Returns the election state that [`sign`] added; `None` if it is missing or not a number.
+/// Returns the election state that [`add_sender_state`] added; `None` if it is missing or not a number.
 #[must_use]
-pub fn standing_of(message: &Document) -> Option<i32> {
+pub fn election_state_of(message: &Document) -> Option<i32> {
     message.integer(message.root(), WRITER)
 }
 
@@ -413,7 +413,7 @@ mod tests {
         assert_eq!(Task::of(&message), Ok(Task::Update));
         assert_eq!(changes_in(&message), both);
         let values = sync_response(&both, true);
-        assert!(is_recovered(&values) && !is_recovered(&message));
+        assert!(is_after_restart(&values) && !is_after_restart(&message));
         assert_eq!(Task::of(&values), Ok(Task::SyncResponse));
         assert_eq!(changes_in(&values), both);
     }
@@ -451,8 +451,8 @@ mod tests {
         assert_eq!(Task::of(&parse("<m task='fly'/>")), Err("fly"));
         assert_eq!(Task::of(&parse("<m/>")), Err(""));
         let mut message = command(Task::RemovePeer, Some("n3"));
-        sign(&mut message, 3);
-        assert_eq!(standing_of(&message), Some(3));
+        add_sender_state(&mut message, 3);
+        assert_eq!(election_state_of(&message), Some(3));
         assert_eq!(host_of(&message), Some("n3"));
     }
 }

@@ -54,7 +54,7 @@ impl Members {
 
     /// Returns the number of nodes with a member of the group.
     #[must_use]
-    pub fn active(&self) -> usize {
+    pub fn active_count(&self) -> usize {
         self.peers.values().filter(|peer| peer.is_member).count()
     }
 
@@ -81,7 +81,7 @@ impl Members {
 
     /// Stores the name of a known node that has none yet, and removes any other node with that name. Returns whether it
     /// stored the name.
-    pub fn learn(&mut self, node: u32, name: &str) -> bool {
+    pub fn set_name(&mut self, node: u32, name: &str) -> bool {
         let Some(peer) = self.peers.get_mut(&node).filter(|peer| peer.name.is_none()) else { return false };
         peer.name = Some(name.to_owned());
         let has_name = |other: &Peer| other.name.as_deref().is_some_and(|known| known.eq_ignore_ascii_case(name));
@@ -174,7 +174,7 @@ impl Members {
             && let Some(name) = name_of(node)
         {
             lines.push(LogLine::new(Level::Info, "crm_get_peer", format!("Node {node} is now known as {name}")));
-            self.learn(node, &name);
+            self.set_name(node, &name);
         }
         let name = self.log_name(node);
         lines.push(LogLine::new(Level::Info, MEMBERSHIP, format!("{event} {name} (node {node} pid {pid}) is member")));
@@ -237,7 +237,7 @@ mod tests {
     #[test]
     fn joining_nodes_get_their_names_and_leaving_nodes_are_removed() {
         let mut members = members();
-        assert_eq!(members.active(), 1);
+        assert_eq!(members.active_count(), 1);
         let (lines, is_in) = members.change(Change { members: &[at(1), at(2)], left: &[], joined: &[at(2)] }, &name_of);
         assert!(is_in);
         assert_eq!(
@@ -251,14 +251,14 @@ mod tests {
                 "Node n2 state is now member | nodeid=2 previous=unknown source=crm_update_peer_proc",
             ]
         );
-        assert_eq!(members.active(), 2);
+        assert_eq!(members.active_count(), 2);
         assert_eq!(members.hosts()[1], Host { node: 2, name: "n2".to_owned() });
         assert_eq!(members.host("N2").node, 2);
         assert_eq!(members.host("n3").node, 0);
         let process = Address::new(2, 12, reason::PROCDOWN);
         let (lines, _) = members.change(Change { members: &[at(1)], left: &[process], joined: &[] }, &name_of);
         assert_eq!(texts(&lines)[0], "Group cib event 1: n2 (node 2 pid 12) left for unknown reason");
-        assert_eq!(members.active(), 1);
+        assert_eq!(members.active_count(), 1);
         assert_eq!(members.name(2), None);
     }
 
@@ -269,7 +269,7 @@ mod tests {
         members.change(Change { members: &[at(1), other, second], left: &[], joined: &[other] }, &name_of);
         let (lines, _) = members.change(Change { members: &[at(1), other], left: &[second], joined: &[] }, &name_of);
         assert_eq!(lines[0].text, "Group cib event 1: n2 (node 2) duplicate pid 99 left via cpg_leave (12 remains)");
-        assert_eq!(members.active(), 2);
+        assert_eq!(members.active_count(), 2);
     }
 
     #[test]
@@ -304,10 +304,10 @@ mod tests {
         let mut members = members();
         members.change(Change { members: &[at(1), at(5), at(6)], left: &[], joined: &[] }, &name_of);
         assert_eq!(members.name(5), None);
-        members.learn(5, "n5");
-        members.learn(5, "other");
+        members.set_name(5, "n5");
+        members.set_name(5, "other");
         assert_eq!(members.host("n5").node, 5);
-        members.learn(6, "n5");
+        members.set_name(6, "n5");
         assert_eq!(members.host("n5").node, 6);
         assert_eq!(members.name(5), None);
     }

@@ -53,7 +53,7 @@ pub fn apply_observed_criteria(
         for rsc in &resources {
             if has_failures {
                 for primitive in status.primitives(*rsc) {
-                    if !status.spend(primitive, 50) {
+                    if !status.count_steps(primitive, 50) {
                         return;
                     }
                     if let Some(banned) = ban_after_failures(status, primitive, node) {
@@ -91,13 +91,13 @@ fn add_stickiness(status: &mut Status, rsc: RscId) {
 /// Returns the resource that must leave a node because a primitive reached its `migration-threshold` there
 /// (`pcmk__threshold_reached()`). That is the whole clone for an anonymous instance. Returns `None` below the
 /// threshold, or if a failure was ignored.
-pub fn is_threshold_reached(status: &mut Status, rsc: RscId, node: NodeId) -> Option<RscId> {
+pub fn banned_by_threshold(status: &mut Status, rsc: RscId, node: NodeId) -> Option<RscId> {
     let threshold = status[rsc].migration_threshold;
     if threshold == 0 || status[rsc].is(RscFlags::FAILURE_IGNORED) {
         return None;
     }
     let count = status.fail_count(node, rsc, Failures::WithFillers, None).count;
-    let banned = if status[rsc].is(RscFlags::UNIQUE) { rsc } else { status.top(rsc) };
+    let banned = if status[rsc].is(RscFlags::UNIQUE) { rsc } else { status.top_level(rsc) };
     if count <= 0 || count < threshold {
         return None;
     }
@@ -117,7 +117,7 @@ fn ban_after_failures(status: &mut Status, rsc: RscId, node: NodeId) -> Option<R
     if status.will_reset_fail_count(rsc, node) {
         return None;
     }
-    let banned = is_threshold_reached(status, rsc, node)?;
+    let banned = banned_by_threshold(status, rsc, node)?;
     status.add_location(banned, Some(node), -INFINITY);
     Some(banned)
 }
@@ -125,7 +125,7 @@ fn ban_after_failures(status: &mut Status, rsc: RscId, node: NodeId) -> Option<R
 /// Bans a resource with exclusive discovery from `node`, unless that is one of its exclusive nodes
 /// (`apply_exclusive_discovery()`). Does the same for its children. Returns whether its discovery is exclusive.
 fn restrict_to_exclusive(status: &mut Status, rsc: RscId, node: NodeId) -> bool {
-    if !status[rsc].exclusive_discovery && !status[status.top(rsc)].exclusive_discovery {
+    if !status[rsc].exclusive_discovery && !status[status.top_level(rsc)].exclusive_discovery {
         return false;
     }
     for child in status[rsc].children.clone() {

@@ -148,7 +148,7 @@ impl Locations {
         let Ok(pattern) = Regex::new(pattern) else { return };
         for rsc in status.resource_order.clone() {
             let id = status[rsc].id.clone();
-            if !status.spend(rsc, 50 + id.len()) {
+            if !status.count_steps(rsc, 50 + id.len()) {
                 return;
             }
             match pattern.captures(&id) {
@@ -225,7 +225,7 @@ impl Locations {
             attribute.map(|name| expand_captures(name, settings.captures).unwrap_or_else(|| name.to_owned()));
         let next_change = Cell::new(None);
         let mut nodes = Vec::new();
-        if !status.spend(rsc, 100 * status.nodes().count()) {
+        if !status.count_steps(rsc, 100 * status.nodes().count()) {
             return;
         }
         for node in status.nodes() {

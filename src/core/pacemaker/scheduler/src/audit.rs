@@ -203,7 +203,7 @@ impl Plan {
             }
         }
         if let Some(value) = meta("target-role").filter(|value| !is_one_of(value, &["started", "default"])) {
-            let is_promotable = self.status[self.status.top(rsc)].is(RscFlags::PROMOTABLE);
+            let is_promotable = self.status[self.status.top_level(rsc)].is(RscFlags::PROMOTABLE);
             let reason = match Role::parse(value) {
                 None | Some(Role::Unknown) => Some("is not valid"),
                 Some(role) if role > Role::Started && !is_promotable => Some("only makes sense for promotable clones"),

@@ -1,6 +1,6 @@
 //! Compares the operations in the history with the configuration, and repeats what changed.
 
-use crate::{ActionFlags, ActionId, Key, Kinds, Plan, Reason};
+use crate::{ActionFlags, ActionId, Key, OrderFlags, Plan, Reason};
 use core_status::{
     Change, DeferredCheck, DefinitionId, Failures, History, HistoryEntry, NodeId, PARAMETER_CHANGE, RscFlags, RscId,
     Task,
@@ -39,7 +39,7 @@ impl Plan {
                 // instances of a clone share their definition
                 let mut known = None;
                 for &HistoryMatch { rsc, definition, only_node } in &*found {
-                    if !self.status.spend(rsc, 50) {
+                    if !self.status.count_steps(rsc, 50) {
                         return;
                     }
                     let has_changed = match known {
@@ -72,7 +72,7 @@ impl Plan {
     /// stops a resource whose agent changed (`pcmk__rsc_agent_changed()`). Cancels recurring operations in maintenance.
     fn check_history(&mut self, rsc: RscId, node: NodeId, element: Element, has_agent_changed: bool) {
         if self.status[rsc].is(RscFlags::ORPHAN) {
-            if !self.status[self.status.top(rsc)].is_anonymous_clone() {
+            if !self.status[self.status.top_level(rsc)].is_anonymous_clone() {
                 self.schedule_cleanup(rsc, node, false);
             }
             return;
@@ -210,7 +210,7 @@ impl Plan {
         self.status[rsc].flags |= RscFlags::RELOAD;
         let reload = self.ensure_operation(rsc, Task::ReloadAgent, Some(node), false);
         self[reload].set_reason(Some(Reason::Text(DEFINITION_CHANGE.into())), false);
-        let kinds = Kinds::OPTIONAL | Kinds::THEN_CANCELS_FIRST;
+        let kinds = OrderFlags::OPTIONAL | OrderFlags::THEN_CANCELS_FIRST;
         self.order_before(reload, rsc, &Task::Stop, kinds);
         self.order_before(reload, rsc, &Task::Demote, kinds);
     }
@@ -223,7 +223,7 @@ impl Plan {
         if let Some(call) = call {
             self[cancel].add_meta("call-id", call);
         }
-        self.order_after(rsc, &Task::Stop, cancel, Kinds::OPTIONAL);
+        self.order_after(rsc, &Task::Stop, cancel, OrderFlags::OPTIONAL);
     }
 
     /// Creates the cancellation of a recurring operation (`pcmk__new_cancel_action()`). It replaces the operation.
@@ -246,7 +246,7 @@ impl Plan {
         self.status.note(Level::Notice, "pcmk__schedule_cleanup", |status| {
             format!("Scheduling clean-up of {} on {}", status[rsc].id, status[node].name)
         });
-        let kinds = if is_optional { Kinds::IMPLIES_THEN } else { Kinds::OPTIONAL };
+        let kinds = if is_optional { OrderFlags::IMPLIES_THEN } else { OrderFlags::OPTIONAL };
         self.ensure_operation(rsc, Task::Delete, Some(node), is_optional);
         self.order_tasks(rsc, &Task::Stop, rsc, &Task::Delete, kinds);
         self.order_tasks(rsc, &Task::Delete, rsc, &Task::Start, kinds);

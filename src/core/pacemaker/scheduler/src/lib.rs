@@ -32,7 +32,7 @@ pub use audit::Remark;
 pub use explain::{
     Advice, ChangeKind, Contribution, ExplainedAction, ExplainedResource, ExplainedScore, Obstacle, ProposedChange,
 };
-pub use link::Kinds;
+pub use link::OrderFlags;
 pub use plan::{Plan, Settings, schedule};
 pub use simulate::{Events, NodeEvent, Simulation, Step, TicketEvent, UnknownNode, inject};
 pub use summary::{Change, NodeChange, ResourceChange};

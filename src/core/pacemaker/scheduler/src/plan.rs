@@ -1,7 +1,7 @@
 //! The state of a transition that is being planned, and the passes that plan it.
 
 use crate::{
-    Action, ActionId, Kinds,
+    Action, ActionId, OrderFlags,
     action::{ActionIds, Notification},
     assign::PlacementDetail,
     constraint::{Colocation, ColocationId, Order, TicketConstraint},
@@ -68,7 +68,7 @@ pub struct Plan {
     pub(crate) last_demanded: Option<ActionId>,
     pub(crate) links: Vec<Link>,
     /// Kinds of all links between two actions.
-    pub(crate) linked: FxHashMap<(ActionId, ActionId), Kinds>,
+    pub(crate) linked: FxHashMap<(ActionId, ActionId), OrderFlags>,
     pub(crate) colocations: Vec<Colocation>,
     pub(crate) orders: Vec<Order>,
     /// The configured constraint that is being unpacked.

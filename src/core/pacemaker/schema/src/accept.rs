@@ -55,7 +55,7 @@ impl<E: Engine> Schemas<E> {
     pub fn accept(&self, document: &Document) -> Result<Acceptance, Refusal> {
         let catalogue = self.catalogue();
         let named = document.attribute(document.root(), "validate-with");
-        let (place, minimum) = (catalogue.place(named), catalogue.minimum());
+        let (place, minimum) = (catalogue.index_of(named), catalogue.minimum());
         if place >= minimum {
             let is_unchecked = catalogue.name(place) == NONE;
             return Ok(if is_unchecked { Acceptance::Unchecked } else { Acceptance::AsItIs });

@@ -68,7 +68,7 @@ impl Catalogue {
         Catalogue { schemas }
     }
 
-    /// Returns all schemas. [`Catalogue::place`] returns indexes into this list.
+    /// Returns all schemas. [`Catalogue::index_of`] returns indexes into this list.
     #[must_use]
     pub fn schemas(&self) -> &[Schema] {
         &self.schemas
@@ -77,7 +77,7 @@ impl Catalogue {
     /// Returns the index of a schema by name, ignoring case (`get_schema_version()`). No name means `none`. Returns
     /// `None` for an unknown name.
     #[must_use]
-    pub fn place(&self, name: Option<&str>) -> Option<usize> {
+    pub fn index_of(&self, name: Option<&str>) -> Option<usize> {
         let name = name.unwrap_or(NONE);
         self.schemas.iter().position(|schema| schema.name.eq_ignore_ascii_case(name))
     }
@@ -121,7 +121,7 @@ impl Catalogue {
     /// Returns whether a schema allows attributes for the origin of changes.
     #[must_use]
     pub fn allows_change_origin(&self, name: &str) -> bool {
-        self.place(Some(name)) >= self.place(Some(ALLOWS_CHANGE_ORIGIN))
+        self.index_of(Some(name)) >= self.index_of(Some(ALLOWS_CHANGE_ORIGIN))
     }
 }
 
@@ -185,9 +185,9 @@ mod tests {
         assert_eq!(names(&catalogue), ordered.iter().map(String::as_str).chain(["none"]).collect::<Vec<_>>());
         assert_eq!(catalogue.latest_name(), "pacemaker-3.1");
         assert_eq!(catalogue.name(catalogue.minimum()), "pacemaker-3.0");
-        assert_eq!(catalogue.place(Some("PACEMAKER-2.10")), Some(3));
-        assert_eq!(catalogue.place(None), Some(7));
-        assert_eq!(catalogue.place(Some("pacemaker-0.6")), None);
+        assert_eq!(catalogue.index_of(Some("PACEMAKER-2.10")), Some(3));
+        assert_eq!(catalogue.index_of(None), Some(7));
+        assert_eq!(catalogue.index_of(Some("pacemaker-0.6")), None);
         assert_eq!(catalogue.name(None), "unknown");
         assert!(catalogue.allows_change_origin("none") && catalogue.allows_change_origin("pacemaker-1.2"));
         assert!(!catalogue.allows_change_origin("pacemaker-0.7"));

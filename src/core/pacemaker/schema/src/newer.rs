@@ -8,7 +8,7 @@ impl<E: Engine> Schemas<E> {
     /// Returns the files of all schemas that are newer than the named one, with the stylesheets of their upgrades. Each file is
     /// there once. Files that are missing or in another folder are left out.
     #[must_use]
-    pub fn newer(&self, than: &str) -> Document {
+    pub fn files_newer_than(&self, than: &str) -> Document {
         let mut answer = Document::new("schemas");
         let mut sent = BTreeSet::new();
         for schema in self.catalogue().newer(than) {

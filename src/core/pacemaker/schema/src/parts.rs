@@ -7,7 +7,7 @@ use crate::{
     grammars::{Grammars, file},
     values::Values,
 };
-use core_xml::{Attribute, Document, Excerpt, NodeId, Take};
+use core_xml::{Attribute, ChildSelection, Document, Excerpt, NodeId};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 /// Maximum depth of references between patterns.
@@ -24,7 +24,7 @@ const CONFIGURATION: &str = "cib/configuration";
 pub(crate) struct Parts {
     /// What must be validated of an element's children, by its path (`cib/status`). In lists whose items are valid independently
     /// of each other, only changed items are validated. Nothing is validated if everything is valid.
-    selections: BTreeMap<String, Take>,
+    selections: BTreeMap<String, ChildSelection>,
     /// Attributes whose values must be unique.
     ids: BTreeSet<String>,
     /// Attributes that refer to the value of such an attribute.
@@ -45,7 +45,7 @@ impl Parts {
         let cib = only_named(grammars.elements(start)?, "cib")?;
         let of_cib = grammars.elements(cib)?;
         let configuration = only_named(of_cib.clone(), "configuration")?;
-        let containers = ["cib", CONFIGURATION].map(|path| (path.to_owned(), Take::Within));
+        let containers = ["cib", CONFIGURATION].map(|path| (path.to_owned(), ChildSelection::Within));
         let mut selections = BTreeMap::from(containers);
         for (holder, elements) in [("cib", of_cib), (CONFIGURATION, grammars.elements(configuration)?)] {
             for (name, pattern) in &elements {
@@ -55,14 +55,14 @@ impl Parts {
                 let Some(content) = grammars.content(*pattern) else { continue };
                 let path = format!("{holder}/{name}");
                 if grammars.is_anything(content) {
-                    selections.insert(path, Take::Nothing);
+                    selections.insert(path, ChildSelection::Nothing);
                 } else if grammars.name(content) == Some("zeroOrMore") {
-                    selections.insert(path, Take::Changed);
+                    selections.insert(path, ChildSelection::Changed);
                 }
             }
         }
         // otherwise, changes of the status, which are never validated, would have to be
-        let is_status_free = selections.get("cib/status") == Some(&Take::Nothing);
+        let is_status_free = selections.get("cib/status") == Some(&ChildSelection::Nothing);
         is_status_free.then(|| Parts { selections, ids, references, values: Values::of(schema, source) })
     }
 
@@ -76,8 +76,8 @@ impl Parts {
     }
 
     /// Returns what must be validated of an element's children. `path` leads to it from the root.
-    fn selection_at(&self, path: &[&str]) -> Take {
-        self.selections.get(&path.join("/")).copied().unwrap_or(Take::Everything)
+    fn selection_at(&self, path: &[&str]) -> ChildSelection {
+        self.selections.get(&path.join("/")).copied().unwrap_or(ChildSelection::Everything)
     }
 
     /// Returns a part of a CIB that is valid only if the CIB is after the tracked changes. Returns `None` if the whole
@@ -350,11 +350,11 @@ mod tests {
     fn only_lists_of_independent_items_are_parts() {
         let parts = parts(("", "", "")).expect("parts");
         let of_configuration = |name| parts.selection_at(&["cib", "configuration", name]);
-        assert_eq!(of_configuration("resources"), Take::Changed);
+        assert_eq!(of_configuration("resources"), ChildSelection::Changed);
         // it contains more than items, is not a list, or has several definitions
-        assert_eq!(["nodes", "one", "two"].map(of_configuration), [Take::Everything; 3]);
-        assert_eq!(parts.selection_at(&["cib", "status"]), Take::Nothing);
-        assert_eq!(parts.selection_at(&["cib", "configuration", "resources", "x"]), Take::Everything);
+        assert_eq!(["nodes", "one", "two"].map(of_configuration), [ChildSelection::Everything; 3]);
+        assert_eq!(parts.selection_at(&["cib", "status"]), ChildSelection::Nothing);
+        assert_eq!(parts.selection_at(&["cib", "configuration", "resources", "x"]), ChildSelection::Everything);
         assert!(["id", "key"].iter().eq(&parts.ids));
     }
 
@@ -389,9 +389,13 @@ mod tests {
             }
             let parts = Parts::of(schema, &source).unwrap_or_else(|| panic!("{schema} has no parts"));
             for list in ["crm_config", "nodes", "resources", "constraints"] {
-                assert_eq!(parts.selection_at(&["cib", "configuration", list]), Take::Changed, "{schema}: {list}");
+                assert_eq!(
+                    parts.selection_at(&["cib", "configuration", list]),
+                    ChildSelection::Changed,
+                    "{schema}: {list}"
+                );
             }
-            assert_eq!(parts.selection_at(&["cib", "status"]), Take::Nothing, "{schema}");
+            assert_eq!(parts.selection_at(&["cib", "status"]), ChildSelection::Nothing, "{schema}");
             let mut cib = Document::parse(CIB, Limits::default()).expect("XML");
             let (root, pair) = (cib.root(), cib.walk(cib.root()).nodes().nth(4).expect("an element"));
             cib.track();

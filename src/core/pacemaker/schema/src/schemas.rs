@@ -71,7 +71,7 @@ impl<E: Engine> Schemas<E> {
     /// Validates a document against every schema and returns all messages. The reference prints them for a CIB that
     /// names no schema.
     #[must_use]
-    pub fn faults(&self, subject: Subject<'_>) -> Vec<Message> {
+    pub fn validate_against_all(&self, subject: Subject<'_>) -> Vec<Message> {
         let names = self.catalogue.schemas().iter().map(|schema| schema.name.as_str()).filter(|name| *name != NONE);
         names.flat_map(|name| self.engine.validate(subject, name).messages).collect()
     }
@@ -90,7 +90,7 @@ impl<E: Engine> Schemas<E> {
         let status = document.child(root, Some("status"))?;
         // finding out what the schema allows takes longer than validating a short section
         document.walk(status).nodes().nth(STATUS_MIN)?;
-        let place = self.catalogue.place(document.attribute(root, "validate-with"))?;
+        let place = self.catalogue.index_of(document.attribute(root, "validate-with"))?;
         self.parts(self.catalogue.name(Some(place)))?;
         Some(document.extract_without(root, status))
     }
@@ -104,7 +104,7 @@ impl<E: Engine> Schemas<E> {
 
     /// Validates only the changes; `None` if that is not enough.
     fn is_changed_part_valid(&self, document: &Document) -> Option<bool> {
-        let place = self.catalogue.place(document.attribute(document.root(), "validate-with"))?;
+        let place = self.catalogue.index_of(document.attribute(document.root(), "validate-with"))?;
         let name = self.catalogue.name(Some(place));
         let parts = self.parts(name)?;
         let valid = parts.only_allowed_values_changed(document)
@@ -140,7 +140,7 @@ impl<E: Engine> Schemas<E> {
     /// attribute, and false if it names an unknown schema.
     fn matches_named_schema(&self, document: &Document, subject: Subject<'_>) -> bool {
         let Some(name) = document.attribute(document.root(), "validate-with") else { return true };
-        self.catalogue.place(Some(name)).is_some_and(|place| self.matches_schema(subject, place))
+        self.catalogue.index_of(Some(name)).is_some_and(|place| self.matches_schema(subject, place))
     }
 
     /// Validates `subject` against the schema at an index of the catalogue and queues the validator's messages.
@@ -171,9 +171,9 @@ impl<E: Engine> core_cib::Schemas for Schemas<E> {
     }
 
     fn upgrade(&self, cib: &Document, newest: Option<&str>) -> Result<Option<Upgraded>, CibError> {
-        let newest = newest.and_then(|newest| self.catalogue.place(Some(newest)));
+        let newest = newest.and_then(|newest| self.catalogue.index_of(Some(newest)));
         let current =
-            cib.attribute(cib.root(), "validate-with").map_or(Some(0), |name| self.catalogue.place(Some(name)));
+            cib.attribute(cib.root(), "validate-with").map_or(Some(0), |name| self.catalogue.index_of(Some(name)));
         let update = self.update(cib, newest, UpgradeMode::Transform);
         if update.best > current {
             return Ok(Some(Upgraded { transformed: update.transformed, schema: update.schema }));

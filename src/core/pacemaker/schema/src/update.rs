@@ -50,7 +50,7 @@ impl<E: Engine> Schemas<E> {
     #[must_use]
     pub fn update(&self, document: &Document, newest: Option<usize>, mode: UpgradeMode) -> Update {
         let named = document.attribute(document.root(), "validate-with");
-        let start = named.and_then(|name| self.catalogue().place(Some(name)));
+        let start = named.and_then(|name| self.catalogue().index_of(Some(name)));
         let Some(latest) = self.catalogue().latest().filter(|latest| start < Some(*latest)) else {
             return Update { transformed: None, schema: None, best: start, outcome: Ok(()) };
         };

@@ -217,7 +217,7 @@ fn old_cibs_are_upgraded_or_refused() {
 #[test]
 fn newer_schemas_come_with_the_files_that_they_need() {
     let files = |than: &str| -> Vec<String> {
-        let newer = schemas().newer(than);
+        let newer = schemas().files_newer_than(than);
         let files = newer.walk(newer.root()).nodes().filter(|node| newer.name(*node) == Some("file"));
         files.map(|file| newer.attribute(file, "path").expect("a path").to_owned()).collect()
     };

@@ -8,7 +8,7 @@ use core_types::Level;
 
 /// What a start or promotion needs (`enum rsc_start_requirement`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Needs {
+pub enum StartRequirement {
     /// Nothing.
     Nothing,
     /// Quorum.
@@ -17,21 +17,21 @@ pub enum Needs {
     Fencing,
 }
 
-impl Needs {
+impl StartRequirement {
     /// Returns the needs of a task for a resource with these flags.
     #[must_use]
-    pub fn of(task: &Task, flags: RscFlags) -> Needs {
+    pub fn of(task: &Task, flags: RscFlags) -> StartRequirement {
         match task {
-            Task::Start | Task::Promote if flags.contains(RscFlags::NEEDS_FENCING) => Needs::Fencing,
-            Task::Start | Task::Promote if flags.contains(RscFlags::NEEDS_QUORUM) => Needs::Quorum,
-            _ => Needs::Nothing,
+            Task::Start | Task::Promote if flags.contains(RscFlags::NEEDS_FENCING) => StartRequirement::Fencing,
+            Task::Start | Task::Promote if flags.contains(RscFlags::NEEDS_QUORUM) => StartRequirement::Quorum,
+            _ => StartRequirement::Nothing,
         }
     }
 }
 
 /// What the state of the cluster means for an action. `None` changes nothing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Verdict {
+pub struct Runnability {
     /// Whether the action can run.
     pub is_runnable: Option<bool>,
     /// A new reason, or `Some(None)` to remove the reason.
@@ -57,13 +57,13 @@ pub struct Request {
     pub is_optional: bool,
     /// Whether the resource was managed at this time.
     pub is_managed: bool,
-    /// See [`Verdict`].
-    pub verdict: Verdict,
+    /// See [`Runnability`].
+    pub verdict: Runnability,
 }
 
 /// A requirement for the scheduler.
 #[derive(Clone, Debug)]
-pub enum Demand {
+pub enum RequiredAction {
     /// An action.
     Action(Request),
     /// A stop is not needed any more, because the resource is stopped.
@@ -83,7 +83,7 @@ pub enum Demand {
 
 impl Status {
     /// Returns and clears the actions that the state requires.
-    pub fn take_demands(&mut self) -> Vec<Demand> {
+    pub fn take_demands(&mut self) -> Vec<RequiredAction> {
         std::mem::take(&mut self.demands)
     }
 
@@ -101,7 +101,7 @@ impl Status {
     /// Queues an action on a resource for the scheduler, with whether it can run. `interval` is in milliseconds.
     /// Updates the resource's flags, and fences an offline node on which a managed resource must stop.
     pub(crate) fn demand(&mut self, rsc: RscId, task: Task, interval: u32, node: NodeId, is_optional: bool) {
-        let needs = Needs::of(&task, self[rsc].flags);
+        let needs = StartRequirement::of(&task, self[rsc].flags);
         let verdict = self.check_runnable(rsc, &task, Some(node), needs, true);
         self.note_obstacle(node, verdict, |status| operation_key(&status[rsc].id, task.name(), interval));
         self.update_action_flags(rsc, &task, verdict.is_runnable != Some(false));
@@ -109,7 +109,15 @@ impl Status {
             self.cleared.insert((rsc, node));
         }
         let is_managed = self[rsc].is(RscFlags::MANAGED);
-        self.demands.push(Demand::Action(Request { rsc, task, interval, node, is_optional, is_managed, verdict }));
+        self.demands.push(RequiredAction::Action(Request {
+            rsc,
+            task,
+            interval,
+            node,
+            is_optional,
+            is_managed,
+            verdict,
+        }));
         if verdict.must_fence {
             self.fence_node(node, "stop is unrunnable", false);
         }
@@ -133,30 +141,30 @@ impl Status {
         rsc: RscId,
         task: &Task,
         node: Option<NodeId>,
-        needs: Needs,
+        needs: StartRequirement,
         is_real: bool,
-    ) -> Verdict {
-        let verdict = |is_runnable| Verdict { is_runnable: Some(is_runnable), ..Verdict::default() };
+    ) -> Runnability {
+        let verdict = |is_runnable| Runnability { is_runnable: Some(is_runnable), ..Runnability::default() };
         let Some(node) = node else { return verdict(false) };
         let runs_on_dc = *task == Task::DeleteHistory;
         let is_guest = self.is_guest(node);
         let state = &self[node];
         if !runs_on_dc && !state.online && (!is_guest || state.requires_reset) {
             let must_fence = is_real && *task == Task::Stop && !state.unclean && self[rsc].is(RscFlags::MANAGED);
-            return Verdict { must_fence, obstacle: Some("offline"), ..verdict(false) };
+            return Runnability { must_fence, obstacle: Some("offline"), ..verdict(false) };
         }
         if !runs_on_dc && state.pending {
-            return Verdict { obstacle: Some("pending"), ..verdict(false) };
+            return Runnability { obstacle: Some("pending"), ..verdict(false) };
         }
-        if needs == Needs::Nothing {
-            return Verdict { reason: Some(None), ..verdict(!is_guest || self.can_fence(node)) };
+        if needs == StartRequirement::Nothing {
+            return Runnability { reason: Some(None), ..verdict(!is_guest || self.can_fence(node)) };
         }
         match self.quorum_policy(rsc) {
-            NoQuorumPolicy::Stop => Verdict { reason: Some(Some("no quorum")), ..verdict(false) },
+            NoQuorumPolicy::Stop => Runnability { reason: Some(Some("no quorum")), ..verdict(false) },
             NoQuorumPolicy::Freeze if !self.is_active(rsc, true) || self[rsc].next_role > self[rsc].role => {
-                Verdict { reason: Some(Some("quorum freeze")), ..verdict(false) }
+                Runnability { reason: Some(Some("quorum freeze")), ..verdict(false) }
             }
-            NoQuorumPolicy::Freeze => Verdict::default(),
+            NoQuorumPolicy::Freeze => Runnability::default(),
             _ => verdict(true),
         }
     }
@@ -233,6 +241,6 @@ impl Status {
             has_delay
         };
         self[node].unclean = true;
-        self.demands.push(Demand::Fence { node, reason: reason.to_owned(), has_delay });
+        self.demands.push(RequiredAction::Fence { node, reason: reason.to_owned(), has_delay });
     }
 }

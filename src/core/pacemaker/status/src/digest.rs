@@ -1,6 +1,6 @@
 //! Digests of an operation's parameters, which show whether the configuration changed since the operation ran.
 
-use crate::{Needs, NodeId, RscId, Status, Task, history::HistoryEntry};
+use crate::{NodeId, RscId, StartRequirement, Status, Task, history::HistoryEntry};
 use core_messages::cib::FEATURE_SET;
 use core_xml::{Document, compare_versions, disk_digest};
 use std::{cmp::Ordering, collections::BTreeMap, sync::Arc};
@@ -145,7 +145,7 @@ impl Status {
             .or_else(|| input.cib.attribute(input.cib.root(), "crm_feature_set"))
             .unwrap_or(FEATURE_SET);
         // the reference creates a temporary action, which can change the desired role
-        self.check_runnable(rsc, task, Some(node), Needs::of(task, self[rsc].flags), false);
+        self.check_runnable(rsc, task, Some(node), StartRequirement::of(task, self[rsc].flags), false);
         let parameters = self.parameters(rsc, Some(node));
         let extra = self.operation_parameters(rsc, task.name(), interval, node);
         let mut all = Parameters::new();

@@ -32,7 +32,7 @@ mod ticket;
 mod work;
 
 pub use core_messages::cib::FEATURE_SET;
-pub use demand::{Demand, Needs, Request, Verdict};
+pub use demand::{Request, RequiredAction, Runnability, StartRequirement};
 pub use digest::{Change, Digests, digested_parameters, parameters_digest, recorded_digest};
 pub use failcount::{FailCount, Failures};
 pub use history::{Failure, History, HistoryEntry, PARAMETER_CHANGE};
@@ -43,8 +43,8 @@ pub use operation::{OnFail, Settings, is_probe, parse_at_least};
 pub use options::{HealthStrategy, NoQuorumPolicy, Options, PlacementStrategy, default_option, set_cluster_option};
 pub use print::{Counts, Markup, Outline, Show, TimeFormat};
 pub use resource::{
-    Active, Bundle, CloneKind, Definition, Group, Kind, NodeIds, Operation, Recovery, Replica, Resource, RscFlags,
-    When, without_instance,
+    ActiveSummary, Bundle, CloneKind, Definition, Group, Kind, NodeIds, Operation, Recovery, Replica, Resource,
+    RscFlags, When, without_instance,
 };
 pub use role::Role;
 pub use scores::{Discovery, Entry, Scores};
@@ -153,7 +153,7 @@ pub struct Status {
     /// Digests by parameters.
     known_digests: RefCell<HashMap<BTreeMap<String, String>, Arc<str>>>,
     operation_meta: RefCell<OperationMeta>,
-    demands: Vec<Demand>,
+    demands: Vec<RequiredAction>,
     /// Resources and nodes whose fail counts will be reset.
     cleared: HashSet<(RscId, NodeId)>,
     /// Containers of bundles that must stop because of their content.

@@ -1,6 +1,6 @@
 //! Lines for the log that tell administrators why the cluster acts as it does. They do not count as problems.
 
-use crate::{HistoryEntry, NoQuorumPolicy, NodeId, Options, RscId, Status, Task, Verdict, operation_key};
+use crate::{HistoryEntry, NoQuorumPolicy, NodeId, Options, RscId, Runnability, Status, Task, operation_key};
 use core_agents::ocf;
 use core_types::{Level, LogLine};
 
@@ -39,7 +39,7 @@ impl Status {
 
     /// Notes that an action cannot run if the verdict names an offline or pending node. `action` returns the action's
     /// key.
-    pub fn note_obstacle(&mut self, node: NodeId, verdict: Verdict, action: impl FnOnce(&Status) -> String) {
+    pub fn note_obstacle(&mut self, node: NodeId, verdict: Runnability, action: impl FnOnce(&Status) -> String) {
         let Some(obstacle) = verdict.obstacle else { return };
         self.note(Level::Warning, "update_resource_action_runnable", |status| {
             let label = if obstacle == "pending" { "Action " } else { "" };

@@ -119,7 +119,7 @@ impl Scores {
     /// Returns a copy in which each [`Entry::count`] is 0 (`pcmk__copy_node_table()`). As in the reference, copying can
     /// change [`Scores::in_table_order`].
     #[must_use]
-    pub fn uncounted(&self) -> Scores {
+    pub fn copy_without_counts(&self) -> Scores {
         let mut copy = self.clone();
         copy.iter_mut().for_each(|(_, entry)| entry.count = 0);
         copy.copies += 1;

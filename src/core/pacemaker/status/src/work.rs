@@ -22,7 +22,7 @@ impl Status {
     /// Adds steps to the work for this CIB. Returns false if the total exceeds [`crate::Input::steps_max`], and records
     /// `rsc` as the cause the first time. The caller must then return at once; its result will not be used.
     #[must_use]
-    pub fn spend(&self, rsc: impl Into<Option<RscId>>, steps: usize) -> bool {
+    pub fn count_steps(&self, rsc: impl Into<Option<RscId>>, steps: usize) -> bool {
         let total = self.work.steps.get().saturating_add(steps as u64);
         self.work.steps.set(total);
         if total <= self.input.steps_max {

@@ -2,7 +2,7 @@
 //!
 //! After [`Document::track`], each change marks the changed node and its ancestors. These marks are the basis for a patchset. It
 //! also adds an entry to a journal, with which [`Document::revert`] undoes all changes. The cost depends on the size of the
-//! changes and not on that of the document. [`Document::accept`] ends tracking and keeps the changes.
+//! changes and not on that of the document. [`Document::accept_changes`] ends tracking and keeps the changes.
 
 use crate::{
     compare::{AttributeOrder, Differing},
@@ -44,9 +44,9 @@ pub(crate) struct Changes {
 }
 
 impl Document {
-    /// Starts to track changes, until [`Document::accept`] or [`Document::revert`]. Accepts earlier changes.
+    /// Starts to track changes, until [`Document::accept_changes`] or [`Document::revert`]. Accepts earlier changes.
     pub fn track(&mut self) {
-        self.accept();
+        self.accept_changes();
         self.journal = Some(Journal::default());
     }
 
@@ -108,7 +108,7 @@ impl Document {
     }
 
     /// Keeps the changes and ends tracking.
-    pub fn accept(&mut self) {
+    pub fn accept_changes(&mut self) {
         if let Some(journal) = self.journal.take() {
             self.clear_marks(self.root());
             self.deletions.clear();

@@ -9,7 +9,7 @@ use std::collections::HashSet;
 
 /// The children of an element that an excerpt contains.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Take {
+pub enum ChildSelection {
     /// All children with their descendants.
     Everything,
     /// All children, each with the descendants that are selected there.
@@ -25,7 +25,7 @@ pub enum Take {
 pub struct Excerpt<'a> {
     /// The excerpt itself.
     pub document: Document,
-    /// Unchanged children that [`Take::Changed`] left out.
+    /// Unchanged children that [`ChildSelection::Changed`] left out.
     pub left_out: Vec<NodeId>,
     whole: &'a Document,
     changes: Changes,
@@ -33,9 +33,10 @@ pub struct Excerpt<'a> {
 
 impl Document {
     /// Returns a copy of the changes since tracking began, with the parts that `take` selects by the path of each element.
-    /// [`Take::Changed`] also includes the nodes in `included`. Returns `None` without tracking, or if the root was replaced.
+    /// [`ChildSelection::Changed`] also includes the nodes in `included`. Returns `None` without tracking, or if the
+    /// root was replaced.
     #[must_use]
-    pub fn excerpt(&self, take: impl Fn(&[&str]) -> Take, included: &HashSet<NodeId>) -> Option<Excerpt<'_>> {
+    pub fn excerpt(&self, take: impl Fn(&[&str]) -> ChildSelection, included: &HashSet<NodeId>) -> Option<Excerpt<'_>> {
         let changes = self.changes()?;
         let name = self.name(self.root())?;
         let document = Document::new(name);
@@ -63,17 +64,17 @@ impl<'a> Excerpt<'a> {
         &mut self,
         path: &mut Vec<&'a str>,
         (node, copy): (NodeId, NodeId),
-        take: &impl Fn(&[&str]) -> Take,
+        take: &impl Fn(&[&str]) -> ChildSelection,
         included: &HashSet<NodeId>,
     ) {
         let whole = self.whole;
-        let selection = if self.changes.new.contains(&node) { Take::Everything } else { take(path) };
+        let selection = if self.changes.new.contains(&node) { ChildSelection::Everything } else { take(path) };
         for child in whole.children(node) {
             let is_selected = self.changes.around.contains(&child) || included.contains(&child);
             match (selection, whole.name(child)) {
-                (Take::Nothing, _) => {}
-                (Take::Changed, _) if !is_selected => self.left_out.push(child),
-                (Take::Within, Some(name)) => {
+                (ChildSelection::Nothing, _) => {}
+                (ChildSelection::Changed, _) if !is_selected => self.left_out.push(child),
+                (ChildSelection::Within, Some(name)) => {
                     let child_copy = self.document.append_element(copy, name);
                     self.copy_attributes(child, child_copy);
                     path.push(name);

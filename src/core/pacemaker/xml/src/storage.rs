@@ -2,7 +2,8 @@
 //! them.
 //!
 //! A parsed document therefore needs no memory of its own for each name and value, and a copy of it costs little more than the
-//! copy of its text. Changes leave unused text behind, which [`crate::Document::accept`] removes once there is much of it.
+//! copy of its text. Changes leave unused text behind, which [`crate::Document::accept_changes`] removes once there is
+//! much of it.
 
 use crate::node::{Attribute, Marks, NodeId};
 use std::ops::Range;

@@ -102,7 +102,7 @@ proptest! {
         after.raise_version();
         let patchset = after.patchset((&before, before.root())).expect("the version changed").diff;
         let expected = text(&after);
-        after.accept();
+        after.accept_changes();
         prop_assert_eq!(text(&after), expected);
         let mut patched = before;
         prop_assert_eq!(patched.apply(&parse(&text(&patchset)), true), Ok(()), "{}", text(&patchset));
@@ -158,7 +158,7 @@ fn changes_increment_the_matching_part_of_the_version() {
     document.raise_version();
     assert!(!document.configuration_changed());
     assert_eq!(document.attribute(document.root(), "num_updates"), Some("4"));
-    document.accept();
+    document.accept_changes();
     document.track();
     let primitive = find(&document, "a");
     document.remove(primitive);
@@ -299,7 +299,7 @@ fn a_replaced_root_can_be_reverted() {
     assert_eq!(text(&document), CIB);
     document.track();
     document.replace(document.root(), &other, other.root());
-    document.accept();
+    document.accept_changes();
     assert_eq!(text(&document), "<cib epoch=\"8\"><status/></cib>");
 }
 

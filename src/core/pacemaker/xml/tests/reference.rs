@@ -254,7 +254,7 @@ impl Pair {
             return text(&after.patchset_v1(&before, FEATURE_SETS[0]).expect("another version").diff);
         };
         if order == AttributeOrder::Ignored {
-            after.accept();
+            after.accept_changes();
             diff.set_attribute(diff.root(), "digest", &patched_digest(&after));
         }
         text(&diff)

@@ -93,7 +93,7 @@ fn open_port(daemon: &Daemon, number: u16, encrypted: bool) -> Option<(TcpListen
                 "Pacemaker's own clients cannot connect over TLS: this system's settings for GnuTLS forbid ANON-DH";
             daemon.log(Level::Warning, FUNCTION, text);
         }
-        let least = sys_tls::least_prime().max(sys_tls::usual_prime());
+        let least = sys_tls::min_prime_bits().max(sys_tls::default_prime_bits());
         let made = Server::new(&sys_tls::priorities(), least).inspect_err(|error| {
             let text = format!(
                 "Could not initialize Diffie-Hellman parameters for TLS: {error} | rc={} bits={least}",

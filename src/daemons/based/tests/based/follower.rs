@@ -33,7 +33,7 @@ fn the_client() {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("an event loop");
     runtime.block_on(async {
         let cib = Cib::connect("follower", BUFFER).await.expect("a CIB manager");
-        let whole = cib.whole().await.expect("a CIB");
+        let whole = cib.query_all().await.expect("a CIB");
         assert_eq!(whole.attribute(whole.root(), "epoch"), Some("1"));
         cib.subscribe(Notification::Diff).await.expect("a subscription");
         let change = |section: &str, data: &str| Command {

@@ -77,7 +77,7 @@ fn the_newer_client() {
 #[test]
 fn recorded_messages_of_pacemaker_3_get_replies() {
     let Some(host) = host("newer clients", &[]) else { return };
-    // nobody reads a pipe with the log of the long change
+    // no process reads a pipe with the log of the long change
     let mut daemon = Running::start(&host, "env", &["PCMK_stderr=no", SYSTOLE, "--stand-alone"]);
     daemon.await_socket(&host, "cib_shm");
     let this = std::env::current_exe().expect("this program");

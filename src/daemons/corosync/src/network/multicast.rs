@@ -1,9 +1,9 @@
-//! Implements transport udp. Its sockets are bound to the interface that [`Watch`] selects (`totemudp.c`).
+//! Implements transport udp. Its sockets are bound to the interface that [`InterfaceMonitor`] selects (`totemudp.c`).
 
 use super::{Lines, interfaces};
 use crate::configuration::error_with_errno;
 use core_config::TotemConfig;
-use core_totem::{Rebind, Watch};
+use core_totem::{InterfaceMonitor, Rebind};
 use core_types::Level;
 use std::io;
 use std::time::Duration;
@@ -17,7 +17,7 @@ const BIND_PAUSE: Duration = Duration::from_millis(10);
 /// The sockets and the watched interface.
 pub(crate) struct Multicast {
     pub(crate) socket: Udp,
-    watch: Watch,
+    watch: InterfaceMonitor,
 }
 
 impl Multicast {
@@ -30,7 +30,7 @@ impl Multicast {
         let group = Group { address, port: link.port, ttl: link.ttl, broadcast: config.broadcast };
         let failed = |error: io::Error| format!("Unable to create sockets, exiting: {}", error_with_errno(&error));
         let socket = Udp::new(group).map_err(failed)?;
-        let mut multicast = Multicast { socket, watch: Watch::new(network) };
+        let mut multicast = Multicast { socket, watch: InterfaceMonitor::new(network) };
         let rebind = multicast.watch.check(&interfaces(), true).ok_or("this host has no network interface")?;
         let mut tries = 0;
         while let Err(error) = multicast.socket.bind(rebind.to.address, rebind.to.index) {

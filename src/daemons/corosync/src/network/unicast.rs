@@ -7,7 +7,7 @@ use super::{Lines, interfaces};
 use crate::configuration::error_with_errno;
 use core_config::{TotemConfig, TransportChange};
 use core_engine::Destination;
-use core_totem::{Rebind, Watch};
+use core_totem::{InterfaceMonitor, Rebind};
 use core_types::Level;
 use std::io;
 use std::net::SocketAddr;
@@ -16,7 +16,7 @@ use sys_net::Udpu;
 /// The socket and the watched interface.
 pub(crate) struct Unicast {
     pub(crate) socket: Udpu,
-    watch: Watch,
+    watch: InterfaceMonitor,
 }
 
 impl Unicast {
@@ -28,7 +28,7 @@ impl Unicast {
         let local = SocketAddr::new(own, link.port);
         let socket = Udpu::bind(local, config.timers.block_unlisted_ips)
             .map_err(|error| format!("bind token socket failed: {} on {local}", error_with_errno(&error)))?;
-        let mut unicast = Unicast { socket, watch: Watch::new(own) };
+        let mut unicast = Unicast { socket, watch: InterfaceMonitor::new(own) };
         unicast.check(true, true, lines);
         if unicast.is_regular() {
             Ok(unicast)

@@ -28,7 +28,7 @@ fn send_and_read(test: &str, conf: Conf) {
                 assert!(start.elapsed() < Duration::from_secs(120), "message {number} is never accepted");
             }
             while client.event(&mut event, 0).is_ok() {}
-            client.settle().expect("the client stays connected");
+            client.drain_notifications().expect("the client stays connected");
         }
         daemon.stop(Signal::SIGTERM).assert("a sender", 0, "exiting normally");
     });
@@ -56,7 +56,7 @@ fn send_before_reading(test: &str, conf: Conf) {
             while received < count {
                 let size = client.event(&mut event, 60_000).unwrap_or_else(|error| panic!("event {received}: {error}"));
                 received += usize::from(event[..size].ends_with(&payload));
-                client.settle().expect("the client stays connected");
+                client.drain_notifications().expect("the client stays connected");
             }
         }
         daemon.stop(Signal::SIGTERM).assert("a sender", 0, "exiting normally");

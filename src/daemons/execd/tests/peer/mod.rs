@@ -98,7 +98,7 @@ impl TestClient {
             let length = self.client.event(&mut event, TIMEOUT).expect("more events");
             counted += usize::from(decode(&event[..length], TEXT_MAX).is_ok_and(|message| message.text.contains(part)));
         }
-        let _ignored = self.client.settle(); // the daemon may have ended
+        let _ignored = self.client.drain_notifications(); // the daemon may have ended
     }
 
     /// Registers an OCF agent of the tests.
@@ -151,7 +151,7 @@ impl TestClient {
                 Err(errno) => panic!("{} received no event: {errno}", self.name),
             }
         }
-        let _ignored = self.client.settle(); // the daemon may have ended
+        let _ignored = self.client.drain_notifications(); // the daemon may have ended
     }
 
     fn print_message(&self, what: &str, bytes: &[u8]) {

@@ -6,12 +6,12 @@ use sys_os::LocalTime;
 /// Returns the current time in the machine's time zone.
 #[must_use]
 pub fn now() -> DateTime {
-    moment(&sys_os::local_time())
+    to_date_time(&sys_os::local_time())
 }
 
 /// Converts a local time to the type that rules use, in whole seconds. An invalid date becomes the start of 1970.
 #[must_use]
-pub fn moment(at: &LocalTime) -> DateTime {
+pub fn to_date_time(at: &LocalTime) -> DateTime {
     let seconds = (i32::from(at.hour) * 60 + i32::from(at.minute)) * 60 + i32::from(at.second);
     DateTime::new(at.year, at.month, at.day, seconds, at.offset).unwrap_or(DateTime::EPOCH)
 }

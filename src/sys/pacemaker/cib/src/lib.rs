@@ -9,7 +9,7 @@ mod plain;
 mod shadow;
 mod write;
 
-pub use clock::{moment, now};
+pub use clock::{now, to_date_time};
 pub use plain::{FileError, read_plain, write_plain};
 pub use shadow::shadow_file;
 pub use write::{Failed, FileStamps, Owner, write};
@@ -42,7 +42,7 @@ pub enum ReadError {
 
 /// Returns the path of a CIB file's digest: the same path with `.sig` appended.
 #[must_use]
-pub fn digest_of(path: &Path) -> PathBuf {
+pub fn digest_path(path: &Path) -> PathBuf {
     let mut name = path.as_os_str().to_owned();
     name.push(".sig");
     name.into()

@@ -1,6 +1,6 @@
 //! Writes a CIB with its digest (`cib_file_write_with_digest()`). Keeps the old CIB as a backup and replaces it in one step.
 
-use crate::{ReadError, digest_of, os_error, read, read_and_verify, sync_directory, write_new};
+use crate::{ReadError, digest_path, os_error, read, read_and_verify, sync_directory, write_new};
 use core_cib::{Cib, stored};
 use core_types::{Level, LogLine};
 use std::{
@@ -54,7 +54,7 @@ impl FileStamps {
             let changed = [(data.mtime(), data.mtime_nsec()), (data.ctime(), data.ctime_nsec())];
             Some(Identity { device: data.dev(), inode: data.ino(), size: data.size(), changed })
         };
-        Some(FileStamps([identity(path)?, identity(&digest_of(path))?]))
+        Some(FileStamps([identity(path)?, identity(&digest_path(path))?]))
     }
 }
 
@@ -92,7 +92,7 @@ fn verify_old(path: &Path, known: Option<FileStamps>, lines: &mut Vec<LogLine>) 
     if known.is_some() && known == FileStamps::of(path) {
         return Ok(());
     }
-    match read_and_verify(path, &digest_of(path), lines) {
+    match read_and_verify(path, &digest_path(path), lines) {
         Ok(_) => Ok(()),
         Err(ReadError::Io(error)) if error.kind() == io::ErrorKind::NotFound => Ok(()),
         Err(_) => {
@@ -122,7 +122,7 @@ fn save(
     let text = format!("Reading cluster configuration file {} (digest: {})", new.display(), new_digest.display());
     lines.push(LogLine::new(Level::Info, FUNCTION, text));
     let activated = match read_and_verify(&new, &new_digest, lines) {
-        Ok(_) => fs::rename(&new, path).and_then(|()| fs::rename(&new_digest, digest_of(path))),
+        Ok(_) => fs::rename(&new, path).and_then(|()| fs::rename(&new_digest, digest_path(path))),
         Err(error) => Err(io::Error::other(format!("verification of the new file failed: {error}"))),
     };
     activated.and_then(|()| sync_directory(directory)).map_err(|error| {
@@ -143,7 +143,7 @@ fn back_up(
     let last = read(&counter).ok();
     let number = stored::next_backup(last.as_deref().and_then(|bytes| std::str::from_utf8(bytes).ok()));
     let backup = directory.join(stored::backup(number));
-    for (from, to) in [(path, &backup), (&digest_of(path), &digest_of(&backup))] {
+    for (from, to) in [(path, &backup), (&digest_path(path), &digest_path(&backup))] {
         let _ignored = fs::remove_file(to); // if it fails, so does the link
         ignore_not_found(fs::hard_link(from, to))
             .map_err(|error| (format!("Could not archive {} by linking to {}", from.display(), to.display()), error))?;

@@ -3,19 +3,19 @@
 use crate::exit;
 use core_types::{
     PACEMAKER_VERSION,
-    arguments::{Argument, Arguments, Known},
+    arguments::{Argument, Arguments, OptionSpec},
 };
 use std::ffi::OsString;
 use std::process::ExitCode;
 
 /// `--help`, which every daemon has.
-const HELP: Known = option(0, "help", "This text");
+const HELP: OptionSpec = option(0, "help", "This text");
 /// The help text also shows `-?`, but it counts as a mistake: getopt(3) returns it for all mistakes.
-const QUESTION_MARK: Known = Known { short: b'?', long: None, takes_value: false, help: "" };
+const QUESTION_MARK: OptionSpec = OptionSpec { short: b'?', long: None, takes_value: false, help: "" };
 /// `--version`
-pub const VERSION: Known = option(b'$', "version", "Version information");
+pub const VERSION: OptionSpec = option(b'$', "version", "Version information");
 /// `--verbose`
-pub const VERBOSE: Known = option(b'V', "verbose", "Increase debug output");
+pub const VERBOSE: OptionSpec = option(b'V', "verbose", "Increase debug output");
 
 /// Returns the versions of pacemaker and Systole. Scripts read from it which version of pacemaker a daemon is compatible with.
 #[must_use]
@@ -25,14 +25,14 @@ pub fn version() -> String {
 
 /// Creates an option without a value.
 #[must_use]
-pub const fn option(short: u8, long: &'static str, help: &'static str) -> Known {
-    Known { short, long: Some(long), takes_value: false, help }
+pub const fn option(short: u8, long: &'static str, help: &'static str) -> OptionSpec {
+    OptionSpec { short, long: Some(long), takes_value: false, help }
 }
 
 /// Creates an option with a value.
 #[must_use]
-pub const fn option_with_value(short: u8, long: &'static str, help: &'static str) -> Known {
-    Known { takes_value: true, ..option(short, long, help) }
+pub const fn option_with_value(short: u8, long: &'static str, help: &'static str) -> OptionSpec {
+    OptionSpec { takes_value: true, ..option(short, long, help) }
 }
 
 /// What a daemon accepts on its command line.
@@ -43,7 +43,7 @@ pub struct CommandLine {
     /// What the program does.
     pub description: &'static str,
     /// Options in the order of the help text, without `--help`.
-    pub options: &'static [Known],
+    pub options: &'static [OptionSpec],
 }
 
 /// Parsed arguments.

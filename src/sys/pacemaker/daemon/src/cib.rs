@@ -68,7 +68,7 @@ impl Cib {
     ///
     /// # Errors
     /// A negative code as in the CIB manager's replies ([`CibError::rc`]).
-    pub async fn whole(&self) -> Result<Document, i32> {
+    pub async fn query_all(&self) -> Result<Document, i32> {
         let operation = Operation::Query.name().to_owned();
         let query = Command { operation, options: CallOptions::SCOPE_LOCAL, ..Command::default() };
         self.call(query).await?.ok_or(CibError::NoMessage.rc())

@@ -132,7 +132,7 @@ impl Cluster {
     /// Returns the number of nodes that have a member of the group.
     #[must_use]
     pub fn active(&self) -> usize {
-        self.members.borrow().active()
+        self.members.borrow().active_count()
     }
 
     /// Sends a message to a node, or to all nodes including this one. Messages arrive in the same order everywhere, unless the
@@ -253,7 +253,7 @@ impl Cluster {
                 return (false, None);
             }
         };
-        let learned = message.from.as_ref().is_some_and(|name| members.learn(node, name));
+        let learned = message.from.as_ref().is_some_and(|name| members.set_name(node, name));
         if self.logger.is_logged(Level::Trace, FUNCTION) {
             self.logger.log(Level::Trace, FUNCTION, &format!("Payload: {:.200}", message.text));
         }

@@ -99,7 +99,7 @@ impl Connection {
                         handle(flags, message);
                     }
                 }
-                Err(Errno::EAGAIN) if self.0.settle().is_ok() => ready.clear_ready(),
+                Err(Errno::EAGAIN) if self.0.drain_notifications().is_ok() => ready.clear_ready(),
                 Err(_) => return,
             }
         }

@@ -32,7 +32,7 @@ pub use ipc::{Peer, Service, bind, serve};
 pub use logger::Logger;
 pub use processes::Processes;
 pub use remote::{Ended, RemoteLink};
-pub use reset::{find_process, reset_host, sbd};
+pub use reset::{find_process, reset_host, sbd_pid};
 
 /// The daemons' working directory, where their core dumps are stored.
 const CORES: &str = "/var/lib/pacemaker/cores";
@@ -41,7 +41,7 @@ const CORES: &str = "/var/lib/pacemaker/cores";
 const UMASK: u32 = 0o026;
 
 /// Changes to the folder for core dumps, and sets the umask so that only the owner can write to new files.
-pub fn enter_cores(logger: &Logger) {
+pub fn enter_core_dump_dir(logger: &Logger) {
     nix::sys::stat::umask(nix::sys::stat::Mode::from_bits_truncate(UMASK));
     if std::env::set_current_dir(CORES).is_ok() {
         logger.log(core_types::Level::Info, "crm_log_init", &format!("Changed active directory to {CORES}"));

@@ -76,7 +76,7 @@ impl Logger {
     /// Returns whether a line may be logged anywhere. For callers whose lines take long to build.
     #[must_use]
     pub fn is_logged(&self, level: Level, function: &str) -> bool {
-        level <= self.level || blackbox::is_enabled() || self.trace.may_want(self.daemon, function)
+        level <= self.level || blackbox::is_enabled() || self.trace.may_be_traced(self.daemon, function)
     }
 
     /// Starts recording the newest lines of every level.
@@ -118,7 +118,7 @@ impl Logger {
                     problem = Some(function);
                 }
             }
-            if level > self.level && !self.trace.wants(self.daemon, function, text) {
+            if level > self.level && !self.trace.is_traced(self.daemon, function, text) {
                 continue;
             }
             let line = format!("({function}) \t{}: {text}\n", level_name(level));

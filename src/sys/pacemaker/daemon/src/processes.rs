@@ -36,7 +36,7 @@ impl<I: Copy + Eq + Hash + 'static> Processes<I> {
     pub fn start(self: &Rc<Processes<I>>, id: I, program: Program<'_>) -> Result<u32, StartError> {
         let describe = |errno: Errno| (errno as i32, errno.desc().to_owned());
         let mut child = self.spawner.spawn(program).map_err(|error| match error {
-            SpawnError::Unseen(errno) => StartError::Unseen(describe(errno).0, describe(errno).1),
+            SpawnError::StatFailed(errno) => StartError::StatFailed(describe(errno).0, describe(errno).1),
             SpawnError::NoProcess(errno) => StartError::NoProcess(describe(errno).0, describe(errno).1),
             SpawnError::NotRun(errno) => StartError::NotRun(describe(errno).0, describe(errno).1),
         })?;

@@ -23,7 +23,7 @@ const TRIGGER: &str = "/proc/sysrq-trigger";
 /// Returns the process id of sbd, which controls the host's watchdog; `None` if it does not run. Checks its pid file first, then
 /// all processes.
 #[must_use]
-pub fn sbd() -> Option<u32> {
+pub fn sbd_pid() -> Option<u32> {
     let is_sbd =
         |pid: &u32| fs::read_link(format!("/proc/{pid}/exe")).is_ok_and(|program| program == Path::new(PROGRAM));
     let written = fs::read_to_string(PID_FILE).ok().and_then(|text| text.trim().parse().ok());
@@ -45,7 +45,7 @@ pub fn find_process(name: &str) -> Option<u32> {
 pub fn reset_host(origin: &str, logger: &Logger) -> ! {
     const FUNCTION: &str = "pcmk__panic";
     let log = |text: &str| logger.log(Level::Emergency, FUNCTION, text);
-    if let Some(pid) = sbd() {
+    if let Some(pid) = sbd_pid() {
         log(&format!("Signaling sbd[{pid}] to panic the system: {origin}"));
         if kill(Pid::from_raw(pid.cast_signed()), Signal::SIGKILL).is_ok() {
             exit_for_reset();

@@ -92,7 +92,7 @@ proptest! {
                 let whole = (schemas.is_valid(&document), sorted_messages(schemas));
                 let part = (schemas.is_still_valid(&document), sorted_messages(schemas));
                 prop_assert_eq!(&whole, &part, "{:?}", document);
-                if whole.0 { document.accept() } else { document.revert() }
+                if whole.0 { document.accept_changes() } else { document.revert() }
             }
             Ok(())
         })?;

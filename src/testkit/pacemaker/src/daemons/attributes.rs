@@ -3,7 +3,7 @@
 use super::answer_in;
 use crate::{Cluster, corosync::Delivery, events::Input, mutation::Mutation, part::Part};
 use core_attributes::{
-    Action, Attributes as Machine, Backup, Recovered, is_relevant, status_queries, values_in_backup, wipe,
+    Action, Attributes as Machine, Backup, Recovered, delete_own_values, is_relevant, status_queries, values_in_backup,
 };
 use core_messages::cib::{CallOptions, CibError, Command, Kind, Notification};
 use core_pcmk_ipc::ClientId;
@@ -56,7 +56,11 @@ impl Cluster {
         });
         if !is_respawned {
             self.nodes[node].backup.clear();
-            self.call_for_attributes(node, Purpose::Wipe, wipe(&self.nodes[node].name).expect("a simple name"));
+            self.call_for_attributes(
+                node,
+                Purpose::Wipe,
+                delete_own_values(&self.nodes[node].name).expect("a simple name"),
+            );
         }
     }
 
@@ -106,7 +110,7 @@ impl Cluster {
         let Some(own) = &mut self.nodes[node].attributes else { return };
         for name in std::mem::take(&mut own.unwritten) {
             self.act_attributes(node, |machine, clocks| {
-                machine.written(&name, Err(CibError::NotConnected.rc()), clocks);
+                machine.handle_write_result(&name, Err(CibError::NotConnected.rc()), clocks);
             });
         }
         let own = &self.nodes[node];
@@ -190,7 +194,9 @@ impl Cluster {
         match own.calls.remove(&call) {
             Some(Purpose::Wipe) => self.finish_preparation(node, None),
             Some(Purpose::Write(name)) => {
-                self.act_attributes(node, |machine, clocks| machine.written(&name, result.map(drop), clocks));
+                self.act_attributes(node, |machine, clocks| {
+                    machine.handle_write_result(&name, result.map(drop), clocks);
+                });
             }
             Some(Purpose::Status(index)) => {
                 let Some(status) = &mut own.status else { return };

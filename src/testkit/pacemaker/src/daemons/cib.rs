@@ -32,7 +32,7 @@ fn message_in(bytes: &[u8]) -> Rc<Document> {
 impl Cluster {
     pub(super) fn start_cib(&mut self, node: usize) {
         let mut document = self.nodes[node].disk.clone();
-        stored::complete(&mut document, true);
+        stored::prepare_for_start(&mut document, true);
         let cib = core_cib::Cib::new(document).expect("a CIB");
         let setup = Setup { host: self.nodes[node].name.clone(), alone: false, user: "hacluster".to_owned() };
         let manager = Manager::new(cib, None, setup, &self.local_time());
@@ -80,7 +80,7 @@ impl Cluster {
         match input {
             Input::Tick(_) => self.act_cib(node, |manager, system| manager.tick(system)),
             Input::Corosync(Delivery::Members(members)) => {
-                self.act_cib(node, |manager, _| manager.count_peers(members.len()));
+                self.act_cib(node, |manager, _| manager.finish_shutdown_if_alone(members.len()));
             }
             Input::Corosync(Delivery::Message(from, message)) => {
                 let from = self.nodes[from].name.clone();

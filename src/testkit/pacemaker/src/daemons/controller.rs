@@ -201,7 +201,7 @@ impl Cluster {
                 }
             }
             Input::Message(Part::Executor, false, message) => {
-                self.act_controller(node, |machine, now| machine.executed(None, &message, now));
+                self.act_controller(node, |machine, now| machine.handle_executor_event(None, &message, now));
             }
             Input::Message(_, _, message) => match fencer::Notification::of(&message) {
                 Some(fencer::Notification::Result(call, result)) => {
@@ -221,7 +221,7 @@ impl Cluster {
             }
             Input::Planned(reference, graph) => {
                 let graph = Rc::unwrap_or_clone(graph);
-                self.act_controller(node, |machine, now| machine.planned(&reference, graph, "a file", now));
+                self.act_controller(node, |machine, now| machine.handle_graph(&reference, graph, "a file", now));
             }
             Input::Stop => self.act_controller(node, Machine::stop),
             _ => {}

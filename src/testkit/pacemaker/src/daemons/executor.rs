@@ -2,7 +2,7 @@
 
 use crate::{Cluster, events::Input, part::Part};
 use core_executor::{
-    Action, ClientIdentity, Executor as Machine, Now, OperationId, answer_in, no_connection, reply_in,
+    Action, ClientIdentity, Executor as Machine, Now, OperationId, decode_result, decode_sync_reply, no_connection,
 };
 use core_messages::{executor, fencer::Call};
 use core_pcmk_ipc::ClientId;
@@ -50,12 +50,12 @@ impl Cluster {
             }
             Input::AskFencer(operation, call, attempts) => self.ask_fencer(node, operation, call, attempts),
             Input::Message(_, is_reply, message) => {
-                let answer = if is_reply { reply_in(&message) } else { answer_in(&message) };
+                let answer = if is_reply { decode_sync_reply(&message) } else { decode_result(&message) };
                 let own = self.nodes[node].executor.as_mut();
                 let found =
                     answer.zip(own).and_then(|((call, outcome), own)| Some((own.fencings.remove(&call)?, outcome)));
                 if let Some((operation, outcome)) = found {
-                    self.act_executor(node, |executor, now| executor.fenced(operation, outcome, now));
+                    self.act_executor(node, |executor, now| executor.handle_fencer_result(operation, outcome, now));
                 }
             }
             _ => {}
@@ -118,7 +118,9 @@ impl Cluster {
         let Some(own) = &mut self.nodes[node].executor else { return };
         let Some(client) = client else {
             if attempts == ATTEMPTS {
-                return self.act_executor(node, |executor, now| executor.fenced(operation, no_connection(), now));
+                return self.act_executor(node, |executor, now| {
+                    executor.handle_fencer_result(operation, no_connection(), now);
+                });
             }
             let again = Input::AskFencer(operation, call, attempts + 1);
             return self.post(None, node, Part::Executor, PAUSE, again);

@@ -119,7 +119,7 @@ impl Cluster {
                     let address = own.machine.reply_address(&client, options, &message);
                     self.answer_from_fencer(node, address, &message);
                 }
-                Action::Tell { client, message } => {
+                Action::SendEvent { client, message } => {
                     let address = own.machine.client_address(&client);
                     self.answer_from_fencer(node, address, &message);
                 }

@@ -11,7 +11,7 @@ use crate::{
     queue::Queue,
 };
 use core_agents::ProcessExit;
-use core_fencer::{Action, Agent, ClientIdentity, Ending, Fencer, Now, RunId, Settings};
+use core_fencer::{Action, Agent, AgentExit, ClientIdentity, Fencer, Now, RunId, Settings};
 use core_messages::fencer::{self, Call, Event as Subject, HistoryEntry, Notification, Operation, Options};
 use core_pcmk_ipc::{ClientId, Flags};
 use core_peers::Host;
@@ -317,13 +317,13 @@ impl Cluster {
                 if let Some(Notification::Event(_, details)) = Notification::of(&message)
                     && let Some(id) = details.fencing
                 {
-                    let is_well = details.result.is_well() || self.fails_by(Mutation::DifferentReports);
+                    let is_well = details.result.is_success() || self.fails_by(Mutation::DifferentReports);
                     let since = details.target.and_then(|target| self.judge.fenced_since(&target, self.queue.now));
                     let is_whole = since.is_some_and(|since| self.changed + SETTLED < since);
                     self.judge.ended((node, self.nodes[node].life), id, is_well, is_whole);
                 }
             }
-            Action::Tell { .. } | Action::Notify(..) | Action::RequestCib => {}
+            Action::SendEvent { .. } | Action::Notify(..) | Action::RequestCib => {}
             Action::Send { node: to, message } => {
                 let message = Message { part: Part::Fencer, to, content: Rc::new(message), length: None };
                 let deliveries = self.network.send(node, message);
@@ -399,7 +399,7 @@ impl Cluster {
         let life = self.nodes[node].life;
         self.processes.retain(|_, process| process.node != node || process.life != life || process.id != id);
         let exit = ProcessExit { signal: Some((9, "Killed".to_owned())), ..ProcessExit::default() };
-        self.act(node, |fencer, now| fencer.ended(id, Ending { pid: 1, exit: Ok(exit) }, now));
+        self.act(node, |fencer, now| fencer.handle_agent_exit(id, AgentExit { pid: 1, exit: Ok(exit) }, now));
     }
 
     fn end_process(&mut self, number: u64) {
@@ -414,7 +414,7 @@ impl Cluster {
         if is_fencing && self.mutation == Some(Mutation::FailureIsSuccess) {
             exit.code = Some(0);
         }
-        self.act(node, |fencer, now| fencer.ended(id, Ending { pid: 1, exit: Ok(exit) }, now));
+        self.act(node, |fencer, now| fencer.handle_agent_exit(id, AgentExit { pid: 1, exit: Ok(exit) }, now));
     }
 
     fn change_power(&mut self, run: &Run) {
@@ -427,7 +427,7 @@ impl Cluster {
         self.judge.fenced(&run.device, &run.target, self.queue.now);
         if let Some(target) = target {
             self.cut_power(target);
-            // somebody switches it on again after `off`
+            // an administrator switches it on again after `off`
             let delay = self.delay(BOOT);
             self.queue.add(delay, Event::Boot(target));
         }

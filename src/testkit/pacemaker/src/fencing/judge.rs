@@ -32,7 +32,7 @@ pub enum Rule {
 }
 
 /// How long messages and a timeout's margin may keep an operation alive after its result.
-const SLACK: Duration = Duration::from_secs(60);
+const LATE_FENCING_MAX: Duration = Duration::from_secs(60);
 
 /// A client's request.
 #[derive(Clone, Debug)]
@@ -85,7 +85,7 @@ impl Judge {
     /// Returns the time since which a target is being fenced.
     pub(super) fn fenced_since(&self, target: &str, now: Duration) -> Option<Duration> {
         let is_open = |request: &&Request| {
-            request.target == target && request.result.as_ref().is_none_or(|(end, _)| *end + SLACK >= now)
+            request.target == target && request.result.as_ref().is_none_or(|(end, _)| *end + LATE_FENCING_MAX >= now)
         };
         self.requests.values().filter(is_open).map(|request| request.since).min()
     }
@@ -136,7 +136,7 @@ impl Judge {
         if request.result.is_some() {
             return self.accuse(Rule::Answers, format!("call {call} has two results"));
         }
-        let is_well = result.is_well();
+        let is_well = result.is_success();
         request.result = Some((now, result));
         let Request { target, since, options, .. } = request.clone();
         let is_fenced =

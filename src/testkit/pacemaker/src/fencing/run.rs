@@ -19,7 +19,7 @@ const START: Duration = Duration::from_secs(20);
 /// Time with faults.
 const FAULTS: Duration = Duration::from_secs(120);
 /// Time in which every operation must end.
-const REST: Duration = Duration::from_secs(1800);
+const QUIET_TIME: Duration = Duration::from_secs(1800);
 
 /// The result of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -61,7 +61,7 @@ fn run_phases(cluster: &mut Cluster) -> Result<Outcome, (Rule, String)> {
     for node in 0..cluster.nodes.len() {
         cluster.queue.add(Duration::from_secs(60), Event::Boot(node));
     }
-    run_for(cluster, REST)?;
+    run_for(cluster, QUIET_TIME)?;
     check_rest(cluster)?;
     for node in 0..cluster.nodes.len() {
         check_success(cluster, node)?;
@@ -108,12 +108,12 @@ fn check_rest(cluster: &Cluster) -> Result<(), (Rule, String)> {
 fn check_success(cluster: &mut Cluster, node: usize) -> Result<(), (Rule, String)> {
     let request = Request::Fence { target: SPARE.to_owned(), action: "off".to_owned(), tolerance: 0, delay: 0 };
     cluster.call(node, request, Options::ALLOW_SELF);
-    run_for(cluster, REST)?;
+    run_for(cluster, QUIET_TIME)?;
     let topology = &cluster.topology;
     let is_usable = |device: &&str| cluster.nodes.iter().any(|node| topology.can_use(&node.name, device, SPARE));
     let expected = topology.ways(SPARE).iter().any(|way| way.iter().all(&is_usable));
     let result = cluster.judge.requests.last_key_value().and_then(|(_, request)| request.result.as_ref());
-    if result.is_some_and(|(_, result)| FenceResult::is_well(result)) == expected {
+    if result.is_some_and(|(_, result)| FenceResult::is_success(result)) == expected {
         return Ok(());
     }
     let name = &cluster.nodes[node].name;

@@ -178,7 +178,8 @@ impl Totem {
         all.extend(self.causes_first().err());
         all.extend(self.undelivered(alive));
         for sides in rings.values() {
-            let places: Vec<Places> = sides.iter().map(|(_, epochs, index)| Places::of(&epochs[*index])).collect();
+            let places: Vec<Positions> =
+                sides.iter().map(|(_, epochs, index)| Positions::of(&epochs[*index])).collect();
             for (one, p) in sides.iter().enumerate() {
                 for (two, q) in sides.iter().enumerate().skip(one + 1) {
                     all.extend(self.compare(*p, &places[one], *q, &places[two]));
@@ -235,7 +236,7 @@ impl Totem {
         Ok(())
     }
 
-    fn compare(&self, p: Side<'_>, of_p: &Places, q: Side<'_>, of_q: &Places) -> Vec<BrokenGuarantee> {
+    fn compare(&self, p: Side<'_>, of_p: &Positions, q: Side<'_>, of_q: &Positions) -> Vec<BrokenGuarantee> {
         let (a, b) = (&p.1[p.2], &q.1[q.2]);
         let mut all = Vec::new();
         if a.members != b.members {
@@ -259,7 +260,7 @@ impl Totem {
 
     /// Checks that two hosts received their common messages of a ring in the same order, without gaps up to the last common
     /// one.
-    fn check_order(&self, p: Instance, a: &Epoch, q: Instance, of_q: &Places) -> Result<(), BrokenGuarantee> {
+    fn check_order(&self, p: Instance, a: &Epoch, q: Instance, of_q: &Positions) -> Result<(), BrokenGuarantee> {
         let mut last = None;
         for id in a.all() {
             let Some(&here) = of_q.all.get(&id) else { continue };
@@ -284,17 +285,17 @@ impl Totem {
         &self,
         p: Instance,
         a: &Epoch,
-        of_p: &Places,
+        of_p: &Positions,
         q: Instance,
         b: &Epoch,
-        of_q: &Places,
+        of_q: &Positions,
     ) -> Result<(), BrokenGuarantee> {
         let (Some(with_p), Some(with_q)) = (&a.leaves_with, &b.leaves_with) else { return Ok(()) };
         let ring = a.ring.0;
         if with_p != with_q || !with_p.contains(&p.0) || !with_p.contains(&q.0) {
             return Err(broken!("T9", "{p:?} leaves {ring} with {with_p:?}, {q:?} with {with_q:?}"));
         }
-        let differ = |one: &Places, other: &Places, lacking: Instance| {
+        let differ = |one: &Positions, other: &Positions, lacking: Instance| {
             one.all.keys().find(|id| !other.all.contains_key(id) && !self.began_without(**id, a.ring, lacking)).copied()
         };
         match differ(of_p, of_q, q).or_else(|| differ(of_q, of_p, p)) {
@@ -318,14 +319,14 @@ impl Totem {
 }
 
 /// The positions of a ring's messages on a host.
-struct Places {
+struct Positions {
     all: BTreeMap<Id, usize>,
     regular: BTreeSet<Id>,
 }
 
-impl Places {
-    fn of(epoch: &Epoch) -> Places {
+impl Positions {
+    fn of(epoch: &Epoch) -> Positions {
         let all = epoch.all().enumerate().map(|(place, id)| (id, place)).collect();
-        Places { all, regular: epoch.regular.iter().copied().collect() }
+        Positions { all, regular: epoch.regular.iter().copied().collect() }
     }
 }

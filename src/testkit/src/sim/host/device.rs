@@ -2,8 +2,8 @@
 
 use crate::sim::event_log;
 use core_types::{CsError, MILLIS, Nanos, NodeId, RingId};
+use core_votequorum::wire::encode_name;
 use core_votequorum::wire::ipc::{NameRequest, PollRequest, request};
-use core_votequorum::wire::name_field;
 use std::collections::BTreeMap;
 use zerocopy::IntoBytes;
 
@@ -79,7 +79,7 @@ impl Device {
 }
 
 fn encode(asked: LastRequest, ring: RingId) -> Vec<u8> {
-    let name = name_field(NAME).expect("a short name");
+    let name = encode_name(NAME).expect("a short name");
     match asked {
         LastRequest::Register => NameRequest::new(request::QDEVICE_REGISTER, name).as_bytes().to_vec(),
         LastRequest::Unregister => NameRequest::new(request::QDEVICE_UNREGISTER, name).as_bytes().to_vec(),

@@ -217,13 +217,13 @@ impl Running {
         if let Owner::Process(process) = connection.owner {
             self.event_log.borrow_mut().note(|| HostEvent::Cpg(process, event_log::Cpg::Gone));
         }
-        self.call(|engine, shell| engine.client_gone(shell, conn));
+        self.call(|engine, shell| engine.client_disconnected(shell, conn));
     }
 
     /// Handles a frame. A paused host keeps it in its socket.
     pub fn frame(&mut self, frame: Rc<[u8]>, asleep: bool) {
         if !asleep {
-            self.call(|engine, shell| engine.frame(shell, &frame));
+            self.call(|engine, shell| engine.handle_frame(shell, &frame));
         } else if self.socket.len() < SOCKET {
             self.socket.push_back(frame);
         }
@@ -232,7 +232,7 @@ impl Running {
     /// Handles the passing of time. A host that was paused reads its sockets first.
     pub fn wake(&mut self, id: NodeId, arbiter: &mut Arbiter) {
         while let Some(frame) = self.socket.pop_front() {
-            self.call(|engine, shell| engine.frame(shell, &frame));
+            self.call(|engine, shell| engine.handle_frame(shell, &frame));
             if std::mem::take(&mut self.shell.discard) {
                 self.socket.clear();
             }

@@ -79,12 +79,12 @@ impl Service for Probe {
         }
     }
 
-    fn configured(&mut self, _host: &mut dyn Host, configuration: &Configuration<'_>) {
+    fn handle_configuration(&mut self, _host: &mut dyn Host, configuration: &Configuration<'_>) {
         let Configuration { ring, members, transitional, .. } = *configuration;
         self.note(|| HostEvent::Configured { ring, members: members.to_vec(), transitional });
     }
 
-    fn syncs(&self) -> bool {
+    fn takes_part_in_sync(&self) -> bool {
         true
     }
 

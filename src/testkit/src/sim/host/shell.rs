@@ -208,7 +208,7 @@ impl Shell for SimulatedShell {
         Ok(())
     }
 
-    fn withdraw(&mut self, _service: ServiceId) {}
+    fn remove_socket(&mut self, _service: ServiceId) {}
 
     fn serve_clients(&mut self, open: bool) {
         if open {

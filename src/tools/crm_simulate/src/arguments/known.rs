@@ -1,6 +1,6 @@
 //! All options, and the text that describes them.
 
-use core_types::arguments::Known;
+use core_types::arguments::OptionSpec;
 
 // these stand for options without a letter
 pub(super) const OUTPUT_AS: u8 = 1;
@@ -14,7 +14,7 @@ pub(super) const IGNORED: u8 = 6;
 pub(super) const HELP_GROUP: u8 = 0x80;
 
 /// An option with the name of its value for the help text.
-struct Entry(Known, &'static str);
+struct Entry(OptionSpec, &'static str);
 
 /// Options that belong together.
 pub(super) struct Group {
@@ -25,12 +25,12 @@ pub(super) struct Group {
 
 /// Returns the entry for an option without a value.
 const fn flag_option(short: u8, long: &'static str, help: &'static str) -> Entry {
-    Entry(Known { short, long: Some(long), takes_value: false, help }, "")
+    Entry(OptionSpec { short, long: Some(long), takes_value: false, help }, "")
 }
 
 /// Returns the entry for an option with a value, which the help text calls `value`.
 const fn value_option(short: u8, long: &'static str, value: &'static str, help: &'static str) -> Entry {
-    Entry(Known { short, long: Some(long), takes_value: true, help }, value)
+    Entry(OptionSpec { short, long: Some(long), takes_value: true, help }, value)
 }
 
 pub(super) const GROUPS: [Group; 7] = [
@@ -135,16 +135,16 @@ const HIDDEN: [Entry; 4] = [
     flag_option(b'j', "pending", ""),
     flag_option(IGNORED, "xml-simple-list", ""),
     flag_option(IGNORED, "xml-substitute", ""),
-    Entry(Known { short: b'?', long: None, takes_value: false, help: "" }, ""),
+    Entry(OptionSpec { short: b'?', long: None, takes_value: false, help: "" }, ""),
 ];
 
 /// Returns the options as the parser needs them. Each group has another one that describes it.
-pub(super) fn known_options() -> Vec<Known> {
+pub(super) fn known_options() -> Vec<OptionSpec> {
     const HELP: [&str; 6] =
         ["help-all", "help-output", "help-operations", "help-synthetic", "help-artifact", "help-source"];
     let options = GROUPS.iter().flat_map(|group| group.entries).map(|entry| entry.0);
     let help = (HELP_GROUP..).zip(HELP);
-    let help = help.map(|(short, long)| Known { short, long: Some(long), takes_value: false, help: "" });
+    let help = help.map(|(short, long)| OptionSpec { short, long: Some(long), takes_value: false, help: "" });
     options.chain(help).collect()
 }
 

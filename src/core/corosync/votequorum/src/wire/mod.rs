@@ -17,14 +17,14 @@ pub const QDEVICE_NAME_MAX: usize = 255;
 pub type NameField = [u8; QDEVICE_NAME_MAX];
 
 /// Returns a name as a fixed field, or `None` if it is too long.
-pub fn name_field(name: &[u8]) -> Option<NameField> {
+pub fn encode_name(name: &[u8]) -> Option<NameField> {
     let mut field = [0; QDEVICE_NAME_MAX];
     (name.len() < field.len()).then(|| field[..name.len()].copy_from_slice(name))?;
     Some(field)
 }
 
 /// Returns the name in a field without its NUL, or `None` if there is no NUL.
-pub fn field_name(field: &NameField) -> Option<&[u8]> {
+pub fn decode_name(field: &NameField) -> Option<&[u8]> {
     field.iter().position(|&byte| byte == 0).map(|end| &field[..end])
 }
 
@@ -34,8 +34,8 @@ mod tests {
 
     #[test]
     fn names_need_room_for_their_nul() {
-        assert_eq!(field_name(&name_field(&[b'x'; 254]).unwrap()), Some(&[b'x'; 254][..]));
-        assert_eq!(name_field(&[b'x'; 255]), None);
-        assert_eq!(field_name(&[b'x'; 255]), None);
+        assert_eq!(decode_name(&encode_name(&[b'x'; 254]).unwrap()), Some(&[b'x'; 254][..]));
+        assert_eq!(encode_name(&[b'x'; 255]), None);
+        assert_eq!(decode_name(&[b'x'; 255]), None);
     }
 }

@@ -2,8 +2,8 @@
 //! order.
 
 use core_attributes::{
-    Action, Attributes, Backup, Recovered, is_relevant, own_values_query, status_queries, values_in, values_in_backup,
-    wipe,
+    Action, Attributes, Backup, Recovered, delete_own_values, is_relevant, own_values_query, status_queries, values_in,
+    values_in_backup,
 };
 use core_cib::Cib;
 use core_messages::{
@@ -133,7 +133,7 @@ impl Group {
             let found = cib::query(&self.cib, &own_values_query(&host.name).unwrap());
             recovered = Some(found.map(|found| values_in(&found, found.root(), &host.name)).unwrap_or_default());
         } else {
-            self.change_cib(&wipe(&host.name).unwrap());
+            self.change_cib(&delete_own_values(&host.name).unwrap());
         }
         self.start(index, recovered.map(Recovered::Cib));
     }
@@ -239,7 +239,7 @@ impl Group {
                     }
                     Event::Written(name, is_done) => {
                         let result = if is_done { Ok(()) } else { Err(-62) };
-                        self.with(index, |daemon, clocks| daemon.written(&name, result, clocks));
+                        self.with(index, |daemon, clocks| daemon.handle_write_result(&name, result, clocks));
                     }
                     Event::CibChanged => {
                         let [values, nodes] = queries.each_ref().map(|command| cib::query(&self.cib, command));
@@ -293,7 +293,7 @@ impl Group {
 
     /// Removes a node's attributes from the CIB, as the DC does when the node's controller ends.
     pub(crate) fn remove_attributes(&mut self, host: &str) {
-        self.change_cib(&wipe(host).unwrap());
+        self.change_cib(&delete_own_values(host).unwrap());
     }
 
     /// Changes a node's state in the CIB, as the DC does.

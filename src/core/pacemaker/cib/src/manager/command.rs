@@ -8,7 +8,7 @@ use crate::{
 };
 use core_pcmk_ipc::Flags;
 use core_types::Level;
-use core_xml::{Document, Form, NodeId, cib_digest, names_configuration, patch_versions, patched_digest};
+use core_xml::{Document, Form, NodeId, cib_digest, patch_versions, patched_digest, v1_changes_configuration};
 use messages::Notification;
 
 /// Interval between patches with a digest, in seconds.
@@ -323,7 +323,7 @@ impl Manager {
         match result {
             Ok(mut change) => {
                 if has_version && let Some(diff) = change.patch.as_ref().filter(|diff| is_format_1(diff)) {
-                    change.configuration = names_configuration(diff);
+                    change.configuration = v1_changes_configuration(diff);
                 }
                 let data = request.data;
                 if is_whole {

@@ -220,7 +220,7 @@ impl Manager {
     }
 
     /// Completes a shutdown in progress if no other node is left. `active` is the number of nodes in the CPG group.
-    pub fn count_peers(&mut self, active: usize) {
+    pub fn finish_shutdown_if_alone(&mut self, active: usize) {
         if self.is_leaving() && active < 2 {
             self.log(Level::Info, "cib_peer_update_callback", "No more peers".to_owned());
             self.exit("cib_peer_update_callback", Exit::Done);

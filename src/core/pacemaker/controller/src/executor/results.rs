@@ -21,7 +21,7 @@ use core_xml::Document;
 impl Controller {
     /// Handles an executor's notification: a result, a relayed message or a new client. `remote` names the remote node
     /// that sent it; `None` stands for the local executor.
-    pub fn executed(&mut self, remote: Option<&str>, notice: &Document, now: Now) {
+    pub fn handle_executor_event(&mut self, remote: Option<&str>, notice: &Document, now: Now) {
         self.handle_event(now, |controller| {
             if let Some(node) = remote.filter(|_| is_relayed(notice)) {
                 return controller.handle_relayed(node, notice);

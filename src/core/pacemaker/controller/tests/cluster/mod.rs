@@ -238,7 +238,7 @@ impl Cluster {
              </rsc_op></action_set><inputs/></synapse></transition_graph>",
         ));
         let (reference, _) = self.plan_request.take().expect("a request to the scheduler");
-        self.with(1, |controller, now| controller.planned(&reference, graph, "a file", now));
+        self.with(1, |controller, now| controller.handle_graph(&reference, graph, "a file", now));
         assert_eq!(self.state(1), State::Running);
     }
 

@@ -108,11 +108,11 @@ impl Executor {
 
     /// Handles the fencer's result for an operation on a fence device. A successful registration is followed by a
     /// monitor; any other result completes the operation. Ignored if the operation no longer waits for the fencer.
-    pub fn fenced(&mut self, id: OperationId, answer: Outcome, now: Now) {
+    pub fn handle_fencer_result(&mut self, id: OperationId, answer: Outcome, now: Now) {
         let Some(operation) = self.operations.get_mut(&id) else { return };
         match operation.state {
             // a registered device counts as started only after a successful monitor
-            State::Fencing { registering: true } if answer.is_well() => {
+            State::Fencing { registering: true } if answer.is_success() => {
                 operation.state = State::Fencing { registering: false };
                 let request = monitor_request(operation.resource.clone(), operation.timeout);
                 self.actions.push(Action::Fence(id, request));
@@ -156,7 +156,7 @@ impl Executor {
         let resource = self.resources.get_mut(&name);
         if let Some(resource) = resource {
             match operation.action.to_ascii_lowercase().as_str() {
-                _ if !outcome.is_well() => {}
+                _ if !outcome.is_success() => {}
                 "start" => resource.device = Device::Started,
                 "stop" => resource.device = Device::Stopped,
                 _ => {}

@@ -24,7 +24,7 @@ use operation::Operation;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
 use std::time::Duration;
-pub use unit::UnitQuestion;
+pub use unit::UnitRequest;
 
 /// The id of an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -61,15 +61,16 @@ pub enum Action {
     Start(OperationId, Invocation),
     /// Kill an operation's process with SIGKILL; with true, its whole process group.
     Kill(OperationId, bool),
-    /// Send a request to the fencer. Report its reply to [`Executor::fenced`].
+    /// Send a request to the fencer. Report its reply to [`Executor::handle_fencer_result`].
     Fence(OperationId, Call),
-    /// Send a call to systemd. Report its reply to [`Executor::answered`].
-    Ask(OperationId, UnitQuestion),
+    /// Send a call to systemd. Report its reply to [`Executor::handle_systemd_reply`].
+    CallSystemd(OperationId, UnitRequest),
     /// Ignore later replies of systemd for an operation.
     Forget(OperationId),
-    /// Check whether there is an init script or a unit with this name. Report the result to [`Executor::found`].
+    /// Check whether there is an init script or a unit with this name. Report the result to [`Executor::handle_service_class`].
     Find(OperationId, String),
-    /// Check whether self-fencing works with this `stonith-watchdog-timeout` ([`crate::watchdog()`]). If not, end the daemon.
+    /// Check whether self-fencing works with this `stonith-watchdog-timeout` ([`crate::check_watchdog_timeout`]). If
+    /// not, end the daemon.
     CheckWatchdog(Option<String>),
     /// Log a line.
     Log(LogLine),

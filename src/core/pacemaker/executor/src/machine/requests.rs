@@ -334,7 +334,7 @@ impl Executor {
     /// Returns a reply that lists the recurring operations of the requested resource, or of all. Leaves out those that
     /// have not started yet or are cancelled. The reply has `-ENODEV` for an unknown resource.
     fn list_recurring(&mut self, request: &Request<'_>, call: i32) -> Handled {
-        let requested = request.recurring_of();
+        let requested = request.recurring_resource_id();
         let code = match requested {
             Some(name) if !self.resources.contains_key(name) => {
                 self.log_missing_resource("process_lrmd_get_recurring", name);

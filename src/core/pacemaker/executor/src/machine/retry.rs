@@ -45,7 +45,7 @@ impl Executor {
             return Some(Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::Timeout, ADVICE));
         }
         let (level, state) = match outcome.status {
-            _ if outcome.is_well() => (Level::Debug, format!("{name} {requested} may still be in progress")),
+            _ if outcome.is_success() => (Level::Debug, format!("{name} {requested} may still be in progress")),
             ExecStatus::Pending => (Level::Info, format!("{name} {} is still in progress", operation.action)),
             _ => {
                 let failed = format!("failed '{}' ({})", ocf::describe(operation.code), operation.code);
@@ -93,9 +93,9 @@ impl Executor {
         if !self.resources.get(&operation.resource).is_some_and(super::Resource::is_plugin) {
             return Some(outcome);
         }
-        if operation.has_action("monitor", 0) && outcome.is_well() {
+        if operation.has_action("monitor", 0) && outcome.is_success() {
             operation.code = ocf::NOT_RUNNING;
-        } else if operation.has_action("start", 0) && !outcome.is_well() {
+        } else if operation.has_action("start", 0) && !outcome.is_success() {
             operation.record_first_attempt();
             let final_outcome = self.schedule_retry(id, &outcome, now)?;
             self.restore_times(id);

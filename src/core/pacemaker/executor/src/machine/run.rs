@@ -142,7 +142,7 @@ impl Executor {
         let is_first_run = operation.run.is_some();
         let mut output = Output::default();
         let outcome = match error {
-            StartError::Unseen(..) if class == Class::Ocf && is_first_run => {
+            StartError::StatFailed(..) if class == Class::Ocf && is_first_run => {
                 let kind = path.rsplit('/').next().unwrap_or_default();
                 let text =
                     format!("Cannot prepare {action} operation for {}: No such file or directory", operation.resource);
@@ -172,7 +172,7 @@ impl Executor {
         let ProcessExit { code, signal, stdout, stderr } = exit;
         let ended = Ended {
             class: operation.class,
-            agent: operation.class.agent_words(),
+            agent: operation.class.agent_label(),
             action: &operation.action,
             key: &key,
             pid,

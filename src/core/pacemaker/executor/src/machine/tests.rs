@@ -7,7 +7,7 @@ mod random;
 mod sessions;
 mod units;
 
-use super::{Action, ClientIdentity, Executor, Now, OperationId, UnitQuestion};
+use super::{Action, ClientIdentity, Executor, Now, OperationId, UnitRequest};
 use core_agents::{Invocation, ProcessExit, StartError};
 use core_messages::fencer::Call;
 use core_pcmk_ipc::ClientId;
@@ -42,7 +42,7 @@ struct Simulation {
     /// Requests that the fencer has not answered yet.
     fence_requests: Vec<(OperationId, Call)>,
     /// Calls that systemd has not answered yet.
-    unit_questions: Vec<(OperationId, UnitQuestion)>,
+    unit_questions: Vec<(OperationId, UnitRequest)>,
     /// Agents whose class was requested.
     class_requests: Vec<(OperationId, String)>,
     message: i32,
@@ -177,7 +177,7 @@ impl Simulation {
                         self.received.extend(to.into_iter().map(|to| (to, text.clone())));
                     }
                     Action::Start(id, invocation) if invocation.path.ends_with("Missing") => {
-                        let error = StartError::Unseen(2, "No such file or directory".to_owned());
+                        let error = StartError::StatFailed(2, "No such file or directory".to_owned());
                         self.executor.not_started(id, error, self.now());
                     }
                     Action::Start(id, invocation) => {
@@ -189,7 +189,7 @@ impl Simulation {
                         self.processes.get_mut(&id).expect("a running process").killed = Some(group);
                     }
                     Action::Fence(id, request) => self.fence_requests.push((id, request)),
-                    Action::Ask(id, question) => self.unit_questions.push((id, question)),
+                    Action::CallSystemd(id, question) => self.unit_questions.push((id, question)),
                     Action::Forget(id) => self.unit_questions.retain(|(other, _)| *other != id),
                     Action::Find(id, kind) => self.class_requests.push((id, kind)),
                     Action::CheckWatchdog(value) => self.log.push(format!("watchdog {value:?}")),

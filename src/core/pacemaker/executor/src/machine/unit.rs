@@ -18,7 +18,7 @@ const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// A call to systemd. Its reply is expected until [`super::Action::Forget`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct UnitQuestion {
+pub struct UnitRequest {
     /// Name of the unit.
     pub unit: String,
     /// Change to the unit's override file that must precede the call.
@@ -28,7 +28,8 @@ pub struct UnitQuestion {
 }
 
 impl Executor {
-    /// Requests the actual class (LSB or systemd) of an agent of class "service". [`Executor::found`] gets the reply.
+    /// Requests the actual class (LSB or systemd) of an agent of class "service". [`Executor::handle_service_class`]
+    /// gets the reply.
     pub(super) fn request_service_class(&mut self, id: OperationId) {
         let Some(operation) = self.operations.get_mut(&id) else { return };
         let kind = self.resources.get(&operation.resource).and_then(|resource| resource.kind.clone());
@@ -39,7 +40,7 @@ impl Executor {
 
     /// Starts an operation of class "service" with the actual class of its agent, unless it was cancelled meanwhile.
     /// `None` means that no such agent was found; LSB is then assumed.
-    pub fn found(&mut self, id: OperationId, class: Option<Class>, now: Now) {
+    pub fn handle_service_class(&mut self, id: OperationId, class: Option<Class>, now: Now) {
         let Some(operation) = self.operations.get_mut(&id).filter(|operation| operation.state == State::FindingClass)
         else {
             return;
@@ -85,7 +86,7 @@ impl Executor {
     fn call_systemd(&mut self, id: OperationId, change: Option<Override>, call: UnitCall, now: Now) {
         let Some(operation) = self.operations.get(&id) else { return };
         let unit = operation.unit.clone().unwrap_or_default();
-        self.actions.push(Action::Ask(id, UnitQuestion { unit, change, call }));
+        self.actions.push(Action::CallSystemd(id, UnitRequest { unit, change, call }));
         self.wait_for_systemd(id, REPLY_TIMEOUT, now);
     }
 
@@ -129,7 +130,7 @@ impl Executor {
 
     /// Handles systemd's reply, or the reason why it could not be called: sends the next call, waits to repeat this
     /// one, or handles the result. Ignored if the operation no longer waits for systemd.
-    pub fn answered(&mut self, id: OperationId, answer: Result<UnitAnswer, &'static str>, now: Now) {
+    pub fn handle_systemd_reply(&mut self, id: OperationId, answer: Result<UnitAnswer, &'static str>, now: Now) {
         let Some(operation) = self.operations.get_mut(&id).filter(|operation| operation.state == State::CallingSystemd)
         else {
             return;
@@ -144,15 +145,15 @@ impl Executor {
         };
         let step = match answer {
             Ok(answer) => unit_action.next(answer),
-            Err(reason) => UnitStep::Over(Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::Error, reason)),
+            Err(reason) => UnitStep::Done(Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::Error, reason)),
         };
         if let Some(text) = refusal {
             self.log(Level::Info, "set_result_from_method_error", text);
         }
         match step {
-            UnitStep::Ask(change, call) => self.call_systemd(id, change, call, now),
+            UnitStep::Call(change, call) => self.call_systemd(id, change, call, now),
             UnitStep::Repeat => self.wait_for_systemd(id, RETRY_DELAY, now),
-            UnitStep::Over(outcome) => self.handle_unit_result(id, outcome, now),
+            UnitStep::Done(outcome) => self.handle_unit_result(id, outcome, now),
         }
         self.start_ready_operations(now);
     }
@@ -200,7 +201,7 @@ impl Executor {
         }
         let is_same = |action: &str, other: &str| action.eq_ignore_ascii_case(other);
         let has_begun =
-            outcome.is_well() && (is_same(&operation.action, "start") || is_same(&operation.action, "stop"));
+            outcome.is_success() && (is_same(&operation.action, "start") || is_same(&operation.action, "stop"));
         if operation.first_attempt.is_none() {
             if !has_begun {
                 return Some(outcome);
@@ -210,7 +211,7 @@ impl Executor {
         }
         let first_attempt = operation.first_attempt.as_ref()?;
         let is_stop = is_same(&first_attempt.action, "stop");
-        if !has_begun && outcome.status != ExecStatus::Pending && !(outcome.is_well() && is_stop) {
+        if !has_begun && outcome.status != ExecStatus::Pending && !(outcome.is_success() && is_stop) {
             let (elapsed, left) = first_attempt.elapsed_and_remaining(now);
             let name = format!("{} systemd {}", operation.resource, first_attempt.action);
             let text = format!("{name} is now complete (elapsed={elapsed}ms, remaining={left}ms)");

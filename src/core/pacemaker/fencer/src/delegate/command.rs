@@ -2,7 +2,7 @@
 
 use super::Delegate;
 use super::job::Job;
-use crate::action::{Action, Ending, Now, RunId};
+use crate::action::{Action, AgentExit, Now, RunId};
 use crate::agent::agent_for;
 use crate::device::{Device, is_fencing};
 use core_agents::{Class, Ended, ExecStatus, Outcome, ProcessExit, StartError, output_lines};
@@ -96,7 +96,7 @@ fn interpret_exit(exit: &ProcessExit, attempt: &Attempt, key: &str, pid: u32, ti
     let class = Class::Stonith;
     let ended = Ended {
         class,
-        agent: class.agent_words(),
+        agent: class.agent_label(),
         action: &attempt.action,
         key,
         pid,
@@ -246,7 +246,7 @@ impl Delegate {
     }
 
     /// Logs the end of an action's agent. Retries a failed action if possible, and completes it otherwise.
-    pub(super) fn command_ended(&mut self, id: RunId, ending: Ending, now: Now) {
+    pub(super) fn command_ended(&mut self, id: RunId, ending: AgentExit, now: Now) {
         // it may have been ignored because it did not end when it was killed
         let Some(command) = self.commands.get(&id) else { return };
         let State::Running(attempt) = &command.state else { return };
@@ -271,7 +271,7 @@ impl Delegate {
         let stderr = output_lines(&prefix, &exit.stderr);
         lines.extend(stderr.map(|line| LogLine::new(Level::Warning, "log_action", line)));
         self.output.extend(lines.into_iter().map(Action::Log));
-        if !outcome.is_well() && self.schedule_retry(id, outcome.status, now) {
+        if !outcome.is_success() && self.schedule_retry(id, outcome.status, now) {
             return;
         }
         let output = Some(exit.stdout).filter(|output| !output.is_empty());

@@ -1,7 +1,7 @@
 //! Reads the metadata of agents. Each agent runs once for that, and again if it fails.
 
 use super::Delegate;
-use crate::action::{Action, Ending, Now, RunId};
+use crate::action::{Action, AgentExit, Now, RunId};
 use crate::agent::{Agent, base_name};
 use crate::device::{Device, Features};
 use core_types::Level;
@@ -70,7 +70,7 @@ impl Delegate {
 
     /// Stores an agent's metadata in its devices, or schedules another attempt. Then handles all requests again that
     /// waited for metadata.
-    pub(super) fn metadata_ended(&mut self, agent: &str, ending: Ending, now: Now) {
+    pub(super) fn metadata_ended(&mut self, agent: &str, ending: AgentExit, now: Now) {
         let answer = match ending.exit {
             Ok(exit) if exit.code == Some(0) => Features::of(&exit.stdout),
             Ok(exit) => Err(match (exit.code, exit.signal) {

@@ -13,7 +13,7 @@ mod search;
 mod watchdog;
 
 use crate::Output;
-use crate::action::{Action, Ending, Now, RunId};
+use crate::action::{Action, AgentExit, Now, RunId};
 use crate::device::Device;
 use command::Command;
 use core_xml::Document;
@@ -119,7 +119,7 @@ impl Delegate {
     }
 
     /// Handles the end of an agent that ran for metadata or for an action. Then starts queued actions.
-    pub(crate) fn ended(&mut self, run: RunId, ending: Ending, now: Now) {
+    pub(crate) fn handle_agent_exit(&mut self, run: RunId, ending: AgentExit, now: Now) {
         if let Some(agent) = self.agent_of(run) {
             self.metadata_ended(&agent, ending, now);
         } else {

@@ -37,13 +37,13 @@ impl Delegate {
             Job::Order(order) => order,
         };
         let is_required = self.devices.get(device).is_some_and(|device| device.is_required(action));
-        if result.is_well()
+        if result.is_success()
             && matches!(action, "list" | "monitor" | "status")
             && let Some(device) = self.devices.get_mut(device)
         {
             device.is_verified = true;
         }
-        let next = self.next_device(&mut order.next, action, result.is_well(), is_required);
+        let next = self.next_device(&mut order.next, action, result.is_success(), is_required);
         let summary = Summary { action, target: target.as_deref(), device: Some(device), pid };
         self.log_result(&order, summary, result, next.as_deref(), false);
         match next {
@@ -52,7 +52,7 @@ impl Delegate {
                 let times = (order.fencing.timeout, order.fencing.delay.min(0));
                 self.queue_command((Job::Order(order), &next), (action, target.as_deref()), times, now);
             }
-            None if !result.is_well() && !is_required && !order.first.is_empty() && order.failure.is_none() => {
+            None if !result.is_success() && !is_required && !order.first.is_empty() && order.failure.is_none() => {
                 order.failure = Some(result.clone());
                 let timeout = order.fencing.timeout;
                 self.start_search(Goal::Fence(order), (action, target.as_deref()), (timeout, true), now);
@@ -60,7 +60,7 @@ impl Delegate {
             None => {
                 self.record_target_result(target.as_deref(), result, now);
                 self.report_result(&order, Some(device), result, false);
-                if result.is_well() {
+                if result.is_success() {
                     self.share_result(&order, summary, result);
                 }
             }
@@ -97,7 +97,7 @@ impl Delegate {
         // An owner that was fenced or is gone cannot tell the others. With a topology, only the owner knows what else is needed.
         let is_lost = |owner: &String| owner.eq_ignore_ascii_case(&fencing.target) || !self.members.contains(owner);
         let is_final = context.peer.as_ref().is_some_and(is_lost)
-            && result.is_well()
+            && result.is_success()
             && is_fencing(&fencing.action)
             && !fencing.options.contains(Options::TOPOLOGY);
         let report = Report { fencing, delegate: None, merged, is_final, result: result.clone() };
@@ -180,7 +180,7 @@ impl Delegate {
     ) {
         const FUNCTION: &str = "log_async_result";
         let Summary { action, target, device, pid } = summary;
-        let (level, output_level) = match (result.is_well(), target) {
+        let (level, output_level) = match (result.is_success(), target) {
             (true, Some(_)) => (Level::Notice, Level::Debug),
             (true, None) => (Level::Debug, Level::Debug),
             (false, Some(_)) => (Level::Error, Level::Warning),
@@ -198,7 +198,7 @@ impl Delegate {
             status => format!("could not be executed: {}", status.name()),
         };
         text += &reason.as_ref().map_or_else(String::new, |reason| format!(" ({reason})"));
-        if let Some(next) = next.filter(|_| !result.is_well()) {
+        if let Some(next) = next.filter(|_| !result.is_success()) {
             text += &format!(", retrying with {next}");
         }
         let left = order.next.len();

@@ -100,7 +100,7 @@ impl Delegate {
     pub(super) fn record_target_result(&mut self, target: Option<&str>, result: &FenceResult, now: Now) {
         let Some(target) = target.map(str::to_ascii_lowercase) else { return };
         self.failures.retain(|known, at| *known != target && *at + FAILURE_AGE_MAX > now.monotonic);
-        if !result.is_well() && self.failures.len() < FAILURES_MAX {
+        if !result.is_success() && self.failures.len() < FAILURES_MAX {
             self.failures.insert(target, now.monotonic);
         }
     }
@@ -201,7 +201,7 @@ impl Delegate {
                     lines.push((Level::Warning, assume(&describe_failure(&result.outcome, check))));
                 }
             } else {
-                if result.is_well() {
+                if result.is_success() {
                     lines.push((Level::Info, format!("Refreshing target list for {device}")));
                     known.store_list(result.output.as_deref().unwrap_or_default(), now.monotonic);
                 } else if known.has_list() {

@@ -8,7 +8,7 @@ use core_agents::targets_in;
 pub(crate) use metadata::Features;
 pub(crate) use parameters::{HostCheck, Parameters, is_fencing};
 
-use core_messages::fencer::{Device as Definition, Limits, Offer, Supports};
+use core_messages::fencer::{ActionSettings, Device as Definition, Offer, Supports};
 use core_types::LogLine;
 use std::time::Duration;
 use targets::{has_name, parse_ports};
@@ -205,10 +205,10 @@ impl Device {
 
     /// Returns the timeout and delays of an action on this device, whether it is required, and whether this node must
     /// not run it.
-    fn limits(&self, task: Task<'_>) -> Limits {
+    fn limits(&self, task: Task<'_>) -> ActionSettings {
         let (delay_base, delay_max) =
             if is_fencing(task.action) { self.parameters.delays(Some(task.target)) } else { (0, 0) };
-        Limits {
+        ActionSettings {
             required: self.is_required(task.action),
             disallowed: !self.may_run(task),
             timeout: self.timeout(task.action).unwrap_or(0),
@@ -223,7 +223,7 @@ impl Device {
         let reboot = task.filter(|task| task.action == "reboot");
         let limits = task.map(|task| {
             let limits = self.limits(Task { action: self.supported_action(task.action), ..task });
-            Limits { disallowed: limits.disallowed && reboot.is_some(), ..limits }
+            ActionSettings { disallowed: limits.disallowed && reboot.is_some(), ..limits }
         });
         let off = |task| self.limits(Task { action: "off", ..task });
         let on = |task| self.limits(Task { action: "on", allows_self: false, ..task });

@@ -81,10 +81,10 @@ fn offers_describe_what_may_replace_a_reboot() {
     let parameters = [("pcmk_off_timeout", "7"), ("pcmk_reboot_timeout", "9"), ("pcmk_delay_base", "n1:3")];
     let mut device = device("fence_x", &parameters);
     device.features.unfences = true;
-    let limits = Limits { timeout: 7, delay_base: 3, ..Limits::default() };
+    let limits = ActionSettings { timeout: 7, delay_base: 3, ..ActionSettings::default() };
     let offer = device.offer(Some(task("reboot", "n1")));
     assert_eq!(offer.limits, limits, "the agent cannot reboot");
-    let on = Limits { required: true, ..Limits::default() };
+    let on = ActionSettings { required: true, ..ActionSettings::default() };
     assert_eq!(offer.phases, Some([limits, on]));
     device.features.supports = Supports::REBOOT;
     assert_eq!(device.offer(Some(task("reboot", "n2"))).limits.timeout, 9);

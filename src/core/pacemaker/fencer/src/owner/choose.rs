@@ -2,7 +2,7 @@
 
 use super::phase::Phase;
 use super::timeouts::Times;
-use core_messages::fencer::{Limits, Offer, Supports};
+use core_messages::fencer::{ActionSettings, Offer, Supports};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -30,7 +30,7 @@ struct Candidate {
 
 /// Returns the timeout, delays and flags of an offered device in a phase. Uses those of the requested action if the
 /// offer has no phases.
-fn limits_in_phase(offer: &Offer, phase: Phase) -> Limits {
+fn limits_in_phase(offer: &Offer, phase: Phase) -> ActionSettings {
     match (phase, offer.phases) {
         (Phase::Off, Some([off, _])) => off,
         (Phase::On, Some([_, on])) => on,

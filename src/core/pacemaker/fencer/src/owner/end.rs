@@ -54,7 +54,7 @@ impl Owner {
                 return self.output.log(Level::Notice, "finalize_op", text);
             }
             Some(_) => {}
-            None if result.is_well() && !is_from_delegate && super::request::has_valid_names(&fencing) => {
+            None if result.is_success() && !is_from_delegate && super::request::has_valid_names(&fencing) => {
                 self.history.add(fencing).missed_start = true;
             }
             None => {
@@ -80,7 +80,7 @@ impl Owner {
         operation.ended = time;
         let caller = operation.caller.take();
         let is_own = operation.fencing.origin.as_deref() == Some(&*self.cluster.node);
-        let level = if end.result.is_well() || merged || !is_own { Level::Notice } else { Level::Error };
+        let level = if end.result.is_success() || merged || !is_own { Level::Notice } else { Level::Error };
         let outcome = &end.result.outcome;
         let reason = outcome.reason.as_ref().map(|reason| format!(": {reason}")).unwrap_or_default();
         let text = format!(

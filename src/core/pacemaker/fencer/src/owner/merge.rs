@@ -161,7 +161,7 @@ impl Owner {
                 _ if fencing.options.contains(Options::SYNCHRONOUS) => {}
                 (Some(caller), _) => {
                     let message = total_timeout(fencing.call, seconds);
-                    self.output.push(Action::Tell { client: caller.client.clone(), message });
+                    self.output.push(Action::SendEvent { client: caller.client.clone(), message });
                 }
                 (None, Some(node)) => self.output.send(Some(node), timeout_update(fencing, seconds)),
                 (None, None) => {}

@@ -101,7 +101,7 @@ impl Operation {
             Stage::Active(_) | Stage::Ending => State::Running,
             Stage::Duplicate(_) => State::Duplicate,
             Stage::Forwarded { .. } | Stage::Remote => State::Query,
-            Stage::Ended if self.result.is_well() => State::Done,
+            Stage::Ended if self.result.is_success() => State::Done,
             Stage::Ended => State::Failed,
         }
     }

@@ -23,7 +23,7 @@ impl Owner {
             (Some(messages::Operation::TimeoutUpdate), false) => {
                 if let Some((client, call, seconds)) = updated_timeout(message) {
                     let message = total_timeout(call, seconds);
-                    self.output.push(Action::Tell { client: client.to_owned(), message });
+                    self.output.push(Action::SendEvent { client: client.to_owned(), message });
                 }
             }
             _ => {}

@@ -146,11 +146,11 @@ impl Owner {
                     self.finalize_operation(&id, &end, end_time(&entry), false);
                 }
                 // clients have got the failure
-                Stage::Ended if end.result.is_well() && !known.result.is_well() => {
+                Stage::Ended if end.result.is_success() && !known.result.is_success() => {
                     self.finalize_operation(&id, &Conclusion { is_old: true, ..end }, end_time(&entry), false);
                 }
                 // a delegate that lost contact to this owner has told others that it succeeded
-                Stage::Active(_) if end.result.is_well() => self.send_end(&id, end),
+                Stage::Active(_) if end.result.is_success() => self.send_end(&id, end),
                 _ => {}
             },
         }

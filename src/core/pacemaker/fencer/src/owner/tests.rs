@@ -11,8 +11,8 @@ use super::{Owner, Watchdog};
 use crate::{Action, Now};
 use core_agents::{ExecStatus, Outcome};
 use core_messages::fencer::{
-    self as messages, Call, Event, FenceResult, Fencing, HistoryEntry, Level, Limits, Notification, Offer, Offers,
-    Options, Report, Request, State, Supports, Target, history_in, identify_client, is_reply,
+    self as messages, ActionSettings, Call, Event, FenceResult, Fencing, HistoryEntry, Level, Notification, Offer,
+    Offers, Options, Report, Request, State, Supports, Target, history_in, identify_client, is_reply,
 };
 use core_xml::Document;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -39,7 +39,7 @@ struct Device {
 
 impl Device {
     fn new(id: &str, behaviour: Behaviour) -> Device {
-        let limits = Limits::default();
+        let limits = ActionSettings::default();
         let offer = Offer {
             id: id.to_owned(),
             agent: "fence_dummy".to_owned(),
@@ -197,7 +197,7 @@ impl Cluster {
         let devices = devices.iter().map(|device| (*device).to_owned()).collect();
         let level = Level { target: Target::Name(target.to_owned()), index, devices };
         self.call(node, "admin", &Call::synchronous(Request::AddLevel(level)));
-        assert!(self.replies.remove("admin").is_some_and(|replies| replies[0].is_well()));
+        assert!(self.replies.remove("admin").is_some_and(|replies| replies[0].is_success()));
     }
 
     fn list(&mut self, node: &str) -> Vec<HistoryEntry> {
@@ -223,7 +223,7 @@ impl Cluster {
     }
 
     fn is_well(&self, client: &str) -> Option<bool> {
-        self.result(client).map(FenceResult::is_well)
+        self.result(client).map(FenceResult::is_success)
     }
 
     fn status(&self, client: &str) -> Option<ExecStatus> {
@@ -242,7 +242,7 @@ impl Cluster {
                     self.replies.entry(client).or_default().push(result);
                     self.listed = history_in(&message);
                 }
-                Action::Tell { client, message } => match Notification::of(&message) {
+                Action::SendEvent { client, message } => match Notification::of(&message) {
                     Some(Notification::Timeout(_, seconds)) => self.totals.push((client, seconds)),
                     other => panic!("unexpected {other:?}"),
                 },
@@ -302,7 +302,7 @@ impl Cluster {
                     Behaviour::TimesOut => Outcome::new(1, ExecStatus::Timeout).into(),
                     Behaviour::Hangs => return,
                 };
-                if result.is_well() {
+                if result.is_success() {
                     self.confirmed.push((time, fencing.target.clone()));
                 }
                 let report = Report { fencing, delegate: None, merged: false, is_final: false, result };

@@ -1,6 +1,6 @@
 //! How long devices, attempts and operations may take.
 
-use core_messages::fencer::Limits;
+use core_messages::fencer::ActionSettings;
 use std::time::Duration;
 
 /// Id of the device with which nodes fence themselves by their watchdog.
@@ -29,7 +29,7 @@ pub(super) struct Times {
 
 impl Times {
     /// Returns the seconds that a device may need: its timeout plus its longest delay.
-    pub(super) fn of_device(&self, device: &str, limits: &Limits) -> i64 {
+    pub(super) fn of_device(&self, device: &str, limits: &ActionSettings) -> i64 {
         let timeout = if limits.timeout > 0 { limits.timeout } else { self.timeout };
         let timeout = if device == WATCHDOG_DEVICE { timeout.max(self.watchdog) } else { timeout };
         let delay = if self.delay < 0 { 0 } else { limits.delay_base.max(limits.delay_max) };

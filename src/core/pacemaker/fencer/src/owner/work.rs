@@ -186,7 +186,7 @@ impl ActiveOperation {
         let text = format!("Action '{action}' targeting {target}{using} on behalf of {}: {status}", context.client());
         context.output.log(Level::Notice, "fenced_process_fencing_reply", text);
         self.delegate = Some(peer.to_owned());
-        if report.result.is_well() {
+        if report.result.is_success() {
             self.handle_success(context)
         } else {
             self.handle_failure(report.result.clone(), context)

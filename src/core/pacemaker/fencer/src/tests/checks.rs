@@ -9,7 +9,7 @@ fn with_list(ids: &[&str]) -> Simulation {
     let mut sim = Simulation::new();
     sim.metadata = Some(LIST);
     ids.iter()
-        .for_each(|id| assert!(sim.add(id, &[("pcmk_list_retries", "1"), ("pcmk_status_retries", "1")]).is_well()));
+        .for_each(|id| assert!(sim.add(id, &[("pcmk_list_retries", "1"), ("pcmk_status_retries", "1")]).is_success()));
     sim
 }
 
@@ -79,8 +79,8 @@ fn with_known_and_unknown() -> Simulation {
     let mut sim = Simulation::new();
     sim.metadata = Some(LIST);
     let parameters = [("pcmk_off_retries", "1"), ("pcmk_list_retries", "1")];
-    assert!(sim.add("a", &[parameters[0], ("pcmk_host_list", "n1")]).is_well());
-    assert!(sim.add("b", &parameters).is_well());
+    assert!(sim.add("a", &[parameters[0], ("pcmk_host_list", "n1")]).is_success());
+    assert!(sim.add("b", &parameters).is_success());
     sim
 }
 
@@ -90,7 +90,7 @@ fn fencing_asks_other_agents_only_if_the_known_device_fails() {
     let call = sim.fence(ONE, "n1", "off");
     assert_eq!(sim.running(), [("a", "off")]);
     sim.end("a", 0);
-    assert!(sim.result(call).unwrap().is_well());
+    assert!(sim.result(call).unwrap().is_success());
 
     let call = sim.fence(ONE, "n1", "off");
     sim.end("a", 1);
@@ -99,7 +99,7 @@ fn fencing_asks_other_agents_only_if_the_known_device_fails() {
     sim.end_with("b", listed("n1"));
     assert_eq!(sim.running(), [("b", "off")]);
     sim.end("b", 0);
-    assert!(sim.result(call).unwrap().is_well());
+    assert!(sim.result(call).unwrap().is_success());
 }
 
 #[test]
@@ -122,7 +122,7 @@ fn after_a_failure_all_agents_are_asked_first() {
 #[test]
 fn fencing_does_not_wait_for_the_metadata_of_other_agents() {
     let mut sim = Simulation::new();
-    assert!(sim.add("a", &[("pcmk_host_list", "n1")]).is_well());
+    assert!(sim.add("a", &[("pcmk_host_list", "n1")]).is_success());
     sim.metadata = None;
     let device = Device { id: "b".to_owned(), agent: "fence_slow".to_owned(), ..Device::default() };
     sim.send(ONE, Request::AddDevice(device), Options::SYNCHRONOUS, 0);

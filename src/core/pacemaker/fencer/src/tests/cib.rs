@@ -54,7 +54,7 @@ fn the_cib_takes_over_started_devices() {
 fn nodes_with_a_watchdog_reset_themselves_only() {
     let mut sim = Simulation::new();
     sim.configure(WATCHDOG, "");
-    assert!(sim.execute("watchdog", "monitor").is_well());
+    assert!(sim.execute("watchdog", "monitor").is_success());
     assert_eq!(sim.execute("watchdog", "list").output.as_deref(), Some(""), "all nodes");
     for (target, action, device, panics) in
         [("n1", "off", None, 0), ("me", "on", None, 0), ("me", "off", None, 1), ("me", "reboot", Some("watchdog"), 2)]
@@ -83,7 +83,7 @@ fn orders_for_another_node_never_reset_this_one() {
     sim.fencer.receive(ONE, (9, Flags::empty()), message, sim.now());
     sim.run_actions();
     assert_eq!(sim.panics, 0);
-    assert!(!sim.result(9).unwrap().is_well());
+    assert!(!sim.result(9).unwrap().is_success());
 }
 
 #[test]

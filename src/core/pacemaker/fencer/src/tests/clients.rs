@@ -95,5 +95,5 @@ fn requests_of_lost_clients_continue() {
     sim.end("a", 0);
     assert_eq!(sim.result(call), None);
     let last = (0..2000).map(|number| sim.fence(ONE, &format!("n{number}"), "off")).max().unwrap();
-    assert!(sim.result(last).is_some_and(|result| !result.is_well()), "too many requests are refused");
+    assert!(sim.result(last).is_some_and(|result| !result.is_success()), "too many requests are refused");
 }

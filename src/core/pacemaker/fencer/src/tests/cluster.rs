@@ -1,7 +1,7 @@
 //! Several fencers that get the same messages in the same order, with simulated agents.
 
 use super::METADATA;
-use crate::{Action, Agent, ClientIdentity, Ending, Fencer, Now, RunId, Settings};
+use crate::{Action, Agent, AgentExit, ClientIdentity, Fencer, Now, RunId, Settings};
 use core_agents::ProcessExit;
 use core_messages::fencer::{Call, Device, FenceResult, Level, Notification, Options, Request, Target};
 use core_pcmk_ipc::{ClientId, Flags};
@@ -100,7 +100,9 @@ impl Cluster {
                 Action::Run(run, agent) if agent.parameters[0].1 == "metadata" => {
                     let exit =
                         ProcessExit { code: Some(0), stdout: self.metadata.to_owned(), ..ProcessExit::default() };
-                    self.with(name, |fencer, now| fencer.ended(run, Ending { pid: 1, exit: Ok(exit) }, now));
+                    self.with(name, |fencer, now| {
+                        fencer.handle_agent_exit(run, AgentExit { pid: 1, exit: Ok(exit) }, now);
+                    });
                 }
                 Action::Run(run, agent) => self.processes.push(Process { node: name.to_owned(), run, agent }),
                 Action::Kill(run) => {
@@ -116,7 +118,7 @@ impl Cluster {
                         self.absent.push(name.to_owned());
                     }
                 }
-                Action::Tell { .. } => {}
+                Action::SendEvent { .. } => {}
                 Action::Panic | Action::RequestCib => panic!("unexpected {action:?}"),
             }
         }
@@ -146,7 +148,7 @@ impl Cluster {
         let exit = ProcessExit { code, signal, stdout: stdout.to_owned(), ..ProcessExit::default() };
         let now = self.now();
         if let Some(fencer) = self.fencers.get_mut(node) {
-            fencer.ended(run, Ending { pid: 5, exit: Ok(exit) }, now);
+            fencer.handle_agent_exit(run, AgentExit { pid: 5, exit: Ok(exit) }, now);
         }
         self.carry_out(node);
     }
@@ -210,7 +212,7 @@ fn another_node_fences_for_the_one_that_was_asked() {
     let call = cluster.fence("n1", "n3", "off");
     assert_eq!(cluster.running(), [("n2", "d")], "{:?}", cluster.log);
     cluster.end(0, Some(0));
-    assert!(cluster.result(call).is_some_and(FenceResult::is_well), "{:?}", cluster.log);
+    assert!(cluster.result(call).is_some_and(FenceResult::is_success), "{:?}", cluster.log);
 }
 
 #[test]
@@ -242,7 +244,7 @@ fn required_devices_of_all_levels_unfence() {
     cluster.end(0, Some(0));
     assert_eq!(cluster.running(), [("n1", "b")], "{:?}", cluster.log);
     cluster.end(0, Some(0));
-    assert!(cluster.result(call).is_some_and(FenceResult::is_well));
+    assert!(cluster.result(call).is_some_and(FenceResult::is_success));
 }
 
 #[test]
@@ -252,7 +254,7 @@ fn the_target_s_own_request_is_answered_by_the_delegate() {
     let call = cluster.fence("n1", "n1", "reboot");
     assert_eq!(cluster.running(), [("n2", "d")], "{:?}", cluster.log);
     cluster.end(0, Some(0));
-    assert!(cluster.result(call).is_some_and(FenceResult::is_well));
+    assert!(cluster.result(call).is_some_and(FenceResult::is_success));
 }
 
 #[test]
@@ -367,7 +369,7 @@ proptest! {
             let result = cluster.result(call);
             let is_alive = cluster.fencers.contains_key(node);
             prop_assert!(result.is_some() || !is_alive, "call {call} at {node}: {:#?}", cluster.log);
-            if result.is_some_and(FenceResult::is_well) {
+            if result.is_some_and(FenceResult::is_success) {
                 let was_fenced = fenced.iter().any(|(time, name)| name == target && *time >= began);
                 prop_assert!(was_fenced, "call {call} for {target}: {:#?}", cluster.log);
             }

@@ -8,7 +8,7 @@ fn requests_wait_for_the_first_answer_of_an_agent() {
     let mut sim = Simulation::new();
     sim.metadata = None;
     let all = [("pcmk_host_check", "none")];
-    assert!(sim.add("a", &all).is_well() && sim.add("b", &all).is_well());
+    assert!(sim.add("a", &all).is_success() && sim.add("b", &all).is_success());
     assert_eq!(sim.asked.len(), 1, "one question for each agent");
     let (call, devices) = (sim.fence(ONE, "n1", "off"), sim.query("n1"));
     assert!(sim.running().is_empty() && devices(&sim).is_none());
@@ -16,7 +16,7 @@ fn requests_wait_for_the_first_answer_of_an_agent() {
     let run = *sim.asked.keys().next().unwrap();
     assert_eq!(sim.killed, [run]);
     let exit = ProcessExit { signal: Some((9, "Killed".to_owned())), ..ProcessExit::default() };
-    sim.fencer.ended(run, Ending { pid: 1, exit: Ok(exit) }, sim.now());
+    sim.fencer.handle_agent_exit(run, AgentExit { pid: 1, exit: Ok(exit) }, sim.now());
     sim.run_actions();
     assert_eq!(sim.running(), [("a", "off")]);
     assert_eq!(devices(&sim), Some(vec!["a".to_owned(), "b".to_owned()]));
@@ -53,7 +53,7 @@ fn new_parameters_replace_a_device() {
     sim.add("a", &[("ip", "2")]);
     assert_eq!(sim.result(queued).unwrap().outcome.status, ExecStatus::NoFenceDevice);
     sim.end("a", 0);
-    assert!(sim.result(running).unwrap().is_well());
+    assert!(sim.result(running).unwrap().is_success());
 }
 
 #[test]
@@ -62,12 +62,12 @@ fn running_agents_survive_their_device() {
     sim.add("a", &[]);
     let (running, queued) = (sim.fence(ONE, "n1", "off"), sim.fence(ONE, "n2", "off"));
     sim.send(ONE, Request::RemoveDevice("a".to_owned()), Options::SYNCHRONOUS, 0);
-    assert!(!sim.result(queued).unwrap().is_well());
+    assert!(!sim.result(queued).unwrap().is_success());
     assert!(sim.killed.is_empty());
     sim.end("a", 0);
-    assert!(sim.result(running).unwrap().is_well());
+    assert!(sim.result(running).unwrap().is_success());
     let again = sim.send(ONE, Request::RemoveDevice("a".to_owned()), Options::SYNCHRONOUS, 0);
-    assert!(sim.result(again).unwrap().is_well(), "there is nothing to remove");
+    assert!(sim.result(again).unwrap().is_success(), "there is nothing to remove");
     let monitor = sim.monitor("a");
     assert_eq!(sim.result(monitor).unwrap().outcome.status, ExecStatus::NoFenceDevice);
 }
@@ -87,7 +87,7 @@ fn plugins_are_run_by_their_agent() {
 #[test]
 fn clients_cannot_add_devices_without_limit() {
     let mut sim = Simulation::new();
-    (0..1000).for_each(|number| assert!(sim.add(&format!("d{number}"), &[]).is_well()));
-    assert!(!sim.add("d1000", &[]).is_well());
-    assert!(sim.add("d999", &[("ip", "1")]).is_well());
+    (0..1000).for_each(|number| assert!(sim.add(&format!("d{number}"), &[]).is_success()));
+    assert!(!sim.add("d1000", &[]).is_success());
+    assert!(sim.add("d999", &[("ip", "1")]).is_success());
 }

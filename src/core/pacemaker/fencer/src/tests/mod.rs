@@ -8,7 +8,7 @@ mod devices;
 mod random;
 mod runs;
 
-use crate::{Action, Agent, ClientIdentity, Ending, Fencer, Now, RunId, Settings};
+use crate::{Action, Agent, AgentExit, ClientIdentity, Fencer, Now, RunId, Settings};
 use core_agents::ProcessExit;
 use core_messages::fencer::{Call, Device, FenceResult, Notification, Offers, Options, Request};
 use core_pcmk_ipc::{ClientId, Flags};
@@ -94,7 +94,7 @@ impl Simulation {
                         let address = self.fencer.reply_address(&client, options, &message);
                         (address.into_iter().collect(), message)
                     }
-                    Action::Tell { client, message } => {
+                    Action::SendEvent { client, message } => {
                         (self.fencer.client_address(&client).into_iter().collect(), message)
                     }
                     Action::Notify(event, message) => (self.fencer.subscribers(event), message),
@@ -131,7 +131,7 @@ impl Simulation {
             assert!(self.agents.insert(run, agent).is_none(), "one process for each id");
         } else if let Some(text) = self.metadata {
             let exit = ProcessExit { code: Some(0), stdout: text.to_owned(), ..ProcessExit::default() };
-            self.fencer.ended(run, Ending { pid: 1, exit: Ok(exit) }, self.now());
+            self.fencer.handle_agent_exit(run, AgentExit { pid: 1, exit: Ok(exit) }, self.now());
         } else {
             self.asked.insert(run, agent);
         }
@@ -212,7 +212,7 @@ impl Simulation {
         let run = self.agents.iter().find(|(_, agent)| agent.device == device).map(|(run, _)| *run);
         let run = run.unwrap_or_else(|| panic!("{device} does not run: {:?}", self.running()));
         self.agents.remove(&run);
-        self.fencer.ended(run, Ending { pid: 5, exit: Ok(exit) }, self.now());
+        self.fencer.handle_agent_exit(run, AgentExit { pid: 5, exit: Ok(exit) }, self.now());
         self.run_actions();
     }
 

@@ -7,7 +7,7 @@ use core_agents::ExecStatus;
 fn with_devices(devices: &[(&str, &[(&str, &str)])]) -> Simulation {
     let mut sim = Simulation::new();
     for (id, parameters) in devices {
-        assert!(sim.add(id, parameters).is_well());
+        assert!(sim.add(id, parameters).is_success());
     }
     sim
 }
@@ -21,7 +21,7 @@ fn devices_are_tried_until_one_succeeds() {
     assert_eq!(sim.running(), [("b", "off")]);
     assert_eq!(sim.result(call), None);
     sim.end("b", 0);
-    assert!(sim.result(call).unwrap().is_well());
+    assert!(sim.result(call).unwrap().is_success());
     assert!(
         sim.log.iter().any(|line| line.contains("targeting n1 using a returned 1, retrying with b")),
         "{:?}",
@@ -118,7 +118,7 @@ fn other_clients_that_wait_share_a_success() {
     let calls = [sim.fence(ONE, "n1", "off"), sim.fence(OTHER, "N1", "off"), sim.fence(OTHER, "n1", "reboot")];
     let own = sim.fence(ONE, "n1", "off");
     sim.end("a", 0);
-    assert!(sim.result(calls[0]).unwrap().is_well() && sim.result(calls[1]).unwrap().is_well());
+    assert!(sim.result(calls[0]).unwrap().is_success() && sim.result(calls[1]).unwrap().is_success());
     assert!(sim.log.iter().any(|line| line.starts_with("Merging fencing action 'off' targeting N1 originating from")));
     assert!(sim.result(calls[2]).is_none() && sim.result(own).is_none());
     assert_eq!(sim.running(), [("a", "reboot")]);
@@ -128,15 +128,15 @@ fn other_clients_that_wait_share_a_success() {
 fn all_devices_that_must_unfence_do() {
     let mut sim = Simulation::new();
     sim.metadata = Some("<a><action name='on' automatic='1'/></a>");
-    ["a", "b", "c"].iter().for_each(|id| assert!(sim.add(id, &[("pcmk_on_retries", "1")]).is_well()));
+    ["a", "b", "c"].iter().for_each(|id| assert!(sim.add(id, &[("pcmk_on_retries", "1")]).is_success()));
     let call = sim.fence(ONE, "n1", "on");
     sim.end("a", 0);
     sim.end("b", 1);
-    assert!(!sim.result(call).unwrap().is_well(), "no other device can replace it");
+    assert!(!sim.result(call).unwrap().is_success(), "no other device can replace it");
     assert!(sim.running().is_empty());
     let call = sim.fence(ONE, "n1", "on");
     ["a", "b", "c"].iter().for_each(|id| sim.end(id, 0));
-    assert!(sim.result(call).unwrap().is_well());
+    assert!(sim.result(call).unwrap().is_success());
 }
 
 #[test]
@@ -147,5 +147,5 @@ fn agents_without_reboot_turn_nodes_off() {
     let call = sim.fence(ONE, "n1", "reboot");
     assert_eq!(sim.running(), [("a", "off")]);
     sim.end("a", 0);
-    assert!(sim.result(call).unwrap().is_well());
+    assert!(sim.result(call).unwrap().is_success());
 }

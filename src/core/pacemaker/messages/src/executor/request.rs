@@ -384,7 +384,7 @@ impl<'a> Request<'a> {
 
     /// Returns the resource of a request for recurring operations; `None` for all.
     #[must_use]
-    pub fn recurring_of(&self) -> Option<&'a str> {
+    pub fn recurring_resource_id(&self) -> Option<&'a str> {
         let document = self.document;
         let data = document.child(document.root(), Some(CALL_DATA))?;
         document.attribute(document.child(data, Some(RESOURCE))?, RESOURCE_ID)
@@ -470,8 +470,8 @@ mod tests {
         let message = Command::check(Some("10")).document("x");
         assert_eq!(Request::new(&message).watchdog(), Some("10"));
         let message = Command::recurring(Some("r")).document("x");
-        assert_eq!(Request::new(&message).recurring_of(), Some("r"));
+        assert_eq!(Request::new(&message).recurring_resource_id(), Some("r"));
         let message = Command::recurring(None).document("x");
-        assert_eq!(Request::new(&message).recurring_of(), None);
+        assert_eq!(Request::new(&message).recurring_resource_id(), None);
     }
 }

@@ -20,7 +20,7 @@ pub use fencing::{
 };
 pub use history::{HistoryEntry, add_history, history_broadcast, history_in, is_differential};
 pub use notification::{Details, Event, Notification, device_change, fenced, mark_absent, notification, total_timeout};
-pub use offer::{Limits, Offer, Offers, Supports};
+pub use offer::{ActionSettings, Offer, Offers, Supports};
 pub use report::{Report, reply_to};
 pub use result::{FenceResult, code, errno, without_output};
 

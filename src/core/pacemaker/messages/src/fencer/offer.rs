@@ -37,7 +37,7 @@ bitflags! {
 /// The settings for one action of a device on one host: whether it is required or disallowed, its timeout and its
 /// delays.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Limits {
+pub struct ActionSettings {
     /// Whether the action must run on this device, whatever others do.
     pub required: bool,
     /// Whether this host must not run the action.
@@ -50,7 +50,7 @@ pub struct Limits {
     pub delay_base: i32,
 }
 
-impl Limits {
+impl ActionSettings {
     /// Sets `required`, `disallowed`, the timeout and both delays as attributes of an element. Leaves out flags that
     /// are false and numbers that are not positive.
     fn write(&self, message: &mut Document, node: NodeId) {
@@ -70,9 +70,9 @@ impl Limits {
 
     /// Reads `required`, `disallowed`, the timeout and both delays from an element. Missing flags are false; missing
     /// and negative numbers are 0.
-    fn of(message: &Document, node: NodeId) -> Limits {
+    fn of(message: &Document, node: NodeId) -> ActionSettings {
         let number = |name| message.integer(node, name).unwrap_or(0).max(0);
-        Limits {
+        ActionSettings {
             required: number(REQUIRED) != 0,
             disallowed: message.attribute(node, DISALLOWED).is_some_and(core_values::is_true),
             timeout: number(ACTION_TIMEOUT),
@@ -96,9 +96,9 @@ pub struct Offer {
     /// What its agent supports.
     pub supports: Supports,
     /// What applies to the action in question.
-    pub limits: Limits,
+    pub limits: ActionSettings,
     /// What applies to `off` and `on`, in case they replace a `reboot`.
-    pub phases: Option<[Limits; 2]>,
+    pub phases: Option<[ActionSettings; 2]>,
     /// The device's parameters, for queries without a target.
     pub parameters: Option<BTreeMap<String, String>>,
 }
@@ -134,7 +134,7 @@ impl Offer {
     fn of(message: &Document, node: NodeId) -> Option<Offer> {
         let phase = |name| {
             let is_meant = |child: &NodeId| message.attribute(*child, "id") == Some(name);
-            message.elements(node).find(is_meant).map(|child| Limits::of(message, child))
+            message.elements(node).find(is_meant).map(|child| ActionSettings::of(message, child))
         };
         let [off, on] = PHASES.map(phase);
         // fencers that do not say what they support are old, and assume that all devices can turn nodes on
@@ -145,8 +145,8 @@ impl Offer {
             namespace: owned_attribute(message, node, "namespace"),
             verified: message.integer(node, VERIFIED).is_some_and(|verified| verified != 0),
             supports,
-            limits: Limits::of(message, node),
-            phases: off.zip(on).map(<[Limits; 2]>::from),
+            limits: ActionSettings::of(message, node),
+            phases: off.zip(on).map(<[ActionSettings; 2]>::from),
             parameters: None,
         })
     }

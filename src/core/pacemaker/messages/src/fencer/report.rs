@@ -89,7 +89,7 @@ impl Report {
         let root = message.root();
         let data = message.append_element(root, CALL_DATA);
         let node = message.append_element(data, super::Event::Fence.name());
-        let state = if self.result.is_well() { State::Done } else { State::Failed };
+        let state = if self.result.is_success() { State::Done } else { State::Failed };
         let fencing = &self.fencing;
         let attributes = [
             ("state", Some(&*(state as i32).to_string())),

@@ -61,7 +61,7 @@ pub mod errno {
     #[must_use]
     pub fn of(outcome: &Outcome) -> i32 {
         match (outcome.status, outcome.code) {
-            _ if outcome.is_well() => 0,
+            _ if outcome.is_success() => 0,
             (ExecStatus::Pending, _) => PENDING,
             (ExecStatus::Cancelled, _) => CANCELLED,
             (ExecStatus::Timeout, _) => TIMEOUT,
@@ -143,8 +143,8 @@ impl FenceResult {
 
     /// Returns whether the request or agent succeeded.
     #[must_use]
-    pub fn is_well(&self) -> bool {
-        self.outcome.is_well()
+    pub fn is_success(&self) -> bool {
+        self.outcome.is_success()
     }
 
     /// Sets the result as attributes of an element, including the error number that older programs expect.

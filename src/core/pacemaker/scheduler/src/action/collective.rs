@@ -2,7 +2,7 @@
 //! parts.
 
 use super::{ActionFlags, ActionId, Key};
-use crate::{Kinds, Plan};
+use crate::{OrderFlags, Plan};
 use core_status::{Failures, Kind, NodeId, RscFlags, RscId, Task};
 use core_values::INFINITY;
 
@@ -39,7 +39,7 @@ impl Plan {
         for node in self.status.nodes().collect::<Vec<NodeId>>() {
             if self.status[node].online && self.status.fail_count(node, rsc, Failures::Effective, None).count != 0 {
                 let clear = self.clear_fail_count(rsc, node, "it is orphaned");
-                self.order_before(clear, rsc, &Task::Stop, Kinds::OPTIONAL);
+                self.order_before(clear, rsc, &Task::Stop, OrderFlags::OPTIONAL);
             }
         }
     }
@@ -158,13 +158,13 @@ impl Plan {
         for instance in self.status[clone].children.clone() {
             if let Some(stop) = self.find_only_required(instance, &Task::Stop) {
                 if let Some(last) = last_stop {
-                    self.link(stop, last, Kinds::OPTIONAL);
+                    self.link(stop, last, OrderFlags::OPTIONAL);
                 }
                 last_stop = Some(stop);
             }
             if let Some(start) = self.find_only_required(instance, &Task::Start) {
                 if let Some(last) = last_start {
-                    self.link(last, start, Kinds::OPTIONAL);
+                    self.link(last, start, OrderFlags::OPTIONAL);
                 }
                 last_start = Some(start);
             }

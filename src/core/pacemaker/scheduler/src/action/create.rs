@@ -2,7 +2,7 @@
 
 use super::{Action, ActionFlags, ActionId, ActionIds, Key, Reason};
 use crate::Plan;
-use core_status::{Demand, Needs, NodeId, RscFlags, RscId, Task, Verdict};
+use core_status::{NodeId, RequiredAction, RscFlags, RscId, Runnability, StartRequirement, Task};
 use smallvec::SmallVec;
 
 impl Plan {
@@ -10,7 +10,7 @@ impl Plan {
     pub(crate) fn create_demanded(&mut self) {
         for demand in self.status.take_demands() {
             match demand {
-                Demand::Action(request) => {
+                RequiredAction::Action(request) => {
                     let key = Key::Operation(request.task.clone(), request.interval);
                     let action =
                         self.find_or_add(request.rsc, key, &request.task, Some(request.node), request.is_optional);
@@ -21,18 +21,18 @@ impl Plan {
                     }
                     self.last_demanded = Some(action);
                 }
-                Demand::DropStop(rsc, node) => {
+                RequiredAction::DropStop(rsc, node) => {
                     for stop in self.find_actions(rsc, &Key::once(Task::Stop), Some(node)) {
                         self[stop].flags |= ActionFlags::OPTIONAL;
                     }
                 }
-                Demand::Fence { node, reason, has_delay } => {
+                RequiredAction::Fence { node, reason, has_delay } => {
                     self.ensure_fence_action(node, None, true, Some(reason.into()), has_delay);
                 }
-                Demand::AfterFencing(node) => {
+                RequiredAction::AfterFencing(node) => {
                     let fence = self.ensure_fence_action(node, None, true, None, false);
                     if let Some(action) = self.last_demanded {
-                        self.link(fence, action, crate::Kinds::IMPLIES_THEN);
+                        self.link(fence, action, crate::OrderFlags::IMPLIES_THEN);
                     }
                 }
             }
@@ -94,7 +94,7 @@ impl Plan {
     }
 
     /// Sets whether an action can run, and why not.
-    fn apply_verdict(&mut self, action: ActionId, verdict: Verdict) {
+    fn apply_verdict(&mut self, action: ActionId, verdict: Runnability) {
         let action = &mut self[action];
         if let Some(is_runnable) = verdict.is_runnable {
             action.flags.set(ActionFlags::RUNNABLE, is_runnable);
@@ -112,8 +112,8 @@ impl Plan {
         let mut flags = ActionFlags::RUNNABLE;
         flags.set(ActionFlags::OPTIONAL, is_optional);
         flags.set(ActionFlags::ON_DC, *task == Task::DeleteHistory);
-        let needs = Needs::of(task, self.status[rsc].flags);
-        let _ignored = self.status.spend(rsc, 1000); // loops that create many actions check it
+        let needs = StartRequirement::of(task, self.status[rsc].flags);
+        let _ignored = self.status.count_steps(rsc, 1000); // loops that create many actions check it
         let action = self.add_action(Some(rsc), key, task.clone(), node, flags, needs);
         self.rsc_mut(rsc).actions.push(action);
         action
@@ -127,7 +127,7 @@ impl Plan {
         task: Task,
         node: Option<NodeId>,
         flags: ActionFlags,
-        needs: Needs,
+        needs: StartRequirement,
     ) -> ActionId {
         let id = ActionId::of_index(self.actions.len());
         self.version += 1;
@@ -156,7 +156,7 @@ impl Plan {
             return *known;
         }
         let flags = ActionFlags::RUNNABLE | ActionFlags::OPTIONAL;
-        let action = self.add_action(None, Key::Cluster(key.to_owned()), task, node, flags, Needs::Nothing);
+        let action = self.add_action(None, Key::Cluster(key.to_owned()), task, node, flags, StartRequirement::Nothing);
         self.cluster_actions.insert(key.to_owned(), action);
         action
     }
@@ -198,7 +198,7 @@ impl Plan {
 
     /// Returns a resource's newest action with a task, on `node` if one is given (`find_first_action()`).
     #[must_use]
-    pub fn find_newest(&self, rsc: RscId, task: &Task, node: Option<NodeId>) -> Option<ActionId> {
+    pub fn find_newest_action(&self, rsc: RscId, task: &Task, node: Option<NodeId>) -> Option<ActionId> {
         let is_match =
             |action: &ActionId| (node.is_none() || self[*action].node == node) && self[*action].task == *task;
         self.rsc(rsc).actions.iter().rev().copied().find(is_match)

@@ -1,8 +1,8 @@
 //! Fencing and shutdown of nodes.
 
 use super::{ActionFlags, ActionId, Key, Reason};
-use crate::{Kinds, Plan};
-use core_status::{Needs, NodeId, NodeKind, RscFlags, RscId, Task};
+use crate::{OrderFlags, Plan};
+use core_status::{NodeId, NodeKind, RscFlags, RscId, StartRequirement, Task};
 use core_types::Level;
 use std::borrow::Cow;
 
@@ -133,7 +133,7 @@ impl Plan {
 
     /// Orders an action after the unfencing of a node, for fence devices and resources that require unfencing
     /// (`pcmk__order_vs_unfence()`). Requires the unfencing if the node was not unfenced yet.
-    pub(crate) fn order_after_unfencing(&mut self, rsc: RscId, node: NodeId, action: ActionId, kinds: Kinds) {
+    pub(crate) fn order_after_unfencing(&mut self, rsc: RscId, node: NodeId, action: ActionId, kinds: OrderFlags) {
         let is_device = self.status[rsc].is(RscFlags::FENCE_DEVICE) && self.status.options.unfencing;
         if !is_device && !self.status[rsc].is(RscFlags::NEEDS_UNFENCING) {
             return;
@@ -184,7 +184,7 @@ impl Plan {
                     dc_action = Some(fence);
                 } else {
                     if let Some(last) = fences.last().filter(|_| !self.status.options.concurrent_fencing) {
-                        self.link(*last, fence, Kinds::OPTIONAL);
+                        self.link(*last, fence, OrderFlags::OPTIONAL);
                     }
                     fences.push(fence);
                 }
@@ -209,12 +209,12 @@ impl Plan {
         let Some(dc_action) = dc_action else { return };
         if self[dc_action].task == Task::Shutdown {
             for shutdown in shutdowns.into_iter().rev() {
-                self.link(shutdown, dc_action, Kinds::OPTIONAL);
+                self.link(shutdown, dc_action, OrderFlags::OPTIONAL);
             }
         }
         let all = self.status.options.concurrent_fencing;
         for fence in fences.into_iter().rev().take(if all { usize::MAX } else { 1 }) {
-            self.link(fence, dc_action, Kinds::OPTIONAL);
+            self.link(fence, dc_action, OrderFlags::OPTIONAL);
         }
     }
 
@@ -234,7 +234,7 @@ impl Plan {
                 continue;
             }
             self[stop].flags.remove(ActionFlags::OPTIONAL);
-            self.order_actions(stop, shutdown, Kinds::OPTIONAL | Kinds::NEEDS_FIRST);
+            self.order_actions(stop, shutdown, OrderFlags::OPTIONAL | OrderFlags::NEEDS_FIRST);
         }
         self[shutdown].add_meta("op_no_wait", "true");
         shutdown
@@ -244,12 +244,12 @@ impl Plan {
     /// the guest's container, or the fencing of its host, or else the stop of its connection.
     fn fence_guest(&mut self, node: NodeId) {
         let container = self.status.guest_container(node);
-        let find = |plan: &Plan, rsc: Option<RscId>, task| plan.find_newest(rsc?, &task, None);
+        let find = |plan: &Plan, rsc: Option<RscId>, task| plan.find_newest_action(rsc?, &task, None);
         let stop = find(self, container, Task::Stop);
         let method = if find(self, container, Task::Start).is_some() { "reboot" } else { "off" };
         let fence = self.ensure_fence_action(node, Some(method), false, Some("guest is unclean".into()), false);
         self[fence].flags |= ActionFlags::PSEUDO | ActionFlags::RUNNABLE;
-        let needs_stop = Kinds::NEEDS_FIRST | Kinds::IMPLIES_THEN;
+        let needs_stop = OrderFlags::NEEDS_FIRST | OrderFlags::IMPLIES_THEN;
         match stop {
             Some(stop) if self[stop].is(ActionFlags::PSEUDO) => {
                 // the container stops because its own node is fenced
@@ -261,7 +261,7 @@ impl Plan {
             Some(stop) => drop(self.link(stop, fence, needs_stop)),
             None => {
                 if let Some(stop) = find(self, self.status[node].connection, Task::Stop) {
-                    self.link(stop, fence, Kinds::OPTIONAL);
+                    self.link(stop, fence, OrderFlags::OPTIONAL);
                 }
             }
         }
@@ -285,13 +285,13 @@ impl Plan {
     fn order_start_after_fencing(&mut self, rsc: RscId, fence: ActionId, node: NodeId) {
         for action in self.rsc(rsc).actions.clone().into_iter().rev() {
             match self[action].needs {
-                Needs::Nothing => {}
-                Needs::Fencing => drop(self.link(fence, action, Kinds::OPTIONAL)),
+                StartRequirement::Nothing => {}
+                StartRequirement::Fencing => drop(self.link(fence, action, OrderFlags::OPTIONAL)),
                 // without fencing, only an unknown state must be waited for
-                Needs::Quorum => {
+                StartRequirement::Quorum => {
                     let may_run = self.status[rsc].allowed.get(node).is_some();
                     if self[action].task == Task::Start && may_run && !self.is_known_on(rsc, node) {
-                        self.link(fence, action, Kinds::OPTIONAL | Kinds::NEEDS_FIRST);
+                        self.link(fence, action, OrderFlags::OPTIONAL | OrderFlags::NEEDS_FIRST);
                     }
                 }
             }
@@ -311,16 +311,17 @@ impl Plan {
         let is_bundled = self.status.is_bundled(rsc);
         let is_implied = self.status[rsc].is(RscFlags::NEEDS_FENCING) || self.status.is_guest(node);
         let stops = self.find_actions(rsc, &Key::once(Task::Stop), Some(node));
-        let top = self.status.top(rsc);
-        let parent_stop = if is_implied && !stops.is_empty() { self.find_newest(top, &Task::Stop, None) } else { None };
+        let top = self.status.top_level(rsc);
+        let parent_stop =
+            if is_implied && !stops.is_empty() { self.find_newest_action(top, &Task::Stop, None) } else { None };
         for stop in stops {
             self[stop].flags |= ActionFlags::PSEUDO | ActionFlags::RUNNABLE;
             if is_implied {
                 if !is_bundled {
-                    self.link(fence, stop, Kinds::PRESERVE);
+                    self.link(fence, stop, OrderFlags::PRESERVE);
                 }
                 if let Some(parent_stop) = parent_stop {
-                    self.link(fence, parent_stop, Kinds::PRESERVE);
+                    self.link(fence, parent_stop, OrderFlags::PRESERVE);
                 }
             }
             if self.status[rsc].is(RscFlags::FAILED) {
@@ -339,7 +340,7 @@ impl Plan {
             if !self.status[node].online || self.status[node].unclean || has_failed {
                 self[demote].flags |= ActionFlags::PSEUDO | ActionFlags::RUNNABLE;
                 if is_implied && !is_bundled {
-                    self.link(fence, demote, Kinds::PRESERVE | Kinds::OPTIONAL);
+                    self.link(fence, demote, OrderFlags::PRESERVE | OrderFlags::OPTIONAL);
                 }
             }
         }

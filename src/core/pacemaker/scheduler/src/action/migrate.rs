@@ -1,7 +1,7 @@
 //! Live migrations, which replace a stop and a start.
 
 use super::{ActionFlags, ActionId};
-use crate::{Kinds, Plan};
+use crate::{OrderFlags, Plan};
 use core_status::{NodeId, RscFlags, RscId, Task};
 
 impl Plan {
@@ -30,15 +30,15 @@ impl Plan {
         self[start].flags |= ActionFlags::PSEUDO;
         let needs = self[start].needs;
         self[to.unwrap_or(from)].needs = needs;
-        let implied = Kinds::OPTIONAL | Kinds::IMPLIES_FIRST_MIGRATION;
+        let implied = OrderFlags::OPTIONAL | OrderFlags::IMPLIES_FIRST_MIGRATION;
         if is_new {
-            self.order_tasks(rsc, &Task::Monitor, rsc, &Task::MigrateTo, Kinds::OPTIONAL);
+            self.order_tasks(rsc, &Task::Monitor, rsc, &Task::MigrateTo, OrderFlags::OPTIONAL);
             self.order_tasks(rsc, &Task::MigrateTo, rsc, &Task::MigrateFrom, implied);
         } else {
-            self.order_tasks(rsc, &Task::Monitor, rsc, &Task::MigrateFrom, Kinds::OPTIONAL);
+            self.order_tasks(rsc, &Task::Monitor, rsc, &Task::MigrateFrom, OrderFlags::OPTIONAL);
         }
         self.order_tasks(rsc, &Task::MigrateFrom, rsc, &Task::Stop, implied);
-        self.order_tasks(rsc, &Task::MigrateFrom, rsc, &Task::Start, implied | Kinds::REPLACES_PSEUDO);
+        self.order_tasks(rsc, &Task::MigrateFrom, rsc, &Task::Start, implied | OrderFlags::REPLACES_PSEUDO);
         if let Some(to) = to {
             self.add_migration_meta(to, current, target);
             if !self.status[rsc].is_connection {

@@ -12,7 +12,7 @@ mod remote;
 
 use crate::link::LinkId;
 use bitflags::bitflags;
-use core_status::{Needs, NodeId, RscId, Task, operation_key};
+use core_status::{NodeId, RscId, StartRequirement, Task, operation_key};
 use smallvec::SmallVec;
 use std::borrow::Cow;
 
@@ -140,7 +140,7 @@ pub struct Action {
     /// See [`ActionFlags`].
     pub flags: ActionFlags,
     /// What the action needs to start.
-    pub needs: Needs,
+    pub needs: StartRequirement,
     /// What the action does.
     pub task: Task,
     /// What identifies the action.

@@ -1,7 +1,7 @@
 //! Notifications: the agents of a clone's instances run before and after actions on other instances.
 
 use super::{Action, ActionFlags, ActionId, Key};
-use crate::{Kinds, Plan};
+use crate::{OrderFlags, Plan};
 use core_status::{NodeId, Role, RscFlags, RscId, Task};
 use core_values::INFINITY;
 
@@ -102,7 +102,7 @@ impl Plan {
         };
         for (earlier, later) in orders {
             if let (Some(last), Some(first)) = (last(self, earlier.clone()), first(self, later.clone())) {
-                self.link(last, first, Kinds::OPTIONAL);
+                self.link(last, first, OrderFlags::OPTIONAL);
             }
         }
     }
@@ -122,8 +122,8 @@ impl Plan {
         let pre = begin.map(|begin| {
             let pre = [(Task::Notify, "pre"), (Task::Notified, "confirmed-pre")]
                 .map(|(kind, when)| self.create_notify_pseudo_action(rsc, begin, kind, when, "pre", task));
-            self.link(pre[0], pre[1], Kinds::OPTIONAL);
-            self.link(pre[1], begin, Kinds::OPTIONAL);
+            self.link(pre[0], pre[1], OrderFlags::OPTIONAL);
+            self.link(pre[1], begin, OrderFlags::OPTIONAL);
             pre
         });
         let post = [(Task::Notify, "post"), (Task::Notified, "confirmed-post")]
@@ -133,10 +133,10 @@ impl Plan {
             self[action].priority = INFINITY;
             self[action].flags.set(ActionFlags::RUNNABLE, is_runnable);
         }
-        self.link(end, post[0], Kinds::IMPLIES_THEN);
-        self.link(post[0], post[1], Kinds::IMPLIES_THEN);
+        self.link(end, post[0], OrderFlags::IMPLIES_THEN);
+        self.link(post[0], post[1], OrderFlags::IMPLIES_THEN);
         if let Some(pre) = pre {
-            self.link(pre[1], post[0], Kinds::OPTIONAL);
+            self.link(pre[1], post[0], OrderFlags::OPTIONAL);
         }
         Some(Notification { task: task.clone(), pre, post: Some(post) })
     }
@@ -191,7 +191,7 @@ impl Plan {
         let mut data = self.collect_notify_data(rsc, false);
         let node = self[stop].node.map_or_else(String::new, |node| self.status[node].name.clone());
         data.variables = vec![("notify_stop_resource", self.status[rsc].id.clone()), ("notify_stop_uname", node)];
-        self.notify_instances(self.status.top(rsc), &notification, &data);
+        self.notify_instances(self.status.top_level(rsc), &notification, &data);
     }
 
     /// Lists instances by their roles, and `with_actions` also by the actions on them (`collect_resource_data()`).
@@ -286,7 +286,7 @@ impl Plan {
         // each instance gets a list of all
         let length: usize = data.variables.iter().map(|(_, value)| value.len()).sum();
         for rsc in self.status.primitives(outer) {
-            if !self.status.spend(rsc, 100 + 10 * length) {
+            if !self.status.count_steps(rsc, 100 + 10 * length) {
                 return;
             }
             for action in self.rsc(rsc).actions.clone() {
@@ -311,7 +311,7 @@ impl Plan {
         if self.status[rsc].role == Role::Stopped {
             return;
         }
-        let stop = self.find_newest(rsc, &Task::Stop, None);
+        let stop = self.find_newest_action(rsc, &Task::Stop, None);
         let is = |plan: &Plan, flag| stop.is_some_and(|stop| plan[stop].is(flag));
         for node in self.status[rsc].running_on.clone() {
             let state = &self.status[node];
@@ -330,9 +330,9 @@ impl Plan {
         if self.status[rsc].next_role == Role::Stopped {
             return;
         }
-        let start = self.find_newest(rsc, &Task::Start, None);
+        let start = self.find_newest_action(rsc, &Task::Start, None);
         let connection = start.and_then(|start| self.status[self[start].node?].connection);
-        let connect = connection.and_then(|connection| self.find_newest(connection, &Task::Start, None));
+        let connect = connection.and_then(|connection| self.find_newest_action(connection, &Task::Start, None));
         let Some(node) = self.status[rsc].assigned else { return };
         if connect.is_some_and(|connect| !self[connect].is(ActionFlags::RUNNABLE)) {
             return;
@@ -352,7 +352,7 @@ impl Plan {
         let Some([_, done]) = notification.post else { return };
         for action in self.rsc(rsc).actions.clone().into_iter().rev() {
             if self[action].key.interval() > 0 && self[action].task != Task::Cancel {
-                self.link(done, action, Kinds::OPTIONAL);
+                self.link(done, action, OrderFlags::OPTIONAL);
             }
         }
     }
@@ -379,8 +379,8 @@ impl Plan {
             self[notify].add_meta(name, value);
         }
         data.add_variables_to(&mut self[notify]);
-        self.link(begin, notify, Kinds::OPTIONAL);
-        self.link(notify, end, Kinds::OPTIONAL);
+        self.link(begin, notify, OrderFlags::OPTIONAL);
+        self.link(notify, end, OrderFlags::OPTIONAL);
         Some(notify)
     }
 }

@@ -1,7 +1,7 @@
 //! Creates the actions that bring a primitive to its desired role and node.
 
 use super::{ActionFlags, Key, Reason};
-use crate::{Kinds, Plan};
+use crate::{OrderFlags, Plan};
 use core_status::{NodeId, Recovery, Role, RscFlags, RscId, Task};
 use core_types::Level;
 
@@ -56,7 +56,7 @@ impl Plan {
         if self.status[rsc].next_role == Role::Unknown {
             self.status[rsc].next_role = if assigned.is_some() { Role::Started } else { Role::Stopped };
         }
-        let active = self.status.active(rsc);
+        let active = self.status.summarize_active(rsc);
         for source in self.status[rsc].dangling_migrations.clone() {
             self.abort_dangling_migration(rsc, source);
         }
@@ -200,7 +200,7 @@ impl Plan {
             }
             if needs_unfencing {
                 let unfence = self.ensure_fence_action(node, Some("on"), true, None, false);
-                self.link(stop, unfence, Kinds::IMPLIES_FIRST);
+                self.link(stop, unfence, OrderFlags::IMPLIES_FIRST);
             }
         }
     }
@@ -209,7 +209,7 @@ impl Plan {
     /// expected node of a multiply active resource, it is a pseudo-action.
     fn start_on(&mut self, rsc: RscId, node: NodeId, is_optional: bool) {
         let start = self.ensure_operation(rsc, Task::Start, Some(node), true);
-        self.order_after_unfencing(rsc, node, start, Kinds::IMPLIES_THEN);
+        self.order_after_unfencing(rsc, node, start, OrderFlags::IMPLIES_THEN);
         if self[start].is(ActionFlags::RUNNABLE) && !is_optional {
             self[start].flags.remove(ActionFlags::OPTIONAL);
         }

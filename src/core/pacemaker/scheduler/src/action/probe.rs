@@ -1,7 +1,7 @@
 //! Probes, which find out whether a resource is already active before the cluster starts it.
 
 use super::{ActionFlags, ActionId, Key};
-use crate::{Kinds, Plan};
+use crate::{OrderFlags, Plan};
 use core_status::{Discovery, Kind, NodeId, Role, RscFlags, RscId, Task};
 use core_values::is_true;
 
@@ -27,7 +27,7 @@ impl Plan {
                 continue;
             }
             for rsc in self.status.resource_order.clone() {
-                if !self.status.spend(rsc, 50) {
+                if !self.status.count_steps(rsc, 50) {
                     return;
                 }
                 self.probe_resource(rsc, node);
@@ -73,7 +73,7 @@ impl Plan {
         if is_content || resource.is(RscFlags::ORPHAN) || resource.known_on.contains(&node) {
             return false;
         }
-        let top = self.status.top(rsc);
+        let top = self.status.top_level(rsc);
         let discovery = resource.allowed.get(node).map(|entry| entry.discovery);
         let is_exclusive = resource.exclusive_discovery || self.status[top].exclusive_discovery;
         if (is_exclusive && discovery != Some(Discovery::Exclusive))
@@ -90,10 +90,10 @@ impl Plan {
         let is_device = self.status[rsc].is(RscFlags::FENCE_DEVICE) && self.status.options.unfencing;
         let after = if is_device || !self.status[top].is_clone() { rsc } else { top };
         let must_run = !self[probe].is(ActionFlags::RUNNABLE) && self.status[rsc].running_on.is_empty();
-        let kinds = if must_run { Kinds::OPTIONAL | Kinds::NEEDS_FIRST } else { Kinds::OPTIONAL };
+        let kinds = if must_run { OrderFlags::OPTIONAL | OrderFlags::NEEDS_FIRST } else { OrderFlags::OPTIONAL };
         self.order_before(probe, after, &Task::Start, kinds);
         if rsc == after {
-            self.order_before(probe, rsc, &Task::ReloadAgent, Kinds::OPTIONAL);
+            self.order_before(probe, rsc, &Task::ReloadAgent, OrderFlags::OPTIONAL);
         }
         true
     }
@@ -109,12 +109,12 @@ impl Plan {
             || (guest.role > Role::Stopped && guest.assigned.is_some_and(|node| !guest.running_on.contains(&node)));
         if guest.role == Role::Stopped {
             if guest.assigned.is_some_and(|node| !guest.known_on.contains(&node)) {
-                self.order_tasks(container, &Task::Monitor, top, &Task::Start, Kinds::OPTIONAL);
+                self.order_tasks(container, &Task::Monitor, top, &Task::Start, OrderFlags::OPTIONAL);
             }
             return false;
         }
         if will_stop {
-            self.order_tasks(container, &Task::Stop, top, &Task::Start, Kinds::OPTIONAL);
+            self.order_tasks(container, &Task::Stop, top, &Task::Start, OrderFlags::OPTIONAL);
         }
         !will_stop
     }
@@ -124,7 +124,7 @@ impl Plan {
     fn create_probe(&mut self, rsc: RscId, node: NodeId) -> ActionId {
         let probe = self.ensure_operation(rsc, Task::Monitor, Some(node), false);
         self[probe].flags.remove(ActionFlags::OPTIONAL);
-        self.order_after_unfencing(rsc, node, probe, Kinds::OPTIONAL);
+        self.order_after_unfencing(rsc, node, probe, OrderFlags::OPTIONAL);
         if !self.status[rsc].running_on.contains(&node) {
             self[probe].set_meta("op_target_rc", "7");
         } else if self.status[rsc].role == Role::Promoted {
@@ -173,7 +173,7 @@ impl Plan {
                 found = true;
                 // a container that is found must not start a second time
                 for other in replicas.iter().filter(|other| per_host == 1 && other.container != container) {
-                    let kinds = Kinds::OPTIONAL | Kinds::SAME_NODE;
+                    let kinds = OrderFlags::OPTIONAL | OrderFlags::SAME_NODE;
                     self.order_tasks(container, &Task::Monitor, other.container, &Task::Start, kinds);
                 }
             }
@@ -184,7 +184,7 @@ impl Plan {
             let probes = self.find_actions_on(connection, &Key::once(Task::Monitor), node);
             if let Some(probe) = probes.last() {
                 found = true;
-                self.order_after(container, &Task::Start, *probe, Kinds::PROBE);
+                self.order_after(container, &Task::Start, *probe, OrderFlags::PROBE);
             }
         }
         found

@@ -1,7 +1,7 @@
 //! Recurring operations, such as monitors.
 
 use super::{ActionFlags, ActionId, Key};
-use crate::{Kinds, Plan};
+use crate::{OrderFlags, Plan};
 use core_status::{NodeId, Operation, Role, RscFlags, RscId, Task};
 use std::collections::HashMap;
 
@@ -32,7 +32,7 @@ impl Plan {
         let node = assigned.filter(|node| may_run && !self.status[*node].maintenance);
         let start = node.map(|node| (self.ensure_operation(rsc, Task::Start, Some(node), true), node));
         for operation in self.recurring_operations(rsc) {
-            if !self.status.spend(rsc, 20 * self.rsc(rsc).actions.len()) {
+            if !self.status.count_steps(rsc, 20 * self.rsc(rsc).actions.len()) {
                 return;
             }
             if let Some((start, node)) = start {
@@ -55,7 +55,7 @@ impl Plan {
             operation.interval > 0
                 && !operation.id.is_empty()
                 && counts[&(&operation.name, operation.interval)] == 1
-                && self.status.spend(rsc, operations.len())
+                && self.status.count_steps(rsc, operations.len())
                 && self.status.find_operation(rsc, &operation.name, operation.interval, false).is_some()
         };
         let recurring = operations.iter().filter(|operation| can_recur(operation)).map(|operation| Recurring {
@@ -103,7 +103,7 @@ impl Plan {
         if !self.status[rsc].is(RscFlags::MANAGED) {
             return;
         }
-        let needed = Kinds::IMPLIES_THEN | Kinds::NEEDS_FIRST;
+        let needed = OrderFlags::IMPLIES_THEN | OrderFlags::NEEDS_FIRST;
         self.order_after(rsc, &Task::Start, monitor, needed);
         self.order_after(rsc, &Task::ReloadAgent, monitor, needed);
         let role_change = match (next_role, role) {
@@ -112,7 +112,7 @@ impl Plan {
             _ => None,
         };
         if let Some(task) = role_change {
-            self.order_after(rsc, &task, monitor, Kinds::OPTIONAL | Kinds::NEEDS_FIRST);
+            self.order_after(rsc, &task, monitor, OrderFlags::OPTIONAL | OrderFlags::NEEDS_FIRST);
         }
     }
 
@@ -125,7 +125,7 @@ impl Plan {
             (Role::Promoted, _) => Task::Demote,
             _ => return,
         };
-        self.order_before(cancel, rsc, &change, Kinds::NEEDS_FIRST);
+        self.order_before(cancel, rsc, &change, OrderFlags::NEEDS_FIRST);
     }
 
     /// Creates an operation for the stopped role on all nodes where the resource will not run
@@ -138,7 +138,7 @@ impl Plan {
                 if is_running {
                     let cancel = self.ensure_cancel_action(rsc, &operation.task, operation.interval, node);
                     if matches!(self.status[rsc].next_role, Role::Started | Role::Unpromoted) {
-                        self.order_before(cancel, rsc, &Task::Start, Kinds::NEEDS_FIRST);
+                        self.order_before(cancel, rsc, &Task::Start, OrderFlags::NEEDS_FIRST);
                     }
                 }
                 continue;
@@ -147,7 +147,7 @@ impl Plan {
             self[monitor].set_meta("op_target_rc", "7");
             if is_managed {
                 for probe in self.find_actions(rsc, &Key::once(Task::Monitor), Some(node)) {
-                    self.link(probe, monitor, Kinds::NEEDS_FIRST);
+                    self.link(probe, monitor, OrderFlags::NEEDS_FIRST);
                 }
             }
             for stop in self.find_actions_on(rsc, &Key::once(Task::Stop), node) {
@@ -158,7 +158,7 @@ impl Plan {
                     self[monitor].flags.remove(ActionFlags::RUNNABLE);
                 }
                 if is_managed {
-                    self.order_actions(stop, monitor, Kinds::IMPLIES_THEN | Kinds::NEEDS_FIRST);
+                    self.order_actions(stop, monitor, OrderFlags::IMPLIES_THEN | OrderFlags::NEEDS_FIRST);
                 }
             }
             if !self.status[node].online || self.status[node].unclean {

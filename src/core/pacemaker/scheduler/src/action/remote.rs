@@ -1,7 +1,7 @@
 //! Orders actions on remote nodes and guests relative to their connections.
 
 use super::{ActionFlags, ActionId};
-use crate::{Kinds, Plan};
+use crate::{OrderFlags, Plan};
 use core_status::{NodeId, Role, RscFlags, RscId, Task};
 
 /// The state of a connection to a remote node.
@@ -56,7 +56,7 @@ impl Plan {
             let action = &self[id];
             let Some(rsc) = action.rsc else { continue };
             if self.status[rsc].is_connection && action.task == Task::ClearFailCount {
-                self.order_before(id, rsc, &Task::Start, Kinds::OPTIONAL);
+                self.order_before(id, rsc, &Task::Start, OrderFlags::OPTIONAL);
                 continue;
             }
             let Some(node) = action.node.filter(|node| self.status.is_guest_or_remote(*node)) else { continue };
@@ -68,7 +68,7 @@ impl Plan {
                 // the resource must be known to have stopped elsewhere
                 for other in self.rsc(rsc).actions.clone().into_iter().rev() {
                     if self[other].task == Task::Stop && self[other].node != Some(node) {
-                        self.order_after(connection, &Task::Start, other, Kinds::OPTIONAL);
+                        self.order_after(connection, &Task::Start, other, OrderFlags::OPTIONAL);
                     }
                 }
             }
@@ -80,13 +80,13 @@ impl Plan {
     }
 
     /// Orders an action after the start of `connection`, without which it cannot run. `kinds` are additional flags.
-    fn order_after_connection(&mut self, connection: RscId, action: ActionId, kinds: Kinds) {
-        self.order_after(connection, &Task::Start, action, Kinds::PRESERVE | Kinds::NEEDS_FIRST | kinds);
+    fn order_after_connection(&mut self, connection: RscId, action: ActionId, kinds: OrderFlags) {
+        self.order_after(connection, &Task::Start, action, OrderFlags::PRESERVE | OrderFlags::NEEDS_FIRST | kinds);
     }
 
     /// Orders an action before the stop of `connection`. `kinds` are additional flags.
-    fn order_before_disconnection(&mut self, action: ActionId, connection: RscId, kinds: Kinds) {
-        self.order_before(action, connection, &Task::Stop, Kinds::PRESERVE | kinds);
+    fn order_before_disconnection(&mut self, action: ActionId, connection: RscId, kinds: OrderFlags) {
+        self.order_before(action, connection, &Task::Stop, OrderFlags::PRESERVE | kinds);
     }
 
     /// Orders an action on a remote node after the start or before the stop of its connection
@@ -98,31 +98,31 @@ impl Plan {
         let host = self.status.current_node(connection);
         match self[id].task {
             Task::Start | Task::Promote => {
-                let kinds = if state == Connection::Failed { Kinds::IMPLIES_THEN } else { Kinds::empty() };
+                let kinds = if state == Connection::Failed { OrderFlags::IMPLIES_THEN } else { OrderFlags::empty() };
                 self.order_after_connection(connection, id, kinds);
             }
             Task::Stop | Task::MigrateTo | Task::MigrateFrom => match state {
                 Connection::Failed => {
                     self.fence_node(node, "resources are active but connection is unrecoverable");
                 }
-                Connection::Alive => self.order_before_disconnection(id, connection, Kinds::IMPLIES_FIRST),
-                _ if will_stop => self.order_before_disconnection(id, connection, Kinds::IMPLIES_FIRST),
-                _ => self.order_after_connection(connection, id, Kinds::empty()),
+                Connection::Alive => self.order_before_disconnection(id, connection, OrderFlags::IMPLIES_FIRST),
+                _ if will_stop => self.order_before_disconnection(id, connection, OrderFlags::IMPLIES_FIRST),
+                _ => self.order_after_connection(connection, id, OrderFlags::empty()),
             },
             Task::Demote => {
                 if matches!(state, Connection::Resting | Connection::Unknown) {
-                    self.order_after_connection(connection, id, Kinds::empty());
+                    self.order_after_connection(connection, id, OrderFlags::empty());
                 }
             }
-            _ if self[id].key.interval() > 0 => self.order_after_connection(connection, id, Kinds::IMPLIES_THEN),
+            _ if self[id].key.interval() > 0 => self.order_after_connection(connection, id, OrderFlags::IMPLIES_THEN),
             ref task => {
                 if *task == Task::Monitor && state == Connection::Failed {
                     self.fence_node(node, "resources are in unknown state and connection is unrecoverable");
                 }
                 if host.is_some() && state == Connection::Stopped {
-                    self.order_before_disconnection(id, connection, Kinds::NEEDS_FIRST);
+                    self.order_before_disconnection(id, connection, OrderFlags::NEEDS_FIRST);
                 } else {
-                    self.order_after_connection(connection, id, Kinds::empty());
+                    self.order_after_connection(connection, id, OrderFlags::empty());
                 }
             }
         }
@@ -138,17 +138,17 @@ impl Plan {
         let action = &self[id];
         match action.task {
             Task::Start | Task::Promote => {
-                self.order_after_connection(container, id, Kinds::IMPLIES_THEN);
-                self.order_after_connection(connection, id, Kinds::empty());
+                self.order_after_connection(container, id, OrderFlags::IMPLIES_THEN);
+                self.order_after_connection(connection, id, OrderFlags::empty());
             }
             Task::Stop | Task::Demote | Task::MigrateTo | Task::MigrateFrom => {
                 if !has_failed {
-                    self.order_before_disconnection(id, connection, Kinds::empty());
+                    self.order_before_disconnection(id, connection, OrderFlags::empty());
                 }
             }
             Task::Cancel | Task::Other(_) if action.key.interval() > 0 => {}
-            _ if action.key.interval() > 0 => self.order_after_connection(connection, id, Kinds::IMPLIES_THEN),
-            _ => self.order_after_connection(connection, id, Kinds::empty()),
+            _ if action.key.interval() > 0 => self.order_after_connection(connection, id, OrderFlags::IMPLIES_THEN),
+            _ => self.order_after_connection(connection, id, OrderFlags::empty()),
         }
     }
 

@@ -52,7 +52,7 @@ impl Plan {
                 decisive.into_iter().for_each(|member| self.apply_to_primitive(dependent, member, id));
             }
             Kind::Clone(_) => self.apply_colocation_with_clone(dependent, primary, id, &colocation),
-            Kind::Bundle(_) if self.status[colocation.dependent].rank() > 1 => {
+            Kind::Bundle(_) if self.status[colocation.dependent].variant_rank() > 1 => {
                 self.apply_colocation_with_instance(dependent, primary, id);
             }
             Kind::Bundle(_) => self.apply_colocation_with_bundle(dependent, primary, id, &colocation),
@@ -86,7 +86,7 @@ impl Plan {
             }
         }
         let outer = colocation.dependent;
-        if self.status[outer].rank() > 1
+        if self.status[outer].variant_rank() > 1
             && self.is_interleaved(outer)
             && self.copies_per_node(outer) == self.copies_per_node(colocation.primary)
         {
@@ -217,7 +217,7 @@ impl Plan {
         if place.is_none() && colocation.score < 0 {
             return;
         }
-        let mut scores = self.status[dependent].allowed.uncounted();
+        let mut scores = self.status[dependent].allowed.copy_without_counts();
         for (node, entry) in scores.iter_mut() {
             let is_same =
                 place.is_some_and(|place| self.is_matching_node(node, place, colocation.attribute.as_deref()));

@@ -1,6 +1,6 @@
 //! Capacity of nodes, which limits what can run there.
 
-use crate::{ActionFlags, ActionId, Kinds, Plan, explain::Cause};
+use crate::{ActionFlags, ActionId, OrderFlags, Plan, explain::Cause};
 use core_status::{Kind, NodeId, PlacementStrategy, RscFlags, RscId, Task};
 use core_values::INFINITY;
 use std::{
@@ -175,12 +175,12 @@ impl Plan {
     pub(crate) fn order_by_capacity(&mut self, rsc: RscId, allowed: &[NodeId]) {
         for node in self.status[rsc].running_on.clone() {
             let stopped = self.load_stopped_action(node);
-            self.order_after(rsc, &Task::Stop, stopped, Kinds::LOAD);
+            self.order_after(rsc, &Task::Stop, stopped, OrderFlags::LOAD);
         }
         for node in allowed {
             let stopped = self.load_stopped_action(*node);
             for task in [Task::Start, Task::MigrateTo] {
-                self.order_before(stopped, rsc, &task, Kinds::LOAD);
+                self.order_before(stopped, rsc, &task, OrderFlags::LOAD);
             }
         }
     }

@@ -48,7 +48,7 @@ impl InstanceOrder {
     /// instances that can stay on their node come first. This is no total order.
     pub(super) fn compare(&mut self, plan: &mut Plan, one: RscId, other: RscId) -> Ordering {
         let rscs = [one, other];
-        let active = rscs.map(|rsc| plan.status.active(rsc));
+        let active = rscs.map(|rsc| plan.status.summarize_active(rsc));
         if active.iter().all(|active| active.all > 0) && active[0].all != active[1].all {
             return active[0].all.cmp(&active[1].all);
         }
@@ -231,7 +231,7 @@ impl Plan {
             }
         }
         self.record_cause(instance, Cause::NoRoom);
-        Some(PendingInstance { instance, prefer, backup: self.status[instance].allowed.uncounted() })
+        Some(PendingInstance { instance, prefer, backup: self.status[instance].allowed.copy_without_counts() })
     }
 
     /// Makes an instance consider its clone's colocations (`append_parent_colocation()`).

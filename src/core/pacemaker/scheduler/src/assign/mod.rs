@@ -56,7 +56,7 @@ impl Plan {
     pub(crate) fn assign(&mut self, rsc: RscId, prefer: Option<NodeId>) {
         let mut steps = vec![Step::Place(rsc, prefer)];
         while let Some(step) = steps.pop() {
-            if !self.status.spend(rsc, 100 + 10 * self.assigned_counts.len()) {
+            if !self.status.count_steps(rsc, 100 + 10 * self.assigned_counts.len()) {
                 return;
             }
             match step {
@@ -219,7 +219,7 @@ impl Plan {
     fn place_bundled_instance(&mut self, bundle: RscId, index: usize, steps: &mut Vec<Step>) {
         let Some(replica) = self.status[bundle].bundle().map(|bundle| &bundle.replicas[index]) else { return };
         let (Some(content), Some(node)) = (replica.child, replica.node) else { return };
-        let may_run = core_placement::is_threshold_reached(&mut self.status, content, node).is_none();
+        let may_run = core_placement::banned_by_threshold(&mut self.status, content, node).is_none();
         for (other, entry) in self.status[content].allowed.iter_mut() {
             if other != node {
                 entry.score = -INFINITY;

@@ -153,7 +153,7 @@ impl Plan {
     /// already, or if planning exceeded its limit of steps.
     fn begin_sum(&self, (rsc, is_inverse): Source, select: MergeOptions) -> Option<PendingSum> {
         let work = (1 + self.colocations_to_merge(rsc, select).len()) * (50 + 10 * self.assigned_counts.len());
-        if self.status[rsc].is(RscFlags::MERGING) || !self.status.spend(rsc, work) {
+        if self.status[rsc].is(RscFlags::MERGING) || !self.status.count_steps(rsc, work) {
             return None;
         }
         let sign = if is_inverse { -1.0 } else { 1.0 };

@@ -116,7 +116,7 @@ impl Plan {
         visits.extend(self.begin_visit(request));
         while let Some(mut visit) = visits.pop() {
             steps += 1;
-            if steps > steps_max || !self.status.spend(visit.rsc, 50 + 5 * self.assigned_counts.len()) {
+            if steps > steps_max || !self.status.count_steps(visit.rsc, 50 + 5 * self.assigned_counts.len()) {
                 for visit in visits.iter().chain([&visit]) {
                     self.status[visit.rsc].flags.remove(RscFlags::MERGING);
                 }
@@ -152,7 +152,7 @@ impl Plan {
             return None;
         }
         let sign = if factor < 0.0 { -1.0 } else { 1.0 };
-        let scores = scores.map(|scores| scores.uncounted());
+        let scores = scores.map(|scores| scores.copy_without_counts());
         let mut visit = Visit { rsc, select, sign, scores, member: None, left: None };
         if resource.is_group() {
             let member = if is_first { resource.children.last() } else { resource.children.first() };
@@ -164,7 +164,7 @@ impl Plan {
                     let weighted = self.weighted_scores(rsc, attribute.as_deref(), factor);
                     add_weighted(scores, &weighted, select.nonnegative);
                 }
-                None => visit.scores = Some(resource.allowed.uncounted()),
+                None => visit.scores = Some(resource.allowed.copy_without_counts()),
             }
         }
         self.status[rsc].flags |= RscFlags::MERGING;

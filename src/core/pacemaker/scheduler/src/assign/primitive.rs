@@ -23,7 +23,8 @@ impl Plan {
     pub(super) fn backup_scores_for(&self, rsc: RscId, colocation: ColocationId) -> Option<Scores> {
         let colocation = self.colocation(colocation);
         let is_soft_ban = colocation.score < 0 && colocation.score > -INFINITY;
-        (colocation.dependent_role >= Role::Promoted || is_soft_ban).then(|| self.status[rsc].allowed.uncounted())
+        (colocation.dependent_role >= Role::Promoted || is_soft_ban)
+            .then(|| self.status[rsc].allowed.copy_without_counts())
     }
 
     /// Applies a colocation. Restores the scores in `archive` if it leaves no usable node.

@@ -47,7 +47,7 @@ impl Plan {
     /// Returns whether a node's promotion score is meant for this instance (`promotion_score_applies()`).
     fn can_use_promotion_score(&self, rsc: RscId, node: NodeId) -> bool {
         let resource = &self.status[rsc];
-        let clone = self.status.top(rsc);
+        let clone = self.status.top_level(rsc);
         let id = without_instance(&resource.id);
         let is_allowed = resource.allowed.score(node).is_some_and(|score| score >= 0);
         if !is_allowed {
@@ -60,7 +60,7 @@ impl Plan {
             // most instances are asked about nodes where another one runs, which the node knows
             let is_any_active = self.status[node].running.iter().any(|other| {
                 *other == rsc
-                    || (self.status[*other].definition == resource.definition && self.status.top(*other) == clone)
+                    || (self.status[*other].definition == resource.definition && self.status.top_level(*other) == clone)
             });
             let active = if is_any_active { same().find(is_active) } else { None };
             if active == Some(rsc) || (active.is_none() && same().any(|rsc| self.status[rsc].known_on.contains(&node)))

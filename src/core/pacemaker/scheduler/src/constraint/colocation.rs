@@ -69,7 +69,9 @@ impl Plan {
     pub(crate) fn add_colocation(&mut self, colocation: Colocation) {
         let (followers, followed) =
             (&self.rsc(colocation.primary).with_this, &self.rsc(colocation.dependent).this_with);
-        if colocation.score == 0 || !self.status.spend(colocation.dependent, 500 + followers.len() + followed.len()) {
+        if colocation.score == 0
+            || !self.status.count_steps(colocation.dependent, 500 + followers.len() + followed.len())
+        {
             return;
         }
         let id =
@@ -134,7 +136,7 @@ impl Plan {
         let key = |rsc: RscId| {
             let resource = &self.status[rsc];
             let is_promotable = resource.is_clone() && resource.is(RscFlags::PROMOTABLE);
-            (Reverse(resource.priority), Reverse(resource.rank()), Reverse(is_promotable))
+            (Reverse(resource.priority), Reverse(resource.variant_rank()), Reverse(is_promotable))
         };
         key(one).cmp(&key(other)).then_with(|| self.status[one].id.cmp(&self.status[other].id))
     }
@@ -154,7 +156,7 @@ impl Plan {
         };
         for first_task in first_tasks {
             for then_task in then_tasks {
-                self.order_tasks(first, first_task, then, then_task, crate::Kinds::ANTI_COLOCATION);
+                self.order_tasks(first, first_task, then, then_task, crate::OrderFlags::ANTI_COLOCATION);
             }
         }
     }

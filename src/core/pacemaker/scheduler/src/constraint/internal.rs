@@ -1,6 +1,6 @@
 //! Constraints that the cluster adds: how a resource restarts, and how the parts of a collective depend on each other.
 
-use crate::{Kinds, Plan, explain::Cause};
+use crate::{OrderFlags, Plan, explain::Cause};
 use core_status::{Group, Kind, NodeId, PlacementStrategy, Role, RscFlags, RscId, Task};
 use core_values::INFINITY;
 
@@ -27,12 +27,12 @@ impl Plan {
     }
 
     /// Orders the start of `first` before the start of `then`.
-    fn order_starts(&mut self, first: RscId, then: RscId, kinds: Kinds) {
+    fn order_starts(&mut self, first: RscId, then: RscId, kinds: OrderFlags) {
         self.order_tasks(first, &Task::Start, then, &Task::Start, kinds);
     }
 
     /// Orders the stop of `first` before the stop of `then`.
-    fn order_stops(&mut self, first: RscId, then: RscId, kinds: Kinds) {
+    fn order_stops(&mut self, first: RscId, then: RscId, kinds: OrderFlags) {
         self.order_tasks(first, &Task::Stop, then, &Task::Stop, kinds);
     }
 
@@ -45,18 +45,18 @@ impl Plan {
             return;
         }
         let is_promotable =
-            self.status[self.status.top(rsc)].is(RscFlags::PROMOTABLE) || resource.role > Role::Unpromoted;
+            self.status[self.status.top_level(rsc)].is(RscFlags::PROMOTABLE) || resource.role > Role::Unpromoted;
         let is_device = resource.is(RscFlags::FENCE_DEVICE);
         let needs_unfencing = !is_device && self.status.options.unfencing && resource.is(RscFlags::NEEDS_UNFENCING);
         let needs_capacity = !self.status.definition(rsc).utilization.is_empty()
             && self.status.options.placement != PlacementStrategy::Default;
-        let restart = Kinds::OPTIONAL | Kinds::IMPLIES_THEN | Kinds::RESTART;
+        let restart = OrderFlags::OPTIONAL | OrderFlags::IMPLIES_THEN | OrderFlags::RESTART;
         self.order_tasks(rsc, &Task::Stop, rsc, &Task::Start, restart);
         if is_promotable {
-            self.order_tasks(rsc, &Task::Demote, rsc, &Task::Stop, Kinds::IMPLIES_FIRST_IF_PROMOTED);
-            self.order_tasks(rsc, &Task::Start, rsc, &Task::Promote, Kinds::NEEDS_FIRST);
+            self.order_tasks(rsc, &Task::Demote, rsc, &Task::Stop, OrderFlags::IMPLIES_FIRST_IF_PROMOTED);
+            self.order_tasks(rsc, &Task::Start, rsc, &Task::Promote, OrderFlags::NEEDS_FIRST);
         }
-        let cleared = Kinds::SAME_NODE | Kinds::THEN_CANCELS_FIRST;
+        let cleared = OrderFlags::SAME_NODE | OrderFlags::THEN_CANCELS_FIRST;
         self.order_tasks(rsc, &Task::DeleteHistory, rsc, &Task::Monitor, cleared);
         if needs_unfencing {
             for node in self.allowed_nodes(rsc) {
@@ -78,8 +78,8 @@ impl Plan {
     /// Makes a resource stop before a node is unfenced, and start afterwards (`pcmk__order_restart_vs_unfence()`).
     fn order_restart_around_unfencing(&mut self, rsc: RscId, node: NodeId) {
         let unfence = self.ensure_fence_action(node, Some("on"), true, None, false);
-        self.order_after(rsc, &Task::Stop, unfence, Kinds::OPTIONAL | Kinds::SAME_NODE);
-        self.order_before(unfence, rsc, &Task::Start, Kinds::IMPLIES_THEN_ON_NODE | Kinds::SAME_NODE);
+        self.order_after(rsc, &Task::Stop, unfence, OrderFlags::OPTIONAL | OrderFlags::SAME_NODE);
+        self.order_before(unfence, rsc, &Task::Start, OrderFlags::IMPLIES_THEN_ON_NODE | OrderFlags::SAME_NODE);
     }
 
     /// Orders and colocates a resource with its `container`. If that is a remote node's connection or a guest node's
@@ -92,7 +92,7 @@ impl Plan {
             if !may_be_remote {
                 self.ban_from_remote_nodes(container);
             }
-            self.order_tasks(container, &Task::Monitor, rsc, &Task::Stop, Kinds::OPTIONAL);
+            self.order_tasks(container, &Task::Monitor, rsc, &Task::Stop, OrderFlags::OPTIONAL);
         } else if self.status[container].is_connection {
             connection = Some(container);
         } else {
@@ -103,8 +103,8 @@ impl Plan {
             self.ban_by_connection(rsc, |other| other != Some(connection));
             return;
         }
-        self.order_starts(container, rsc, Kinds::IMPLIES_THEN | Kinds::NEEDS_FIRST);
-        self.order_stops(rsc, container, Kinds::IMPLIES_FIRST);
+        self.order_starts(container, rsc, OrderFlags::IMPLIES_THEN | OrderFlags::NEEDS_FIRST);
+        self.order_stops(rsc, container, OrderFlags::IMPLIES_FIRST);
         self.add_internal_colocation(rsc, container, if may_be_remote { NEAR_CONTAINER } else { INFINITY }, true);
     }
 
@@ -128,9 +128,9 @@ impl Plan {
     /// Orders a group's pseudo-actions, and adds the orderings and colocations of its members
     /// (`pcmk__group_internal_constraints()`).
     fn constrain_group(&mut self, rsc: RscId, group: Group) {
-        self.order_tasks(rsc, &Task::Stop, rsc, &Task::Stopped, Kinds::NEEDS_FIRST);
-        self.order_tasks(rsc, &Task::Stopped, rsc, &Task::Start, Kinds::OPTIONAL);
-        self.order_tasks(rsc, &Task::Start, rsc, &Task::Started, Kinds::NEEDS_FIRST);
+        self.order_tasks(rsc, &Task::Stop, rsc, &Task::Stopped, OrderFlags::NEEDS_FIRST);
+        self.order_tasks(rsc, &Task::Stopped, rsc, &Task::Start, OrderFlags::OPTIONAL);
+        self.order_tasks(rsc, &Task::Start, rsc, &Task::Started, OrderFlags::NEEDS_FIRST);
         let mut before = EarlierMembers::default();
         for member in self.status[rsc].children.clone() {
             self.add_internal_constraints(member);
@@ -138,7 +138,7 @@ impl Plan {
             if !self.status[member].running_on.is_empty() {
                 let is_gap = before.member.is_some_and(|member| self.status[member].running_on.is_empty());
                 if let Some(active) = before.active.filter(|_| group.is_ordered && is_gap) {
-                    self.order_stops(member, active, Kinds::OPTIONAL);
+                    self.order_stops(member, active, OrderFlags::OPTIONAL);
                 }
                 before.active = Some(member);
             }
@@ -149,42 +149,42 @@ impl Plan {
     /// Orders a member relative to its group and to the member before it, and colocates it with that member
     /// (`member_internal_constraints()`).
     fn constrain_member(&mut self, rsc: RscId, group: Group, member: RscId, before: &EarlierMembers) {
-        let is_promotable = self.status[self.status.top(rsc)].is(RscFlags::PROMOTABLE);
+        let is_promotable = self.status[self.status.top_level(rsc)].is(RscFlags::PROMOTABLE);
         let is_first = before.member.is_none();
         let (down, after_down) = if is_first && group.is_ordered {
-            (Kinds::SHOWS_FIRST | Kinds::OPTIONAL, Kinds::IMPLIES_THEN)
+            (OrderFlags::SHOWS_FIRST | OrderFlags::OPTIONAL, OrderFlags::IMPLIES_THEN)
         } else {
-            (Kinds::SHOWS_FIRST, Kinds::SHOWS_THEN)
+            (OrderFlags::SHOWS_FIRST, OrderFlags::SHOWS_THEN)
         };
         if let Some(previous) = before.member.filter(|_| group.is_colocated) {
             self.add_internal_colocation(member, previous, INFINITY, self.status[member].is(RscFlags::CRITICAL));
         }
-        let after_up = Kinds::NEEDS_FIRST | Kinds::IMPLIES_THEN | Kinds::SHOWS_THEN;
+        let after_up = OrderFlags::NEEDS_FIRST | OrderFlags::IMPLIES_THEN | OrderFlags::SHOWS_THEN;
         if is_promotable {
             self.order_tasks(rsc, &Task::Demote, member, &Task::Demote, down);
             self.order_tasks(member, &Task::Demote, rsc, &Task::Demoted, after_down);
             self.order_tasks(member, &Task::Promote, rsc, &Task::Promoted, after_up);
-            self.order_tasks(rsc, &Task::Promote, member, &Task::Promote, Kinds::SHOWS_FIRST);
+            self.order_tasks(rsc, &Task::Promote, member, &Task::Promote, OrderFlags::SHOWS_FIRST);
         }
         self.order_stops(rsc, member, down);
         self.order_tasks(member, &Task::Stop, rsc, &Task::Stopped, after_down);
-        self.order_starts(rsc, member, Kinds::SHOWS_FIRST);
+        self.order_starts(rsc, member, OrderFlags::SHOWS_FIRST);
         self.order_tasks(member, &Task::Start, rsc, &Task::Started, after_up);
-        let needed = Kinds::IMPLIES_THEN | Kinds::NEEDS_FIRST;
+        let needed = OrderFlags::IMPLIES_THEN | OrderFlags::NEEDS_FIRST;
         let (first, kinds) = match before.member {
-            _ if !group.is_ordered => (rsc, needed | Kinds::SHOWS_FIRST),
-            None => (rsc, Kinds::empty()),
+            _ if !group.is_ordered => (rsc, needed | OrderFlags::SHOWS_FIRST),
+            None => (rsc, OrderFlags::empty()),
             Some(previous) => (previous, needed),
         };
         self.order_starts(first, member, kinds);
         let previous = before.member.filter(|_| group.is_ordered);
         if let Some(previous) = previous {
-            self.order_stops(member, previous, Kinds::OPTIONAL | Kinds::RESTART);
+            self.order_stops(member, previous, OrderFlags::OPTIONAL | OrderFlags::RESTART);
         }
         if is_promotable {
             self.order_tasks(first, &Task::Promote, member, &Task::Promote, kinds);
             if let Some(previous) = previous {
-                self.order_tasks(member, &Task::Demote, previous, &Task::Demote, Kinds::OPTIONAL);
+                self.order_tasks(member, &Task::Demote, previous, &Task::Demote, OrderFlags::OPTIONAL);
             }
         }
     }
@@ -192,13 +192,13 @@ impl Plan {
     /// Orders the starts, stops and role changes of a clone's instances between the clone's pseudo-actions
     /// (`clone_internal_constraints()`). Instances of an ordered clone start by ascending number and stop in reverse.
     fn constrain_clone(&mut self, rsc: RscId) {
-        self.order_tasks(rsc, &Task::Stopped, rsc, &Task::Start, Kinds::OPTIONAL);
-        self.order_tasks(rsc, &Task::Start, rsc, &Task::Started, Kinds::NEEDS_FIRST);
-        self.order_tasks(rsc, &Task::Stop, rsc, &Task::Stopped, Kinds::NEEDS_FIRST);
+        self.order_tasks(rsc, &Task::Stopped, rsc, &Task::Start, OrderFlags::OPTIONAL);
+        self.order_tasks(rsc, &Task::Start, rsc, &Task::Started, OrderFlags::NEEDS_FIRST);
+        self.order_tasks(rsc, &Task::Stop, rsc, &Task::Stopped, OrderFlags::NEEDS_FIRST);
         let is_promotable = self.status[rsc].is(RscFlags::PROMOTABLE);
         if is_promotable {
-            self.order_tasks(rsc, &Task::Demoted, rsc, &Task::Stop, Kinds::OPTIONAL);
-            self.order_tasks(rsc, &Task::Started, rsc, &Task::Promote, Kinds::NEEDS_FIRST);
+            self.order_tasks(rsc, &Task::Demoted, rsc, &Task::Stop, OrderFlags::OPTIONAL);
+            self.order_tasks(rsc, &Task::Started, rsc, &Task::Promote, OrderFlags::NEEDS_FIRST);
         }
         let is_ordered = self.status[rsc].clone_kind().is_some_and(|kind| kind.is_ordered);
         if is_ordered {
@@ -207,15 +207,15 @@ impl Plan {
         let mut previous = None;
         for instance in self.status[rsc].children.clone() {
             self.add_internal_constraints(instance);
-            self.order_starts(rsc, instance, Kinds::NEEDS_FIRST | Kinds::SHOWS_FIRST);
-            self.order_tasks(instance, &Task::Start, rsc, &Task::Started, Kinds::SHOWS_THEN);
+            self.order_starts(rsc, instance, OrderFlags::NEEDS_FIRST | OrderFlags::SHOWS_FIRST);
+            self.order_tasks(instance, &Task::Start, rsc, &Task::Started, OrderFlags::SHOWS_THEN);
             if let Some(previous) = previous {
-                self.order_starts(previous, instance, Kinds::OPTIONAL);
+                self.order_starts(previous, instance, OrderFlags::OPTIONAL);
             }
-            self.order_stops(rsc, instance, Kinds::SHOWS_FIRST);
-            self.order_tasks(instance, &Task::Stop, rsc, &Task::Stopped, Kinds::SHOWS_THEN);
+            self.order_stops(rsc, instance, OrderFlags::SHOWS_FIRST);
+            self.order_tasks(instance, &Task::Stop, rsc, &Task::Stopped, OrderFlags::SHOWS_THEN);
             if let Some(previous) = previous {
-                self.order_stops(instance, previous, Kinds::OPTIONAL);
+                self.order_stops(instance, previous, OrderFlags::OPTIONAL);
             }
             previous = Some(instance).filter(|_| is_ordered);
         }
@@ -230,16 +230,16 @@ impl Plan {
         let mut previous = None;
         for instance in self.status[rsc].children.clone() {
             let (promote, demote) = (&Task::Promote, &Task::Demote);
-            self.order_tasks(instance, demote, instance, promote, Kinds::OPTIONAL);
-            self.order_tasks(rsc, promote, instance, promote, Kinds::OPTIONAL);
-            self.order_tasks(instance, promote, rsc, &Task::Promoted, Kinds::OPTIONAL);
+            self.order_tasks(instance, demote, instance, promote, OrderFlags::OPTIONAL);
+            self.order_tasks(rsc, promote, instance, promote, OrderFlags::OPTIONAL);
+            self.order_tasks(instance, promote, rsc, &Task::Promoted, OrderFlags::OPTIONAL);
             if let Some(previous) = previous {
-                self.order_tasks(previous, promote, instance, promote, Kinds::OPTIONAL);
+                self.order_tasks(previous, promote, instance, promote, OrderFlags::OPTIONAL);
             }
-            self.order_tasks(rsc, demote, instance, demote, Kinds::SHOWS_FIRST);
-            self.order_tasks(instance, demote, rsc, &Task::Demoted, Kinds::SHOWS_THEN);
+            self.order_tasks(rsc, demote, instance, demote, OrderFlags::SHOWS_FIRST);
+            self.order_tasks(instance, demote, rsc, &Task::Demoted, OrderFlags::SHOWS_THEN);
             if let Some(previous) = previous {
-                self.order_tasks(instance, demote, previous, demote, Kinds::OPTIONAL);
+                self.order_tasks(instance, demote, previous, demote, OrderFlags::OPTIONAL);
             }
             previous = Some(instance).filter(|_| is_ordered);
         }
@@ -256,7 +256,7 @@ impl Plan {
             (Task::Started, Task::Promote),
             (Task::Demote, Task::Demoted),
         ] {
-            self.order_tasks(rsc, &first, rsc, &then, Kinds::OPTIONAL);
+            self.order_tasks(rsc, &first, rsc, &then, OrderFlags::OPTIONAL);
         }
     }
 
@@ -265,7 +265,7 @@ impl Plan {
     fn constrain_bundle(&mut self, rsc: RscId) {
         let Some(bundle) = self.status[rsc].bundle() else { return };
         let (content, replicas) = (bundle.child, bundle.replicas.clone());
-        let (shows_first, shows_then) = (Kinds::SHOWS_FIRST, Kinds::SHOWS_THEN);
+        let (shows_first, shows_then) = (OrderFlags::SHOWS_FIRST, OrderFlags::SHOWS_THEN);
         if let Some(content) = content {
             self.order_starts(rsc, content, shows_first);
             self.order_stops(rsc, content, shows_first);
@@ -275,7 +275,7 @@ impl Plan {
         for replica in replicas {
             let container = replica.container;
             self.add_internal_constraints(container);
-            self.order_starts(rsc, container, Kinds::NEEDS_FIRST | shows_first);
+            self.order_starts(rsc, container, OrderFlags::NEEDS_FIRST | shows_first);
             if let Some(child) = replica.child {
                 self.order_stops(rsc, child, shows_first);
             }
@@ -284,8 +284,8 @@ impl Plan {
             self.order_tasks(container, &Task::Stop, rsc, &Task::Stopped, shows_then);
             if let Some(ip) = replica.ip {
                 self.add_internal_constraints(ip);
-                self.order_starts(ip, container, Kinds::NEEDS_FIRST | Kinds::PRESERVE);
-                self.order_stops(container, ip, Kinds::IMPLIES_FIRST | Kinds::PRESERVE);
+                self.order_starts(ip, container, OrderFlags::NEEDS_FIRST | OrderFlags::PRESERVE);
+                self.order_stops(container, ip, OrderFlags::IMPLIES_FIRST | OrderFlags::PRESERVE);
                 self.add_internal_colocation(ip, container, INFINITY, true);
             }
             if let Some(connection) = replica.connection {

@@ -1,6 +1,6 @@
 //! Orders between actions. They become links when all actions exist.
 
-use crate::{ActionId, Key, Kinds, Plan};
+use crate::{ActionId, Key, OrderFlags, Plan};
 use core_placement::{ResourceSet, Target, resolve, sets_of};
 use core_status::{RscFlags, RscId, Task, parse_at_least};
 use core_values::{is_true, parse_boolean, parse_score};
@@ -20,7 +20,7 @@ pub(crate) enum End {
 pub(crate) struct Order {
     pub(crate) first: End,
     pub(crate) then: End,
-    pub(crate) kinds: Kinds,
+    pub(crate) kinds: OrderFlags,
     /// The constraint. `None` for orders that the cluster adds.
     pub(crate) source: Option<Element>,
 }
@@ -54,16 +54,16 @@ impl Strictness {
 
     /// Returns the ordering flags for a constraint of this `kind` whose first action is `first`
     /// (`ordering_flags_for_kind()`).
-    pub(super) fn kinds(self, first: &Task, symmetry: Symmetry) -> Kinds {
-        Kinds::OPTIONAL
+    pub(super) fn kinds(self, first: &Task, symmetry: Symmetry) -> OrderFlags {
+        OrderFlags::OPTIONAL
             | match (self, symmetry) {
-                (Strictness::Optional, _) => Kinds::empty(),
-                (Strictness::Serialize, _) => Kinds::SERIALIZE,
-                (Strictness::Mandatory, Symmetry::Asymmetric) => Kinds::ASYMMETRIC,
-                (Strictness::Mandatory, Symmetry::Inverse) => Kinds::IMPLIES_FIRST,
+                (Strictness::Optional, _) => OrderFlags::empty(),
+                (Strictness::Serialize, _) => OrderFlags::SERIALIZE,
+                (Strictness::Mandatory, Symmetry::Asymmetric) => OrderFlags::ASYMMETRIC,
+                (Strictness::Mandatory, Symmetry::Inverse) => OrderFlags::IMPLIES_FIRST,
                 (Strictness::Mandatory, Symmetry::Symmetric) => match first {
-                    Task::Start | Task::Promote => Kinds::IMPLIES_THEN | Kinds::NEEDS_FIRST,
-                    _ => Kinds::IMPLIES_THEN,
+                    Task::Start | Task::Promote => OrderFlags::IMPLIES_THEN | OrderFlags::NEEDS_FIRST,
+                    _ => OrderFlags::IMPLIES_THEN,
                 },
             }
     }
@@ -121,8 +121,8 @@ impl End {
 impl Plan {
     /// Adds an ordering (`pcmk__new_ordering()`), and the equivalent ones for live migrations. [`Plan::apply_orders`]
     /// applies them when all actions exist.
-    pub(crate) fn add_order(&mut self, first: End, then: End, kinds: Kinds) {
-        if !self.status.spend(first.rsc(self), 500) {
+    pub(crate) fn add_order(&mut self, first: End, then: End, kinds: OrderFlags) {
+        if !self.status.count_steps(first.rsc(self), 500) {
             return;
         }
         let order = Order { first, then, kinds, source: self.source };
@@ -131,23 +131,30 @@ impl Plan {
     }
 
     /// Adds an ordering between two existing actions. Unlike [`Plan::link`], it takes effect in [`Plan::apply_orders`].
-    pub(crate) fn order_actions(&mut self, first: ActionId, then: ActionId, kinds: Kinds) {
+    pub(crate) fn order_actions(&mut self, first: ActionId, then: ActionId, kinds: OrderFlags) {
         self.add_order(End::Action(first), End::Action(then), kinds);
     }
 
     /// Orders the actions on two resources with these tasks (`pcmk__order_resource_actions()`).
-    pub(crate) fn order_tasks(&mut self, first: RscId, first_task: &Task, then: RscId, then_task: &Task, kinds: Kinds) {
+    pub(crate) fn order_tasks(
+        &mut self,
+        first: RscId,
+        first_task: &Task,
+        then: RscId,
+        then_task: &Task,
+        kinds: OrderFlags,
+    ) {
         let end = |rsc, task: &Task| End::Key(rsc, Key::once(task.clone()));
         self.add_order(end(first, first_task), end(then, then_task), kinds);
     }
 
     /// Orders an action before the actions on a resource with a task.
-    pub(crate) fn order_before(&mut self, first: ActionId, then: RscId, then_task: &Task, kinds: Kinds) {
+    pub(crate) fn order_before(&mut self, first: ActionId, then: RscId, then_task: &Task, kinds: OrderFlags) {
         self.add_order(End::Action(first), End::Key(then, Key::once(then_task.clone())), kinds);
     }
 
     /// Orders an action after the actions on a resource with a task.
-    pub(crate) fn order_after(&mut self, first: RscId, first_task: &Task, then: ActionId, kinds: Kinds) {
+    pub(crate) fn order_after(&mut self, first: RscId, first_task: &Task, then: ActionId, kinds: OrderFlags) {
         self.add_order(End::Key(first, Key::once(first_task.clone())), End::Action(then), kinds);
     }
 
@@ -163,22 +170,22 @@ impl Plan {
             return;
         }
         let is_half_done = self.status[then].partial_migration.is_some();
-        let strict = if first_can { Kinds::OPTIONAL | Kinds::NOT_IF_MIGRATING } else { Kinds::OPTIONAL };
+        let strict = if first_can { OrderFlags::OPTIONAL | OrderFlags::NOT_IF_MIGRATING } else { OrderFlags::OPTIONAL };
         let (first_task, then_task) = (order.first.task(self), order.then.task(self));
         let (before, kinds) = match (first_task, then_task) {
             (Some(Task::Start), Some(Task::Start)) => {
                 if first_can {
-                    self.order_tasks(first, &Task::MigrateFrom, then, &Task::MigrateTo, Kinds::OPTIONAL);
+                    self.order_tasks(first, &Task::MigrateFrom, then, &Task::MigrateTo, OrderFlags::OPTIONAL);
                 }
                 self.order_tasks(first, &Task::Start, then, &Task::MigrateTo, strict);
                 return;
             }
             (Some(Task::Promote), Some(Task::Start)) => {
-                self.order_tasks(first, &Task::Promote, then, &Task::MigrateTo, Kinds::OPTIONAL);
+                self.order_tasks(first, &Task::Promote, then, &Task::MigrateTo, OrderFlags::OPTIONAL);
                 return;
             }
             (Some(Task::Stop), Some(Task::Stop)) => (Task::Stop, strict),
-            (Some(Task::Demote), Some(Task::Stop)) => (Task::Demote, Kinds::OPTIONAL),
+            (Some(Task::Demote), Some(Task::Stop)) => (Task::Demote, OrderFlags::OPTIONAL),
             _ => return,
         };
         self.order_tasks(first, &before, then, &Task::MigrateTo, kinds);
@@ -233,7 +240,7 @@ impl Plan {
         let then_task = field("then-action").map_or(first_task.clone(), Task::of);
         let restarts = strictness == Strictness::Optional && self.status[then].restarts_with_optional;
         let mut kinds = strictness.kinds(&first_task, symmetry);
-        kinds.set(Kinds::IMPLIES_THEN, restarts || kinds.contains(Kinds::IMPLIES_THEN));
+        kinds.set(OrderFlags::IMPLIES_THEN, restarts || kinds.contains(OrderFlags::IMPLIES_THEN));
         let minimum = self.minimum_instances(first, field("require-all"));
         if minimum > 0 {
             let id = input.cib.id(element).unwrap_or_default();
@@ -241,9 +248,9 @@ impl Plan {
             self[enough].runnable_before.1 = minimum;
             self[enough].flags |= crate::ActionFlags::REQUIRES_ANY;
             for instance in self.status[first].children.clone() {
-                self.order_after(instance, &first_task, enough, Kinds::ONE_OR_MORE | Kinds::SHOWS_THEN);
+                self.order_after(instance, &first_task, enough, OrderFlags::ONE_OR_MORE | OrderFlags::SHOWS_THEN);
             }
-            self.order_before(enough, then, &then_task, kinds | Kinds::NEEDS_FIRST);
+            self.order_before(enough, then, &then_task, kinds | OrderFlags::NEEDS_FIRST);
         } else {
             self.order_tasks(first, &first_task, then, &then_task, kinds);
         }
@@ -252,7 +259,7 @@ impl Plan {
         }
         if let (Some(first_task), Some(then_task)) = (invert(&then_task), invert(&first_task)) {
             let mut kinds = strictness.kinds(&then_task, Symmetry::Inverse);
-            kinds.set(Kinds::IMPLIES_FIRST, restarts || kinds.contains(Kinds::IMPLIES_FIRST));
+            kinds.set(OrderFlags::IMPLIES_FIRST, restarts || kinds.contains(OrderFlags::IMPLIES_FIRST));
             self.order_tasks(then, &first_task, first, &then_task, kinds);
         }
     }

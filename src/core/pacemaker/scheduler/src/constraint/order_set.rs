@@ -1,7 +1,7 @@
 //! Orders of sets of resources.
 
 use super::order::{Strictness, Symmetry, invert};
-use crate::{ActionFlags, Key, Kinds, Plan, constraint::End};
+use crate::{ActionFlags, Key, OrderFlags, Plan, constraint::End};
 use core_placement::ResourceSet;
 use core_status::{RscId, Task};
 use core_values::is_true;
@@ -95,10 +95,10 @@ impl Plan {
             let any = self.ensure_cluster_pseudo_action(&format!("one-or-more:{}", first.id));
             self[any].flags |= ActionFlags::REQUIRES_ANY;
             for rsc in &first.members {
-                self.order_after((*rsc)?, &first_task, any, Kinds::ONE_OR_MORE | Kinds::SHOWS_THEN);
+                self.order_after((*rsc)?, &first_task, any, OrderFlags::ONE_OR_MORE | OrderFlags::SHOWS_THEN);
             }
             for rsc in &then.members {
-                self.order_before(any, (*rsc)?, &then_task, kinds | Kinds::NEEDS_FIRST);
+                self.order_before(any, (*rsc)?, &then_task, kinds | OrderFlags::NEEDS_FIRST);
             }
             return Some(());
         }

@@ -112,7 +112,7 @@ impl Plan {
     /// Returns whether the top-level group or clone of a resource may not run on a node. Bundles do not count as
     /// top-level.
     fn is_top_level_banned(&self, rsc: RscId, node: NodeId) -> bool {
-        let outer = self.status[self.status.top(rsc)].allowed.score(node);
+        let outer = self.status[self.status.top_level(rsc)].allowed.score(node);
         outer.is_none_or(|score| score < 0)
     }
 
@@ -215,7 +215,7 @@ impl Plan {
                 "moves there".to_owned()
             }
             (Task::Start | Task::Stop, _) => {
-                let start = self.find_newest(rsc, &Task::Start, action.node);
+                let start = self.find_newest_action(rsc, &Task::Start, action.node);
                 let reason = start.and_then(|start| self.reason_with_order(start));
                 reason.map_or_else(|| "restarts".to_owned(), |reason| format!("restarts: {reason}"))
             }
@@ -244,7 +244,7 @@ impl Plan {
     /// Returns the id of the first constraint that orders the top-level resources of two actions, in either direction.
     /// The constraint need not name these actions. Returns `None` if there is none, or if an action has no resource.
     fn find_order_constraint(&self, one: ActionId, other: ActionId) -> Option<&str> {
-        let top = |rsc: Option<RscId>| rsc.map(|rsc| self.status.top(rsc));
+        let top = |rsc: Option<RscId>| rsc.map(|rsc| self.status.top_level(rsc));
         let (one, other) = (top(self[one].rsc)?, top(self[other].rsc)?);
         let source = self.orders.iter().filter(|order| order.source.is_some()).find(|order| {
             let ends = [&order.first, &order.then].map(|end| top(end.rsc(self)));

@@ -140,7 +140,7 @@ impl Plan {
             self.write_primitive(graph, element, id, rsc);
         }
         let found = self.attributes_of(id, node);
-        if !self.status.spend(action.rsc, 1000 + 4 * found.text.len()) {
+        if !self.status.count_steps(action.rsc, 1000 + 4 * found.text.len()) {
             graph.append_element(element, "attributes");
             return;
         }

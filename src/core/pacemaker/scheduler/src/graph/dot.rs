@@ -1,6 +1,6 @@
 //! Writes the graph for programs that draw it.
 
-use crate::{ActionFlags, ActionId, Key, Kinds, Plan};
+use crate::{ActionFlags, ActionId, Key, OrderFlags, Plan};
 use core_status::{RscFlags, Task, operation_key};
 use std::fmt::Write as _;
 
@@ -35,7 +35,7 @@ impl Plan {
             let links = self[id].before.iter().map(|link| self.get_link(*link));
             for link in links.filter(|link| link.is_in_graph || !link.kinds.is_empty()) {
                 let style = if link.is_in_graph { "bold" } else { "dashed" };
-                let is_shown = shown[link.first.index()] && shown[id.index()] && link.kinds != Kinds::LOAD;
+                let is_shown = shown[link.first.index()] && shown[id.index()] && link.kinds != OrderFlags::LOAD;
                 if all || link.is_in_graph || is_shown {
                     let (first, then) = (self.dot_name(link.first, with_ids), self.dot_name(id, with_ids));
                     writeln!(text, "\"{first}\" -> \"{then}\" [ style = {style}]")

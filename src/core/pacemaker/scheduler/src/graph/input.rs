@@ -1,6 +1,6 @@
 //! Decides which actions and which links are in the graph.
 
-use crate::{ActionFlags, ActionId, Kinds, Plan, link::LinkId};
+use crate::{ActionFlags, ActionId, OrderFlags, Plan, link::LinkId};
 use core_status::{RscFlags, Task};
 
 impl Plan {
@@ -54,20 +54,20 @@ impl Plan {
         }
         let is_runnable = first.is(ActionFlags::RUNNABLE);
         let migrates = first.is(ActionFlags::MIGRATABLE);
-        let can_change = kinds.intersects(!(Kinds::SHOWS_FIRST | Kinds::SHOWS_THEN | Kinds::OPTIONAL));
-        let needs_runnable = kinds.intersects(Kinds::ONE_OR_MORE | Kinds::IMPLIES_FIRST_MIGRATION);
+        let can_change = kinds.intersects(!(OrderFlags::SHOWS_FIRST | OrderFlags::SHOWS_THEN | OrderFlags::OPTIONAL));
+        let needs_runnable = kinds.intersects(OrderFlags::ONE_OR_MORE | OrderFlags::IMPLIES_FIRST_MIGRATION);
         let is_stop = first.key.is_once(&Task::Stop);
         if kinds.is_empty()
             || (!is_runnable && (!can_change || needs_runnable))
-            || (kinds.contains(Kinds::NOT_IF_MIGRATING) && migrates)
-            || (kinds == Kinds::OPTIONAL && migrates && is_stop)
+            || (kinds.contains(OrderFlags::NOT_IF_MIGRATING) && migrates)
+            || (kinds == OrderFlags::OPTIONAL && migrates && is_stop)
         {
             return false;
         }
         let action = &self[then];
         let is_optional = first.is(ActionFlags::OPTIONAL);
-        if kinds == Kinds::LOAD || kinds == Kinds::ANTI_COLOCATION {
-            let is_void = if kinds == Kinds::ANTI_COLOCATION {
+        if kinds == OrderFlags::LOAD || kinds == OrderFlags::ANTI_COLOCATION {
+            let is_void = if kinds == OrderFlags::ANTI_COLOCATION {
                 is_optional || (first.node.is_some() && action.node.is_some() && first.node != action.node)
             } else if action.task == Task::MigrateTo {
                 let target = action.rsc.and_then(|rsc| self.status[rsc].assigned);
@@ -76,7 +76,7 @@ impl Plan {
                 is_optional || first.node.is_none() || first.node != action.node
             };
             if is_void {
-                self.link_mut(id).kinds = Kinds::empty();
+                self.link_mut(id).kinds = OrderFlags::empty();
             }
             return !is_void;
         }

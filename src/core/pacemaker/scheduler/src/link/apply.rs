@@ -1,6 +1,6 @@
 //! Turns orders into links between the actions that exist now.
 
-use super::{Kinds, LinkId};
+use super::{LinkId, OrderFlags};
 use crate::{
     ActionFlags, ActionId, Key, Plan,
     action::ActionIds,
@@ -54,7 +54,7 @@ impl Plan {
         let then_rsc = order.then.rsc(self);
         let mut kinds = order.kinds;
         if self[first].is(ActionFlags::DANGLING) && self[first].rsc == then_rsc {
-            kinds.remove(Kinds::IMPLIES_THEN);
+            kinds.remove(OrderFlags::IMPLIES_THEN);
         }
         for then in then_actions {
             self.link(first, then, kinds);
@@ -66,7 +66,7 @@ impl Plan {
         for action in self.newest_first() {
             for link in self[action].before.clone().into_iter().rev() {
                 if self.is_invalid_link(action, link) {
-                    self.link_mut(link).kinds = Kinds::empty();
+                    self.link_mut(link).kinds = OrderFlags::empty();
                 }
             }
         }
@@ -79,8 +79,8 @@ impl Plan {
         let Some(rsc) = self[action].rsc else { return false };
         let container = self[link.first].node.and_then(|node| self.status[self.status[node].connection?].container);
         let is_inside = self[link.first].rsc.is_some() && container == Some(rsc);
-        (is_inside && !link.kinds.contains(Kinds::PRESERVE))
-            || (link.kinds == Kinds::LOAD && self[action].task == Task::MigrateTo && self.is_loop(action, id))
+        (is_inside && !link.kinds.contains(OrderFlags::PRESERVE))
+            || (link.kinds == OrderFlags::LOAD && self[action].task == Task::MigrateTo && self.is_loop(action, id))
     }
 
     /// Returns whether an action would have to wait for itself because of a link (`pcmk__graph_has_loop()`).
@@ -139,6 +139,6 @@ impl Plan {
 
     /// Returns whether a resource is a clone or bundle.
     pub(super) fn is_clone_or_bundle(&self, rsc: RscId) -> bool {
-        self.status[rsc].rank() > 1
+        self.status[rsc].variant_rank() > 1
     }
 }

@@ -1,6 +1,6 @@
 //! What links do with the flags of two actions.
 
-use super::{Kinds, Link, LinkId};
+use super::{Link, LinkId, OrderFlags};
 use crate::{ActionFlags, ActionId, Plan, Reason};
 use bitflags::bitflags;
 use core_status::{NodeId, Role, RscFlags, RscId, Task};
@@ -26,7 +26,7 @@ pub(super) struct Effect {
     pub(super) flags: ActionFlags,
     /// The flags that may change.
     pub(super) filter: ActionFlags,
-    pub(super) kind: Kinds,
+    pub(super) kind: OrderFlags,
 }
 
 impl Plan {
@@ -52,10 +52,10 @@ impl Plan {
         let old_flags = self[then].flags;
         let is_required = !old_flags.contains(Flags::OPTIONAL);
         let may_change = |flag| filter.contains(flag);
-        if kind.contains(Kinds::ASYMMETRIC) {
+        if kind.contains(OrderFlags::ASYMMETRIC) {
             self.apply_asymmetric(first, then);
         }
-        if kind.contains(Kinds::IMPLIES_FIRST) && is_required {
+        if kind.contains(OrderFlags::IMPLIES_FIRST) && is_required {
             if may_change(Flags::OPTIONAL) && !flags.contains(Flags::OPTIONAL) {
                 self.clear_flag_because(first, Flags::OPTIONAL, then);
             }
@@ -64,7 +64,7 @@ impl Plan {
             }
         }
         let is_promoted = self[then].rsc.is_some_and(|rsc| self.status[rsc].role == Role::Promoted);
-        if kind.contains(Kinds::IMPLIES_FIRST_IF_PROMOTED)
+        if kind.contains(OrderFlags::IMPLIES_FIRST_IF_PROMOTED)
             && is_promoted
             && may_change(Flags::OPTIONAL)
             && !self[then].is(Flags::OPTIONAL)
@@ -74,7 +74,7 @@ impl Plan {
                 self.clear_flag_because(first, Flags::MIGRATABLE, then);
             }
         }
-        if kind.contains(Kinds::IMPLIES_FIRST_MIGRATION) && may_change(Flags::OPTIONAL) {
+        if kind.contains(OrderFlags::IMPLIES_FIRST_MIGRATION) && may_change(Flags::OPTIONAL) {
             if !self[then].is(Flags::MIGRATABLE | Flags::RUNNABLE) {
                 self.clear_flag_because(first, Flags::RUNNABLE, then);
             }
@@ -82,11 +82,12 @@ impl Plan {
                 self.clear_flag_because(first, Flags::OPTIONAL, then);
             }
         }
-        if kind.contains(Kinds::REPLACES_PSEUDO) && may_change(Flags::OPTIONAL) && !self[first].is(Flags::RUNNABLE) {
+        if kind.contains(OrderFlags::REPLACES_PSEUDO) && may_change(Flags::OPTIONAL) && !self[first].is(Flags::RUNNABLE)
+        {
             self.clear_flag_because(then, Flags::MIGRATABLE, first);
             self[then].flags.remove(Flags::PSEUDO);
         }
-        if kind.contains(Kinds::NEEDS_FIRST)
+        if kind.contains(OrderFlags::NEEDS_FIRST)
             && may_change(Flags::RUNNABLE)
             && self[then].is(Flags::RUNNABLE)
             && !flags.contains(Flags::RUNNABLE)
@@ -94,14 +95,14 @@ impl Plan {
             self.clear_flag_because(then, Flags::RUNNABLE, first);
             self.clear_flag_because(then, Flags::MIGRATABLE, first);
         }
-        if kind.contains(Kinds::IMPLIES_THEN)
+        if kind.contains(OrderFlags::IMPLIES_THEN)
             && may_change(Flags::OPTIONAL)
             && !flags.contains(Flags::OPTIONAL)
             && !self[first].is(Flags::MIGRATABLE)
         {
             self.clear_flag_because(then, Flags::OPTIONAL, first);
         }
-        if kind.contains(Kinds::RESTART) {
+        if kind.contains(OrderFlags::RESTART) {
             self.apply_restart(first, then, filter);
         }
         old_flags != self[then].flags
@@ -157,8 +158,8 @@ impl Plan {
         let is_down = self[then].key.is_once(&Task::Stop) || self[then].key.is_once(&Task::Demote);
         let decisive = if is_down { one } else { other };
         one != other
-            && self.status[one].rank() > 1
-            && self.status[other].rank() > 1
+            && self.status[one].variant_rank() > 1
+            && self.status[other].variant_rank() > 1
             && self.status.meta(decisive, "interleave").is_some_and(is_true)
     }
 
@@ -184,7 +185,10 @@ impl Plan {
         let first = if stops { content(first_outer, first) } else { first };
         let changes_role = then_task.name().contains("mote");
         let then = if changes_role { content(then_outer, then) } else { then };
-        [self.find_newest(first, &first_task, effect.node), self.find_newest(then, then_task, effect.node)]
+        [
+            self.find_newest_action(first, &first_task, effect.node),
+            self.find_newest_action(then, then_task, effect.node),
+        ]
     }
 
     /// Returns the node of an action. A group starts where its members will run.
@@ -200,15 +204,15 @@ impl Plan {
     /// `THEN_CANCELS_FIRST`.
     pub(super) fn prepare_link(&mut self, id: LinkId) -> Option<ActionId> {
         let Link { first, then, kinds, .. } = self.get_link(id);
-        if kinds.contains(Kinds::SAME_NODE)
+        if kinds.contains(OrderFlags::SAME_NODE)
             && let (Some(one), Some(other)) = (self.node_of(first), self.node_of(then))
             && one != other
         {
-            self.link_mut(id).kinds = Kinds::empty();
+            self.link_mut(id).kinds = OrderFlags::empty();
             return None;
         }
         let Some(first_rsc) = self[first].rsc else { return Some(first) };
-        if kinds.contains(Kinds::THEN_CANCELS_FIRST) && !self[then].is(ActionFlags::OPTIONAL) {
+        if kinds.contains(OrderFlags::THEN_CANCELS_FIRST) && !self[then].is(ActionFlags::OPTIONAL) {
             self[first].flags |= ActionFlags::OPTIONAL;
             if self[first].task == Task::ReloadAgent {
                 self.status[first_rsc].flags.remove(RscFlags::RELOAD);
@@ -233,19 +237,19 @@ impl Plan {
         let Effect { first, then, flags, kind, .. } = effect;
         let is_required = !flags.contains(ActionFlags::OPTIONAL);
         let is_runnable = flags.contains(ActionFlags::RUNNABLE);
-        if kind == Kinds::IMPLIES_THEN && is_required && self[then].is(ActionFlags::OPTIONAL) {
+        if kind == OrderFlags::IMPLIES_THEN && is_required && self[then].is(ActionFlags::OPTIONAL) {
             self[then].flags.remove(ActionFlags::OPTIONAL);
             return Changed::THEN;
         }
-        if kind == Kinds::IMPLIES_FIRST && is_required && self[first].is(ActionFlags::RUNNABLE) {
+        if kind == OrderFlags::IMPLIES_FIRST && is_required && self[first].is(ActionFlags::RUNNABLE) {
             self[first].flags.remove(ActionFlags::RUNNABLE);
             return Changed::FIRST;
         }
-        if kind == Kinds::NEEDS_FIRST && !is_runnable && self[then].is(ActionFlags::RUNNABLE) {
+        if kind == OrderFlags::NEEDS_FIRST && !is_runnable && self[then].is(ActionFlags::RUNNABLE) {
             self[then].flags.remove(ActionFlags::RUNNABLE);
             return Changed::THEN;
         }
-        if kind == Kinds::ONE_OR_MORE && is_runnable {
+        if kind == OrderFlags::ONE_OR_MORE && is_runnable {
             let action = &mut self[then];
             action.runnable_before.0 += 1;
             if action.runnable_before.0 >= action.runnable_before.1 && !action.is(ActionFlags::RUNNABLE) {
@@ -261,16 +265,16 @@ impl Plan {
     pub(super) fn finish_link(&mut self, id: LinkId, first_flags: ActionFlags, then_flags: ActionFlags) -> Changed {
         let Link { first, then, kinds, .. } = self.get_link(id);
         if self[first].is(ActionFlags::RUNNABLE)
-            && kinds.contains(Kinds::SHOWS_THEN)
+            && kinds.contains(OrderFlags::SHOWS_THEN)
             && !first_flags.contains(ActionFlags::OPTIONAL)
         {
             self[then].flags |= ActionFlags::PRINTED;
         }
-        if kinds.contains(Kinds::SHOWS_FIRST) && !then_flags.contains(ActionFlags::OPTIONAL) {
+        if kinds.contains(OrderFlags::SHOWS_FIRST) && !then_flags.contains(ActionFlags::OPTIONAL) {
             self[first].flags |= ActionFlags::PRINTED;
         }
         let is_blocked = |rsc: RscId| self.status[rsc].is(RscFlags::BLOCKED) && !self.status[rsc].is(RscFlags::MANAGED);
-        if kinds.intersects(Kinds::IMPLIES_THEN | Kinds::IMPLIES_FIRST | Kinds::RESTART)
+        if kinds.intersects(OrderFlags::IMPLIES_THEN | OrderFlags::IMPLIES_FIRST | OrderFlags::RESTART)
             && self[first].rsc.is_some_and(is_blocked)
             && !self[first].is(ActionFlags::RUNNABLE)
             && self[first].task == Task::Stop
@@ -291,10 +295,11 @@ impl Plan {
             return None;
         }
         let rsc = action.rsc?;
-        let top = self.status.top(rsc);
+        let top = self.status.top_level(rsc);
         let outer = self.status[top].parent.unwrap_or(top);
         let can_run = |child: &RscId| {
-            self.find_newest(*child, &action.task, None).is_none_or(|action| self[action].is(ActionFlags::RUNNABLE))
+            self.find_newest_action(*child, &action.task, None)
+                .is_none_or(|action| self[action].is(ActionFlags::RUNNABLE))
         };
         if self.rsc(outer).with_this.is_empty() || self.status[outer].children.iter().any(can_run) {
             return None;

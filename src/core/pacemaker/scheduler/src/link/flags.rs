@@ -100,7 +100,7 @@ impl Plan {
         let task = task_of_pseudo_action(&self[action].task);
         let is_end = task != self[action].task;
         for member in self.status[group].children.clone() {
-            let Some(found) = self.find_newest(member, &task, node) else {
+            let Some(found) = self.find_newest_action(member, &task, node) else {
                 if !matches!(task, Task::Stop | Task::Demote) {
                     flags.remove(ActionFlags::RUNNABLE);
                 }
@@ -131,14 +131,14 @@ impl Plan {
     ) -> ActionFlags {
         let mut flags = ActionFlags::OPTIONAL | ActionFlags::RUNNABLE | ActionFlags::PSEUDO;
         let mut parts = parts;
-        if !self.status.spend(rsc, 5 * parts.len()) {
+        if !self.status.count_steps(rsc, 5 * parts.len()) {
             parts = &[];
         }
         let task = self.task_of_child(action, rsc);
         let mut is_any_runnable = false;
         for part in parts {
             let near = node.filter(|_| self.status[*part].children.is_empty());
-            let Some(found) = self.find_newest(*part, &task, near) else { continue };
+            let Some(found) = self.find_newest_action(*part, &task, near) else { continue };
             let part = self.combined_flags(found, node);
             if flags.contains(ActionFlags::OPTIONAL) && !part.contains(ActionFlags::OPTIONAL) {
                 flags.remove(ActionFlags::OPTIONAL);

@@ -13,7 +13,7 @@ use bitflags::bitflags;
 bitflags! {
     /// What a link between two actions means (`enum pe_ordering`). `first` comes before `then`.
     #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-    pub struct Kinds: u32 {
+    pub struct OrderFlags: u32 {
         /// If both run, they do so in this order.
         const OPTIONAL = 1;
         /// The link does not count if `first` is part of a migration.
@@ -70,9 +70,9 @@ pub(crate) struct Link {
     pub(crate) first: ActionId,
     pub(crate) then: ActionId,
     /// What the link means now. It can lose meanings when they turn out to be irrelevant.
-    pub(crate) kinds: Kinds,
+    pub(crate) kinds: OrderFlags,
     /// What the link meant when it was made.
-    pub(crate) original: Kinds,
+    pub(crate) original: OrderFlags,
     /// Whether the link is in the graph.
     pub(crate) is_in_graph: bool,
 }
@@ -81,8 +81,8 @@ impl Plan {
     /// Orders two actions at once (`order_actions()`). Returns false and does nothing if `kinds` is empty, the actions
     /// are the same, or an older link between them shares a flag. The same holds once planning exceeded its limit of
     /// steps.
-    pub(crate) fn link(&mut self, first: ActionId, then: ActionId, kinds: Kinds) -> bool {
-        if kinds.is_empty() || first == then || !self.status.spend(self[then].rsc, 200) {
+    pub(crate) fn link(&mut self, first: ActionId, then: ActionId, kinds: OrderFlags) -> bool {
+        if kinds.is_empty() || first == then || !self.status.count_steps(self[then].rsc, 200) {
             return false;
         }
         let known = self.linked.entry((first, then)).or_default();

@@ -1,6 +1,6 @@
 //! Orders probes before actions that depend on their result over other actions.
 
-use super::Kinds;
+use super::OrderFlags;
 use crate::{ActionFlags, ActionId, Key, Plan, constraint::End};
 use core_status::{Role, RscId, Task};
 use core_values::is_true;
@@ -49,7 +49,7 @@ impl Plan {
             if !marks.visit(after) {
                 continue;
             }
-            if !self.status.spend(probed, 10 + 2 * self[after].after.len()) {
+            if !self.status.count_steps(probed, 10 + 2 * self[after].after.len()) {
                 return;
             }
             let rsc = self[after].rsc;
@@ -60,7 +60,7 @@ impl Plan {
             let near = interleaved.and_then(|rsc| self.find_compatible_instance(probed, rsc, Role::Unknown, false));
             let is_next = |link: &super::LinkId| {
                 let link = self.get_link(*link);
-                link.original.contains(Kinds::IMPLIES_THEN)
+                link.original.contains(OrderFlags::IMPLIES_THEN)
                     || rsc.is_some_and(|rsc| self.is_action_of_child(link.then, rsc, probed))
                         && (interleaved.is_none() || (near.is_some() && near == self[link.then].rsc))
             };
@@ -94,7 +94,7 @@ impl Plan {
         };
         for then in self.find_actions(rsc, &Key::once(opposite), None) {
             if !self[then].is(ActionFlags::PSEUDO) {
-                self.link(probe, then, Kinds::OPTIONAL);
+                self.link(probe, then, OrderFlags::OPTIONAL);
             }
         }
     }
@@ -117,8 +117,8 @@ impl Plan {
                 continue;
             }
             let kinds = match order.kinds {
-                Kinds::ANTI_COLOCATION | Kinds::LOAD => order.kinds,
-                kinds => Kinds::OPTIONAL | (kinds & (Kinds::NOT_IF_MIGRATING | Kinds::SAME_NODE)),
+                OrderFlags::ANTI_COLOCATION | OrderFlags::LOAD => order.kinds,
+                kinds => OrderFlags::OPTIONAL | (kinds & (OrderFlags::NOT_IF_MIGRATING | OrderFlags::SAME_NODE)),
             };
             let probes = self.find_actions(first, &Key::once(Task::Monitor), None);
             if probes.is_empty() {

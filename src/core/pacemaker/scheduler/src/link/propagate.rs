@@ -1,7 +1,7 @@
 //! Updates the flags of linked actions from each other, until nothing changes any more.
 
 use super::{
-    Kinds, LinkId,
+    LinkId, OrderFlags,
     call::Calls,
     effect::{Changed, Effect},
 };
@@ -39,7 +39,7 @@ impl Plan {
 
     /// Counts the steps that updating an action takes. Returns false if planning exceeded its limit of steps.
     fn count_update_steps(&self, action: ActionId) -> bool {
-        self.status.spend(self[action].rsc, 50 + 50 * self[action].before.len())
+        self.status.count_steps(self[action].rsc, 50 + 50 * self[action].before.len())
     }
 
     /// Makes a call for each action that `is_selected`, the newest first.
@@ -113,7 +113,7 @@ impl<'a> Propagation<'a> {
                 changed |= self.apply_link(link).await;
             } else if self.plan().link(first, then, own.kinds) {
                 changed |= Changed::THEN;
-                self.plan().link_mut(link).kinds = Kinds::empty();
+                self.plan().link_mut(link).kinds = OrderFlags::empty();
             }
             if changed.contains(Changed::FIRST) {
                 self.update_actions_after(first).await;
@@ -140,38 +140,38 @@ impl<'a> Propagation<'a> {
         let (own, first_flags, then_flags) = self.plan().flags_of_ends(link);
         let (first, then) = (own.first, own.then);
         let [(first_rsc, first_node), (then_rsc, mut node)] = self.resources_and_nodes([first, then]);
-        if own.kinds.contains(Kinds::IMPLIES_THEN_ON_NODE) {
-            self.plan().link_mut(link).kinds.toggle(Kinds::IMPLIES_THEN_ON_NODE | Kinds::IMPLIES_THEN);
+        if own.kinds.contains(OrderFlags::IMPLIES_THEN_ON_NODE) {
+            self.plan().link_mut(link).kinds.toggle(OrderFlags::IMPLIES_THEN_ON_NODE | OrderFlags::IMPLIES_THEN);
             node = first_node;
         }
         let (optional, runnable) = (ActionFlags::OPTIONAL, ActionFlags::RUNNABLE);
         let mut changed = Changed::empty();
         for (kind, flags, filter) in [
-            (Kinds::IMPLIES_THEN, first_flags & optional, optional),
-            (Kinds::RESTART, first_flags, optional | runnable),
-            (Kinds::IMPLIES_FIRST, first_flags, optional),
-            (Kinds::IMPLIES_FIRST_IF_PROMOTED, first_flags & optional, optional),
-            (Kinds::ONE_OR_MORE, first_flags, runnable),
-            (Kinds::PROBE, first_flags, runnable),
-            (Kinds::NEEDS_FIRST, first_flags, runnable),
-            (Kinds::IMPLIES_FIRST_MIGRATION, first_flags, optional),
-            (Kinds::REPLACES_PSEUDO, first_flags, optional),
-            (Kinds::OPTIONAL, first_flags, runnable),
-            (Kinds::ASYMMETRIC, first_flags, runnable),
+            (OrderFlags::IMPLIES_THEN, first_flags & optional, optional),
+            (OrderFlags::RESTART, first_flags, optional | runnable),
+            (OrderFlags::IMPLIES_FIRST, first_flags, optional),
+            (OrderFlags::IMPLIES_FIRST_IF_PROMOTED, first_flags & optional, optional),
+            (OrderFlags::ONE_OR_MORE, first_flags, runnable),
+            (OrderFlags::PROBE, first_flags, runnable),
+            (OrderFlags::NEEDS_FIRST, first_flags, runnable),
+            (OrderFlags::IMPLIES_FIRST_MIGRATION, first_flags, optional),
+            (OrderFlags::REPLACES_PSEUDO, first_flags, optional),
+            (OrderFlags::OPTIONAL, first_flags, runnable),
+            (OrderFlags::ASYMMETRIC, first_flags, runnable),
         ] {
             if !self.plan().get_link(link).kinds.contains(kind) {
                 continue;
             }
             let mut effect = Effect { first, then, node, flags, filter, kind };
-            if kind == Kinds::PROBE && then_rsc.is_some() {
+            if kind == OrderFlags::PROBE && then_rsc.is_some() {
                 let is_active = first_rsc.is_some_and(|rsc| !self.plan().status[rsc].running_on.is_empty());
                 if !first_flags.contains(runnable) && is_active {
-                    self.plan().link_mut(link).kinds = Kinds::empty();
+                    self.plan().link_mut(link).kinds = OrderFlags::empty();
                     continue;
                 }
-                effect.kind = Kinds::NEEDS_FIRST;
+                effect.kind = OrderFlags::NEEDS_FIRST;
             }
-            let rsc = if kind == Kinds::IMPLIES_FIRST { first_rsc } else { then_rsc };
+            let rsc = if kind == OrderFlags::IMPLIES_FIRST { first_rsc } else { then_rsc };
             changed |= match rsc {
                 Some(rsc) => self.calls.call(Call::Apply(rsc, effect)).await,
                 None => self.plan().apply_without_resource(effect),
@@ -207,7 +207,7 @@ impl<'a> Propagation<'a> {
         let parts = if is_group { self.plan().status[outer].children.clone() } else { self.plan().instances(outer) };
         for part in parts {
             let task = self.plan()[then].task.clone();
-            let Some(own) = self.plan().find_newest(part, &task, node) else { continue };
+            let Some(own) = self.plan().find_newest_action(part, &task, node) else { continue };
             let effect = Effect { then: own, ..effect };
             if is_group {
                 changed |= self.calls.call(Call::Apply(part, effect)).await;
@@ -239,7 +239,7 @@ impl<'a> Propagation<'a> {
         for then_part in instances {
             let near = self.plan().find_compatible_instance(then_part, first_rsc, Role::Unknown, is_current);
             let Some(first_part) = near else {
-                let is_needed = kind.intersects(Kinds::NEEDS_FIRST | Kinds::IMPLIES_THEN);
+                let is_needed = kind.intersects(OrderFlags::NEEDS_FIRST | OrderFlags::IMPLIES_THEN);
                 if !is_current && is_needed && self.plan().assign_nowhere(then_part) {
                     changed |= Changed::THEN;
                 }

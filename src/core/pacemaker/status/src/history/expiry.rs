@@ -1,7 +1,7 @@
 //! Failures that are forgotten after a time, or because the configuration changed.
 
 use super::HistoryEntry;
-use crate::{Change, DeferredCheck, Demand, Failures, NodeId, RscId, Status, Task};
+use crate::{Change, DeferredCheck, Failures, NodeId, RequiredAction, RscId, Status, Task};
 use core_agents::ocf;
 
 /// Why a fail count is reset after a change of the configuration.
@@ -41,7 +41,7 @@ impl Status {
             self.demand(rsc, Task::ClearFailCount, 0, node, false);
             let remote = self.find_node(&self[rsc].id).filter(|_| self[rsc].reconnect_interval > 0);
             if let Some(remote) = remote.filter(|_| self.options.fencing_enabled) {
-                self.demands.push(Demand::AfterFencing(remote));
+                self.demands.push(RequiredAction::AfterFencing(remote));
             }
         }
         let has_useful_result = entry.is_probe()

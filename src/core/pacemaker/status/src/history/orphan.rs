@@ -16,7 +16,7 @@ impl Status {
             Some(found) => found,
             None => self.find_resource(&format!("{base}:0")).filter(|found| !self[*found].is(RscFlags::UNIQUE))?,
         };
-        let clone = self.top(found);
+        let clone = self.top_level(found);
         if self[clone].is_anonymous_clone() {
             found = match self[clone].parent {
                 Some(bundle) => {
@@ -38,7 +38,7 @@ impl Status {
     /// (`find_anonymous_clone()`). Prefers an instance that is active on the node, then the first inactive one.
     /// Otherwise creates an orphaned instance.
     fn find_anonymous_instance(&mut self, node: crate::NodeId, clone: RscId, id: &str) -> Option<RscId> {
-        if !self.spend(clone, 5 * self[clone].children.len()) {
+        if !self.count_steps(clone, 5 * self[clone].children.len()) {
             return None;
         }
         let (mut active, mut inactive, mut skips_inactive) = (None, None, false);

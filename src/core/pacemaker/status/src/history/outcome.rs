@@ -1,6 +1,6 @@
 //! Applies the result of a replay: the resource's role on the node, and the reaction to failures.
 
-use crate::{Demand, NodeId, OnFail, Role, RscFlags, RscId, Status, Task};
+use crate::{NodeId, OnFail, RequiredAction, Role, RscFlags, RscId, Status, Task};
 use core_values::INFINITY;
 
 impl Status {
@@ -31,7 +31,7 @@ impl Status {
             // an inactive instance is free for other nodes
             self.set_history_name(rsc, None);
         } else {
-            self.demands.push(Demand::DropStop(rsc, node));
+            self.demands.push(RequiredAction::DropStop(rsc, node));
         }
         let resource = &self[rsc];
         if resource.role == Role::Stopped

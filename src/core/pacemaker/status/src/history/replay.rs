@@ -62,7 +62,7 @@ impl Replay {
         if !is_known_status || matches!(entry.task, Task::Notify | Task::MetaData) {
             return;
         }
-        let banned = if cluster[rsc].is(RscFlags::UNIQUE) { rsc } else { cluster.top(rsc) };
+        let banned = if cluster[rsc].is(RscFlags::UNIQUE) { rsc } else { cluster.top_level(rsc) };
         let is_expired = entry.status != status::NOT_INSTALLED && cluster.check_expiry(rsc, node, entry);
         let expected = entry.expected_code.unwrap_or(-1);
         let (code, status) = self.remap_result(cluster, entry, expected);
@@ -340,7 +340,7 @@ impl Replay {
             cluster[rsc].next_role = role;
         }
         if role == Role::Stopped {
-            let top = cluster.top(rsc);
+            let top = cluster.top_level(rsc);
             let banned = if cluster[top].is_anonymous_clone() { top } else { rsc };
             cluster.note(Level::Notice, "unpack_rsc_op_failure", |cluster| {
                 format!("{} will not be started under current conditions", cluster[banned].id)
@@ -353,7 +353,7 @@ impl Replay {
 impl Status {
     /// Sets the role of an active resource that is not known to be promoted (`set_active()`).
     fn set_active_role(&mut self, rsc: RscId) {
-        let is_promotable = self[self.top(rsc)].is(RscFlags::PROMOTABLE);
+        let is_promotable = self[self.top_level(rsc)].is(RscFlags::PROMOTABLE);
         self[rsc].role = if is_promotable { Role::Unpromoted } else { Role::Started };
     }
 }

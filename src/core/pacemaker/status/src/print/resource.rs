@@ -263,7 +263,7 @@ impl Status {
     /// an empty text if there are none.
     fn primitive_remarks(&self, rsc: RscId, node: Option<NodeId>, show: Show) -> String {
         let resource = &self[rsc];
-        let is_promotable = self[self.top(rsc)].is(RscFlags::PROMOTABLE);
+        let is_promotable = self[self.top_level(rsc)].is(RscFlags::PROMOTABLE);
         let target = self.meta(rsc, "target-role").unwrap_or_default();
         let target_role = match Role::parse(target) {
             Some(Role::Stopped) => Some("disabled".to_owned()),
@@ -288,7 +288,7 @@ impl Status {
     /// Returns the current role for display: a started instance of a promotable clone is shown as unpromoted.
     pub(super) fn shown_role(&self, rsc: RscId) -> Role {
         match self[rsc].role {
-            Role::Started if self[self.top(rsc)].is(RscFlags::PROMOTABLE) => Role::Unpromoted,
+            Role::Started if self[self.top_level(rsc)].is(RscFlags::PROMOTABLE) => Role::Unpromoted,
             role => role,
         }
     }
@@ -298,7 +298,7 @@ impl Status {
     pub fn is_disabled(&self, rsc: RscId) -> bool {
         match self.meta(rsc, "target-role").and_then(Role::parse) {
             Some(Role::Stopped) => true,
-            Some(Role::Unpromoted) => self[self.top(rsc)].is(RscFlags::PROMOTABLE),
+            Some(Role::Unpromoted) => self[self.top_level(rsc)].is(RscFlags::PROMOTABLE),
             _ => false,
         }
     }
@@ -307,7 +307,7 @@ impl Status {
     /// (`pe__failed_probe_for_rsc()`).
     fn failed_probe(&self, rsc: RscId, node: Option<NodeId>) -> Option<i32> {
         let content = |rsc: RscId| self.input.cib.id(self[rsc].clone_kind()?.child);
-        let name = content(rsc).or_else(|| content(self.top(rsc))).unwrap_or(&self[rsc].id);
+        let name = content(rsc).or_else(|| content(self.top_level(rsc))).unwrap_or(&self[rsc].id);
         let failure = self.failures.iter().find(|failure| {
             let entry = &failure.entry;
             let recorded_node = self.input.cib.attribute(entry.element, "on_node");

@@ -26,14 +26,14 @@ impl Status {
     #[must_use]
     pub fn find_constrained(&self, name: &str) -> Option<RscId> {
         let found = self.find_resource(name)?;
-        Some(if self[found].id.eq_ignore_ascii_case(name) { found } else { self.top(found) })
+        Some(if self[found].id.eq_ignore_ascii_case(name) { found } else { self.top_level(found) })
     }
 
     /// Returns the resource that a user names. The name of what a clone contains stands for the whole clone.
     #[must_use]
     pub fn find_for_user(&self, name: &str) -> Option<RscId> {
         let is_copy = |rsc: &RscId| self.definition(*rsc).id == name;
-        self.find_constrained(name).or_else(|| self.resources().find(is_copy).map(|copy| self.top(copy)))
+        self.find_constrained(name).or_else(|| self.resources().find(is_copy).map(|copy| self.top_level(copy)))
     }
 
     /// Returns resources in the order of the list of all resources, in which parents come before their children.
@@ -99,7 +99,7 @@ impl Status {
     #[must_use]
     pub fn find_in_instance(&self, instance: RscId, id: &str) -> Option<RscId> {
         let is_match = |rsc: &RscId| self.definition(*rsc).id == id || self[*rsc].id == id;
-        if !self[self.top(instance)].is_clone() {
+        if !self[self.top_level(instance)].is_clone() {
             return None;
         }
         self.tree(instance).into_iter().find(is_match)

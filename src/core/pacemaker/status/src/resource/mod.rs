@@ -13,7 +13,7 @@ pub use bundle::{Bundle, Replica};
 pub use definition::{Definition, Operation};
 pub use find::without_instance;
 pub(crate) use remote::Guest;
-pub use running::{Active, When};
+pub use running::{ActiveSummary, When};
 
 use crate::{DefinitionId, NodeId, Role, RscId, Scores, Status, Task};
 use bitflags::bitflags;
@@ -247,7 +247,7 @@ impl Resource {
 
     /// Returns a number that grows with the complexity of the kind (`variant`), for sorting.
     #[must_use]
-    pub fn rank(&self) -> u8 {
+    pub fn variant_rank(&self) -> u8 {
         match self.kind {
             Kind::Primitive => 0,
             Kind::Group(_) => 1,
@@ -272,7 +272,7 @@ impl Status {
 
     /// Returns the outermost resource that contains this one, but no bundle (`uber_parent()`).
     #[must_use]
-    pub fn top(&self, rsc: RscId) -> RscId {
+    pub fn top_level(&self, rsc: RscId) -> RscId {
         let mut top = rsc;
         while let Some(parent) = self[top].parent.filter(|parent| self[*parent].bundle().is_none()) {
             top = parent;
@@ -283,7 +283,7 @@ impl Status {
     /// Returns whether a resource belongs to a bundle (`pe_rsc_is_bundled()`).
     #[must_use]
     pub fn is_bundled(&self, rsc: RscId) -> bool {
-        self[self.top(rsc)].parent.is_some()
+        self[self.top_level(rsc)].parent.is_some()
     }
 
     /// Returns whether a resource is inside another one (`is_parent()`).

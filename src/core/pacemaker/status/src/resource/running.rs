@@ -6,7 +6,7 @@ use core_values::INFINITY;
 
 /// A resource's current node, and two counts of the nodes on which it is active (`pe__find_active_on()`).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Active {
+pub struct ActiveSummary {
     /// The node that counts as the current one; `None` if the resource is not active.
     pub node: Option<NodeId>,
     /// Number of nodes on which the resource is active.
@@ -29,10 +29,10 @@ impl Status {
     /// partial migration, or the first online and clean node if the resource needs no fencing. Otherwise it is the
     /// first node.
     #[must_use]
-    pub fn active(&self, rsc: RscId) -> Active {
+    pub fn summarize_active(&self, rsc: RscId) -> ActiveSummary {
         let resource = &self[rsc];
         let is_clean = |node: NodeId| self[node].online && !self[node].unclean;
-        let mut active = Active { all: resource.running_on.len(), ..Active::default() };
+        let mut active = ActiveSummary { all: resource.running_on.len(), ..ActiveSummary::default() };
         for node in resource.running_on.iter().copied() {
             active.clean += usize::from(is_clean(node));
             let is_preferred = match resource.partial_migration {
@@ -47,16 +47,16 @@ impl Status {
         active
     }
 
-    /// Returns the node that [`Status::active`] selects; `None` if the resource is not active (`pe__current_node()`).
+    /// Returns the node that [`Status::summarize_active`] selects; `None` if the resource is not active (`pe__current_node()`).
     #[must_use]
     pub fn current_node(&self, rsc: RscId) -> Option<NodeId> {
-        self.active(rsc).node
+        self.summarize_active(rsc).node
     }
 
     /// Returns whether a primitive is active on several nodes. Offline and unclean nodes count only if it requires
     /// fencing.
     fn is_multiply_active(&self, rsc: RscId) -> bool {
-        let active = self.active(rsc);
+        let active = self.summarize_active(rsc);
         let count = if self[rsc].is(RscFlags::NEEDS_FENCING) { active.all } else { active.clean };
         self[rsc].is_primitive() && count > 1
     }

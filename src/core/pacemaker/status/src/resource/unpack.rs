@@ -68,12 +68,12 @@ impl Status {
         let resource = self.read_resource(definition, parent, instance);
         self.options.has_fence_device |= resource.is(RscFlags::FENCE_DEVICE);
         self.resources.push(resource);
-        let is_promotable_parent = self[self.top(id)].is(RscFlags::PROMOTABLE);
+        let is_promotable_parent = self[self.top_level(id)].is(RscFlags::PROMOTABLE);
         if let Some(role) = self.target_role(id) {
             (self[id].target_role, self[id].next_role) = (Some(role), role);
         }
         // each resource has a table with all nodes
-        let is_affordable = self.spend(id, 2000 + 20 * self.node_order.len());
+        let is_affordable = self.count_steps(id, 2000 + 20 * self.node_order.len());
         let created = match self.definition(id).element.as_str() {
             _ if !is_affordable => None,
             "primitive" => self.check_primitive(id, is_promotable_parent),
@@ -125,7 +125,7 @@ impl Status {
         flags.set(RscFlags::MAINTENANCE, in_maintenance);
         flags.set(RscFlags::MANAGED, !in_maintenance && managed.is_none_or(is_true));
         let is_clone = matches!(from.element.as_str(), "clone" | "master");
-        if is_clone || parent.is_some_and(|parent| self[self.top(parent)].is_clone()) {
+        if is_clone || parent.is_some_and(|parent| self[self.top_level(parent)].is_clone()) {
             flags.set(RscFlags::UNIQUE, is_set("globally-unique"));
             flags.set(RscFlags::PROMOTABLE, is_set("promotable") || from.element == "master");
         } else {
@@ -213,7 +213,7 @@ impl Status {
         let text = self.meta(rsc, "target-role")?;
         match Role::parse(text)? {
             Role::Stopped => Some(Role::Stopped),
-            Role::Unpromoted if self[self.top(rsc)].is(RscFlags::PROMOTABLE) => Some(Role::Unpromoted),
+            Role::Unpromoted if self[self.top_level(rsc)].is(RscFlags::PROMOTABLE) => Some(Role::Unpromoted),
             _ => None,
         }
     }
@@ -224,7 +224,7 @@ impl Status {
         let definition = self.definition(rsc);
         let is_ocf = definition.is_of_class("ocf");
         let can_be_unique = is_ocf || definition.is_of_class("stonith");
-        let top = self.top(rsc);
+        let top = self.top_level(rsc);
         if !can_be_unique && self[rsc].is(RscFlags::UNIQUE) && self[top].is_clone() {
             self.make_anonymous(top, rsc);
         }

@@ -46,7 +46,7 @@ impl Document {
         }
         let outcome = self.apply_changes(patchset).and_then(|()| self.check_digest(patchset));
         match (is_untracked, &outcome) {
-            (true, Ok(())) => self.accept(),
+            (true, Ok(())) => self.accept_changes(),
             (true, Err(_)) => self.revert(),
             (false, _) => {}
         }

@@ -8,7 +8,7 @@ mod create;
 mod v1;
 
 pub use create::Patchset;
-pub use v1::{MARKER as DIFFERENCE_MARKER, names_configuration};
+pub use v1::{MARKER as DIFFERENCE_MARKER, v1_changes_configuration};
 
 use crate::{document::Document, node::NodeId};
 use std::fmt;

@@ -146,7 +146,7 @@ impl Document {
 
 /// Returns whether a format 1 patchset changes the configuration, judged by the nodes in it (`cib_config_changed()`).
 #[must_use]
-pub fn names_configuration(patchset: &Document) -> bool {
+pub fn v1_changes_configuration(patchset: &Document) -> bool {
     const NAMES: &str = "//configuration | //diff-removed//cib[@epoch or @admin_epoch or @validate-with or \
                          @crm_feature_set or @remote-clear-port or @remote-tls-port]";
     XPath::parse(NAMES).and_then(|xpath| xpath.elements(patchset)).is_ok_and(|found| !found.is_empty())

@@ -49,7 +49,7 @@ fn send_until_disconnected(siege: &Siege, payload: &[u8]) -> u64 {
     while descriptors(pid) > before {
         let _ignored = send_message(&sender, payload); // there may be no room
         while sender.event(&mut event, 0).is_ok() {}
-        sender.settle().expect("the sender listens and stays");
+        sender.drain_notifications().expect("the sender listens and stays");
         highest = highest.max(private_memory(pid));
         assert!(
             start.elapsed() < Duration::from_secs(120),

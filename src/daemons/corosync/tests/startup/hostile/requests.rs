@@ -66,7 +66,7 @@ impl ReconnectingClient {
         }
         while self.client.receive(&mut self.buffer, 0).is_ok() {}
         while self.client.event(&mut self.buffer, 0).is_ok() {}
-        let _ignored = self.client.settle(); // the connection may have ended
+        let _ignored = self.client.drain_notifications(); // the connection may have ended
     }
 }
 

@@ -22,7 +22,7 @@ fn monitor(timeout: i32) -> Call {
 fn answer(sim: &mut Simulation, code: i32, status: i32) {
     let (id, _) = sim.fence_requests.remove(0);
     let reason = Some(if code == 0 { "OK" } else { "why" }.to_owned());
-    sim.executor.fenced(id, Outcome { code, status: ExecStatus::of(status), reason }, sim.now());
+    sim.executor.handle_fencer_result(id, Outcome { code, status: ExecStatus::of(status), reason }, sim.now());
     sim.run_actions();
 }
 

@@ -16,7 +16,7 @@ fn simulation(class: &str) -> Simulation {
 fn answer(sim: &mut Simulation, answer: UnitAnswer) -> (Option<Override>, UnitCall) {
     let (id, question) = sim.unit_questions.remove(0);
     assert_eq!(question.unit, "web");
-    sim.executor.answered(id, Ok(answer), sim.now());
+    sim.executor.handle_systemd_reply(id, Ok(answer), sim.now());
     sim.run_actions();
     (question.change, question.call)
 }
@@ -225,7 +225,7 @@ fn services_use_the_class_that_was_found() {
         sim.exec("u", "start", 0, TIME);
         let (id, kind) = sim.class_requests.pop().unwrap();
         assert_eq!(kind, "web");
-        sim.executor.found(id, class, sim.now());
+        sim.executor.handle_service_class(id, class, sim.now());
         sim.run_actions();
         (sim.running().len(), sim.unit_questions.len())
     };

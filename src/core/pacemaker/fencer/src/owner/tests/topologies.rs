@@ -2,7 +2,7 @@
 
 use super::*;
 
-fn on_limits(device: Device, change: impl FnOnce(&mut Limits)) -> Device {
+fn on_limits(device: Device, change: impl FnOnce(&mut ActionSettings)) -> Device {
     device.change(|offer| change(&mut offer.phases.as_mut().unwrap()[1]))
 }
 

@@ -36,7 +36,7 @@ impl Plan {
         for top in &related {
             let parts = self.status.tree(*top);
             // a constraint for a member counts for the whole group
-            let constrained = if *top == self.status.top(rsc) { rsc } else { *top };
+            let constrained = if *top == self.status.top_level(rsc) { rsc } else { *top };
             self.add_state_candidates(&parts, node, &mut candidates);
             let id = self.status[constrained].id.clone();
             candidates.push(Candidate { limit: INFINITY, ..Candidate::new(ChangeKind::AddLocation, id, None) });
@@ -52,11 +52,11 @@ impl Plan {
     /// Returns the top-level resource of `rsc`, and those that configured colocations connect with it, the nearest
     /// first. Returns at most [`RELATED_MAX`].
     fn related_resources(&self, rsc: RscId) -> Vec<RscId> {
-        let mut related = vec![self.status.top(rsc)];
+        let mut related = vec![self.status.top_level(rsc)];
         let mut next = 0;
         while next < related.len() && related.len() < RELATED_MAX {
             for colocation in &self.colocations {
-                let ends = [colocation.dependent, colocation.primary].map(|end| self.status.top(end));
+                let ends = [colocation.dependent, colocation.primary].map(|end| self.status.top_level(end));
                 let other = match ends {
                     [one, other] if one == related[next] => other,
                     [other, one] if one == related[next] => other,
@@ -120,7 +120,7 @@ impl Plan {
     /// Adds a candidate for each configured colocation whose two resources are both in `related`.
     fn add_colocation_candidates(&self, related: &[RscId], candidates: &mut Vec<Candidate>) {
         for colocation in &self.colocations {
-            let is_related = |end| related.contains(&self.status.top(end));
+            let is_related = |end| related.contains(&self.status.top_level(end));
             let id = colocation.source.and_then(|element| self.status.input.cib.id(element));
             if let Some(id) = id.filter(|_| is_related(colocation.dependent) && is_related(colocation.primary)) {
                 self.add_constraint_candidate(id, colocation.score, 0, candidates);
@@ -149,7 +149,7 @@ impl Plan {
             cib.elements(nodes).find(|element| cib.id(*element) == Some(&self.status[node].id))
         });
         let needed = |rsc: &RscId| self.status.definition(*rsc).utilization.keys().cloned().collect::<Vec<String>>();
-        let kinds: BTreeSet<String> = self.status.tree(self.status.top(rsc)).iter().flat_map(needed).collect();
+        let kinds: BTreeSet<String> = self.status.tree(self.status.top_level(rsc)).iter().flat_map(needed).collect();
         let status = Status::read(core_status::Input::new(self.status.input.cib.clone(), self.status.input.now));
         for id in kinds {
             let old = status[node].utilization.get(&id).copied().unwrap_or(0);

@@ -171,7 +171,7 @@ fn is_placed(plan: &Plan, id: &str, node: &str) -> bool {
     let (Some(rsc), Some(node)) = (plan.status.find_constrained(id), plan.status.find_node(node)) else { return false };
     let parts = plan.status.primitives(rsc);
     let is_there = |part: &RscId| plan.status[*part].assigned == Some(node);
-    let is_copied = plan.status[rsc].rank() > 1;
+    let is_copied = plan.status[rsc].variant_rank() > 1;
     if is_copied { parts.iter().any(is_there) } else { !parts.is_empty() && parts.iter().all(is_there) }
 }
 
