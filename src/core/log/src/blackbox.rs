@@ -63,7 +63,7 @@ impl Blackbox {
         let name = &subsystem.as_bytes()[..subsystem.len().min(NAME_MAX)];
         let message = FORMAT.len() + self.text.len() + 1;
         let length = 4 + 4 + 1 + 4 + name.len() + 1 + 16 + 4 + message;
-        while !self.geometry.fits(length, self.free_bytes()) && self.remove_oldest() {}
+        while !self.geometry.fits(length, self.unused_bytes()) && self.remove_oldest() {}
         self.push_word(length as u32);
         self.push_word(CHUNK_READY);
         self.push_word(0);
@@ -108,7 +108,7 @@ impl Blackbox {
         (self.chunks.len() / 4) as u32
     }
 
-    fn free_bytes(&self) -> usize {
+    fn unused_bytes(&self) -> usize {
         self.geometry.free(self.write_position(), 0, self.chunks.is_empty()).unwrap_or(0)
     }
 
@@ -219,10 +219,10 @@ mod tests {
         assert_eq!(blackbox.chunks.capacity(), capacity);
         let texts = texts(&blackbox);
         assert!(
-            texts.len() < count && blackbox.free_bytes() < 256,
+            texts.len() < count && blackbox.unused_bytes() < 256,
             "{} lines, {} free",
             texts.len(),
-            blackbox.free_bytes()
+            blackbox.unused_bytes()
         );
         let numbers = texts.iter().map(|text| text.trim().parse::<usize>().unwrap());
         assert!(numbers.eq(count - texts.len()..count));

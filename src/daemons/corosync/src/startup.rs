@@ -130,10 +130,10 @@ impl Configured {
         let mut priority = options.priority;
         if options.sched_rr {
             let quiet = options.move_to_root_cgroup == CgroupMove::Auto;
-            let mut set = self.logger.set_round_robin(quiet);
+            let mut set = self.logger.set_realtime_scheduling(quiet);
             if !set && quiet {
                 self.logger.move_to_root_cgroup();
-                set = self.logger.set_round_robin(false);
+                set = self.logger.set_realtime_scheduling(false);
             }
             priority = if set { Priority::Nice(0) } else { Priority::Max };
         }
@@ -248,8 +248,9 @@ impl Logger {
         }
     }
 
-    /// Sets round robin scheduling at the highest priority. Returns whether that worked.
-    fn set_round_robin(&mut self, quiet: bool) -> bool {
+    /// Sets `SCHED_RR` at the highest priority for the daemon. Returns whether that worked. Logs a refusal unless
+    /// `quiet` is set.
+    fn set_realtime_scheduling(&mut self, quiet: bool) -> bool {
         let set = sys_os::highest_rr_priority().and_then(|priority| {
             sys_os::round_robin(priority).inspect_err(|errno| {
                 if !quiet {

@@ -370,7 +370,8 @@ fn complete(op: Op, exit: Exit) {
 }
 
 /// Kills the process of a cancelled action and completes the action. If the process takes longer than [`KILL_TIMEOUT`] to exit,
-/// the main loop completes the action later. Returns false if there was no process; then the caller completes the action.
+/// the main loop completes the action later. Without a process, drops the action's request to systemd and
+/// returns false; then the caller completes the action.
 pub(crate) fn cancel(op: Op) -> bool {
     let waited = match &mut *op.private().job.borrow_mut() {
         Some(Job::Process(process)) => {

@@ -258,7 +258,8 @@ impl Connection {
         self.register(name)
     }
 
-    /// Connects and registers. Reports the result with an event.
+    /// Starts to connect and register. An event reports the result, unless this call returns an error. A local
+    /// connection blocks and ignores `timeout` (milliseconds). A remote connection ignores `name`.
     pub(crate) fn connect_async(self: &Rc<Self>, name: Option<&str>, timeout: c_int) -> Result<(), c_int> {
         Rc::clone(&self.transport).connect_async(self, name, timeout)
     }

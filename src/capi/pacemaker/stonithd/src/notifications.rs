@@ -74,8 +74,8 @@ impl Notifications {
         self.0.take().iter().for_each(|each| each.is_live.set(false));
     }
 
-    /// Returns the events that have callbacks.
-    pub(crate) fn events(&self) -> Vec<String> {
+    /// Returns the event of each registration. An event with several callbacks appears once for each.
+    pub(crate) fn registered_events(&self) -> Vec<String> {
         self.0.borrow().iter().map(|each| each.event.clone()).collect()
     }
 }

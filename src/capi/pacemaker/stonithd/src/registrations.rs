@@ -39,7 +39,7 @@ functions! {
     local fn remove_notification(st: *mut Stonith, event: *const c_char) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
         let (Some(client), event) = (unsafe { (Client::of(st), text(event)) }) else { return EINVAL };
-        for event in event.map_or_else(|| client.notifications.events(), |event| vec![event]) {
+        for event in event.map_or_else(|| client.notifications.registered_events(), |event| vec![event]) {
             log!(Debug, c"stonith_api_del_notification", "Removing callback for {event} events");
             client.notifications.remove(&event);
             client.subscribe(&event, false);

@@ -309,7 +309,7 @@ impl Link {
     ) -> Result<(), SendError> {
         let head = wire::probe(context.local, Probe { link, size: size as u16 }, false);
         let (length, result) =
-            context.send_packet(&self.endpoints, &head, path::plain_length(size, params) - head.len());
+            context.send_packet(&self.endpoints, &head, path::max_plaintext_length(size, params) - head.len());
         match result {
             Ok(()) => {
                 self.stats.tx_pmtu_packets += 1;

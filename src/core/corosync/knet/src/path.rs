@@ -205,11 +205,12 @@ impl Path {
 
 /// Returns the length of the longest sealed packet that fits an IP packet of `size` bytes.
 fn probe_length(size: u32, params: SearchParams) -> usize {
-    sealed_length(plain_length(size, params), params.overhead)
+    sealed_length(max_plaintext_length(size, params), params.overhead)
 }
 
-/// Returns the length before sealing of the longest packet that fits an IP packet of `size` bytes.
-pub(crate) fn plain_length(size: u32, params: SearchParams) -> usize {
+/// Returns the maximum length of a packet before it is encrypted and signed, so that it then fits an IP packet of
+/// `size` bytes.
+pub(crate) fn max_plaintext_length(size: u32, params: SearchParams) -> usize {
     payload((size as usize).saturating_sub(params.headers), params.overhead) + HEADER_MAX
 }
 

@@ -21,13 +21,14 @@ pub enum Criterion<'a> {
     ShutdownLock,
 }
 
-/// Applies locks, location constraints, stickiness and failures to the scores of all resources.
+/// Applies shutdown locks, location constraints, stickiness, fail counts and exclusive discovery to the scores of all
+/// resources.
 pub fn apply_criteria(status: &mut Status, locations: &mut Locations) {
-    apply_observed_criteria(status, locations, &mut |_, _, _| {});
+    apply_criteria_with_observer(status, locations, &mut |_, _, _| {});
 }
 
-/// Does the same as [`apply_criteria`], and calls `observe` after each change of a resource's scores.
-pub fn apply_observed_criteria(
+/// Does the same as [`apply_criteria`], and calls `observe` after each step that may change a resource's scores.
+pub fn apply_criteria_with_observer(
     status: &mut Status,
     locations: &mut Locations,
     observe: &mut impl FnMut(&Status, RscId, Criterion<'_>),

@@ -75,7 +75,7 @@ impl Document {
         let content_only = matches!(purpose, Purpose::Digest { content_only: true, .. });
         let escape = match purpose {
             Purpose::Digest { stand_ins: false, .. } => escape_for_old_digest,
-            Purpose::DirectUse => escape_directly,
+            Purpose::DirectUse => escape_for_any_parser,
             _ => escape_for_relay,
         };
         if top == self.root() {
@@ -203,8 +203,8 @@ fn escape_for_old_digest(value: &str, text: &mut String) {
     text.push_str(rest);
 }
 
-/// Escapes a value for any XML parser.
-fn escape_directly(value: &str, text: &mut String) {
+/// Appends a value to `text` with XML's standard escapes. Replaces characters that XML forbids by similar ones.
+fn escape_for_any_parser(value: &str, text: &mut String) {
     for character in value.chars() {
         match character {
             '<' => text.push_str("&lt;"),

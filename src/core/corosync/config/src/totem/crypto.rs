@@ -44,7 +44,8 @@ impl Drop for Crypto {
 }
 
 impl Crypto {
-    /// Reads the settings and the key (`totem_get_crypto`, `totem_config_keyread`).
+    /// Reads the settings, and the key if they need one (`totem_get_crypto`, `totem_config_keyread`). Fails for a cipher
+    /// without a hash, the model `none`, and an unusable key.
     pub(crate) fn read(map: &Map, system: &dyn SystemInfo) -> Result<Crypto, Error> {
         let secauth = map.text("totem.secauth") == Some("on");
         let default = |on: &'static str| if secauth { on } else { "none" };

@@ -281,7 +281,7 @@ impl Manager {
     }
 
     /// Performs a request that changes the CIB, and reports the result to the log and the subscribers. A dry run
-    /// changes only a copy. A patch for a newer CIB makes a secondary request the whole CIB.
+    /// changes only a copy. If a patch needs a newer CIB, a secondary node requests the whole CIB.
     fn perform_change(&mut self, context: &RequestContext<'_>) -> Outcome {
         let is_repair = self.is_repair_with_fewer_updates(context.request, context.origin);
         self.invalidate_ping();

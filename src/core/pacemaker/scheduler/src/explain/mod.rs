@@ -8,7 +8,7 @@ mod advice;
 mod text;
 
 use crate::{Plan, constraint::ColocationId};
-use core_placement::{Criterion, apply_criteria, apply_observed_criteria};
+use core_placement::{Criterion, apply_criteria, apply_criteria_with_observer};
 use core_status::{NodeId, RscFlags, RscId, Scores, Status};
 use core_values::{INFINITY, add_scores};
 
@@ -177,7 +177,7 @@ impl Plan {
         let Plan { status, locations, explanations, .. } = self;
         match explanations {
             None => apply_criteria(status, locations),
-            Some(explanations) => apply_observed_criteria(status, locations, &mut |status, rsc, criterion| {
+            Some(explanations) => apply_criteria_with_observer(status, locations, &mut |status, rsc, criterion| {
                 explanations.record(status, rsc, &criterion.into());
             }),
         }

@@ -231,9 +231,9 @@ impl Plan {
         (link, first_flags, then_flags)
     }
 
-    /// Applies one ordering flag where the affected action has no resource, such as fencing. Returns which of the two
-    /// actions changed.
-    pub(super) fn apply_without_resource(&mut self, effect: Effect) -> Changed {
+    /// Updates whether the actions `effect.first` and `effect.then` are optional and runnable, for one ordering flag.
+    /// The affected action has no resource, such as fencing. Returns which of the two changed.
+    pub(super) fn apply_ordering_without_resource(&mut self, effect: Effect) -> Changed {
         let Effect { first, then, flags, kind, .. } = effect;
         let is_required = !flags.contains(ActionFlags::OPTIONAL);
         let is_runnable = flags.contains(ActionFlags::RUNNABLE);

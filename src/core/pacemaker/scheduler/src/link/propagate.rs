@@ -174,7 +174,7 @@ impl<'a> Propagation<'a> {
             let rsc = if kind == OrderFlags::IMPLIES_FIRST { first_rsc } else { then_rsc };
             changed |= match rsc {
                 Some(rsc) => self.calls.call(Call::Apply(rsc, effect)).await,
-                None => self.plan().apply_without_resource(effect),
+                None => self.plan().apply_ordering_without_resource(effect),
             };
         }
         self.plan().finish_link(link, first_flags, then_flags) | changed

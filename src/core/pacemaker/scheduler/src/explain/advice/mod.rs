@@ -152,7 +152,7 @@ impl Plan {
     }
 }
 
-/// Returns why a node cannot run any resource.
+/// Returns the state that keeps a node from running any resource, or `None` if it has no such state.
 fn unusable_state(status: &Status, node: NodeId) -> Option<&'static str> {
     let node = &status[node];
     let states = [
