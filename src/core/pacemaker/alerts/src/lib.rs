@@ -374,4 +374,14 @@ mod tests {
             assert_eq!(expand_fraction(format, 12_345), expected, "{format}");
         }
     }
+
+    #[test]
+    fn the_meta_attributes_with_the_highest_score_count() {
+        let text = "<alerts><alert id='a' path='/a'>
+            <meta_attributes id='m' score='1'><nvpair id='s' name='timeout' value='1s'/></meta_attributes>
+            <meta_attributes id='n' score='2'><nvpair id='t' name='timeout' value='2s'/></meta_attributes>
+            </alert></alerts>";
+        let document = Document::parse(text, Limits::default()).unwrap();
+        assert_eq!(alerts_in(&document, document.root(), &DateTime::EPOCH)[0].timeout, 2000);
+    }
 }

@@ -9,7 +9,7 @@ use core_rules::{FIRST_OPTION_SET, effective_values, sets_in};
 use core_types::{Level, PACEMAKER_VERSION, leading_integer};
 use core_values::{DateTime, Description, is_true, parse_interval, parse_score};
 use core_xml::Document;
-use std::{collections::BTreeMap, time::Duration};
+use std::time::Duration;
 
 /// The section of the CIB with the options.
 const SECTION: &str = "crm_config";
@@ -90,13 +90,15 @@ pub(crate) struct Options {
 
 impl Default for Options {
     fn default() -> Options {
-        Options::new(Document::new(SECTION), &BTreeMap::new())
+        Options::new(Document::new(SECTION), &DateTime::EPOCH)
     }
 }
 
 impl Options {
-    /// Parses the effective `values` of the options in `section`. Missing and invalid values have their defaults.
-    fn new(section: Document, values: &BTreeMap<String, String>) -> Options {
+    /// Reads the options in `section` that are in effect at a time. Missing and invalid values have their defaults.
+    fn new(section: Document, now: &DateTime) -> Options {
+        let sets = sets_in(&section, section.root(), "cluster_property_set", FIRST_OPTION_SET);
+        let values = effective_values(&section, &sets, now);
         let default = |name: &str| OPTIONS.iter().find(|row| row.0 == name).map_or("", |row| row.2);
         let value = |name: &str| values.get(name).map_or_else(|| default(name), String::as_str);
         // an invalid value counts as the default
@@ -141,10 +143,8 @@ impl Controller {
         match result {
             Ok(section) => {
                 let section = section.unwrap_or_else(|| Document::new(SECTION));
-                let sets = sets_in(&section, section.root(), "cluster_property_set", FIRST_OPTION_SET);
-                let now = DateTime::from_timestamp(self.now.epoch);
-                let values = effective_values(&section, &sets, &now);
-                let former = std::mem::replace(&mut self.options, Options::new(section, &values));
+                let options = Options::new(section, &DateTime::from_timestamp(self.now.epoch));
+                let former = std::mem::replace(&mut self.options, options);
                 if former.watchdog_timeout != self.options.watchdog_timeout {
                     self.check_watchdogs();
                 }
@@ -206,14 +206,36 @@ pub(crate) fn are_changed(notification: &Document) -> bool {
 mod tests {
     use super::*;
 
+    fn options_in(sets: &str) -> Options {
+        let section = Document::parse(&format!("<{SECTION}>{sets}</{SECTION}>"), core_xml::Limits::default());
+        Options::new(section.unwrap(), &DateTime::EPOCH)
+    }
+
     #[test]
     fn invalid_options_have_their_defaults() {
-        let values = [("dc-deadtime", "x"), ("load-threshold", "50%"), ("stonith-max-attempts", "INFINITY")];
-        let values = values.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
-        let options = Options::new(Document::new(SECTION), &values);
+        let options = options_in(
+            "<cluster_property_set id='s'><nvpair id='a' name='dc-deadtime' value='x'/>
+             <nvpair id='b' name='load-threshold' value='50%'/>
+             <nvpair id='c' name='stonith-max-attempts' value='INFINITY'/></cluster_property_set>",
+        );
         assert_eq!(options.leader_timeout, Duration::from_secs(20));
         assert!((options.load_threshold - 0.5).abs() < f64::EPSILON);
         assert_eq!(options.fencing_attempts_max, 1_000_000);
         assert_eq!(options.finalization_timeout, Duration::from_secs(1800));
+    }
+
+    #[test]
+    fn options_in_several_sets_have_the_same_precedence_as_in_the_scheduler() {
+        let sets = "
+            <cluster_property_set id='low' score='1'>
+              <nvpair id='a' name='no-quorum-policy' value='suicide'/><nvpair id='b' name='node-action-limit' value='1'/>
+            </cluster_property_set>
+            <cluster_property_set id='high' score='2'><nvpair id='c' name='node-action-limit' value='2'/></cluster_property_set>
+            <cluster_property_set id='cib-bootstrap-options'>
+              <nvpair id='d' name='no-quorum-policy' value='stop'/>
+            </cluster_property_set>";
+        let options = options_in(sets);
+        assert!(!options.resets_without_quorum);
+        assert_eq!(options.jobs_max, 2);
     }
 }

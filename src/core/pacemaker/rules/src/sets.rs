@@ -37,11 +37,11 @@ pub fn sets_among(
     sets
 }
 
-/// Returns the values in those sets that are in effect at a time. Later sets override earlier ones.
+/// Returns the values in those sets that are in effect at a time. The first set with a name decides its value.
 #[must_use]
 pub fn effective_values(document: &Document, sets: &[NodeId], now: &DateTime) -> BTreeMap<String, String> {
     let mut found = BTreeMap::new();
-    Context::at(now).merge_sets(document, sets, true, &mut found);
+    Context::at(now).merge_sets(document, sets, false, &mut found);
     found
 }
 

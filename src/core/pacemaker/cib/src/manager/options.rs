@@ -3,7 +3,7 @@
 use crate::cluster_options::{ENABLE_ACL, IPC_LIMIT};
 use crate::section;
 use core_pcmk_ipc::QUEUE_MAX;
-use core_rules::{FIRST_OPTION_SET, effective_values, sets_in};
+use core_rules::{Context, FIRST_OPTION_SET, sets_in};
 use core_values::{DateTime, is_true};
 use core_xml::{Document, NodeId};
 use std::collections::BTreeMap;
@@ -23,11 +23,10 @@ impl Options {
     /// Reads the options that are in effect at a time.
     #[must_use]
     pub fn of(cib: &Document, now: &DateTime) -> Options {
-        let sets = property_sets(cib);
-        let properties = effective_values(cib, &sets, now);
+        let properties = properties(cib, now);
         let number = |text: &str| text.trim().parse().ok().filter(|limit| *limit > 0);
         let limit = properties.get(IPC_LIMIT.name).and_then(|text| number(text));
-        let vary = sets.iter().any(|set| cib.child(*set, Some("rule")).is_some());
+        let vary = property_sets(cib).iter().any(|set| cib.child(*set, Some("rule")).is_some());
         Options {
             access_rules: properties.get(ENABLE_ACL.name).is_some_and(|text| is_true(text)),
             ipc_limit: limit.unwrap_or(QUEUE_MAX),
@@ -42,10 +41,13 @@ fn property_sets(cib: &Document) -> Vec<NodeId> {
     config.map_or_else(Vec::new, |config| sets_in(cib, config, "cluster_property_set", FIRST_OPTION_SET))
 }
 
-/// Returns all cluster properties that are in effect at a time.
+/// Returns all cluster properties that are in effect at a time. As in the reference, later sets override earlier ones
+/// here, although the first set decides in the controller and the scheduler.
 #[must_use]
 pub fn properties(cib: &Document, now: &DateTime) -> BTreeMap<String, String> {
-    effective_values(cib, &property_sets(cib), now)
+    let mut found = BTreeMap::new();
+    Context::at(now).merge_sets(cib, &property_sets(cib), true, &mut found);
+    found
 }
 
 #[cfg(test)]
