@@ -65,7 +65,13 @@ pub struct Record<'a> {
 pub fn has_failed(status: ExecStatus, code: i32, expected_code: i32) -> bool {
     match status {
         ExecStatus::Cancelled | ExecStatus::Pending => false,
-        ExecStatus::NotSupported | ExecStatus::Timeout | ExecStatus::Error | ExecStatus::NoSecrets => true,
+        ExecStatus::NotSupported
+        | ExecStatus::Timeout
+        | ExecStatus::Error
+        | ExecStatus::NotConnected
+        | ExecStatus::NoFenceDevice
+        | ExecStatus::NoSecrets
+        | ExecStatus::Invalid => true,
         _ => code != expected_code,
     }
 }
@@ -224,5 +230,14 @@ mod tests {
     fn a_failure_is_also_the_last_result() {
         assert_eq!(ids_after(&[("start", 0, 1)]), ["web_last_failure_0", "web_last_0"]);
         assert_eq!(ids_after(&[("migrate_to", 0, 1)]), ["web_migrate_to_0"]);
+    }
+
+    #[test]
+    fn an_operation_that_could_not_run_has_failed_even_with_the_expected_code() {
+        for status in [ExecStatus::NotConnected, ExecStatus::NoFenceDevice, ExecStatus::NoSecrets, ExecStatus::Invalid]
+        {
+            assert!(has_failed(status, 7, 7), "{status:?}");
+        }
+        assert!(!has_failed(ExecStatus::Done, 7, 7));
     }
 }
