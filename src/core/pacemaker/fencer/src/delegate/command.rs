@@ -69,6 +69,13 @@ pub(super) struct Attempt {
     timed_out: bool,
 }
 
+impl Attempt {
+    /// Makes this attempt the last one.
+    pub(super) fn forbid_retries(&mut self) {
+        self.count = self.number;
+    }
+}
+
 impl Command {
     /// Returns when the delay or the pause ends, or when the agent times out; `None` if the action only waits for its
     /// device.

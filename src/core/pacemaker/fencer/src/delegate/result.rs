@@ -148,13 +148,21 @@ impl Delegate {
         }
     }
 
-    /// Drops the queued actions for an operation that has failed: its owner no longer expects a result.
+    /// Starts no more agents for an operation that has failed: its owner no longer expects a result. A running agent
+    /// continues, but without a retry or another device.
     pub(crate) fn forget_operation(&mut self, id: &str) {
-        let is_its = |command: &Command| match &command.job {
-            Job::Order(order) => order.fencing.id == id && matches!(command.state, State::Queued { .. }),
-            Job::Check(_) => false,
-        };
-        self.commands.retain(|_, command| !is_its(command));
+        self.held.retain(|context| Fencing::of(&context.request).is_none_or(|fencing| fencing.id != id));
+        self.searches.retain(|_, search| !search.is_for_operation(id));
+        self.commands.retain(|_, command| match (&mut command.job, &mut command.state) {
+            (Job::Order(order), State::Running(attempt)) if order.fencing.id == id => {
+                order.next.clear();
+                order.first.clear();
+                attempt.forbid_retries();
+                true
+            }
+            (Job::Order(order), _) => order.fencing.id != id,
+            (Job::Check(_), _) => true,
+        });
     }
 
     /// Fails the queued actions of a device that was removed. Running agents continue.

@@ -60,6 +60,13 @@ pub(super) struct Search {
     has_failures: bool,
 }
 
+impl Search {
+    /// Returns whether this search looks for a device to carry out the fencing operation with this id.
+    pub(super) fn is_for_operation(&self, id: &str) -> bool {
+        matches!(&self.goal, Goal::Fence(order) if order.fencing.id == id)
+    }
+}
+
 /// Returns what went wrong with an agent that was asked, for the log.
 fn describe_failure(outcome: &Outcome, action: &str) -> String {
     match outcome {

@@ -2,8 +2,10 @@
 
 use super::METADATA;
 use crate::{Action, Agent, AgentExit, ClientIdentity, Fencer, Now, RunId, Settings};
-use core_agents::ProcessExit;
-use core_messages::fencer::{Call, Device, FenceResult, Level, Notification, Options, Request, Target};
+use core_agents::{ExecStatus, Outcome, ProcessExit};
+use core_messages::fencer::{
+    Call, Device, FenceResult, Fencing, Level, Notification, Options, Report, Request, Target,
+};
 use core_pcmk_ipc::{ClientId, Flags};
 use core_peers::Host;
 use core_xml::Document;
@@ -34,6 +36,7 @@ struct Cluster {
     /// Messages with their senders and receivers, in order.
     messages: VecDeque<(String, Option<String>, Document)>,
     processes: Vec<Process>,
+    /// The answer to `metadata`. With an empty one, such agents run until a test ends them.
     metadata: &'static str,
     /// Results by node and call.
     results: Vec<(String, i32, FenceResult)>,
@@ -97,7 +100,7 @@ impl Cluster {
                     other => assert!(other.is_none(), "{other:?}"),
                 },
                 Action::Send { node, message } => self.messages.push_back((name.to_owned(), node, message)),
-                Action::Run(run, agent) if agent.parameters[0].1 == "metadata" => {
+                Action::Run(run, agent) if agent.parameters[0].1 == "metadata" && !self.metadata.is_empty() => {
                     let exit =
                         ProcessExit { code: Some(0), stdout: self.metadata.to_owned(), ..ProcessExit::default() };
                     self.with(name, |fencer, now| {
@@ -271,6 +274,38 @@ fn an_owner_that_dies_does_not_hide_the_result() {
         cluster.log.iter().any(|text| text.starts_with(&line) && text.contains("OK"))
     };
     assert!(has_heard("n2") && has_heard("n3"), "{:?}", cluster.log);
+}
+
+#[test]
+fn no_agent_starts_for_an_operation_that_has_failed() {
+    // the metadata, and how the running agent ends before or after the failure
+    let cases = [
+        ("waits for metadata", "", None, Some((0, METADATA))),
+        ("searches for a device", "<a><action name='list'/></a>", None, Some((0, "n3"))),
+        ("pauses before a retry", METADATA, Some((1, "")), None),
+        ("fails afterwards", METADATA, None, Some((1, ""))),
+    ];
+    for ((case, metadata, before, after), has_failed) in
+        cases.into_iter().flat_map(|case| [(case, false), (case, true)])
+    {
+        let mut cluster = Cluster::new(&["n1", "n2", "n3"]);
+        cluster.metadata = metadata;
+        let device = Device { id: "d".to_owned(), agent: "fence_x".to_owned(), ..Device::default() };
+        cluster.send("n2", Request::AddDevice(device));
+        let (id, target, action) = ("op".to_owned(), "n3".to_owned(), "off".to_owned());
+        let fencing = Fencing { id, target, action, timeout: 20, ..Fencing::default() };
+        cluster.with("n2", |fencer, now| fencer.receive_from_peer("n1", &fencing.order(), now));
+        let run = cluster.processes.remove(0).run;
+        before.into_iter().for_each(|(code, stdout)| cluster.ended("n2", run, Some(code), stdout));
+        if has_failed {
+            let result = Outcome::new(1, ExecStatus::Timeout).into();
+            let report = Report { fencing, delegate: None, merged: false, is_final: true, result };
+            cluster.with("n2", |fencer, now| fencer.receive_from_peer("n1", &report.end(), now));
+        }
+        after.into_iter().for_each(|(code, stdout)| cluster.ended("n2", run, Some(code), stdout));
+        cluster.advance(2);
+        assert_eq!(cluster.running().is_empty(), has_failed, "the order {case}: {:?}", cluster.log);
+    }
 }
 
 #[test]
