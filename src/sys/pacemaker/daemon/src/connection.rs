@@ -3,7 +3,10 @@
 use core_pcmk_ipc::{EncodeError, Flags, TEXT_MAX, decode, encode};
 use core_xml::{Document, Form, Limits};
 use nix::errno::Errno;
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{Arc, Mutex, PoisonError},
+    time::{Duration, Instant},
+};
 use sys_pcmk_client::connect;
 use sys_poll::Readable;
 use sys_qb::Client;
@@ -11,6 +14,8 @@ use tokio::task::spawn_blocking;
 
 /// Default timeout for a reply.
 pub const CALL_TIMEOUT: Duration = Duration::from_secs(60);
+/// Pause before a request is sent again to a daemon that had no room for it.
+const RETRY_DELAY: Duration = Duration::from_millis(1);
 
 /// An error of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -18,20 +23,28 @@ pub enum CallError {
     /// The message exceeds the IPC buffer.
     #[error(transparent)]
     TooLong(#[from] EncodeError),
-    /// The daemon has ended, does not reply, or replied with something that is no message.
+    /// The daemon has ended, does not read or reply in time, or replied with something that is no message.
     #[error("no reply")]
     Lost,
 }
 
 /// A connection to a daemon's socket. Clones share it.
 #[derive(Clone)]
-pub struct Connection(Arc<Client>);
+pub struct Connection {
+    client: Arc<Client>,
+    /// Locked from a call's request to its reply, so that no other call discards that reply.
+    call_lock: Arc<Mutex<()>>,
+}
 
 impl Connection {
     /// Connects to a daemon's socket; `None` if that fails. `buffer` is the minimum size of the IPC buffer in bytes.
     pub async fn connect(socket: &'static str, buffer: usize) -> Option<Connection> {
         let client = spawn_blocking(move || connect(socket, buffer)).await.ok()?.ok()?;
-        Some(Connection(Arc::new(client)))
+        Some(Connection::new(client))
+    }
+
+    fn new(client: Client) -> Connection {
+        Connection { client: Arc::new(client), call_lock: Arc::default() }
     }
 
     /// Connects and sends `hello` as the first request. Returns the connection and the reply; `None` if a step fails.
@@ -43,21 +56,22 @@ impl Connection {
 
     /// Returns a message in pacemaker's IPC format. Fails if it does not fit this connection's buffer.
     fn encode(&self, id: i32, message: &Document, flags: Flags) -> Result<Vec<u8>, EncodeError> {
-        encode(message.text(message.root(), Form::Compact), id, flags, self.0.max_message())
+        encode(message.text(message.root(), Form::Compact), id, flags, self.client.max_message())
     }
 
-    /// Sends a request and returns its reply. `id` is the number of the message.
+    /// Sends a request and returns its reply. `id` is the number of the message. It must differ from that of an
+    /// earlier call that failed, whose reply may still arrive.
     ///
     /// # Errors
     /// [`CallError`]
     pub async fn call(&self, id: i32, message: &Document, timeout: Duration) -> Result<Document, CallError> {
         let message = self.encode(id, message, Flags::CLIENT_RESPONSE)?;
-        let client = self.0.clone();
-        let timeout = i32::try_from(timeout.as_millis()).unwrap_or(i32::MAX);
+        let Connection { client, call_lock } = self.clone();
         let exchange = move || {
-            let mut reply = vec![0; client.max_message()];
-            let length = client.call(&[&message], &mut reply, timeout).ok()?;
-            decode_message(&reply[..length]).map(|(_, reply)| reply)
+            let _lock = call_lock.lock().unwrap_or_else(PoisonError::into_inner);
+            let deadline = Instant::now() + timeout;
+            send_until(&client, &message, deadline)?;
+            receive_reply(&client, id, deadline)
         };
         spawn_blocking(exchange).await.ok().flatten().ok_or(CallError::Lost)
     }
@@ -70,17 +84,15 @@ impl Connection {
         self.send_with(id, message, Flags::empty()).await
     }
 
-    /// Sends a request with flags. Does not wait for a reply.
+    /// Sends a request with flags. Waits up to [`CALL_TIMEOUT`] for room at the daemon, but not for a reply.
     ///
     /// # Errors
     /// [`CallError`]
     pub async fn send_with(&self, id: i32, message: &Document, flags: Flags) -> Result<(), CallError> {
         let message = self.encode(id, message, flags)?;
-        let client = self.0.clone();
-        match spawn_blocking(move || client.send(&[&message])).await {
-            Ok(Ok(())) => Ok(()),
-            _ => Err(CallError::Lost),
-        }
+        let client = self.client.clone();
+        let send = move || send_until(&client, &message, Instant::now() + CALL_TIMEOUT);
+        spawn_blocking(send).await.ok().flatten().ok_or(CallError::Lost)
     }
 
     /// Passes events to a function until the connection is lost. Skips events that can't be decoded.
@@ -90,18 +102,42 @@ impl Connection {
 
     /// Passes events with their flags to a function until the connection is lost. Skips events that can't be decoded.
     pub async fn listen_with_flags(&self, mut handle: impl FnMut(Flags, Document)) {
-        let Ok(readable) = Readable::of(&*self.0) else { return };
-        let mut bytes = vec![0; self.0.max_message()];
+        let Ok(readable) = Readable::of(&*self.client) else { return };
+        let mut bytes = vec![0; self.client.max_message()];
         while let Ok(mut ready) = readable.ready().await {
-            match self.0.event(&mut bytes, 0) {
+            match self.client.event(&mut bytes, 0) {
                 Ok(length) => {
                     if let Some((flags, message)) = decode_message(&bytes[..length]) {
                         handle(flags, message);
                     }
                 }
-                Err(Errno::EAGAIN) if self.0.drain_notifications().is_ok() => ready.clear_ready(),
+                Err(Errno::EAGAIN) if self.client.drain_notifications().is_ok() => ready.clear_ready(),
                 Err(_) => return,
             }
+        }
+    }
+}
+
+/// Sends a request, and waits for room if the daemon is behind. Returns `None` after `deadline` or any other error.
+fn send_until(client: &Client, request: &[u8], deadline: Instant) -> Option<()> {
+    loop {
+        match client.send(&[request]) {
+            Err(Errno::EAGAIN) if client.is_connected() && Instant::now() < deadline => std::thread::sleep(RETRY_DELAY),
+            result => return result.ok(),
+        }
+    }
+}
+
+/// Returns the reply to request `id`, and discards late replies to other requests. Returns `None` after `deadline`, for
+/// a lost connection, and for an invalid message.
+fn receive_reply(client: &Client, id: i32, deadline: Instant) -> Option<Document> {
+    let mut bytes = vec![0; client.max_message()];
+    loop {
+        let left = deadline.saturating_duration_since(Instant::now());
+        let length = client.receive(&mut bytes, i32::try_from(left.as_millis()).unwrap_or(i32::MAX)).ok()?;
+        let reply = decode(&bytes[..length], TEXT_MAX).ok()?;
+        if reply.id == id {
+            return Document::parse(&reply.text, Limits::default()).ok();
         }
     }
 }
@@ -110,4 +146,74 @@ impl Connection {
 fn decode_message(bytes: &[u8]) -> Option<(Flags, Document)> {
     let message = decode(bytes, TEXT_MAX).ok()?;
     Some((message.flags, Document::parse(&message.text, Limits::default()).ok()?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::thread::sleep;
+    use sys_qb::{Accept, Received, Server};
+
+    const PAUSE: Duration = Duration::from_millis(1);
+
+    /// Returns both ends of a new connection.
+    fn connect_pair(name: &str) -> (Connection, sys_qb::Connection) {
+        let name = format!("systole-{name}-{}", std::process::id());
+        let server = Server::bind(&name, sys_qb::TransportType::Shm).unwrap();
+        let client = std::thread::spawn(move || Client::connect(&name, 1 << 16).unwrap());
+        let mut handshake = loop {
+            match server.accept().unwrap() {
+                Some(handshake) => break handshake,
+                None => sleep(PAUSE),
+            }
+        };
+        while handshake.progress().unwrap().is_none() {
+            sleep(PAUSE);
+        }
+        let daemon = handshake.accept(Accept::default()).unwrap();
+        (Connection::new(client.join().unwrap()), daemon)
+    }
+
+    /// Waits for a request, and returns it.
+    fn receive(daemon: &mut sys_qb::Connection) -> Vec<u8> {
+        let mut request = Vec::new();
+        loop {
+            match daemon.receive(&mut request).unwrap() {
+                Received::Message => return request,
+                Received::Closed => panic!("the client has gone"),
+                Received::Empty | Received::Again => sleep(PAUSE),
+            }
+        }
+    }
+
+    #[tokio::test]
+    async fn requests_wait_for_room_at_a_slow_daemon() {
+        let (connection, mut daemon) = connect_pair("slow");
+        let reader = std::thread::spawn(move || {
+            sleep(PAUSE * 200);
+            (0..100).map(|_| decode(&receive(&mut daemon), TEXT_MAX).unwrap().id).collect::<Vec<_>>()
+        });
+        let mut message = Document::new("request");
+        message.set_attribute(message.root(), "text", &"x".repeat(10_000));
+        for id in 0..100 {
+            assert_eq!(connection.send(id, &message).await, Ok(()), "request {id}");
+        }
+        assert_eq!(reader.join().unwrap(), (0..100).collect::<Vec<_>>());
+    }
+
+    #[tokio::test]
+    async fn a_late_reply_does_not_answer_the_next_call() {
+        let (connection, mut daemon) = connect_pair("late");
+        assert_eq!(connection.call(1, &Document::new("first"), PAUSE).await.err(), Some(CallError::Lost));
+        let echo = std::thread::spawn(move || {
+            for _ in 0..2 {
+                let request = receive(&mut daemon);
+                daemon.respond(&[&request]).unwrap();
+            }
+            daemon
+        });
+        let reply = connection.call(2, &Document::new("second"), CALL_TIMEOUT).await.unwrap();
+        assert_eq!(reply.name(reply.root()), Some("second"));
+        echo.join().unwrap();
+    }
 }
