@@ -1,6 +1,11 @@
 //! Queues of requests that are sent one after the other.
 
-use std::{cell::RefCell, collections::VecDeque, rc::Rc, time::Duration};
+use std::{
+    cell::{Cell, RefCell},
+    collections::VecDeque,
+    rc::Rc,
+    time::Duration,
+};
 use tokio::{
     sync::Notify,
     task::{AbortHandle, spawn_local},
@@ -13,11 +18,13 @@ pub(crate) const RETRY_DELAY: Duration = Duration::from_millis(100);
 pub(crate) struct Queue<T> {
     items: RefCell<VecDeque<T>>,
     added: Notify,
+    /// Whether the reader has got an item and has not requested the next one yet.
+    is_reader_busy: Cell<bool>,
 }
 
 impl<T> Default for Queue<T> {
     fn default() -> Queue<T> {
-        Queue { items: RefCell::default(), added: Notify::new() }
+        Queue { items: RefCell::default(), added: Notify::new(), is_reader_busy: Cell::new(false) }
     }
 }
 
@@ -31,15 +38,12 @@ impl<T> Queue<T> {
     pub(crate) async fn next(&self) -> T {
         loop {
             let next = self.items.borrow_mut().pop_front();
+            self.is_reader_busy.set(next.is_some());
             match next {
                 Some(item) => return item,
                 None => self.added.notified().await,
             }
         }
-    }
-
-    pub(crate) fn is_empty(&self) -> bool {
-        self.items.borrow().is_empty()
     }
 }
 
@@ -61,9 +65,9 @@ impl<T> Worker<T> {
         self.queue.push(item);
     }
 
-    /// Returns whether the queue is empty. The task may still be handling the last item.
+    /// Returns whether the task has handled all items.
     pub(crate) fn is_idle(&self) -> bool {
-        self.queue.is_empty()
+        self.queue.items.borrow().is_empty() && !self.queue.is_reader_busy.get()
     }
 
     /// Returns the queue, for others that add items.
@@ -75,5 +79,34 @@ impl<T> Worker<T> {
 impl<T> Drop for Worker<T> {
     fn drop(&mut self) {
         self.task.abort();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_worker_is_busy_until_it_has_handled_its_last_item() {
+        let test = async {
+            let (began, finish) = (Rc::new(Notify::new()), Rc::new(Notify::new()));
+            let signals = (began.clone(), finish.clone());
+            let worker = Worker::start(|queue| async move {
+                loop {
+                    queue.next().await;
+                    signals.0.notify_one();
+                    signals.1.notified().await;
+                    signals.0.notify_one();
+                }
+            });
+            assert!(worker.is_idle());
+            worker.push(());
+            began.notified().await;
+            assert!(!worker.is_idle());
+            finish.notify_one();
+            began.notified().await;
+            assert!(worker.is_idle());
+        };
+        tokio::task::LocalSet::new().run_until(test).await;
     }
 }
