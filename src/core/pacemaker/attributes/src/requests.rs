@@ -16,6 +16,13 @@ use regex::Regex;
 /// What an increment starts with, such as `value++` or `value+=5`.
 const INCREMENT: &str = "value";
 
+/// Returns the attribute's name and the node's key of the value that a change sets. Returns `None` if it sets only the
+/// dampening, or the values of all nodes.
+fn changed_value(change: &Change) -> Option<(String, String)> {
+    let (name, host) = (change.name.as_ref()?, change.host.as_ref()?);
+    (change.task != Some(Task::UpdateDelay)).then(|| (name.clone(), key(host)))
+}
+
 impl Attributes {
     /// Handles a request of a client that runs as `user`. Returns the reply. An acknowledgement means that the request was
     /// received, not that it is done.
@@ -56,6 +63,10 @@ impl Attributes {
         let mut changes = Vec::new();
         for mut change in attributes::changes_in(message) {
             change.user = Some(acting_user(DAEMON_USER, user, change.user.as_deref()).to_owned());
+            if change.value.as_ref().is_some_and(|value| value.len() > VALUE_MAX) {
+                let name = change.name.or(change.pattern).unwrap_or_default();
+                return Err(format!("the value of {name:.NAME_MAX$} has more than {VALUE_MAX} bytes"));
+            }
             match (&change.name, change.pattern.take()) {
                 (Some(_), _) => changes.push(self.validate_and_complete(change)?),
                 (None, Some(pattern)) => {
@@ -74,8 +85,8 @@ impl Attributes {
     /// Sends changes to all members, and remembers their values until they come back.
     pub(crate) fn send_changes(&mut self, changes: Vec<Change>) {
         for change in &changes {
-            if let (Some(name), Some(host)) = (&change.name, &change.host) {
-                let sent = self.sent.entry((name.clone(), key(host))).or_default();
+            if let Some(changed) = changed_value(change) {
+                let sent = self.sent.entry(changed).or_default();
                 *sent = (sent.0 + 1, change.value.clone());
             }
         }
@@ -88,9 +99,6 @@ impl Attributes {
         let name = change.name.clone().unwrap_or_default();
         if name.is_empty() || name.len() > NAME_MAX {
             return Err(format!("the attribute's name has {} bytes, 1 to {NAME_MAX} are allowed", name.len()));
-        }
-        if change.value.as_ref().is_some_and(|value| value.len() > VALUE_MAX) {
-            return Err(format!("the value of {name} has more than {VALUE_MAX} bytes"));
         }
         if change.task == Some(Task::UpdateDelay) && !self.table.0.contains_key(&name) {
             return Err(format!("attribute {name} does not exist"));
@@ -116,11 +124,7 @@ impl Attributes {
     /// Stops tracking a change that this daemon sent, once the group has delivered it. Ignores changes of other
     /// members.
     pub(crate) fn confirm_sent(&mut self, from: &str, change: &Change) {
-        let (Some(name), Some(host)) = (&change.name, &change.host) else { return };
-        if !self.is_local_node(from) {
-            return;
-        }
-        let sent = (name.clone(), key(host));
+        let Some(sent) = changed_value(change).filter(|_| self.is_local_node(from)) else { return };
         if let Some((count, _)) = self.sent.get_mut(&sent) {
             *count -= 1;
             if *count == 0 {

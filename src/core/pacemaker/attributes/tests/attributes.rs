@@ -31,6 +31,27 @@ fn increments_in_quick_succession_all_count() {
 }
 
 #[test]
+fn an_increment_right_after_a_new_dampening_adds_to_the_value() {
+    let mut group = Group::new(2);
+    group.request(0, &update("count", "5"));
+    let dampening = Some("0".to_owned());
+    group.post(0, &Change { task: Some(Task::UpdateDelay), value: None, dampening, ..update("count", "") });
+    group.post(0, &update("count", "value++"));
+    group.settle();
+    assert_eq!(group.values("count", "n1"), ["6", "6"]);
+}
+
+#[test]
+fn a_pattern_cannot_set_a_value_beyond_the_limit() {
+    let mut group = Group::new(1);
+    group.request(0, &update("color", "red"));
+    for (length, expected) in [((64 << 10) + 1, "red".len()), (64 << 10, 64 << 10)] {
+        group.request(0, &Change { name: None, pattern: Some("^c".to_owned()), ..update("", &"x".repeat(length)) });
+        assert_eq!(group.values("color", "n1")[0].len(), expected);
+    }
+}
+
+#[test]
 fn private_values_stay_out_of_the_cib() {
     let mut group = Group::new(2);
     group.request(0, &Change { is_private: true, ..update("secret", "1") });
