@@ -222,13 +222,13 @@ impl Daemon {
     }
 
     /// Connects to the CIB manager and subscribes to changes and replacements. Returns `None` after [`CIB_ATTEMPTS`]
-    /// failed attempts, or at once if a subscription fails.
+    /// failed attempts.
     async fn connect_to_cib(&self) -> Option<Cib> {
         for attempt in 0..CIB_ATTEMPTS {
-            if let Some(cib) = Cib::connect(attributes::NAME, self.environment.buffer as usize).await {
-                for notification in [Notification::Diff, Notification::Replace] {
-                    cib.subscribe(notification).await.ok()?;
-                }
+            if let Some(cib) = Cib::connect(attributes::NAME, self.environment.buffer as usize).await
+                && cib.subscribe(Notification::Diff).await.is_ok()
+                && cib.subscribe(Notification::Replace).await.is_ok()
+            {
                 return Some(cib);
             }
             tokio::time::sleep(CIB_PAUSE * (1 << attempt.min(CIB_DOUBLINGS))).await;

@@ -90,7 +90,7 @@ async fn is_unit(systemd: &Rc<Systemd>, name: &str) -> bool {
 /// [`UnitAnswer::Unexpected`] if the call cannot be sent.
 async fn call_with_retries(systemd: &Rc<Systemd>, call: &UnitCall) -> UnitAnswer {
     let (attempts, pause) = SEARCHES;
-    for _ in 1..attempts {
+    for _ in 0..attempts {
         let Ok(sent) = send(systemd, call.clone()) else { return UnitAnswer::Unexpected };
         let answer = sent.answer_or_timeout().await;
         if !answer.is_off_bus() {
