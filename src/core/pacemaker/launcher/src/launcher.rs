@@ -379,6 +379,6 @@ impl Launcher {
     /// Returns when to call [`Launcher::tick`].
     #[must_use]
     pub fn deadline(&self) -> Duration {
-        self.stop.as_ref().map_or(self.next_check, |stop| self.next_check.min(stop.deadline()))
+        self.stop.as_ref().and_then(Stop::deadline).map_or(self.next_check, |due| due.min(self.next_check))
     }
 }

@@ -42,9 +42,9 @@ impl Stop {
         true
     }
 
-    /// Returns when the next log line or the escalation is due.
-    pub(crate) fn deadline(&self) -> Duration {
-        self.escalation.map_or(self.next_report, |escalation| escalation.min(self.next_report))
+    /// Returns when the next log line or the escalation is due, or `None` if no daemon was asked to stop.
+    pub(crate) fn deadline(&self) -> Option<Duration> {
+        self.daemon.map(|_| self.escalation.map_or(self.next_report, |escalation| escalation.min(self.next_report)))
     }
 
     /// Returns the daemon if one of its time limits has passed, and what to do about it.

@@ -243,3 +243,12 @@ fn start_and_end_wait_for_sbd() {
     node.run();
     assert_eq!(node.others, [Action::Exit(0)]);
 }
+
+#[test]
+fn a_stop_before_the_start_waits_for_sbd_without_spinning() {
+    let mut node = Node::running(Settings { has_sbd: true, waits_for_sbd: true, fail_fast: false });
+    node.stop();
+    node.wait(100);
+    assert!(node.launcher.deadline() > node.now().monotonic);
+    assert_eq!(node.others, []);
+}
