@@ -20,7 +20,6 @@ use arguments::Arguments;
 use axum::Router;
 use clap::Parser;
 use std::{
-    fs,
     io::{self, IsTerminal},
     process::ExitCode,
     rc::Rc,
@@ -28,7 +27,7 @@ use std::{
 };
 use text::{plain, time};
 use tokio::{
-    net::{TcpListener, UnixListener},
+    net::TcpListener,
     signal::unix::{SignalKind, signal},
     sync::broadcast::error::RecvError,
 };
@@ -91,8 +90,7 @@ async fn serve(arguments: &Arguments, watcher: &Rc<Watcher>, viewer: Viewer) -> 
     let page = async {
         match &arguments.socket {
             Some(path) => {
-                let _ignored = fs::remove_file(path); // left by an earlier run
-                let listener = UnixListener::bind(path).map_err(context(path.display().to_string()))?;
+                let listener = server::bind_socket(path).map_err(context(path.display().to_string()))?;
                 axum::serve(listener, pages).await
             }
             None => {

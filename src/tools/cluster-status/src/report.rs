@@ -4,7 +4,7 @@ use crate::corosync::Corosync;
 use core_agents::ocf;
 use core_messages::fencer::HistoryEntry;
 use core_scheduler::{Settings, schedule};
-use core_status::{Input, Markup, Show, Status, TimeFormat};
+use core_status::{Input, Markup, Outline, Show, Status, TimeFormat};
 use core_types::leading_integer;
 use core_values::{DateTime, parse_score};
 use core_xml::{Document, Form, Limits, NodeId as Element, Version};
@@ -238,7 +238,7 @@ fn section_elements(document: &Document, name: &str) -> impl Iterator<Item = Ele
 /// Returns the changes that the scheduler plans now.
 fn planned_changes(status: Status) -> Vec<String> {
     let mut plan = schedule(status, Settings::default());
-    let _graph = plan.write_graph(0); // the summary depends on it
+    let _ignored = plan.write_graph(0); // the summary depends on it
     // the lines are aligned for a terminal
     plan.summary().iter().map(|line| line.split_whitespace().collect::<Vec<_>>().join(" ")).collect()
 }
@@ -360,6 +360,17 @@ fn read_locations(cib: &Document) -> Vec<Location> {
     elements.filter(|element| cib.is_named(*element, "rsc_location")).map(read).collect()
 }
 
+/// Runs the scheduler, and explains a resource's scores and actions as text. Returns `None` if there is no such resource.
+pub(crate) fn explain(cib: Document, now: DateTime, name: &str) -> Option<String> {
+    let settings = Settings { show_scores: true, explain: true, sort_names: true, ..Settings::default() };
+    let mut plan = schedule(Status::read(Input::new(cib, now)), settings);
+    let _ignored = plan.write_graph(0); // it decides which actions are necessary
+    let resource = plan.status.find_for_user(name)?;
+    let mut outline = Outline::new();
+    plan.print_explanation(&plan.explain(resource), &mut outline);
+    Some(outline.into_text())
+}
+
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
@@ -384,6 +395,17 @@ pub(crate) mod tests {
         let report = Report::of(cib, DateTime::from_timestamp(1_700_000_100));
         assert_eq!(report.running, [("start".to_owned(), "dlm".to_owned(), "n1".to_owned())]);
         assert_eq!(report.planned, ["Stop web ( n1 ) due to node availability"]);
+    }
+
+    #[test]
+    fn an_explanation_lists_the_planned_actions() {
+        let text = CIB
+            .replace(r#"score="INFINITY"#, r#"score="-INFINITY"#)
+            .replace(r#"stonith-enabled" value="true"#, r#"stonith-enabled" value="false"#);
+        let cib = Document::parse(&text, Limits::default());
+        let text =
+            explain(cib.expect("valid XML"), DateTime::from_timestamp(1_700_000_100), "web").expect("a resource");
+        assert!(text.contains("web_stop_0 on n1"), "{text}");
     }
 
     #[test]

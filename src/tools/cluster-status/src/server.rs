@@ -14,8 +14,16 @@ use axum::{
     routing::get,
 };
 use maud::PreEscaped;
-use std::{convert::Infallible, sync::Arc};
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use std::{
+    convert::Infallible,
+    fs, io,
+    os::unix::{fs::FileTypeExt, net::UnixStream},
+    sync::Arc,
+};
+use tokio::{
+    net::UnixListener,
+    sync::{OwnedSemaphorePermit, Semaphore},
+};
 use tokio_stream::{
     StreamExt,
     wrappers::{BroadcastStream, WatchStream, errors::BroadcastStreamRecvError},
@@ -139,6 +147,20 @@ pub(crate) fn missed_events(count: u64) -> String {
     serde_json::json!({ "event": "missed", "count": count }).to_string()
 }
 
+/// Listens on a Unix socket. Replaces a socket that an earlier run has left. Fails if another kind of file has that
+/// path, or if another program listens there.
+pub(crate) fn bind_socket(path: &std::path::Path) -> io::Result<UnixListener> {
+    if let Ok(existing) = fs::symlink_metadata(path) {
+        if !existing.file_type().is_socket() {
+            return Err(io::Error::new(io::ErrorKind::AlreadyExists, "exists and is no socket; choose another path"));
+        }
+        if UnixStream::connect(path).is_err_and(|error| error.kind() == io::ErrorKind::ConnectionRefused) {
+            fs::remove_file(path)?;
+        }
+    }
+    UnixListener::bind(path)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -151,5 +173,19 @@ mod tests {
         for host in ["evil.example", "evil.example:9665", "10.0.0.1", "localhost.evil.example", "", "[::2]:80"] {
             assert!(!is_local(host), "{host}");
         }
+    }
+
+    #[tokio::test]
+    async fn only_a_socket_that_is_no_longer_used_is_replaced() {
+        let path = std::env::temp_dir().join(format!("systole-status-{}", std::process::id()));
+        fs::write(&path, "notes").expect("a file");
+        assert_eq!(bind_socket(&path).err().map(|error| error.kind()), Some(io::ErrorKind::AlreadyExists));
+        assert_eq!(fs::read_to_string(&path).expect("the file"), "notes");
+        fs::remove_file(&path).expect("the file");
+        let first = bind_socket(&path).expect("a new socket");
+        assert_eq!(bind_socket(&path).err().map(|error| error.kind()), Some(io::ErrorKind::AddrInUse));
+        drop(first);
+        bind_socket(&path).expect("the socket of the earlier run is replaced");
+        fs::remove_file(&path).expect("the socket");
     }
 }

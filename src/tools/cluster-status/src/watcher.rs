@@ -13,9 +13,7 @@ use core_messages::{
     cib::{Notification, patchset_in},
     fencer::{self, Call, HistoryEntry, Notification as Notice, Options, Request},
 };
-use core_scheduler::{Settings, schedule};
 use core_schema::{Acceptance, Schemas};
-use core_status::{Input, Outline, Status};
 use core_xml::Document;
 use serde_json::Value;
 use std::{
@@ -296,16 +294,9 @@ impl Watcher {
         }
     }
 
-    /// Runs the scheduler, and returns the explanation of a resource's scores as text. Returns `None` if there is no
-    /// such resource or no CIB.
+    /// Explains a resource with the current CIB. Returns `None` if there is no such resource or no CIB.
     fn explain(&self, name: &str) -> Option<String> {
-        let status = Status::read(Input::new(self.upgraded_cib()?, sys_cib::now()));
-        let settings = Settings { show_scores: true, explain: true, sort_names: true, ..Settings::default() };
-        let plan = schedule(status, settings);
-        let resource = plan.status.find_for_user(name)?;
-        let mut outline = Outline::new();
-        plan.print_explanation(&plan.explain(resource), &mut outline);
-        Some(outline.into_text())
+        crate::report::explain(self.upgraded_cib()?, sys_cib::now(), name)
     }
 }
 
