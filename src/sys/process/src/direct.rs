@@ -45,23 +45,12 @@ pub(crate) fn start(executable: &Executable) -> Result<Pid, Errno> {
     }
 }
 
-/// Runs in the child: resets signal handlers and executes the program. If that fails, stores the errno in the
-/// [`Launch`] and exits with 1. Only makes system calls.
+/// Runs in the child: executes the program. If that fails, stores the errno in the [`Launch`] and exits with 1.
+/// Only makes system calls.
 extern "C" fn exec_in_child(launch: *mut c_void) -> c_int {
     // SAFETY: `start` passes a launch that outlives the child's use of it
     let launch = unsafe { &*launch.cast::<Launch<'_>>() };
-    // handlers would run in this process's memory once signals are no longer blocked
-    for signal in 1..32 {
-        // SAFETY: sigaction(2) with structures that outlive the calls. The child has a table of handlers of its own.
-        unsafe {
-            let mut action: libc::sigaction = std::mem::zeroed();
-            libc::sigaction(signal, std::ptr::null(), &mut action);
-            if action.sa_sigaction != libc::SIG_DFL && action.sa_sigaction != libc::SIG_IGN {
-                libc::signal(signal, libc::SIG_DFL);
-            }
-        }
-    }
-    // SAFETY: the child is new and has one thread; its handlers are gone, and signals are blocked
+    // SAFETY: the child is new and has one thread, and signals are blocked
     launch.error.store(unsafe { launch.executable.exec() }, Ordering::Relaxed);
     1
 }

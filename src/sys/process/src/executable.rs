@@ -105,7 +105,7 @@ impl Executable {
     /// Turns this process into the program, which leads a process group and gets default signals. Returns the error if that fails.
     ///
     /// # Safety
-    /// The process is new, has one thread and no signal handlers, and all signals are blocked.
+    /// The process is new, has one thread and a table of signal handlers of its own, and all signals are blocked.
     pub(crate) unsafe fn exec(&self) -> c_int {
         // SAFETY: system calls that take plain integers or structures that outlive them. Users and groups are set without the C
         // library, which would look for other threads. execvpe(3) gets strings that end with NUL and lists that end with null, and
@@ -125,6 +125,14 @@ impl Executable {
                     || libc::syscall(SYS_setuid, user) < 0)
             {
                 return *libc::__errno_location();
+            }
+            // the parent's handlers would run here once signals are no longer blocked
+            for signal in 1..32 {
+                let mut action: libc::sigaction = std::mem::zeroed();
+                libc::sigaction(signal, std::ptr::null(), &mut action);
+                if action.sa_sigaction != libc::SIG_DFL && action.sa_sigaction != libc::SIG_IGN {
+                    libc::signal(signal, libc::SIG_DFL);
+                }
             }
             libc::signal(libc::SIGPIPE, libc::SIG_DFL);
             let mut none: libc::sigset_t = std::mem::zeroed();
