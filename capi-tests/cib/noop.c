@@ -14,6 +14,10 @@ int main(int argc, char **argv)
 	NUM(cib->cmds->noop(cib, cib_sync_call | cib_scope_local));
 	NUM(cib->cmds->noop(cib, cib_discard_reply | cib_scope_local));
 	NUM(cib->call_id);
+	/* a negative timeout means no limit */
+	cib->call_timeout = -1;
+	NUM(cib->cmds->noop(cib, cib_scope_local));
+	NUM(cib->cmds->noop(cib, SYNC));
 	NUM(cib->cmds->signoff(cib));
 	NUM(cib->cmds->noop(cib, SYNC));
 	cib_delete(cib);

@@ -102,14 +102,14 @@ impl Ipc {
         Ok(poll(&mut fds, PollTimeout::ZERO)? > 0)
     }
 
-    /// Sends a request without waiting for a reply.
+    /// Sends a request without waiting for a reply. Without a timeout, waits forever for room.
     ///
     /// # Errors
     /// An errno if the request was not sent.
-    pub fn send(&mut self, text: &[u8], timeout: Duration) -> Result<(), Errno> {
-        self.send_request(text, Flags::empty(), Some(timeout))
+    pub fn send(&mut self, text: &[u8], timeout: Option<Duration>) -> Result<(), Errno> {
+        self.send_request(text, Flags::empty(), timeout)
             .map(drop)
-            .inspect_err(|errno| self.log_failure(*errno, timeout))
+            .inspect_err(|errno| self.log_failure(*errno, timeout.unwrap_or_default()))
     }
 
     /// Sends a request and waits for its reply. Without a timeout, waits forever.

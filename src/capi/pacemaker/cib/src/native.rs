@@ -73,7 +73,7 @@ impl Native {
 
     /// Sends a message without waiting for a reply. Fails with `-ENOTCONN` without a connection, and `-ECOMM` if it was
     /// not sent.
-    fn send(&self, message: &Document, timeout: Duration) -> Result<(), c_int> {
+    fn send(&self, message: &Document, timeout: Option<Duration>) -> Result<(), c_int> {
         let ipc = self.ipc.borrow().clone().ok_or(ENOTCONN)?;
         let sent = ipc.borrow_mut().send(message.text(message.root(), Form::Compact).as_bytes(), timeout);
         sent.map_err(|_| ECOMM)
@@ -254,7 +254,7 @@ fn perform(cib: &mut Cib, native: &Native, request: &Command) -> Result<(c_int, 
         ECOMM
     };
     if !request.options.contains(CallOptions::SYNC_CALL) {
-        native.send(&message, limit.unwrap_or(Duration::MAX)).map_err(failed)?;
+        native.send(&message, limit).map_err(failed)?;
         return Ok((call, None));
     }
     let reply = native.call(&message, limit).map_err(|code| if code == ENOMSG { code } else { failed(code) })?;

@@ -92,7 +92,7 @@ impl Transport for Local {
     fn post(&self, _connection: &Connection, message: &Document) -> Result<c_int, c_int> {
         let ipc = self.ipc().ok_or(ENOTCONN)?;
         let text = message.direct_text();
-        let sent = ipc.borrow_mut().send(&text, TIMEOUT);
+        let sent = ipc.borrow_mut().send(&text, Some(TIMEOUT));
         sent.map_err(|errno| -(errno as c_int))?;
         Ok(c_int::try_from(capi_ffi::pacemaker::HEADER_SIZE + text.len() + 1).unwrap_or(c_int::MAX))
     }

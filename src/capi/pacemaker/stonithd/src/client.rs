@@ -227,7 +227,7 @@ impl Client {
         let reply = if call.is_synchronous() {
             ipc.borrow_mut().call(&text, Some(limit)).map(Some)
         } else {
-            ipc.borrow_mut().send(&text, limit).map(|()| None)
+            ipc.borrow_mut().send(&text, Some(limit)).map(|()| None)
         };
         if !ipc.borrow().is_connected() {
             log!(Error, SEND, "Fencer disconnected");
