@@ -266,6 +266,17 @@ fn invalid_xpaths_are_refused_with_the_position() {
 }
 
 #[test]
+fn operators_in_all_parentheses_count_for_the_depth() {
+    let nested = |levels| (0..levels).fold("1".to_owned(), |inside, _| format!("({inside}{})", "+1".repeat(128)));
+    let evaluate = |text: &str| XPath::parse(text).and_then(|xpath| xpath.elements(&document()));
+    assert_eq!(evaluate(&nested(4)), Ok(Vec::new()));
+    assert_eq!(evaluate(&format!("concat({0}, {0})", nested(4))), Ok(Vec::new()), "operands side by side");
+    for text in [nested(120), format!("{}+1", nested(4)), format!("/cib[{}][1] | /cib", nested(4))] {
+        assert!(matches!(evaluate(&text), Err(XPathError::Syntax { .. })), "{} bytes", text.len());
+    }
+}
+
+#[test]
 fn costly_expressions_are_refused() {
     let deep = format!("{}1{}", "(".repeat(1000), ")".repeat(1000));
     assert!(matches!(XPath::parse(&deep), Err(XPathError::Syntax { .. })));

@@ -23,8 +23,10 @@ use value::Value;
 
 /// Maximum length of an expression in bytes.
 const LENGTH_MAX: usize = 64 * 1024;
-/// Maximum depth of nested parentheses, predicates and operators.
+/// Maximum depth of nested parentheses, predicates and calls.
 const DEPTH_MAX: usize = 128;
+/// Maximum depth of nested binary operators, through all parentheses. `a or b or c` has two levels.
+const OPERATOR_DEPTH_MAX: usize = 512;
 /// Maximum number of steps of a query: visited nodes, compared pairs and text (see [`budget::StepBudget`]). A search of
 /// the whole CIB, such as `//*[@id='x']`, takes about two steps for each element and attribute. The CIB of a cluster
 /// with 5000 resources on 32 nodes has a million of them.

@@ -1,7 +1,7 @@
 //! Parses tokens into a tree of expressions (XPath 1.0, 2 and 3).
 
 use super::{
-    DEPTH_MAX, LENGTH_MAX, XPathError,
+    DEPTH_MAX, LENGTH_MAX, OPERATOR_DEPTH_MAX, XPathError,
     expression::{Axis, Expression, Function, Operator, Path, Start, Step, Test},
     lexer::{Placed, Token, tokens},
 };
@@ -41,7 +41,7 @@ pub(super) fn parse(text: &str) -> Result<Expression, XPathError> {
         let reason = format!("{} bytes exceed the limit of {LENGTH_MAX}", text.len());
         return Err(XPathError::Syntax { position: 1, reason });
     }
-    let mut parser = Parser { tokens: tokens(text)?, next: 0, end: text.len(), depth: 0 };
+    let mut parser = Parser { tokens: tokens(text)?, next: 0, end: text.len(), depth: 0, operator_depth: 0 };
     let expression = parser.parse_expression()?;
     if parser.peek().is_some() { Err(parser.error("expected the end of the expression")) } else { Ok(expression) }
 }
@@ -51,6 +51,8 @@ struct Parser<'a> {
     next: usize,
     end: usize,
     depth: usize,
+    /// Greatest depth of binary operators in what was parsed of the current operand.
+    operator_depth: usize,
 }
 
 impl<'a> Parser<'a> {
@@ -92,20 +94,32 @@ impl<'a> Parser<'a> {
         Ok(expression)
     }
 
-    /// Parses operands that are joined by the operators in row `level` of [`LEVELS`], from left to right.
+    /// Parses an expression whose operators have at least the precedence of row `level` of [`LEVELS`].
     fn parse_level(&mut self, level: usize) -> Result<Expression, XPathError> {
         if level == UNARY {
             return self.parse_unary();
         }
-        let mut left = self.parse_level(level + 1)?;
-        let mut operators = 0;
+        self.parse_operands(level, |parser| parser.parse_level(level + 1))
+    }
+
+    /// Parses operands that are joined by the operators in row `level` of [`LEVELS`], from left to right. Fails beyond
+    /// [`OPERATOR_DEPTH_MAX`], because evaluating and dropping the tree are recursive.
+    fn parse_operands(
+        &mut self,
+        level: usize,
+        parse_operand: impl Fn(&mut Self) -> Result<Expression, XPathError>,
+    ) -> Result<Expression, XPathError> {
+        let sibling_depth = std::mem::take(&mut self.operator_depth);
+        let mut left = parse_operand(self)?;
         while let Some(operator) = self.accept_operator(level) {
-            operators += 1;
-            if operators > DEPTH_MAX {
-                return Err(self.error("too many operators in a row"));
+            let right = parse_operand(self)?;
+            self.operator_depth += 1;
+            if self.operator_depth > OPERATOR_DEPTH_MAX {
+                return Err(self.error(&format!("more than {OPERATOR_DEPTH_MAX} nested operators")));
             }
-            left = Expression::Binary(operator, Box::new((left, self.parse_level(level + 1)?)));
+            left = Expression::Binary(operator, Box::new((left, right)));
         }
+        self.operator_depth = self.operator_depth.max(sibling_depth);
         Ok(left)
     }
 
@@ -126,15 +140,7 @@ impl<'a> Parser<'a> {
         while self.accept("-") {
             signs += 1;
         }
-        let mut left = self.parse_path()?;
-        let mut operators = 0;
-        while self.accept_operator(UNARY).is_some() {
-            operators += 1;
-            if operators > DEPTH_MAX {
-                return Err(self.error("too many operators in a row"));
-            }
-            left = Expression::Binary(Operator::Union, Box::new((left, self.parse_path()?)));
-        }
+        let mut left = self.parse_operands(UNARY, Self::parse_path)?;
         // each sign converts to a number; two signs cancel each other out
         for _ in 0..signs.min(2 - signs % 2) {
             left = Expression::Negate(Box::new(left));
