@@ -18,7 +18,7 @@ pub(crate) const RETRY_DELAY: Duration = Duration::from_millis(100);
 pub(crate) struct Queue<T> {
     items: RefCell<VecDeque<T>>,
     added: Notify,
-    /// Whether the reader has got an item and has not requested the next one yet.
+    /// Whether the reader has received an item and has not yet requested the next one.
     is_reader_busy: Cell<bool>,
 }
 

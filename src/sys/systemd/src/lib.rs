@@ -77,8 +77,7 @@ impl Bus {
     }
 
     /// Subscribes to signals for jobs that have ended; [`Bus::receive_pending`] returns them. No signal is missed for
-    /// jobs that later
-    /// calls start, unless systemd leaves the bus for a moment.
+    /// jobs that later calls start, unless systemd leaves the bus for a moment.
     pub fn watch_jobs(&self) {
         let rule =
             format!("type='signal',sender='{SYSTEMD}',path='{OBJECT}',interface='{MANAGER}',member='{JOB_REMOVED}'");

@@ -152,7 +152,10 @@ pub(crate) fn missed_events(count: u64) -> String {
 pub(crate) fn bind_socket(path: &std::path::Path) -> io::Result<UnixListener> {
     if let Ok(existing) = fs::symlink_metadata(path) {
         if !existing.file_type().is_socket() {
-            return Err(io::Error::new(io::ErrorKind::AlreadyExists, "exists and is no socket; choose another path"));
+            return Err(io::Error::new(
+                io::ErrorKind::AlreadyExists,
+                "exists and is not a socket; choose another path",
+            ));
         }
         if UnixStream::connect(path).is_err_and(|error| error.kind() == io::ErrorKind::ConnectionRefused) {
             fs::remove_file(path)?;

@@ -37,7 +37,7 @@ pub fn sets_among(
     sets
 }
 
-/// Returns the values in those sets that are in effect at a time. The first set with a name decides its value.
+/// Returns the values in those sets that are in effect at a time. Earlier sets take precedence over later ones.
 #[must_use]
 pub fn effective_values(document: &Document, sets: &[NodeId], now: &DateTime) -> BTreeMap<String, String> {
     let mut found = BTreeMap::new();
