@@ -23,10 +23,10 @@ const EVENTS: &str = "events";
 /// Time limit for each change of the page, in seconds.
 const TIMEOUT: u64 = 60;
 
-/// Opens the page, cuts the power of the node with the cluster's address, and waits until the open page shows that. Writes pictures to
-/// the target folder.
+/// Opens the page, cuts the power of the node with the cluster's address, and waits until the open page shows that. The
+/// other nodes must report the same incident ids. Writes screenshots to the target folder.
 pub(crate) fn browser(members: &str, staged: bool) -> Result<()> {
-    let stage = if staged { Stage::here()? } else { stage::build_and_stage()? };
+    let stage = if staged { Stage::for_release()? } else { stage::build_and_stage()? };
     if let Some(reason) = packages::for_pacemaker().err().or_else(lan::missing) {
         println!("skipped: {reason}");
         return Ok(());
@@ -37,9 +37,9 @@ pub(crate) fn browser(members: &str, staged: bool) -> Result<()> {
     }
     let folder = layout::target()?.join("browser");
     let quorum = if members.len() == 2 { "\ttwo_node: 1\n\twait_for_all: 0\n" } else { "" };
-    let mut stack = pacemaker::start_in(&folder, members, Wire { crypto: true, ..Wire::KNET }, quorum, &stage)?;
+    let mut stack = pacemaker::start_hosts_in(&folder, members, Wire { crypto: true, ..Wire::KNET }, quorum, &stage)?;
     stack.start_all()?;
-    repeats::configure(&stack, "pcmk_delay_max=0")?;
+    repeats::configure_fencing_and_address(&stack, "pcmk_delay_max=0")?;
     let lost = stack.holders(ADDRESS).first().copied().unwrap_or_default();
     let others: Vec<usize> = (0..stack.size()).filter(|host| *host != lost).collect();
     let own = others[0];
@@ -51,8 +51,8 @@ pub(crate) fn browser(members: &str, staged: bool) -> Result<()> {
     stack.until(TIMEOUT, "the page", |stack| {
         stack.run(own, 5, &["curl", "-s", PAGE]).is_ok_and(|output| output.stdout.contains("/resource/vip"))
     })?;
-    picture(&stack, own, "before.png", "1200,1000")?;
-    picture(&stack, own, "phone.png", "500,1000")?;
+    save_screenshot(&stack, own, "before.png", "1200,1000")?;
+    save_screenshot(&stack, own, "phone.png", "500,1000")?;
     let debugging = "--remote-debugging-port=9222";
     stack.keep(own, "chromium", &[&[CHROMIUM], &OPTIONS[..], &[debugging, PAGE]].concat())?;
     await_title(&stack, own, "\"title\": \"clusters\"")?;
@@ -63,8 +63,8 @@ pub(crate) fn browser(members: &str, staged: bool) -> Result<()> {
     stack.until(TIMEOUT, "the address on another node", |stack| {
         stack.holders(ADDRESS).first().is_some_and(|holder| others.contains(holder))
     })?;
-    picture(&stack, own, "after.png", "1200,910")?;
-    let ids: Vec<BTreeSet<String>> = others.iter().map(|host| incidents(&stack.output(*host, EVENTS))).collect();
+    save_screenshot(&stack, own, "after.png", "1200,910")?;
+    let ids: Vec<BTreeSet<String>> = others.iter().map(|host| incident_ids(&stack.output(*host, EVENTS))).collect();
     if ids[0].is_empty() || ids.iter().any(|other| *other != ids[0]) {
         return Err(format!("the nodes name the incidents {ids:?}"));
     }
@@ -74,7 +74,7 @@ pub(crate) fn browser(members: &str, staged: bool) -> Result<()> {
 }
 
 /// Returns the ids of the incidents in a log of events.
-fn incidents(log: &str) -> BTreeSet<String> {
+fn incident_ids(log: &str) -> BTreeSet<String> {
     let events = log.lines().filter_map(|line| serde_json::from_str::<serde_json::Value>(line).ok());
     events.filter_map(|event| Some(event["incident"].as_str()?.to_owned())).collect()
 }
@@ -83,8 +83,9 @@ fn incidents(log: &str) -> BTreeSet<String> {
 const OPTIONS: [&str; 5] =
     ["--headless", "--no-sandbox", "--disable-gpu", "--hide-scrollbars", "--user-data-dir=/run/home/chromium"];
 
-/// Writes a picture of the page to the folder with the cluster's logs.
-fn picture(stack: &Stack, host: usize, name: &str, size: &str) -> Result<()> {
+/// Loads the page in a new browser on a host and saves a screenshot beside the cluster's logs. `size` is `WIDTH,HEIGHT`
+/// in pixels.
+fn save_screenshot(stack: &Stack, host: usize, name: &str, size: &str) -> Result<()> {
     let path = layout::target()?.join("browser").join(name);
     let (file, size) = (format!("--screenshot={}", path.display()), format!("--window-size={size}"));
     // the stream of updates never ends

@@ -21,14 +21,14 @@ pub(crate) fn build() -> Result<PathBuf> {
         "--exclude",
         "fuzz",
     ]);
-    hide_folders(&mut cargo)?;
+    remap_source_paths(&mut cargo)?;
     run::run(cargo.arg("--target-dir").arg(layout::target()?))?;
     Ok(layout::target()?.join("release"))
 }
 
 /// Passes options to rustc that replace the paths of this machine in messages of panics. The same sources give the same files in
 /// every folder, with crates from cargo's registry or from `vendor`.
-fn hide_folders(cargo: &mut Command) -> Result<()> {
+fn remap_source_paths(cargo: &mut Command) -> Result<()> {
     // rustc uses the last option that fits: folders within others follow them.
     let mut folders = vec![(layout::root(), "/systole"), (layout::target()?, "/systole/target")];
     folders.extend(Crates::read()?.foreign_folders().into_iter().map(|folder| (folder, "/crates")));
@@ -46,7 +46,7 @@ fn hide_folders(cargo: &mut Command) -> Result<()> {
 }
 
 /// Returns the release build's folder. The error names missing libraries and programs.
-pub(crate) fn release() -> Result<PathBuf> {
+pub(crate) fn release_folder() -> Result<PathBuf> {
     let release = layout::target()?.join("release");
     let libraries = layout::libraries().map(|(name, _)| release.join(format!("lib{name}.so")));
     let files = libraries.chain(layout::programs().map(|name| release.join(name)));

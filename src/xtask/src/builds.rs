@@ -24,7 +24,7 @@ fn debian_13() -> Result<Build> {
 }
 
 /// Returns the build of each host: `o` and `a` for Systole, `t` and `m` for Debian 13, other letters for the reference.
-pub(crate) fn of(hosts: &str, stage: &Stage) -> Result<Vec<Build>> {
+pub(crate) fn for_hosts(hosts: &str, stage: &Stage) -> Result<Vec<Build>> {
     let of = |letter| match letter {
         'o' | 'a' => systole(stage),
         letter if DEBIAN_13_HOSTS.contains(&letter) => debian_13(),
@@ -34,6 +34,6 @@ pub(crate) fn of(hosts: &str, stage: &Stage) -> Result<Vec<Build>> {
 }
 
 /// Returns why clusters with these hosts can't run, or `None` if they can. Makes the Debian 13 system if it is needed.
-pub(crate) fn missing(hosts: &str) -> Option<String> {
+pub(crate) fn skip_reason(hosts: &str) -> Option<String> {
     if hosts.contains(DEBIAN_13_HOSTS) { debian_13::system().err() } else { None }
 }

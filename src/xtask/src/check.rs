@@ -21,7 +21,7 @@ use testkit::{
 };
 
 /// Number of failed comparisons whose differences are shown.
-const SHOWN: usize = 40;
+const FAILURES_SHOWN: usize = 40;
 
 /// Number of test programs whose times are shown.
 const SLOWEST_SHOWN: usize = 8;
@@ -37,12 +37,12 @@ pub(crate) fn check(only: &str) -> Result<()> {
         println!("note: {reason}");
     }
     if parts.begin("format") {
-        tally.judge("cargo fmt", run::run(run::cargo().args(["fmt", "--all", "--check"])));
+        tally.record("cargo fmt", run::run(run::cargo().args(["fmt", "--all", "--check"])));
     }
     if parts.begin("clippy") {
         let mut clippy = run::cargo();
         clippy.args(["clippy", "--workspace", "--all-targets", "--", "-D", "warnings"]);
-        tally.judge("cargo clippy", run::run(&mut clippy));
+        tally.record("cargo clippy", run::run(&mut clippy));
     }
     if parts.begin("Rust tests") {
         match run_tests(&mut tally) {
@@ -51,29 +51,29 @@ pub(crate) fn check(only: &str) -> Result<()> {
         }
     }
     if parts.begin("header parity") {
-        header_parity(&mut tally);
+        check_headers(&mut tally);
     }
     if parts.begin("prototypes of the Rust libraries") {
-        prototype_parity(&mut tally);
+        check_prototypes(&mut tally);
     }
     if parts.begin("manual pages") {
-        manual_pages(&mut tally);
+        check_manual_pages(&mut tally);
     }
     // The tests' build: a release build takes as long as a third of all this, and `make demo` has one.
     let stage = if parts.begin("stage") { stage::stage_for_tests() } else { Stage::for_tests() };
     match stage {
         Ok(stage) => {
             if parts.begin("ABI") {
-                abi(&mut tally, &stage);
+                check_abi(&mut tally, &stage);
             }
             if parts.begin("Debian packages") {
                 deb::check::check(&mut tally, &stage);
             }
             if parts.begin("C programs and tools in all combinations") {
-                compare(&mut tally, &stage, None);
+                compare_with_reference(&mut tally, &stage, None);
             }
             if parts.begin("clusters of the reference and Systole, with faults") {
-                clusters(&mut tally, &stage);
+                run_short_clusters(&mut tally, &stage);
             }
         }
         Err(reason) => {
@@ -86,7 +86,7 @@ pub(crate) fn check(only: &str) -> Result<()> {
     if parts.is_empty() {
         return Err(format!("no part's name contains `{only}`"));
     }
-    tally.close()
+    tally.print_summary()
 }
 
 /// Compares headers, C programs and tools, or only one folder's programs, with the staged files. Skips tests whose files are
@@ -94,10 +94,10 @@ pub(crate) fn check(only: &str) -> Result<()> {
 pub(crate) fn compare_only(folder: Option<&str>) -> Result<()> {
     let mut tally = Tally::default();
     if folder.is_none() {
-        header_parity(&mut tally);
+        check_headers(&mut tally);
     }
-    compare(&mut tally, &Stage::here()?, folder);
-    tally.close()
+    compare_with_reference(&mut tally, &Stage::for_release()?, folder);
+    tally.print_summary()
 }
 
 /// Builds and runs the crates' tests and counts their results. Returns the time of the build and of the slowest programs.
@@ -119,25 +119,27 @@ fn count_results(tally: &mut Tally, outcome: &test_programs::Outcome) {
     let counts =
         outcome.output.lines().rev().find_map(|line| line.strip_prefix("test result: ")).unwrap_or("no result");
     println!("{}: {counts}", outcome.name);
-    tally.passed += count(counts, "passed");
-    tally.skipped += count(counts, "ignored");
+    tally.passed += count_before(counts, "passed");
+    tally.skipped += count_before(counts, "ignored");
     let skipped = outcome.output.lines().filter(|line| line.starts_with("skipped: "));
     tally.skipped += skipped.inspect(|line| println!("{line}")).count();
     if let Some(status) = &outcome.failure {
         println!("{}", outcome.output);
-        tally.failed += count(counts, "failed").saturating_sub(1);
+        tally.failed += count_before(counts, "failed").saturating_sub(1);
         tally.fail(&format!("{}: {status}", outcome.name));
     }
 }
 
-/// Returns the number before a word, as in `ok. 12 passed; 0 failed; ...`.
-fn count(line: &str, word: &str) -> usize {
+/// Returns the number before a word, as in `ok. 12 passed; 0 failed; ...`. Returns 0 if there is none.
+fn count_before(line: &str, word: &str) -> usize {
     let fields: Vec<&str> = line.split([' ', ';']).filter(|word| !word.is_empty()).collect();
     let at = fields.iter().position(|found| *found == word);
     at.and_then(|at| fields.get(at.checked_sub(1)?)?.parse().ok()).unwrap_or(0)
 }
 
-fn header_parity(tally: &mut Tally) {
+/// Checks that each of Systole's headers declares the same as the reference's. Counts one test per header, or one
+/// skipped test if a header can't be read.
+fn check_headers(tally: &mut Tally) {
     match headers::find_differences() {
         Ok((count, differences)) => {
             tally.passed += count - differences.len();
@@ -149,22 +151,24 @@ fn header_parity(tally: &mut Tally) {
 }
 
 /// Checks that the exported functions of the Rust libraries have the types in Systole's headers.
-fn prototype_parity(tally: &mut Tally) {
+fn check_prototypes(tally: &mut Tally) {
     match prototypes::check_all() {
-        Ok(faces) => {
-            faces.into_iter().for_each(|(name, outcome)| tally.judge(&format!("prototypes of lib{name}"), outcome));
+        Ok(libraries) => {
+            libraries
+                .into_iter()
+                .for_each(|(name, outcome)| tally.record(&format!("prototypes of lib{name}"), outcome));
         }
         Err(reason) => tally.fail(&format!("prototypes: {reason}")),
     }
 }
 
 /// Checks that groff reports no errors in the manual pages, and that none of the reference's pages is missing.
-fn manual_pages(tally: &mut Tally) {
+fn check_manual_pages(tally: &mut Tally) {
     let root = match pages::install_all() {
         Ok(root) => root,
         Err(reason) => return tally.fail(&format!("manual pages: {reason}")),
     };
-    match pages::faults(&root) {
+    match pages::groff_warnings(&root) {
         Ok((count, faults)) if faults.is_empty() => tally.pass(&format!("{count} manual pages")),
         Ok((_, faults)) => faults.iter().for_each(|reason| tally.fail(reason)),
         Err(reason) => tally.skip(&format!("manual pages: {reason}")),
@@ -176,10 +180,10 @@ fn manual_pages(tally: &mut Tally) {
     }
 }
 
-/// Checks the libraries' dependencies. Runs the checker of ABI tables, if it lies beside the project.
-fn abi(tally: &mut Tally, stage: &Stage) {
+/// Checks the dependencies of corosync's libraries. Runs `abi-check` on all libraries, if it lies beside the project.
+fn check_abi(tally: &mut Tally, stage: &Stage) {
     for (library, _) in layout::LIBRARIES {
-        tally.judge(&format!("dependencies of lib{library}"), check_dependencies(stage, library));
+        tally.record(&format!("dependencies of lib{library}"), check_dependencies(stage, library));
     }
     let checker: PathBuf = layout::root().join("../shared/abi/abi-check");
     if !checker.exists() {
@@ -190,17 +194,17 @@ fn abi(tally: &mut Tally, stage: &Stage) {
     for (name, _) in layout::LIBRARIES {
         corosync.arg("--lib").arg(format!("lib{name}"));
     }
-    tally.judge("abi-check, corosync's libraries", run::run(&mut corosync));
+    tally.record("abi-check, corosync's libraries", run::run(&mut corosync));
     let mut pacemaker = Command::new(&checker);
     // Systole's headers include some of libcrmcommon's, which are the reference's
     pacemaker.arg(&stage.libdir).arg("--strict-internal").arg("--include").arg(&stage.includedir).arg("/usr/include");
     for (name, _) in layout::PACEMAKER_LIBRARIES {
         pacemaker.arg("--lib").arg(format!("lib{name}"));
     }
-    tally.judge("abi-check, pacemaker's libraries", run::run(&mut pacemaker));
+    tally.record("abi-check, pacemaker's libraries", run::run(&mut pacemaker));
 }
 
-/// Checks that programs that use a library of corosync load only the C library with it, not pacemaker's dependencies.
+/// Checks that a staged library needs only libc, libgcc and the loader. The error names the other dependencies.
 fn check_dependencies(stage: &Stage, library: &str) -> Result<()> {
     let mut readelf = Command::new("readelf");
     let output = run::output(readelf.arg("--dynamic").arg(stage.libdir.join(format!("lib{library}.so"))))?;
@@ -211,7 +215,9 @@ fn check_dependencies(stage: &Stage, library: &str) -> Result<()> {
     if foreign.is_empty() { Ok(()) } else { Err(format!("needs {}", foreign.join(", "))) }
 }
 
-fn compare(tally: &mut Tally, stage: &Stage, folder: Option<&str>) {
+/// Runs the C programs and Debian's tools in each combination of libraries and daemons. The results must equal those of
+/// the reference alone. With a `folder` of `capi-tests`, runs only its programs.
+fn compare_with_reference(tally: &mut Tally, stage: &Stage, folder: Option<&str>) {
     let suite = match combinations::prepare(stage, folder) {
         Ok(suite) => suite,
         Err(reason) => return tally.fail(&reason),
@@ -219,29 +225,31 @@ fn compare(tally: &mut Tally, stage: &Stage, folder: Option<&str>) {
     suite.broken.iter().for_each(|reason| tally.fail(&format!("does not compile: {reason}")));
     let logs = stage.root.with_file_name("daemon-logs");
     match differential::compare(&suite.programs, folder.is_none(), &suite.combinations, &logs) {
-        Ok(lines) => report(tally, &suite, &lines),
+        Ok(lines) => count_comparisons(tally, &suite, &lines),
         Err(error) => tally.fail(&format!("C programs: {error}")),
     }
     println!("the daemons' logs: {}", logs.display());
 }
 
-/// Runs a short selection of `make clusters`.
-fn clusters(tally: &mut Tally, stage: &Stage) {
+/// Runs the short selection of `make clusters`, all clusters at the same time. Skips it if this machine can't run them.
+fn run_short_clusters(tally: &mut Tally, stage: &Stage) {
     if let Some(reason) = lan::missing() {
         return tally.skip(&format!("clusters: {reason}"));
     }
     let mut report = |verdict: Step, seconds| {
         println!("({seconds} s)");
-        tally.judge(&verdict.name, verdict.outcome);
+        tally.record(&verdict.name, verdict.outcome);
     };
     let trials = trials::short();
     let width = trials.len();
-    if let Err(reason) = clusters::run(trials, SEED, width, stage, &mut report) {
+    if let Err(reason) = clusters::run_trials(trials, SEED, width, stage, &mut report) {
         tally.fail(&format!("clusters: {reason}"));
     }
 }
 
-fn report(tally: &mut Tally, suite: &Suite, lines: &[Line]) {
+/// Counts and prints the results of each combination. Shows how results differ only for the first [`FAILURES_SHOWN`]
+/// failures.
+fn count_comparisons(tally: &mut Tally, suite: &Suite, lines: &[Line]) {
     for combination in &suite.combinations {
         let mut agreed = 0;
         let mut reasons: Vec<(&str, usize)> = Vec::new();
@@ -252,7 +260,7 @@ fn report(tally: &mut Tally, suite: &Suite, lines: &[Line]) {
                     Some((_, count)) => *count += 1,
                     None => reasons.push((reason, 1)),
                 },
-                Verdict::Differs(how) if tally.failed < SHOWN => {
+                Verdict::Differs(how) if tally.failed < FAILURES_SHOWN => {
                     tally.fail(&format!("{} ({}):\n{}", line.test, line.combination, how.trim_end()));
                 }
                 Verdict::Differs(_) => tally.fail(&format!("{} ({})", line.test, line.combination)),
@@ -269,13 +277,13 @@ fn report(tally: &mut Tally, suite: &Suite, lines: &[Line]) {
 
 #[cfg(test)]
 mod tests {
-    use super::count;
+    use super::count_before;
 
     #[test]
     fn counts_are_read_from_cargos_last_line() {
         let line = "FAILED. 12 passed; 3 failed; 1 ignored; 0 measured; 0 filtered out; finished in 0.01s";
-        assert_eq!(count(line, "passed"), 12);
-        assert_eq!(count(line, "failed"), 3);
-        assert_eq!(count(line, "ignored"), 1);
+        assert_eq!(count_before(line, "passed"), 12);
+        assert_eq!(count_before(line, "failed"), 3);
+        assert_eq!(count_before(line, "ignored"), 1);
     }
 }

@@ -46,6 +46,7 @@ const SOAK: &str = "soak";
 const ARM64: &str = "arm64";
 
 impl Choice {
+    /// Returns the trials that `--short` and `--only` select, each with the faults that `--fault` selects.
     fn trials(&self) -> Vec<Trial> {
         let mut trials = if self.short { trials::short() } else { trials::table() };
         trials.retain(|trial| trial.name().contains(&self.only));
@@ -53,28 +54,29 @@ impl Choice {
         trials
     }
 
-    /// Returns whether to run a part that is no cluster.
-    fn has(&self, part: &str) -> bool {
+    /// Returns whether the options select a part that is not a cluster: the soak test or the build for arm64.
+    fn has_part(&self, part: &str) -> bool {
         !self.short && self.fault.is_empty() && part.contains(&self.only)
     }
 
     /// Returns how long to run the soak test. `None` if it is not part of the choice.
-    fn soak(&self) -> Option<Duration> {
-        (self.soak_minutes > 0 && self.has(SOAK)).then(|| Duration::from_secs(self.soak_minutes * 60))
+    fn soak_duration(&self) -> Option<Duration> {
+        (self.soak_minutes > 0 && self.has_part(SOAK)).then(|| Duration::from_secs(self.soak_minutes * 60))
     }
 }
 
-/// Runs all clusters, or the selected ones.
+/// Runs the selected clusters one after another, then the build for arm64 and the soak test if they are selected.
+/// Returns an error if any step failed.
 pub(crate) fn clusters(choice: &Choice) -> Result<()> {
     packages::for_check()?;
-    let stage = if choice.staged { Stage::here()? } else { stage::build_and_stage()? };
+    let stage = if choice.staged { Stage::for_release()? } else { stage::build_and_stage()? };
     if let Some(reason) = lan::missing() {
         return Err(format!("no clusters: {reason}"));
     }
     let (mut trials, seed) = (choice.trials(), choice.seed);
     let (mut passed, mut failed, before) = (0, 0, trials.len());
     trials.retain(|trial| {
-        let missing = builds::missing(trial.hosts);
+        let missing = builds::skip_reason(trial.hosts);
         missing.inspect(|reason| println!("skipped: {}: {reason}", trial.name())).is_none()
     });
     let skipped = before - trials.len();
@@ -89,13 +91,13 @@ pub(crate) fn clusters(choice: &Choice) -> Result<()> {
         }
     };
     if !trials.is_empty() {
-        run(trials, seed, 1, &stage, &mut report)?;
+        run_trials(trials, seed, 1, &stage, &mut report)?;
     }
-    if choice.has(ARM64) {
+    if choice.has_part(ARM64) {
         let begin = Instant::now();
         report(Step { name: ARM64.to_owned(), outcome: arm64::build() }, begin.elapsed().as_secs());
     }
-    if let Some(length) = choice.soak() {
+    if let Some(length) = choice.soak_duration() {
         let begin = Instant::now();
         let step = Step { name: SOAK.to_owned(), outcome: run_soak(length, &stage) };
         report(step, begin.elapsed().as_secs());
@@ -104,7 +106,8 @@ pub(crate) fn clusters(choice: &Choice) -> Result<()> {
     if failed == 0 { Ok(()) } else { Err("clusters failed".to_owned()) }
 }
 
-/// Runs the soak test with the staged files and prints its figures.
+/// Runs the soak test with the staged daemons and prints its figures. Returns an error if they exceed the test's
+/// limits.
 fn run_soak(length: Duration, stage: &Stage) -> Result<()> {
     let daemons = combinations::staged_daemons(stage);
     let folder = layout::target()?.join(SOAK);
@@ -114,8 +117,9 @@ fn run_soak(length: Duration, stage: &Stage) -> Result<()> {
     figures.judge()
 }
 
-/// Runs trials with the staged files, `width` at a time. `report` gets each step's result and its duration in seconds.
-pub(crate) fn run(
+/// Runs trials with the staged files, `width` at a time. Passes each step's result and its duration in seconds to
+/// `report`. A failed step does not make this function fail.
+pub(crate) fn run_trials(
     trials: Vec<Trial>,
     seed: u64,
     width: usize,
@@ -133,7 +137,7 @@ pub(crate) fn run(
             let mut report = report.lock().unwrap_or_else(PoisonError::into_inner);
             (*report)(step, seconds);
         };
-        match builds::of(trial.hosts, stage) {
+        match builds::for_hosts(trial.hosts, stage) {
             Ok(builds) => trials::run(&trial, &builds, seed, &program, &folder, &mut report),
             Err(reason) => report(Step { name: trial.name(), outcome: Err(reason) }, 0),
         }

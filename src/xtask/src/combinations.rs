@@ -20,7 +20,8 @@ pub(crate) struct Suite {
     pub(crate) broken: Vec<String>,
 }
 
-/// Compiles all programs, or a folder's, with the headers and libraries of the reference and with those of Systole.
+/// Compiles all C programs, or those of the folder `only`, against the reference and against Systole. Returns them with
+/// the combinations to run them in. Compiler errors go to [`Suite::broken`].
 pub(crate) fn prepare(stage: &Stage, only: Option<&str>) -> Result<Suite> {
     let tests = layout::root().join("capi-tests");
     let folder = layout::target()?.join("capi-tests");
@@ -33,19 +34,20 @@ pub(crate) fn prepare(stage: &Stage, only: Option<&str>) -> Result<Suite> {
     sources.dedup_by(|a, b| a.binary == b.binary);
     let against_systole = missing_library(stage).is_none().then_some((against_systole, systole_folder.as_path()));
     let (mut missing, mut broken) = (Vec::new(), Vec::new());
-    let build = |program: Program| (built(&program, &tests, &reference_folder, against_systole), program.binary);
+    let build =
+        |program: Program| (compile_program(&program, &tests, &reference_folder, against_systole), program.binary);
     pool::run(sources, pool::processors(), build, |((runs, errors), binary)| {
         broken.extend(errors);
         missing.extend((!runs).then_some(binary));
     });
     broken.sort();
     programs.retain(|program| !missing.contains(&program.binary));
-    Ok(Suite { programs, combinations: all(stage, &reference_folder, &systole_folder), broken })
+    Ok(Suite { programs, combinations: list_combinations(stage, &reference_folder, &systole_folder), broken })
 }
 
 /// Compiles a program against the reference and, if its libraries are staged, against Systole. Returns whether the first build
 /// succeeded, and the errors.
-fn built(
+fn compile_program(
     program: &Program,
     tests: &Path,
     reference_folder: &Path,
@@ -69,7 +71,9 @@ fn first_lines(output: &str) -> String {
     output.lines().take(4).collect::<Vec<_>>().join("\n")
 }
 
-fn all(stage: &Stage, reference_folder: &Path, systole_folder: &Path) -> Vec<Combination> {
+/// Returns the combinations of libraries and daemons to compare, the reference alone first. A combination whose files
+/// are missing has the reason for skipping it. The folders contain the compiled C programs.
+fn list_combinations(stage: &Stage, reference_folder: &Path, systole_folder: &Path) -> Vec<Combination> {
     let reference = Daemons {
         corosync: REFERENCE_DAEMON.into(),
         executor: EXECUTOR_PATH.into(),
@@ -77,10 +81,11 @@ fn all(stage: &Stage, reference_folder: &Path, systole_folder: &Path) -> Vec<Com
         fencer: FENCER_PATH.into(),
     };
     let libraries = Some(stage.libdir.clone());
-    let no_reference = missing(&reference).map(|name| format!("{name} is missing: apt-get install corosync pacemaker"));
+    let no_reference =
+        missing_daemon(&reference).map(|name| format!("{name} is missing: apt-get install corosync pacemaker"));
     let no_library = missing_library(stage);
     let daemons = staged_daemons(stage);
-    let no_daemon = missing(&daemons).map(|name| format!("{name} is missing: make"));
+    let no_daemon = missing_daemon(&daemons).map(|name| format!("{name} is missing: make"));
     let combination = |name, libraries, daemons: &Daemons, programs: &Path, missing: Option<String>| Combination {
         name,
         libraries,
@@ -112,12 +117,13 @@ pub(crate) fn staged_daemons(stage: &Stage) -> Daemons {
     }
 }
 
-/// Returns the first daemon that is missing.
-fn missing(daemons: &Daemons) -> Option<String> {
+/// Returns the path of the first daemon that does not exist, or `None` if all exist.
+fn missing_daemon(daemons: &Daemons) -> Option<String> {
     let all = [&daemons.corosync, &daemons.executor, &daemons.cib_manager, &daemons.fencer];
     Some(all.into_iter().find(|path| !path.exists())?.display().to_string())
 }
 
+/// Returns a message about the first library that is not staged, or `None` if all are staged.
 fn missing_library(stage: &Stage) -> Option<String> {
     let path = |name: &str| stage.libdir.join(format!("lib{name}.so"));
     let missing = layout::libraries().map(|(name, _)| path(name)).find(|path| !path.exists())?;

@@ -32,7 +32,7 @@ pub(crate) struct Crate {
 pub(crate) struct Crates(BTreeMap<String, Crate>);
 
 impl Crates {
-    /// Asks cargo for this system's crates. Downloads those that are missing.
+    /// Runs `cargo metadata` for this machine's architecture, which downloads missing crates.
     pub(crate) fn read() -> Result<Crates> {
         let target = format!("{}-unknown-linux-gnu", std::env::consts::ARCH);
         let mut cargo = run::cargo();
@@ -42,9 +42,12 @@ impl Crates {
         Ok(Crates::parse(&metadata))
     }
 
+    /// Converts the output of `cargo metadata`. Missing fields become empty.
     fn parse(metadata: &Value) -> Crates {
-        let links: BTreeMap<String, Vec<String>> =
-            list(&metadata["resolve"]["nodes"]).iter().map(|node| (text(&node["id"]), linked(node))).collect();
+        let links: BTreeMap<String, Vec<String>> = list(&metadata["resolve"]["nodes"])
+            .iter()
+            .map(|node| (text(&node["id"]), normal_dependencies(node)))
+            .collect();
         let package = |package: &Value| {
             let id = text(&package["id"]);
             let found = Crate {
@@ -54,8 +57,8 @@ impl Crates {
                 authors: list(&package["authors"]).iter().map(text).collect(),
                 folder: Path::new(&text(&package["manifest_path"])).parent().unwrap_or(Path::new("")).to_owned(),
                 is_own: package["source"].is_null(),
-                products: targets(package, &["bin", "cdylib"]),
-                is_macro: !targets(package, &["proc-macro"]).is_empty(),
+                products: target_names(package, &["bin", "cdylib"]),
+                is_macro: !target_names(package, &["proc-macro"]).is_empty(),
                 links: links.get(&id).cloned().unwrap_or_default(),
             };
             (id, found)
@@ -88,22 +91,24 @@ impl Crates {
 }
 
 /// Returns the ids of a node's normal dependencies, without those of build scripts and tests.
-fn linked(node: &Value) -> Vec<String> {
+fn normal_dependencies(node: &Value) -> Vec<String> {
     let is_normal = |dependency: &&Value| list(&dependency["dep_kinds"]).iter().any(|kind| kind["kind"].is_null());
     list(&node["deps"]).iter().filter(is_normal).map(|dependency| text(&dependency["pkg"])).collect()
 }
 
 /// Returns the names of a package's targets of these kinds.
-fn targets(package: &Value, kinds: &[&str]) -> Vec<String> {
+fn target_names(package: &Value, kinds: &[&str]) -> Vec<String> {
     let is_chosen =
         |target: &&Value| list(&target["kind"]).iter().any(|kind| kinds.contains(&kind.as_str().unwrap_or_default()));
     list(&package["targets"]).iter().filter(is_chosen).map(|target| text(&target["name"])).collect()
 }
 
+/// Returns a JSON string's text, or an empty text for other values.
 fn text(value: &Value) -> String {
     value.as_str().unwrap_or_default().to_owned()
 }
 
+/// Returns a JSON array's elements, or none for other values.
 fn list(value: &Value) -> &[Value] {
     value.as_array().map_or(&[], Vec::as_slice)
 }

@@ -14,6 +14,7 @@ pub(crate) fn system() -> Result<System> {
     SYSTEM.get_or_init(find_or_make).clone()
 }
 
+/// Returns the system in the target folder's `debian-13`. Runs debootstrap if that folder does not exist.
 fn find_or_make() -> Result<System> {
     let shared = layout::target()?;
     let root = shared.join("debian-13");

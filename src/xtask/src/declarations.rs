@@ -20,7 +20,7 @@ impl Declaration {
         {
             return Vec::new();
         }
-        self.source.split(';').filter_map(|text| text.split_once('(')).map(|(head, _)| last_word(head)).collect()
+        self.source.split(';').filter_map(|text| text.split_once('(')).map(|(head, _)| last_identifier(head)).collect()
     }
 
     /// Returns the names of the types or macros that this declares.
@@ -37,18 +37,23 @@ impl Declaration {
             return vec![name.split(')').next().unwrap_or_default().to_owned()];
         }
         if let Some((head, tail)) = source.rsplit_once('}') {
-            let name = last_word(tail.trim_end_matches(';'));
-            return vec![if name.is_empty() { last_word(head.split('{').next().unwrap_or_default()) } else { name }];
+            let name = last_identifier(tail.trim_end_matches(';'));
+            return vec![if name.is_empty() {
+                last_identifier(head.split('{').next().unwrap_or_default())
+            } else {
+                name
+            }];
         }
         source
             .lines()
             .filter(|line| line.starts_with("typedef"))
-            .map(|line| last_word(line.trim_end_matches(';')))
+            .map(|line| last_identifier(line.trim_end_matches(';')))
             .collect()
     }
 }
 
-fn last_word(text: &str) -> String {
+/// Returns the C identifier at the end of a text. It is empty if the text ends with punctuation.
+fn last_identifier(text: &str) -> String {
     let name = |c: char| !(c.is_alphanumeric() || c == '_');
     text.trim_end().rsplit(name).next().unwrap_or_default().to_owned()
 }
@@ -57,21 +62,21 @@ fn last_word(text: &str) -> String {
 pub(crate) fn of_header(name: &str) -> Result<Vec<Declaration>> {
     let path = layout::root().join("include/corosync").join(name);
     let text = fs::read_to_string(&path).map_err(|error| format!("{}: {error}", path.display()))?;
-    Ok(read(&text))
+    Ok(parse_declarations(&text))
 }
 
 /// Returns whether a line declares nothing: conditions, includes, and the braces for C++ around everything.
-fn is_for_the_compiler(line: &str) -> bool {
+fn is_boilerplate(line: &str) -> bool {
     let conditions = ["#if", "#else", "#endif", "#include"];
     conditions.iter().any(|word| line.starts_with(word)) || line == "extern \"C\" {"
 }
 
-/// Returns the declarations in a header's text.
-fn read(text: &str) -> Vec<Declaration> {
+/// Returns the declarations in a header's text. Each must be followed by an empty line.
+fn parse_declarations(text: &str) -> Vec<Declaration> {
     let mut found = Vec::new();
     let mut current = Declaration::default();
     let (mut in_comment, mut depth) = (false, 0_i32);
-    for line in text.lines().filter(|line| !is_for_the_compiler(line)) {
+    for line in text.lines().filter(|line| !is_boilerplate(line)) {
         if line == "}" && depth == 0 {
             continue; // the end of extern "C"
         }
@@ -103,7 +108,9 @@ mod tests {
     fn comments_belong_to_what_follows_them() {
         let functions = "/*\n * Does it.\n * Twice.\n */\nint a(\n\tint x);\nint b(void);\n\n";
         let types = "typedef void (*call_t)(\n\tint x);\n\n/* S. */\nstruct s {\n\n\tint y;\n};\n\n#define X 1\n#define Y 2\n\n";
-        let all = read(&format!("/* Head. */\n\n#ifdef __cplusplus\nextern \"C\" {{\n#endif\n\n{functions}{types}"));
+        let all = parse_declarations(&format!(
+            "/* Head. */\n\n#ifdef __cplusplus\nextern \"C\" {{\n#endif\n\n{functions}{types}"
+        ));
         let names: Vec<_> = all.iter().map(Declaration::names).collect();
         assert_eq!(names, [vec![], vec!["call_t"], vec!["s"], vec!["X", "Y"]]);
         assert_eq!(all[0].comment.join("|"), "|Does it.|Twice.|");

@@ -13,10 +13,11 @@ use std::{
 /// Text in each library that Rust's compiler built, and in each unit of Systole.
 const MARKS: [&str; 2] = ["/rustc/", "(Systole)"];
 
-/// Removes the files that are Systole's and prints their names.
+/// Removes Systole's libraries and unit from the paths that earlier versions used, and prints their names. Keeps files
+/// of other projects, and paths that `layout` still uses.
 pub(crate) fn remove(layout: &Layout) -> Result<()> {
     let former = layout.former();
-    let folder = former.at(&former.libdir());
+    let folder = former.with_destdir(&former.libdir());
     let mut groups: Vec<Vec<PathBuf>> = Vec::new();
     if former.libdir() != layout.libdir() {
         groups.extend(
@@ -24,10 +25,10 @@ pub(crate) fn remove(layout: &Layout) -> Result<()> {
         );
     }
     if former.unit() != layout.unit() {
-        groups.push(vec![former.at(&former.unit())]);
+        groups.push(vec![former.with_destdir(&former.unit())]);
     }
     // A library's links follow it.
-    for path in groups.iter().filter(|group| group.first().is_some_and(|path| is_systole(path))).flatten() {
+    for path in groups.iter().filter(|group| group.first().is_some_and(|path| is_systole_file(path))).flatten() {
         match fs::remove_file(path) {
             Ok(()) => println!("removed, because the system would use it instead of Debian's: {}", path.display()),
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => {}
@@ -37,7 +38,8 @@ pub(crate) fn remove(layout: &Layout) -> Result<()> {
     Ok(())
 }
 
-fn is_systole(path: &Path) -> bool {
+/// Returns whether a file contains one of [`MARKS`]. Returns false if it can't be read.
+fn is_systole_file(path: &Path) -> bool {
     let content = fs::read(path).unwrap_or_default();
     MARKS.iter().any(|mark| content.windows(mark.len()).any(|part| part == mark.as_bytes()))
 }
@@ -53,7 +55,7 @@ mod tests {
         let root = std::env::temp_dir().join(format!("xtask-former-{}", std::process::id()));
         let layout = Layout::below(&root).with_prefix("/usr/local");
         let former = layout.former();
-        let (old, new) = (former.at(&former.libdir()), layout.at(&layout.libdir()));
+        let (old, new) = (former.with_destdir(&former.libdir()), layout.with_destdir(&layout.libdir()));
         fs::create_dir_all(&new).expect("a folder");
         for (path, text) in [
             (old.join("libcpg.so.4.1.0"), "ELF /rustc/1/library"),

@@ -18,27 +18,28 @@ const CORPUS_MAX: u64 = 20 << 10;
 struct Paths {
     program: PathBuf,
     work: PathBuf,
-    kept: PathBuf,
+    corpus: PathBuf,
 }
 
 /// Fuzzes one target, or all of them, each for `seconds`. `keep` replaces the committed corpus by the inputs that were found.
 pub(crate) fn fuzz(target: Option<&str>, seconds: u32, keep: bool) -> Result<()> {
     let paths = build()?;
-    let known = names(&paths.kept)?;
+    let known = target_names(&paths.corpus)?;
     let wanted: Vec<&String> = known.iter().filter(|name| target.is_none_or(|target| target == *name)).collect();
     if wanted.is_empty() {
         return Err(format!("no such target; the targets are: {}", known.join(" ")));
     }
     for name in wanted {
         println!("\n== {name}");
-        search(&paths, name, seconds)?;
+        run_fuzzer(&paths, name, seconds)?;
         if keep {
-            minimise(&paths, name)?;
+            minimise_corpus(&paths, name)?;
         }
     }
     Ok(())
 }
 
+/// Builds the fuzzer with coverage in a target folder of its own. Returns the paths that a run needs.
 fn build() -> Result<Paths> {
     let folder = layout::target()?.join("fuzz");
     // with an explicit target, the flags do not apply to build scripts and macros
@@ -48,11 +49,11 @@ fn build() -> Result<Paths> {
     cargo.args(["--target", &triple, "--target-dir"]).arg(&folder);
     run::run(cargo.env("RUSTFLAGS", COVERAGE))?;
     let program = folder.join(triple).join("fuzz/fuzz");
-    Ok(Paths { program, work: folder.join("work"), kept: layout::root().join("fuzz/corpus") })
+    Ok(Paths { program, work: folder.join("work"), corpus: layout::root().join("fuzz/corpus") })
 }
 
 /// Returns the names of all targets. Each has a folder in the corpus.
-fn names(corpus: &Path) -> Result<Vec<String>> {
+fn target_names(corpus: &Path) -> Result<Vec<String>> {
     let folders = fs::read_dir(corpus).map_err(|error| format!("{}: {error}", corpus.display()))?;
     let mut names: Vec<String> =
         folders.flatten().map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
@@ -60,7 +61,8 @@ fn names(corpus: &Path) -> Result<Vec<String>> {
     Ok(names)
 }
 
-fn recreate(folder: &Path) -> Result<()> {
+/// Creates an empty folder. Removes an existing one with all its contents.
+fn recreate_folder(folder: &Path) -> Result<()> {
     let outcome = match fs::remove_dir_all(folder) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
         _ => fs::create_dir_all(folder),
@@ -68,18 +70,20 @@ fn recreate(folder: &Path) -> Result<()> {
     outcome.map_err(|error| format!("{}: {error}", folder.display()))
 }
 
-/// Returns the command that fuzzes a target, and its folders. Writes the seeds.
-fn fuzzer(paths: &Paths, name: &str) -> Result<(Command, [PathBuf; 3])> {
+/// Returns the command that fuzzes a target, and three folders: found inputs, committed corpus and seeds. Empties the
+/// seeds' folder, which the fuzzer fills when it starts.
+fn fuzzer_command(paths: &Paths, name: &str) -> Result<(Command, [PathBuf; 3])> {
     let (seeds, found) = (paths.work.join(name).join("seeds"), paths.work.join(name).join("found"));
-    recreate(&seeds)?;
+    recreate_folder(&seeds)?;
     fs::create_dir_all(&found).map_err(|error| format!("{}: {error}", found.display()))?;
     let mut command = Command::new(&paths.program);
     command.args(LIMITS).env("FUZZ_TARGET", name).env("FUZZ_SEEDS", &seeds);
-    Ok((command, [found, paths.kept.join(name), seeds]))
+    Ok((command, [found, paths.corpus.join(name), seeds]))
 }
 
-fn search(paths: &Paths, name: &str, seconds: u32) -> Result<()> {
-    let (mut command, folders) = fuzzer(paths, name)?;
+/// Fuzzes one target for `seconds`. If the fuzzer fails, the error says where it saved the input.
+fn run_fuzzer(paths: &Paths, name: &str, seconds: u32) -> Result<()> {
+    let (mut command, folders) = fuzzer_command(paths, name)?;
     command.arg(format!("-max_total_time={seconds}")).args(["-print_final_stats=1"]);
     command.arg(format!("-artifact_prefix={}/{name}-", paths.work.display())).args(folders);
     let mut child = command.spawn().map_err(|error| format!("{}: {error}", paths.program.display()))?;
@@ -104,17 +108,18 @@ fn remove_connection_files(pid: u32) {
     }
 }
 
-/// Keeps the fewest inputs that reach all code that was reached, the smallest first.
-fn minimise(paths: &Paths, name: &str) -> Result<()> {
-    let (mut command, folders) = fuzzer(paths, name)?;
+/// Replaces a target's committed corpus by the fewest inputs that give the same coverage. Adds the smallest first, up
+/// to [`CORPUS_MAX`] bytes, and leaves out seeds.
+fn minimise_corpus(paths: &Paths, name: &str) -> Result<()> {
+    let (mut command, folders) = fuzzer_command(paths, name)?;
     let fewest = paths.work.join(name).join("fewest");
-    recreate(&fewest)?;
+    recreate_folder(&fewest)?;
     command.args(["-set_cover_merge=1", "-use_counters=0"]).arg(&fewest);
     run::run(command.args(&folders))?;
-    let seeds: Vec<Vec<u8>> = files(&folders[2])?.iter().flat_map(fs::read).collect();
-    recreate(&folders[1])?;
+    let seeds: Vec<Vec<u8>> = files_by_size(&folders[2])?.iter().flat_map(fs::read).collect();
+    recreate_folder(&folders[1])?;
     let mut room = CORPUS_MAX;
-    for path in files(&fewest)? {
+    for path in files_by_size(&fewest)? {
         let contents = fs::read(&path).map_err(|error| format!("{}: {error}", path.display()))?;
         room = match room.checked_sub(contents.len() as u64) {
             Some(left) if !seeds.contains(&contents) => left,
@@ -132,7 +137,7 @@ fn minimise(paths: &Paths, name: &str) -> Result<()> {
 }
 
 /// Returns a folder's files, the smallest first.
-fn files(folder: &Path) -> Result<Vec<PathBuf>> {
+fn files_by_size(folder: &Path) -> Result<Vec<PathBuf>> {
     let entries = fs::read_dir(folder).map_err(|error| format!("{}: {error}", folder.display()))?;
     let mut files: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
     files.sort_by_cached_key(|path| (fs::metadata(path).map_or(0, |metadata| metadata.len()), path.clone()));

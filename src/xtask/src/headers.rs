@@ -17,16 +17,17 @@ struct Family {
     base: &'static str,
     /// The headers' folder below the base.
     folder: &'static str,
-    counted: &'static str,
+    /// A regular expression for the paths of the headers whose declarations are compared.
+    compared_files: &'static str,
     packages: &'static [&'static str],
 }
 
 const FAMILIES: [Family; 2] = [
-    Family { base: "", folder: "corosync", counted: ".*/corosync/[a-z]+\\.h", packages: &[] },
+    Family { base: "", folder: "corosync", compared_files: ".*/corosync/[a-z]+\\.h", packages: &[] },
     Family {
         base: "pacemaker",
         folder: "crm",
-        counted: ".*/crm/(cib(/[a-z_]+)?|lrmd|services(_compat)?|stonith-ng)\\.h",
+        compared_files: ".*/crm/(cib(/[a-z_]+)?|lrmd|services(_compat)?|stonith-ng)\\.h",
         packages: &["glib-2.0", "libxml-2.0"],
     },
 ];
@@ -69,7 +70,7 @@ impl Family {
         let folders = [include, Path::new(REFERENCE)].map(|include| format!("-I{}", include.join(self.base).display()));
         let mut builder = bindgen::Builder::default()
             .header(&header)
-            .allowlist_file(self.counted)
+            .allowlist_file(self.compared_files)
             .clang_args(folders)
             .generate_comments(false)
             .generate_inline_functions(true)
@@ -87,6 +88,7 @@ impl Family {
     }
 }
 
+/// Returns the first pair of lines that differ, with `(nothing)` for a missing line. `None` if all lines are equal.
 fn first_difference(left: &str, right: &str) -> Option<(String, String)> {
     let (mut a, mut b) = (left.lines(), right.lines());
     loop {

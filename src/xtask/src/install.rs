@@ -37,45 +37,49 @@ impl Item {
     pub(crate) fn new(path: PathBuf, content: Content, mode: u32) -> Item {
         Item { path, content, mode, configuration: false }
     }
+    /// Returns a configuration file with mode 644, which does not overwrite an existing one.
     fn configuration(path: PathBuf, text: String) -> Item {
         Item { path, content: Content::Text(text), mode: 0o644, configuration: true }
     }
 }
 
-/// Installs everything and prints how many items there are.
+/// Installs the release build, removes files that earlier versions left, and prints the number of items.
 pub(crate) fn install(layout: &Layout) -> Result<()> {
-    let count = place(layout, &build::release()?)?;
+    let count = install_from(layout, &build::release_folder()?)?;
     former::remove(layout)?;
     println!("{count} files, links and folders installed; `make uninstall` with the same settings removes them");
     Ok(())
 }
 
-/// Removes files and links, then empty folders.
+/// Removes the installed files and links, then empty folders, then files of earlier versions. Keeps changed
+/// configuration files.
 pub(crate) fn uninstall(layout: &Layout) -> Result<()> {
     // files are removed whatever they contain
-    for item in items(layout, Path::new(""))?.iter().rev() {
-        remove(item)?;
+    for item in all_items(layout, Path::new(""))?.iter().rev() {
+        remove_item(item)?;
     }
     former::remove(layout)
 }
 
 /// Installs everything, with the libraries and daemons from the folder `built`. Returns the number of items.
-pub(crate) fn place(layout: &Layout, built: &Path) -> Result<usize> {
-    let items = items(layout, built)?;
-    items.iter().try_for_each(put)?;
+pub(crate) fn install_from(layout: &Layout, built: &Path) -> Result<usize> {
+    let items = all_items(layout, built)?;
+    items.iter().try_for_each(install_item)?;
     Ok(items.len())
 }
 
-fn items(layout: &Layout, built: &Path) -> Result<Vec<Item>> {
-    let mut items = folders(layout);
-    items.extend(libraries(layout, built));
-    items.extend(templates(layout)?);
-    items.extend(headers(layout)?);
-    items.extend(manuals(layout)?);
+/// Returns everything to install, folders first. Libraries and programs are copied from the folder `built`.
+fn all_items(layout: &Layout, built: &Path) -> Result<Vec<Item>> {
+    let mut items = folder_items(layout);
+    items.extend(binary_items(layout, built));
+    items.extend(template_items(layout)?);
+    items.extend(header_items(layout)?);
+    items.extend(manual_items(layout)?);
     Ok(items)
 }
 
-fn folders(layout: &Layout) -> Vec<Item> {
+/// Returns the folders that are created even if they stay empty, and that uninstalling removes if they are empty.
+fn folder_items(layout: &Layout) -> Vec<Item> {
     let paths = [
         format!("{}/corosync", layout.includedir()),
         format!("{}/pacemaker", layout.includedir()),
@@ -89,12 +93,12 @@ fn folders(layout: &Layout) -> Vec<Item> {
         format!("{}/lib/corosync", layout.localstatedir()),
         format!("{}/log/corosync", layout.localstatedir()),
     ];
-    paths.iter().map(|path| Item::new(layout.at(path), Content::Folder, 0o755)).collect()
+    paths.iter().map(|path| Item::new(layout.with_destdir(path), Content::Folder, 0o755)).collect()
 }
 
 /// Returns the libraries with the links for the loader and the linker, and the programs.
-fn libraries(layout: &Layout, built: &Path) -> Vec<Item> {
-    let folder = layout.at(&layout.libdir());
+fn binary_items(layout: &Layout, built: &Path) -> Vec<Item> {
+    let folder = layout.with_destdir(&layout.libdir());
     let mut items = Vec::new();
     for library in layout::libraries() {
         let [file, loaded, linked] = layout::library_files(library);
@@ -103,12 +107,13 @@ fn libraries(layout: &Layout, built: &Path) -> Vec<Item> {
         items.push(Item::new(folder.join(linked), Content::Link(file), 0o777));
     }
     for name in layout::programs() {
-        items.push(Item::new(layout.at(&layout.program(name)), Content::Copy(built.join(name)), 0o755));
+        items.push(Item::new(layout.with_destdir(&layout.program(name)), Content::Copy(built.join(name)), 0o755));
     }
     items
 }
 
-fn templates(layout: &Layout) -> Result<Vec<Item>> {
+/// Returns the pkg-config files, systemd units and configuration files, with the layout's paths filled in.
+fn template_items(layout: &Layout) -> Result<Vec<Item>> {
     let root = layout::root();
     let filled = |path: &str| -> Result<String> {
         let file = root.join(path);
@@ -120,45 +125,49 @@ fn templates(layout: &Layout) -> Result<Vec<Item>> {
     let corosync = LIBRARIES.iter().map(|(name, _)| format!("lib{name}")).chain(["corosync".to_owned()]);
     for name in corosync.chain(PACEMAKER_LIBRARIES.iter().map(|(name, _)| layout::pacemaker_module(name))) {
         let text = filled(&format!("pkgconfig/{name}.pc.in"))?;
-        items.push(Item::new(layout.at(&format!("{pc}/{name}.pc")), Content::Text(text), 0o644));
+        items.push(Item::new(layout.with_destdir(&format!("{pc}/{name}.pc")), Content::Text(text), 0o644));
     }
     let (unit, mut text) = (layout.unit(), filled("conf/corosync.service.in")?);
     if !unit.ends_with("/corosync.service") {
         // `systemctl enable` gives it the name of Debian's unit, and `systemctl disable` gives the name back.
         text.push_str("Alias=corosync.service\n");
     }
-    items.push(Item::new(layout.at(&unit), Content::Text(text), 0o644));
+    items.push(Item::new(layout.with_destdir(&unit), Content::Text(text), 0o644));
     let text = filled("conf/cluster-status.service.in")?;
-    items.push(Item::new(layout.at(&layout.viewer_unit()), Content::Text(text), 0o644));
+    items.push(Item::new(layout.with_destdir(&layout.viewer_unit()), Content::Text(text), 0o644));
     for name in ["corosync.conf.example", "corosync.conf.alone"] {
         let text = filled(&format!("conf/{name}"))?;
-        items.push(Item::new(layout.at(&format!("{etc}/corosync/{name}")), Content::Text(text), 0o644));
+        items.push(Item::new(layout.with_destdir(&format!("{etc}/corosync/{name}")), Content::Text(text), 0o644));
     }
-    items.push(Item::configuration(layout.at(&format!("{etc}/default/corosync")), filled("conf/corosync.default")?));
-    let rotation = layout.at(&format!("{etc}/logrotate.d/corosync"));
+    items.push(Item::configuration(
+        layout.with_destdir(&format!("{etc}/default/corosync")),
+        filled("conf/corosync.default")?,
+    ));
+    let rotation = layout.with_destdir(&format!("{etc}/logrotate.d/corosync"));
     items.push(Item::configuration(rotation, filled("conf/corosync.logrotate.in")?));
     Ok(items)
 }
 
 /// Installs only the manual pages.
-pub(crate) fn place_manuals(layout: &Layout) -> Result<()> {
-    manuals(layout)?.iter().try_for_each(put)
+pub(crate) fn install_manuals(layout: &Layout) -> Result<()> {
+    manual_items(layout)?.iter().try_for_each(install_item)
 }
 
-fn headers(layout: &Layout) -> Result<Vec<Item>> {
-    let (from, to) = (layout::root().join("include"), layout.at(&layout.includedir()));
+/// Returns a copy of each file below `include`, at the same relative path in the layout's include folder.
+fn header_items(layout: &Layout) -> Result<Vec<Item>> {
+    let (from, to) = (layout::root().join("include"), layout.with_destdir(&layout.includedir()));
     let headers = headers::list_files(&from)?.into_iter();
     let place = |header: &Path| to.join(header.strip_prefix(&from).unwrap_or(header));
     Ok(headers.map(|header| Item::new(place(&header), Content::Copy(header), 0o644)).collect())
 }
 
 /// Returns the manual pages `man/NAME.SECTION`, and the generated pages of functions.
-fn manuals(layout: &Layout) -> Result<Vec<Item>> {
-    let folder = layout.at(&layout.mandir());
+fn manual_items(layout: &Layout) -> Result<Vec<Item>> {
+    let folder = layout.with_destdir(&layout.mandir());
     let mut items = Vec::new();
     for page in files(&layout::root().join("man"))? {
         let section = page.extension().unwrap_or_default().to_string_lossy().into_owned();
-        let path = folder.join(format!("man{section}")).join(name(&page));
+        let path = folder.join(format!("man{section}")).join(file_name(&page));
         items.push(Item::new(path, Content::Copy(page), 0o644));
     }
     for (page, text) in manual::pages()? {
@@ -167,7 +176,8 @@ fn manuals(layout: &Layout) -> Result<Vec<Item>> {
     Ok(items)
 }
 
-fn name(path: &Path) -> String {
+/// Returns the last part of a path, or an empty text if it has none.
+fn file_name(path: &Path) -> String {
     path.file_name().unwrap_or_default().to_string_lossy().into_owned()
 }
 
@@ -179,12 +189,13 @@ pub(crate) fn files(folder: &Path) -> Result<Vec<PathBuf>> {
     Ok(found)
 }
 
-/// Writes a file, link or folder, with the folders above it.
-pub(crate) fn put(item: &Item) -> Result<()> {
-    write(item).map_err(|error| format!("{}: {error}", item.path.display()))
+/// Writes a file, link or folder, with the folders above it. The error names the path.
+pub(crate) fn install_item(item: &Item) -> Result<()> {
+    write_item(item).map_err(|error| format!("{}: {error}", item.path.display()))
 }
 
-fn write(item: &Item) -> std::io::Result<()> {
+/// Creates a folder, or replaces a file or link atomically. Keeps an existing configuration file.
+fn write_item(item: &Item) -> std::io::Result<()> {
     if item.configuration && item.path.exists() {
         return Ok(());
     }
@@ -195,7 +206,7 @@ fn write(item: &Item) -> std::io::Result<()> {
         fs::create_dir_all(folder)?;
     }
     // Written beside the old file, then renamed: running programs keep their library, and none ever sees half a file.
-    let fresh = item.path.with_file_name(format!(".{}.new", name(&item.path)));
+    let fresh = item.path.with_file_name(format!(".{}.new", file_name(&item.path)));
     let _ignored = fs::remove_file(&fresh); // left by an interrupted installation
     match &item.content {
         Content::Copy(from) => fs::copy(from, &fresh).map(drop)?,
@@ -209,7 +220,9 @@ fn write(item: &Item) -> std::io::Result<()> {
     fs::rename(&fresh, &item.path)
 }
 
-fn remove(item: &Item) -> Result<()> {
+/// Removes an installed item; a missing one is no error. Keeps changed configuration files, and folders that are not
+/// empty or belong to a Debian package.
+fn remove_item(item: &Item) -> Result<()> {
     let removed = match &item.content {
         Content::Folder if belongs_to_package(&item.path) => return Ok(()),
         // Not empty or missing: other programs may use it.

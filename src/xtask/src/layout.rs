@@ -96,7 +96,8 @@ pub(crate) struct Layout {
     unitdir: String,
 }
 
-fn or(given: &str, otherwise: impl FnOnce() -> String) -> String {
+/// Returns the value of an option, or the result of `otherwise` if the option is empty.
+fn given_or(given: &str, otherwise: impl FnOnce() -> String) -> String {
     if given.is_empty() { otherwise() } else { given.to_owned() }
 }
 
@@ -109,11 +110,13 @@ impl Layout {
     pub(crate) fn with_prefix(self, prefix: &str) -> Layout {
         Layout { prefix: prefix.to_owned(), ..self }
     }
+    /// Returns `--prefix`, by default `/usr`.
     pub(crate) fn prefix(&self) -> String {
-        or(&self.prefix, || "/usr".to_owned())
+        given_or(&self.prefix, || "/usr".to_owned())
     }
+    /// Returns `given`, or `PREFIX/folder` if `given` is empty.
     fn below_prefix(&self, given: &str, folder: &str) -> String {
-        or(given, || format!("{}/{folder}", self.prefix()))
+        given_or(given, || format!("{}/{folder}", self.prefix()))
     }
     /// Returns whether the system would use libraries and units of this prefix instead of Debian's, without being asked.
     fn is_searched_first(&self) -> bool {
@@ -121,7 +124,7 @@ impl Layout {
     }
     /// Returns the layout with the names that earlier versions used for libraries and units.
     pub(crate) fn former(&self) -> Layout {
-        let unitdir = or(&self.unitdir, || self.system_folder("lib/systemd/system"));
+        let unitdir = given_or(&self.unitdir, || self.system_folder("lib/systemd/system"));
         Layout { libdir: self.multiarch(), unitdir, ..self.clone() }
     }
     /// Returns the folder with `pkgconfig`, which is Debian's multiarch folder by default.
@@ -134,9 +137,11 @@ impl Layout {
         let is_own = self.libdir.is_empty() && self.is_searched_first();
         if is_own { format!("{folder}/{LIBRARY_FOLDER}") } else { folder }
     }
+    /// Returns the folder of the `.pc` files. It stays in the multiarch folder even if the libraries have their own.
     pub(crate) fn pkgconfigdir(&self) -> String {
         format!("{}/pkgconfig", self.multiarch())
     }
+    /// Returns `--sbindir`, by default `PREFIX/sbin`.
     pub(crate) fn sbindir(&self) -> String {
         self.below_prefix(&self.sbindir, "sbin")
     }
@@ -149,35 +154,39 @@ impl Layout {
         let folder = if name.starts_with("pacemaker-") { self.pacemaker_daemons() } else { self.sbindir() };
         format!("{folder}/{name}")
     }
+    /// Returns `--includedir`, by default `PREFIX/include`.
     pub(crate) fn includedir(&self) -> String {
         self.below_prefix(&self.includedir, "include")
     }
+    /// Returns `--mandir`, by default `PREFIX/share/man`.
     pub(crate) fn mandir(&self) -> String {
         self.below_prefix(&self.mandir, "share/man")
     }
-    /// Returns `/etc` for the prefix `/usr`, and a folder below the prefix for others.
+    /// Returns `--sysconfdir`, by default `/etc` for the prefix `/usr` and `PREFIX/etc` for others.
     pub(crate) fn sysconfdir(&self) -> String {
-        or(&self.sysconfdir, || self.system_folder("etc"))
+        given_or(&self.sysconfdir, || self.system_folder("etc"))
     }
+    /// Returns `--localstatedir`, by default `/var` for the prefix `/usr` and `PREFIX/var` for others.
     pub(crate) fn localstatedir(&self) -> String {
-        or(&self.localstatedir, || self.system_folder("var"))
+        given_or(&self.localstatedir, || self.system_folder("var"))
     }
     /// Returns the path of corosync's unit. By default it does not have the name of Debian's if systemd would prefer it.
     pub(crate) fn unit(&self) -> String {
-        let folder = or(&self.unitdir, || self.system_folder("lib/systemd/system"));
+        let folder = given_or(&self.unitdir, || self.system_folder("lib/systemd/system"));
         let is_own = self.unitdir.is_empty() && self.is_searched_first();
         format!("{folder}/{}corosync.service", if is_own { "systole-" } else { "" })
     }
     /// Returns the path of the unit of [`VIEWER`].
     pub(crate) fn viewer_unit(&self) -> String {
-        let folder = or(&self.unitdir, || self.system_folder("lib/systemd/system"));
+        let folder = given_or(&self.unitdir, || self.system_folder("lib/systemd/system"));
         format!("{folder}/{VIEWER}.service")
     }
+    /// Returns `/folder` for the prefix `/usr`, and `PREFIX/folder` for others.
     fn system_folder(&self, folder: &str) -> String {
         if self.prefix() == "/usr" { format!("/{folder}") } else { format!("{}/{folder}", self.prefix()) }
     }
     /// Returns where a path is installed: below DESTDIR, if it is set.
-    pub(crate) fn at(&self, path: &str) -> PathBuf {
+    pub(crate) fn with_destdir(&self, path: &str) -> PathBuf {
         PathBuf::from(format!("{}{path}", self.destdir))
     }
     /// Fills in a template's variables, such as `@prefix@`.

@@ -30,7 +30,7 @@ pub(crate) fn pages() -> Result<Vec<Page>> {
         let own = declarations::of_header(&format!("{header}.h"))?;
         let writer = Writer { header, library, overview, own: &own, common: &common };
         let functions = own.iter().filter(|declaration| !declaration.functions().is_empty());
-        pages.extend(functions.map(|declaration| writer.page(declaration)));
+        pages.extend(functions.map(|declaration| writer.format_page(declaration)));
     }
     Ok(pages)
 }
@@ -43,7 +43,9 @@ struct CommentParts {
 }
 
 impl CommentParts {
-    fn read(comment: &[String]) -> CommentParts {
+    /// Splits a comment at empty lines and at lines `CS_ERR_...: text`. The first sentence becomes the title. A first
+    /// paragraph with only that sentence is dropped if others follow.
+    fn parse(comment: &[String]) -> CommentParts {
         let mut blocks: Vec<String> = vec![String::new()];
         for line in comment {
             let error = line.starts_with("CS_ERR_") && line.contains(':');
@@ -63,7 +65,7 @@ impl CommentParts {
         }
         let split = |error: String| {
             let (name, reason) = error.split_once(':').unwrap_or((&error, ""));
-            (name.to_owned(), sentence(reason.trim()))
+            (name.to_owned(), to_sentence(reason.trim()))
         };
         CommentParts { title, paragraphs, errors: errors.into_iter().map(split).collect() }
     }
@@ -74,12 +76,14 @@ fn first_sentence(text: &str) -> String {
     text.split(". ").next().unwrap_or(text).trim_end_matches('.').to_owned()
 }
 
-fn sentence(text: &str) -> String {
+/// Returns the text with a capital first letter and a full stop at its end.
+fn to_sentence(text: &str) -> String {
     let mut letters = text.chars();
     let first: String = letters.next().into_iter().flat_map(char::to_uppercase).collect();
     first + letters.as_str() + if text.ends_with('.') { "" } else { "." }
 }
 
+/// A formatter for the pages of one header. `own` has that header's declarations, `common` those of `corotypes.h`.
 struct Writer<'a> {
     header: &'a str,
     library: &'a str,
@@ -89,10 +93,11 @@ struct Writer<'a> {
 }
 
 impl Writer<'_> {
-    fn page(&self, declaration: &Declaration) -> Page {
+    /// Returns the file name and roff text of the page for the functions of one declaration.
+    fn format_page(&self, declaration: &Declaration) -> Page {
         let names = declaration.functions();
         let name = names.first().cloned().unwrap_or_default();
-        let parts = CommentParts::read(&declaration.comment);
+        let parts = CommentParts::parse(&declaration.comment);
         let mut text = format!(
             ".\\\" SPDX-License-Identifier: LGPL-2.1-or-later\n.\\\" Made from corosync/{}.h.\n.TH {} 3 \"\" \"Systole\" \
              \"Programming\"\n",
@@ -101,43 +106,49 @@ impl Writer<'_> {
         );
         let mut title = parts.title.chars();
         let small: String = title.next().into_iter().flat_map(char::to_lowercase).collect();
-        section(&mut text, "NAME", &format!("{} \\- {}\n", names.join(", "), plain(&(small + title.as_str()))));
+        append_section(
+            &mut text,
+            "NAME",
+            &format!("{} \\- {}\n", names.join(", "), escape_roff(&(small + title.as_str()))),
+        );
         let linked = format!("lib{0} (\\-l{0}, pkg\\-config lib{0})\n", self.library);
-        section(&mut text, "LIBRARY", &linked);
+        append_section(&mut text, "LIBRARY", &linked);
         let included = format!(".nf\n.B #include <corosync/{}.h>\n.PP\n", self.header);
         let source = declaration.source.replace("extern ", "");
-        let lines: Vec<String> = source.lines().map(|line| format!(".B \"{}\"\n", code(line))).collect();
-        section(&mut text, "SYNOPSIS", &format!("{included}{}.fi\n", lines.concat()));
-        let paragraphs: Vec<String> = parts.paragraphs.iter().map(|text| self.running(text)).collect();
-        section(&mut text, "DESCRIPTION", &paragraphs.join(".PP\n"));
-        let types = self.types(declaration);
+        let lines: Vec<String> = source.lines().map(|line| format!(".B \"{}\"\n", escape_c_line(line))).collect();
+        append_section(&mut text, "SYNOPSIS", &format!("{included}{}.fi\n", lines.concat()));
+        let paragraphs: Vec<String> = parts.paragraphs.iter().map(|text| self.format_prose(text)).collect();
+        append_section(&mut text, "DESCRIPTION", &paragraphs.join(".PP\n"));
+        let types = self.format_types(declaration);
         if !types.is_empty() {
-            section(&mut text, "TYPES AND CONSTANTS", &types);
+            append_section(&mut text, "TYPES AND CONSTANTS", &types);
         }
         if !parts.errors.is_empty() {
-            section(&mut text, "RETURN VALUE", &self.errors(&parts.errors));
+            append_section(&mut text, "RETURN VALUE", &self.format_errors(&parts.errors));
         }
-        section(&mut text, "SEE ALSO", &self.see_also(declaration, &names));
+        append_section(&mut text, "SEE ALSO", &self.see_also(declaration, &names));
         (format!("{name}.3"), text)
     }
 
-    fn errors(&self, errors: &[(String, String)]) -> String {
+    /// Returns the body of the section RETURN VALUE for pairs of error name and reason.
+    fn format_errors(&self, errors: &[(String, String)]) -> String {
         let mut text = ".B CS_OK\non success, else an error, such as:\n".to_owned();
         for (name, reason) in errors {
-            text.push_str(&format!(".TP\n.B {name}\n{}", self.running(reason)));
+            text.push_str(&format!(".TP\n.B {name}\n{}", self.format_prose(reason)));
         }
         text
     }
 
-    /// Formats text with marked names, one sentence per line.
-    fn running(&self, text: &str) -> String {
-        let marked: Vec<String> = text.split(' ').map(mark).collect();
+    /// Converts text to roff, one sentence per line, with arguments, functions and constants highlighted.
+    fn format_prose(&self, text: &str) -> String {
+        let marked: Vec<String> = text.split(' ').map(highlight_word).collect();
         let sentences = marked.join(" ").replace(". ", ".\n").replace("; ", ";\n");
         sentences.lines().map(|line| format!("{}\n", escape_request(line))).collect()
     }
 
-    /// Returns the types and constants that the prototypes, the comment or these declarations themselves mention.
-    fn types(&self, declaration: &Declaration) -> String {
+    /// Returns roff text with the types and constants that a declaration or its comment mentions, directly or through
+    /// other types. Leaves out `cs_error_t` and typedefs of `uint64_t`, such as handles.
+    fn format_types(&self, declaration: &Declaration) -> String {
         let known: Vec<&Declaration> = self.own.iter().chain(self.common).collect();
         let mut chosen = vec![false; known.len()];
         let mut unread = vec![format!("{} {}", declaration.source, declaration.comment.join(" "))];
@@ -156,8 +167,8 @@ impl Writer<'_> {
         let mut text = String::new();
         for (one, _) in known.iter().zip(chosen).filter(|(_, chosen)| *chosen) {
             let comment = one.comment.join(" ");
-            let intro = if comment.trim().is_empty() { String::new() } else { self.running(comment.trim()) };
-            let lines: Vec<String> = one.source.lines().map(|line| format!("{}\n", code(line))).collect();
+            let intro = if comment.trim().is_empty() { String::new() } else { self.format_prose(comment.trim()) };
+            let lines: Vec<String> = one.source.lines().map(|line| format!("{}\n", escape_c_line(line))).collect();
             text.push_str(&format!(".PP\n{intro}.PP\n.nf\n.RS 4\n{}.RE\n.fi\n", lines.concat()));
         }
         text.strip_prefix(".PP\n").map(str::to_owned).unwrap_or_default()
@@ -178,36 +189,37 @@ impl Writer<'_> {
     }
 }
 
-fn section(text: &mut String, title: &str, body: &str) {
+/// Appends a roff heading (`.SH`) and the body, which must be roff already.
+fn append_section(text: &mut String, title: &str, body: &str) {
     text.push_str(&format!(".SH {title}\n{body}"));
 }
 
-/// Formats a word of running text, which may be an `argument`, a function() or a CONSTANT.
-fn mark(word: &str) -> String {
+/// Converts a word to roff: a name in backquotes becomes italic, a function or constant bold.
+fn highlight_word(word: &str) -> String {
     let is_name = |c: char| c.is_alphanumeric() || c == '_';
     if let Some((before, rest)) = word.split_once('`')
         && let Some((name, after)) = rest.split_once('`')
     {
-        return format!("{before}\\fI{}\\fP{after}", plain(name));
+        return format!("{before}\\fI{}\\fP{after}", escape_roff(name));
     }
     let start = word.find(is_name).unwrap_or(0);
     let (before, rest) = word.split_at(start);
     let (name, after) = rest.split_at(rest.find(|c| !is_name(c)).unwrap_or(rest.len()));
     let constant = name.len() > 2 && name.contains('_') && !name.contains(char::is_lowercase);
     if constant || (after.starts_with("()") && !name.is_empty()) {
-        return format!("{}\\fB{}\\fP{}", plain(before), plain(name), plain(after));
+        return format!("{}\\fB{}\\fP{}", escape_roff(before), escape_roff(name), escape_roff(after));
     }
-    plain(word)
+    escape_roff(word)
 }
 
-/// Escapes text for roff.
-fn plain(text: &str) -> String {
+/// Escapes backslashes and hyphens for roff, and removes backquotes.
+fn escape_roff(text: &str) -> String {
     text.replace('\\', "\\e").replace('-', "\\-").replace('`', "")
 }
 
-/// Formats a line of C.
-fn code(line: &str) -> String {
-    let line = plain(&line.replace('\t', "    ")).replace('"', "\\(dq");
+/// Escapes a line of C for roff, including its double quotes. Tabs become four spaces.
+fn escape_c_line(line: &str) -> String {
+    let line = escape_roff(&line.replace('\t', "    ")).replace('"', "\\(dq");
     escape_request(&line)
 }
 
@@ -223,11 +235,11 @@ mod tests {
     #[test]
     fn comments_are_split_into_title_paragraphs_and_errors() {
         let comment = ["Sends one. It may wait.", "", "See a_b() and `x`.", "CS_ERR_BUSY: somebody", "else."];
-        let parts = CommentParts::read(&comment.map(str::to_owned));
+        let parts = CommentParts::parse(&comment.map(str::to_owned));
         assert_eq!(parts.title, "Sends one");
         assert_eq!(parts.paragraphs, ["Sends one. It may wait.", "See a_b() and `x`."]);
         assert_eq!(parts.errors, [("CS_ERR_BUSY".to_owned(), "Somebody else.".to_owned())]);
-        assert_eq!(mark("`x`,"), "\\fIx\\fP,");
-        assert_eq!(mark("(a_b())."), "(\\fBa_b\\fP()).");
+        assert_eq!(highlight_word("`x`,"), "\\fIx\\fP,");
+        assert_eq!(highlight_word("(a_b())."), "(\\fBa_b\\fP()).");
     }
 }

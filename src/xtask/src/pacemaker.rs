@@ -65,7 +65,7 @@ const TRIALS: [(&str, &str, &[Step]); 34] = [
 const SHELLS: &str = "shells";
 
 /// Tests crm, pcs and users with access rules, on one node.
-fn shells() -> Result<()> {
+fn test_shells() -> Result<()> {
     let mut cargo = run::cargo();
     run::run(cargo.args(["test", "--package", "capi-cib", "--test", "native", "--", "--ignored", "--nocapture"]))
 }
@@ -73,7 +73,9 @@ fn shells() -> Result<()> {
 /// The name of the part that runs pacemaker's own tests of its tools.
 const TOOLS: &str = "tools";
 
-fn tools() -> Result<()> {
+/// Runs pacemaker's own tests of its command-line tools (the test `cts` of `capi-cib`). Downloads pacemaker's sources
+/// first.
+fn test_tools() -> Result<()> {
     let mut cargo = run::cargo();
     cargo.env("PACEMAKER_SOURCE", packages::pacemaker_source()?);
     run::run(cargo.args(["test", "--package", "capi-cib", "--test", "cts", "--", "--ignored", "--nocapture"]))
@@ -82,15 +84,16 @@ fn tools() -> Result<()> {
 /// The name of the part that migrates a cluster to Systole's packages and back.
 const MIGRATION: &str = "migration";
 
-/// Runs the trials with these members, or all of them. Skips them with a message if this machine can't run them.
+/// Runs the trials whose members or name equal `only`, or all if it is empty. A failed step skips the rest of its
+/// trial. Skips trials with a message if this machine can't run them.
 pub(crate) fn pacemaker(only: &str, staged: bool) -> Result<()> {
-    let stage = if staged { Stage::here()? } else { stage::build_and_stage()? };
+    let stage = if staged { Stage::for_release()? } else { stage::build_and_stage()? };
     if let Some(reason) = packages::for_pacemaker().err().or_else(lan::missing) {
         println!("skipped: all trials: {reason}");
         return Ok(());
     }
     let (mut passed, mut failed, mut skipped) = (0, 0, 0);
-    let alone = [(SHELLS, shells as fn() -> Result<()>), (TOOLS, tools), (MIGRATION, migration::migrate)];
+    let alone = [(SHELLS, test_shells as fn() -> Result<()>), (TOOLS, test_tools), (MIGRATION, migration::migrate)];
     for (name, run) in alone.into_iter().filter(|(name, _)| only.is_empty() || *name == only) {
         match run() {
             Ok(()) => passed += 1,
@@ -101,16 +104,16 @@ pub(crate) fn pacemaker(only: &str, staged: bool) -> Result<()> {
         }
     }
     for (members, quorum, steps) in TRIALS.iter().filter(|(members, ..)| only.is_empty() || *members == only) {
-        if let Some(reason) = builds::missing(members) {
+        if let Some(reason) = builds::skip_reason(members) {
             skipped += steps.len();
             println!("skipped: {members}: {reason}");
             continue;
         }
-        let mut stack = start(members, quorum, &stage)?;
-        let mut fine = true;
+        let mut stack = start_hosts(members, quorum, &stage)?;
+        let mut has_passed = true;
         for step in *steps {
             let name = format!("{members}: {}", step.name);
-            if !fine {
+            if !has_passed {
                 skipped += 1;
                 println!("skipped: {name}: the previous step failed");
                 continue;
@@ -122,7 +125,7 @@ pub(crate) fn pacemaker(only: &str, staged: bool) -> Result<()> {
                     println!("ok: {name} ({} s)", begin.elapsed().as_secs());
                 }
                 Err(reason) => {
-                    (fine, failed) = (false, failed + 1);
+                    (has_passed, failed) = (false, failed + 1);
                     println!("FAILED: {name} ({} s): {reason}", begin.elapsed().as_secs());
                 }
             }
@@ -132,15 +135,17 @@ pub(crate) fn pacemaker(only: &str, staged: bool) -> Result<()> {
     if failed == 0 { Ok(()) } else { Err("pacemaker's trials failed".to_owned()) }
 }
 
-fn start(members: &str, quorum: &str, stage: &Stage) -> Result<Stack> {
+/// Starts the hosts of a cluster with encrypted knet, and prints the folder of its logs. No daemon runs yet.
+fn start_hosts(members: &str, quorum: &str, stage: &Stage) -> Result<Stack> {
     let folder = layout::target()?.join("pacemaker").join(members);
     println!("{members}: logs in {}", folder.display());
-    start_in(&folder, members, Wire { crypto: true, ..Wire::KNET }, quorum, stage)
+    start_hosts_in(&folder, members, Wire { crypto: true, ..Wire::KNET }, quorum, stage)
 }
 
-/// Starts the hosts of a cluster, with logs in a folder. No daemon runs yet.
-pub(crate) fn start_in(folder: &Path, members: &str, wire: Wire, quorum: &str, stage: &Stage) -> Result<Stack> {
-    let builds = builds::of(members, stage)?;
+/// Starts a host for each letter of `members` (see [`TRIALS`]), with logs in `folder`. `quorum` has additional lines
+/// for the quorum section. No daemon runs yet.
+pub(crate) fn start_hosts_in(folder: &Path, members: &str, wire: Wire, quorum: &str, stage: &Stage) -> Result<Stack> {
+    let builds = builds::for_hosts(members, stage)?;
     let mut stack = Stack::start(&builds, wire, quorum, folder).map_err(|error| error.to_string())?;
     for (host, letter) in members.chars().enumerate() {
         replace_daemons(&mut stack, host, letter, stage)?;
@@ -159,7 +164,8 @@ const DAEMONS: [(char, &str, &str); 7] = [
     ('c', "pacemaker-controld", CONTROLLER_PATH),
 ];
 
-/// Lets a host run Systole's daemons in place of Debian's: those of its letter.
+/// Replaces Debian's pacemaker daemons on a host by the staged ones that its letter selects in [`DAEMONS`]. `a` selects
+/// all of them, `m` the CIB manager.
 pub(crate) fn replace_daemons(stack: &mut Stack, host: usize, letter: char, stage: &Stage) -> Result<()> {
     let is_meant = |own: char| matches!((letter, own), ('a', _) | ('m', 'b')) || letter == own;
     for (_, name, path) in DAEMONS.into_iter().filter(|(own, ..)| is_meant(*own)) {

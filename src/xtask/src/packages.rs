@@ -1,77 +1,79 @@
 //! Installs the Debian packages that building and testing need.
 
 use crate::requirements::{
-    APT, ARM64, AROUND, BUILD, CHECK, DEB, DEBOOTSTRAP, FENCING, MACHINES, Requirement, STACK, UNPACKED, missing,
+    APT, ARM64, BUILD, CHECK, CLUSTER_SOFTWARE, DEB, DEBOOTSTRAP, FENCING, MACHINES, Requirement, STACK, UNPACKED,
+    missing_packages,
 };
 use crate::{Result, layout, run};
 use std::{path::PathBuf, process::Command};
 
 /// Checks that all packages for a build are installed. Installs missing ones as root; otherwise the error names them.
 pub(crate) fn for_build() -> Result<()> {
-    ensure(&BUILD)
+    ensure_installed(&BUILD)
 }
 
-/// Does the same for Debian packages.
+/// Installs the missing packages for building Debian packages; see [`ensure_installed`].
 pub(crate) fn for_deb() -> Result<()> {
-    ensure(&BUILD)?;
-    ensure(&DEB)
+    ensure_installed(&BUILD)?;
+    ensure_installed(&DEB)
 }
 
-/// Does the same for the demo.
+/// Installs the missing packages for the demo; see [`ensure_installed`].
 pub(crate) fn for_demo() -> Result<()> {
-    ensure(&BUILD)?;
-    ensure(&STACK)
+    ensure_installed(&BUILD)?;
+    ensure_installed(&STACK)
 }
 
-/// Does the same for clusters with pacemaker and other software.
+/// Installs the missing packages for clusters with pacemaker and other software; see [`ensure_installed`]. Also unpacks
+/// `pacemaker-remoted`.
 pub(crate) fn for_pacemaker() -> Result<()> {
     for_demo()?;
-    ensure(&AROUND)?;
+    ensure_installed(&CLUSTER_SOFTWARE)?;
     unpack(&UNPACKED)
 }
 
-/// Does the same for pacemaker's tests of its fencer.
+/// Installs the missing packages for pacemaker's tests of its fencer; see [`ensure_installed`].
 pub(crate) fn for_fencing() -> Result<()> {
     for_build()?;
-    ensure(&FENCING)
+    ensure_installed(&FENCING)
 }
 
-/// Does the same for making a Debian system.
+/// Installs the missing packages for making a Debian system; see [`ensure_installed`].
 pub(crate) fn for_debootstrap() -> Result<()> {
-    ensure(&DEBOOTSTRAP)
+    ensure_installed(&DEBOOTSTRAP)
 }
 
-/// Does the same for a build for arm64.
+/// Installs the missing packages for a build for arm64; see [`ensure_installed`].
 pub(crate) fn for_arm64() -> Result<()> {
-    ensure(&BUILD)?;
-    ensure(&ARM64)
+    ensure_installed(&BUILD)?;
+    ensure_installed(&ARM64)
 }
 
-/// Does the same for emulated machines.
+/// Installs the missing packages for emulated machines; see [`ensure_installed`].
 pub(crate) fn for_machines() -> Result<()> {
     for_deb()?;
-    ensure(&MACHINES)
+    ensure_installed(&MACHINES)
 }
 
-/// Does the same for tests and benchmarks.
+/// Installs the missing packages for tests and benchmarks; see [`ensure_installed`]. Also unpacks `pacemaker-remoted`.
 pub(crate) fn for_check() -> Result<()> {
     for_deb()?;
-    ensure(&CHECK)?;
+    ensure_installed(&CHECK)?;
     unpack(&UNPACKED)
 }
 
-/// Unpacks a package below the target folder, unless its files are there.
-fn unpack(need: &Requirement) -> Result<()> {
+/// Downloads a package and unpacks it as the target folder's `debian`, unless the required file is there.
+fn unpack(requirement: &Requirement) -> Result<()> {
     let folder = layout::target()?.join("debian");
-    if folder.join(need.thing).exists() {
+    if folder.join(requirement.file).exists() {
         return Ok(());
     }
-    println!("unpacking: {}", need.package);
+    println!("unpacking: {}", requirement.package);
     let fresh = layout::target()?.join("debian.new");
     let script = "rm -rf \"$1\" && mkdir \"$1\" && cd \"$1\" && apt-get download -q \"$2\" && dpkg -x ./*.deb . && rm ./*.deb \
                   && rm -rf \"$3\" && mv \"$1\" \"$3\"";
     let mut command = Command::new("sh");
-    command.args(["-ec", script, "sh"]).arg(fresh).arg(need.package).arg(folder);
+    command.args(["-ec", script, "sh"]).arg(fresh).arg(requirement.package).arg(folder);
     run::run(&mut command)
 }
 
@@ -103,18 +105,20 @@ cd /
 rm -rf "$1.new""#;
 
 /// Runs `$0 $@` so that packages can't start their daemons: the tools that they use for this do nothing.
-const QUIETLY: &str = "set -e
+const WITHOUT_DAEMON_STARTS: &str = "set -e
 for tool in /usr/sbin/invoke-rc.d /usr/bin/deb-systemd-invoke; do
   [ ! -e $tool ] || mount --bind /bin/true $tool
 done
 exec \"$0\" \"$@\"";
 
-fn ensure(needs: &[Requirement]) -> Result<()> {
-    let packages = missing(needs);
+/// Installs missing packages with apt, without starting their daemons. Without root, returns an error that names them.
+/// Without apt, only prints a note.
+fn ensure_installed(requirements: &[Requirement]) -> Result<()> {
+    let packages = missing_packages(requirements);
     if packages.is_empty() {
         return Ok(());
     }
-    if !missing(&[APT]).is_empty() {
+    if !missing_packages(&[APT]).is_empty() {
         println!("note: the build needs what these packages of Debian have: {}", packages.join(" "));
         return Ok(());
     }
@@ -126,10 +130,19 @@ fn ensure(needs: &[Requirement]) -> Result<()> {
     println!("installing: {install}");
     run::run(Command::new("apt-get").args(["update", "-q"]))?;
     let mut command = Command::new("unshare");
-    command.args(["--mount", "sh", "-c", QUIETLY, "apt-get", "install", "-qy", "--no-install-recommends"]);
+    command.args([
+        "--mount",
+        "sh",
+        "-c",
+        WITHOUT_DAEMON_STARTS,
+        "apt-get",
+        "install",
+        "-qy",
+        "--no-install-recommends",
+    ]);
     command.env("DEBIAN_FRONTEND", "noninteractive").args(&packages);
     run::run(&mut command).map_err(|error| format!("{error}; by hand: {install}"))?;
-    match missing(needs) {
+    match missing_packages(requirements) {
         still if still.is_empty() => Ok(()),
         still => Err(format!("still missing after installing: {}", still.join(" "))),
     }

@@ -29,12 +29,13 @@ pub(crate) fn install_all() -> Result<PathBuf> {
     if root.exists() {
         fs::remove_dir_all(&root).map_err(|error| format!("{}: {error}", root.display()))?;
     }
-    install::place_manuals(&Layout::below(&root))?;
+    install::install_manuals(&Layout::below(&root))?;
     Ok(root)
 }
 
-/// Returns the number of pages, and groff's messages about them.
-pub(crate) fn faults(root: &Path) -> Result<(usize, Vec<String>)> {
+/// Runs groff on each page below `root`. Returns the number of pages, and the messages for those with warnings or
+/// errors.
+pub(crate) fn groff_warnings(root: &Path) -> Result<(usize, Vec<String>)> {
     let (mut count, mut found) = (0, Vec::new());
     let folder = root.join("usr/share/man");
     let sections = fs::read_dir(&folder).map_err(|error| format!("{}: {error}", folder.display()))?;

@@ -94,26 +94,29 @@ const LIBRARIES: [Library; 7] = [
 pub(crate) fn check_all() -> Result<Vec<(&'static str, Result<()>)>> {
     let folder = layout::target()?.join("prototypes");
     fs::create_dir_all(&folder).map_err(|error| format!("{}: {error}", folder.display()))?;
-    Ok(LIBRARIES.iter().map(|library| (library.name, library.judge(&folder))).collect())
+    Ok(LIBRARIES.iter().map(|library| (library.name, library.check_prototypes(&folder))).collect())
 }
 
 impl Library {
-    fn judge(&self, folder: &Path) -> Result<()> {
+    /// Compiles the crate's prototypes together with the library's header. Returns an error if they conflict or a
+    /// function is missing. Writes its files to `folder`.
+    fn check_prototypes(&self, folder: &Path) -> Result<()> {
         let rust = folder.join(format!("{}.rs", self.name));
         let c = rust.with_extension("c");
         let write =
             |path: &Path, text: &str| fs::write(path, text).map_err(|error| format!("{}: {error}", path.display()));
         write(&rust, &expand_macros(self.name, folder)?)?;
-        let text = self.program(&rust)?;
+        let text = self.c_source(&rust)?;
         write(&c, &text)?;
-        self.is_complete(&text)?;
+        self.check_complete(&text)?;
         let mut compiler = Command::new("cc");
         compiler.args(["-std=gnu11", "-Wall", "-Werror", "-fsyntax-only", "-I"]).arg(layout::root().join("include"));
         run::run(compiler.arg(c))
     }
 
-    /// Returns the text of the C file.
-    fn program(&self, source: &Path) -> Result<String> {
+    /// Returns a C file that includes the header and declares its functions and callback types again, as in the Rust
+    /// file `source`.
+    fn c_source(&self, source: &Path) -> Result<String> {
         let mut text = format!("#include <corosync/{}>\n", self.header);
         for (rust, c) in self.structures {
             text.push_str(&format!("typedef {c} {rust};\n"));
@@ -126,7 +129,7 @@ impl Library {
     }
 
     /// Checks that every function of the header was found in the crate: cbindgen leaves out what it can't read.
-    fn is_complete(&self, text: &str) -> Result<()> {
+    fn check_complete(&self, text: &str) -> Result<()> {
         let declared = declarations::of_header(self.header)?;
         let functions = declared.iter().flat_map(|declaration| declaration.functions());
         let missing: Vec<String> = functions

@@ -2,7 +2,7 @@
 
 use crate::{
     Result,
-    demo::failover::{ADDRESS, answer_after},
+    demo::failover::{ADDRESS, await_ping_reply},
     layout, pacemaker, packages,
     stage::{self, Stage},
 };
@@ -75,9 +75,10 @@ enum Fault {
     Busy,
 }
 
-/// Repeats a fault, and prints the results. Returns an error unless all are good.
+/// Repeats a fault on clusters that run in parallel, and prints the shortest, median and longest time. Returns an error
+/// if a round fails. Only [`Fault::RandomSplit`] may end with both nodes fenced.
 pub(crate) fn repeats(choice: &Choice) -> Result<()> {
-    let stage = if choice.staged { Stage::here()? } else { stage::build_and_stage()? };
+    let stage = if choice.staged { Stage::for_release()? } else { stage::build_and_stage()? };
     if let Some(reason) = packages::for_pacemaker().err().or_else(lan::missing) {
         println!("skipped: {reason}");
         return Ok(());
@@ -85,7 +86,7 @@ pub(crate) fn repeats(choice: &Choice) -> Result<()> {
     let count = choice.clusters.clamp(1, choice.rounds.max(1));
     let run = |number: u32| {
         let rounds = choice.rounds / count + u32::from(number < choice.rounds % count);
-        repeat(choice, number, rounds, &stage)
+        repeat_on_cluster(choice, number, rounds, &stage)
     };
     let results: Vec<Result<Vec<Duration>>> = thread::scope(|scope| {
         let clusters: Vec<_> = (0..count).map(|number| scope.spawn(move || run(number))).collect();
@@ -108,14 +109,15 @@ pub(crate) fn repeats(choice: &Choice) -> Result<()> {
     Ok(())
 }
 
-/// Repeats the fault on one cluster. Returns the time that the cluster needed in each good round.
-fn repeat(choice: &Choice, number: u32, rounds: u32, stage: &Stage) -> Result<Vec<Duration>> {
+/// Starts cluster `number` and repeats the fault on it. Restores network and power after each round. Returns the
+/// measured times, without rounds in which both nodes were fenced.
+fn repeat_on_cluster(choice: &Choice, number: u32, rounds: u32, stage: &Stage) -> Result<Vec<Duration>> {
     let folder = layout::target()?.join("repeats").join(number.to_string());
     let wire = Wire { crypto: true, token: choice.token, ..Wire::KNET };
     let quorum = if choice.members.len() == 2 { "\ttwo_node: 1\n\twait_for_all: 0\n" } else { "" };
-    let mut stack = pacemaker::start_in(&folder, &choice.members, wire, quorum, stage)?;
+    let mut stack = pacemaker::start_hosts_in(&folder, &choice.members, wire, quorum, stage)?;
     stack.start_all()?;
-    configure(
+    configure_fencing_and_address(
         &stack,
         if choice.only == Fault::RandomSplit { "pcmk_delay_max=4s" } else { "pcmk_delay_base=n1:2s;n2:0s" },
     )?;
@@ -127,7 +129,7 @@ fn repeat(choice: &Choice, number: u32, rounds: u32, stage: &Stage) -> Result<Ve
     let mut times = Vec::new();
     for round in 1..=rounds {
         let time = match choice.only {
-            Fault::Split | Fault::RandomSplit => split(&mut stack),
+            Fault::Split | Fault::RandomSplit => split_cluster(&mut stack),
             Fault::Failover => fail_over(&mut stack),
             Fault::Busy => stay_busy(&stack),
         };
@@ -142,7 +144,11 @@ fn repeat(choice: &Choice, number: u32, rounds: u32, stage: &Stage) -> Result<Ve
             None => return Err(format!("{place}: both nodes were fenced")),
         }
         if choice.resources > 0 {
-            println!("{place}: pacemaker's daemons use {} KiB on {}", memory(&stack)?, host_name(survivor(&stack)));
+            println!(
+                "{place}: pacemaker's daemons use {} KiB on {}",
+                pacemaker_memory_kib(&stack)?,
+                host_name(survivor(&stack))
+            );
         }
         stack.lan().heal_all();
         for lost in all.iter().copied().filter(|host| !stack.has_power(*host)).collect::<Vec<_>>() {
@@ -153,8 +159,9 @@ fn repeat(choice: &Choice, number: u32, rounds: u32, stage: &Stage) -> Result<Ve
     Ok(times)
 }
 
-/// Configures the power switch with a delay, and the address, and waits until both are in use.
-pub(crate) fn configure(stack: &Stack, delay: &str) -> Result<()> {
+/// Configures the fence device and the cluster's address, and waits until one node has the address. `delay` is a
+/// parameter of the device, such as `pcmk_delay_max=4s`.
+pub(crate) fn configure_fencing_and_address(stack: &Stack, delay: &str) -> Result<()> {
     let (ip, port) = (format!("ip={}", stack.power.address.ip()), format!("ipport={}", stack.power.address.port()));
     let names: Vec<String> = (0..stack.size()).map(host_name).collect();
     let names = format!("pcmk_host_list={}", names.join(" "));
@@ -179,11 +186,12 @@ fn add_resources(stack: &Stack, count: usize) -> Result<()> {
     await_resources(stack, count)
 }
 
-/// Returns a node that has power.
+/// Returns the first node that has power, or 0 if none has.
 fn survivor(stack: &Stack) -> usize {
     (0..stack.size()).find(|host| stack.has_power(*host)).unwrap_or_default()
 }
 
+/// Waits until `crm_mon` shows exactly `count` started dummy resources. Fails after [`START_TIMEOUT`] seconds.
 fn await_resources(stack: &Stack, count: usize) -> Result<()> {
     let run = |stack: &Stack| {
         let Ok(output) = stack.run(survivor(stack), 30, &["crm_mon", "-1"]) else { return false };
@@ -192,15 +200,16 @@ fn await_resources(stack: &Stack, count: usize) -> Result<()> {
     stack.until(START_TIMEOUT, "all resources running", run)
 }
 
-/// Returns the resident memory of all of pacemaker's daemons on a node, in KiB.
-fn memory(stack: &Stack) -> Result<u64> {
+/// Returns the resident memory of all of pacemaker's daemons on the first node with power, in KiB.
+fn pacemaker_memory_kib(stack: &Stack) -> Result<u64> {
     let read = "for pid in $(pgrep pacemaker); do grep VmRSS /proc/$pid/status; done";
     let lines = stack.must(survivor(stack), 30, &["sh", "-c", read])?;
     Ok(lines.split_whitespace().filter_map(|word| word.parse::<u64>().ok()).sum())
 }
 
-/// Separates two nodes until one of them has fenced the other. Returns the time that this took, or `None` if both were fenced.
-fn split(stack: &mut Stack) -> Result<Option<Duration>> {
+/// Cuts the network between two nodes until one has fenced the other. The survivor must have the address. Returns the
+/// time until the fencing, or `None` if both were fenced.
+fn split_cluster(stack: &mut Stack) -> Result<Option<Duration>> {
     let begin = Instant::now();
     (0..2).for_each(|node| stack.lan().cut_way(0, node, 1 - node));
     let is_on = |stack: &Stack| [0, 1].map(|host| stack.has_power(host));
@@ -214,7 +223,8 @@ fn split(stack: &mut Stack) -> Result<Option<Duration>> {
     Ok(Some(time))
 }
 
-/// Keeps the processors busy. Returns for how long, or an error if a node was lost or the ring has changed.
+/// Keeps the processors busy for a minute. Returns for how long, or an error if a node was fenced or the ring has
+/// changed.
 fn stay_busy(stack: &Stack) -> Result<Option<Duration>> {
     let changes = |host| stack.output(host, "corosync").matches("A new membership").count();
     let before: Vec<usize> = (0..stack.size()).map(changes).collect();
@@ -243,7 +253,7 @@ fn fail_over(stack: &mut Stack) -> Result<Option<Duration>> {
     let begin = SystemTime::now();
     stack.power_off(lost);
     // an answer may have been on its way
-    let answered = answer_after(stack, SystemTime::now() + IN_FLIGHT, RETURN_TIMEOUT)?;
+    let answered = await_ping_reply(stack, SystemTime::now() + IN_FLIGHT, RETURN_TIMEOUT)?;
     if stack.holders(ADDRESS).contains(&lost) {
         return Err(format!("{} still has the address", host_name(lost)));
     }

@@ -8,14 +8,14 @@ pub(crate) fn run(command: &mut Command) -> Result<()> {
     let name = command.get_program().to_string_lossy().into_owned();
     let command_line: Vec<String> =
         std::iter::once(command.get_program()).chain(command.get_args()).map(to_text).collect();
-    let status = command.status().map_err(|error| missing(&name, &error))?;
+    let status = command.status().map_err(|error| describe_spawn_error(&name, &error))?;
     if status.success() { Ok(()) } else { Err(format!("`{}` failed: {status}", command_line.join(" "))) }
 }
 
-/// Returns a command's standard output.
+/// Runs a command and returns its standard output. If it fails, the error has its standard error.
 pub(crate) fn output(command: &mut Command) -> Result<String> {
     let name = command.get_program().to_string_lossy().into_owned();
-    let found = command.output().map_err(|error| missing(&name, &error))?;
+    let found = command.output().map_err(|error| describe_spawn_error(&name, &error))?;
     if found.status.success() {
         Ok(String::from_utf8_lossy(&found.stdout).into_owned())
     } else {
@@ -34,7 +34,9 @@ fn to_text(word: &OsStr) -> String {
     word.to_string_lossy().into_owned()
 }
 
-fn missing(name: &str, error: &std::io::Error) -> String {
+/// Returns the message for a program that could not be started. It names the Debian package to install, if that is
+/// known.
+fn describe_spawn_error(name: &str, error: &std::io::Error) -> String {
     match requirements::find_package(name) {
         Some(package) => format!("{name}: {error}; apt-get install {package}"),
         None => format!("{name}: {error}"),

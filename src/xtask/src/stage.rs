@@ -23,7 +23,7 @@ pub(crate) struct Stage {
 
 impl Stage {
     /// Returns the stage of the release build, even if it is empty.
-    pub(crate) fn here() -> Result<Stage> {
+    pub(crate) fn for_release() -> Result<Stage> {
         Stage::in_target("stage")
     }
 
@@ -32,16 +32,21 @@ impl Stage {
         Stage::in_target("stage-for-tests")
     }
 
+    /// Returns the paths of the stage in the target folder's subfolder `name`. Creates nothing.
     fn in_target(name: &str) -> Result<Stage> {
         let root = layout::target()?.join(name);
         let layout = Layout::below(&root);
-        Ok(Stage { libdir: layout.at(&layout.libdir()), includedir: layout.at(&layout.includedir()), root })
+        Ok(Stage {
+            libdir: layout.with_destdir(&layout.libdir()),
+            includedir: layout.with_destdir(&layout.includedir()),
+            root,
+        })
     }
 
     /// Returns the path of a staged daemon or command-line program.
     pub(crate) fn program(&self, name: &str) -> PathBuf {
         let layout = Layout::below(&self.root);
-        layout.at(&layout.program(name))
+        layout.with_destdir(&layout.program(name))
     }
 
     /// Returns a folder with corosync's libraries only, for programs that need pacemaker's from Debian.
@@ -50,7 +55,9 @@ impl Stage {
         if folder.exists() { Ok(folder) } else { Err(format!("{} is missing: make", folder.display())) }
     }
 
-    fn separate_corosync(&self) -> std::io::Result<()> {
+    /// Creates the folder that [`Stage::corosync_libraries`] returns, with a link to each of corosync's staged
+    /// libraries.
+    fn link_corosync_libraries(&self) -> std::io::Result<()> {
         let folder = self.root.join("corosync-libraries");
         fs::create_dir(&folder)?;
         LIBRARIES.iter().try_for_each(|(name, version)| {
@@ -63,19 +70,20 @@ impl Stage {
 
 /// Builds everything for release and fills the stage again.
 pub(crate) fn build_and_stage() -> Result<Stage> {
-    fill(Stage::here()?, &build::build()?)
+    reinstall(Stage::for_release()?, &build::build()?)
 }
 
 /// Fills a stage of its own with the libraries and daemons that were built for the tests.
 pub(crate) fn stage_for_tests() -> Result<Stage> {
-    fill(Stage::for_tests()?, &layout::target()?.join("debug"))
+    reinstall(Stage::for_tests()?, &layout::target()?.join("debug"))
 }
 
-fn fill(stage: Stage, built: &Path) -> Result<Stage> {
+/// Empties a stage and installs everything into it, with the libraries and programs from the folder `built`.
+fn reinstall(stage: Stage, built: &Path) -> Result<Stage> {
     if stage.root.exists() {
         fs::remove_dir_all(&stage.root).map_err(|error| format!("{}: {error}", stage.root.display()))?;
     }
-    install::place(&Layout::below(&stage.root), built)?;
-    stage.separate_corosync().map_err(|error| format!("{}: {error}", stage.root.display()))?;
+    install::install_from(&Layout::below(&stage.root), built)?;
+    stage.link_corosync_libraries().map_err(|error| format!("{}: {error}", stage.root.display()))?;
     Ok(stage)
 }

@@ -19,24 +19,28 @@ pub(crate) struct Tally {
 }
 
 impl Tally {
+    /// Prints `ok: TEXT` and counts a passed test.
     pub(crate) fn pass(&mut self, text: &str) {
         println!("ok: {text}");
         self.passed += 1;
     }
+    /// Prints `FAILED: TEXT` and counts a failed test.
     pub(crate) fn fail(&mut self, text: &str) {
         println!("FAILED: {text}");
         self.failed += 1;
     }
+    /// Prints `skipped: TEXT` and counts a skipped test.
     pub(crate) fn skip(&mut self, text: &str) {
         println!("skipped: {text}");
         self.skipped += 1;
     }
-    /// Prints the last line. Returns an error if anything failed.
-    pub(crate) fn close(&self) -> Result<()> {
+    /// Prints the three counts. Returns an error if a test failed.
+    pub(crate) fn print_summary(&self) -> Result<()> {
         println!("{} passed, {} failed, {} skipped", self.passed, self.failed, self.skipped);
         if self.failed == 0 { Ok(()) } else { Err("the check failed".to_owned()) }
     }
-    pub(crate) fn judge(&mut self, name: &str, outcome: Result<()>) {
+    /// Prints and counts a test as passed, or as failed with the error's text.
+    pub(crate) fn record(&mut self, name: &str, outcome: Result<()>) {
         match outcome {
             Ok(()) => self.pass(name),
             Err(text) => self.fail(&format!("{name}: {text}")),
@@ -106,7 +110,7 @@ impl fmt::Display for Parts {
     }
 }
 
-/// Returns the processor time of this process and of all children that have ended. Zero if the kernel does not say.
+/// Returns the processor time of this process and of all children that have ended. Counts zero if `getrusage` fails.
 fn processor_time() -> Duration {
     let of = |who| getrusage(who).map(|usage| usage.user_time() + usage.system_time());
     [UsageWho::RUSAGE_SELF, UsageWho::RUSAGE_CHILDREN]

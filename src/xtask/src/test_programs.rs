@@ -56,13 +56,14 @@ pub(crate) fn build() -> Result<Vec<TestProgram>> {
     if !output.status.success() {
         return Err(format!("the tests do not build: {}", output.status));
     }
-    let mut programs: Vec<TestProgram> = String::from_utf8_lossy(&output.stdout).lines().filter_map(program).collect();
+    let mut programs: Vec<TestProgram> =
+        String::from_utf8_lossy(&output.stdout).lines().filter_map(parse_test_program).collect();
     programs.sort_by_key(|program| SLOWEST.iter().position(|slow| *slow == program.name).unwrap_or(usize::MAX));
     Ok(programs)
 }
 
-/// Reads one of cargo's messages. `None` if it is not about a test program.
-fn program(message: &str) -> Option<TestProgram> {
+/// Parses one of cargo's JSON messages. `None` if it is not about a test program.
+fn parse_test_program(message: &str) -> Option<TestProgram> {
     let message: Value = serde_json::from_str(message).ok()?;
     let is_test = message["reason"] == "compiler-artifact" && message["profile"]["test"] == true;
     let executable = message["executable"].as_str().filter(|_| is_test)?;
@@ -82,6 +83,7 @@ pub(crate) fn run_all(programs: Vec<TestProgram>, report: impl FnMut(Outcome)) -
 }
 
 impl TestProgram {
+    /// Runs the program to its end and returns its output, duration and failure. Keeps the output in a file in `logs`.
     fn run(&self, logs: &Path) -> Outcome {
         let log = logs.join(format!("{}.log", self.name.replace([' ', '/'], "-")));
         let begin = Instant::now();
@@ -105,7 +107,7 @@ impl TestProgram {
 
 #[cfg(test)]
 mod tests {
-    use super::{layout, program};
+    use super::{layout, parse_test_program};
     use crate::headers::list_files;
 
     #[test]
@@ -118,13 +120,13 @@ mod tests {
                 folder.display()
             )
         };
-        let found = program(&message(true, r#""/t/parse-1""#)).expect("a test program");
+        let found = parse_test_program(&message(true, r#""/t/parse-1""#)).expect("a test program");
         assert_eq!(found.name.as_str(), "core/pacemaker/xml parse");
         assert_eq!(found.folder, folder);
-        assert_eq!(program(&message(false, r#""/t/corosync""#)), None);
-        assert_eq!(program(&message(true, "null")), None);
-        assert_eq!(program(r#"{"reason":"build-finished","success":true}"#), None);
-        assert_eq!(program("no JSON"), None);
+        assert_eq!(parse_test_program(&message(false, r#""/t/corosync""#)), None);
+        assert_eq!(parse_test_program(&message(true, "null")), None);
+        assert_eq!(parse_test_program(r#"{"reason":"build-finished","success":true}"#), None);
+        assert_eq!(parse_test_program("no JSON"), None);
     }
     /// Documentation tests would not run: [`super::run_all`] does not know them.
     #[test]

@@ -115,7 +115,8 @@ impl Trap {
         Ok(text.replace(&right, &place.replace('«', &choice).replace('»', " })")))
     }
 
-    /// Runs seeds with the mistake. Returns the first violation, whose seed passes without the mistake.
+    /// Runs the simulation with the mistake and returns the first violation. Returns an error if no seed fails, or if
+    /// that seed also fails without the mistake.
     fn find_violation(&self, simulation: &Path) -> Result<String> {
         let mut command = Command::new(simulation);
         command.args(["seeds", "0", SEEDS]).env(VARIABLE, self.name).stdout(Stdio::piped()).stderr(Stdio::null());
@@ -151,7 +152,7 @@ pub(crate) fn traps(only: &str) -> Result<()> {
             Err(reason) => tally.fail(&format!("{}: {reason}", trap.name)),
         }
     }
-    tally.close()
+    tally.print_summary()
 }
 
 #[cfg(test)]

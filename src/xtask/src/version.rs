@@ -29,6 +29,8 @@ impl Version {
         }
     }
 
+    /// Returns the version of git's `HEAD`, with [`CHANGED`] at its end if tracked files differ. Fails in a shallow
+    /// clone.
     fn of_commit() -> Result<Version> {
         if git(&["rev-parse", "--is-shallow-repository"])? == "true" {
             return Err(
@@ -44,6 +46,7 @@ impl Version {
         Version::parse(&text).ok_or_else(|| format!("git log: {commit}"))
     }
 
+    /// Parses the text of [`FILE`]. `None` unless it has exactly three lines, with a number in the second.
     fn parse(text: &str) -> Option<Version> {
         let [name, time, maintainer] = text.lines().collect::<Vec<_>>().try_into().ok()?;
         Some(Version { name: name.to_owned(), time: time.parse().ok()?, maintainer: maintainer.to_owned() })

@@ -118,7 +118,7 @@ fn resolve(module: &Module, mut path: &[&str], files: &BTreeMap<Module, String>)
     found
 }
 
-/// Returns whether a file is another one, or imports it directly or through others.
+/// Returns whether `from` is `to`, or imports it directly or through other files.
 fn leads_to(from: &Module, to: &Module, imports: &BTreeMap<Module, BTreeSet<Module>>) -> bool {
     let (mut open, mut seen) = (vec![from], BTreeSet::new());
     while let Some(module) = open.pop() {

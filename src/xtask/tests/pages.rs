@@ -15,17 +15,19 @@ const NOT_KEYS: &str = "aes128 aes192 aes256 auto compression crypto daemon hire
 const PAGE_ONLY: [&str; 10] =
     ["max", "recovery", "member", "device", "system", "ipaddr", "ipprefix", "macaddr", "memory_used", "load_15min"];
 
+/// Returns the project's folder.
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("xtask is two folders below the project's")
 }
 
-fn text(path: &str) -> String {
+/// Returns the text of a file, by its path in the project. Panics if it can't be read.
+fn read_project_file(path: &str) -> String {
     std::fs::read_to_string(root().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
 }
 
 /// Returns the names of a page's paragraphs before the section on old keys.
-fn entries(page: &str) -> Vec<String> {
-    let page = text(page).replace("\\-", "-");
+fn page_entries(page: &str) -> Vec<String> {
+    let page = read_project_file(page).replace("\\-", "-");
     let page = page.split(".SH OLD KEYS").next().unwrap_or_default();
     let lines: Vec<&str> = page.lines().collect();
     let named = lines.windows(2).filter(|pair| [".TP", ".TQ"].contains(&pair[0]));
@@ -56,14 +58,17 @@ fn sources(folder: &str) -> Vec<PathBuf> {
     found
 }
 
-fn is_name(text: &str) -> bool {
+/// Returns whether a text can be part of a key: two or more small letters, digits or underscores, with no underscore
+/// first.
+fn is_key_name(text: &str) -> bool {
     text.len() > 1
         && !text.starts_with('_')
         && text.chars().all(|letter| letter.is_ascii_lowercase() || letter.is_ascii_digit() || letter == '_')
 }
 
-/// Returns the last parts of the keys in the sources of the parser and of those that read the configuration.
-fn configured() -> BTreeSet<String> {
+/// Returns the last parts of the keys in the sources of the parser and of the code that reads the configuration. Panics
+/// if a word of [`NOT_KEYS`] is no longer there.
+fn configuration_keys_in_sources() -> BTreeSet<String> {
     let sections = ["totem", "quorum", "logging", "nodelist", "system", "resources", "uidgid"];
     let mut files = sources("src/core/corosync/config/src");
     let readers = ["log/src/config.rs", "corosync/votequorum/src/config.rs", "corosync/monitor/src/wd.rs"];
@@ -75,7 +80,7 @@ fn configured() -> BTreeSet<String> {
         for literal in literals(&std::fs::read_to_string(&file).expect("a source")) {
             let path = literal.split_once('.').is_some_and(|(section, _)| sections.contains(&section));
             let last = literal.rsplit('.').next().unwrap_or_default();
-            if (path || whole && (literal.starts_with('{') || !literal.contains('.'))) && is_name(last) {
+            if (path || whole && (literal.starts_with('{') || !literal.contains('.'))) && is_key_name(last) {
                 let names = if NOT_KEYS.split(' ').any(|word| word == last) { &mut others } else { &mut keys };
                 names.insert(last.to_owned());
             }
@@ -89,16 +94,19 @@ fn configured() -> BTreeSet<String> {
 #[test]
 fn configuration_keys_match_their_page() {
     let words = |entry: &str| entry.split([' ', ',', '{', '}']).map(str::to_owned).collect::<Vec<_>>();
-    let mut page: BTreeSet<String> = entries("man/corosync.conf.5").iter().flat_map(|entry| words(entry)).collect();
-    page.extend(entries("man/votequorum.5"));
-    let old = text("man/corosync.conf.5");
+    let mut page: BTreeSet<String> =
+        page_entries("man/corosync.conf.5").iter().flat_map(|entry| words(entry)).collect();
+    page.extend(page_entries("man/votequorum.5"));
+    let old = read_project_file("man/corosync.conf.5");
     let old = old.split(".SH OLD KEYS").nth(1).and_then(|rest| rest.split(".SH").next()).expect("OLD KEYS");
     page.extend(old.split("\\fI").skip(1).filter_map(|rest| Some(rest.split_once("\\fP")?.0.to_owned())));
-    let known = configured();
+    let known = configuration_keys_in_sources();
     let unexplained: Vec<_> = known.iter().filter(|key| !page.contains(*key)).collect();
     assert!(unexplained.is_empty(), "read, but not in corosync.conf(5): {unexplained:?}");
-    let unknown: Vec<_> =
-        page.iter().filter(|key| is_name(key) && !known.contains(*key) && !PAGE_ONLY.contains(&key.as_str())).collect();
+    let unknown: Vec<_> = page
+        .iter()
+        .filter(|key| is_key_name(key) && !known.contains(*key) && !PAGE_ONLY.contains(&key.as_str()))
+        .collect();
     assert!(unknown.is_empty(), "in corosync.conf(5), but not read: {unknown:?}");
 }
 
@@ -118,7 +126,7 @@ fn keys_created_at_run_time_match_their_page() {
     const PREFIXES: [&str; 6] = ["runtime.", "config.", "cfg.", "internal_configuration.", "pload.", "stats.clear."];
     let is_runtime_key =
         |name: &str| PREFIXES.iter().any(|prefix| name.starts_with(prefix) && name.len() > prefix.len());
-    let page: Vec<String> = entries("man/cmap_keys.7").into_iter().filter(|name| is_runtime_key(name)).collect();
+    let page: Vec<String> = page_entries("man/cmap_keys.7").into_iter().filter(|name| is_runtime_key(name)).collect();
     let files = sources("src/core").into_iter().chain(sources("src/daemons"));
     let files = files.filter(|path| !path.components().any(|part| part.as_os_str() == "tests"));
     let made: BTreeSet<String> = files
@@ -136,7 +144,7 @@ fn counters_match_their_page() {
     let counted: BTreeSet<String> =
         KEYS.iter().flat_map(|(object, names)| names.iter().map(move |name| format!("{object}.{name}"))).collect();
     let is_counter = |name: &String| name.starts_with("stats.") && !name.starts_with("stats.clear.");
-    let page: BTreeSet<String> = entries("man/cmap_keys.7").into_iter().filter(is_counter).collect();
+    let page: BTreeSet<String> = page_entries("man/cmap_keys.7").into_iter().filter(is_counter).collect();
     assert_eq!(page.difference(&counted).collect::<Vec<_>>(), Vec::<&String>::new(), "on the page, but not counted");
     assert_eq!(counted.difference(&page).collect::<Vec<_>>(), Vec::<&String>::new(), "not on the page");
 }

@@ -31,19 +31,22 @@ pub(super) fn measure(seconds: u32, stage: &Stage) -> Result<()> {
         reference.extend(measure_one(Path::new(REFERENCE_DAEMON), None, seconds, stage)?);
         systole.extend(measure_one(&stage.program("corosync"), Some(&stage.libdir), seconds, stage)?);
     }
-    let rows = table::of_two("bytes", &reference, &systole);
+    let rows = table::format_comparison("bytes", &reference, &systole);
     println!("\n{rows}");
-    let heading = format!("`make bench` (medians of {ROUNDS} rounds, {seconds} s a figure, {}):", table::machine());
-    table::keep("one host", &format!("{heading}\n\n{rows}"))
+    let heading =
+        format!("`make bench` (medians of {ROUNDS} rounds, {seconds} s a figure, {}):", table::describe_machine());
+    table::write_to_docs("one host", &format!("{heading}\n\n{rows}"))
 }
 
+/// Starts the corosync daemon `program` on a new host and runs the benchmark clients. Returns their figures, the
+/// daemon's memory and the libraries' sizes. `libraries` is `None` for Debian's.
 fn measure_one(program: &Path, libraries: Option<&Path>, seconds: u32, stage: &Stage) -> Result<Vec<Figure>> {
     let log = stage.root.with_file_name("bench.log");
     let daemon = Daemon::start(program, libraries, &Transport::Knet.configuration(), &log)
         .map_err(|error| format!("{}: {error}", program.display()))?;
-    let mut figures = vec![Figure::of_none("daemon_resident_KiB_at_start", resident(&daemon)?)];
+    let mut figures = vec![Figure::without_size("daemon_resident_KiB_at_start", resident_kib(&daemon)?)];
     for name in PROGRAMS {
-        let binary = super::program(name)?;
+        let binary = super::compile_program(name)?;
         let duration = seconds.to_string();
         let command = [binary.as_os_str(), duration.as_ref()];
         let outcome =
@@ -51,26 +54,27 @@ fn measure_one(program: &Path, libraries: Option<&Path>, seconds: u32, stage: &S
         if !outcome.success() {
             return Err(format!("bench {name} on {}: {}\n{}", program.display(), outcome.status, outcome.stderr));
         }
-        figures.extend(outcome.stdout.lines().filter_map(Figure::of_line));
+        figures.extend(outcome.stdout.lines().filter_map(Figure::parse_line));
     }
-    figures.push(Figure::of_none("daemon_resident_KiB_after", resident(&daemon)?));
-    figures.extend(measure_libraries(libraries)?);
+    figures.push(Figure::without_size("daemon_resident_KiB_after", resident_kib(&daemon)?));
+    figures.extend(library_sizes(libraries)?);
     Ok(figures)
 }
 
 #[allow(clippy::cast_precision_loss)]
-fn resident(daemon: &Daemon) -> Result<f64> {
+fn resident_kib(daemon: &Daemon) -> Result<f64> {
     daemon.resident_kib().map(|kib| kib as f64).map_err(|error| format!("resident memory: {error}"))
 }
 
+/// Returns the file size of each of corosync's libraries in a folder, in KiB. `None` stands for Debian's folder.
 #[allow(clippy::cast_precision_loss)]
-fn measure_libraries(libraries: Option<&Path>) -> Result<Vec<Figure>> {
+fn library_sizes(libraries: Option<&Path>) -> Result<Vec<Figure>> {
     let folder = libraries.map_or_else(|| PathBuf::from(layout::Layout::default().libdir()), Path::to_owned);
     let size = |(name, version): &(&str, &str)| {
         let major = version.split('.').next().unwrap_or(version);
         let path = folder.join(format!("lib{name}.so.{major}"));
         let length = fs::metadata(&path).map_err(|error| format!("{}: {error}", path.display()))?.len();
-        Ok(Figure::of_none(&format!("lib{name}_size_KiB"), length as f64 / 1024.0))
+        Ok(Figure::without_size(&format!("lib{name}_size_KiB"), length as f64 / 1024.0))
     };
     LIBRARIES.iter().map(size).collect()
 }

@@ -21,7 +21,7 @@ const RESOURCES: [u32; 2] = [1, 1000];
 const ROUNDS: usize = 3;
 
 /// Time limit until a manager serves clients, in seconds.
-const STARTED: u64 = 60;
+const START_TIMEOUT: u64 = 60;
 
 /// Time limit of the program: seconds for each second of a figure.
 const TIMEOUT: u32 = 60;
@@ -39,7 +39,7 @@ pub(super) fn measure(seconds: u32, stage: &Stage) -> Result<()> {
         return Err(format!("no cluster of several hosts: {reason}"));
     }
     let folder = layout::target()?.join("bench/clusters");
-    let program = super::program("cib")?;
+    let program = super::compile_program("cib")?;
     let systole_manager = layout::target()?.join("release/pacemaker-based");
     let (mut reference, mut systole) = (Figures::default(), Figures::default());
     for round in 1..=ROUNDS {
@@ -47,17 +47,18 @@ pub(super) fn measure(seconds: u32, stage: &Stage) -> Result<()> {
         measure_one(&folder.join("reference"), &program, None, seconds, &mut reference)?;
         measure_one(&folder.join("systole"), &program, Some((&systole_manager, stage)), seconds, &mut systole)?;
     }
-    let managers = table::of_two("resources", &reference.with_debian_libcib, &systole.with_debian_libcib);
-    let both = table::of_two("resources", &reference.with_debian_libcib, &systole.with_systole_libcib);
+    let managers = table::format_comparison("resources", &reference.with_debian_libcib, &systole.with_debian_libcib);
+    let both = table::format_comparison("resources", &reference.with_debian_libcib, &systole.with_systole_libcib);
     let heading = table::pacemaker_heading(&format!("medians of {ROUNDS} rounds, {seconds} s a figure"));
     let tables = format!(
         "{heading}\n\n{managers}\nThe same with Systole's libcib in the client of Systole's manager:\n\n{both}"
     );
     println!("\n{tables}");
-    table::keep("CIB managers", &tables)
+    table::write_to_docs("CIB managers", &tables)
 }
 
-/// Measures all figures in a new cluster.
+/// Starts a cluster of CIB managers, runs the client `program` and appends the results to `figures`. `replacement` is
+/// Systole's manager, with the stage for a second run with Systole's libcib. `None` measures Debian's manager.
 fn measure_one(
     folder: &Path,
     program: &Path,
@@ -80,20 +81,20 @@ fn measure_one(
         let cluster = ["env", "HA_cluster_type=corosync", "PCMK_logfacility=none", CIB_MANAGER_PATH];
         stack.keep(*host, "based", &[&AS_CLUSTER_USER[..], &cluster[..]].concat())?;
     }
-    stack.until(STARTED, "a CIB manager on every host", |stack| {
+    stack.until(START_TIMEOUT, "a CIB manager on every host", |stack| {
         let serves = |host: &usize| stack.run(*host, 5, &["cibadmin", "--query", "--local"]);
         members.iter().all(|host| serves(host).is_ok_and(|output| output.success()))
     })?;
     for count in RESOURCES {
         let command = [&*program.to_string_lossy(), &seconds.to_string(), &count.to_string()];
         let output = stack.must(0, TIMEOUT * seconds.max(1), &command)?;
-        figures.with_debian_libcib.extend(output.lines().filter_map(Figure::of_line));
-        let output = stack.must(0, 5, &["sh", "-c", &super::resident_of("pacemaker-based")])?;
-        figures.with_debian_libcib.push(super::resident(count.into(), &output)?);
+        figures.with_debian_libcib.extend(output.lines().filter_map(Figure::parse_line));
+        let output = stack.must(0, 5, &["sh", "-c", &super::resident_memory_script("pacemaker-based")])?;
+        figures.with_debian_libcib.push(super::parse_resident_memory(count.into(), &output)?);
         if let Some((_, stage)) = replacement {
             let systole = format!("LD_LIBRARY_PATH={}", stage.libdir.display());
             let output = stack.must(0, TIMEOUT * seconds.max(1), &[&["env", &systole], &command[..]].concat())?;
-            figures.with_systole_libcib.extend(output.lines().filter_map(Figure::of_line));
+            figures.with_systole_libcib.extend(output.lines().filter_map(Figure::parse_line));
         }
     }
     Ok(())

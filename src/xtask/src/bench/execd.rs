@@ -21,7 +21,7 @@ const TIMEOUT: u32 = 60;
 
 /// Measures both implementations, prints the table and writes it to the docs.
 pub(super) fn measure(seconds: u32) -> Result<()> {
-    let programs = Programs { client: super::program("execd")?, agent: super::program("agent")? };
+    let programs = Programs { client: super::compile_program("execd")?, agent: super::compile_program("agent")? };
     let systole_path = layout::target()?.join("release/pacemaker-execd");
     let (mut reference, mut systole) = (Vec::new(), Vec::new());
     for round in 1..=ROUNDS {
@@ -29,12 +29,13 @@ pub(super) fn measure(seconds: u32) -> Result<()> {
         reference.extend(measure_one(Path::new(EXECUTOR_PATH), &programs, seconds)?);
         systole.extend(measure_one(&systole_path, &programs, seconds)?);
     }
-    let rows = table::of_two("resources", &reference, &systole);
+    let rows = table::format_comparison("resources", &reference, &systole);
     println!("\n{rows}");
     let heading = table::pacemaker_heading(&format!("medians of {ROUNDS} rounds, {seconds} s a figure"));
-    table::keep("executors", &format!("{heading}\n\n{rows}"))
+    table::write_to_docs("executors", &format!("{heading}\n\n{rows}"))
 }
 
+/// The compiled client that requests operations, and the resource agent that the executor runs.
 struct Programs {
     client: PathBuf,
     agent: PathBuf,
@@ -56,16 +57,17 @@ fn measure_one(executor: &Path, programs: &Programs, seconds: u32) -> Result<Vec
             .arg(&programs.client)
             .arg(seconds.to_string()),
     )?;
-    let mut figures: Vec<Figure> = output.lines().filter_map(Figure::of_line).collect();
+    let mut figures: Vec<Figure> = output.lines().filter_map(Figure::parse_line).collect();
     if let Ok(trace) = trace {
         figures.extend(latencies(&output, &trace.processes()?)?);
     }
-    let output = output_of(host.command("sh").args(["-c", &super::resident_of("pacemaker-execd")]))?;
-    figures.push(super::resident(0, &output)?);
+    let output = output_of(host.command("sh").args(["-c", &super::resident_memory_script("pacemaker-execd")]))?;
+    figures.push(super::parse_resident_memory(0, &output)?);
     if running.runs() { Ok(figures) } else { Err(format!("{} ended", executor.display())) }
 }
 
-/// Returns the executor's share of the time between a request and its notification.
+/// Returns the executor's delays from request to fork, and from the agent's exit and the executor's wake-up to the
+/// notification. Each has a median and a 99th percentile, in microseconds. `output` is the client's.
 fn latencies(output: &str, processes: &[Process]) -> Result<Vec<Figure>> {
     let (mut to_fork, mut to_client, mut woken_to_client) = (Vec::new(), Vec::new(), Vec::new());
     for (requested, notified) in output.lines().filter_map(request_times) {
@@ -86,8 +88,8 @@ fn latencies(output: &str, processes: &[Process]) -> Result<Vec<Figure>> {
     for (name, mut values) in named {
         values.sort_by(f64::total_cmp);
         let middle = table::median(&values).ok_or("no operation ran alone")?;
-        figures.push(Figure::of_none(&format!("{name}_median"), middle));
-        figures.push(Figure::of_none(&format!("{name}_p99"), values[values.len() * 99 / 100]));
+        figures.push(Figure::without_size(&format!("{name}_median"), middle));
+        figures.push(Figure::without_size(&format!("{name}_p99"), values[values.len() * 99 / 100]));
     }
     Ok(figures)
 }
@@ -98,6 +100,7 @@ fn request_times(line: &str) -> Option<(f64, f64)> {
     Some((requested.parse().ok()?, notified.parse().ok()?))
 }
 
+/// Runs a command and returns its standard output. The error has the command, its status and its standard error.
 pub(super) fn output_of(command: &mut Command) -> Result<String> {
     let outcome = Outcome::of(&command.output().map_err(|error| format!("{command:?}: {error}"))?);
     if outcome.success() {

@@ -23,7 +23,7 @@ mount -t overlay overlay -o lowerdir=/run/agents:/usr/sbin /usr/sbin";
 
 /// Measures both implementations, prints the table and writes it to the docs.
 pub(super) fn measure(seconds: u32) -> Result<()> {
-    let (client, agent) = (super::program("fencer")?, static_agent()?);
+    let (client, agent) = (super::compile_program("fencer")?, compile_static_agent()?);
     let systole_path = layout::target()?.join("release/pacemaker-fenced");
     let (mut reference, mut systole) = (Vec::new(), Vec::new());
     for round in 1..=ROUNDS {
@@ -31,14 +31,14 @@ pub(super) fn measure(seconds: u32) -> Result<()> {
         reference.extend(measure_one(Path::new(FENCER_PATH), &client, &agent, seconds)?);
         systole.extend(measure_one(&systole_path, &client, &agent, seconds)?);
     }
-    let rows = table::of_two("devices", &reference, &systole);
+    let rows = table::format_comparison("devices", &reference, &systole);
     println!("\n{rows}");
     let heading = table::pacemaker_heading(&format!("medians of {ROUNDS} rounds, {seconds} s a figure"));
-    table::keep("fencers", &format!("{heading}\n\n{rows}"))
+    table::write_to_docs("fencers", &format!("{heading}\n\n{rows}"))
 }
 
 /// Compiles the agent. It is linked statically: the dynamic linker takes half a millisecond, which no fencer can change.
-fn static_agent() -> Result<PathBuf> {
+fn compile_static_agent() -> Result<PathBuf> {
     let source = layout::root().join("capi-tests/bench/fence_agent.c");
     let binary = layout::target()?.join("bench/fence_agent");
     fs::create_dir_all(binary.with_file_name("")).map_err(|error| error.to_string())?;
@@ -55,8 +55,9 @@ fn measure_one(fencer: &Path, client: &Path, agent: &Path, seconds: u32) -> Resu
     let mut running = pacemaker::fencer(&host, &fencer.to_string_lossy(), &["-s"]).map_err(text)?;
     let limit = (TIMEOUT * seconds.max(1)).to_string();
     let output = super::execd::output_of(host.command("timeout").arg(limit).arg(client).arg(seconds.to_string()))?;
-    let mut figures: Vec<Figure> = output.lines().filter_map(Figure::of_line).collect();
-    let output = super::execd::output_of(host.command("sh").args(["-c", &super::resident_of("pacemaker-fence")]))?;
-    figures.push(super::resident(0, &output)?);
+    let mut figures: Vec<Figure> = output.lines().filter_map(Figure::parse_line).collect();
+    let output =
+        super::execd::output_of(host.command("sh").args(["-c", &super::resident_memory_script("pacemaker-fence")]))?;
+    figures.push(super::parse_resident_memory(0, &output)?);
     if running.runs() { Ok(figures) } else { Err(format!("{} ended", fencer.display())) }
 }

@@ -60,7 +60,7 @@ pub(crate) fn bench(choice: &Choice) -> Result<()> {
         // needs nothing else of the release build
         return scheduler::measure(&choice.figure);
     }
-    let stage = if choice.staged { Stage::here()? } else { stage::build_and_stage()? };
+    let stage = if choice.staged { Stage::for_release()? } else { stage::build_and_stage()? };
     let is_chosen = |part| choice.only.is_none_or(|only| only == part);
     if is_chosen(Part::Alone) {
         alone::measure(choice.seconds, &stage)?;
@@ -85,19 +85,19 @@ pub(crate) fn bench(choice: &Choice) -> Result<()> {
 
 /// Returns a script that prints a daemon's resident memory in KiB, without that of its children. It must run on the daemon's
 /// host.
-fn resident_of(daemon: &str) -> String {
+fn resident_memory_script(daemon: &str) -> String {
     format!("awk '/^VmRSS/ {{ print $2 }}' /proc/$(pgrep -o -x {daemon})/status")
 }
 
-/// Converts the output of the script from [`resident_of`] to a figure.
-fn resident(size: u64, output: &str) -> Result<Figure> {
+/// Converts the output of the script from [`resident_memory_script`] to a figure.
+fn parse_resident_memory(size: u64, output: &str) -> Result<Figure> {
     let value = output.trim().parse().map_err(|error| format!("resident memory: {output}: {error}"))?;
     Ok(Figure { name: "resident KiB".to_owned(), size, value })
 }
 
 /// Compiles a program of capi-tests/bench against the reference's headers and libraries. Both implementations run the same
 /// binary.
-fn program(name: &str) -> Result<PathBuf> {
+fn compile_program(name: &str) -> Result<PathBuf> {
     let tests = layout::root().join("capi-tests");
     let binary = layout::target()?.join("bench").join(name);
     compile::compile(&tests.join("bench").join(name).with_extension("c"), &tests, Against::Reference, &binary)?;

@@ -1,6 +1,6 @@
 //! Rings of several nodes: the reference's, Systole's and mixed ones, in turns on the same virtual hosts.
 
-use super::table::{self, Figure, bytes, format_value, median, rows, sorted, spread};
+use super::table::{self, Figure, format_size, format_value, median, rows, sorted_values, spread};
 use crate::{Result, builds, layout, stage::Stage};
 use std::{fmt::Write, time::Instant};
 use testkit::{
@@ -65,7 +65,7 @@ pub(super) fn measure(seconds: u32, only: &str, stage: &Stage) -> Result<()> {
     if let Some(reason) = lan::missing_bridges() {
         return Err(format!("no rings of several hosts: {reason}"));
     }
-    let programs = Programs { ring: super::program("ring")?, watch: super::program("watch")? };
+    let programs = Programs { ring: super::compile_program("ring")?, watch: super::compile_program("watch")? };
     let track =
         Track::start(HOSTS, programs, &layout::target()?.join("bench/rings")).map_err(|error| error.to_string())?;
     let seconds = f64::from(seconds) / 4.0;
@@ -83,22 +83,32 @@ pub(super) fn measure(seconds: u32, only: &str, stage: &Stage) -> Result<()> {
     if wanted.len() < PARTS.len() {
         return Ok(());
     }
-    let heading =
-        format!("`make bench` (medians of {ROUNDS} rounds, {seconds} s a figure of messages, {}):", table::machine());
-    table::keep("rings", &format!("{heading}\n\n{rows}"))
+    let heading = format!(
+        "`make bench` (medians of {ROUNDS} rounds, {seconds} s a figure of messages, {}):",
+        table::describe_machine()
+    );
+    table::write_to_docs("rings", &format!("{heading}\n\n{rows}"))
 }
 
 impl Bench {
+    /// Returns a build for each letter: the reference for `r`, Systole for any other.
     fn builds(&self, hosts: &str) -> Vec<Build> {
         hosts.chars().map(|host| if host == 'r' { &self.builds.0 } else { &self.builds.1 }).cloned().collect()
     }
 
+    /// Prints a line with the seconds since the measurements began.
     fn log_progress(&self, text: &str) {
         println!("{:4} s: {text}", self.began.elapsed().as_secs());
     }
 
-    /// Starts a ring and measures it. Tries again after a failure.
-    fn ring<T>(&mut self, hosts: &str, wire: Wire, measure: impl Fn(&mut Running<'_>) -> Result<T>) -> Result<T> {
+    /// Starts a ring with a node for each letter of `hosts` and calls `measure` on it. Returns the last error after
+    /// [`ATTEMPTS`] failures.
+    fn measure_ring<T>(
+        &mut self,
+        hosts: &str,
+        wire: Wire,
+        measure: impl Fn(&mut Running<'_>) -> Result<T>,
+    ) -> Result<T> {
         let builds = self.builds(hosts);
         let mut attempt = 1;
         loop {
@@ -113,7 +123,8 @@ impl Bench {
         }
     }
 
-    fn keep(&mut self, kind: usize, name: &str, size: u64, value: f64) {
+    /// Stores one measured value. `kind` is an index of [`CARRIERS`]: reference, Systole or mixed.
+    fn add_figure(&mut self, kind: usize, name: &str, size: u64, value: f64) {
         self.figures[kind].push(Figure { name: name.to_owned(), size, value });
     }
 
@@ -124,15 +135,16 @@ impl Bench {
              |---|--:|--:|--:|--:|--:|--:|--:|\n",
         );
         for (name, size) in rows(&self.figures[0]) {
-            let values = self.figures.each_ref().map(|figures| sorted(figures, name, size));
+            let values = self.figures.each_ref().map(|figures| sorted_values(figures, name, size));
             let (Some(a), Some(b)) = (median(&values[0]), median(&values[1])) else { continue };
             // The slower of two rates is the lower one, of two times the higher one.
             let slower = if name.contains("per second") { a.min(b) } else { a.max(b) };
             let (mixed, to_slower) = median(&values[2])
                 .map_or_else(Default::default, |mixed| (format_value(mixed), format!("{:.2}", mixed / slower)));
             let (ratio, noise) = (b / a, spread(&values[0]));
-            let (bytes, a, b) = (bytes(size), format_value(a), format_value(b));
-            let _ =
+            let (bytes, a, b) = (format_size(size), format_value(a), format_value(b));
+            // Writing to a string can't fail.
+            let _ignored =
                 writeln!(table, "| {name} | {bytes} | {a} | {b} | {ratio:.2} | {mixed} | {to_slower} | {noise:.2} |");
         }
         table
@@ -147,8 +159,9 @@ fn measure_starts(bench: &mut Bench) -> Result<()> {
                 "start of {hosts} hosts, round {round} of {ROUNDS}: the reference, then Systole"
             ));
             for (kind, letter) in ["r", "o"].into_iter().enumerate() {
-                let formed = bench.ring(&letter.repeat(hosts), Wire::KNET, |ring| Ok(ring.formed.as_secs_f64()))?;
-                bench.keep(kind, &format!("{hosts} hosts start: s until all are quorate"), 0, formed);
+                let formed =
+                    bench.measure_ring(&letter.repeat(hosts), Wire::KNET, |ring| Ok(ring.formed.as_secs_f64()))?;
+                bench.add_figure(kind, &format!("{hosts} hosts start: s until all are quorate"), 0, formed);
             }
         }
     }
@@ -163,16 +176,17 @@ fn measure_power_loss(bench: &mut Bench) -> Result<()> {
         ));
         for (kind, letter) in ["r", "o"].into_iter().enumerate() {
             let deaths = |ring: &mut Running<'_>| (0..DEATHS).map(|host| ring.death(host)).collect::<Result<Vec<_>>>();
-            let times = bench.ring(&letter.repeat(DEATHS), Wire::KNET, deaths)?;
+            let times = bench.measure_ring(&letter.repeat(DEATHS), Wire::KNET, deaths)?;
             for time in times {
-                bench.keep(kind, "a host of 3 loses its power: s until the others' ring", 0, time.as_secs_f64());
+                bench.add_figure(kind, "a host of 3 loses its power: s until the others' ring", 0, time.as_secs_f64());
             }
         }
     }
     Ok(())
 }
 
-/// Measures how many messages groups carry, and what they cost the daemons.
+/// Measures the rate of CPG messages and the daemons' processor time, in rings of the reference, of Systole and of
+/// both.
 fn measure_messages(bench: &mut Bench, wire: Wire) -> Result<()> {
     #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss)]
     let timeout = (bench.seconds.ceil() as u32) * TIMEOUT;
@@ -180,25 +194,32 @@ fn measure_messages(bench: &mut Bench, wire: Wire) -> Result<()> {
         bench.log_progress(&format!("messages over {wire}, round {round} of {ROUNDS}: the reference, Systole, mixed"));
         for (kind, (_, hosts)) in CARRIERS.into_iter().enumerate() {
             let seconds = bench.seconds;
-            let seen = bench.ring(hosts, wire, |ring| ring.carry(seconds, timeout))?;
+            let seen = bench.measure_ring(hosts, wire, |ring| ring.carry(seconds, timeout))?;
             let Some(phases) = seen.first().map(Vec::len) else { continue };
             for at in 0..phases {
                 let of_all: Vec<&Phase> = seen.iter().filter_map(|host| host.get(at)).collect();
-                keep_phase(bench, kind, wire, &of_all);
+                add_phase_figures(bench, kind, wire, &of_all);
             }
         }
     }
     Ok(())
 }
 
+/// Stores the message rate of one phase, and the daemons' processor time per message in microseconds. `of_all` has each
+/// node's result for that phase.
 #[allow(clippy::cast_precision_loss)]
-fn keep_phase(bench: &mut Bench, kind: usize, wire: Wire, of_all: &[&Phase]) {
+fn add_phase_figures(bench: &mut Bench, kind: usize, wire: Wire, of_all: &[&Phase]) {
     let Some(first) = of_all.first() else { return };
     let senders = if first.senders == 1 { "one of 3 sends" } else { "all 3 send" };
     let messages = first.messages as f64;
     // The ring is as fast as its last node, and costs as much as all of its nodes.
     let seconds = of_all.iter().map(|phase| phase.seconds).fold(0.0, f64::max);
     let processor: u64 = of_all.iter().map(|phase| phase.processor).sum();
-    bench.keep(kind, &format!("{wire}, {senders}: messages per second"), first.size, messages / seconds);
-    bench.keep(kind, &format!("{wire}, {senders}: daemons' CPU us"), first.size, processor as f64 / 1e3 / messages);
+    bench.add_figure(kind, &format!("{wire}, {senders}: messages per second"), first.size, messages / seconds);
+    bench.add_figure(
+        kind,
+        &format!("{wire}, {senders}: daemons' CPU us"),
+        first.size,
+        processor as f64 / 1e3 / messages,
+    );
 }

@@ -17,12 +17,12 @@ pub(super) struct Figure {
 
 impl Figure {
     /// Returns a figure without a size.
-    pub(super) fn of_none(name: &str, value: f64) -> Figure {
+    pub(super) fn without_size(name: &str, value: f64) -> Figure {
         Figure { name: name.to_owned(), size: 0, value }
     }
 
     /// Parses a line `NAME SIZE VALUE` from a program of capi-tests/bench.
-    pub(super) fn of_line(line: &str) -> Option<Figure> {
+    pub(super) fn parse_line(line: &str) -> Option<Figure> {
         let mut fields = line.split_whitespace();
         let (name, size, value) = (fields.next()?, fields.next()?, fields.next()?);
         Some(Figure { name: name.to_owned(), size: size.parse().ok()?, value: value.parse().ok()? })
@@ -31,12 +31,13 @@ impl Figure {
 
 /// Returns a table with a row for each figure: medians, their ratio, and the spread of the reference's rounds. `sizes` is the
 /// heading for sizes.
-pub(super) fn of_two(sizes: &str, reference: &[Figure], systole: &[Figure]) -> String {
-    of_two_with(median, sizes, reference, systole)
+pub(super) fn format_comparison(sizes: &str, reference: &[Figure], systole: &[Figure]) -> String {
+    format_comparison_with(median, sizes, reference, systole)
 }
 
-/// Returns the same table with another value than the median of each figure's sorted values.
-pub(super) fn of_two_with(
+/// Returns the table of [`format_comparison`], with the value that `pick` selects from a figure's sorted values instead
+/// of the median.
+pub(super) fn format_comparison_with(
     pick: impl Fn(&[f64]) -> Option<f64>,
     sizes: &str,
     reference: &[Figure],
@@ -47,11 +48,13 @@ pub(super) fn of_two_with(
          |---|--:|--:|--:|--:|--:|\n",
     );
     for (name, size) in rows(systole) {
-        let (reference_values, systole_values) = (sorted(reference, name, size), sorted(systole, name, size));
+        let (reference_values, systole_values) =
+            (sorted_values(reference, name, size), sorted_values(systole, name, size));
         let (Some(a), Some(b)) = (pick(&reference_values), pick(&systole_values)) else { continue };
-        let (name, bytes) = (name.replace('_', " "), bytes(size));
+        let (name, bytes) = (name.replace('_', " "), format_size(size));
         let (noise, ratio) = (spread(&reference_values), b / a);
-        let _ = writeln!(
+        // Writing to a string can't fail.
+        let _ignored = writeln!(
             table,
             "| {name} | {bytes} | {} | {} | {} | {noise:.2} |",
             format_value(a),
@@ -63,7 +66,7 @@ pub(super) fn of_two_with(
 }
 
 /// Returns a figure's values of all rounds, sorted.
-pub(super) fn sorted(figures: &[Figure], name: &str, size: u64) -> Vec<f64> {
+pub(super) fn sorted_values(figures: &[Figure], name: &str, size: u64) -> Vec<f64> {
     let same = figures.iter().filter(|figure| figure.name == name && figure.size == size);
     let mut values: Vec<f64> = same.map(|figure| figure.value).collect();
     values.sort_by(f64::total_cmp);
@@ -95,12 +98,12 @@ pub(super) fn rows(figures: &[Figure]) -> Vec<(&str, u64)> {
     rows
 }
 
-/// Formats a size for a table.
-pub(super) fn bytes(size: u64) -> String {
+/// Formats a size for a table. The cell is empty for 0.
+pub(super) fn format_size(size: u64) -> String {
     if size == 0 { String::new() } else { size.to_string() }
 }
 
-/// Formats a value for a table.
+/// Formats a value with two decimals below 10, one below 1000, and none above.
 pub(super) fn format_value(value: f64) -> String {
     match value {
         value if value < 10.0 => format!("{value:.2}"),
@@ -109,31 +112,33 @@ pub(super) fn format_value(value: f64) -> String {
     }
 }
 
-/// Formats a ratio for a table.
+/// Formats a ratio with four decimals below 0.1, otherwise with two.
 fn format_ratio(ratio: f64) -> String {
     if ratio < 0.1 { format!("{ratio:.4}") } else { format!("{ratio:.2}") }
 }
 
-/// Describes the machine and the reference.
-pub(super) fn machine() -> String {
+/// Returns the number of processors and the reference's corosync version, for the heading of a table.
+pub(super) fn describe_machine() -> String {
     let processors = thread::available_parallelism().map_or(0, usize::from);
     format!("{processors} processors, corosync {COROSYNC_VERSION}")
 }
 
 /// Returns the line above a table of pacemaker's daemons. `method` says how they were measured.
 pub(super) fn pacemaker_heading(method: &str) -> String {
-    format!("`make bench` ({method}, {}, pacemaker {PACEMAKER_VERSION}):", machine())
+    format!("`make bench` ({method}, {}, pacemaker {PACEMAKER_VERSION}):", describe_machine())
 }
 
 /// Writes text between the comments in docs/benchmarks.md that enclose a part's table.
-pub(super) fn keep(part: &str, fresh: &str) -> Result<()> {
+pub(super) fn write_to_docs(part: &str, fresh: &str) -> Result<()> {
     let path = layout::root().join("docs/benchmarks.md");
     let text = fs::read_to_string(&path).map_err(|error| format!("{}: {error}", path.display()))?;
-    let fresh = replaced(&text, part, fresh).ok_or_else(|| format!("{}: no comments for {part}", path.display()))?;
+    let fresh =
+        replace_part(&text, part, fresh).ok_or_else(|| format!("{}: no comments for {part}", path.display()))?;
     fs::write(&path, fresh).map_err(|error| format!("{}: {error}", path.display()))
 }
 
-fn replaced(text: &str, part: &str, fresh: &str) -> Option<String> {
+/// Returns `text` with `fresh` between the two comments that enclose a part's table. `None` if a comment is missing.
+fn replace_part(text: &str, part: &str, fresh: &str) -> Option<String> {
     let begin = format!("<!-- make bench writes from here: {part} -->\n");
     let end = format!("<!-- to here: {part} -->");
     let from = text.find(&begin)? + begin.len();
@@ -148,12 +153,12 @@ mod tests {
     #[test]
     fn median_and_spread_are_those_of_all_rounds() {
         let figures =
-            [("a", 3.0), ("b", 9.0), ("a", 1.0), ("a", 2.0)].map(|(name, value)| Figure::of_none(name, value));
-        let values = sorted(&figures, "a", 0);
+            [("a", 3.0), ("b", 9.0), ("a", 1.0), ("a", 2.0)].map(|(name, value)| Figure::without_size(name, value));
+        let values = sorted_values(&figures, "a", 0);
         assert_eq!(median(&values), Some(2.0));
         assert_eq!(spread(&values), 3.0);
         assert_eq!(rows(&figures), [("a", 0), ("b", 0)]);
-        assert_eq!(median(&sorted(&figures, "c", 0)), None);
+        assert_eq!(median(&sorted_values(&figures, "c", 0)), None);
     }
 
     #[test]
@@ -163,7 +168,7 @@ mod tests {
         };
         let text = format!("a\n{}b\n{}c\n", place("one", "old\n"), place("two", "kept\n"));
         let fresh = format!("a\n{}b\n{}c\n", place("one", "new\n"), place("two", "kept\n"));
-        assert_eq!(replaced(&text, "one", "new\n"), Some(fresh));
-        assert_eq!(replaced(&text, "three", "new\n"), None);
+        assert_eq!(replace_part(&text, "one", "new\n"), Some(fresh));
+        assert_eq!(replace_part(&text, "three", "new\n"), None);
     }
 }

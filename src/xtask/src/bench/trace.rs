@@ -42,43 +42,47 @@ impl Trace {
             return Err("tracefs can't be mounted".to_owned());
         }
         let trace = Trace { mounted };
-        fs::create_dir(trace.instance()).map_err(|error| format!("{}: {error}", trace.instance().display()))?;
-        trace.set("buffer_size_kb", BUFFER_KIB)?;
-        trace.set("trace_clock", "mono")?;
+        fs::create_dir(trace.instance_folder())
+            .map_err(|error| format!("{}: {error}", trace.instance_folder().display()))?;
+        trace.write_setting("buffer_size_kb", BUFFER_KIB)?;
+        trace.write_setting("trace_clock", "mono")?;
         for (event, of) in EVENTS {
-            trace.set(&format!("events/sched/{event}/filter"), of)?;
-            trace.set(&format!("events/sched/{event}/enable"), "1")?;
+            trace.write_setting(&format!("events/sched/{event}/filter"), of)?;
+            trace.write_setting(&format!("events/sched/{event}/enable"), "1")?;
         }
         Ok(trace)
     }
 
-    fn instance(&self) -> PathBuf {
+    /// Returns the folder of this recording's ftrace instance, below the mounted tracefs.
+    fn instance_folder(&self) -> PathBuf {
         self.mounted.join("instances/systole-bench")
     }
 
-    fn set(&self, name: &str, value: &str) -> Result<()> {
-        let path = self.instance().join(name);
+    /// Writes a value to a control file of the ftrace instance.
+    fn write_setting(&self, name: &str, value: &str) -> Result<()> {
+        let path = self.instance_folder().join(name);
         fs::write(&path, value).map_err(|error| format!("{}: {error}", path.display()))
     }
 
     /// Returns all processes that started and ended, in the order of their ends.
     pub(super) fn processes(&self) -> Result<Vec<Process>> {
-        let path = self.instance().join("trace");
+        let path = self.instance_folder().join("trace");
         let text = fs::read_to_string(&path).map_err(|error| format!("{}: {error}", path.display()))?;
-        Ok(processes(&text))
+        Ok(parse_processes(&text))
     }
 }
 
 impl Drop for Trace {
     fn drop(&mut self) {
         // fails if something was not set up
-        let _ignored = fs::remove_dir(self.instance());
+        let _ignored = fs::remove_dir(self.instance_folder());
         let _ignored = Command::new("umount").arg(&self.mounted).status();
     }
 }
 
-/// Reads lines such as `Agent-4666 [000] ..... 768.565084: sched_process_exit: comm=Agent pid=4666 prio=120`.
-fn processes(text: &str) -> Vec<Process> {
+/// Returns the agents whose fork and exit are both in a trace, in the order of their exits. A line looks like
+/// `Agent-4666 [000] ..... 768.565084: sched_process_exit: comm=Agent pid=4666 prio=120`.
+fn parse_processes(text: &str) -> Vec<Process> {
     let mut forked: HashMap<&str, f64> = HashMap::new();
     let (mut processes, mut last) = (Vec::<Process>::new(), HashMap::new());
     for line in text.lines() {
@@ -122,7 +126,7 @@ mod tests {
              \x20Agent-52 [000] d..5. 10.000550: sched_waking: comm=pacemaker-execd pid=50 prio=120 target_cpu=001\n\
              \x20execd-60 [001] d..5. 10.000560: sched_waking: comm=pacemaker-execd pid=50 prio=120 target_cpu=001\n\
              \x20Agent-9 [000] ..... 10.000600: sched_process_exit: comm=Agent pid=9 prio=120\n";
-        let found = processes(text);
+        let found = parse_processes(text);
         assert_eq!(found.len(), 1);
         let times = [found[0].ended - found[0].forked, found[0].woke.unwrap() - found[0].ended];
         assert_eq!(times.map(f64::round), [498.0, 50.0]);

@@ -99,7 +99,7 @@ ldconfig --print-cache";
 /// Removes all of Systole's packages.
 const PURGE: &str = "apt-get purge -qy 'systole-*'";
 
-/// Tests packages of the staged files.
+/// Packs the staged files twice. The packages must have the same bytes, pass lintian, and work on a virtual host.
 pub(crate) fn check(tally: &mut Tally, stage: &Stage) {
     if let Err(reason) = Version::read() {
         return tally.skip(&format!("packages: no version: {reason}"));
@@ -116,11 +116,11 @@ pub(crate) fn check(tally: &mut Tally, stage: &Stage) {
     lintian.args(["--allow-root", "--fail-on", "error,warning", "--tag-display-limit", "0"]).args(&packages);
     thread::scope(|scope| {
         let others = scope.spawn(|| (pack_again(stage, &folder.join("second"), &packages), run::run(&mut lintian)));
-        try_out(tally, &packages);
+        check_on_new_host(tally, &packages);
         let crashed = |_| (Err("the test ended early".to_owned()), Ok(()));
         let (same, clean) = others.join().unwrap_or_else(crashed);
-        tally.judge("packages have the same bytes in each build", same);
-        tally.judge("lintian", clean);
+        tally.record("packages have the same bytes in each build", same);
+        tally.record("lintian", clean);
     });
 }
 
@@ -134,8 +134,9 @@ fn pack_again(stage: &Stage, folder: &Path, packages: &[PathBuf]) -> Result<()> 
     Ok(())
 }
 
-/// Installs the packages on a host, if that is possible here.
-fn try_out(tally: &mut Tally, packages: &[PathBuf]) {
+/// Boots a host whose file changes stay in memory and runs [`check_installed`] on it. Skips the test without root or if
+/// the host can't be set up.
+fn check_on_new_host(tally: &mut Tally, packages: &[PathBuf]) {
     if !geteuid().is_root() {
         return tally.skip("installed packages: a host for them needs root");
     }
@@ -189,11 +190,12 @@ fn check_installed(tally: &mut Tally, host: &Host, packages: &[PathBuf]) -> Resu
     Ok(())
 }
 
+/// Runs a shell script on a host and returns its output. The first argument is `$0`.
 fn run_on(host: &Host, script: &str, arguments: &[PathBuf]) -> Result<String> {
     run_script(host.command("sh"), script, arguments)
 }
 
-/// Starts the installed daemons of corosync and pacemaker.
+/// Starts the installed corosync, CIB manager and executor.
 fn start_daemons(host: &Host) -> io::Result<[Running; 3]> {
     let layout = Layout::default();
     Ok([
@@ -253,6 +255,7 @@ fn compare_files(changes: &Path, folder: &Path) -> Result<()> {
     Ok(())
 }
 
+/// Returns a file's content. The error names the path.
 fn read(path: &Path) -> Result<Vec<u8>> {
     fs::read(path).map_err(|error| format!("{}: {error}", path.display()))
 }

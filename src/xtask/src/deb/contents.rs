@@ -67,12 +67,13 @@ fn library_folder() -> String {
 }
 
 impl Package {
-    /// Returns the programs and libraries, to be installed below the folder `tree`.
+    /// Returns the package's program, or its libraries with the loader's setting, to be installed below the folder
+    /// `tree`. The viewer also has a unit and a manual page.
     pub(super) fn items(&self, stage: &Stage, tree: &Path) -> Vec<Item> {
         let layout = Layout::below(tree);
         match self.part {
             Part::Libraries(list) => {
-                let folder = layout.at(&library_folder());
+                let folder = layout.with_destdir(&library_folder());
                 let libraries = list.iter().flat_map(|library| {
                     let [full, short, _] = layout::library_files(*library);
                     let file = Item::new(folder.join(&full), Content::Copy(stage.libdir.join(&full)), 0o644);
@@ -81,18 +82,22 @@ impl Package {
                 // Sorted before Debian's files. The architecture is in the name, because packages of several can be installed.
                 let setting = format!("/etc/ld.so.conf.d/00-{}-{}-linux-gnu.conf", self.name, std::env::consts::ARCH);
                 let text = format!("# {}: searched before Debian's libraries\n{}\n", self.name, library_folder());
-                libraries.chain([Item::new(layout.at(&setting), Content::Text(text), 0o644)]).collect()
+                libraries.chain([Item::new(layout.with_destdir(&setting), Content::Text(text), 0o644)]).collect()
             }
             Part::Program(name) => {
-                vec![Item::new(layout.at(&layout.program(name)), Content::Copy(stage.program(name)), 0o755)]
+                vec![Item::new(layout.with_destdir(&layout.program(name)), Content::Copy(stage.program(name)), 0o755)]
             }
             Part::Viewer => {
                 let unit = Layout::default().fill(include_str!("../../../../conf/cluster-status.service.in"));
                 let manual = include_str!("../../../../man/cluster-status.8").to_owned();
-                let manual_path = layout.at(&format!("{}/man8/{VIEWER}.8", layout.mandir()));
+                let manual_path = layout.with_destdir(&format!("{}/man8/{VIEWER}.8", layout.mandir()));
                 vec![
-                    Item::new(layout.at(&layout.program(VIEWER)), Content::Copy(stage.program(VIEWER)), 0o755),
-                    Item::new(layout.at(&layout.viewer_unit()), Content::Text(unit), 0o644),
+                    Item::new(
+                        layout.with_destdir(&layout.program(VIEWER)),
+                        Content::Copy(stage.program(VIEWER)),
+                        0o755,
+                    ),
+                    Item::new(layout.with_destdir(&layout.viewer_unit()), Content::Text(unit), 0o644),
                     Item::new(manual_path, Content::Text(manual), 0o644),
                 ]
             }

@@ -34,13 +34,13 @@ pub(super) fn copyright(linked: &[&Crate]) -> Result<String> {
          Files: *\nCopyright: the authors of Systole\nLicense: {}\n {}\n\n\
          Files: rust/library/*\nCopyright: the Rust Project's contributors\nLicense: MIT or Apache-2.0\n {}\n",
         own.iter().cloned().collect::<Vec<_>>().join(" and "),
-        common("GPL-2 and /usr/share/common-licenses/LGPL-2.1"),
-        common("Apache-2.0"),
+        common_license_note("GPL-2 and /usr/share/common-licenses/LGPL-2.1"),
+        common_license_note("Apache-2.0"),
     );
     // Most crates share the text of their licence with others of the same authors.
     let mut groups: BTreeMap<(String, String), Vec<&Crate>> = BTreeMap::new();
     for found in linked.iter().filter(|found| !found.is_own) {
-        groups.entry((license(&found.license), license_text(found)?)).or_default().push(found);
+        groups.entry((to_debian_license(&found.license), license_text(found)?)).or_default().push(found);
     }
     for ((license, license_text), crates) in groups {
         let files: Vec<String> = crates.iter().map(|found| format!("{}-{}/*", found.name, found.version)).collect();
@@ -58,36 +58,37 @@ pub(super) fn copyright(linked: &[&Crate]) -> Result<String> {
 }
 
 /// Returns an SPDX expression in the words of Debian's format.
-fn license(expression: &str) -> String {
+fn to_debian_license(expression: &str) -> String {
     expression.replace(" OR ", " or ").replace('/', " or ").replace(" AND ", " and ")
 }
 
 /// Returns the texts of a crate's licences, without repetitions.
 fn license_text(found: &Crate) -> Result<String> {
     let mut texts = Vec::new();
-    for file in files(&found.folder, DEPTH)? {
+    for file in find_license_files(&found.folder, DEPTH)? {
         let text = fs::read(&file).map_err(|error| format!("{}: {error}", file.display()))?;
         let text = String::from_utf8_lossy(&text).replace('\r', "");
         let words = text.split_whitespace().collect::<Vec<_>>().join(" ");
         let known = COMMON.iter().find(|(beginning, _)| words.contains(beginning));
-        let text = known.map_or_else(|| text.trim_end().to_owned(), |(_, name)| common(name));
+        let text = known.map_or_else(|| text.trim_end().to_owned(), |(_, name)| common_license_note(name));
         if !texts.contains(&text) {
             texts.push(text);
         }
     }
     // some crates only name their licences; of several ones, the user may choose
     if texts.is_empty() && found.license.contains(APACHE) {
-        texts.push(common(APACHE));
+        texts.push(common_license_note(APACHE));
     }
     if texts.is_empty() { Err(format!("no licence in {}", found.folder.display())) } else { Ok(texts.join("\n\n")) }
 }
 
-fn common(name: &str) -> String {
+/// Returns a sentence that refers to a licence in `/usr/share/common-licenses`, in place of its text.
+fn common_license_note(name: &str) -> String {
     format!("The text is in /usr/share/common-licenses/{name}.")
 }
 
-/// Returns the files with licences in a folder, sorted.
-fn files(folder: &Path, depth: usize) -> Result<Vec<PathBuf>> {
+/// Returns the licence files in a folder and up to `depth` levels below it, sorted.
+fn find_license_files(folder: &Path, depth: usize) -> Result<Vec<PathBuf>> {
     let entries = fs::read_dir(folder).map_err(|error| format!("{}: {error}", folder.display()))?;
     let mut paths: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
     paths.sort();
@@ -96,7 +97,7 @@ fn files(folder: &Path, depth: usize) -> Result<Vec<PathBuf>> {
         let name = path.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
         if path.is_dir() {
             if depth > 0 {
-                found.extend(files(&path, depth - 1)?);
+                found.extend(find_license_files(&path, depth - 1)?);
             }
         } else if NAMES.iter().any(|start| name.starts_with(start)) {
             found.push(path);
@@ -127,7 +128,7 @@ fn indent(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::{indent, license};
+    use super::{indent, to_debian_license};
 
     #[test]
     fn empty_lines_of_a_field_are_dots() {
@@ -136,7 +137,7 @@ mod tests {
 
     #[test]
     fn spdx_expressions_are_converted() {
-        assert_eq!(license("(Apache-2.0 OR MIT) AND BSD-3-Clause"), "(Apache-2.0 or MIT) and BSD-3-Clause");
-        assert_eq!(license("MIT/Apache-2.0"), "MIT or Apache-2.0");
+        assert_eq!(to_debian_license("(Apache-2.0 OR MIT) AND BSD-3-Clause"), "(Apache-2.0 or MIT) and BSD-3-Clause");
+        assert_eq!(to_debian_license("MIT/Apache-2.0"), "MIT or Apache-2.0");
     }
 }

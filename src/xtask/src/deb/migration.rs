@@ -84,10 +84,12 @@ crm_attribute --type crm_config --name load --query --quiet | grep -Fx $1";
 /// Counts pings of the address `$0` until standard input ends.
 const PING: &str = "ping -q -i 0.1 -W 1 $0 & read end || true; kill -INT $!; wait $!";
 
-/// Runs the migration with packages of the staged files.
+/// Restarts a cluster node by node three times: unchanged, with Systole's packages, and after purging them. Attribute
+/// changes must reach each restarted node. A migration may lose at most [`TOLERANCE`] pings more than the plain
+/// restart.
 pub(crate) fn migrate() -> Result<()> {
     let folder = layout::target()?.join("migration");
-    let packages = pack(&Stage::here()?, &folder.join("packages"), QUICK)?;
+    let packages = pack(&Stage::for_release()?, &folder.join("packages"), QUICK)?;
     let lan = Lan::start(MEMBERS + 1, 1, 0, &folder.join("disks")).map_err(to_text)?;
     let hosts: Vec<&Host> = (0..=MEMBERS).map(|host| lan.host(host)).collect::<io::Result<_>>().map_err(to_text)?;
     let [members @ .., client] = hosts.as_slice() else { return Err("there are no hosts".to_owned()) };
@@ -110,12 +112,12 @@ pub(crate) fn migrate() -> Result<()> {
             let changes = spawn(machines[neighbour].command("sh"), &["-c", CHANGE]).map_err(to_text)?;
             run_on(machine, script, arguments)?;
             run_on(machine, RESTART, &[])?;
-            until(|| run_on(machine, "crm_mon --one-shot | grep -F \"Node $(hostname): standby\"", &[]))?;
+            retry_until_ok(|| run_on(machine, "crm_mon --one-shot | grep -F \"Node $(hostname): standby\"", &[]))?;
             run_on(machine, "crm_standby --delete", &[])?;
             await_online(&machines)?;
             run_on(machine, ARE_CURRENT, &daemons)?;
-            let last = end(changes).map_err(to_text)?;
-            until(|| run_on(machine, HAS_LAST, &[host_name(neighbour).into(), last.trim().into()]))?;
+            let last = close_input_and_wait(changes).map_err(to_text)?;
+            retry_until_ok(|| run_on(machine, HAS_LAST, &[host_name(neighbour).into(), last.trim().into()]))?;
         }
         let seconds = begin.elapsed().as_secs();
         let (sent, lost) = end_ping(ping)?;
@@ -136,9 +138,9 @@ pub(crate) fn migrate() -> Result<()> {
     Ok(())
 }
 
-/// Waits until all members run resources.
+/// Waits until `crm_mon` on each member shows all three nodes online.
 fn await_online(machines: &[Machine]) -> Result<()> {
-    until(|| {
+    retry_until_ok(|| {
         for machine in machines {
             run_on(machine, "crm_mon --one-shot | grep -F 'Online: [ n1 n2 n3 ]'", &[])?;
         }
@@ -147,7 +149,7 @@ fn await_online(machines: &[Machine]) -> Result<()> {
 }
 
 /// Repeats a step until it succeeds. Returns its last error after [`TIMEOUT`].
-fn until<T>(step: impl Fn() -> Result<T>) -> Result<()> {
+fn retry_until_ok<T>(step: impl Fn() -> Result<T>) -> Result<()> {
     let end = Instant::now() + TIMEOUT;
     loop {
         match step() {
@@ -158,10 +160,12 @@ fn until<T>(step: impl Fn() -> Result<T>) -> Result<()> {
     }
 }
 
+/// Runs a shell script on a machine and returns its output. The first argument is `$0`.
 fn run_on(machine: &Machine, script: &str, arguments: &[PathBuf]) -> Result<String> {
     run_script(machine.command("sh"), script, arguments)
 }
 
+/// Starts pinging the cluster's address ten times a second, until [`end_ping`] is called.
 fn start_ping(client: &Host) -> io::Result<Child> {
     spawn(client.command("sh"), &["-c", PING, ADDRESS])
 }
@@ -171,15 +175,15 @@ fn spawn(mut command: Command, arguments: &[&str]) -> io::Result<Child> {
     command.args(arguments).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn()
 }
 
-/// Ends such a program and returns its output.
-fn end(mut program: Child) -> io::Result<String> {
+/// Closes the standard input of a program from [`spawn`], waits for its end and returns its output.
+fn close_input_and_wait(mut program: Child) -> io::Result<String> {
     drop(program.stdin.take());
     Ok(String::from_utf8_lossy(&program.wait_with_output()?.stdout).into_owned())
 }
 
-/// Returns how many pings were sent and lost.
+/// Stops the ping and returns how many pings were sent and lost.
 fn end_ping(ping: Child) -> Result<(u32, u32)> {
-    let output = end(ping).map_err(to_text)?;
+    let output = close_input_and_wait(ping).map_err(to_text)?;
     let number = |word: &str| {
         let before = output.split(word).next()?;
         before.rsplit([' ', '\n']).find(|part| !part.is_empty())?.parse::<u32>().ok()

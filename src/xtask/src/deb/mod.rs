@@ -76,7 +76,8 @@ fn pack(stage: &Stage, folder: &Path, level: u8) -> Result<Vec<PathBuf>> {
     install::files(folder)
 }
 
-/// Runs a script with the shell of a host and returns its output.
+/// Runs a script with the shell of a host and returns its output. The script stops at the first failed command. The
+/// first argument is `$0`.
 fn run_script(mut shell: Command, script: &str, arguments: &[PathBuf]) -> Result<String> {
     shell.args(["-ec", script]).args(arguments).env("LC_ALL", "C").env("DEBIAN_FRONTEND", "noninteractive");
     run::output(&mut shell)
@@ -92,6 +93,7 @@ struct Build<'a> {
 }
 
 impl Build<'_> {
+    /// Builds one package in the output folder, from a temporary tree that is removed after success.
     fn pack(&self, package: &Package) -> Result<()> {
         let work = self.folder.join(&package.name);
         let tree = work.join("tree");
@@ -104,7 +106,7 @@ impl Build<'_> {
         let sources = [("control", control), ("changelog", self.changelog()?)]
             .map(|(name, text)| Item::new(work.join("debian").join(name), Content::Text(text), 0o644));
         let other = scripts::items(package, &tree).into_iter().chain(self.documents(package, &tree)?).chain(sources);
-        programs.iter().chain(&other.collect::<Vec<_>>()).try_for_each(install::put)?;
+        programs.iter().chain(&other.collect::<Vec<_>>()).try_for_each(install::install_item)?;
         let mut command = Command::new("sh");
         command.args(["-ec", PACK]).arg(self.folder).current_dir(&work);
         command.args(programs.iter().filter(|item| matches!(item.content, Content::Copy(_))).map(|item| &item.path));
@@ -131,6 +133,7 @@ impl Build<'_> {
         .into())
     }
 
+    /// Returns a Debian changelog with one entry, which has the commit's version, committer and time.
     fn changelog(&self) -> Result<String> {
         let Version { name, time, maintainer } = &self.version;
         let date = run::output(Command::new("date").args(["-uR", "-d", &format!("@{time}")]).env("LC_ALL", "C"))?;

@@ -1,6 +1,6 @@
 //! The second half of the demo: an address moves when its host loses power, and a timeline shows the events.
 
-use super::{MEMBERS, show as show_command};
+use super::{MEMBERS, show_command};
 use crate::Result;
 use std::time::{Duration, Instant, SystemTime};
 use testkit::{
@@ -18,39 +18,39 @@ const TIMEOUT: u64 = 60;
 const PING: &str = "0.2";
 
 /// A log line and its meaning. `{left}` is the host that stays, `{lost}` the one without power.
-struct Mark {
+struct LogEvent {
     /// The log: `corosync` or `pacemaker`.
     log: &'static str,
     line: &'static str,
     meaning: &'static str,
 }
 
-const fn mark(log: &'static str, line: &'static str, meaning: &'static str) -> Mark {
-    Mark { log, line, meaning }
+const fn log_event(log: &'static str, line: &'static str, meaning: &'static str) -> LogEvent {
+    LogEvent { log, line, meaning }
 }
 
-const MARKS: [Mark; 5] = [
-    mark(
+const LOG_EVENTS: [LogEvent; 5] = [
+    log_event(
         "corosync",
         "[TOTEM ] Token has not been",
         "{left}'s corosync waits for the token, which circulates between the hosts",
     ),
-    mark(
+    log_event(
         "corosync",
         "[TOTEM ] A processor failed",
         "the token's time limit has passed: corosync asks which hosts still respond",
     ),
-    mark(
+    log_event(
         "corosync",
         "[TOTEM ] A new membership",
         "no other host responds: the new membership is {left} alone, which is quorate (two_node)",
     ),
-    mark(
+    log_event(
         "pacemaker",
         "Scheduling node {lost} for",
         "pacemaker can't know whether {lost} still uses the address: it must be off first",
     ),
-    mark("pacemaker", "Result of start operation for vip on", "pacemaker has started the address on {left}"),
+    log_event("pacemaker", "Result of start operation for vip on", "pacemaker has started the address on {left}"),
 ];
 
 /// Starts pacemaker, cuts a host's power and prints a timeline. Returns an error if the address does not come back.
@@ -62,33 +62,33 @@ pub(super) fn show(stack: &mut Stack) -> Result<()> {
     MEMBERS.iter().try_for_each(|host| stack.start_pacemaker(*host)).map_err(|error| format!("pacemaker: {error}"))?;
     stack.await_online(&MEMBERS)?;
     println!("both hosts are online after {:.1} seconds", begin.elapsed().as_secs_f64());
-    configure(stack)?;
+    configure_fencing_and_address(stack)?;
     let started = "the power switch in use by pacemaker";
     stack.until(TIMEOUT, started, |stack| {
         let output = stack.run(0, 5, &["crm_mon", "-1"]);
         output.is_ok_and(|output| output.stdout.lines().any(|line| line.contains(AGENT) && line.contains("Started")))
     })?;
-    let (left, lost) = holder(stack)?;
+    let (left, lost) = await_address_holder(stack)?;
     show_command(stack, left, &["crm_mon", "-1"], "Pacemaker's view: both hosts online, the address on one of them.")?;
     let client = stack.client();
     println!("\n8. {} is not in the cluster. It is a client that pings {ADDRESS} all the time", host_name(client));
     let ping = ["ping", "-n", "-D", "-i", PING, ADDRESS];
     let _ping = stack.spawn(client, "ping", &ping).map_err(|error| format!("ping: {error}"))?;
-    answer_after(stack, SystemTime::now(), TIMEOUT)?;
+    await_ping_reply(stack, SystemTime::now(), TIMEOUT)?;
     println!("{} answers. Now {0} loses its power: all its processes end at once.", host_name(lost));
     let begin = SystemTime::now();
     stack.power_off(lost);
     let off = SystemTime::now();
-    let answered = answer_after(stack, off, TIMEOUT)?;
+    let answered = await_ping_reply(stack, off, TIMEOUT)?;
     if stack.holders(ADDRESS) != [left] {
         return Err(format!("{ADDRESS} answers, but {} does not have it", host_name(left)));
     }
-    timeline(stack, (left, lost), begin, answered);
+    print_timeline(stack, (left, lost), begin, answered);
     show_command(stack, left, &["crm_mon", "-1"], "Pacemaker's view now.")
 }
 
-/// Configures the fence device and the address.
-fn configure(stack: &Stack) -> Result<()> {
+/// Configures the fence device and the address with `crm`, and prints the commands with explanations.
+fn configure_fencing_and_address(stack: &Stack) -> Result<()> {
     println!("\nA host may take over the address only when the other one is off: clients can't work if both use it.");
     println!(
         "These hosts therefore have a power switch, a program outside of them. The fence agent {AGENT} calls it over"
@@ -109,38 +109,39 @@ fn configure(stack: &Stack) -> Result<()> {
 }
 
 /// Waits until one host has the address. Returns the other host, and the one with the address.
-fn holder(stack: &Stack) -> Result<(usize, usize)> {
+fn await_address_holder(stack: &Stack) -> Result<(usize, usize)> {
     stack.until(TIMEOUT, &format!("{ADDRESS} on one host"), |stack| stack.holders(ADDRESS).len() == 1)?;
     let lost = stack.holders(ADDRESS).first().copied().unwrap_or_default();
     Ok((MEMBERS.into_iter().find(|host| *host != lost).unwrap_or_default(), lost))
 }
 
-/// Returns the time of the first answer to the client's ping after `after`.
-pub(crate) fn answer_after(stack: &Stack, after: SystemTime, timeout: u64) -> Result<SystemTime> {
+/// Waits for the first reply to the client's ping after `after` and returns its time. `timeout` is in seconds.
+pub(crate) fn await_ping_reply(stack: &Stack, after: SystemTime, timeout: u64) -> Result<SystemTime> {
     let client = stack.client();
-    let answers = |stack: &Stack| stack.output(client, "ping").lines().filter_map(answered).find(|at| *at > after);
+    let answers =
+        |stack: &Stack| stack.output(client, "ping").lines().filter_map(parse_reply_time).find(|at| *at > after);
     let text = format!("an answer from {ADDRESS} to the client: the address did not come back");
     stack.until(timeout, &text, |stack| answers(stack).is_some())?;
     answers(stack).ok_or(text)
 }
 
 /// Returns the time of an answer such as `[1795402550.232118] 64 bytes from ...`. `None` for other lines.
-fn answered(line: &str) -> Option<SystemTime> {
+fn parse_reply_time(line: &str) -> Option<SystemTime> {
     let (time, rest) = line.strip_prefix('[')?.split_once("] ")?;
     let seconds: f64 = rest.contains("bytes from").then_some(time)?.parse().ok()?;
     Some(SystemTime::UNIX_EPOCH + Duration::try_from_secs_f64(seconds).ok()?)
 }
 
 /// Prints the events from all logs, in seconds since the power loss.
-fn timeline(stack: &Stack, (left, lost): (usize, usize), begin: SystemTime, answered: SystemTime) {
+fn print_timeline(stack: &Stack, (left, lost): (usize, usize), begin: SystemTime, answered: SystemTime) {
     let since = |at: SystemTime| at.duration_since(begin).unwrap_or_default().as_secs_f64();
     let name = |text: &str| text.replace("{left}", &host_name(left)).replace("{lost}", &host_name(lost));
     let mut events = vec![(0.0, name("{lost}, which has the address, loses its power"))];
-    for mark in MARKS {
-        let log = if mark.log == "corosync" { stack.output(left, "corosync") } else { stack.pacemaker_log(left) };
-        let line = name(mark.line);
+    for event in LOG_EVENTS {
+        let log = if event.log == "corosync" { stack.output(left, "corosync") } else { stack.pacemaker_log(left) };
+        let line = name(event.line);
         let at = log.lines().filter(|text| text.contains(&line)).find_map(|text| seconds_since(text, begin));
-        events.extend(at.map(|at| (at, name(mark.meaning))));
+        events.extend(at.map(|at| (at, name(event.meaning))));
     }
     for power_cut in stack.power.deeds().iter().filter(|power_cut| power_cut.host == host_name(lost)) {
         let state = if power_cut.was_on { "it was still on" } else { "it had no power" };
@@ -186,9 +187,9 @@ mod tests {
     #[test]
     fn only_replies_to_pings_count_as_answers() {
         assert_eq!(
-            answered("[100.5] 64 bytes from 10.77.0.100: icmp_seq=1"),
+            parse_reply_time("[100.5] 64 bytes from 10.77.0.100: icmp_seq=1"),
             Some(at(100) + Duration::from_millis(500))
         );
-        assert_eq!(answered("[100.5] From 10.77.0.3 icmp_seq=1 Destination Host Unreachable"), None);
+        assert_eq!(parse_reply_time("[100.5] From 10.77.0.3 icmp_seq=1 Destination Host Unreachable"), None);
     }
 }

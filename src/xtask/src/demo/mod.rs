@@ -53,11 +53,11 @@ pub(crate) fn demo() -> Result<()> {
     println!(
         "   corosync, encrypted with aes256 and sha256. This machine's own network, services and files do not change."
     );
-    let mut stack = start(&stage)?;
+    let mut stack = start_cluster(&stage)?;
     println!("\n5. Running the program on both hosts. Both copies receive all lines in the same order");
     run_chat(&stack, &chat)?;
     println!("\n6. More of Debian's tools, unmodified, with Systole's libraries and daemon");
-    TOOLS.iter().try_for_each(|(command, explanation)| show(&stack, 0, command, explanation))?;
+    TOOLS.iter().try_for_each(|(command, explanation)| show_command(&stack, 0, command, explanation))?;
     failover::show(&mut stack)?;
     println!(
         "\nAll daemons and corosync's libraries were Systole's. The tools and agents were Debian's. The virtual hosts end now and \
@@ -66,8 +66,9 @@ pub(crate) fn demo() -> Result<()> {
     Ok(())
 }
 
-/// Starts two hosts in one ring.
-fn start(stage: &Stage) -> Result<Stack> {
+/// Starts two hosts with Systole's corosync, waits for their ring and prints the end of a log. Pacemaker does not run
+/// yet.
+fn start_cluster(stage: &Stage) -> Result<Stack> {
     let build = builds::systole(stage)?;
     let folder = layout::target()?.join("demo");
     let stack = Stack::start(&[build.clone(), build], WIRE, TWO_NODES, &folder);
@@ -111,7 +112,7 @@ fn run_chat(stack: &Stack, chat: &std::path::Path) -> Result<()> {
     };
     let children = [(0, "alice"), (1, "bob")].map(start);
     std::thread::sleep(std::time::Duration::from_secs(1));
-    show(stack, 0, GROUPS.0, GROUPS.1)?;
+    show_command(stack, 0, GROUPS.0, GROUPS.1)?;
     for child in children {
         let (name, child) = child?;
         let output = child.wait_with_output().map_err(|error| format!("{name}: {error}"))?;
@@ -125,7 +126,7 @@ fn run_chat(stack: &Stack, chat: &std::path::Path) -> Result<()> {
 }
 
 /// Runs a command on a host, and prints it with an explanation and its output.
-fn show(stack: &Stack, host: usize, command: &[&str], explanation: &str) -> Result<()> {
+fn show_command(stack: &Stack, host: usize, command: &[&str], explanation: &str) -> Result<()> {
     println!("\n{}$ {}\n  ({explanation})", lan::host_name(host), command.join(" "));
     let output = stack.must(host, SECONDS, command)?;
     output.lines().filter(|line| !line.trim().is_empty()).for_each(|line| println!("    {line}"));

@@ -22,7 +22,7 @@ mke2fs -q -t ext4 -L root -O ^has_journal -d \"$1\" \"$2\" 3G";
 /// The beginning of each script.
 const COMMON: &str = include_str!("common.sh");
 /// Time limit for a trial. Emulated machines are slow.
-const LIMIT: Duration = Duration::from_secs(900);
+const TRIAL_TIMEOUT: Duration = Duration::from_secs(900);
 
 /// A trial: its name, the number of machines, and the script that all of them run.
 const TRIALS: [(&str, usize, &str); 3] = [
@@ -31,7 +31,8 @@ const TRIALS: [(&str, usize, &str); 3] = [
     ("disks", 2, include_str!("disks.sh")),
 ];
 
-/// Runs the trials whose names contain `only`.
+/// Builds the Debian packages and a disk image with them, and runs the trials whose names contain `only`. Returns an
+/// error if one fails.
 pub(crate) fn machines(only: &str) -> Result<()> {
     packages::for_machines()?;
     deb::deb()?;
@@ -46,7 +47,7 @@ pub(crate) fn machines(only: &str) -> Result<()> {
     let mut failed = 0;
     for (name, count, script) in TRIALS.iter().filter(|(name, ..)| name.contains(only)) {
         println!("{name}: {count} machines, logs in {}", folder.display());
-        let passed = Trial::start(&folder, name, *count, script).and_then(|mut trial| trial.follow());
+        let passed = Trial::start(&folder, name, *count, script).and_then(|mut trial| trial.await_result());
         if let Err(reason) = passed {
             println!("failed: {name}: {reason}");
             failed += 1;
@@ -72,6 +73,7 @@ impl Drop for Trial {
 }
 
 impl Trial {
+    /// Starts `count` machines that run `script`, each with a fresh copy of the system disk and an empty data disk.
     fn start(folder: &Path, name: &str, count: usize, script: &str) -> Result<Trial> {
         let mut trial = Trial { machines: Vec::new(), outputs: Vec::new() };
         for number in 1..=count {
@@ -83,14 +85,15 @@ impl Trial {
                 "rm -f \"$2\" \"$3\"; qemu-img create -q -f qcow2 -F raw -b \"$1\" \"$2\"; truncate -s 64M \"$3\"";
             run::run(disks.args(["-ec", make, "sh"]).arg(folder.join("disk")).arg(file("qcow2")).arg(file("data")))?;
             let _ignored = fs::remove_file(file("log")); // it only exists after an earlier run
-            trial.machines.push(machine(folder, number, &file)?);
+            trial.machines.push(start_machine(folder, number, &file)?);
             trial.outputs.push(file("log"));
         }
         Ok(trial)
     }
 
-    /// Prints what the first machine reports until it is done.
-    fn follow(&mut self) -> Result<()> {
+    /// Prints the steps that the first machine reports until it is done. Returns an error if a step failed or
+    /// [`TRIAL_TIMEOUT`] has passed.
+    fn await_result(&mut self) -> Result<()> {
         let (begin, mut printed, mut failures) = (Instant::now(), 0, 0);
         loop {
             thread::sleep(Duration::from_millis(500));
@@ -109,15 +112,16 @@ impl Trial {
                     _ => {}
                 }
             }
-            if begin.elapsed() > LIMIT {
-                return Err(format!("not done after {} s: {}", LIMIT.as_secs(), self.outputs[0].display()));
+            if begin.elapsed() > TRIAL_TIMEOUT {
+                return Err(format!("not done after {} s: {}", TRIAL_TIMEOUT.as_secs(), self.outputs[0].display()));
             }
         }
     }
 }
 
-/// Starts a machine. All machines of this computer are in one network.
-fn machine(folder: &Path, number: usize, file: &impl Fn(&str) -> PathBuf) -> Result<Child> {
+/// Starts QEMU for machine `number`. `file` returns the path of the machine's file with an extension. All machines on
+/// this computer are in one network.
+fn start_machine(folder: &Path, number: usize, file: &impl Fn(&str) -> PathBuf) -> Result<Child> {
     let path = |name: &str| folder.join("system/boot").join(name).display().to_string();
     let drive = |kind: &str, format: &str| format!("file={},if=virtio,format={format}", file(kind).display());
     let options = [

@@ -55,17 +55,17 @@ impl Cluster {
             });
             writer.add_resource(index);
             match self.kind {
-                Kind::Primitives if follows => writer.follow(index, index - 1),
-                Kind::Primitives => writer.prefer(index, places[index + 1], random.below(100)),
+                Kind::Primitives if follows => writer.add_colocation_and_order(index, index - 1),
+                Kind::Primitives => writer.add_location(index, places[index + 1], random.below(100)),
                 Kind::Layers if index > 1 => {
-                    (index / 2 * 2 - 2..index / 2 * 2).for_each(|other| writer.colocate(index, other));
+                    (index / 2 * 2 - 2..index / 2 * 2).for_each(|other| writer.add_colocation(index, other));
                 }
                 Kind::Layers | Kind::Clones => {}
             }
         }
         let nodes: String =
             (0..self.nodes).map(|node| format!("<node id=\"{node}\" uname=\"node{node}\"/>\n")).collect();
-        let states: String = (0..self.nodes).map(|node| self.state(node, &places)).collect();
+        let states: String = (0..self.nodes).map(|node| self.node_state_xml(node, &places)).collect();
         let Writer { resources, constraints, .. } = writer;
         format!(
             "<cib crm_feature_set=\"3.16.1\" validate-with=\"pacemaker-3.9\" epoch=\"1\" num_updates=\"0\" admin_epoch=\"0\" \
@@ -78,8 +78,9 @@ impl Cluster {
         )
     }
 
-    /// Returns a node's state. `places` are the nodes of the fence device and of all resources.
-    fn state(&self, node: usize, places: &[usize]) -> String {
+    /// Returns a node's `node_state` element. `places` has the node that runs the fence device, then that of each
+    /// resource.
+    fn node_state_xml(&self, node: usize, places: &[usize]) -> String {
         let is_lost = self.situation == Situation::LostNode && node + 1 == self.nodes;
         let (member, process, join) = if is_lost { ("false", "offline", "down") } else { ("true", "online", "member") };
         let mut state = format!(
@@ -87,10 +88,11 @@ impl Cluster {
              expected=\"member\">\n"
         );
         if self.situation != Situation::Cold {
-            let _ = write!(state, "<lrm id=\"{node}\">\n<lrm_resources>\n");
+            // Writing to a string can't fail.
+            let _ignored = write!(state, "<lrm id=\"{node}\">\n<lrm_resources>\n");
             for (index, place) in places.iter().enumerate() {
                 let is_active = *place == node || (self.kind == Kind::Clones && index > 0);
-                state += &history(index, node, is_active);
+                state += &resource_history_xml(index, node, is_active);
             }
             state += "</lrm_resources>\n</lrm>\n";
         }
@@ -98,8 +100,8 @@ impl Cluster {
     }
 }
 
-/// Returns the history of a resource on a node. The first one is the fence device.
-fn history(index: usize, node: usize, is_active: bool) -> String {
+/// Returns a resource's `lrm_resource` element on a node: started, or probed as stopped. Index 0 is the fence device.
+fn resource_history_xml(index: usize, node: usize, is_active: bool) -> String {
     let (id, kind) = match index.checked_sub(1) {
         None => ("fence".to_owned(), "class=\"stonith\" type=\"fence_dummy\""),
         Some(index) => (format!("rsc{index}"), "class=\"ocf\" provider=\"pacemaker\" type=\"Dummy\""),
@@ -135,6 +137,7 @@ struct Writer {
 }
 
 impl Writer {
+    /// Adds the dummy resource `rscINDEX` with a monitor, as a clone if the cluster is of [`Kind::Clones`].
     fn add_resource(&mut self, index: usize) {
         let primitive = format!(
             "<primitive id=\"rsc{index}\" class=\"ocf\" provider=\"pacemaker\" type=\"Dummy\">\n<operations>\n\
@@ -146,22 +149,29 @@ impl Writer {
         };
     }
 
-    fn prefer(&mut self, index: usize, node: usize, score: u64) {
-        let _ = writeln!(
+    /// Adds a constraint that gives resource `index` a score on a node.
+    fn add_location(&mut self, index: usize, node: usize, score: u64) {
+        // Writing to a string can't fail.
+        let _ignored = writeln!(
             self.constraints,
             "<rsc_location id=\"prefer{index}\" rsc=\"rsc{index}\" node=\"node{node}\" score=\"{score}\"/>"
         );
     }
 
-    fn colocate(&mut self, index: usize, other: usize) {
-        let _ = writeln!(
+    /// Adds a constraint that places resource `index` with resource `other`, with score 100.
+    fn add_colocation(&mut self, index: usize, other: usize) {
+        // Writing to a string can't fail.
+        let _ignored = writeln!(
             self.constraints,
             "<rsc_colocation id=\"with{index}-{other}\" rsc=\"rsc{index}\" with-rsc=\"rsc{other}\" score=\"100\"/>"
         );
     }
 
-    fn follow(&mut self, index: usize, other: usize) {
-        self.colocate(index, other);
-        let _ = writeln!(self.constraints, "<rsc_order id=\"after{index}\" first=\"rsc{other}\" then=\"rsc{index}\"/>");
+    /// Adds constraints that place resource `index` with resource `other` and start it after that one.
+    fn add_colocation_and_order(&mut self, index: usize, other: usize) {
+        self.add_colocation(index, other);
+        // Writing to a string can't fail.
+        let _ignored =
+            writeln!(self.constraints, "<rsc_order id=\"after{index}\" first=\"rsc{other}\" then=\"rsc{index}\"/>");
     }
 }

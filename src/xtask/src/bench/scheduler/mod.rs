@@ -46,7 +46,7 @@ pub(super) fn measure(figure: &str) -> Result<()> {
     let mut cargo = run::cargo();
     cargo.args(["build", "--release", "--package", "crm_simulate"]);
     run::run(cargo.arg("--target-dir").arg(&target))?;
-    let meter = super::program("cost")?;
+    let meter = super::compile_program("cost")?;
     let systole_program = target.join("release/crm_simulate");
     let input = target.join("bench/cib.xml");
     let (mut reference, mut systole) = (Vec::new(), Vec::new());
@@ -62,14 +62,15 @@ pub(super) fn measure(figure: &str) -> Result<()> {
             }
         }
     }
-    let rows = table::of_two_with(|values| values.first().copied(), "resources", &reference, &systole);
+    let rows = table::format_comparison_with(|values| values.first().copied(), "resources", &reference, &systole);
     let method = if rounds == 1 { "one round".to_owned() } else { format!("lowest of {rounds} rounds") };
     let heading = table::pacemaker_heading(&method);
     println!("\n{rows}");
-    table::keep(part, &format!("{heading}\n\n{rows}"))
+    table::write_to_docs(part, &format!("{heading}\n\n{rows}"))
 }
 
-/// Plans one transition. Returns what that cost.
+/// Runs the `crm_simulate` in `program` on the CIB `input`. Returns the costs that the program `meter` reports, with
+/// `name` before each figure's name.
 fn measure_one(meter: &Path, program: &Path, input: &Path, name: &str, resources: usize) -> Result<Vec<Figure>> {
     let mut command = Command::new(meter);
     command.arg(resources.to_string()).arg(program).args(["--run", "--quiet", "--xml-file"]).arg(input);
@@ -79,6 +80,6 @@ fn measure_one(meter: &Path, program: &Path, input: &Path, name: &str, resources
         return Err(format!("{command:?}: {}", String::from_utf8_lossy(&output.stderr)));
     }
     let text = String::from_utf8_lossy(&output.stdout);
-    let figures = text.lines().filter_map(Figure::of_line);
+    let figures = text.lines().filter_map(Figure::parse_line);
     Ok(figures.map(|figure| Figure { name: format!("{name}: {}", figure.name), ..figure }).collect())
 }
