@@ -13,7 +13,7 @@ use testkit::{
 
 /// Returns whether a test must be skipped, and prints why. It writes to stderr itself, because libtest hides the output of a
 /// passing test.
-fn skipped(test: &str) -> bool {
+fn should_skip(test: &str) -> bool {
     let reason = lan::missing();
     if let Some(reason) = &reason {
         writeln!(stderr(), "skipped: {test}: {reason}").expect("stderr is open");
@@ -21,7 +21,8 @@ fn skipped(test: &str) -> bool {
     reason.is_some()
 }
 
-fn start(test: &str, hosts: usize, networks: usize) -> Lan {
+/// Starts virtual hosts and networks with seed 1. Their disks are in a temporary folder named `test`.
+fn start_lan(test: &str, hosts: usize, networks: usize) -> Lan {
     let disks = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(test);
     Lan::start(hosts, networks, 1, &disks).unwrap()
 }
@@ -49,10 +50,10 @@ const NEXT_TIMEOUT: Duration = Duration::from_secs(1);
 
 #[test]
 fn cuts_block_only_the_named_connections() {
-    if skipped("cuts_block_only_the_named_connections") {
+    if should_skip("cuts_block_only_the_named_connections") {
         return;
     }
-    let lan = start("cuts", 3, 2);
+    let lan = start_lan("cuts", 3, 2);
     let arriving = |from, to, network| {
         let mut arrived = arriving(&lan, from, to, network);
         arrived.sort_unstable();
@@ -76,10 +77,10 @@ fn cuts_block_only_the_named_connections() {
 
 #[test]
 fn network_faults_lose_copy_and_reorder_frames() {
-    if skipped("network_faults_lose_copy_and_reorder_frames") {
+    if should_skip("network_faults_lose_copy_and_reorder_frames") {
         return;
     }
-    let lan = start("faults", 2, 1);
+    let lan = start_lan("faults", 2, 1);
     assert_eq!(arriving(&lan, 0, 1, 0).len(), 20);
     lan.set_conditions(0, NetworkConditions { loss: 500, ..NetworkConditions::default() });
     assert!((1..20).contains(&arriving(&lan, 0, 1, 0).len()));
@@ -92,10 +93,10 @@ fn network_faults_lose_copy_and_reorder_frames() {
 
 #[test]
 fn hosts_without_power_keep_disk_and_addresses() {
-    if skipped("hosts_without_power_keep_disk_and_addresses") {
+    if should_skip("hosts_without_power_keep_disk_and_addresses") {
         return;
     }
-    let mut lan = start("power", 2, 1);
+    let mut lan = start_lan("power", 2, 1);
     assert_eq!(lan.host(0).unwrap().run(None, 5, &["uname".as_ref(), "-n".as_ref()]).unwrap().stdout, "n1\n");
     for file in ["/etc/corosync/kept", "/run/lost"] {
         lan.host(0).unwrap().write(file, "here").unwrap();

@@ -13,7 +13,7 @@ const TWICE_INTERVAL: u64 = 10;
 const BUG_SEEDS: u64 = 120;
 
 /// Calls `job` for each number below `count`, on all processors. Returns the results in any order.
-fn each<T: Send>(count: u64, job: impl Fn(u64) -> T + Sync) -> Vec<T> {
+fn run_in_parallel<T: Send>(count: u64, job: impl Fn(u64) -> T + Sync) -> Vec<T> {
     let (next, (sender, results)) = (AtomicU64::new(0), mpsc::channel());
     let workers = std::thread::available_parallelism().map_or(1, usize::from);
     std::thread::scope(|scope| {
@@ -33,6 +33,7 @@ fn each<T: Send>(count: u64, job: impl Fn(u64) -> T + Sync) -> Vec<T> {
     results.into_iter().collect()
 }
 
+/// Panics with the full report of each violation, if there are any.
 fn assert_no_violations(violations: impl Iterator<Item = Box<Violation>>) {
     let reports: Vec<String> = violations.map(|violation| violation.to_string()).collect();
     assert!(reports.is_empty(), "{} seeds violated guarantees:\n{}", reports.len(), reports.join("\n"));
@@ -40,7 +41,7 @@ fn assert_no_violations(violations: impl Iterator<Item = Box<Violation>>) {
 
 #[test]
 fn every_guarantee_holds() {
-    let outcomes = each(SEEDS, |seed| match seed % TWICE_INTERVAL {
+    let outcomes = run_in_parallel(SEEDS, |seed| match seed % TWICE_INTERVAL {
         0 => run_twice(seed),
         _ => run(Plan::new(seed), None, false),
     });
@@ -69,13 +70,15 @@ fn fixed_seeds_still_pass() {
 #[test]
 fn every_injected_bug_is_detected() {
     let missed: Vec<String> =
-        each(Mutation::ALL.len() as u64, |number| check_detection(Mutation::ALL[number as usize]))
+        run_in_parallel(Mutation::ALL.len() as u64, |number| check_detection(Mutation::ALL[number as usize]))
             .into_iter()
             .filter_map(Result::err)
             .collect();
     assert!(missed.is_empty(), "{}", missed.join("\n"));
 }
 
+/// Runs seeds with an injected bug until one violates a guarantee that the bug should violate. Fails after
+/// [`BUG_SEEDS`] seeds, and lists the guarantees that were violated instead.
 fn check_detection(mutation: Mutation) -> Result<(), String> {
     let mut seen = Vec::new();
     for seed in 0..BUG_SEEDS {
@@ -85,14 +88,14 @@ fn check_detection(mutation: Mutation) -> Result<(), String> {
         plan.voting = mutation.voting().unwrap_or(plan.voting);
         let Err(violation) = run(plan, Some(mutation), false) else { continue };
         let rules = violation.broken.iter().map(|broken| broken.rule);
-        if rules.clone().any(|rule| mutation.breaks().contains(&rule)) {
+        if rules.clone().any(|rule| mutation.violated_rules().contains(&rule)) {
             return Ok(());
         }
         seen.extend(rules);
     }
     seen.sort_unstable();
     seen.dedup();
-    let wanted = mutation.breaks();
+    let wanted = mutation.violated_rules();
     Err(format!("{mutation:?} should violate one of {wanted:?}; in {BUG_SEEDS} seeds it violated {seen:?}"))
 }
 
@@ -104,6 +107,6 @@ fn rings_of_32_hosts_form_again_after_a_split() {
 
 #[test]
 fn hosts_that_announce_their_end_are_not_waited_for() {
-    let cost = figures::stop_one(3).expect("the ring of two is there");
+    let cost = figures::measure_clean_stop(3).expect("the ring of two is there");
     assert!(cost.time < SECOND, "{cost:?}: as slow as a lost token");
 }

@@ -49,7 +49,8 @@ pub fn files(main: &[u8], uidgid: &[u8]) -> Files {
     Files { main: ("corosync.conf".to_owned(), main.to_vec()), uidgid }
 }
 
-/// Returns totem's configuration from a map with the content of a file, or `None` if it is invalid.
+/// Reads and validates totem's configuration on a [`FakeSystemInfo`], from a map with the keys of a corosync.conf.
+/// Returns `None` if it is invalid.
 pub fn totem(map: &mut Map) -> Option<TotemConfig> {
     let (mut config, _warnings) = TotemConfig::read(map, &FakeSystemInfo).ok()?;
     config.validate(map, &FakeSystemInfo).ok().map(|()| config)

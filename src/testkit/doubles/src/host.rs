@@ -9,7 +9,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
 use zerocopy::{FromBytes, IntoBytes};
 
-/// A host that records the actions of its only service and checks its contract: the service multicasts only with the permitted guarantees, and every message to a client has the right length and fits into a client's ring buffer.
+/// A host that records the actions of its only service and checks its contract. The service may multicast only with the
+/// permitted guarantees. Every message to a client must have the right length and fit into a client's ring buffer.
 pub struct FakeHost {
     /// The service.
     pub service: ServiceId,
@@ -96,7 +97,7 @@ impl FakeHost {
         service.request(self, ConnId(conn), id as u32, &[header.as_bytes(), body].concat());
     }
 
-    /// Returns the oldest reply that the test has not read: client, number and error.
+    /// Removes the oldest unread reply and returns its connection, message id and error code. `None` if there is none.
     pub fn reply(&mut self) -> Option<(u64, i32, i32)> {
         let (conn, bytes) = self.replies.pop_front()?;
         let (header, _) = ResponseHeader::read_from_prefix(&bytes).expect("checked when it was sent");
@@ -120,6 +121,8 @@ impl FakeHost {
         true
     }
 
+    /// Joins the parts of a message to a client and returns it with `conn`. Panics if its header has the wrong size, it
+    /// is too long for a ring buffer, or `clients` lacks the client.
     fn check_message(&self, conn: ConnId, parts: &[&[u8]]) -> (ConnId, Vec<u8>) {
         let message = parts.concat();
         let (header, _) = ResponseHeader::read_from_prefix(&message).expect("a message has its header");

@@ -21,7 +21,7 @@ type Packet = (SocketAddr, SocketAddr, Vec<u8>);
 struct Node {
     knet: Knet,
     shell: FakeShell,
-    heard: Vec<Vec<u8>>,
+    received: Vec<Vec<u8>>,
 }
 
 #[derive(Default)]
@@ -73,10 +73,10 @@ pub struct Disturbance {
 
 /// The nodes and the network between them.
 pub struct SimulatedNetwork {
-    sides: Vec<Node>,
+    nodes: Vec<Node>,
     links: u8,
     policy: Policy,
-    flying: VecDeque<Packet>,
+    in_transit: VecDeque<Packet>,
     cuts: BTreeSet<(SocketAddr, SocketAddr)>,
     /// The longest packet that arrives at each node, in bytes.
     path_mtus: Vec<u32>,
@@ -94,49 +94,51 @@ pub fn address(node: usize, link: u8) -> SocketAddr {
     SocketAddr::from(([10, link, 0, node as u8 + 1], 5405 + u16::from(link)))
 }
 
-fn id(node: usize) -> NodeId {
+/// Returns the id of the node with this index. Ids start at 1.
+fn node_id(node: usize) -> NodeId {
     NodeId(node as u32 + 1)
 }
 
 impl SimulatedNetwork {
-    /// Creates nodes with `links` links between each two.
-    pub fn new(nodes: usize, links: u8, policy: Policy) -> SimulatedNetwork {
-        let (sides, seen, flying, cuts, disturbance, late) = Default::default();
-        let path_mtus = vec![ETHERNET; nodes];
+    /// Creates `count` nodes with `links` links between each two.
+    pub fn new(count: usize, links: u8, policy: Policy) -> SimulatedNetwork {
+        let (nodes, seen, in_transit, cuts, disturbance, late) = Default::default();
+        let path_mtus = vec![ETHERNET; count];
         let mut network =
-            SimulatedNetwork { sides, links, policy, flying, cuts, path_mtus, disturbance, late, random: 1, seen };
-        network.sides = (0..nodes).map(|node| network.side(node, nodes, 0)).collect();
+            SimulatedNetwork { nodes, links, policy, in_transit, cuts, path_mtus, disturbance, late, random: 1, seen };
+        network.nodes = (0..count).map(|node| network.create_node(node, count, 0)).collect();
         network
     }
 
-    fn side(&self, own: usize, nodes: usize, now: Nanos) -> Node {
+    /// Returns the node with index `own` in its initial state, with enabled links to all other `nodes`.
+    fn create_node(&self, own: usize, nodes: usize, now: Nanos) -> Node {
         let mut knet = Knet::new(own as u16 + 1);
         let mut shell = FakeShell { now, interface: ETHERNET, ..FakeShell::default() };
         for node in (0..nodes).filter(|&node| node != own) {
-            knet.add_node(id(node), self.policy).expect("a new node");
+            knet.add_node(node_id(node), self.policy).expect("a new node");
             for link in 0..self.links {
                 let ends = Endpoints { local: address(own, link), remote: address(node, link) };
                 let pings = Pings { interval: 250, timeout: 500, precision: 2048 };
                 let on = knet
-                    .add_link(id(node), link, ends, now)
-                    .and_then(|()| knet.set_pings(id(node), link, pings))
-                    .and_then(|()| knet.set_pong_count(id(node), link, 2))
-                    .and_then(|()| knet.enable_link(id(node), link, true, &mut shell));
+                    .add_link(node_id(node), link, ends, now)
+                    .and_then(|()| knet.set_pings(node_id(node), link, pings))
+                    .and_then(|()| knet.set_pong_count(node_id(node), link, 2))
+                    .and_then(|()| knet.enable_link(node_id(node), link, true, &mut shell));
                 on.expect("a new link");
             }
         }
-        Node { knet, shell, heard: Vec::new() }
+        Node { knet, shell, received: Vec::new() }
     }
 
     /// Replaces a node by one without any state.
     pub fn restart(&mut self, node: usize) {
-        let now = self.sides[node].shell.now;
-        self.sides[node] = self.side(node, self.sides.len(), now);
+        let now = self.nodes[node].shell.now;
+        self.nodes[node] = self.create_node(node, self.nodes.len(), now);
     }
 
-    /// Waits until all nodes reach each other.
+    /// Advances the clock until all nodes reach each other. Panics after ten simulated seconds.
     pub fn form(&mut self) {
-        let nodes = self.sides.len();
+        let nodes = self.nodes.len();
         for _ in 0..100 {
             self.run(100 * MILLIS);
             if (0..nodes).all(|one| (0..nodes).all(|other| one == other || self.reaches(one, other))) {
@@ -146,7 +148,7 @@ impl SimulatedNetwork {
         panic!("no links after ten seconds: {}", self.log(0));
     }
 
-    /// Advances the clock.
+    /// Advances the clock by `time`, in steps of a millisecond. Delivers packets and fires timers on the way.
     pub fn run(&mut self, time: Nanos) {
         (0..time / STEP).for_each(|_| self.step(None));
     }
@@ -157,15 +159,17 @@ impl SimulatedNetwork {
         self.step(None);
     }
 
+    /// Advances the clock by [`STEP`], delivers the packets that survive the network's faults, and fires the nodes'
+    /// timers. The node `sleeper` does not run; its packets stay in transit.
     fn step(&mut self, sleeper: Option<usize>) {
-        for side in &mut self.sides {
-            side.shell.now += STEP;
-            self.flying.extend(side.shell.sent.drain(..));
+        for state in &mut self.nodes {
+            state.shell.now += STEP;
+            self.in_transit.extend(state.shell.sent.drain(..));
         }
-        let now = self.sides[0].shell.now;
+        let now = self.nodes[0].shell.now;
         let due = self.late.extract_if(.., |(due, _)| *due <= now).map(|(_, packet)| packet);
         let mut arriving: Vec<Packet> = due.collect();
-        for packet in std::mem::take(&mut self.flying) {
+        for packet in std::mem::take(&mut self.in_transit) {
             let late = now + self.random(self.disturbance.delay.max(STEP));
             if self.happens(self.disturbance.copied) {
                 self.late.push((late, packet.clone()));
@@ -178,10 +182,10 @@ impl SimulatedNetwork {
         }
         for packet in arriving {
             let (from, to, bytes) = &packet;
-            let node = (0..self.sides.len()).find(|&node| (0..self.links).any(|link| address(node, link) == *to));
+            let node = (0..self.nodes.len()).find(|&node| (0..self.links).any(|link| address(node, link) == *to));
             let Some(node) = node else { continue };
             if sleeper == Some(node) {
-                self.flying.push_back(packet);
+                self.in_transit.push_back(packet);
                 continue;
             }
             if self.seen.len() < SEEN_MAX {
@@ -191,8 +195,8 @@ impl SimulatedNetwork {
                 self.arrive(node, *from, bytes);
             }
         }
-        for (_, side) in self.sides.iter_mut().enumerate().filter(|&(node, _)| sleeper != Some(node)) {
-            side.knet.handle_timeout(side.shell.now, &mut side.shell);
+        for (_, state) in self.nodes.iter_mut().enumerate().filter(|&(node, _)| sleeper != Some(node)) {
+            state.knet.handle_timeout(state.shell.now, &mut state.shell);
         }
     }
 
@@ -209,9 +213,9 @@ impl SimulatedNetwork {
 
     /// Delivers a packet to a node. It may come from any address.
     pub fn arrive(&mut self, node: usize, from: SocketAddr, packet: &[u8]) {
-        let (side, mut frame) = (&mut self.sides[node], Vec::new());
-        if side.knet.receive(from, packet, side.shell.now, &mut frame, &mut side.shell) {
-            side.heard.push(frame);
+        let (state, mut frame) = (&mut self.nodes[node], Vec::new());
+        if state.knet.receive(from, packet, state.shell.now, &mut frame, &mut state.shell) {
+            state.received.push(frame);
         }
     }
 
@@ -219,34 +223,34 @@ impl SimulatedNetwork {
     pub fn send(&mut self, from: usize, to: Option<usize>, frame: &[u8]) {
         self.with(from, |knet, shell| {
             let now = shell.clock();
-            knet.send(to.map(id), frame, now, shell);
+            knet.send(to.map(node_id), frame, now, shell);
         });
     }
 
-    /// Returns the frames that a node has received since the last call.
+    /// Removes and returns the frames that a node has received since the last call.
     pub fn heard(&mut self, node: usize) -> Vec<Vec<u8>> {
-        std::mem::take(&mut self.sides[node].heard)
+        std::mem::take(&mut self.nodes[node].received)
     }
 
     /// Calls a function with a node's state machine.
     pub fn with<T>(&mut self, node: usize, act: impl FnOnce(&mut Knet, &mut dyn Shell) -> T) -> T {
-        let side = &mut self.sides[node];
-        act(&mut side.knet, &mut side.shell)
+        let state = &mut self.nodes[node];
+        act(&mut state.knet, &mut state.shell)
     }
 
     /// Returns whether a node can send frames to another one.
     pub fn reaches(&self, from: usize, to: usize) -> bool {
-        self.sides[from].knet.is_reachable(id(to)) == Some(true)
+        self.nodes[from].knet.is_reachable(node_id(to)) == Some(true)
     }
 
     /// Returns the state of the first link between two nodes.
     pub fn status(&self, from: usize, to: usize) -> LinkStatus {
-        self.sides[from].knet.link_status(id(to), 0).expect("every two nodes have one")
+        self.nodes[from].knet.link_status(node_id(to), 0).expect("every two nodes have one")
     }
 
     /// Returns a node's log.
     pub fn log(&self, node: usize) -> &str {
-        &self.sides[node].shell.log
+        &self.nodes[node].shell.log
     }
 
     /// Cuts the path from one node to another, or restores it.
@@ -259,14 +263,14 @@ impl SimulatedNetwork {
         };
     }
 
-    /// Sets the maximum length of packets that arrive at a node.
+    /// Sets the path MTU towards a node, in bytes with IP and UDP headers. Longer packets are lost without an error.
     pub fn narrow(&mut self, node: usize, mtu: u32) {
         self.path_mtus[node] = mtu;
     }
 
-    /// Sets the MTU of a node's own interface.
+    /// Sets the MTU of a node's own interface, in bytes. Sending a longer packet fails with [`SendError::TooLong`].
     pub fn interface(&mut self, node: usize, mtu: u32) {
-        self.sides[node].shell.interface = mtu;
+        self.nodes[node].shell.interface = mtu;
     }
 
     /// Makes the network lose a percentage of all packets.

@@ -24,9 +24,9 @@ pub struct Witness<'a> {
     /// The node id of its host.
     pub node: u32,
     /// Whether it runs and everything that it sent had time to arrive.
-    pub settled: bool,
+    pub is_drained: bool,
     /// Whether its daemon reports every member that was away to a group. The reference's omits this after an interrupted sync.
-    pub tells_leaves: bool,
+    pub reports_leaves: bool,
     /// Its log.
     pub events: &'a [Event],
 }
@@ -45,17 +45,18 @@ struct Epoch {
     /// The previous ring on this connection.
     previous: Option<Ring>,
     received: Vec<Received>,
-    /// The next ring. The ring itself if the witness was settled in it, `None` if the connection ended.
+    /// The next ring. The ring itself if the witness was drained in it, `None` if the connection ended.
     next: Option<Ring>,
     /// Whether the process joined or left during this ring, so that it received only a part.
     is_partial: bool,
 }
 
-/// Returns the violated guarantees. `votes` is the number of nodes in the cluster, which have one vote each.
+/// Returns a line for each violation in the logs, starting with the name of the guarantee. `votes` is the number of
+/// nodes in the cluster, which have one vote each.
 #[must_use]
-pub fn broken(witnesses: &[Witness], votes: usize) -> Vec<String> {
+pub fn find_violations(witnesses: &[Witness], votes: usize) -> Vec<String> {
     let mut judge = Judge::default();
-    witnesses.iter().for_each(|witness| judge.collect(witness));
+    witnesses.iter().for_each(|witness| judge.collect_sent_and_rings(witness));
     witnesses.iter().for_each(|witness| judge.check_log(witness, votes));
     judge.check_total_order();
     judge.check_causal_order();
@@ -88,7 +89,7 @@ struct Judge {
 #[derive(Debug, Default)]
 struct State {
     me: Option<Process>,
-    tells_leaves: bool,
+    reports_leaves: bool,
     members: Vec<Process>,
     /// The last number from each sender, and whether the sender has been a member since.
     last: BTreeMap<Process, (u64, bool)>,
@@ -99,12 +100,14 @@ struct State {
 }
 
 impl Judge {
+    /// Adds a violation to the result. The checks continue.
     fn report(&mut self, text: String) {
         self.broken.push(text);
     }
 
-    /// Collects what a witness sent, and which rings it saw.
-    fn collect(&mut self, witness: &Witness) {
+    /// Records what a witness sent and which rings and joins it saw. Must run for all witnesses before
+    /// [`Judge::check_log`]. Checks T7 for the rings' members.
+    fn collect_sent_and_rings(&mut self, witness: &Witness) {
         let mut me = None;
         // The first own message that was not received yet.
         let mut waiting = 1;
@@ -115,7 +118,7 @@ impl Judge {
                     self.sent.entry(me).or_default().insert(*number, (*body, false));
                 }
                 (Event::Delivered(from, tag, body), Some(me)) if *from == me => {
-                    waiting = self.number(me, waiting, *tag, *body).map_or(waiting, |number| number + 1);
+                    waiting = self.find_message_number(me, waiting, *tag, *body).map_or(waiting, |number| number + 1);
                 }
                 (Event::Accepted(number), Some(me)) => {
                     if let Some(sent) = self.sent.entry(me).or_default().get_mut(number) {
@@ -123,7 +126,7 @@ impl Judge {
                     }
                 }
                 (Event::Ring(ring, nodes), me) => {
-                    self.ring(witness.node, *ring, nodes);
+                    self.check_ring_members(witness.node, *ring, nodes);
                     if let Some(me) = me {
                         self.first_number.entry((me, *ring)).or_insert(waiting);
                     }
@@ -131,14 +134,14 @@ impl Judge {
                 (Event::Group(change), Some(me)) => {
                     self.joined.extend(change.joined.iter().map(|(process, _)| (me, *process, waiting)));
                 }
-                (Event::Quorum(quorum), _) => self.ring(witness.node, quorum.ring, &quorum.nodes),
+                (Event::Quorum(quorum), _) => self.check_ring_members(witness.node, quorum.ring, &quorum.nodes),
                 _ => {}
             }
         }
     }
 
-    /// Checks T7: the same id stands for the same members.
-    fn ring(&mut self, node: u32, ring: Ring, nodes: &[u32]) {
+    /// Checks T7: a ring id stands for the same members in all logs, and the reporting `node` is one of them.
+    fn check_ring_members(&mut self, node: u32, ring: Ring, nodes: &[u32]) {
         let known = self.rings.entry(ring).or_insert_with(|| nodes.to_vec()).clone();
         if known != nodes {
             self.report(format!("T7: ring {ring} is {nodes:?} for node {node} and {known:?} for another"));
@@ -148,9 +151,10 @@ impl Judge {
         }
     }
 
-    /// Checks one log from its beginning to its end.
+    /// Checks the guarantees that one log shows by itself, and records its deliveries and epochs for the comparisons
+    /// between logs. `votes` is the cluster's number of nodes.
     fn check_log(&mut self, witness: &Witness, votes: usize) {
-        let mut state = State { tells_leaves: witness.tells_leaves, ..State::default() };
+        let mut state = State { reports_leaves: witness.reports_leaves, ..State::default() };
         let mut last_received = None;
         for event in witness.events {
             match event {
@@ -158,7 +162,7 @@ impl Judge {
                     state.me = Some(*process);
                     state.leaving = false;
                 }
-                Event::Lost => self.connection_ends(&mut state, false),
+                Event::Lost => self.end_connection(&mut state, false),
                 Event::About(number, _) => {
                     if let (Some(me), Some(received)) = (state.me, last_received) {
                         self.after.insert((me, *number), received);
@@ -171,13 +175,13 @@ impl Judge {
                     state.own.insert(*number);
                 }
                 Event::Delivered(from, tag, body) => {
-                    if let Some(message) = self.deliver(&mut state, *from, *tag, *body) {
+                    if let Some(message) = self.check_delivery(&mut state, *from, *tag, *body) {
                         last_received = Some(message);
                     }
                 }
                 Event::Leaving => state.leaving = true,
-                Event::Group(change) => self.group(&mut state, change),
-                Event::Ring(ring, _) => self.enter(&mut state, witness.node, *ring),
+                Event::Group(change) => self.check_group_change(&mut state, change),
+                Event::Ring(ring, _) => self.enter_ring(&mut state, witness.node, *ring),
                 Event::Quorum(quorum) if quorum.quorate != (quorum.nodes.len() * 2 > votes) => {
                     let State { me, .. } = &state;
                     self.report(format!("Q1: {me:?} received quorate {} in {:?}", quorum.quorate, quorum.nodes));
@@ -185,17 +189,18 @@ impl Judge {
                 Event::Refused(_) | Event::Quorum(_) | Event::Votes(..) => {}
             }
         }
-        self.connection_ends(&mut state, witness.settled);
+        self.end_connection(&mut state, witness.is_drained);
     }
 
-    /// Handles the delivery of a message. Checks T1, T2, T4 and T11.
-    fn deliver(&mut self, state: &mut State, from: Process, tag: u64, body: Body) -> Option<Message> {
+    /// Records a delivery and checks T1, T2, T4 and T11. `tag` is the number that the message carries. Returns the
+    /// message, or `None` if it is unknown or a duplicate, or if the process has never connected or has left.
+    fn check_delivery(&mut self, state: &mut State, from: Process, tag: u64, body: Body) -> Option<Message> {
         let me = state.me?;
         let (last, stayed) = state.last.get(&from).copied().unwrap_or((0, false));
         let ring = state.epoch.as_ref().map(|epoch| epoch.ring);
         let least = ring.and_then(|ring| self.first_number.get(&(from, ring))).map_or(0, |number| *number);
-        let Some(number) = self.number(from, least.max(last + 1), tag, body) else {
-            let known = self.number(from, 1, tag, body);
+        let Some(number) = self.find_message_number(from, least.max(last + 1), tag, body) else {
+            let known = self.find_message_number(from, 1, tag, body);
             self.report(match known {
                 Some(number) => format!("T2: {me} got {from} {number} again or late, after {last}"),
                 None => format!("T1: {me} got {tag} ({body:?}) from {from}, which sent no such thing"),
@@ -225,22 +230,24 @@ impl Judge {
         Some((from, number))
     }
 
-    /// Returns whether this witness, whose daemon need not report it, was away when the sender's message was delivered:
-    /// according to the sender, it had joined by the next one.
+    /// Returns whether the witness may lack the message `missed` because it was out of the group: the sender saw it
+    /// join between `missed` and `next`. Always false if its daemon reports such absences itself.
     fn was_away(&self, state: &State, from: Process, missed: u64, next: u64) -> bool {
-        let Some(me) = state.me.filter(|_| !state.tells_leaves) else { return false };
+        let Some(me) = state.me.filter(|_| !state.reports_leaves) else { return false };
         self.joined.range((from, me, missed + 1)..=(from, me, next)).next().is_some()
     }
 
-    /// Returns the number of a delivered message, at least `least`. A short message has only the low bytes of its number.
-    fn number(&self, from: Process, least: u64, tag: u64, body: Body) -> Option<u64> {
+    /// Returns the lowest number, from `least` on, of a message of `from` that matches `tag` and `body`. `None` if
+    /// there is none. The `tag` of a short message has only the low bytes of its number.
+    fn find_message_number(&self, from: Process, least: u64, tag: u64, body: Body) -> Option<u64> {
         let mask = if body.length < 8 { (1 << (body.length * 8)) - 1 } else { u64::MAX };
         let mut later = self.sent.get(&from)?.range(least..);
         later.find(|(number, (sent, _))| *number & mask == tag && *sent == body).map(|(number, _)| *number)
     }
 
-    /// Handles a change of the group. Checks T11.
-    fn group(&mut self, state: &mut State, change: &Change) {
+    /// Applies a change of the group to the witness's state. Checks T11: only members leave, and the new members follow
+    /// from the old ones and the change.
+    fn check_group_change(&mut self, state: &mut State, change: &Change) {
         let Some(me) = state.me else { return };
         let mut expected: BTreeSet<Process> = state.members.iter().copied().collect();
         for (process, _) in &change.left {
@@ -270,8 +277,9 @@ impl Judge {
         }
     }
 
-    /// Handles a new ring. Checks T7. The first ring of a connection is the one in which it joined.
-    fn enter(&mut self, state: &mut State, node: u32, ring: Ring) {
+    /// Ends the witness's epoch and starts one for `ring`. Checks T7: the node's ring ids increase. The first ring of a
+    /// connection is the one in which it joined.
+    fn enter_ring(&mut self, state: &mut State, node: u32, ring: Ring) {
         let Some(me) = state.me else { return };
         let joining = state.members.is_empty();
         if state.epoch.as_ref().is_some_and(|epoch| (epoch.is_partial || joining) && epoch.ring == ring) {
@@ -292,14 +300,15 @@ impl Judge {
         }
     }
 
-    /// Handles the end of a connection or of the log. Checks T3.
-    fn connection_ends(&mut self, state: &mut State, settled: bool) {
+    /// Ends the witness's epoch and membership when its connection or log ends. If it was drained and is not leaving,
+    /// checks T3: it has received all its own messages.
+    fn end_connection(&mut self, state: &mut State, is_drained: bool) {
         let Some(me) = state.me else { return };
-        if settled && !state.leaving && !state.own.is_empty() {
+        if is_drained && !state.leaving && !state.own.is_empty() {
             self.report(format!("T3: {me} never got its own {:?}", state.own));
         }
         if let Some(mut epoch) = state.epoch.take() {
-            epoch.next = settled.then_some(epoch.ring);
+            epoch.next = is_drained.then_some(epoch.ring);
             self.epochs.push((me, epoch));
         }
         state.own.clear();
@@ -310,12 +319,12 @@ impl Judge {
     /// Checks T6: two processes receive their common messages in the same order.
     fn check_total_order(&mut self) {
         let mut found = Vec::new();
-        for (one, mine) in &self.delivered {
+        for (one, first) in &self.delivered {
             let places: BTreeMap<Message, usize> =
-                mine.iter().enumerate().map(|(at, message)| (*message, at)).collect();
-            for (other, theirs) in self.delivered.range(*one..).skip(1) {
+                first.iter().enumerate().map(|(at, message)| (*message, at)).collect();
+            for (other, second) in self.delivered.range(*one..).skip(1) {
                 let common: Vec<(usize, Message)> =
-                    theirs.iter().filter_map(|message| Some((*places.get(message)?, *message))).collect();
+                    second.iter().filter_map(|message| Some((*places.get(message)?, *message))).collect();
                 if let Some(pair) = common.windows(2).find(|pair| pair[0].0 > pair[1].0) {
                     let (a, b) = (pair[0].1, pair[1].1);
                     found.push(format!("T6: {other} got {} {} before {} {}, {one} after it", a.0, a.1, b.0, b.1));
@@ -340,29 +349,30 @@ impl Judge {
         self.broken.append(&mut found);
     }
 
-    /// Checks T8 and T11: the same messages and changes, in the same order. A message that was partly sent in the previous ring
-    /// goes only to members of that ring (totempg does this in the reference and in Systole).
+    /// Checks T8 and T11: processes that move together from one ring to the next receive the same messages and changes,
+    /// in the same order. A message that was partly sent in the previous ring goes only to members of that ring
+    /// (totempg does this in the reference and in Systole).
     fn check_virtual_synchrony(&mut self) {
         let mut whole: BTreeMap<(Ring, Ring), Vec<&(Process, Epoch)>> = BTreeMap::new();
         let mut found = Vec::new();
         let mut order: Vec<&(Process, Epoch)> = self.epochs.iter().collect();
         order.sort_by_key(|(_, epoch)| (epoch.is_partial, Reverse(epoch.received.len())));
-        for mine in order {
-            let Some(next) = mine.1.next else { continue };
-            let others = whole.entry((mine.1.ring, next)).or_default();
-            let Some(theirs) = others.iter().find(|theirs| !were_separated(mine, theirs)) else {
-                others.push(mine);
+        for first in order {
+            let Some(next) = first.1.next else { continue };
+            let others = whole.entry((first.1.ring, next)).or_default();
+            let Some(second) = others.iter().find(|second| !were_separated(first, second)) else {
+                others.push(first);
                 continue;
             };
-            let together = mine.1.previous == theirs.1.previous;
+            let together = first.1.previous == second.1.previous;
             let begun = |received: &&Received| match received {
-                Received::Message(message) => together || self.sent_in.get(message) == Some(&mine.1.ring),
+                Received::Message(message) => together || self.sent_in.get(message) == Some(&first.1.ring),
                 Received::Group(_) => true,
             };
             let received = |epoch: &'_ Epoch| epoch.received.iter().filter(begun).cloned().collect::<Vec<Received>>();
-            let (got, expected) = (received(&mine.1), received(&theirs.1));
-            if !(got == expected || mine.1.is_partial && is_subsequence(&got, &expected)) {
-                found.push(describe_difference((mine.0, &got), (theirs.0, &expected), mine.1.ring, next));
+            let (got, expected) = (received(&first.1), received(&second.1));
+            if !(got == expected || first.1.is_partial && is_subsequence(&got, &expected)) {
+                found.push(describe_difference((first.0, &got), (second.0, &expected), first.1.ring, next));
             }
         }
         self.broken.append(&mut found);
@@ -370,6 +380,7 @@ impl Judge {
 }
 
 impl State {
+    /// Appends a message or a change of the group to the current epoch. Drops it before the first ring.
     fn record(&mut self, received: Received) {
         // Events before the first ring of a connection belong to no ring.
         if let Some(epoch) = &mut self.epoch {
@@ -387,13 +398,13 @@ impl State {
 
 /// Returns whether one of the two was notified in this ring that the other's node was lost. Then one of them had another ring
 /// in between, which it need not have reported, and they did not move on together.
-fn were_separated((me, mine): &(Process, Epoch), (other, theirs): &(Process, Epoch)) -> bool {
+fn were_separated((me, first): &(Process, Epoch), (other, second): &(Process, Epoch)) -> bool {
     let lost = |received: &[Received], lost_process: Process| {
         let lost =
             |change: &Change| change.left.iter().any(|(process, why)| *process == lost_process && *why == NODE_DOWN);
         received.iter().any(|received| matches!(received, Received::Group(change) if lost(change)))
     };
-    lost(&mine.received, *other) || lost(&theirs.received, *me)
+    lost(&first.received, *other) || lost(&second.received, *me)
 }
 
 /// Returns whether `all` contains the events of `some` in the same order.
@@ -402,19 +413,21 @@ fn is_subsequence(some: &[Received], all: &[Received]) -> bool {
     some.iter().all(|received| rest.any(|other| other == received))
 }
 
+/// Returns the T8 line for two processes that received different events between `ring` and `next`. It shows the first
+/// difference.
 fn describe_difference(
-    (me, mine): (Process, &[Received]),
-    (other, theirs): (Process, &[Received]),
+    (me, first): (Process, &[Received]),
+    (other, second): (Process, &[Received]),
     ring: Ring,
     next: Ring,
 ) -> String {
-    let at = mine.iter().zip(theirs).take_while(|(a, b)| a == b).count();
+    let at = first.iter().zip(second).take_while(|(a, b)| a == b).count();
     format!(
         "T8: from ring {ring} to {next} {me} received {} events, {other} {}; at {at}: {:?} and {:?}",
-        mine.len(),
-        theirs.len(),
-        mine.get(at),
-        theirs.get(at)
+        first.len(),
+        second.len(),
+        first.get(at),
+        second.get(at)
     )
 }
 

@@ -9,7 +9,7 @@ use std::{
 };
 
 /// Length of the shared key in bytes: the minimum that corosync accepts.
-const KEY: usize = 256;
+const KEY_LENGTH: usize = 256;
 
 /// The network below a ring.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -40,7 +40,8 @@ impl Wire {
         self.configuration_with(hosts, if hosts > 2 { "\tallow_downscale: 1\n" } else { "" })
     }
 
-    /// Like [`Wire::configuration`], with other additional lines in the `quorum` section.
+    /// Returns the same as [`Wire::configuration`], but with the lines `quorum` in the `quorum` section instead of
+    /// `allow_downscale`.
     #[must_use]
     pub fn configuration_with(self, hosts: usize, quorum: &str) -> String {
         let (cipher, hash) = if self.crypto { ("aes256", "sha256") } else { ("none", "none") };
@@ -48,23 +49,24 @@ impl Wire {
             "totem {{\n\tversion: 2\n\tcluster_name: clusters\n\ttransport: {}\n\ttoken: {}\n",
             self.transport, self.token
         );
+        // The results of `write!` are ignored: writing to a `String` cannot fail.
         if self.transport == "knet" {
-            let _ = write!(text, "\tcrypto_cipher: {cipher}\n\tcrypto_hash: {hash}\n");
+            let _ignored = write!(text, "\tcrypto_cipher: {cipher}\n\tcrypto_hash: {hash}\n");
         }
         if let Some(model) = self.compression {
-            let _ = write!(text, "\tknet_compression_model: {model}\n\tknet_compression_threshold: 100\n");
+            let _ignored = write!(text, "\tknet_compression_model: {model}\n\tknet_compression_threshold: 100\n");
         }
         text.push_str("}\nnodelist {\n");
         for host in 0..hosts {
-            let _ = write!(text, "\tnode {{\n\t\tname: {}\n\t\tnodeid: {}\n", lan::host_name(host), host + 1);
+            let _ignored = write!(text, "\tnode {{\n\t\tname: {}\n\t\tnodeid: {}\n", lan::host_name(host), host + 1);
             for link in 0..self.links {
                 let address: std::net::IpAddr =
                     if self.six { lan::address6(host, link).into() } else { lan::address(host, link).into() };
-                let _ = writeln!(text, "\t\tring{link}_addr: {address}");
+                let _ignored = writeln!(text, "\t\tring{link}_addr: {address}");
             }
             text.push_str("\t}\n");
         }
-        let _ = write!(text, "}}\nquorum {{\n\tprovider: corosync_votequorum\n{quorum}}}\n");
+        let _ignored = write!(text, "}}\nquorum {{\n\tprovider: corosync_votequorum\n{quorum}}}\n");
         text.push_str(
             "logging {\n\tto_stderr: yes\n\tto_syslog: no\n\ttimestamp: hires\n}\n\
              system {\n\tallow_knet_handle_fallback: yes\n}\n",
@@ -82,7 +84,7 @@ impl Wire {
 
     /// Returns the shared key. It is always the same, because no other hosts are on these networks.
     fn key(self) -> Vec<u8> {
-        (0..KEY).map(|at| (at * 31 % 251) as u8).collect()
+        (0..KEY_LENGTH).map(|at| (at * 31 % 251) as u8).collect()
     }
 }
 

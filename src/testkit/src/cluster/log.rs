@@ -100,64 +100,76 @@ impl FromStr for Event {
     type Err = String;
 
     fn from_str(line: &str) -> Result<Event, String> {
-        event(line).ok_or_else(|| format!("invalid line in a witness's log: {line:?}"))
+        parse_event(line).ok_or_else(|| format!("invalid line in a witness's log: {line:?}"))
     }
 }
 
-fn event(line: &str) -> Option<Event> {
+/// Parses a line of a witness's log. Returns `None` for an unknown or malformed line.
+fn parse_event(line: &str) -> Option<Event> {
     let words: Vec<&str> = line.split(' ').collect();
     Some(match words.as_slice() {
-        ["I", me] => Event::Joining(process(me)?),
+        ["I", me] => Event::Joining(parse_process(me)?),
         ["X"] => Event::Lost,
-        ["A", number, length, hash] => Event::About(number.parse().ok()?, body(length, hash)?),
+        ["A", number, length, hash] => Event::About(number.parse().ok()?, parse_body(length, hash)?),
         ["S", number] => Event::Accepted(number.parse().ok()?),
         ["F", number, _] => Event::Refused(number.parse().ok()?),
         ["D", from, number, length, hash] => {
-            Event::Delivered(process(from)?, number.parse().ok()?, body(length, hash)?)
+            Event::Delivered(parse_process(from)?, number.parse().ok()?, parse_body(length, hash)?)
         }
         ["L"] => Event::Leaving,
         ["C", members, left, joined] => {
-            let members = list(members, address)?.into_iter().map(|(process, _)| process).collect();
-            Event::Group(Change { members, left: list(left, address)?, joined: list(joined, address)? })
+            let members = parse_list(members, parse_address)?.into_iter().map(|(process, _)| process).collect();
+            Event::Group(Change {
+                members,
+                left: parse_list(left, parse_address)?,
+                joined: parse_list(joined, parse_address)?,
+            })
         }
-        ["T", id, nodes] => Event::Ring(ring(id)?, list(nodes, number)?),
-        ["Q", quorate, id, nodes] => {
-            Event::Quorum(Quorum { quorate: *quorate == "1", ring: ring(id)?, nodes: list(nodes, number)? })
-        }
-        ["V", quorate, nodes] => Event::Votes(*quorate == "1", list(nodes, pair)?),
+        ["T", id, nodes] => Event::Ring(parse_ring(id)?, parse_list(nodes, parse_number)?),
+        ["Q", quorate, id, nodes] => Event::Quorum(Quorum {
+            quorate: *quorate == "1",
+            ring: parse_ring(id)?,
+            nodes: parse_list(nodes, parse_number)?,
+        }),
+        ["V", quorate, nodes] => Event::Votes(*quorate == "1", parse_list(nodes, parse_pair)?),
         _ => return None,
     })
 }
 
-fn number(word: &str) -> Option<u32> {
+fn parse_number(word: &str) -> Option<u32> {
     word.parse().ok()
 }
 
-fn pair(word: &str) -> Option<(u32, u32)> {
+/// Parses two decimal numbers with a colon between them.
+fn parse_pair(word: &str) -> Option<(u32, u32)> {
     let (a, b) = word.split_once(':')?;
-    Some((number(a)?, number(b)?))
+    Some((parse_number(a)?, parse_number(b)?))
 }
 
-fn process(word: &str) -> Option<Process> {
-    pair(word).map(|(node, pid)| Process { node, pid })
+/// Parses `NODE:PID`.
+fn parse_process(word: &str) -> Option<Process> {
+    parse_pair(word).map(|(node, pid)| Process { node, pid })
 }
 
-fn address(word: &str) -> Option<(Process, u32)> {
+/// Parses `NODE:PID:REASON` into a process and its `cpg_reason_t`.
+fn parse_address(word: &str) -> Option<(Process, u32)> {
     let (id, reason) = word.rsplit_once(':')?;
-    Some((process(id)?, number(reason)?))
+    Some((parse_process(id)?, parse_number(reason)?))
 }
 
-fn ring(word: &str) -> Option<Ring> {
+/// Parses `NODE.SEQ`, both decimal.
+fn parse_ring(word: &str) -> Option<Ring> {
     let (node, seq) = word.split_once('.')?;
-    Some(Ring { node: number(node)?, seq: seq.parse().ok()? })
+    Some(Ring { node: parse_number(node)?, seq: seq.parse().ok()? })
 }
 
-fn body(length: &str, hash: &str) -> Option<Body> {
+/// Parses a message's decimal length and hexadecimal hash.
+fn parse_body(length: &str, hash: &str) -> Option<Body> {
     Some(Body { length: length.parse().ok()?, hash: u64::from_str_radix(hash, 16).ok()? })
 }
 
 /// Parses a list of words separated by commas, and sorts it. `-` stands for an empty list.
-fn list<T: Ord>(words: &str, each: impl Fn(&str) -> Option<T>) -> Option<Vec<T>> {
+fn parse_list<T: Ord>(words: &str, each: impl Fn(&str) -> Option<T>) -> Option<Vec<T>> {
     if words == "-" || words.is_empty() {
         return Some(Vec::new());
     }
@@ -181,7 +193,8 @@ impl Log {
         Ok(Log { file: File::open(path)?, rest: String::new(), events: Vec::new() })
     }
 
-    /// Reads new complete lines.
+    /// Appends the events of all new complete lines to `events`. Keeps an incomplete last line for the next call. Fails
+    /// on an invalid line.
     pub fn read(&mut self) -> io::Result<()> {
         self.file.read_to_string(&mut self.rest)?;
         let Some(end) = self.rest.rfind('\n') else { return Ok(()) };

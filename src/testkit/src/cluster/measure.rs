@@ -88,7 +88,7 @@ struct Report {
 }
 
 impl Track {
-    /// Starts hosts for rings of up to `hosts` nodes. Logs go to `folder`.
+    /// Starts hosts for rings of up to `hosts` nodes. Deletes `folder` and creates it again for logs and disks.
     pub fn start(hosts: usize, programs: Programs, folder: &Path) -> io::Result<Track> {
         if folder.exists() {
             fs::remove_dir_all(folder)?;
@@ -108,7 +108,7 @@ impl Track {
             watches: builds.iter().map(|_| None).collect(),
             formed: Duration::ZERO,
         };
-        let fresh = |host: usize| running.prepare(host).and_then(|()| running.track.forget(host));
+        let fresh = |host: usize| running.prepare(host).and_then(|()| running.track.clear_state_directory(host));
         let started = (0..builds.len()).try_for_each(fresh).and_then(|()| {
             let begin = now()?;
             (0..builds.len()).try_for_each(|host| running.start_daemon(host)).map(|()| begin)
@@ -120,62 +120,70 @@ impl Track {
     }
 
     /// Removes what earlier rings left on a host's disk, such as the expected votes.
-    fn forget(&self, host: usize) -> io::Result<()> {
+    fn clear_state_directory(&self, host: usize) -> io::Result<()> {
         for entry in fs::read_dir(self.lan.disk(host, STATE))? {
             fs::remove_file(entry?.path())?;
         }
         Ok(())
     }
 
-    fn log(&self, host: usize, name: &str) -> PathBuf {
+    /// Returns the path of the file `HOST.NAME` in the log folder.
+    fn log_path(&self, host: usize, name: &str) -> PathBuf {
         self.folder.join(format!("{}.{name}", host_name(host)))
     }
 }
 
 impl Running<'_> {
-    /// Writes a host's files and restarts its `watch`.
+    /// Powers a host on if it is off, writes its corosync.conf and key, and restarts its `watch` with an empty log.
     fn prepare(&mut self, host: usize) -> io::Result<()> {
         if self.track.lan.host(host).is_err() {
             // A measurement ended while this host had no power.
             self.track.lan.power_on(host, Disk::Kept)?;
         }
         self.wire.install(self.track.lan.host(host)?, &self.wire.configuration_with(self.builds.len(), ""))?;
-        let log = self.track.log(host, "watch");
-        let _ = fs::remove_file(&log);
+        let log = self.track.log_path(host, "watch");
+        let _ignored = fs::remove_file(&log); // there is none before the first ring
         self.watches[host] = None;
-        self.watches[host] = Some(self.start(host, &[self.track.programs.watch.as_path()], File::create(log)?)?);
+        self.watches[host] =
+            Some(self.start_program(host, &[self.track.programs.watch.as_path()], File::create(log)?)?);
         Ok(())
     }
 
+    /// Starts a host's corosync in the foreground, and appends its output to the build's log. Does not wait for a ring.
     fn start_daemon(&mut self, host: usize) -> io::Result<()> {
-        let path = self.track.log(host, &format!("{}.corosync.log", self.builds[host].name));
+        let path = self.track.log_path(host, &format!("{}.corosync.log", self.builds[host].name));
         let log = File::options().create(true).append(true).open(path)?;
-        self.daemons[host] = Some(self.start(host, &[self.builds[host].daemon.as_path(), Path::new("-f")], log)?);
+        self.daemons[host] =
+            Some(self.start_program(host, &[self.builds[host].daemon.as_path(), Path::new("-f")], log)?);
         Ok(())
     }
 
-    fn start(&self, host: usize, arguments: &[&Path], log: File) -> io::Result<Program> {
+    /// Starts `arguments[0]` on a host, with the libraries of the host's build. Its output goes to `log`.
+    fn start_program(&self, host: usize, arguments: &[&Path], log: File) -> io::Result<Program> {
         Program::start(self.track.lan.host(host)?, &self.builds[host], arguments, Stdio::null(), log)
     }
 
+    /// Returns all quorum reports in the log of a host's `watch`. Skips an incomplete last line; fails on an invalid
+    /// one.
     fn read_reports(&self, host: usize) -> Result<Vec<Report>, String> {
-        let path = self.track.log(host, "watch");
+        let path = self.track.log_path(host, "watch");
         let text = fs::read_to_string(&path).map_err(|error| format!("{}: {error}", path.display()))?;
         // The last line may be incomplete.
         let whole = text.rfind('\n').map_or("", |end| &text[..end]);
-        whole.lines().map(|line| report(line).ok_or_else(|| format!("{}: {line:?}", path.display()))).collect()
+        whole.lines().map(|line| parse_report(line).ok_or_else(|| format!("{}: {line:?}", path.display()))).collect()
     }
 
-    /// Returns when the last of these hosts reported a ring of exactly these hosts, after `begin`. Later reports don't matter.
+    /// Waits until each of these hosts has reported, after `begin`, a ring of their number with the right quorum.
+    /// Returns the monotonic time at which the last one first did. Fails after [`TIMEOUT`].
     fn await_ring(&self, hosts: &[usize], begin: Duration) -> Result<Duration, String> {
         let until = Instant::now() + TIMEOUT;
         let majority = hosts.len() * 2 > self.builds.len();
         loop {
             let mut times = Vec::new();
             for host in hosts {
-                let is =
+                let is_expected =
                     |report: &&Report| report.at > begin && report.nodes == hosts.len() && report.quorate == majority;
-                times.extend(self.read_reports(*host)?.iter().find(is).map(|report| report.at));
+                times.extend(self.read_reports(*host)?.iter().find(is_expected).map(|report| report.at));
             }
             if times.len() == hosts.len() {
                 return Ok(times.into_iter().max().unwrap_or_default());
@@ -213,7 +221,7 @@ impl Running<'_> {
     /// Runs `ring` on all hosts, with `seconds` for each phase and a time limit in seconds. Returns each host's results.
     pub fn carry(&self, seconds: f64, timeout: u32) -> Result<Vec<Vec<Phase>>, String> {
         let outcomes: Vec<io::Result<Outcome>> = thread::scope(|scope| {
-            let each = |host| scope.spawn(move || self.carry_on(host, seconds, timeout));
+            let each = |host| scope.spawn(move || self.run_benchmark_on(host, seconds, timeout));
             let running: Vec<_> = (0..self.builds.len()).map(each).collect();
             let ended = |thread: thread::ScopedJoinHandle<io::Result<Outcome>>| thread.join();
             running.into_iter().map(|thread| ended(thread).unwrap_or_else(|_| Err(io::Error::other("panic")))).collect()
@@ -221,7 +229,7 @@ impl Running<'_> {
         let read = |(host, outcome): (usize, io::Result<Outcome>)| {
             let outcome = outcome.map_err(|error| error.to_string())?;
             if outcome.success() {
-                return Ok(outcome.stdout.lines().filter_map(phase).collect());
+                return Ok(outcome.stdout.lines().filter_map(parse_phase).collect());
             }
             let output = [outcome.stdout, outcome.stderr].concat();
             Err(format!("bench ring on {}: {}\n{output}", host_name(host), outcome.status))
@@ -229,7 +237,9 @@ impl Running<'_> {
         outcomes.into_iter().enumerate().map(read).collect()
     }
 
-    fn carry_on(&self, host: usize, seconds: f64, timeout: u32) -> io::Result<Outcome> {
+    /// Runs the `ring` program on one host and waits for its end. `seconds` is the length of each phase, `timeout` the
+    /// limit for all, in seconds.
+    fn run_benchmark_on(&self, host: usize, seconds: f64, timeout: u32) -> io::Result<Outcome> {
         let numbers = [(host + 1).to_string(), self.builds.len().to_string(), seconds.to_string()];
         let mut arguments: Vec<&OsStr> = vec![self.track.programs.ring.as_os_str()];
         arguments.extend(numbers.iter().map(OsStr::new));
@@ -245,7 +255,8 @@ impl Drop for Running<'_> {
             let Ok(place) = self.track.lan.host(host) else { continue };
             // Killed daemons leave their ring buffers.
             for entry in fs::read_dir(place.path(SHARED_MEMORY)).into_iter().flatten().flatten() {
-                let _ = fs::remove_dir_all(entry.path()).or_else(|_| fs::remove_file(entry.path()));
+                // A file that stays only takes up memory.
+                let _ignored = fs::remove_dir_all(entry.path()).or_else(|_| fs::remove_file(entry.path()));
             }
         }
     }
@@ -256,13 +267,16 @@ fn now() -> io::Result<Duration> {
     Ok(Duration::from(clock_gettime(ClockId::CLOCK_MONOTONIC)?))
 }
 
-fn report(line: &str) -> Option<Report> {
+/// Parses a line of `watch`: monotonic time in nanoseconds, 1 if quorate, number of nodes. Returns `None` for other
+/// lines.
+fn parse_report(line: &str) -> Option<Report> {
     let mut words = line.split(' ').map(|word| word.parse::<u64>().ok());
     let (at, quorate, nodes) = (words.next()??, words.next()??, words.next()??);
     Some(Report { at: Duration::from_nanos(at), quorate: quorate == 1, nodes: usize::try_from(nodes).ok()? })
 }
 
-fn phase(line: &str) -> Option<Phase> {
+/// Parses a line of `ring`, which has the fields of [`Phase`] in their order. Returns `None` for other lines.
+fn parse_phase(line: &str) -> Option<Phase> {
     let mut words = line.split(' ');
     Some(Phase {
         senders: words.next()?.parse().ok()?,

@@ -64,7 +64,8 @@ pub struct Program {
 }
 
 impl Program {
-    /// Starts a program of a build on a host. Its output goes to `log`.
+    /// Starts a cluster with a host for each build and a witness (the compiled `program`) on each. Deletes `folder` and
+    /// creates it again for logs and disks. Does not wait until the hosts are in one ring.
     pub(crate) fn start(
         host: &Host,
         build: &Build,
@@ -83,11 +84,11 @@ impl Program {
     /// Starts a host's command. Its output goes to `log`.
     pub(crate) fn spawn(mut command: Command, log: File) -> io::Result<Program> {
         let mut nsenter = command.stdout(log.try_clone()?).stderr(log).spawn()?;
-        match child(&mut nsenter) {
+        match await_child_pid(&mut nsenter) {
             Ok(pid) => Ok(Program { nsenter, pid }),
             Err(error) => {
-                let _ = nsenter.kill();
-                let _ = nsenter.wait();
+                let _ignored = nsenter.kill(); // it may have ended already
+                let _ignored = nsenter.wait(); // the first error is the one to report
                 Err(error)
             }
         }
@@ -119,16 +120,16 @@ impl Drop for Program {
     fn drop(&mut self) {
         // If nsenter has ended, so has its child, and another process may have its id.
         while self.alive() {
-            let _ = nix::sys::signal::kill(self.pid, Signal::SIGKILL);
+            let _ignored = nix::sys::signal::kill(self.pid, Signal::SIGKILL); // it may have ended already
             // nsenter stops itself some time after its child was stopped, and does not wait for the child then.
-            let _ = nix::sys::signal::kill(Pid::from_raw(self.nsenter.id().cast_signed()), Signal::SIGCONT);
+            let _ignored = nix::sys::signal::kill(Pid::from_raw(self.nsenter.id().cast_signed()), Signal::SIGCONT);
             thread::sleep(Duration::from_millis(1));
         }
     }
 }
 
-/// Waits for nsenter's child and returns its process id.
-fn child(nsenter: &mut Child) -> io::Result<Pid> {
+/// Waits for nsenter's child and returns its process id. Fails if nsenter ends first, or after [`TIMEOUT`].
+fn await_child_pid(nsenter: &mut Child) -> io::Result<Pid> {
     let path = format!("/proc/{0}/task/{0}/children", nsenter.id());
     let until = Instant::now() + TIMEOUT;
     while Instant::now() < until && nsenter.try_wait()?.is_none() {
@@ -178,6 +179,8 @@ pub struct View {
 }
 
 impl View {
+    /// Applies an event of the witness's log. A lost connection resets everything except `rings`, `delivered` and
+    /// `accepted`.
     fn update(&mut self, event: &Event) {
         match event {
             Event::Joining(me) => self.me = Some(*me),
@@ -203,8 +206,9 @@ impl View {
         }
     }
 
-    /// Returns whether the last message from a process has this number, as far as its length shows.
-    fn got(&self, from: Process, number: u64) -> bool {
+    /// Returns whether the last message from a process has this number, as far as its length shows. Always true for
+    /// number 0, which means that the process has sent nothing.
+    fn is_last_received(&self, from: Process, number: u64) -> bool {
         number == 0
             || self.last.get(&from).is_some_and(|(tag, length)| {
                 if *length < 8 { number & ((1 << (length * 8)) - 1) == *tag } else { number == *tag }
@@ -246,7 +250,7 @@ impl Cluster {
             traffic: (0, 0),
         };
         for host in 0..builds.len() {
-            cluster.configure(host)?;
+            cluster.install_configuration(host)?;
             cluster.start_daemon(host)?;
             cluster.start_witness(host)?;
         }
@@ -265,25 +269,28 @@ impl Cluster {
         self.builds.iter().all(|build| build.name == SYSTOLE)
     }
 
-    fn configure(&self, host: usize) -> io::Result<()> {
+    /// Writes the cluster's corosync.conf and key to a host. Fails if the host has no power.
+    fn install_configuration(&self, host: usize) -> io::Result<()> {
         self.wire.install(self.lan.host(host)?, &self.wire.configuration(self.size()))
     }
 
-    fn log(&self, host: usize, kind: &str) -> io::Result<(PathBuf, File)> {
+    /// Opens the file `HOST.BUILD.KIND` in the log folder for appending, and creates it if needed. Returns its path and
+    /// the file.
+    fn open_log(&self, host: usize, kind: &str) -> io::Result<(PathBuf, File)> {
         let path = self.folder.join(format!("{}.{}.{kind}", host_name(host), self.builds[host].name));
         Ok((path.clone(), File::options().create(true).append(true).open(path)?))
     }
 
-    /// Starts a host's daemon.
+    /// Starts a host's corosync in the foreground and kills any previous one. Does not wait until it serves clients.
     pub fn start_daemon(&mut self, host: usize) -> io::Result<()> {
         let build = &self.builds[host];
-        let log = self.log(host, "corosync.log")?.1;
+        let log = self.open_log(host, "corosync.log")?.1;
         let arguments = [&build.daemon, Path::new("-f")];
         self.daemons[host] = Some(Program::start(self.lan.host(host)?, build, &arguments, Stdio::null(), log)?);
         Ok(())
     }
 
-    /// Returns a host's daemon.
+    /// Returns a host's daemon, even if it has exited by itself. Fails after [`Cluster::kill_daemon`] or a power loss.
     pub fn daemon(&mut self, host: usize) -> io::Result<&mut Program> {
         self.daemons[host].as_mut().ok_or_else(|| io::Error::other(format!("no daemon on {}", host_name(host))))
     }
@@ -296,7 +303,7 @@ impl Cluster {
     /// Starts a witness on a host. It joins the group as soon as there is a daemon.
     pub fn start_witness(&mut self, host: usize) -> io::Result<()> {
         let number = self.witnesses.len();
-        let (path, log) = self.log(host, &format!("{number}.witness"))?;
+        let (path, log) = self.open_log(host, &format!("{number}.witness"))?;
         let seed = (number + 1).to_string();
         let arguments = [&self.program, Path::new(&seed)];
         let place = self.lan.host(host)?;
@@ -323,12 +330,13 @@ impl Cluster {
     /// Restarts a host, with its daemon and a new witness.
     pub fn power_on(&mut self, host: usize, disk: Disk) -> io::Result<()> {
         self.lan.power_on(host, disk)?;
-        self.configure(host)?;
+        self.install_configuration(host)?;
         self.start_daemon(host)?;
         self.start_witness(host)
     }
 
-    /// Sends a command to a host's witness.
+    /// Writes a line such as `leave` or `join` to the input of a host's witness. Does nothing if the witness was
+    /// killed.
     pub fn send_command(&mut self, host: usize, command: &str) -> io::Result<()> {
         let of_host = self.witnesses.iter_mut().filter(|witness| witness.node as usize == host + 1);
         for program in of_host.filter_map(|witness| witness.program.as_mut()) {
@@ -340,25 +348,27 @@ impl Cluster {
     }
 
     /// Makes every witness send `rate` messages per second (0: none) of up to `largest` bytes.
-    pub fn traffic(&mut self, rate: u32, largest: usize) -> io::Result<()> {
+    pub fn set_traffic(&mut self, rate: u32, largest: usize) -> io::Result<()> {
         self.traffic = (rate, largest);
         self.send_traffic_settings()
     }
 
+    /// Sends the current rate and maximum message length to all running witnesses.
     fn send_traffic_settings(&mut self) -> io::Result<()> {
         let command = format!("send {} {}", self.traffic.0, self.traffic.1.max(1));
         (0..self.size()).try_for_each(|host| self.send_command(host, &command))
     }
 
-    /// Returns the latest state that a host's running witness reported.
+    /// Reads the logs and returns the latest state that a host's witness reported. Fails if the witness was killed.
     pub fn view(&mut self, host: usize) -> io::Result<View> {
-        self.read()?;
+        self.read_logs()?;
         let mut of_host = self.witnesses.iter().filter(|witness| witness.node as usize == host + 1);
         let living = of_host.find(|witness| witness.program.is_some());
         living.map(|witness| witness.view.clone()).ok_or_else(|| io::Error::other("no witness there"))
     }
 
-    fn read(&mut self) -> io::Result<()> {
+    /// Reads the new lines of all witnesses' logs and updates their views. Fails on an invalid line.
+    fn read_logs(&mut self) -> io::Result<()> {
         for witness in &mut self.witnesses {
             witness.log.read()?;
             let fresh = &witness.log.events[witness.seen..];
@@ -368,20 +378,21 @@ impl Cluster {
         Ok(())
     }
 
-    /// Waits until a condition holds. `condition` describes it in errors.
-    pub fn until(
+    /// Reads the witnesses' logs and polls `holds` until it returns true. Fails if `holds` fails, or after 60 seconds
+    /// with the state of all hosts. `condition` describes the wait in errors.
+    pub fn wait_until(
         &mut self,
         condition: &str,
         mut holds: impl FnMut(&mut Cluster) -> io::Result<bool>,
     ) -> Result<(), String> {
         let until = Instant::now() + TIMEOUT;
         loop {
-            self.read().map_err(|error| error.to_string())?;
+            self.read_logs().map_err(|error| error.to_string())?;
             if holds(self).map_err(|error| format!("{condition}: {error}"))? {
                 return Ok(());
             }
             if Instant::now() > until {
-                return Err(format!("not within {} s: {condition}\n{}", TIMEOUT.as_secs(), self.state()));
+                return Err(format!("not within {} s: {condition}\n{}", TIMEOUT.as_secs(), self.describe_state()));
             }
             thread::sleep(POLL_INTERVAL);
         }
@@ -389,27 +400,27 @@ impl Cluster {
 
     /// Waits until the witnesses of these hosts agree on one ring of exactly these hosts, a group of exactly their processes,
     /// and the quorum.
-    pub fn agree(&mut self, hosts: &[usize]) -> Result<(), String> {
+    pub fn await_agreement(&mut self, hosts: &[usize]) -> Result<(), String> {
         let names: Vec<String> = hosts.iter().copied().map(host_name).collect();
-        self.until(&format!("one ring of {}", names.join(" ")), |cluster| {
+        self.wait_until(&format!("one ring of {}", names.join(" ")), |cluster| {
             let views = hosts.iter().map(|host| cluster.view(*host)).collect::<io::Result<Vec<View>>>()?;
-            Ok(agreed(&views, hosts, cluster.size()))
+            Ok(views_agree(&views, hosts, cluster.size()))
         })
     }
 
-    /// Stops the traffic and waits until the witnesses of these hosts have received all messages that they sent.
+    /// Stops the traffic and waits until each witness of these hosts has received a last message from each of them.
     pub fn drain(&mut self, hosts: &[usize]) -> Result<(), String> {
-        self.traffic(0, 1).map_err(|error| error.to_string())?;
+        self.set_traffic(0, 1).map_err(|error| error.to_string())?;
         let views =
             |cluster: &mut Cluster| hosts.iter().map(|host| cluster.view(*host)).collect::<io::Result<Vec<_>>>();
-        self.until("the last message sent", |cluster| Ok(views(cluster)?.iter().all(|view| !view.pending)))?;
+        self.wait_until("the last message sent", |cluster| Ok(views(cluster)?.iter().all(|view| !view.pending)))?;
         // After one more message from each, none of the earlier ones can arrive.
         let before = views(self).map_err(|error| error.to_string())?;
         hosts.iter().try_for_each(|host| self.send_command(*host, "mark")).map_err(|error| error.to_string())?;
-        self.until("all messages delivered", |cluster| {
+        self.wait_until("all messages delivered", |cluster| {
             let now = views(cluster)?;
             let senders: Vec<(Process, u64)> = now.iter().filter_map(|view| Some((view.me?, view.accepted))).collect();
-            let got = |view: &View| senders.iter().all(|(from, number)| view.got(*from, *number));
+            let got = |view: &View| senders.iter().all(|(from, number)| view.is_last_received(*from, *number));
             let marked = now.iter().zip(&before).all(|(now, before)| now.accepted > before.accepted);
             Ok(marked && now.iter().all(got))
         })
@@ -417,18 +428,18 @@ impl Cluster {
 
     /// Returns the violated guarantees in all logs. The witnesses must have been drained.
     pub fn judge(&mut self) -> io::Result<Vec<String>> {
-        self.read()?;
+        self.read_logs()?;
         let witnesses: Vec<check::Witness> = self
             .witnesses
             .iter()
             .map(|witness| check::Witness {
                 node: witness.node,
-                settled: witness.program.is_some() && witness.view.me.is_some(),
-                tells_leaves: self.builds[witness.node as usize - 1].name == SYSTOLE,
+                is_drained: witness.program.is_some() && witness.view.me.is_some(),
+                reports_leaves: self.builds[witness.node as usize - 1].name == SYSTOLE,
                 events: &witness.log.events,
             })
             .collect();
-        Ok(check::broken(&witnesses, self.size()))
+        Ok(check::find_violations(&witnesses, self.size()))
     }
 
     /// Returns the number of deliveries in all logs.
@@ -438,7 +449,7 @@ impl Cluster {
     }
 
     /// Returns the state of all witnesses, and the last lines of the daemons' logs.
-    fn state(&self) -> String {
+    fn describe_state(&self) -> String {
         let mut text = String::new();
         for witness in self.witnesses.iter().filter(|witness| witness.program.is_some()) {
             let View { me, ring, members, quorum, accepted, pending, .. } = &witness.view;
@@ -458,8 +469,9 @@ impl Cluster {
     }
 }
 
-/// Returns whether the views of these hosts agree.
-fn agreed(views: &[View], hosts: &[usize], votes: usize) -> bool {
+/// Returns whether all views show one ring of exactly `hosts` (sorted), a group of exactly their processes, and the
+/// right reports of quorum and votequorum. `votes` is the cluster's number of nodes.
+fn views_agree(views: &[View], hosts: &[usize], votes: usize) -> bool {
     let Some(View { ring: Some((id, nodes)), .. }) = views.first() else { return false };
     let mut members: Vec<Process> = views.iter().filter_map(|view| view.me).collect();
     members.sort();

@@ -36,9 +36,9 @@ pub struct Step {
 }
 
 const CRYPTO: Wire = Wire { crypto: true, ..Wire::KNET };
-const TWO: Wire = Wire { links: 2, ..Wire::KNET };
-const SIX: Wire = Wire { six: true, ..Wire::KNET };
-const UDPU_SIX: Wire = Wire { six: true, ..UDPU };
+const TWO_LINKS: Wire = Wire { links: 2, ..Wire::KNET };
+const KNET_IPV6: Wire = Wire { six: true, ..Wire::KNET };
+const UDPU_IPV6: Wire = Wire { six: true, ..UDPU };
 const UDPU: Wire = Wire { transport: "udpu", ..Wire::KNET };
 
 /// The compression models of Debian's libknet.
@@ -50,22 +50,24 @@ const MIXES: [&str; 9] = ["rr", "rrr", "oo", "ooo", "ro", "rro", "roo", "rrooo",
 /// Clusters with a Debian 13 node. The first one is the control.
 const DEBIAN_13_MIXES: [&str; 5] = ["rrt", "ot", "to", "rot", "rto"];
 
-fn all(hosts: &'static str, wire: Wire) -> Trial {
+/// Returns a trial with every fault that these hosts and links allow. Leaves out SIGSTOP for two nodes of the reference
+/// with udpu.
+fn with_all_faults(hosts: &'static str, wire: Wire) -> Trial {
     let has_systole = hosts.ends_with('o');
     // Two nodes of the reference with udpu never find each other again after this.
-    let storm = |fault: &Fault| (hosts, wire.transport) == ("rr", "udpu") && fault.name.starts_with("SIGSTOP");
-    let fit = |fault: &Fault| {
+    let never_recovers = |fault: &Fault| (hosts, wire.transport) == ("rr", "udpu") && fault.name.starts_with("SIGSTOP");
+    let is_applicable = |fault: &Fault| {
         fault.hosts <= hosts.len()
             && fault.links <= wire.links
             && (has_systole || !fault.needs_systole)
-            && !storm(fault)
+            && !never_recovers(fault)
     };
-    Trial { hosts, wire, faults: faults::ALL.into_iter().filter(fit).collect() }
+    Trial { hosts, wire, faults: faults::ALL.into_iter().filter(is_applicable).collect() }
 }
 
 /// Returns a trial with only those faults whose names begin with one of `names`.
 fn with_faults(hosts: &'static str, wire: Wire, names: &[&str]) -> Trial {
-    let mut trial = all(hosts, wire);
+    let mut trial = with_all_faults(hosts, wire);
     trial.faults.retain(|fault| names.iter().any(|name| fault.name.starts_with(name)));
     trial
 }
@@ -74,7 +76,7 @@ fn with_faults(hosts: &'static str, wire: Wire, names: &[&str]) -> Trial {
 #[must_use]
 pub fn short() -> Vec<Trial> {
     vec![
-        all("roo", Wire { links: 2, ..CRYPTO }),
+        with_all_faults("roo", Wire { links: 2, ..CRYPTO }),
         with_faults("oo", UDPU, &["traffic", "kill", "SIGSTOP", "cut"]),
         with_faults("ro", Wire { compression: Some("lz4"), ..Wire::KNET }, &["traffic", "power", "30 %"]),
     ]
@@ -84,12 +86,12 @@ pub fn short() -> Vec<Trial> {
 #[must_use]
 pub fn table() -> Vec<Trial> {
     let mut trials: Vec<Trial> = Vec::new();
-    for wire in [Wire::KNET, UDPU, TWO, CRYPTO] {
-        trials.extend(MIXES.map(|hosts| all(hosts, wire)));
+    for wire in [Wire::KNET, UDPU, TWO_LINKS, CRYPTO] {
+        trials.extend(MIXES.map(|hosts| with_all_faults(hosts, wire)));
     }
-    trials.extend(DEBIAN_13_MIXES.map(|hosts| all(hosts, Wire { links: 2, ..CRYPTO })));
+    trials.extend(DEBIAN_13_MIXES.map(|hosts| with_all_faults(hosts, Wire { links: 2, ..CRYPTO })));
     let names = ["traffic", "kill", "cut"];
-    for wire in [SIX, UDPU_SIX] {
+    for wire in [KNET_IPV6, UDPU_IPV6] {
         trials.extend(["rrr", "rro", "roo", "ooo"].map(|hosts| with_faults(hosts, wire, &names)));
     }
     for model in COMPRESSIONS {
@@ -99,8 +101,8 @@ pub fn table() -> Vec<Trial> {
     trials
 }
 
-/// Runs a trial with a build for each of its hosts, and calls `report` after each step. `program` is the compiled witness. Logs
-/// go below `folder`.
+/// Runs a trial with a build for each of its hosts, and stops at the first failure. Calls `report` with the result and
+/// duration in seconds of each fault, or of a failed start. `program` is the compiled witness. Logs go below `folder`.
 pub fn run(
     trial: &Trial,
     builds: &[Build],
@@ -114,7 +116,7 @@ pub fn run(
     let all_hosts: Vec<usize> = (0..builds.len()).collect();
     let begin = Instant::now();
     let started = Cluster::start(builds, trial.wire, seed, program, &folder).map_err(|error| error.to_string());
-    let started = started.and_then(|mut cluster| cluster.agree(&all_hosts).map(|()| cluster));
+    let started = started.and_then(|mut cluster| cluster.await_agreement(&all_hosts).map(|()| cluster));
     let mut cluster = match started {
         Ok(cluster) => cluster,
         Err(reason) => {
@@ -124,7 +126,7 @@ pub fn run(
     };
     for fault in &trial.faults {
         let begin = Instant::now();
-        let outcome = (fault.act)(&mut cluster).and_then(|()| judge(&mut cluster, &all_hosts));
+        let outcome = (fault.act)(&mut cluster).and_then(|()| check_guarantees(&mut cluster, &all_hosts));
         let failed = outcome.is_err();
         report(Step { name: format!("{name}: {}", fault.name), outcome }, begin.elapsed().as_secs());
         if failed {
@@ -137,7 +139,9 @@ pub fn run(
 /// Number of violated guarantees that are shown for one step.
 const SHOWN: usize = 10;
 
-fn judge(cluster: &mut Cluster, all_hosts: &[usize]) -> Result<(), String> {
+/// Stops the traffic, waits for the last messages and checks all witnesses' logs. Fails with the first [`SHOWN`]
+/// violations.
+fn check_guarantees(cluster: &mut Cluster, all_hosts: &[usize]) -> Result<(), String> {
     cluster.drain(all_hosts)?;
     let broken = cluster.judge().map_err(|error| error.to_string())?;
     if broken.is_empty() {

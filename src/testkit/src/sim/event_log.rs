@@ -150,18 +150,19 @@ pub enum Device {
 /// The events of one host that were not read yet.
 #[derive(Debug, Default)]
 pub struct EventLog {
-    seen: Vec<HostEvent>,
+    events: Vec<HostEvent>,
     /// Number of further actions after which the host dies, or `None` if it does not.
-    pub fuse: Option<u32>,
+    pub actions_until_crash: Option<u32>,
 }
 
 /// An event log with several owners.
 pub type SharedEventLog = Rc<RefCell<EventLog>>;
 
 impl EventLog {
-    /// Counts an action. Returns whether the host still runs.
-    pub fn step(&mut self) -> bool {
-        match &mut self.fuse {
+    /// Counts one action of the host towards an injected crash. Returns false if the host has died, so that the action
+    /// must have no effect.
+    pub fn count_action(&mut self) -> bool {
+        match &mut self.actions_until_crash {
             Some(0) => false,
             Some(left) => {
                 *left -= 1;
@@ -173,18 +174,19 @@ impl EventLog {
 
     /// Returns whether the host has died.
     pub fn is_dead(&self) -> bool {
-        self.fuse == Some(0)
+        self.actions_until_crash == Some(0)
     }
 
-    /// Records an event, unless the host is dead. Its memory does not count as the host's.
-    pub fn note(&mut self, seen: impl FnOnce() -> HostEvent) {
-        if self.step() {
-            allocation_counter::opt_out(|| self.seen.push(seen()));
+    /// Counts an action and records its event, unless the host has died. The event's memory does not count as the
+    /// engine's.
+    pub fn record(&mut self, seen: impl FnOnce() -> HostEvent) {
+        if self.count_action() {
+            allocation_counter::opt_out(|| self.events.push(seen()));
         }
     }
 
     /// Removes and returns the recorded events.
     pub fn take(&mut self) -> Vec<HostEvent> {
-        std::mem::take(&mut self.seen)
+        std::mem::take(&mut self.events)
     }
 }

@@ -69,7 +69,7 @@ pub enum Act {
     Leave,
     /// A process ends.
     Die,
-    /// A process stops reading its events.
+    /// All clients of the host except the probe stop reading their events.
     Stall,
     /// All processes read their events again.
     Resume,

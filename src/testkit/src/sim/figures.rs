@@ -24,48 +24,52 @@ pub struct Cost {
 pub fn measure(hosts: usize, default_timers: bool) -> Result<(Cost, Cost), BrokenGuarantee> {
     let mut cluster = Cluster::new(Plan { default_timers, ..Plan::without_faults(1, hosts) }, None, false);
     cluster.start_all()?;
-    let form = until_one(&mut cluster, true)?;
+    let form = measure_until_stable(&mut cluster, true)?;
     cluster.run_until(cluster.moment.now + 5 * SECOND)?;
     cluster.split((1 << (hosts / 2)) - 1);
-    until_one(&mut cluster, false)?;
+    measure_until_stable(&mut cluster, false)?;
     cluster.run_until(cluster.moment.now + 5 * SECOND)?;
     cluster.split(0);
-    let again = until_one(&mut cluster, true)?;
+    let again = measure_until_stable(&mut cluster, true)?;
     Ok((form, again))
 }
 
 /// Returns the cost until the others have a ring when one of `hosts` is stopped in order. Uses corosync's timers.
-pub fn stop_one(hosts: usize) -> Result<Cost, BrokenGuarantee> {
+pub fn measure_clean_stop(hosts: usize) -> Result<Cost, BrokenGuarantee> {
     let mut cluster = Cluster::new(Plan { default_timers: true, ..Plan::without_faults(1, hosts) }, None, false);
     cluster.start_all()?;
-    until_one(&mut cluster, true)?;
+    measure_until_stable(&mut cluster, true)?;
     cluster.run_until(cluster.moment.now + 5 * SECOND)?;
     cluster.stop(hosts - 1)?;
-    until(&mut cluster, |cluster| {
+    measure_until(&mut cluster, |cluster| {
         let rings = cluster.judge.view.stable_rings();
         let left = rings.iter().any(|(_, members)| members.len() == hosts - 1);
         if left { Ok(()) } else { Err(BrokenGuarantee { rule: "T12", text: format!("rings: {rings:?}") }) }
     })
 }
 
-fn until_one(cluster: &mut Cluster, one: bool) -> Result<Cost, BrokenGuarantee> {
+/// Runs the cluster until all hosts have ended the sync in one ring, or in exactly two rings if `one` is false. Returns
+/// the cost.
+fn measure_until_stable(cluster: &mut Cluster, one: bool) -> Result<Cost, BrokenGuarantee> {
     let halves = |cluster: &Cluster| cluster.judge.view.stable_rings().len() == 2;
-    until(cluster, |cluster| match cluster.judge.unsettled(one) {
+    measure_until(cluster, |cluster| match cluster.judge.unsettled(one) {
         None if one || halves(cluster) => Ok(()),
         None => Err(BrokenGuarantee { rule: "T12", text: "the halves form no rings".to_owned() }),
         Some(broken) => Err(broken),
     })
 }
 
-fn until(
+/// Runs the cluster until `check` succeeds, and returns the time and frames that this took. Fails with the error of
+/// `check` after 120 virtual seconds, or if a guarantee is violated.
+fn measure_until(
     cluster: &mut Cluster,
-    there: impl Fn(&Cluster) -> Result<(), BrokenGuarantee>,
+    check: impl Fn(&Cluster) -> Result<(), BrokenGuarantee>,
 ) -> Result<Cost, BrokenGuarantee> {
     let (start, frames) = (cluster.moment.now, cluster.frames);
     let bound = start + 120 * SECOND;
     loop {
         cluster.run_until(cluster.moment.now + STEP)?;
-        match there(cluster) {
+        match check(cluster) {
             Ok(()) => return Ok(Cost { time: cluster.moment.now - start, frames: cluster.frames - frames }),
             Err(broken) if cluster.moment.now > bound => return Err(broken),
             Err(_) => {}

@@ -15,7 +15,7 @@ use std::fmt;
 use std::rc::Rc;
 use zerocopy::FromBytes;
 
-/// The only host with the bug.
+/// The only host whose services have the bug.
 const BUGGY: NodeId = NodeId(1);
 /// The bug shows each time that so many chances have passed.
 const BUG_INTERVAL: u64 = 40;
@@ -100,7 +100,7 @@ impl Mutation {
     };
 
     /// Returns the guarantees that it violates. The checkers must report at least one of them.
-    pub fn breaks(self) -> &'static [&'static str] {
+    pub fn violated_rules(self) -> &'static [&'static str] {
         use Mutation::*;
         match self {
             Corrupts => &["T1"],
@@ -135,8 +135,9 @@ impl Mutation {
         }
     }
 
-    /// Returns a frame between two hosts as it arrives. `None` if the bug loses it.
-    pub(super) fn frame(self, from: usize, to: usize, frame: &Rc<[u8]>) -> Option<Rc<[u8]>> {
+    /// Returns the frame unchanged, or `None` if the bug loses it. Only [`Mutation::Deafens`] does: tokens to the host
+    /// with index 0.
+    pub(super) fn filter_frame(self, from: usize, to: usize, frame: &Rc<[u8]>) -> Option<Rc<[u8]>> {
         let is_token =
             matches!(core_totem::wire::parse(frame), Ok(parsed) if matches!(parsed.packet, Packet::Token(_)));
         (self != Mutation::Deafens || to != 0 || from == 0 || !is_token).then(|| frame.clone())
@@ -163,7 +164,7 @@ struct Message {
 
 impl FaultyService {
     /// Adds the bug to a service. Returns the service unchanged if the bug concerns another service or host.
-    pub(super) fn around(service: Box<dyn Service>, mutation: Mutation, node: NodeId) -> Box<dyn Service> {
+    pub(super) fn wrap(service: Box<dyn Service>, mutation: Mutation, node: NodeId) -> Box<dyn Service> {
         let affected = match mutation {
             Mutation::Lags | Mutation::Ignores => ServiceId::Cpg,
             Mutation::Claims | Mutation::Hurries | Mutation::Cheats | Mutation::Believes => ServiceId::Votequorum,
@@ -177,59 +178,64 @@ impl FaultyService {
         Box::new(FaultyService { service, mutation, count: 0, late, hoard, in_transition: false })
     }
 
-    fn is_time(&mut self) -> bool {
+    /// Counts one chance for the bug to show. Returns true for every [`BUG_INTERVAL`]th chance.
+    fn count_chance(&mut self) -> bool {
         self.count += 1;
         self.count.is_multiple_of(BUG_INTERVAL)
     }
 
+    /// Passes a message to the wrapped service, without any bug.
     fn deliver_to_service(&mut self, host: &mut dyn Host, message: &Message) {
         self.service.deliver(host, message.id, &message.bytes, message.from, false);
     }
 
-    fn deliver_late(&mut self, host: &mut dyn Host) {
+    /// Passes all messages that were held back to the wrapped service, oldest first.
+    fn deliver_held_messages(&mut self, host: &mut dyn Host) {
         while let Some(message) = self.late.pop_front() {
             self.deliver_to_service(host, &message);
         }
     }
 
-    /// Delivers one message after some others, but before the sender's next one.
-    fn foresee(&mut self, host: &mut dyn Host, message: Message) {
+    /// Delivers a message, or now and then holds it back so that other senders' messages overtake it. A held message is
+    /// delivered before its sender's next one.
+    fn deliver_out_of_causal_order(&mut self, host: &mut dyn Host, message: Message) {
         let same = self.late.front().is_some_and(|late| late.from == message.from);
         if same || self.count.is_multiple_of(LATE_INTERVAL) {
-            self.deliver_late(host);
+            self.deliver_held_messages(host);
         }
-        if self.is_time() && self.late.is_empty() {
+        if self.count_chance() && self.late.is_empty() {
             self.late.push_back(message);
         } else {
             self.deliver_to_service(host, &message);
         }
     }
 
-    /// Swaps two messages if their senders are the same or differ, as the bug needs it.
-    fn swap(&mut self, host: &mut dyn Host, message: Message) {
-        let (first, second) = (self.late.front().and_then(identity), identity(&message));
+    /// Delivers a message, or now and then holds it back until the next one. Swaps the two if they have the same sender
+    /// ([`Mutation::Overtakes`]) or different senders ([`Mutation::Reorders`]).
+    fn deliver_swapped(&mut self, host: &mut dyn Host, message: Message) {
+        let (first, second) = (self.late.front().and_then(probe_message_id), probe_message_id(&message));
         let wanted = match (first.zip(second), self.mutation) {
             (Some((first, second)), Mutation::Overtakes) => first.from == second.from,
             (Some((first, second)), _) => first.from != second.from,
             (None, _) => true,
         };
         match (self.late.is_empty(), wanted) {
-            (true, _) if self.is_time() => self.late.push_back(message),
+            (true, _) if self.count_chance() => self.late.push_back(message),
             (true, _) => self.deliver_to_service(host, &message),
             (false, true) => {
                 self.deliver_to_service(host, &message);
-                self.deliver_late(host);
+                self.deliver_held_messages(host);
             }
             (false, false) => {
-                self.deliver_late(host);
+                self.deliver_held_messages(host);
                 self.deliver_to_service(host, &message);
             }
         }
     }
 }
 
-/// Returns which message of the probe it is. `None` for other messages.
-fn identity(message: &Message) -> Option<Id> {
+/// Reads the identity from a message of the probe. Returns `None` if the message is too short for one.
+fn probe_message_id(message: &Message) -> Option<Id> {
     Id::of(message.bytes.get(size_of::<RequestHeader>()..)?)
 }
 
@@ -265,7 +271,7 @@ impl Service for FaultyService {
             Mutation::Cheats => drop(host.map().set("quorum.auto_tie_breaker_node", "lowest")),
             _ => {}
         }
-        self.service.start(&mut FaultyHost::of(host, self.mutation, false))
+        self.service.start(&mut FaultyHost::new(host, self.mutation, false))
     }
     fn stop(&mut self, host: &mut dyn Host) {
         self.service.stop(host);
@@ -274,7 +280,7 @@ impl Service for FaultyService {
         self.service.connected(host, conn, peer);
     }
     fn request(&mut self, host: &mut dyn Host, conn: ConnId, id: u32, message: &[u8]) {
-        let now = self.is_time();
+        let shows_bug = self.count_chance();
         let mut message = message.to_vec();
         if self.mutation == Mutation::Believes
             && id == QDEVICE_POLL
@@ -282,7 +288,7 @@ impl Service for FaultyService {
         {
             poll.cast_vote = 1;
         }
-        self.service.request(&mut FaultyHost::of(host, self.mutation, now), conn, id, &message);
+        self.service.request(&mut FaultyHost::new(host, self.mutation, shows_bug), conn, id, &message);
     }
     fn disconnected(&mut self, host: &mut dyn Host, conn: ConnId) {
         self.service.disconnected(host, conn);
@@ -292,30 +298,30 @@ impl Service for FaultyService {
         let mut message = Message { id, bytes: message.to_vec(), from };
         let (own, mutation) = (from == BUGGY, self.mutation);
         match mutation {
-            Mutation::Rushes if id != PROBE_MESSAGE && !own && self.is_time() => return,
+            Mutation::Rushes if id != PROBE_MESSAGE && !own && self.count_chance() => return,
             Mutation::Lags if id == cpg::PROCJOIN && !own => return self.late.push_back(message),
             Mutation::Lags if id == cpg::MCAST => {
                 self.deliver_to_service(host, &message);
-                return self.deliver_late(host);
+                return self.deliver_held_messages(host);
             }
             Mutation::Ignores if id == cpg::PROCJOIN && !own => return,
             _ if self.id() != PROBE || id != PROBE_MESSAGE => {}
-            Mutation::Corrupts if self.is_time() => {
+            Mutation::Corrupts if self.count_chance() => {
                 if let Some(byte) = message.bytes.last_mut() {
                     *byte ^= 1;
                 }
             }
-            Mutation::Doubles if self.is_time() => self.deliver_to_service(host, &message),
-            Mutation::Forgets if own && self.is_time() => return,
-            Mutation::Skips if !own && !self.in_transition && self.is_time() => return,
+            Mutation::Doubles if self.count_chance() => self.deliver_to_service(host, &message),
+            Mutation::Forgets if own && self.count_chance() => return,
+            Mutation::Skips if !own && !self.in_transition && self.count_chance() => return,
             Mutation::Truncates if self.in_transition => return,
             Mutation::Holds if self.in_transition => return self.late.push_back(message),
-            Mutation::Overtakes | Mutation::Reorders => return self.swap(host, message),
-            Mutation::Foresees => return self.foresee(host, message),
+            Mutation::Overtakes | Mutation::Reorders => return self.deliver_swapped(host, message),
+            Mutation::Foresees => return self.deliver_out_of_causal_order(host, message),
             Mutation::Hoards => self.hoard.push(vec![0; HOARDED_BYTES]),
             _ => {}
         }
-        self.service.deliver(&mut FaultyHost::of(host, self.mutation, false), id, &message.bytes, from, false);
+        self.service.deliver(&mut FaultyHost::new(host, self.mutation, false), id, &message.bytes, from, false);
     }
 
     fn handle_configuration(&mut self, host: &mut dyn Host, configuration: &Configuration<'_>) {
@@ -325,12 +331,12 @@ impl Service for FaultyService {
             members.sort_unstable();
         }
         if self.mutation != Mutation::Holds {
-            self.deliver_late(host);
+            self.deliver_held_messages(host);
         }
         self.in_transition = configuration.transitional;
         self.service.handle_configuration(host, &Configuration { members: &members, ..*configuration });
         if !configuration.transitional {
-            self.deliver_late(host);
+            self.deliver_held_messages(host);
         }
     }
     fn takes_part_in_sync(&self) -> bool {
@@ -343,14 +349,14 @@ impl Service for FaultyService {
         self.service.sync_process(host)
     }
     fn sync_activate(&mut self, host: &mut dyn Host) {
-        self.service.sync_activate(&mut FaultyHost::of(host, self.mutation, false));
+        self.service.sync_activate(&mut FaultyHost::new(host, self.mutation, false));
     }
     fn sync_abort(&mut self, host: &mut dyn Host) {
         self.service.sync_abort(host);
     }
     fn timer(&mut self, host: &mut dyn Host, key: u32) {
         if self.mutation != Mutation::Believes || key != TIMER_DEVICE {
-            self.service.timer(&mut FaultyHost::of(host, self.mutation, false), key);
+            self.service.timer(&mut FaultyHost::new(host, self.mutation, false), key);
         }
     }
     fn map_changed(&mut self, host: &mut dyn Host, change: &Change) {
@@ -366,12 +372,12 @@ struct FaultyHost<'a> {
     host: &'a mut dyn Host,
     mutation: Mutation,
     /// Whether the bug shows in this call.
-    now: bool,
+    shows_bug: bool,
 }
 
 impl<'a> FaultyHost<'a> {
-    fn of(host: &'a mut dyn Host, mutation: Mutation, now: bool) -> FaultyHost<'a> {
-        FaultyHost { host, mutation, now }
+    fn new(host: &'a mut dyn Host, mutation: Mutation, shows_bug: bool) -> FaultyHost<'a> {
+        FaultyHost { host, mutation, shows_bug }
     }
 }
 
@@ -411,8 +417,8 @@ impl Host for FaultyHost<'_> {
     }
     fn multicast(&mut self, id: u16, guarantee: Guarantee, parts: &[&[u8]]) -> Result<(), CsError> {
         match self.mutation {
-            Mutation::Swallows if self.now => Ok(()),
-            Mutation::Lies if self.now => {
+            Mutation::Swallows if self.shows_bug => Ok(()),
+            Mutation::Lies if self.shows_bug => {
                 self.host.multicast(id, guarantee, parts)?;
                 Err(CsError::TryAgain)
             }

@@ -12,10 +12,12 @@ impl Links {
         Links { nodes, cut: vec![false; nodes * nodes] }
     }
 
-    pub(super) fn open(&self, from: usize, to: usize) -> bool {
+    /// Returns whether frames pass in this direction. Nodes are given by index.
+    pub(super) fn is_open(&self, from: usize, to: usize) -> bool {
         !self.cut[from * self.nodes + to]
     }
 
+    /// Restores all paths in both directions.
     pub(super) fn heal(&mut self) {
         self.cut.fill(false);
     }
@@ -25,7 +27,7 @@ impl Links {
         self.cut[from * self.nodes + to] = true;
     }
 
-    /// Splits the nodes in two. Bit n of `side` says on which side node n is.
+    /// Cuts all paths between the nodes whose bit is set in `side` and the others. Earlier cuts stay.
     pub(super) fn split(&mut self, side: u64) {
         for from in 0..self.nodes {
             for to in 0..self.nodes {

@@ -34,7 +34,7 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// Returns the run of a seed.
+    /// Returns the plan that a seed determines, with 1 to 32 hosts. Small clusters are the most likely.
     pub fn new(seed: u64) -> Plan {
         let mut random = Random::new(seed ^ 0x0073_696d);
         let hosts = match random.below(100) {
@@ -75,7 +75,8 @@ impl Plan {
         Plan { faults: 0, one_way: false, disks_fail: false, replays: false, voting: Voting::None, mtu: 65536, ..plan }
     }
 
-    /// Returns totem's parameters on a host.
+    /// Returns totem's parameters on a host. The timeouts grow with the number of hosts. `ring_seq` is the ring
+    /// sequence number on the host's disk.
     pub fn totem(&self, nodeid: NodeId, ring_seq: u64) -> Config {
         let more = self.hosts.saturating_sub(2) as u32;
         let token = if self.default_timers { 3000 + 650 * more } else { 300 + 30 * more };

@@ -56,12 +56,12 @@ impl History {
     }
 
     /// Returns whether it prints each event.
-    pub fn traces(&self) -> bool {
+    pub fn is_tracing(&self) -> bool {
         self.trace
     }
 
-    /// Records what was observed on a host. Leaves out frequent events unless it prints them.
-    pub fn see(&mut self, moment: Moment, instance: Instance, seen: &HostEvent) {
+    /// Adds an event to its host's history as text. Leaves out frequent events, such as messages, unless tracing is on.
+    pub fn record_event(&mut self, moment: Moment, instance: Instance, seen: &HostEvent) {
         let text = match seen {
             HostEvent::Delivered { from, message } => {
                 if !self.trace {
@@ -83,11 +83,11 @@ impl History {
             }
             other => format!("{other:?}"),
         };
-        self.note(moment, instance.0, text);
+        self.record_line(moment, instance.0, text);
     }
 
-    /// Records an event of a host.
-    pub fn note(&mut self, moment: Moment, node: NodeId, text: String) {
+    /// Adds a line to a host's history and drops the oldest if that is full. Prints the line if tracing is on.
+    pub fn record_line(&mut self, moment: Moment, node: NodeId, text: String) {
         if self.trace {
             println!("{moment} {node}: {text}");
         }
@@ -98,7 +98,8 @@ impl History {
         lines.push_back(format!("{moment}: {text}"));
     }
 
-    /// Returns the report of the violated guarantees.
+    /// Returns the report of a failed run: the violated guarantees, the plan, the last events of each host, and the
+    /// command that repeats it.
     pub fn report(&self, plan: &Plan, moment: Moment, broken: Vec<BrokenGuarantee>) -> Violation {
         let mut report = format!("seed {} violated a guarantee at {moment}\n", plan.seed);
         for BrokenGuarantee { rule, text } in &broken {

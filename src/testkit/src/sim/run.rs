@@ -46,6 +46,8 @@ pub fn run_twice(seed: u64) -> Result<Outcome, Box<Violation>> {
     Err(Box::new(cluster.history.report(&cluster.plan, cluster.moment, broken)))
 }
 
+/// Runs the phase with faults, the phase without, and the final checks. Returns the virtual time from the end of the
+/// faults until all rings were stable, or the violated guarantees.
 fn run_phases(cluster: &mut Cluster) -> Result<Nanos, Vec<BrokenGuarantee>> {
     let one = |broken| vec![broken];
     cluster.start_all().map_err(one)?;
@@ -54,12 +56,12 @@ fn run_phases(cluster: &mut Cluster) -> Result<Nanos, Vec<BrokenGuarantee>> {
     let end = cluster.moment.now + cluster.plan.faults;
     cluster.run_until(end).map_err(one)?;
     cluster.stop_faults().map_err(one)?;
-    let calm = cluster.moment.now;
+    let faults_ended = cluster.moment.now;
     if cluster.plan.one_way {
         check_ring_changes(cluster).map_err(one)?;
     }
-    settle(cluster).map_err(one)?;
-    let settled = cluster.moment.now - calm;
+    await_stable_rings(cluster).map_err(one)?;
+    let settled = cluster.moment.now - faults_ended;
     cluster.next_act = Nanos::MAX;
     check_idle(cluster).map_err(one)?;
     let broken = cluster.judge.finish(!cluster.plan.one_way);
@@ -79,8 +81,9 @@ fn check_ring_changes(cluster: &mut Cluster) -> Result<(), BrokenGuarantee> {
     Ok(())
 }
 
-/// Waits until all hosts are settled. Fails after [`Plan::settle`].
-fn settle(cluster: &mut Cluster) -> Result<(), BrokenGuarantee> {
+/// Runs the cluster until all hosts have ended the sync in one ring, or in any rings if one direction stays cut. Fails
+/// (T12) after [`Plan::settle`].
+fn await_stable_rings(cluster: &mut Cluster) -> Result<(), BrokenGuarantee> {
     let bound = cluster.moment.now + cluster.plan.settle;
     // Hosts that paused or lost the token have not noticed it yet.
     if !cluster.plan.one_way {
@@ -95,7 +98,8 @@ fn settle(cluster: &mut Cluster) -> Result<(), BrokenGuarantee> {
     }
 }
 
-/// Checks, after all clients have stopped, that accepted messages are delivered and the configuration lasts.
+/// Runs the cluster after the clients have stopped, so that the last messages arrive. Fails if an idle engine uses too
+/// much memory (T13), or if the hosts are not in one stable ring (T12) although no path is cut.
 fn check_idle(cluster: &mut Cluster) -> Result<(), BrokenGuarantee> {
     cluster.run_until(cluster.moment.now + QUIET)?;
     let bound = cluster.moment.now + cluster.plan.settle;
@@ -109,5 +113,5 @@ fn check_idle(cluster: &mut Cluster) -> Result<(), BrokenGuarantee> {
     while cluster.plan.one_way && !done(cluster) && cluster.moment.now < bound {
         cluster.run_until(cluster.moment.now + SECOND / 4)?;
     }
-    cluster.idle_memory()
+    cluster.check_idle_memory()
 }

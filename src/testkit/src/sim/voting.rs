@@ -56,12 +56,12 @@ impl Voting {
         fits[random.below(fits.len() as u64) as usize]
     }
 
-    /// Returns whether a restarted host waits for all.
+    /// Returns whether `wait_for_all` is in effect: a restarted host is not quorate before it has seen all nodes.
     pub fn waits_for_all(self) -> bool {
         matches!(self, Voting::TwoNode | Voting::WaitForAll | Voting::LastMan)
     }
 
-    /// Returns the configuration of host `index` of `hosts`.
+    /// Returns the cmap keys of host `index` in a cluster of `hosts`: the node list and the `quorum` section.
     pub fn map(self, hosts: usize, index: usize) -> Map {
         let mut map = Map::new();
         let mut put = |key: &str, value: Value| map.set(key, value).expect("a valid key");

@@ -22,7 +22,7 @@ const JOB: &str = "/org/freedesktop/systemd1/job/1";
 /// A unit whose job waits for another unit. The job ends after it was queried twice. Other jobs end at once.
 const QUEUED: &str = "queued.service";
 /// The states of this unit until its job ends.
-const WAITS: [&str; 3] = ["waits", "waits still", "waits no more"];
+const QUEUED_STATES: [&str; 3] = ["waits", "waits still", "waits no more"];
 
 /// Serves calls until its host ends. Writes each call to the file `calls`.
 ///
@@ -50,19 +50,19 @@ pub fn serve(calls: &str) {
         }
         let object = message.path().map(|path| path.to_string()).unwrap_or_default();
         writeln!(calls, "{member} {object} {first} {second}").expect("the file");
-        if let Some(reply) = reply(&message, &member, &object, &first, &second, &mut states) {
+        if let Some(reply) = handle_call(&message, &member, &object, &first, &second, &mut states) {
             // The caller may have ended.
             let _ignored = channel.send(reply);
             let ended = match &*member {
                 "StartUnit" | "StopUnit" | "RestartUnit" if first != QUEUED => Some(&*first),
-                "Get" if second == "Job" && states.get("queued_service") == Some(&WAITS[2]) => {
+                "Get" if second == "Job" && states.get("queued_service") == Some(&QUEUED_STATES[2]) => {
                     states.insert("queued_service".to_owned(), "active");
                     Some(QUEUED)
                 }
                 _ => None,
             };
             if let Some(unit) = ended {
-                let _ignored = channel.send(job_removed(unit));
+                let _ignored = channel.send(job_removed(unit)); // the bus may have ended
             }
             channel.flush();
         }
@@ -76,13 +76,15 @@ fn job_removed(unit: &str) -> Message {
     signal.append3(1_u32, dbus::Path::new(JOB).expect("a path"), unit.to_owned()).append1("done")
 }
 
-fn error(message: &Message, name: &str) -> Message {
+/// Returns the D-Bus error `org.freedesktop.systemd1.NAME` as the reply to a call.
+fn error_reply(message: &Message, name: &str) -> Message {
     let name = format!("org.freedesktop.systemd1.{name}");
     message.error(&name.into(), &CString::new("it is refused").expect("no NUL"))
 }
 
-/// Returns the reply to a call. `None`: there is none.
-fn reply(
+/// Returns the reply to a call of the method `member` with the string arguments `first` and `second`, and updates the
+/// units' `states`. The unit's name selects errors and odd replies. Returns `None` for a call that is to time out.
+fn handle_call(
     message: &Message,
     member: &str,
     object: &str,
@@ -94,8 +96,8 @@ fn reply(
     let escaped = first.replace(['.', '@', '-'], "_");
     Some(match member {
         "LoadUnit" => match first {
-            "invalid.service" => error(message, "InvalidName"),
-            "unloaded.service" => error(message, "LoadFailed"),
+            "invalid.service" => error_reply(message, "InvalidName"),
+            "unloaded.service" => error_reply(message, "LoadFailed"),
             "odd.service" => message.method_return().append1("no path"),
             "silent.service" => return None,
             _ => path(format!("{UNITS}{escaped}")),
@@ -103,11 +105,11 @@ fn reply(
         "Get" if second == "Job" => {
             let unit = object.strip_prefix(UNITS).unwrap_or_default();
             let state = states.get(unit).copied().unwrap_or_default();
-            let looks = WAITS.iter().position(|waits| *waits == state);
-            if let Some(next) = looks.and_then(|looks| WAITS.get(looks + 1)) {
+            let queries = QUEUED_STATES.iter().position(|waits| *waits == state);
+            if let Some(next) = queries.and_then(|queries| QUEUED_STATES.get(queries + 1)) {
                 states.insert(unit.to_owned(), next);
             }
-            let job = if looks.is_some() { JOB } else { "/" };
+            let job = if queries.is_some() { JOB } else { "/" };
             message.method_return().append1(Variant((1_u32, dbus::Path::new(job).expect("a path"))))
         }
         "Get" => {
@@ -119,23 +121,23 @@ fn reply(
                 "LoadState" => "loaded".to_owned(),
                 "ActiveState" if unit == "mute_service" => return None,
                 "ActiveState" => {
-                    let state = states.get(unit).copied().filter(|state| !WAITS.contains(state));
+                    let state = states.get(unit).copied().filter(|state| !QUEUED_STATES.contains(state));
                     state.unwrap_or("inactive").to_owned()
                 }
-                _ => return Some(error(message, "NoSuchProperty")),
+                _ => return Some(error_reply(message, "NoSuchProperty")),
             };
             message.method_return().append1(Variant(value))
         }
         "StartUnit" | "StopUnit" | "RestartUnit" => match first {
-            "nosuch.service" => error(message, "NoSuchUnit"),
-            "denied.service" => error(message, "Denied"),
+            "nosuch.service" => error_reply(message, "NoSuchUnit"),
+            "denied.service" => error_reply(message, "Denied"),
             "oddjob.service" => message.method_return().append1("no path"),
             "slow.service" => return None,
             _ => {
                 let state = match (member, first) {
                     ("StopUnit", _) => "inactive",
                     (_, "lazy.service") => "activating",
-                    (_, "queued.service") => WAITS[0],
+                    (_, "queued.service") => QUEUED_STATES[0],
                     (_, "failing.service") => "failed",
                     _ => "active",
                 };

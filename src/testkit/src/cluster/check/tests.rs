@@ -8,48 +8,48 @@ const FIRST: &str = "I 1:10\nC 1:10:0,2:20:0 - 2:20:4\nT 1.8 1,2\nQ 1 1.8 1,2\n\
 const SECOND: &str = "I 2:20\nC 1:10:0,2:20:0 - 1:10:4\nT 1.8 1,2\nQ 1 1.8 1,2\n\
     A 1 9 bb\nS 1\nD 1:10 1 9 aa\nD 2:20 1 9 bb\nA 2 9 dd\nS 2\nD 1:10 2 9 cc\nD 2:20 2 9 dd\nX\n";
 
-/// Returns the judge's report on two logs in a cluster of two. The first witness is settled.
-fn judged(first: &str, second: &str) -> Vec<String> {
-    judged_beside(true, first, second)
+/// Returns the judge's report on two logs in a cluster of two. The first witness is drained.
+fn judge_logs(first: &str, second: &str) -> Vec<String> {
+    judge_logs_with(true, first, second)
 }
 
-/// Like [`judged`]. `tells_leaves` is for the second witness.
-fn judged_beside(tells_leaves: bool, first: &str, second: &str) -> Vec<String> {
+/// Returns the same as [`judge_logs`], with `reports_leaves` set for the second witness.
+fn judge_logs_with(reports_leaves: bool, first: &str, second: &str) -> Vec<String> {
     let events = |text: &str| text.lines().map(|line| line.parse().unwrap()).collect::<Vec<Event>>();
     let (first, second) = (events(first), events(second));
-    let first = Witness { node: 1, settled: true, tells_leaves: true, events: &first };
-    let second = Witness { node: 2, settled: false, tells_leaves, events: &second };
-    broken(&[first, second], 2)
+    let first = Witness { node: 1, is_drained: true, reports_leaves: true, events: &first };
+    let second = Witness { node: 2, is_drained: false, reports_leaves, events: &second };
+    find_violations(&[first, second], 2)
 }
 
 /// Checks that the first log violates a guarantee after one passage is replaced.
-fn breaks(promise: &str, from: &str, to: &str) {
+fn assert_violates(promise: &str, from: &str, to: &str) {
     assert!(FIRST.contains(from), "{from:?}");
-    let found = judged(&FIRST.replacen(from, to, 1), SECOND);
+    let found = judge_logs(&FIRST.replacen(from, to, 1), SECOND);
     assert!(found.iter().any(|line| line.starts_with(promise)), "{promise}: {found:?}");
 }
 
 #[test]
 fn correct_logs_violate_nothing() {
-    assert_eq!(judged(FIRST, SECOND), Vec::<String>::new());
+    assert_eq!(judge_logs(FIRST, SECOND), Vec::<String>::new());
 }
 
 #[test]
 fn each_violated_guarantee_is_found() {
-    breaks("T1", "D 2:20 1 9 bb", "D 2:20 1 9 b0");
-    breaks("T2", "D 2:20 1 9 bb\n", "D 2:20 1 9 bb\nD 2:20 1 9 bb\n");
-    breaks("T3", "D 1:10 3 1 ee\n", "");
-    breaks(
+    assert_violates("T1", "D 2:20 1 9 bb", "D 2:20 1 9 b0");
+    assert_violates("T2", "D 2:20 1 9 bb\n", "D 2:20 1 9 bb\nD 2:20 1 9 bb\n");
+    assert_violates("T3", "D 1:10 3 1 ee\n", "");
+    assert_violates(
         "T4",
         "D 2:20 1 9 bb\nA 2 9 cc\nS 2\nD 1:10 2 9 cc\nD 2:20 2 9 dd\n",
         "D 2:20 1 9 bb\nA 2 9 cc\nS 2\nD 1:10 2 9 cc\nA 4 9 ff\nS 4\nA 5 9 f0\nS 5\nD 1:10 5 9 f0\n",
     );
-    breaks("T6", "D 1:10 2 9 cc\nD 2:20 2 9 dd\n", "D 2:20 2 9 dd\nD 1:10 2 9 cc\n");
-    breaks("T7", "T 1.8 1,2", "T 1.8 1,2,3");
-    breaks("T7", "T 1.12 1\n", "T 1.4 1\n");
-    breaks("T11", "C 1:10:0,2:20:0 - 2:20:4", "C 1:10:0 - 1:10:1");
-    breaks("T11", "C 1:10:0 2:20:3 -", "C 1:10:0 3:30:3 -");
-    breaks("Q1", "Q 0 1.12 1", "Q 1 1.12 1");
+    assert_violates("T6", "D 1:10 2 9 cc\nD 2:20 2 9 dd\n", "D 2:20 2 9 dd\nD 1:10 2 9 cc\n");
+    assert_violates("T7", "T 1.8 1,2", "T 1.8 1,2,3");
+    assert_violates("T7", "T 1.12 1\n", "T 1.4 1\n");
+    assert_violates("T11", "C 1:10:0,2:20:0 - 2:20:4", "C 1:10:0 - 1:10:1");
+    assert_violates("T11", "C 1:10:0 2:20:3 -", "C 1:10:0 3:30:3 -");
+    assert_violates("Q1", "Q 0 1.12 1", "Q 1 1.12 1");
 }
 
 #[test]
@@ -58,9 +58,9 @@ fn members_that_move_together_must_receive_the_same() {
     let whole = |text: &str| text.replace("T 1.8 1,2", "T 1.4 1,2\nT 1.8 1,2");
     let third = whole(SECOND).replace('X', "C 1:10:0,2:20:0 - -\nT 1.12 1,2");
     let first = whole(FIRST).replace("C 1:10:0 2:20:3 -\nT 1.12 1\nQ 0 1.12 1", "C 1:10:0,2:20:0 - -\nT 1.12 1,2");
-    assert_eq!(judged(&first, &third), Vec::<String>::new());
+    assert_eq!(judge_logs(&first, &third), Vec::<String>::new());
     let less = third.replace("D 1:10 2 9 cc\n", "");
-    assert!(judged(&first, &less).iter().any(|line| line.starts_with("T8")), "{:?}", judged(&first, &less));
+    assert!(judge_logs(&first, &less).iter().any(|line| line.starts_with("T8")), "{:?}", judge_logs(&first, &less));
 }
 
 #[test]
@@ -68,8 +68,8 @@ fn messages_must_follow_those_that_their_sender_had_received() {
     // The sender of dd had received cc. The delivery of dd is not in its own log.
     let second = SECOND.replace("A 2 9 dd\nS 2\nD 1:10 2 9 cc\nD 2:20 2 9 dd\n", "D 1:10 2 9 cc\nA 2 9 dd\nS 2\n");
     let first = FIRST.replace("D 1:10 2 9 cc\nD 2:20 2 9 dd\n", "D 2:20 2 9 dd\nD 1:10 2 9 cc\n");
-    assert_eq!(judged(FIRST, &second), Vec::<String>::new());
-    assert!(judged(&first, &second).iter().any(|line| line.starts_with("T5")));
+    assert_eq!(judge_logs(FIRST, &second), Vec::<String>::new());
+    assert!(judge_logs(&first, &second).iter().any(|line| line.starts_with("T5")));
 }
 
 /// A message of one byte has only the last byte of its number. After an absence of more than 256 messages, it would be taken
@@ -87,8 +87,8 @@ fn short_messages_are_not_taken_for_those_of_earlier_rings() {
          A 3 9 ee\nS 3\n{last}X\n",
         SECOND.trim_end_matches("X\n")
     );
-    assert_eq!(judged(&first, &second), Vec::<String>::new());
-    let lines = judged(&first, &second.replace(last, "D 1:10 45 1 ff\nD 2:20 3 9 ee\n"));
+    assert_eq!(judge_logs(&first, &second), Vec::<String>::new());
+    let lines = judge_logs(&first, &second.replace(last, "D 1:10 45 1 ff\nD 2:20 3 9 ee\n"));
     assert!(lines.iter().any(|line| line.starts_with("T6")), "{lines:?}");
 }
 
@@ -99,12 +99,12 @@ fn only_the_reference_may_omit_members_that_were_away() {
     let together = "C 1:10:0,2:20:0 - 2:20:4\nT 1.16 1,2\nQ 1 1.16 1,2\n";
     let first = format!("{FIRST}{together}A 4 9 ff\nS 4\nD 1:10 4 9 ff\n");
     let second = format!("{}T 1.16 1,2\nQ 1 1.16 1,2\nD 1:10 4 9 ff\nX\n", SECOND.trim_end_matches("X\n"));
-    assert_eq!(judged_beside(false, &first, &second), Vec::<String>::new());
-    let lines = judged(&first, &second);
+    assert_eq!(judge_logs_with(false, &first, &second), Vec::<String>::new());
+    let lines = judge_logs(&first, &second);
     assert!(lines.iter().any(|line| line.starts_with("T4")), "{lines:?}");
     // If its sender has not seen node 2 leave and join, there is no reason to miss the message.
     let both = first.replace("C 1:10:0 2:20:3 -\nT 1.12 1\nQ 0 1.12 1\n", "").replace(together, "T 1.16 1,2\n");
-    let lines = judged_beside(false, &both, &second);
+    let lines = judge_logs_with(false, &both, &second);
     assert!(lines.iter().any(|line| line.starts_with("T4")), "{lines:?}");
 }
 
@@ -117,7 +117,7 @@ fn members_that_lost_each_other_may_receive_different_events() {
     let then = |log: &str, changes: &str| format!("{log}{changes}T 1.12 1,2\nQ 1 1.12 1,2\nT 1.16 1,2\n");
     let one = then(&first, "C 1:10:0 2:20:3 -\nC 1:10:0,2:20:0 - 2:20:4\n");
     let two = then(&second, "C 2:20:0 1:10:3 -\nC 1:10:0,2:20:0 - 1:10:4\n");
-    assert_eq!(judged(&one, &two), Vec::<String>::new());
-    let lines = judged(&then(&first, ""), &then(&second, ""));
+    assert_eq!(judge_logs(&one, &two), Vec::<String>::new());
+    let lines = judge_logs(&then(&first, ""), &then(&second, ""));
     assert!(lines.iter().any(|line| line.starts_with("T8")), "{lines:?}");
 }

@@ -26,15 +26,15 @@ struct Member {
     life: u32,
     group: u8,
     /// Whether the process runs and has not requested to leave.
-    wants_in: bool,
+    wants_membership: bool,
     /// Whether the process runs.
-    lives: bool,
+    is_running: bool,
     /// The group's members according to the received events, or `None` before its own join.
     view: Option<BTreeSet<Process>>,
     items: Vec<Item>,
     /// The number of each sender's next message, or `None` if any number may be the next.
     next: BTreeMap<Process, Option<u64>>,
-    parts: BTreeMap<Process, Vec<u8>>,
+    fragments: BTreeMap<Process, Vec<u8>>,
     sent: u64,
 }
 
@@ -47,19 +47,32 @@ pub(super) struct Groups {
 }
 
 impl Groups {
-    pub(super) fn see(&mut self, view: &View, instance: Instance, seen: &HostEvent) -> Result<(), BrokenGuarantee> {
+    /// Records an event of a process in a group, or the end of its host. Fails if a delivery or a change of the group
+    /// violates T1, T2, T8 or T11. Ignores all other events.
+    pub(super) fn check_event(
+        &mut self,
+        view: &View,
+        instance: Instance,
+        seen: &HostEvent,
+    ) -> Result<(), BrokenGuarantee> {
         let (process, seen) = match seen {
             HostEvent::Cpg(process, seen) => (*process, seen),
             HostEvent::Ended => {
                 for (_, member) in self.members.iter_mut().filter(|(process, _)| process.node == instance.0) {
-                    (member.lives, member.wants_in) = (false, false);
+                    (member.is_running, member.wants_membership) = (false, false);
                 }
                 return Ok(());
             }
             _ => return Ok(()),
         };
         if let Cpg::Joining { group } = seen {
-            let member = Member { life: instance.1, group: *group, wants_in: true, lives: true, ..Member::default() };
+            let member = Member {
+                life: instance.1,
+                group: *group,
+                wants_membership: true,
+                is_running: true,
+                ..Member::default()
+            };
             self.members.insert(process, member);
             return Ok(());
         }
@@ -67,11 +80,11 @@ impl Groups {
         match seen {
             Cpg::Joining { .. } => Ok(()),
             Cpg::Leaving => {
-                member.wants_in = false;
+                member.wants_membership = false;
                 Ok(())
             }
             Cpg::Gone => {
-                (member.lives, member.wants_in) = (false, false);
+                (member.is_running, member.wants_membership) = (false, false);
                 Ok(())
             }
             Cpg::Sent { id, length } => {
@@ -81,16 +94,16 @@ impl Groups {
             }
             Cpg::Changed { members, joined, left } => {
                 let syncing = view.places.get(&instance.0).is_some_and(|place| !place.serving && !place.leaving);
-                member.changed(process, members, joined, left, syncing)
+                member.check_group_change(process, members, joined, left, syncing)
             }
             Cpg::Delivered { from, message } => {
                 self.delivered += 1;
-                member.delivered(&self.sent, process, *from, message)
+                member.check_delivery(&self.sent, process, *from, message)
             }
             Cpg::Part { from, first, last, bytes } => {
-                let Some(message) = member.part(*from, *first, *last, bytes) else { return Ok(()) };
+                let Some(message) = member.add_fragment(*from, *first, *last, bytes) else { return Ok(()) };
                 self.delivered += 1;
-                member.delivered(&self.sent, process, *from, &message)
+                member.check_delivery(&self.sent, process, *from, &message)
             }
         }
     }
@@ -100,10 +113,10 @@ impl Groups {
         (self.sent.len(), self.delivered)
     }
 
-    /// Returns a violation if a process has not received its own join or messages.
-    pub(super) fn undelivered(&self, view: &View) -> Option<BrokenGuarantee> {
+    /// Returns a violation of T3 if a process that runs and has not left lacks its own join or its last message.
+    pub(super) fn find_undelivered(&self, view: &View) -> Option<BrokenGuarantee> {
         let here = |process: &Process, member: &Member| {
-            member.wants_in && view.places.get(&process.node).is_some_and(|place| place.life == member.life)
+            member.wants_membership && view.places.get(&process.node).is_some_and(|place| place.life == member.life)
         };
         let lacks = |process: &Process, member: &Member| match &member.view {
             None => true,
@@ -115,7 +128,7 @@ impl Groups {
 
     /// Returns the violations in the whole history, one of each kind.
     pub(super) fn finish(&self, view: &View) -> Vec<BrokenGuarantee> {
-        let mut all: Vec<BrokenGuarantee> = self.undelivered(view).into_iter().collect();
+        let mut all: Vec<BrokenGuarantee> = self.find_undelivered(view).into_iter().collect();
         all.extend(self.check_views(view).err());
         all.extend(self.check_order().err());
         all
@@ -123,10 +136,12 @@ impl Groups {
 
     /// Checks that all processes know the members of their group at the end.
     fn check_views(&self, view: &View) -> Result<(), BrokenGuarantee> {
-        for (process, member) in self.members.iter().filter(|(_, member)| member.wants_in) {
+        for (process, member) in self.members.iter().filter(|(_, member)| member.wants_membership) {
             let Some(place) = view.places.get(&process.node) else { continue };
             let is_there = |(other, other_member): &(&Process, &Member)| {
-                other_member.wants_in && other_member.group == member.group && place.members.contains(&other.node)
+                other_member.wants_membership
+                    && other_member.group == member.group
+                    && place.members.contains(&other.node)
             };
             let actual: BTreeSet<Process> = self.members.iter().filter(is_there).map(|(&other, _)| other).collect();
             if member.view.as_ref() != Some(&actual) {
@@ -160,7 +175,9 @@ impl Groups {
 }
 
 impl Member {
-    fn changed(
+    /// Applies a change of the group that the process `own` received. Fails (T11) if the first change lacks its own
+    /// join, or if `members` does not follow from the last view. A leave during a sync gets no position in the order.
+    fn check_group_change(
         &mut self,
         own: Process,
         members: &[Process],
@@ -196,7 +213,7 @@ impl Member {
         }
         for &(process, reason) in left {
             self.next.remove(&process);
-            self.parts.remove(&process);
+            self.fragments.remove(&process);
             if reason == LEAVE && !syncing {
                 self.items.push(Item::Leave(process));
             }
@@ -205,16 +222,20 @@ impl Member {
         Ok(())
     }
 
-    fn part(&mut self, from: Process, first: bool, last: bool, bytes: &[u8]) -> Option<Vec<u8>> {
+    /// Appends a fragment to the message that `from` is sending. Returns the whole message after the last fragment,
+    /// otherwise `None`. Drops fragments of a message whose first fragment is missing.
+    fn add_fragment(&mut self, from: Process, first: bool, last: bool, bytes: &[u8]) -> Option<Vec<u8>> {
         if first {
-            self.parts.insert(from, Vec::new());
+            self.fragments.insert(from, Vec::new());
         }
-        let parts = self.parts.get_mut(&from)?;
-        parts.extend_from_slice(bytes);
-        if last { self.parts.remove(&from) } else { None }
+        let fragments = self.fragments.get_mut(&from)?;
+        fragments.extend_from_slice(bytes);
+        if last { self.fragments.remove(&from) } else { None }
     }
 
-    fn delivered(
+    /// Records a message that the process `own` received. Fails if it was not sent like this (T1), its sender is no
+    /// member (T11), or it repeats (T2) or skips (T8) a number. `sent` has the length of each accepted message.
+    fn check_delivery(
         &mut self,
         sent: &BTreeMap<Id, usize>,
         own: Process,

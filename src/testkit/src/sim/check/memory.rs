@@ -16,12 +16,13 @@ pub struct Memory {
 }
 
 impl Memory {
+    /// Records an engine's memory after a call. Fails (T13) if it exceeds [`BYTES_MAX`].
     pub(super) fn check_awake(&mut self, instance: Instance, bytes: i64) -> Result<(), BrokenGuarantee> {
         self.highest = self.highest.max(bytes);
         if bytes > BYTES_MAX { Err(broken!("T13", "{instance:?} holds {bytes} bytes")) } else { Ok(()) }
     }
 
-    /// Checks a host's memory after some time without messages.
+    /// Checks a host's memory after some time without messages. Fails (T13) if it exceeds the limit for idle engines.
     pub fn check_idle(&self, instance: Instance, bytes: i64) -> Result<(), BrokenGuarantee> {
         if bytes > IDLE_MAX { Err(broken!("T13", "{instance:?} holds {bytes} bytes while idle")) } else { Ok(()) }
     }

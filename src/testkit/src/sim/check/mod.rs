@@ -78,19 +78,21 @@ impl Judge {
         }
     }
 
-    /// Checks an event of a host.
-    pub fn see(&mut self, now: Nanos, instance: Instance, seen: &HostEvent) -> Result<(), BrokenGuarantee> {
+    /// Passes an event of a host to all checkers and updates `view`. Fails with the first guarantee that it violates.
+    /// Any request of the engine to its daemon, such as to exit, violates T12.
+    pub fn check_event(&mut self, now: Nanos, instance: Instance, seen: &HostEvent) -> Result<(), BrokenGuarantee> {
         if let HostEvent::Alarm(request) = seen {
             return Err(broken!("T12", "{instance:?} requests {request} from its daemon"));
         }
-        sync::see(&self.view, instance, seen)?;
-        self.cpg.see(&self.view, instance, seen)?;
-        self.totem.see(instance, seen)?;
-        self.view.see(instance, seen);
-        self.quorum.see(&self.view, now, instance, seen)
+        sync::check_event(&self.view, instance, seen)?;
+        self.cpg.check_event(&self.view, instance, seen)?;
+        self.totem.check_event(instance, seen)?;
+        self.view.update(instance, seen);
+        self.quorum.check_event(&self.view, now, instance, seen)
     }
 
-    /// Checks a host that is awake, after its engine was called.
+    /// Checks a host after a call of its engine: its quorum must not rest on an expired vote of the quorum device (Q4),
+    /// and its memory, `bytes`, must be within the limit (T13).
     pub fn check_awake(&mut self, now: Nanos, instance: Instance, bytes: i64) -> Result<(), BrokenGuarantee> {
         self.quorum.check_awake(now, instance)?;
         self.memory.check_awake(instance, bytes)
@@ -98,12 +100,14 @@ impl Judge {
 
     /// Returns whether all accepted messages were delivered to their senders, as far as these still run.
     pub fn all_delivered(&self) -> bool {
-        self.totem.undelivered(&self.view.alive()).is_none() && self.cpg.undelivered(&self.view).is_none()
+        self.totem.find_undelivered(&self.view.running_instances()).is_none()
+            && self.cpg.find_undelivered(&self.view).is_none()
     }
 
-    /// Returns all violated guarantees at the end of a run, when all hosts run. `one`: they must be in one ring.
+    /// Returns the guarantees that the whole history violates. Call it at the end of a run. `one` means that all hosts
+    /// are in one ring, so that all must be quorate.
     pub fn finish(&self, one: bool) -> Vec<BrokenGuarantee> {
-        let mut all = self.totem.finish(&self.view.alive());
+        let mut all = self.totem.finish(&self.view.running_instances());
         all.extend(self.cpg.finish(&self.view));
         if one {
             all.extend(self.quorum.finish(&self.view).err());
@@ -111,7 +115,8 @@ impl Judge {
         all
     }
 
-    /// Returns why the hosts are not settled, or `None` if they are.
+    /// Returns a violation of T12 unless every host is in a ring whose members have all ended its sync. With `one`, all
+    /// hosts must also be in the same ring.
     pub fn unsettled(&self, one: bool) -> Option<BrokenGuarantee> {
         liveness::unsettled(&self.view, one)
     }

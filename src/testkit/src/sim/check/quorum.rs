@@ -58,8 +58,9 @@ impl Quorum {
         }
     }
 
-    /// Checks an event that `view` already includes.
-    pub(super) fn see(
+    /// Records an event that `view` already includes. Fails if a quorum update or the end of a sync violates Q1, Q2 or
+    /// Q3. Does nothing in a run without votequorum.
+    pub(super) fn check_event(
         &mut self,
         view: &View,
         now: Nanos,
@@ -77,23 +78,25 @@ impl Quorum {
                 self.state.remove(&instance.0);
             }
             HostEvent::Configured { ring, members, transitional: false } => {
-                self.configured(now, instance.0, *ring, members);
+                self.record_new_ring(now, instance.0, *ring, members);
             }
-            HostEvent::Device(device) => self.device(now, instance.0, *device),
+            HostEvent::Device(device) => self.record_device_event(now, instance.0, *device),
             // A cluster of one is quorate before its first ring.
             HostEvent::Quorum { members, .. } if members.is_empty() => {}
             HostEvent::Quorum { quorate, members, ring } => {
                 self.reports += 1;
-                self.quorum(instance, *quorate, members, *ring)?;
-                self.at_most_one(view)?;
+                self.check_quorum_update(instance, *quorate, members, *ring)?;
+                self.check_single_quorate_ring(view)?;
             }
-            HostEvent::Serving => self.at_most_one(view)?,
+            HostEvent::Serving => self.check_single_quorate_ring(view)?,
             _ => {}
         }
         Ok(())
     }
 
-    fn configured(&mut self, now: Nanos, node: NodeId, ring: RingId, members: &[NodeId]) {
+    /// Records that a node entered a ring, and what it may know about quorum from its previous ring. If its device's
+    /// vote still counts, extends that time for the sync.
+    fn record_new_ring(&mut self, now: Nanos, node: NodeId, ring: RingId, members: &[NodeId]) {
         let Some(host) = self.state.get_mut(&node) else { return };
         // The host may know the result in the previous ring without having reported it.
         if let Some(left) = host.ring.filter(|left| host.reported != Some(*left)) {
@@ -109,14 +112,16 @@ impl Quorum {
         host.previous = std::mem::replace(&mut host.ring_members, members.to_vec());
         host.ring = Some(ring);
         if 2 * members.len() > self.hosts {
-            host.majorities.extend(extremes(members));
+            host.majorities.extend(lowest_and_highest(members));
         }
         if host.device_until > now {
             host.device_until = host.device_until.max(now + Nanos::from(DEVICE_SYNC_TIMEOUT) * MILLIS + REPORT_TIMEOUT);
         }
     }
 
-    fn device(&mut self, now: Nanos, node: NodeId, seen: Device) {
+    /// Moves the time until which the vote of a node's quorum device may count. A poll with a vote extends it. A poll
+    /// without one, or unregistering, limits it to [`REPORT_TIMEOUT`] from now.
+    fn record_device_event(&mut self, now: Nanos, node: NodeId, seen: Device) {
         let Some(host) = self.state.get_mut(&node) else { return };
         match seen {
             Device::Registered => {}
@@ -129,7 +134,9 @@ impl Quorum {
         }
     }
 
-    fn quorum(
+    /// Records a host's quorum update. Fails if the run's votequorum options do not allow `quorate` for these members:
+    /// majority (Q1), `wait_for_all` (Q2), `auto_tie_breaker` (Q3).
+    fn check_quorum_update(
         &mut self,
         instance: Instance,
         quorate: bool,
@@ -167,12 +174,13 @@ impl Quorum {
         Ok(())
     }
 
-    /// Checks that exactly half of the nodes are quorate only with the node that breaks the tie.
+    /// Checks Q3 for `auto_tie_breaker`: a majority must be quorate, a minority must not be, and exactly half may be
+    /// only with the node that breaks the tie. Records a majority for later ties.
     fn check_tie(&mut self, instance: Instance, quorate: bool, members: &[NodeId]) -> Result<(), BrokenGuarantee> {
         let (twice, hosts) = (2 * members.len(), self.hosts);
         let Some(host) = self.state.get_mut(&instance.0) else { return Ok(()) };
         if twice > hosts {
-            host.majorities = extremes(members).into_iter().collect();
+            host.majorities = lowest_and_highest(members).into_iter().collect();
             return if quorate {
                 Ok(())
             } else {
@@ -217,8 +225,8 @@ impl Quorum {
         Ok(())
     }
 
-    /// Checks that no two stable configurations are quorate. With a quorum device, that is the device's responsibility.
-    fn at_most_one(&self, view: &View) -> Result<(), BrokenGuarantee> {
+    /// Fails (Q1) if two stable rings are quorate. Checks only runs with a plain majority or `wait_for_all`.
+    fn check_single_quorate_ring(&self, view: &View) -> Result<(), BrokenGuarantee> {
         if !matches!(self.voting, Voting::Plain | Voting::WaitForAll) {
             return Ok(());
         }
@@ -233,7 +241,8 @@ impl Quorum {
         if both.len() > 1 { Err(broken!("Q1", "{both:?} are quorate")) } else { Ok(()) }
     }
 
-    /// Checks that all hosts are quorate once they are in one ring.
+    /// Fails (Q1) if a running host is not quorate in a run with votequorum. Call it only when all hosts are in one
+    /// ring.
     pub(super) fn finish(&self, view: &View) -> Result<(), BrokenGuarantee> {
         let lacks =
             |node: &&NodeId| self.voting != Voting::None && !self.state.get(node).is_some_and(|host| host.quorate);
@@ -244,6 +253,7 @@ impl Quorum {
     }
 }
 
-fn extremes(members: &[NodeId]) -> Option<(NodeId, NodeId)> {
+/// Returns the lowest and the highest node id, or `None` if there are no members.
+fn lowest_and_highest(members: &[NodeId]) -> Option<(NodeId, NodeId)> {
     members.iter().min().copied().zip(members.iter().max().copied())
 }

@@ -8,8 +8,9 @@ use crate::sim::event_log::{Cpg, HostEvent};
 /// The reason of a process's own join (`CPG_REASON_JOIN`).
 const JOINED: u32 = 1;
 
-/// Checks one event. Needs no history.
-pub(super) fn see(view: &View, instance: Instance, seen: &HostEvent) -> Result<(), BrokenGuarantee> {
+/// Fails (T11) if a message or the join of a process is delivered during a sync, or if the barrier is passed without
+/// exactly one state from each member. `view` must not include the event yet.
+pub(super) fn check_event(view: &View, instance: Instance, seen: &HostEvent) -> Result<(), BrokenGuarantee> {
     let Some(place) = view.places.get(&instance.0) else { return Ok(()) };
     let syncing = place.ring.is_some() && !place.serving && !place.leaving;
     match seen {

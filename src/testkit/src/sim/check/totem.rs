@@ -33,7 +33,9 @@ struct Epoch {
 }
 
 impl Epoch {
-    fn all(&self) -> impl Iterator<Item = Id> {
+    /// Returns the messages in the order of delivery: those of the regular configuration, then those of the
+    /// transitional one.
+    fn messages(&self) -> impl Iterator<Item = Id> {
         self.regular.iter().chain(&self.transitional).copied()
     }
 }
@@ -55,10 +57,12 @@ pub(super) struct Totem {
 }
 
 /// A host in a ring: the host, its epochs, and the index of the ring's epoch.
-type Side<'a> = (Instance, &'a [Epoch], usize);
+type HostInRing<'a> = (Instance, &'a [Epoch], usize);
 
 impl Totem {
-    pub(super) fn see(&mut self, instance: Instance, seen: &HostEvent) -> Result<(), BrokenGuarantee> {
+    /// Adds an event to the host's history. Fails if a stored ring id, a configuration or a delivery violates a
+    /// guarantee by itself. [`Totem::finish`] compares the hosts.
+    pub(super) fn check_event(&mut self, instance: Instance, seen: &HostEvent) -> Result<(), BrokenGuarantee> {
         match seen {
             HostEvent::Started { disk: false } => {
                 *self.disks_lost.entry(instance.0).or_default() += 1;
@@ -66,18 +70,20 @@ impl Totem {
                 self.stored.remove(&instance.0);
                 Ok(())
             }
-            HostEvent::Stored(ring) => self.stored(instance.0, *ring),
+            HostEvent::Stored(ring) => self.check_stored_ring_id(instance.0, *ring),
             HostEvent::Configured { ring, members, transitional: true } => {
                 if let Some(epoch) = self.history.entry(instance).or_default().last_mut() {
                     epoch.leaves_with = Some(members.clone());
                 }
                 self.leaving_with.insert(instance, members.clone());
-                let left = members.iter().find(|node| !self.was_with(instance, **node));
+                let left = members.iter().find(|node| !self.was_in_last_ring(instance, **node));
                 left.map_or(Ok(()), |node| {
                     Err(broken!("T9", "{instance:?} moves to {ring} with {node}, which was not in its ring"))
                 })
             }
-            HostEvent::Configured { ring, members, transitional: false } => self.configured(instance, *ring, members),
+            HostEvent::Configured { ring, members, transitional: false } => {
+                self.check_regular_configuration(instance, *ring, members)
+            }
             HostEvent::Refused(id) => {
                 self.refused.insert(*id);
                 Ok(())
@@ -89,19 +95,21 @@ impl Totem {
                 self.sent.insert(*id, Sent { length: *length, ring: ring.unwrap_or_default(), after });
                 Ok(())
             }
-            HostEvent::Delivered { from, message } => self.delivered(instance, *from, message),
+            HostEvent::Delivered { from, message } => self.check_delivery(instance, *from, message),
             _ => Ok(()),
         }
     }
 
     /// Returns whether a node was in the ring that `instance` leaves. If `instance` leaves none, returns whether the node is that
     /// host itself.
-    fn was_with(&self, instance: Instance, node: NodeId) -> bool {
+    fn was_in_last_ring(&self, instance: Instance, node: NodeId) -> bool {
         let last = self.history.get(&instance).and_then(|epochs| epochs.last());
         last.map_or(node == instance.0, |epoch| epoch.members.contains(&node))
     }
 
-    fn stored(&mut self, node: NodeId, ring: RingId) -> Result<(), BrokenGuarantee> {
+    /// Records the ring id that a node wrote to disk. Fails (T7) unless its sequence number is higher than the last
+    /// stored one.
+    fn check_stored_ring_id(&mut self, node: NodeId, ring: RingId) -> Result<(), BrokenGuarantee> {
         let last = self.stored.insert(node, ring.seq).unwrap_or(0);
         if ring.seq <= last {
             return Err(broken!("T7", "{node} stores ring {ring} after seq {last:x}"));
@@ -109,7 +117,14 @@ impl Totem {
         Ok(())
     }
 
-    fn configured(&mut self, instance: Instance, ring: RingId, members: &[NodeId]) -> Result<(), BrokenGuarantee> {
+    /// Starts the host's epoch in a new ring. Fails if no transitional configuration came before (T9). Also fails (T7)
+    /// if the ring id did not increase or was not stored, or if the host is no member.
+    fn check_regular_configuration(
+        &mut self,
+        instance: Instance,
+        ring: RingId,
+        members: &[NodeId],
+    ) -> Result<(), BrokenGuarantee> {
         let came_with = self
             .leaving_with
             .remove(&instance)
@@ -136,7 +151,9 @@ impl Totem {
         Ok(())
     }
 
-    fn delivered(&mut self, instance: Instance, from: NodeId, message: &[u8]) -> Result<(), BrokenGuarantee> {
+    /// Adds a delivered message to the host's current epoch. Fails if it was refused (T13), was not sent like this
+    /// (T1), is a duplicate (T2), comes after a later one of its sender (T4), or comes before any ring (T6).
+    fn check_delivery(&mut self, instance: Instance, from: NodeId, message: &[u8]) -> Result<(), BrokenGuarantee> {
         let id = Id::of(message).ok_or_else(|| broken!("T1", "a message that no host sent"))?;
         if self.refused.contains(&id) {
             return Err(broken!("T13", "{id:?} was refused and yet delivered to {instance:?}"));
@@ -167,22 +184,22 @@ impl Totem {
     /// Returns the violations in the whole history, one of each kind. `alive`: hosts that run at the end, after a long time
     /// without faults.
     pub(super) fn finish(&self, alive: &[Instance]) -> Vec<BrokenGuarantee> {
-        let mut rings: BTreeMap<Ring, Vec<Side<'_>>> = BTreeMap::new();
+        let mut rings: BTreeMap<Ring, Vec<HostInRing<'_>>> = BTreeMap::new();
         for (&instance, epochs) in &self.history {
             for (index, epoch) in epochs.iter().enumerate() {
                 rings.entry(epoch.ring).or_default().push((instance, epochs, index));
             }
         }
         let mut all = Vec::new();
-        all.extend(self.one_ring_per_message().err());
-        all.extend(self.causes_first().err());
-        all.extend(self.undelivered(alive));
-        for sides in rings.values() {
+        all.extend(self.check_one_ring_per_message().err());
+        all.extend(self.check_causal_order().err());
+        all.extend(self.find_undelivered(alive));
+        for hosts in rings.values() {
             let places: Vec<Positions> =
-                sides.iter().map(|(_, epochs, index)| Positions::of(&epochs[*index])).collect();
-            for (one, p) in sides.iter().enumerate() {
-                for (two, q) in sides.iter().enumerate().skip(one + 1) {
-                    all.extend(self.compare(*p, &places[one], *q, &places[two]));
+                hosts.iter().map(|(_, epochs, index)| Positions::of(&epochs[*index])).collect();
+            for (one, p) in hosts.iter().enumerate() {
+                for (two, q) in hosts.iter().enumerate().skip(one + 1) {
+                    all.extend(self.compare_hosts_in_ring(*p, &places[one], *q, &places[two]));
                 }
             }
         }
@@ -198,7 +215,7 @@ impl Totem {
     }
 
     /// Returns a violation if a host that runs never received its own message.
-    pub(super) fn undelivered(&self, alive: &[Instance]) -> Option<BrokenGuarantee> {
+    pub(super) fn find_undelivered(&self, alive: &[Instance]) -> Option<BrokenGuarantee> {
         let lost = |id: &&Id| {
             let instance = (id.from, id.life);
             alive.contains(&instance) && !self.places.get(&instance).is_some_and(|places| places.contains_key(id))
@@ -206,12 +223,13 @@ impl Totem {
         self.sent.keys().find(lost).map(|id| broken!("T3", "{id:?} never came back to its sender"))
     }
 
-    fn one_ring_per_message(&self) -> Result<(), BrokenGuarantee> {
+    /// Fails (T9) if two hosts received the same message in different rings.
+    fn check_one_ring_per_message(&self) -> Result<(), BrokenGuarantee> {
         let mut rings = BTreeMap::new();
         for (instance, epoch) in
             self.history.iter().flat_map(|(instance, epochs)| epochs.iter().map(move |epoch| (instance, epoch)))
         {
-            for id in epoch.all() {
+            for id in epoch.messages() {
                 let ring = *rings.entry(id).or_insert(epoch.ring);
                 if ring != epoch.ring {
                     let (one, other) = (ring.0, epoch.ring.0);
@@ -222,7 +240,8 @@ impl Totem {
         Ok(())
     }
 
-    fn causes_first(&self) -> Result<(), BrokenGuarantee> {
+    /// Fails (T5) if a host received a message before the last one that its sender had received when sending it.
+    fn check_causal_order(&self) -> Result<(), BrokenGuarantee> {
         for (instance, places) in &self.places {
             for (id, place) in places {
                 let cause = self.sent.get(id).and_then(|sent| sent.after);
@@ -236,7 +255,15 @@ impl Totem {
         Ok(())
     }
 
-    fn compare(&self, p: Side<'_>, of_p: &Positions, q: Side<'_>, of_q: &Positions) -> Vec<BrokenGuarantee> {
+    /// Returns the violations between two hosts in the same ring: other members (T7), another order or gaps (T6), and
+    /// differences in how they move to the next ring (T8, T9).
+    fn compare_hosts_in_ring(
+        &self,
+        p: HostInRing<'_>,
+        of_p: &Positions,
+        q: HostInRing<'_>,
+        of_q: &Positions,
+    ) -> Vec<BrokenGuarantee> {
         let (a, b) = (&p.1[p.2], &q.1[q.2]);
         let mut all = Vec::new();
         if a.members != b.members {
@@ -262,7 +289,7 @@ impl Totem {
     /// one.
     fn check_order(&self, p: Instance, a: &Epoch, q: Instance, of_q: &Positions) -> Result<(), BrokenGuarantee> {
         let mut last = None;
-        for id in a.all() {
+        for id in a.messages() {
             let Some(&here) = of_q.all.get(&id) else { continue };
             if last.is_some_and(|last| here < last) {
                 return Err(broken!("T6", "{p:?} and {q:?} differ in the order of {id:?} in ring {}", a.ring.0));
@@ -272,7 +299,7 @@ impl Totem {
         // If p received a message before one that q received in the regular configuration, q must have both.
         let Some(common) = a.regular.iter().rposition(|id| of_q.regular.contains(id)) else { return Ok(()) };
         for id in &a.regular[..common] {
-            if !of_q.regular.contains(id) && !self.began_without(*id, a.ring, q) {
+            if !of_q.regular.contains(id) && !self.may_have_missed_start(*id, a.ring, q) {
                 let sent = self.sent.get(id);
                 return Err(broken!("T6", "{q:?} lacks {id:?} in ring {}, {p:?} has it; {sent:?}", a.ring.0));
             }
@@ -280,7 +307,8 @@ impl Totem {
         Ok(())
     }
 
-    /// Checks two hosts that move together from one ring to the next.
+    /// Checks two hosts that move from one ring to the same next ring. They must have the same transitional
+    /// configuration, with both in it (T9), and must have received the same messages (T8).
     fn check_common_move(
         &self,
         p: Instance,
@@ -296,7 +324,10 @@ impl Totem {
             return Err(broken!("T9", "{p:?} leaves {ring} with {with_p:?}, {q:?} with {with_q:?}"));
         }
         let differ = |one: &Positions, other: &Positions, lacking: Instance| {
-            one.all.keys().find(|id| !other.all.contains_key(id) && !self.began_without(**id, a.ring, lacking)).copied()
+            one.all
+                .keys()
+                .find(|id| !other.all.contains_key(id) && !self.may_have_missed_start(**id, a.ring, lacking))
+                .copied()
         };
         match differ(of_p, of_q, q).or_else(|| differ(of_q, of_p, p)) {
             Some(id) => Err(broken!("T8", "{p:?} and {q:?} leave {ring} together, but differ in {id:?}")),
@@ -304,9 +335,9 @@ impl Totem {
         }
     }
 
-    /// Returns whether a message may have begun without a host: it was accepted in one ring and delivered in a later one, and
-    /// the host did not move all the way together with the sender.
-    fn began_without(&self, id: Id, ring: Ring, instance: Instance) -> bool {
+    /// Returns whether a host may lack a message of `ring` because it missed the first fragments. That is so unless it
+    /// moved with the sender through every ring from the message's acceptance to `ring`.
+    fn may_have_missed_start(&self, id: Id, ring: Ring, instance: Instance) -> bool {
         let Some(sent) = self.sent.get(&id) else { return false };
         let path = self.history.get(&(id.from, id.life)).into_iter().flatten();
         let path = path.skip_while(|epoch| epoch.ring != sent.ring).map(|epoch| epoch.ring);
@@ -325,8 +356,9 @@ struct Positions {
 }
 
 impl Positions {
+    /// Indexes an epoch's messages by their position in the order of delivery.
     fn of(epoch: &Epoch) -> Positions {
-        let all = epoch.all().enumerate().map(|(place, id)| (id, place)).collect();
+        let all = epoch.messages().enumerate().map(|(place, id)| (id, place)).collect();
         Positions { all, regular: epoch.regular.iter().copied().collect() }
     }
 }

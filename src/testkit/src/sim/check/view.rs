@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 /// The state of a host.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Place {
+pub struct HostState {
     /// The number of its current life.
     pub life: u32,
     /// The ring, or `None` before the first one.
@@ -26,7 +26,7 @@ pub struct View {
     /// Number of hosts, running or not.
     pub hosts: usize,
     /// The hosts that run.
-    pub places: BTreeMap<NodeId, Place>,
+    pub places: BTreeMap<NodeId, HostState>,
 }
 
 impl View {
@@ -34,10 +34,11 @@ impl View {
         View { hosts, places: BTreeMap::new() }
     }
 
-    pub(super) fn see(&mut self, (node, life): Instance, seen: &HostEvent) {
+    /// Applies an event to the state of its host. Ignores events that change neither its life, its ring nor its sync.
+    pub(super) fn update(&mut self, (node, life): Instance, seen: &HostEvent) {
         match seen {
             HostEvent::Started { .. } => {
-                self.places.insert(node, Place { life, ..Place::default() });
+                self.places.insert(node, HostState { life, ..HostState::default() });
             }
             HostEvent::Ended => {
                 self.places.remove(&node);
@@ -58,13 +59,13 @@ impl View {
         }
     }
 
-    /// Returns the hosts that run.
-    pub fn alive(&self) -> Vec<Instance> {
+    /// Returns the node id and life of each host that runs, paused hosts included.
+    pub fn running_instances(&self) -> Vec<Instance> {
         self.places.iter().map(|(&node, place)| (node, place.life)).collect()
     }
 
-    /// Returns the rings that all their members are in after the sync. No member is about to leave them unless something
-    /// happens.
+    /// Returns each ring, with its members, in which all members have ended the sync and none has received a
+    /// transitional configuration since.
     pub fn stable_rings(&self) -> Vec<(RingId, &[NodeId])> {
         let mut rings = Vec::new();
         for (&node, place) in &self.places {

@@ -19,17 +19,17 @@ use std::collections::BinaryHeap;
 use std::rc::Rc;
 
 /// Number of past frames that are kept for replays.
-const PAST: usize = 300;
+const REPLAY_FRAMES_MAX: usize = 300;
 /// Maximum number of processes in groups on one host.
 const CLIENTS_MAX: usize = 3;
 /// Time for which a host without its disk stays down. All frames of its last life are gone by then.
-const DISKLESS: Nanos = 3 * SECOND;
+const DISKLESS_DOWNTIME: Nanos = 3 * SECOND;
 /// Maximum number of events in a run. A run with more would be a livelock.
 const STEPS_MAX: u64 = 20_000_000;
 
 /// A frame in transit. Frames are ordered by their time of arrival.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Flight {
+struct FrameInTransit {
     at: Nanos,
     number: u64,
     to: usize,
@@ -54,14 +54,17 @@ pub struct Cluster {
     pub frames: u64,
     random: Random,
     hosts: Vec<Host>,
+    /// For each host, the earliest time of a random restart. `Nanos::MAX` marks that its pending crash will lose the
+    /// disk.
     down_until: Vec<Nanos>,
     links: Links,
     conditions: NetworkConditions,
-    flights: BinaryHeap<Reverse<Flight>>,
-    numbers: u64,
-    past: Vec<(usize, Rc<[u8]>)>,
+    in_transit: BinaryHeap<Reverse<FrameInTransit>>,
+    frames_scheduled: u64,
+    /// Past frames that a fault may send again, each with the index of its receiver.
+    replayable: Vec<(usize, Rc<[u8]>)>,
     next_fault: Nanos,
-    pids: u32,
+    last_pid: u32,
     arbiter: Arbiter,
     mutation: Option<Mutation>,
     digest: u64,
@@ -69,7 +72,8 @@ pub struct Cluster {
     events: Option<Vec<(usize, HostEvent)>>,
 }
 
-enum Next {
+/// The kind of the simulation's next event: a frame arrives, a host's deadline passes, a fault happens, or clients act.
+enum NextEvent {
     Frame,
     Host(usize),
     Fault,
@@ -77,7 +81,7 @@ enum Next {
 }
 
 impl Cluster {
-    /// Creates a cluster in which no host runs yet.
+    /// Creates a cluster in which no host runs yet. `mutation` is a bug to inject. With `trace`, prints every event.
     pub fn new(plan: Plan, mutation: Option<Mutation>, trace: bool) -> Cluster {
         Cluster {
             judge: Judge::new(plan.hosts, plan.voting),
@@ -91,11 +95,11 @@ impl Cluster {
             down_until: vec![0; plan.hosts],
             links: Links::new(plan.hosts),
             conditions: NetworkConditions::fair(),
-            flights: BinaryHeap::new(),
-            numbers: 0,
-            past: Vec::new(),
+            in_transit: BinaryHeap::new(),
+            frames_scheduled: 0,
+            replayable: Vec::new(),
             next_fault: SECOND,
-            pids: 0,
+            last_pid: 0,
             arbiter: Arbiter::new(DEVICE_LEASE),
             mutation,
             digest: 0,
@@ -104,7 +108,8 @@ impl Cluster {
         }
     }
 
-    /// Returns a number that is the same only for identical runs.
+    /// Returns a hash of the time, receiver and length of all frames that have arrived. Identical runs have the same
+    /// one.
     pub fn digest(&self) -> u64 {
         self.digest
     }
@@ -127,8 +132,8 @@ impl Cluster {
             self.links.cut(0, self.hosts.len() - 1);
         }
         for running in self.hosts.iter_mut().filter_map(|host| host.running.as_mut()) {
-            running.event_log.borrow_mut().fuse = None;
-            resume(running);
+            running.event_log.borrow_mut().actions_until_crash = None;
+            resume_clients(running);
         }
         self.start_all()
     }
@@ -142,14 +147,16 @@ impl Cluster {
         }
     }
 
-    /// Splits the network between the hosts whose bit is set and the others. 0 heals it.
+    /// Heals all cuts, then splits the network between the hosts whose bit is set in `side` and the others. 0 only
+    /// heals.
     pub fn split(&mut self, side: u64) {
         self.links.heal();
         self.links.split(side);
     }
 
-    /// Checks the hosts' memory after some time without messages.
-    pub fn idle_memory(&self) -> Result<(), BrokenGuarantee> {
+    /// Fails (T13) if a running host exceeds the memory limit for idle engines. Call it after some time without
+    /// messages.
+    pub fn check_idle_memory(&self) -> Result<(), BrokenGuarantee> {
         let running = |host: &Host| host.running.as_ref().map(|running| ((host.id, host.life), running.memory));
         self.hosts
             .iter()
@@ -157,14 +164,14 @@ impl Cluster {
             .try_for_each(|(instance, bytes)| self.judge.memory.check_idle(instance, bytes))
     }
 
-    /// Runs the cluster until a time.
-    /// Returns earlier if there are events for [`Cluster::take_events`].
+    /// Handles all events before the virtual time `end`. Returns earlier if there are events for
+    /// [`Cluster::take_events`]. Fails with the first violated guarantee, or with T12 if the run has too many steps.
     pub fn run_until(&mut self, mut end: Nanos) -> Result<(), BrokenGuarantee> {
         loop {
             if self.events.as_ref().is_some_and(|events| !events.is_empty()) {
                 end = end.min(self.moment.now + 1);
             }
-            let (at, what) = self.next();
+            let (at, what) = self.next_event();
             if at >= end {
                 self.moment.now = self.moment.now.max(end);
                 return Ok(());
@@ -175,89 +182,96 @@ impl Cluster {
                 return Err(BrokenGuarantee { rule: "T12", text: "livelock: the simulation does not end".to_owned() });
             }
             match what {
-                Next::Frame => self.arrive()?,
-                Next::Host(index) => self.wake(index)?,
-                Next::Fault => self.fault()?,
-                Next::Act => self.act()?,
+                NextEvent::Frame => self.deliver_next_frame()?,
+                NextEvent::Host(index) => self.wake_host(index)?,
+                NextEvent::Fault => self.inject_random_fault()?,
+                NextEvent::Act => self.run_random_client_actions()?,
             }
         }
     }
 
-    fn next(&self) -> (Nanos, Next) {
-        let mut next = (self.next_act, Next::Act);
+    /// Returns the time and kind of the earliest pending event. At equal times, clients come first, then faults, frames
+    /// and hosts.
+    fn next_event(&self) -> (Nanos, NextEvent) {
+        let mut next = (self.next_act, NextEvent::Act);
         if self.faulty && self.next_fault < next.0 {
-            next = (self.next_fault, Next::Fault);
+            next = (self.next_fault, NextEvent::Fault);
         }
-        if let Some(Reverse(flight)) = self.flights.peek()
+        if let Some(Reverse(flight)) = self.in_transit.peek()
             && flight.at < next.0
         {
-            next = (flight.at, Next::Frame);
+            next = (flight.at, NextEvent::Frame);
         }
         for (index, host) in self.hosts.iter().enumerate() {
             if let Some(at) = host.deadline()
                 && at < next.0
             {
-                next = (at, Next::Host(index));
+                next = (at, NextEvent::Host(index));
             }
         }
         next
     }
 
-    /// Starts a host.
+    /// Starts a new life of the host with this index (its node id minus 1), and checks its first events.
     pub fn start(&mut self, index: usize) -> Result<(), BrokenGuarantee> {
-        let watched = self.history.traces();
+        let watched = self.history.is_tracing();
         self.hosts[index].start(&self.plan, self.moment.now, self.mutation.as_ref(), watched);
-        self.settle(index)
+        self.run_host(index)
     }
 
-    /// Ends a host at once.
+    /// Ends a host at once, as a crash does. Without `keep_disk`, it loses its disk, is not restarted at random for
+    /// three seconds, and all frames for replays are dropped.
     pub fn end(&mut self, index: usize, keep_disk: bool) -> Result<(), BrokenGuarantee> {
         let (instance, now) = ((self.hosts[index].id, self.hosts[index].life), self.moment.now);
         self.hosts[index].end(keep_disk, self.mutation == Some(Mutation::DiskForgets));
         if !keep_disk {
-            self.past.clear();
-            self.down_until[index] = now + DISKLESS;
+            self.replayable.clear();
+            self.down_until[index] = now + DISKLESS_DOWNTIME;
         }
-        self.history.see(self.moment, instance, &HostEvent::Ended);
-        self.judge.see(now, instance, &HostEvent::Ended)
+        self.history.record_event(self.moment, instance, &HostEvent::Ended);
+        self.judge.check_event(now, instance, &HostEvent::Ended)
     }
 
-    fn arrive(&mut self) -> Result<(), BrokenGuarantee> {
-        let Some(Reverse(flight)) = self.flights.pop() else { return Ok(()) };
+    /// Passes the earliest frame in transit to its host and adds it to the digest. A paused host queues it; a host that
+    /// does not run loses it.
+    fn deliver_next_frame(&mut self) -> Result<(), BrokenGuarantee> {
+        let Some(Reverse(flight)) = self.in_transit.pop() else { return Ok(()) };
         self.frames += 1;
         let (index, now) = (flight.to, self.moment.now);
-        self.digest = digest(self.digest, &[now, flight.number, index as u64, flight.frame.len() as u64]);
+        self.digest = extend_digest(self.digest, &[now, flight.number, index as u64, flight.frame.len() as u64]);
         let host = &mut self.hosts[index];
         let asleep = !host.is_awake(now);
         let Some(running) = &mut host.running else { return Ok(()) };
         running.shell.now = now;
-        running.frame(flight.frame, asleep);
-        if asleep { Ok(()) } else { self.settle(index) }
+        running.receive_frame(flight.frame, asleep);
+        if asleep { Ok(()) } else { self.run_host(index) }
     }
 
-    fn wake(&mut self, index: usize) -> Result<(), BrokenGuarantee> {
+    /// Runs a host whose deadline has come: its queued frames, its quorum device, its timers and its retries.
+    fn wake_host(&mut self, index: usize) -> Result<(), BrokenGuarantee> {
         let host = &mut self.hosts[index];
         let Some(running) = &mut host.running else { return Ok(()) };
         running.shell.now = self.moment.now;
         running.wake(host.id, &mut self.arbiter);
-        self.settle(index)
+        self.run_host(index)
     }
 
-    /// Handles the results of a call of a host's engine, and passes its events to the checkers.
-    fn settle(&mut self, index: usize) -> Result<(), BrokenGuarantee> {
+    /// Runs a host until it is idle, passes its events to the history and the checkers, and sends its frames. Ends the
+    /// host if an injected crash has happened. Fails with the first violated guarantee.
+    fn run_host(&mut self, index: usize) -> Result<(), BrokenGuarantee> {
         let now = self.moment.now;
         let host = &mut self.hosts[index];
         let instance = (host.id, host.life);
         let Some(running) = &mut host.running else { return Ok(()) };
         running.shell.now = now;
-        running.settle();
+        running.run_until_idle();
         let (memory, sent) = (running.memory, std::mem::take(&mut running.shell.sent));
         let (seen, dead) = {
             let mut event_log = running.event_log.borrow_mut();
             (event_log.take(), event_log.is_dead())
         };
         for line in std::mem::take(&mut running.shell.lines) {
-            self.history.note(self.moment, instance.0, line);
+            self.history.record_line(self.moment, instance.0, line);
         }
         for seen in seen {
             if let HostEvent::Configured { ring, transitional: false, .. } = seen
@@ -265,8 +279,8 @@ impl Cluster {
             {
                 running.ring = ring;
             }
-            self.history.see(self.moment, instance, &seen);
-            self.judge.see(now, instance, &seen)?;
+            self.history.record_event(self.moment, instance, &seen);
+            self.judge.check_event(now, instance, &seen)?;
             if let Some(events) = &mut self.events {
                 events.push((index, seen));
             }
@@ -281,6 +295,7 @@ impl Cluster {
         self.judge.check_awake(now, instance, memory)
     }
 
+    /// Transmits a frame from the host with index `from` to one node, or to all other hosts.
     fn send(&mut self, from: usize, destination: Destination, frame: &Rc<[u8]>) {
         match destination {
             Destination::Node(to) => self.transmit(from, to.0 as usize - 1, frame),
@@ -288,40 +303,48 @@ impl Cluster {
         }
     }
 
+    /// Schedules the arrival of a frame at one host, with the current loss, delay and copies. Drops it if the path is
+    /// cut, the receiver is the sender or unknown, or the mutation loses it. May keep it for replays.
     fn transmit(&mut self, from: usize, to: usize, frame: &Rc<[u8]>) {
-        if from == to || to >= self.hosts.len() || !self.links.open(from, to) {
+        if from == to || to >= self.hosts.len() || !self.links.is_open(from, to) {
             return;
         }
-        let Some(frame) = self.mutation.map_or(Some(frame.clone()), |mutation| mutation.frame(from, to, frame)) else {
+        let Some(frame) = self.mutation.map_or(Some(frame.clone()), |mutation| mutation.filter_frame(from, to, frame))
+        else {
             return;
         };
         if self.faulty && self.plan.replays && self.random.below(20) == 0 {
-            self.remember(to, &frame);
+            self.keep_for_replay(to, &frame);
         }
         for at in self.conditions.arrivals(self.moment.now, &mut self.random) {
             self.schedule_arrival(at, to, frame.clone());
         }
     }
 
+    /// Puts a frame in transit to the host with index `to`. Frames with the same time arrive in the order of these
+    /// calls.
     fn schedule_arrival(&mut self, at: Nanos, to: usize, frame: Rc<[u8]>) {
-        self.numbers += 1;
-        self.flights.push(Reverse(Flight { at, number: self.numbers, to, frame }));
+        self.frames_scheduled += 1;
+        self.in_transit.push(Reverse(FrameInTransit { at, number: self.frames_scheduled, to, frame }));
     }
 
-    fn remember(&mut self, to: usize, frame: &Rc<[u8]>) {
-        if self.past.len() < PAST {
-            self.past.push((to, frame.clone()));
+    /// Stores a frame with its receiver. Replaces a random one if [`REPLAY_FRAMES_MAX`] are stored.
+    fn keep_for_replay(&mut self, to: usize, frame: &Rc<[u8]>) {
+        if self.replayable.len() < REPLAY_FRAMES_MAX {
+            self.replayable.push((to, frame.clone()));
         } else {
-            let place = self.random.below(PAST as u64) as usize;
-            self.past[place] = (to, frame.clone());
+            let place = self.random.below(REPLAY_FRAMES_MAX as u64) as usize;
+            self.replayable[place] = (to, frame.clone());
         }
     }
 
-    fn fault(&mut self) -> Result<(), BrokenGuarantee> {
+    /// Injects a random fault, or none, and schedules the next within 1.5 seconds. Then restarts each host whose
+    /// downtime is over with a chance of one in three.
+    fn inject_random_fault(&mut self) -> Result<(), BrokenGuarantee> {
         let now = self.moment.now;
         self.next_fault = now + self.random.below(1500) * MILLIS;
         if let Some(fault) = Fault::draw(&mut self.random, &self.plan, now) {
-            if self.history.traces() {
+            if self.history.is_tracing() {
                 println!("{} {fault:?}", self.moment);
             }
             self.inject(fault)?;
@@ -348,13 +371,13 @@ impl Cluster {
             Fault::Pause(host, until) => self.hosts[host].asleep_until = until,
             Fault::Crash(host, after, lost) => {
                 if let Some(running) = &mut self.hosts[host].running {
-                    running.event_log.borrow_mut().fuse = Some(after);
+                    running.event_log.borrow_mut().actions_until_crash = Some(after);
                     self.down_until[host] = if lost { Nanos::MAX } else { 0 };
                 }
             }
             Fault::Stop(host) if self.hosts[host].is_awake(now) => return self.stop(host),
             Fault::Stop(_) => {}
-            Fault::Replay(frames) => self.replay(frames),
+            Fault::Replay(frames) => self.replay_frames(frames),
             Fault::Device(host, pause) => {
                 let device = self.hosts[host].running.as_mut().and_then(|running| running.device.as_mut());
                 if let Some(device) = device {
@@ -365,30 +388,32 @@ impl Cluster {
         Ok(())
     }
 
-    /// Stops a host in order: it announces its end.
+    /// Shuts a host down cleanly: its services stop, totem announces its leave, and it keeps its disk.
     pub fn stop(&mut self, index: usize) -> Result<(), BrokenGuarantee> {
         if let Some(running) = &mut self.hosts[index].running {
             running.shell.now = self.moment.now;
             running.stop();
         }
-        self.settle(index)?;
+        self.run_host(index)?;
         if self.hosts[index].running.is_some() { self.end(index, true) } else { Ok(()) }
     }
 
-    fn replay(&mut self, frames: u64) {
+    /// Makes this number of randomly chosen past frames arrive again within 100 ms. Does nothing if none are stored.
+    fn replay_frames(&mut self, frames: u64) {
         for _ in 0..frames {
-            let count = self.past.len() as u64;
+            let count = self.replayable.len() as u64;
             if count == 0 {
                 return;
             }
-            let (to, frame) = self.past[self.random.below(count) as usize].clone();
+            let (to, frame) = self.replayable[self.random.below(count) as usize].clone();
             let at = self.moment.now + self.random.below(100) * MILLIS;
             self.schedule_arrival(at, to, frame);
         }
     }
 
-    /// Makes the clients of one host do something.
-    fn act(&mut self) -> Result<(), BrokenGuarantee> {
+    /// Makes the clients of a random host take one to eight random actions, unless it is down or paused. Schedules the
+    /// next call.
+    fn run_random_client_actions(&mut self) -> Result<(), BrokenGuarantee> {
         let now = self.moment.now;
         self.next_act = now + self.random.below(if self.faulty { 60 } else { 400 }) * MILLIS;
         let index = self.random.below(self.hosts.len() as u64) as usize;
@@ -398,12 +423,14 @@ impl Cluster {
         }
         for _ in 0..many {
             let act = Act::draw(&mut self.random);
-            self.carry_out(index, act);
+            self.apply_client_action(index, act);
         }
-        self.settle(index)
+        self.run_host(index)
     }
 
-    fn carry_out(&mut self, index: usize, act: Act) {
+    /// Applies an action on the host with this index, to a random CPG client if the action needs one. Does nothing if
+    /// that client has left (unless it is to end), or if a new process would exceed [`CLIENTS_MAX`].
+    fn apply_client_action(&mut self, index: usize, act: Act) {
         let host = &mut self.hosts[index];
         let Some(running) = &mut host.running else { return };
         running.shell.now = self.moment.now;
@@ -411,10 +438,10 @@ impl Cluster {
         let conn = (!conns.is_empty()).then(|| conns[self.random.below(conns.len() as u64) as usize]);
         let client = conn.and_then(|conn| running.clients.get_mut(&conn)).filter(|client| !client.left);
         match (act, client) {
-            (Act::Probe(length), _) => host.probe(length),
+            (Act::Probe(length), _) => host.send_probe_message(length),
             (Act::Open(group), _) if conns.len() < CLIENTS_MAX => {
-                self.pids += 1;
-                host.open(self.pids, group);
+                self.last_pid += 1;
+                host.start_process(self.last_pid, group);
             }
             (Act::Send(length), Some(client)) => client.actions.push_back(ClientAction::Send(length)),
             (Act::Parts(length), Some(client)) => client.actions.push_back(ClientAction::Part(length, 0)),
@@ -429,19 +456,20 @@ impl Cluster {
                     connection.stalled = Some(connection.owner) != Some(Owner::Probe);
                 }
             }
-            (Act::Resume, _) => resume(running),
+            (Act::Resume, _) => resume_clients(running),
             _ => {}
         }
     }
 }
 
-/// Makes all processes read their events again.
-fn resume(running: &mut Running) {
+/// Makes all clients of a host read their events again, and empties their backlogs.
+fn resume_clients(running: &mut Running) {
     for connection in running.shell.connections.values_mut() {
         (connection.stalled, connection.backlog) = (false, 0);
     }
 }
 
-fn digest(before: u64, numbers: &[u64]) -> u64 {
+/// Returns the hash `before` with `numbers` mixed in. Their order matters.
+fn extend_digest(before: u64, numbers: &[u64]) -> u64 {
     numbers.iter().fold(before, |digest, number| (digest ^ number).wrapping_mul(0x0000_0100_0000_01b3).rotate_left(23))
 }

@@ -20,33 +20,36 @@ impl Cluster {
 
     /// Starts a process that will join a group. Returns `None` if its host does not run.
     pub fn open(&mut self, index: usize, group: u8) -> Result<Option<Process>, BrokenGuarantee> {
-        self.pids += 1;
-        let process = self.hosts[index].open(self.pids, group);
-        self.settle_if_awake(index)?;
+        self.last_pid += 1;
+        let process = self.hosts[index].start_process(self.last_pid, group);
+        self.run_host_if_awake(index)?;
         Ok(process)
     }
 
     /// Returns the identity that a process's next message will have, or `None` if the process has ended.
     pub fn next_id(&mut self, process: Process) -> Option<Id> {
-        let client = self.client(process)?;
+        let client = self.find_client(process)?;
         let waiting = client.actions.iter().filter(|action| matches!(action, ClientAction::Send(_))).count();
         Some(Id { count: client.sent + waiting as u64, ..client.next_id() })
     }
 
-    /// Makes a process take an action after its earlier ones.
+    /// Queues an action for a process, and runs its host unless that is paused. Drops the action if the process has
+    /// ended.
     pub fn request(&mut self, process: Process, action: ClientAction) -> Result<(), BrokenGuarantee> {
-        if let Some(client) = self.client(process) {
+        if let Some(client) = self.find_client(process) {
             client.actions.push_back(action);
         }
-        self.settle_if_awake(process.node.0 as usize - 1)
+        self.run_host_if_awake(process.node.0 as usize - 1)
     }
 
-    fn client(&mut self, process: Process) -> Option<&mut Client> {
+    /// Returns a process's client, or `None` if the process or its host has ended.
+    fn find_client(&mut self, process: Process) -> Option<&mut Client> {
         let running = self.hosts[process.node.0 as usize - 1].running.as_mut()?;
         running.clients.values_mut().find(|client| client.process == process)
     }
 
-    fn settle_if_awake(&mut self, index: usize) -> Result<(), BrokenGuarantee> {
-        if self.hosts[index].is_awake(self.moment.now) { self.settle(index) } else { Ok(()) }
+    /// Runs a host and checks its events, unless it is down or paused.
+    fn run_host_if_awake(&mut self, index: usize) -> Result<(), BrokenGuarantee> {
+        if self.hosts[index].is_awake(self.moment.now) { self.run_host(index) } else { Ok(()) }
     }
 }

@@ -58,7 +58,7 @@ impl Client {
 
     /// Returns the request for an action, or `None` for the end of the connection.
     pub fn request(&self, action: ClientAction) -> Option<Vec<u8>> {
-        let (pid, group) = (self.process.pid, name(self.group));
+        let (pid, group) = (self.process.pid, group_name(self.group));
         Some(match action {
             ClientAction::Join => JoinRequest::new(group, pid, 0).as_bytes().to_vec(),
             ClientAction::Leave => LeaveRequest::new(group, pid).as_bytes().to_vec(),
@@ -66,12 +66,14 @@ impl Client {
                 let body = self.next_id().message(length);
                 [McastRequest::new(2, body.len()).as_bytes(), &body].concat()
             }
-            ClientAction::Part(length, part) => self.part(length, part),
+            ClientAction::Part(length, part) => self.fragment_request(length, part),
             ClientAction::End => return None,
         })
     }
 
-    fn part(&self, length: usize, part: usize) -> Vec<u8> {
+    /// Returns the request for fragment number `part` (from 0) of the process's next message, which is split into
+    /// [`PARTS`].
+    fn fragment_request(&self, length: usize, part: usize) -> Vec<u8> {
         let body = self.next_id().message(length);
         let size = body.len().div_ceil(PARTS);
         let fragment = &body[(part * size).min(body.len())..((part + 1) * size).min(body.len())];
@@ -84,9 +86,10 @@ impl Client {
         [head.as_bytes(), fragment].concat()
     }
 
-    /// Handles the reply to the first action. (A message gets none; its acceptance counts as one.) Returns the event to record,
-    /// and whether the process must wait before it tries again.
-    pub fn answered(&mut self, error: i32) -> (Option<Cpg>, bool) {
+    /// Handles the `cs_error_t` for the first queued action, which stays queued if it must be repeated. Returns the
+    /// event to record, and whether the process must wait before it tries again. An unfragmented message gets no reply;
+    /// the caller passes `CS_OK` for it.
+    pub fn handle_reply(&mut self, error: i32) -> (Option<Cpg>, bool) {
         let Some(action) = self.actions.pop_front() else { return (None, false) };
         if error == CsError::TryAgain as i32 {
             self.actions.push_front(action);
@@ -105,8 +108,10 @@ impl Client {
                 self.actions.push_front(action);
                 (None, true)
             }
-            ClientAction::Send(length) => (Some(self.count(length)), false),
-            ClientAction::Part(length, part) if accepted && part + 1 == PARTS => (Some(self.count(length)), false),
+            ClientAction::Send(length) => (Some(self.count_sent_message(length)), false),
+            ClientAction::Part(length, part) if accepted && part + 1 == PARTS => {
+                (Some(self.count_sent_message(length)), false)
+            }
             ClientAction::Part(length, part) if accepted => {
                 self.actions.push_front(ClientAction::Part(length, part + 1));
                 (None, false)
@@ -120,14 +125,17 @@ impl Client {
         }
     }
 
-    fn count(&mut self, length: usize) -> Cpg {
+    /// Advances the process's message number after a message was accepted. Returns the event to record for that
+    /// message.
+    fn count_sent_message(&mut self, length: usize) -> Cpg {
         let id = self.next_id();
         self.sent += 1;
         Cpg::Sent { id, length }
     }
 }
 
-fn name(group: u8) -> GroupName {
+/// Returns the CPG name of a group: `g0` for number 0.
+fn group_name(group: u8) -> GroupName {
     GroupName::new(&[b'g', b'0' + group]).expect("a short name")
 }
 

@@ -25,62 +25,65 @@ pub struct Device {
     /// The time of its next action.
     pub next: Nanos,
     registered: bool,
-    asked: Option<LastRequest>,
-    leaves: bool,
+    pending: Option<LastRequest>,
+    should_unregister: bool,
 }
 
 impl Device {
     /// Creates a process that has just started.
     pub fn new(now: Nanos) -> Device {
-        Device { next: now + POLL, registered: false, asked: None, leaves: false }
+        Device { next: now + POLL, registered: false, pending: None, should_unregister: false }
     }
 
     /// Pauses the process, or makes it unregister if `pause` is 0.
     pub fn disturb(&mut self, now: Nanos, pause: Nanos) {
         if pause == 0 {
-            self.leaves = true;
+            self.should_unregister = true;
         } else {
             self.next = now + pause;
         }
     }
 
-    /// Returns the next request to the daemon, or `None` while the process waits for a reply.
-    pub fn act(&mut self, now: Nanos, node: NodeId, ring: RingId, arbiter: &mut Arbiter) -> Option<Vec<u8>> {
+    /// Schedules the next poll and returns the request that is due: register, unregister, or a poll with the arbiter's
+    /// vote for `ring`. Returns `None` while the process waits for a reply.
+    pub fn next_request(&mut self, now: Nanos, node: NodeId, ring: RingId, arbiter: &mut Arbiter) -> Option<Vec<u8>> {
         self.next = now + POLL;
-        if self.asked.is_some() {
+        if self.pending.is_some() {
             return None;
         }
-        let asked = match (self.registered, std::mem::take(&mut self.leaves)) {
+        let pending = match (self.registered, std::mem::take(&mut self.should_unregister)) {
             (true, true) => LastRequest::Unregister,
-            (true, false) => LastRequest::Poll(arbiter.votes_for(now, node, ring)),
+            (true, false) => LastRequest::Poll(arbiter.request_vote(now, node, ring)),
             (false, _) => LastRequest::Register,
         };
-        self.asked = Some(asked);
-        Some(encode(asked, ring))
+        self.pending = Some(pending);
+        Some(encode_request(pending, ring))
     }
 
-    /// Handles the reply to the last request. Returns the event to record.
-    pub fn answered(&mut self, error: i32) -> Option<event_log::Device> {
-        let asked = self.asked.take()?;
-        let taken = error == CsError::code(Ok(()));
-        match asked {
-            LastRequest::Register if taken => {
+    /// Handles the `cs_error_t` for the last request. Returns the event to record, or `None` if the request failed or
+    /// none was pending.
+    pub fn handle_reply(&mut self, error: i32) -> Option<event_log::Device> {
+        let pending = self.pending.take()?;
+        let is_success = error == CsError::code(Ok(()));
+        match pending {
+            LastRequest::Register if is_success => {
                 self.registered = true;
                 Some(event_log::Device::Registered)
             }
-            LastRequest::Unregister if taken => {
+            LastRequest::Unregister if is_success => {
                 self.registered = false;
                 Some(event_log::Device::Unregistered)
             }
-            LastRequest::Poll(cast) if taken => Some(event_log::Device::Polled { cast }),
+            LastRequest::Poll(cast) if is_success => Some(event_log::Device::Polled { cast }),
             _ => None,
         }
     }
 }
 
-fn encode(asked: LastRequest, ring: RingId) -> Vec<u8> {
+/// Returns the votequorum IPC request of the device. Only a poll uses `ring`.
+fn encode_request(pending: LastRequest, ring: RingId) -> Vec<u8> {
     let name = encode_name(NAME).expect("a short name");
-    match asked {
+    match pending {
         LastRequest::Register => NameRequest::new(request::QDEVICE_REGISTER, name).as_bytes().to_vec(),
         LastRequest::Unregister => NameRequest::new(request::QDEVICE_UNREGISTER, name).as_bytes().to_vec(),
         LastRequest::Poll(cast) => PollRequest::new(name, cast.into(), ring).as_bytes().to_vec(),
@@ -100,7 +103,9 @@ impl Arbiter {
         Arbiter { lease, grants: BTreeMap::new() }
     }
 
-    fn votes_for(&mut self, now: Nanos, node: NodeId, ring: RingId) -> bool {
+    /// Grants or renews a node's lease on the vote for `ring`. Returns false, and ends the node's lease, if another
+    /// node holds one for another ring.
+    fn request_vote(&mut self, now: Nanos, node: NodeId, ring: RingId) -> bool {
         let taken =
             |(&other, &(held, until)): (&NodeId, &(RingId, Nanos))| other != node && held != ring && until > now;
         if self.grants.iter().any(taken) {

@@ -27,7 +27,7 @@ use test_doubles::{FakeBufferFiles, Shared};
 use zerocopy::FromBytes;
 
 /// Number of frames that the sockets of a paused process hold.
-const SOCKET: usize = 500;
+const SOCKET_FRAMES_MAX: usize = 500;
 /// Delay before a client tries again.
 const RETRY_DELAY: Nanos = 10 * MILLIS;
 const PROBE_CONN: ConnId = ConnId(1);
@@ -68,8 +68,10 @@ pub struct Running {
     pub ring: RingId,
     socket: VecDeque<Rc<[u8]>>,
     retry_at: Option<Nanos>,
+    /// Number of the probe's messages that were accepted in this life.
     sent: u64,
-    asked: Option<(Id, usize)>,
+    /// The identity and length of the probe's message that waits for its reply.
+    pending_probe: Option<(Id, usize)>,
 }
 
 impl Host {
@@ -86,15 +88,16 @@ impl Host {
         }
     }
 
-    /// Starts the host.
+    /// Starts a new life of the host: a new engine on the host's disk, with the probe and any quorum device connected.
+    /// With `watched`, records all log lines, not only warnings and errors.
     pub fn start(&mut self, plan: &Plan, now: Nanos, mutation: Option<&Mutation>, watched: bool) {
         self.life += 1;
         let event_log = SharedEventLog::default();
         let disk = self.disk.clone();
-        event_log.borrow_mut().note(|| HostEvent::Started { disk: self.kept_disk });
+        event_log.borrow_mut().record(|| HostEvent::Started { disk: self.kept_disk });
         let index = self.id.0 as usize - 1;
         let (id, mut engine, mut shell) = (self.id, None, SimulatedShell::new(now, event_log.clone(), disk, watched));
-        let services = services(plan, id, &event_log, &shell.disk, mutation);
+        let services = create_services(plan, id, &event_log, &shell.disk, mutation);
         let map = plan.voting.map(plan.hosts, index);
         let info = allocation_counter::measure(|| {
             let totem = Totem::new(plan.totem(id, shell.disk.ring_seq), now);
@@ -116,7 +119,7 @@ impl Host {
             socket: VecDeque::new(),
             retry_at: None,
             sent: 0,
-            asked: None,
+            pending_probe: None,
         };
         running.connect(PROBE_CONN, PROBE, Owner::Probe);
         if plan.voting == Voting::Device {
@@ -140,7 +143,8 @@ impl Host {
         self.running.is_some() && self.asleep_until <= now
     }
 
-    /// Returns when the host must be called even if nothing happens.
+    /// Returns the next time at which the engine, a client's retry, the quorum device or a queued frame needs a call,
+    /// but not before the end of a pause. `None` if the host does not run or nothing is due.
     pub fn deadline(&self) -> Option<Nanos> {
         let running = self.running.as_ref()?;
         let device = running.device.as_ref().map(|device| device.next);
@@ -150,7 +154,7 @@ impl Host {
     }
 
     /// Starts a process that will join a group. Returns `None` if the host does not run.
-    pub fn open(&mut self, pid: u32, group: u8) -> Option<Process> {
+    pub fn start_process(&mut self, pid: u32, group: u8) -> Option<Process> {
         let running = self.running.as_mut()?;
         self.connections += 1;
         let (conn, process) = (ConnId(self.connections), Process { node: self.id, pid });
@@ -159,80 +163,89 @@ impl Host {
         Some(process)
     }
 
-    /// Makes the probe send a message, unless it still waits for the reply to its last request.
-    pub fn probe(&mut self, length: usize) {
+    /// Makes the probe multicast a message with `length` bytes after its identity. Does nothing if the host does not
+    /// run or the probe still waits for a reply.
+    pub fn send_probe_message(&mut self, length: usize) {
         let (from, life) = (self.id, self.life);
         let Some(running) = &mut self.running else { return };
         let id = Id { from, life, count: running.sent };
-        if running.asked.is_none() {
-            running.asked = Some((id, length));
-            running.request(PROBE_CONN, &probe::request(id, length));
-            running.answers();
+        if running.pending_probe.is_none() {
+            running.pending_probe = Some((id, length));
+            running.send_request(PROBE_CONN, &probe::request(id, length));
+            running.handle_replies();
         }
     }
 }
 
-fn services(
+/// Returns the services of one engine: cmap, CPG, quorum, the probe, and votequorum if the plan uses it. Wraps the
+/// service that the mutation concerns.
+fn create_services(
     plan: &Plan,
     id: NodeId,
     event_log: &SharedEventLog,
     disk: &Disk,
     mutation: Option<&Mutation>,
 ) -> Vec<Box<dyn Service>> {
-    let seeded = |service: Box<dyn Service>| match mutation {
-        Some(mutation) => FaultyService::around(service, *mutation, id),
+    let with_bug = |service: Box<dyn Service>| match mutation {
+        Some(mutation) => FaultyService::wrap(service, *mutation, id),
         None => service,
     };
     let mut services: Vec<Box<dyn Service>> = vec![
         Box::new(core_cmap::Cmap::new()),
-        seeded(Box::new(core_cpg::Cpg::new(Shared::<FakeBufferFiles>::default()))),
+        with_bug(Box::new(core_cpg::Cpg::new(Shared::<FakeBufferFiles>::default()))),
         Box::new(core_quorum::Quorum::new()),
-        seeded(Box::new(Probe::new(event_log.clone()))),
+        with_bug(Box::new(Probe::new(event_log.clone()))),
     ];
     if plan.voting != Voting::None {
         let state = SimulatedStateDirectory { event_log: event_log.clone(), files: disk.files.clone() };
-        services.push(seeded(Box::new(core_votequorum::Votequorum::new(state))));
+        services.push(with_bug(Box::new(core_votequorum::Votequorum::new(state))));
     }
     services
 }
 
 impl Running {
-    /// Calls the engine and counts the memory that it keeps.
-    fn call(&mut self, call: impl FnOnce(&mut Engine, &mut SimulatedShell)) {
+    /// Runs `call` on the engine. Adds the bytes that it leaves allocated to `memory`, and updates the engine's
+    /// deadline.
+    fn call_engine(&mut self, call: impl FnOnce(&mut Engine, &mut SimulatedShell)) {
         let (engine, shell) = (&mut self.engine, &mut self.shell);
         self.memory += allocation_counter::measure(|| call(engine, shell)).bytes_current;
         self.deadline = self.engine.next_deadline();
     }
 
+    /// Opens a connection from a client to a service. The client runs as root, and its process id is the number of
+    /// `conn`.
     fn connect(&mut self, conn: ConnId, service: ServiceId, owner: Owner) {
         self.shell.connections.insert(conn, Connection { owner, stalled: false, backlog: 0 });
         let pid = conn.0 as u32;
-        self.call(|engine, shell| engine.client_connected(shell, conn, service, Peer { pid, uid: 0, gid: 0 }));
+        self.call_engine(|engine, shell| engine.client_connected(shell, conn, service, Peer { pid, uid: 0, gid: 0 }));
     }
 
-    /// Ends a client.
+    /// Closes a connection and notifies the engine. Records the end of a CPG client. Does nothing for an unknown
+    /// connection.
     pub fn close(&mut self, conn: ConnId) {
         let Some(connection) = self.shell.connections.remove(&conn) else { return };
         self.clients.remove(&conn);
         if let Owner::Process(process) = connection.owner {
-            self.event_log.borrow_mut().note(|| HostEvent::Cpg(process, event_log::Cpg::Gone));
+            self.event_log.borrow_mut().record(|| HostEvent::Cpg(process, event_log::Cpg::Gone));
         }
-        self.call(|engine, shell| engine.client_disconnected(shell, conn));
+        self.call_engine(|engine, shell| engine.client_disconnected(shell, conn));
     }
 
-    /// Handles a frame. A paused host keeps it in its socket.
-    pub fn frame(&mut self, frame: Rc<[u8]>, asleep: bool) {
+    /// Passes a frame to the engine. If the host is paused (`asleep`), queues the frame in its socket, or drops it if
+    /// that is full.
+    pub fn receive_frame(&mut self, frame: Rc<[u8]>, asleep: bool) {
         if !asleep {
-            self.call(|engine, shell| engine.handle_frame(shell, &frame));
-        } else if self.socket.len() < SOCKET {
+            self.call_engine(|engine, shell| engine.handle_frame(shell, &frame));
+        } else if self.socket.len() < SOCKET_FRAMES_MAX {
             self.socket.push_back(frame);
         }
     }
 
-    /// Handles the passing of time. A host that was paused reads its sockets first.
+    /// Passes the frames that arrived during a pause to the engine, ends a retry delay that has passed, and sends the
+    /// quorum device's request if it is due. [`Running::run_until_idle`] fires the timers.
     pub fn wake(&mut self, id: NodeId, arbiter: &mut Arbiter) {
         while let Some(frame) = self.socket.pop_front() {
-            self.call(|engine, shell| engine.handle_frame(shell, &frame));
+            self.call_engine(|engine, shell| engine.handle_frame(shell, &frame));
             if std::mem::take(&mut self.shell.discard) {
                 self.socket.clear();
             }
@@ -246,47 +259,50 @@ impl Running {
             .device
             .as_mut()
             .filter(|device| device.next <= now)
-            .and_then(|device| device.act(now, id, ring, arbiter))
+            .and_then(|device| device.next_request(now, id, ring, arbiter))
         {
-            self.request(DEVICE_CONN, &request);
+            self.send_request(DEVICE_CONN, &request);
         }
     }
 
     /// Stops the services and announces the host's end.
     pub fn stop(&mut self) {
-        self.call(|engine, shell| {
+        self.call_engine(|engine, shell| {
             engine.stop(shell);
             engine.leave(shell);
         });
     }
 
-    fn request(&mut self, conn: ConnId, request: &[u8]) -> Admission {
+    /// Passes a client's request to the engine. [`Admission::Later`] means that the client must send it again.
+    fn send_request(&mut self, conn: ConnId, request: &[u8]) -> Admission {
         let mut admission = Admission::Handled;
-        self.call(|engine, shell| admission = engine.client_request(shell, conn, request));
+        self.call_engine(|engine, shell| admission = engine.client_request(shell, conn, request));
         admission
     }
 
-    /// Handles all consequences of earlier calls.
-    pub fn settle(&mut self) {
+    /// Runs the engine, handles its replies, sends the clients' requests and closes ended connections. Repeats this
+    /// until nothing is left to do at this time, or the host has died.
+    pub fn run_until_idle(&mut self) {
         loop {
-            self.call(|engine, shell| engine.run(shell));
-            self.answers();
+            self.call_engine(|engine, shell| engine.run(shell));
+            self.handle_replies();
             let ended = std::mem::take(&mut self.shell.ended);
-            let asked = self.ask();
+            let has_progressed = self.send_client_requests();
             ended.iter().for_each(|&conn| self.close(conn));
-            if self.event_log.borrow().is_dead() || (ended.is_empty() && !asked) {
+            if self.event_log.borrow().is_dead() || (ended.is_empty() && !has_progressed) {
                 self.shell.discard = false;
                 return;
             }
         }
     }
 
-    /// Sends the clients' next requests, as far as they are accepted. Returns whether any was.
-    fn ask(&mut self) -> bool {
+    /// Sends the queued requests of all CPG clients, until one must be retried after [`RETRY_DELAY`]. Returns whether
+    /// the engine handled a request or a client ended.
+    fn send_client_requests(&mut self) -> bool {
         if self.retry_at.is_some() {
             return false;
         }
-        let mut asked = false;
+        let mut has_progressed = false;
         let conns: Vec<ConnId> =
             self.clients.iter().filter(|(_, c)| !c.actions.is_empty()).map(|(&conn, _)| conn).collect();
         for conn in conns {
@@ -298,55 +314,58 @@ impl Running {
             {
                 let Some(request) = client.request(action) else {
                     self.shell.ended.push(conn);
-                    asked = true;
+                    has_progressed = true;
                     break;
                 };
-                if self.request(conn, &request) == Admission::Later {
+                if self.send_request(conn, &request) == Admission::Later {
                     self.retry_at = Some(self.shell.now + RETRY_DELAY);
                     break;
                 }
-                asked = true;
+                has_progressed = true;
                 if matches!(action, ClientAction::Send(_)) && !self.shell.ended.contains(&conn) {
-                    self.answer(conn, CsError::code(Ok(())));
+                    self.handle_reply(conn, CsError::code(Ok(())));
                 }
-                self.answers();
+                self.handle_replies();
             }
         }
-        asked
+        has_progressed
     }
 
-    fn answers(&mut self) {
-        while let Some((conn, answer)) = self.shell.answers.pop_front() {
+    /// Passes the error code of each waiting reply to its client. Skips replies that are too short for a header.
+    fn handle_replies(&mut self) {
+        while let Some((conn, answer)) = self.shell.replies.pop_front() {
             let Ok((header, _)) = ResponseHeader::read_from_prefix(&answer) else { continue };
-            self.answer(conn, header.error);
+            self.handle_reply(conn, header.error);
         }
     }
 
-    fn answer(&mut self, conn: ConnId, error: i32) {
+    /// Passes a reply's `cs_error_t` to the connection's client and records the resulting event. Schedules a retry if a
+    /// CPG client must try again.
+    fn handle_reply(&mut self, conn: ConnId, error: i32) {
         let Some(owner) = self.shell.connections.get(&conn).map(|connection| connection.owner) else { return };
         match owner {
             Owner::Probe => {
-                let Some((id, length)) = self.asked.take() else { return };
+                let Some((id, length)) = self.pending_probe.take() else { return };
                 if error == CsError::code(Ok(())) {
                     self.sent += 1;
-                    self.event_log.borrow_mut().note(|| HostEvent::Accepted { id, length });
+                    self.event_log.borrow_mut().record(|| HostEvent::Accepted { id, length });
                 } else {
-                    self.event_log.borrow_mut().note(|| HostEvent::Refused(id));
+                    self.event_log.borrow_mut().record(|| HostEvent::Refused(id));
                 }
             }
             Owner::Process(process) => {
                 let Some(client) = self.clients.get_mut(&conn) else { return };
-                let (seen, again) = client.answered(error);
+                let (seen, again) = client.handle_reply(error);
                 if let Some(seen) = seen {
-                    self.event_log.borrow_mut().note(|| HostEvent::Cpg(process, seen));
+                    self.event_log.borrow_mut().record(|| HostEvent::Cpg(process, seen));
                 }
                 if again {
                     self.retry_at = Some(self.shell.now + RETRY_DELAY);
                 }
             }
             Owner::Device => {
-                if let Some(seen) = self.device.as_mut().and_then(|device| device.answered(error)) {
-                    self.event_log.borrow_mut().note(|| HostEvent::Device(seen));
+                if let Some(seen) = self.device.as_mut().and_then(|device| device.handle_reply(error)) {
+                    self.event_log.borrow_mut().record(|| HostEvent::Device(seen));
                 }
             }
         }

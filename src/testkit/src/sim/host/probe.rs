@@ -27,18 +27,20 @@ impl Probe {
         Probe { event_log, ring: RingId::default(), senders: Vec::new() }
     }
 
-    fn note(&self, seen: impl FnOnce() -> HostEvent) {
-        self.event_log.borrow_mut().note(seen);
+    /// Records an event for the checkers, unless the host has died. This counts as an action towards an injected crash.
+    fn record(&self, seen: impl FnOnce() -> HostEvent) {
+        self.event_log.borrow_mut().record(seen);
     }
 }
 
-/// Returns the request to send a message.
+/// Returns the IPC request that makes the probe multicast the message `id`, with `length` bytes after the identity.
 pub(super) fn request(id: Id, length: usize) -> Vec<u8> {
     let body = id.message(length);
     let header = RequestHeader::new(0, size_of::<RequestHeader>() + body.len());
     [header.as_bytes(), &body].concat()
 }
 
+/// Encodes a ring id as the body of a [`STATE`] message, in native byte order.
 fn ring_bytes(ring: RingId) -> [u8; 12] {
     let mut bytes = [0; 12];
     bytes[..4].copy_from_slice(&ring.representative.0.to_ne_bytes());
@@ -73,7 +75,7 @@ impl Service for Probe {
     fn deliver(&mut self, _host: &mut dyn Host, id: u16, message: &[u8], from: NodeId, _swapped: bool) {
         let Ok((_, body)) = RequestHeader::read_from_prefix(message) else { return };
         match id {
-            MESSAGE => self.note(|| HostEvent::Delivered { from, message: body.to_vec() }),
+            MESSAGE => self.record(|| HostEvent::Delivered { from, message: body.to_vec() }),
             _ if body == ring_bytes(self.ring) => self.senders.push(from),
             _ => {}
         }
@@ -81,7 +83,7 @@ impl Service for Probe {
 
     fn handle_configuration(&mut self, _host: &mut dyn Host, configuration: &Configuration<'_>) {
         let Configuration { ring, members, transitional, .. } = *configuration;
-        self.note(|| HostEvent::Configured { ring, members: members.to_vec(), transitional });
+        self.record(|| HostEvent::Configured { ring, members: members.to_vec(), transitional });
     }
 
     fn takes_part_in_sync(&self) -> bool {
@@ -101,10 +103,10 @@ impl Service for Probe {
     }
 
     fn sync_activate(&mut self, _host: &mut dyn Host) {
-        self.note(|| HostEvent::Activated { senders: self.senders.clone() });
+        self.record(|| HostEvent::Activated { senders: self.senders.clone() });
     }
 
     fn quorum_changed(&mut self, _host: &mut dyn Host, quorate: bool, members: &[NodeId], ring: RingId) {
-        self.note(|| HostEvent::Quorum { quorate, members: members.to_vec(), ring });
+        self.record(|| HostEvent::Quorum { quorate, members: members.to_vec(), ring });
     }
 }

@@ -90,7 +90,7 @@ pub struct SimulatedShell {
     /// The clients.
     pub connections: BTreeMap<ConnId, Connection>,
     /// Replies that were not read yet.
-    pub answers: VecDeque<(ConnId, Vec<u8>)>,
+    pub replies: VecDeque<(ConnId, Vec<u8>)>,
     /// Connections that the daemon ends.
     pub ended: Vec<ConnId>,
     /// Log lines from `Warning` up, or all lines if `watched` is set.
@@ -111,7 +111,7 @@ impl SimulatedShell {
             members: Vec::new(),
             discard: false,
             connections: BTreeMap::new(),
-            answers: VecDeque::new(),
+            replies: VecDeque::new(),
             ended: Vec::new(),
             lines: Vec::new(),
             watched,
@@ -119,12 +119,14 @@ impl SimulatedShell {
         }
     }
 
-    fn alive(&self) -> bool {
+    /// Returns false once an injected crash has happened, even in the middle of a call of the engine.
+    fn is_alive(&self) -> bool {
         !self.event_log.borrow().is_dead()
     }
 
-    fn note(&self, seen: impl FnOnce() -> HostEvent) {
-        self.event_log.borrow_mut().note(seen);
+    /// Records an event for the checkers, unless the host has died. This counts as an action towards an injected crash.
+    fn record(&self, seen: impl FnOnce() -> HostEvent) {
+        self.event_log.borrow_mut().record(seen);
     }
 }
 
@@ -138,7 +140,7 @@ impl Shell for SimulatedShell {
     }
 
     fn send(&mut self, destination: Destination, frame: &[u8]) -> bool {
-        if self.event_log.borrow_mut().step() {
+        if self.event_log.borrow_mut().count_action() {
             allocation_counter::opt_out(|| self.sent.push((destination, frame.into())));
         }
         true
@@ -149,8 +151,8 @@ impl Shell for SimulatedShell {
     }
 
     fn store_ring_id(&mut self, ring: RingId) -> bool {
-        let stored = self.alive();
-        self.note(|| HostEvent::Stored(ring));
+        let stored = self.is_alive();
+        self.record(|| HostEvent::Stored(ring));
         if stored {
             self.disk.ring_seq = ring.seq;
         }
@@ -166,15 +168,15 @@ impl Shell for SimulatedShell {
     }
 
     fn respond(&mut self, conn: ConnId, parts: &[&[u8]]) {
-        if self.event_log.borrow_mut().step() {
-            allocation_counter::opt_out(|| self.answers.push_back((conn, parts.concat())));
+        if self.event_log.borrow_mut().count_action() {
+            allocation_counter::opt_out(|| self.replies.push_back((conn, parts.concat())));
         }
     }
 
     fn refused(&mut self, _conn: ConnId, _error: CsError) {}
 
     fn event(&mut self, conn: ConnId, parts: &[&[u8]]) {
-        if !self.event_log.borrow_mut().step() {
+        if !self.event_log.borrow_mut().count_action() {
             return;
         }
         let Some(connection) = self.connections.get_mut(&conn) else { return };
@@ -191,7 +193,7 @@ impl Shell for SimulatedShell {
             // Waiting events are recorded now, because their position among the host's other events counts.
             let bytes = parts.concat();
             if let (Owner::Process(process), Some(event)) = (connection.owner, super::client::decode_event(&bytes)) {
-                self.event_log.borrow_mut().note(|| HostEvent::Cpg(process, event));
+                self.event_log.borrow_mut().record(|| HostEvent::Cpg(process, event));
             }
         });
     }
@@ -212,14 +214,14 @@ impl Shell for SimulatedShell {
 
     fn serve_clients(&mut self, open: bool) {
         if open {
-            self.note(|| HostEvent::Serving);
+            self.record(|| HostEvent::Serving);
         }
     }
 
     fn map_changed(&mut self, _change: &Change) {}
 
     fn request(&mut self, request: Request) {
-        self.note(|| HostEvent::Alarm(format!("{request:?}")));
+        self.record(|| HostEvent::Alarm(format!("{request:?}")));
     }
 
     fn log(&mut self, subsystem: &'static str, level: Level, line: fmt::Arguments<'_>) {
