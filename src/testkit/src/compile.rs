@@ -74,7 +74,7 @@ pub fn programs(folder: &Path) -> io::Result<Vec<Program>> {
     Ok(found)
 }
 
-/// Returns a source's programs, one for each argument.
+/// Returns a program for each argument in the source's [`VARIANTS`] line, or one without an argument if it has none.
 fn variants(group: &str, source: PathBuf) -> io::Result<Vec<Program>> {
     let stem = source.file_stem().unwrap_or_default().to_string_lossy();
     let text = fs::read_to_string(&source)?;

@@ -92,14 +92,16 @@ impl Daemon {
         resident_kib(Path::new(&format!("/proc/{pid}")))
     }
 
+    /// Waits until the daemon serves clients and is quorate. Fails with the end of its log if it exits or exceeds
+    /// [`START_TIMEOUT`].
     fn await_service(&mut self) -> io::Result<()> {
         let until = Instant::now() + START_TIMEOUT;
-        while !self.serves()? {
+        while !self.is_serving()? {
             if !self.alive() {
-                return Err(io::Error::other(format!("it ended at once:\n{}", self.tail())));
+                return Err(io::Error::other(format!("it ended at once:\n{}", self.log_tail())));
             }
             if Instant::now() > until {
-                return Err(io::Error::other(format!("not serving after {START_TIMEOUT:?}:\n{}", self.tail())));
+                return Err(io::Error::other(format!("not serving after {START_TIMEOUT:?}:\n{}", self.log_tail())));
             }
             thread::sleep(Duration::from_millis(50));
         }
@@ -107,7 +109,7 @@ impl Daemon {
     }
 
     /// Returns whether all sockets exist and this single host is quorate, which ends the first membership change.
-    fn serves(&self) -> io::Result<bool> {
+    fn is_serving(&self) -> io::Result<bool> {
         let sockets = self.host.listening()?;
         if !SERVICES.iter().all(|service| sockets.iter().any(|name| name == service)) {
             return Ok(false);
@@ -118,14 +120,14 @@ impl Daemon {
 
     /// Returns the last lines of the daemon's log.
     #[must_use]
-    pub fn tail(&self) -> String {
+    pub fn log_tail(&self) -> String {
         let text = fs::read_to_string(&self.log).unwrap_or_default();
         let lines: Vec<&str> = text.lines().collect();
         lines[lines.len().saturating_sub(LOG_TAIL)..].join("\n")
     }
 }
 
-/// Returns a process's resident memory. `process` is its folder below `/proc`.
+/// Returns a process's resident memory in KiB. `process` is its folder below `/proc`. Fails if it has ended.
 pub(crate) fn resident_kib(process: &Path) -> io::Result<u64> {
     let status = fs::read_to_string(process.join("status"))?;
     let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
@@ -136,7 +138,7 @@ pub(crate) fn resident_kib(process: &Path) -> io::Result<u64> {
 impl Drop for Daemon {
     fn drop(&mut self) {
         // The host's end, which follows, also ends the daemon. This only waits for the process that was started here.
-        let _ = self.process.kill();
-        let _ = self.process.wait();
+        let _ignored = self.process.kill(); // it may have ended
+        let _ignored = self.process.wait(); // its status does not matter
     }
 }

@@ -44,8 +44,9 @@ pub struct Combination {
 }
 
 impl Combination {
-    /// Returns whether a folder's programs run in this combination.
-    fn runs(&self, group: &str) -> bool {
+    /// Returns whether a folder's programs run in this combination. Programs that need no daemon do not run in a
+    /// combination that only changes the daemon.
+    fn runs_group(&self, group: &str) -> bool {
         !self.differs_by_daemon || service::has_daemon(group)
     }
 }
@@ -99,21 +100,24 @@ pub fn compare(programs: &[Program], tools: bool, combinations: &[Combination], 
     let mut lines = Vec::new();
     for (test, expected) in reference {
         if let Err(reason) = expected {
-            lines.push(line(test, combinations[0].name, judge_reference(&combinations[0], reason)));
+            lines.push(report_line(test, combinations[0].name, judge_reference(&combinations[0], reason)));
             continue;
         }
         let group = test.split('/').next().unwrap_or_default();
-        for (results, combination) in others.iter().zip(&combinations[1..]).filter(|(_, other)| other.runs(group)) {
-            lines.push(line(test, combination.name, judge(expected, results.get(test), combination)));
+        for (results, combination) in others.iter().zip(&combinations[1..]).filter(|(_, other)| other.runs_group(group))
+        {
+            lines.push(report_line(test, combination.name, judge_result(expected, results.get(test), combination)));
         }
     }
     Ok(lines)
 }
 
-fn line(test: &str, combination: &'static str, verdict: Verdict) -> Line {
+/// Returns the report line with a test's verdict in one combination.
+fn report_line(test: &str, combination: &'static str, verdict: Verdict) -> Line {
     Line { test: test.to_owned(), combination, verdict }
 }
 
+/// Returns the verdict for a test that did not run with the reference: skipped if something is missing, else a failure.
 fn judge_reference(reference: &Combination, reason: &str) -> Verdict {
     match &reference.missing {
         Some(missing) => Verdict::Skipped(missing.clone()),
@@ -121,7 +125,9 @@ fn judge_reference(reference: &Combination, reason: &str) -> Verdict {
     }
 }
 
-fn judge(
+/// Compares a test's result in a combination with the reference's. A test that did not run differs, unless the
+/// combination cannot run at all; then it is skipped.
+fn judge_result(
     expected: &Result<Outcome, String>,
     actual: Option<&Result<Outcome, String>>,
     combination: &Combination,
@@ -142,29 +148,31 @@ fn is_same_outcome(expected: &Outcome, actual: &Outcome) -> bool {
     expected.status == actual.status && expected.stdout == actual.stdout
 }
 
-/// Returns the lines that only one side has, in order and marked as by `diff`.
+/// Describes how two outcomes differ: the status, up to [`SHOWN`] lines of output marked as by `diff`, and the first
+/// line of a different standard error.
 fn difference(expected: &Outcome, actual: &Outcome) -> String {
     let mut text = String::new();
     if expected.status != actual.status {
-        let _ = writeln!(text, "- {}\n+ {}", expected.status, actual.status);
+        // writing to a string cannot fail
+        let _ignored = writeln!(text, "- {}\n+ {}", expected.status, actual.status);
     }
     let (left, right): (Vec<&str>, Vec<&str>) = (expected.stdout.lines().collect(), actual.stdout.lines().collect());
-    let edits = edits(&left, &right);
+    let edits = differing_lines(&left, &right);
     for (mark, line) in edits.iter().take(SHOWN) {
-        let _ = writeln!(text, "{mark} {line}");
+        let _ignored = writeln!(text, "{mark} {line}");
     }
     if edits.len() > SHOWN {
-        let _ = writeln!(text, "... {} lines more", edits.len() - SHOWN);
+        let _ignored = writeln!(text, "... {} lines more", edits.len() - SHOWN);
     }
     let error = actual.stderr.trim();
     if !error.is_empty() && error != expected.stderr.trim() {
-        let _ = writeln!(text, "! {}", error.lines().next().unwrap_or_default());
+        let _ignored = writeln!(text, "! {}", error.lines().next().unwrap_or_default());
     }
     text
 }
 
 /// Returns the lines outside a longest common subsequence, `-` for left, `+` for right.
-fn edits<'a>(left: &[&'a str], right: &[&'a str]) -> Vec<(char, &'a str)> {
+fn differing_lines<'a>(left: &[&'a str], right: &[&'a str]) -> Vec<(char, &'a str)> {
     // longest[i][j]: length of the longest common subsequence of left[i..] and right[j..].
     let mut longest = vec![vec![0usize; right.len() + 1]; left.len() + 1];
     for i in (0..left.len()).rev() {
@@ -188,7 +196,8 @@ fn edits<'a>(left: &[&'a str], right: &[&'a str]) -> Vec<(char, &'a str)> {
     out
 }
 
-/// Runs all tests in one combination: each folder's programs on one daemon, then the tools.
+/// Runs the programs in one combination, then the tools if `tools` is set. A folder's programs share a daemon, unless
+/// it ends or a program needs a new one.
 fn run_all(programs: &[&Program], tools: bool, combination: &Combination, logs: &Path) -> Results {
     let mut results = Results::new();
     if let Some(missing) = &combination.missing {
@@ -197,14 +206,16 @@ fn run_all(programs: &[&Program], tools: bool, combination: &Combination, logs: 
     }
     let log = logs.join(format!("{}.log", combination.name.replace([' ', ','], "-")));
     let mut service: Option<(String, Service)> = None;
-    for program in programs.iter().filter(|program| combination.runs(&program.group)) {
-        let fresh = wants_fresh(&program.source);
+    for program in programs.iter().filter(|program| combination.runs_group(&program.group)) {
+        let fresh = needs_fresh_daemon(&program.source);
         // A program may have ended its daemon. The next one gets another.
-        service = service.filter(|(group, _)| !fresh && *group == program.group).and_then(living);
-        let outcome = match service.take().map_or_else(|| serve(program, combination, &log), |(_, running)| Ok(running))
+        service = service.filter(|(group, _)| !fresh && *group == program.group).and_then(keep_if_alive);
+        let outcome = match service
+            .take()
+            .map_or_else(|| start_service(program, combination, &log), |(_, running)| Ok(running))
         {
             Ok(running) => {
-                let outcome = run_one(&running, combination, program);
+                let outcome = run_program(&running, combination, program);
                 service = (!fresh).then(|| (program.group.clone(), running));
                 outcome
             }
@@ -220,31 +231,36 @@ fn run_all(programs: &[&Program], tools: bool, combination: &Combination, logs: 
     results
 }
 
-fn living((group, mut service): (String, Service)) -> Option<(String, Service)> {
+/// Returns a folder's service if all its daemons still run. Otherwise drops it, which ends its host.
+fn keep_if_alive((group, mut service): (String, Service)) -> Option<(String, Service)> {
     service.alive().then_some((group, service))
 }
 
-fn serve(program: &Program, combination: &Combination, log: &Path) -> Result<Service, String> {
+/// Starts a host with the daemons that a program needs: corosync with knet, or those for its pacemaker library.
+fn start_service(program: &Program, combination: &Combination, log: &Path) -> Result<Service, String> {
     if !compile::uses_pacemaker(&program.group) {
-        return start(combination, Transport::Knet, log).map(Service::Corosync);
+        return start_corosync(combination, Transport::Knet, log).map(Service::Corosync);
     }
     let folder = program.source.parent().unwrap_or(Path::new("."));
     Service::pacemaker(&program.group, &combination.daemons, folder)
         .map_err(|error| format!("{}: nothing to run on: {error}", program.group))
 }
 
-fn wants_fresh(source: &Path) -> bool {
+/// Returns whether a source contains [`FRESH`]. False if it cannot be read.
+fn needs_fresh_daemon(source: &Path) -> bool {
     fs::read_to_string(source).is_ok_and(|text| text.contains(FRESH))
 }
 
-fn start(combination: &Combination, transport: Transport, log: &Path) -> Result<Daemon, String> {
+/// Starts the combination's corosync alone on a new host and waits until it serves clients. Its output goes to `log`.
+fn start_corosync(combination: &Combination, transport: Transport, log: &Path) -> Result<Daemon, String> {
     let libraries = combination.libraries.as_deref();
     let program = &combination.daemons.corosync;
     Daemon::start(program, libraries, &transport.configuration(), log)
         .map_err(|error| format!("{} did not start: {error}", program.display()))
 }
 
-fn run_one(service: &Service, combination: &Combination, program: &Program) -> Result<Outcome, String> {
+/// Runs a compiled program on the service's host with the combination's libraries, for at most [`PROGRAM_SECONDS`].
+fn run_program(service: &Service, combination: &Combination, program: &Program) -> Result<Outcome, String> {
     let binary = combination.programs.join(&program.binary);
     let command: Vec<&OsStr> =
         [binary.as_os_str()].into_iter().chain(program.argument.as_deref().map(OsStr::new)).collect();
@@ -252,9 +268,10 @@ fn run_one(service: &Service, combination: &Combination, program: &Program) -> R
     outcome.map_err(|error| error.to_string())
 }
 
-/// Runs Debian's own tools. Removes from their output what differs between any two runs.
+/// Starts a corosync and runs each of Debian's tools against it. Adds their outcomes to `results`, without what differs
+/// between any two runs.
 fn run_tools(combination: &Combination, transport: Transport, log: &Path, results: &mut Results) {
-    let daemon = start(combination, transport, log);
+    let daemon = start_corosync(combination, transport, log);
     for tool in tools::ALL {
         let outcome = match &daemon {
             Ok(daemon) => {

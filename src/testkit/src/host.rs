@@ -87,7 +87,7 @@ impl Outcome {
     #[must_use]
     pub fn of(output: &Output) -> Outcome {
         Outcome {
-            status: describe(output.status),
+            status: describe_status(output.status),
             stdout: String::from_utf8_lossy(&output.stdout).into_owned(),
             stderr: String::from_utf8_lossy(&output.stderr).into_owned(),
         }
@@ -131,8 +131,8 @@ impl Host {
         match await_ready(&mut init) {
             Ok(pid) => Ok(Host { init, pid, user_namespace }),
             Err(error) => {
-                let _ = init.kill();
-                let _ = init.wait();
+                let _ignored = init.kill(); // it may have ended
+                let _ignored = init.wait(); // the first error is reported
                 Err(error)
             }
         }
@@ -143,7 +143,7 @@ impl Host {
         self.pid
     }
 
-    /// Returns its network namespace.
+    /// Opens the host's network namespace, and returns its descriptor.
     pub fn network(&self) -> io::Result<OwnedFd> {
         fs::File::open(format!("/proc/{}/ns/net", self.pid)).map(OwnedFd::from)
     }
@@ -193,12 +193,13 @@ impl Host {
 
 impl Drop for Host {
     fn drop(&mut self) {
-        // The end of process 1 ends all processes in its namespace, and then unshare.
-        let _ = nix::sys::signal::kill(Pid::from_raw(self.pid.cast_signed()), Signal::SIGKILL);
-        let _ = self.init.wait();
+        // The end of process 1 ends all processes in its namespace, and then unshare. It may have ended already.
+        let _ignored = nix::sys::signal::kill(Pid::from_raw(self.pid.cast_signed()), Signal::SIGKILL);
+        let _ignored = self.init.wait(); // its status does not matter
     }
 }
 
+/// Returns whether this process's effective user id is 0.
 fn is_root() -> io::Result<bool> {
     let status = fs::read_to_string("/proc/self/status")?;
     Ok(status.lines().any(|line| line.starts_with("Uid:") && line.split_whitespace().nth(2) == Some("0")))
@@ -222,7 +223,8 @@ fn await_ready(init: &mut Child) -> io::Result<u32> {
     first.ok_or_else(|| io::Error::other("the virtual host's first process is gone"))
 }
 
-fn describe(status: std::process::ExitStatus) -> String {
+/// Returns an exit status as text: `exit 0`, `signal 9` or `unknown`.
+fn describe_status(status: std::process::ExitStatus) -> String {
     use std::os::unix::process::ExitStatusExt;
     match (status.code(), status.signal()) {
         (Some(code), _) => format!("exit {code}"),

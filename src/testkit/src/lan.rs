@@ -53,6 +53,7 @@ pub fn address6(host: usize, network: usize) -> Ipv6Addr {
     Ipv6Addr::new(0xfd77, 0, 0, octet(network).into(), 0, 0, 0, octet(host + 1).into())
 }
 
+/// Converts a number to a byte of an address. Larger numbers become 255.
 fn octet(number: usize) -> u8 {
     u8::try_from(number).unwrap_or(u8::MAX)
 }
@@ -66,7 +67,7 @@ pub fn missing() -> Option<String> {
     if let Err(error) = File::options().read(true).write(true).open(sys_tap::DEVICE) {
         return Some(format!("{}: {error} (modprobe tun; in a container, pass the device in)", sys_tap::DEVICE));
     }
-    Lan::start(1, 1, 0, &probe()).err().map(|error| error.to_string())
+    Lan::start(1, 1, 0, &probe_folder()).err().map(|error| error.to_string())
 }
 
 /// Returns why virtual hosts on bridges can't run here, or `None` if they can.
@@ -75,11 +76,11 @@ pub fn missing_bridges() -> Option<String> {
     if !nix::unistd::geteuid().is_root() {
         return Some("virtual hosts on a network need root".to_owned());
     }
-    Lan::bridged(1, 1, &probe()).err().map(|error| error.to_string())
+    Lan::bridged(1, 1, &probe_folder()).err().map(|error| error.to_string())
 }
 
-/// Returns a folder for an attempt.
-fn probe() -> PathBuf {
+/// Returns a temporary path for the disks of a LAN that only tests whether virtual hosts work.
+fn probe_folder() -> PathBuf {
     std::env::temp_dir().join(format!("lan-probe-{}", std::process::id()))
 }
 
@@ -113,22 +114,29 @@ enum Fabric {
 }
 
 impl Fabric {
-    fn bridges(networks: usize) -> io::Result<Fabric> {
+    /// Starts a host with a kernel bridge for each network: `b0`, `b1` and so on.
+    fn start_bridges(networks: usize) -> io::Result<Fabric> {
         let host = Host::boot("bridges", None, &VOLATILE, None)?;
         for network in 0..networks {
             let script = "ip link add b$0 type bridge && ip link set b$0 up";
-            must(&host, &["sh", "-c", script, &network.to_string()])?;
+            run_checked(&host, &["sh", "-c", script, &network.to_string()])?;
         }
         Ok(Fabric::Bridges(host))
     }
 
-    /// Connects a host to a network.
+    /// Creates the device of the host with this index on a network: a TAP device at the switch, or a veth at the
+    /// bridge.
     fn plug(&self, host: &Host, index: usize, network: usize) -> io::Result<()> {
         match self {
-            Fabric::Switch(switch) => switch.plug(network, index, Tap::create(host.network()?, &device(network))?),
+            Fabric::Switch(switch) => switch.plug(network, index, Tap::create(host.network()?, &device_name(network))?),
             Fabric::Bridges(bridges) => {
                 let script = "ip link add $0 netns $1 type veth peer name $2 && ip link set $2 master $3 up";
-                let command = [device(network), host.pid().to_string(), port(index, network), format!("b{network}")];
+                let command = [
+                    device_name(network),
+                    host.pid().to_string(),
+                    bridge_port_name(index, network),
+                    format!("b{network}"),
+                ];
                 // Uses this machine's process ids: only the network is the bridges'.
                 let run = move || Command::new("sh").args(["-c", script]).args(command).output();
                 let outcome = Outcome::of(&sys_tap::inside(bridges.network()?, run)?);
@@ -142,7 +150,8 @@ impl Fabric {
         match self {
             Fabric::Switch(switch) => switch.unplug(network, index),
             Fabric::Bridges(bridges) => {
-                let _ = must(bridges, &["ip", "link", "del", &port(index, network)]);
+                // The host may have no device yet.
+                let _ignored = run_checked(bridges, &["ip", "link", "del", &bridge_port_name(index, network)]);
             }
         }
     }
@@ -157,17 +166,17 @@ impl Fabric {
 }
 
 /// Returns the name of a host's device on a network.
-fn device(network: usize) -> String {
+fn device_name(network: usize) -> String {
     format!("e{network}")
 }
 
 /// Returns the name of the other end of a host's device, at the bridge.
-fn port(host: usize, network: usize) -> String {
+fn bridge_port_name(host: usize, network: usize) -> String {
     format!("p{network}x{host}")
 }
 
-/// Runs a program that sets up a network.
-fn must(host: &Host, command: &[&str]) -> io::Result<()> {
+/// Runs a setup command on a host for at most [`TIMEOUT`] seconds. Fails with its standard error unless it succeeds.
+fn run_checked(host: &Host, command: &[&str]) -> io::Result<()> {
     let outcome = host.run(None, TIMEOUT, &command.iter().map(OsStr::new).collect::<Vec<_>>())?;
     if outcome.success() { Ok(()) } else { Err(io::Error::other(outcome.stderr.trim().to_owned())) }
 }
@@ -181,15 +190,16 @@ impl Lan {
 
     /// Like [`Lan::start`], with a host for each system. `None` stands for this machine's.
     pub fn start_systems(systems: Vec<Option<System>>, networks: usize, seed: u64, disks: &Path) -> io::Result<Lan> {
-        Lan::on(Fabric::Switch(Switch::start(networks, seed)?), systems, networks, disks)
+        Lan::boot_hosts(Fabric::Switch(Switch::start(networks, seed)?), systems, networks, disks)
     }
 
     /// Starts hosts on the kernel's bridges. Power loss is the only possible fault.
     pub fn bridged(hosts: usize, networks: usize, disks: &Path) -> io::Result<Lan> {
-        Lan::on(Fabric::bridges(networks)?, vec![None; hosts], networks, disks)
+        Lan::boot_hosts(Fabric::start_bridges(networks)?, vec![None; hosts], networks, disks)
     }
 
-    fn on(fabric: Fabric, systems: Vec<Option<System>>, networks: usize, disks: &Path) -> io::Result<Lan> {
+    /// Boots a host with an empty disk for each system, and connects all hosts to each network of the fabric.
+    fn boot_hosts(fabric: Fabric, systems: Vec<Option<System>>, networks: usize, disks: &Path) -> io::Result<Lan> {
         let none = systems.iter().map(|_| None).collect();
         let mut lan = Lan { hosts: none, systems, networks, fabric, disks: disks.to_owned() };
         (0..lan.hosts()).try_for_each(|host| lan.power_on(host, Disk::Wiped))?;
@@ -234,7 +244,8 @@ impl Lan {
         }
     }
 
-    /// Starts a host that has no power, with the same name and addresses. The caller must start its programs.
+    /// Boots a host with the same name and addresses; cuts its power first if it runs. The caller must start its
+    /// programs.
     pub fn power_on(&mut self, host: usize, disk: Disk) -> io::Result<()> {
         self.power_off(host);
         let name = host_name(host);
@@ -258,7 +269,7 @@ impl Lan {
 
     /// Connects a host to a network and sets its addresses. Its hardware address is always the same.
     fn connect(&self, host: &Host, index: usize, network: usize) -> io::Result<()> {
-        let name = device(network);
+        let name = device_name(network);
         self.fabric.plug(host, index, network)?;
         let hardware = format!("02:00:00:00:{:02x}:{:02x}", octet(network), octet(index + 1));
         let addresses = [format!("{}/24", address(index, network)), format!("{}/64", address6(index, network))];
@@ -267,7 +278,7 @@ impl Lan {
           [ ! -d /proc/sys/net/ipv6 ] || ip addr add $3 dev $0 nodad";
         let queue = QUEUE.to_string();
         let command = ["sh", "-c", script, &name, &hardware, &addresses[0], &addresses[1], &queue];
-        must(host, &command).map_err(|error| io::Error::other(format!("{name}: {error}")))
+        run_checked(host, &command).map_err(|error| io::Error::other(format!("{name}: {error}")))
     }
 
     /// Blocks packets from a host to another one on a network, in this direction only.
@@ -278,12 +289,12 @@ impl Lan {
     /// Cuts a host off from all others on a network, in both directions. Its device keeps its carrier, as behind a broken
     /// switch.
     pub fn cut(&self, network: usize, host: usize) {
-        self.set_both(network, host, false);
+        self.set_open_to_all(network, host, false);
     }
 
     /// Restores the connections between a host and all others on a network.
     pub fn heal(&self, network: usize, host: usize) {
-        self.set_both(network, host, true);
+        self.set_open_to_all(network, host, true);
     }
 
     /// Cuts these hosts off from all others on every network.
@@ -313,13 +324,15 @@ impl Lan {
         }
     }
 
+    /// Allows or blocks frames from one host to another on a network. Does nothing on bridges.
     fn set_open(&self, network: usize, from: usize, to: usize, open: bool) {
         if let Some(switch) = self.fabric.switch() {
             switch.set_open(network, from, to, open);
         }
     }
 
-    fn set_both(&self, network: usize, host: usize, open: bool) {
+    /// Allows or blocks frames between a host and all others on a network, in both directions.
+    fn set_open_to_all(&self, network: usize, host: usize, open: bool) {
         for other in (0..self.hosts()).filter(|other| *other != host) {
             self.set_open(network, host, other, open);
             self.set_open(network, other, host, open);
@@ -330,7 +343,7 @@ impl Lan {
 impl Drop for Lan {
     fn drop(&mut self) {
         self.hosts.clear();
-        let _ = fs::remove_dir_all(&self.disks);
+        let _ignored = fs::remove_dir_all(&self.disks); // it may not exist
     }
 }
 

@@ -94,7 +94,8 @@ fn build(package: &str) -> PathBuf {
     folder
 }
 
-/// Compiles a C program against Debian's headers of pacemaker, and links it with its libraries.
+/// Compiles C source text in `folder` against Debian's headers of pacemaker. `libraries` are the file names to link
+/// with. Returns the program's path. Panics if the compiler fails.
 #[must_use]
 pub fn compile(folder: &Path, source: &str, libraries: &[&str]) -> PathBuf {
     let (file, program) = (folder.join("program.c"), folder.join("program"));

@@ -81,6 +81,7 @@ impl Machine<'_> {
         Ok(machine)
     }
 
+    /// Returns whether systemd has finished its start, even with failed units.
     fn is_ready(&self) -> io::Result<bool> {
         let output = self.command("systemctl").arg("is-system-running").output()?;
         Ok(["running", "degraded"].contains(&String::from_utf8_lossy(&output.stdout).trim()))

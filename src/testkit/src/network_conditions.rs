@@ -26,7 +26,7 @@ impl NetworkConditions {
         NetworkConditions { delay: MILLIS / 10, jitter: MILLIS / 20, ..Default::default() }
     }
 
-    /// Returns random conditions.
+    /// Returns random conditions, with up to 30% loss, 20% copies, and 10% of frames held back for up to 400 ms.
     pub fn draw(random: &mut Random) -> Self {
         let loss = [0, 0, 5, 50, 300][random.below(5) as usize];
         NetworkConditions {

@@ -97,7 +97,7 @@ pub fn allow(host: &Host) -> io::Result<()> {
     host.write("/etc/corosync/uidgid.d/pacemaker", "uidgid {\n\tuid: hacluster\n\tgid: haclient\n}\n")
 }
 
-/// Starts corosync on a host, as a cluster of one node.
+/// Starts corosync on a host as a cluster of the one node `n1`, and waits until it serves CPG clients.
 pub fn corosync(host: &Host, program: &str) -> io::Result<Running> {
     corosync_with(host, program, "")
 }
@@ -143,7 +143,7 @@ pub fn let_in(host: &Host) -> io::Result<()> {
     prepare(host, PORTS)
 }
 
-/// Replaces one of Debian's programs on a host.
+/// Replaces the program at the path `old` on a host with `new`, by a bind mount.
 pub fn replace(host: &Host, old: &str, new: &Path) -> io::Result<()> {
     prepare(host, &format!("mount --bind '{}' {old}", new.display()))
 }
@@ -179,7 +179,7 @@ impl Running {
         Running::spawn(host, program, arguments, Stdio::piped()).expect("nsenter runs")
     }
 
-    /// Like [`Running::start`], with another target for the log: nothing reads a pipe during a long session.
+    /// Starts a daemon on a host, without waiting for it. Its log goes to `output`: a pipe fills up in a long session.
     pub fn spawn(host: &Host, program: &str, arguments: &[&str], output: Stdio) -> io::Result<Running> {
         let mut command = host.command(program);
         command.args(arguments).env("PCMK_stderr", "yes").env("PCMK_logfacility", "none");

@@ -83,23 +83,23 @@ impl Rogue {
         Ok(Rogue { socket, paths, geometry })
     }
 
-    /// Returns the ring buffer's size in words.
+    /// Returns the size of a ring buffer in 32-bit words.
     pub fn words(&self) -> u32 {
         self.geometry.words()
     }
 
-    /// Returns the path of one of the files.
+    /// Returns the path of a ring buffer's header or data file.
     pub fn path(&self, ring: Ring, part: Part) -> String {
         let part = if part == Part::Header { "header" } else { "data" };
         format!("{}-{part}", self.paths[ring as usize])
     }
 
-    /// Opens one of the files.
+    /// Opens a ring buffer's header or data file for reading and writing.
     pub fn file(&self, ring: Ring, part: Part) -> io::Result<File> {
         OpenOptions::new().read(true).write(true).open(self.path(ring, part))
     }
 
-    /// Writes words into one of the files, each at an offset in bytes.
+    /// Writes 32-bit words into a ring buffer's header or data file, each at an offset in bytes.
     pub fn poke(&self, ring: Ring, part: Part, words: &[(usize, u32)]) -> io::Result<()> {
         let file = self.file(ring, part)?;
         words.iter().try_for_each(|(at, word)| file.write_all_at(&word.to_ne_bytes(), *at as u64))

@@ -47,7 +47,8 @@ pub fn has_daemon(group: &str) -> bool {
 }
 
 impl Service {
-    /// Starts what the programs for one of pacemaker's libraries need.
+    /// Boots a host, runs the `host.sh` in `folder` if there is one, and starts the daemons that the library `group`
+    /// needs.
     pub fn pacemaker(group: &str, daemons: &Daemons, folder: &Path) -> io::Result<Service> {
         let host = pacemaker::boot(&AGENTS)?;
         let script = folder.join(SCRIPT);
@@ -58,9 +59,9 @@ impl Service {
             }
         }
         let running = match group {
-            "lrmd" => vec![executor(&host, &daemons.executor)?],
-            "cib" => cib_manager(&host, daemons)?,
-            "stonithd" => fencer(&host, daemons)?,
+            "lrmd" => vec![start_executor(&host, &daemons.executor)?],
+            "cib" => start_cib_manager(&host, daemons)?,
+            "stonithd" => start_fencer(&host, daemons)?,
             _ => Vec::new(),
         };
         Ok(Service::Pacemaker(host, running))
@@ -84,7 +85,8 @@ impl Service {
     }
 }
 
-/// Puts a program in the place of Debian's: the user that runs it may have no access to other folders.
+/// Mounts `program` over Debian's at `place`, unless it is that file, and returns `place`. The user that runs the
+/// program may have no access to other folders.
 fn put_in_place(host: &Host, program: &Path, place: &'static str) -> io::Result<&'static str> {
     if program != Path::new(place) {
         pacemaker::replace(host, place, program)?;
@@ -92,11 +94,13 @@ fn put_in_place(host: &Host, program: &Path, place: &'static str) -> io::Result<
     Ok(place)
 }
 
-fn executor(host: &Host, program: &Path) -> io::Result<Running> {
+/// Mounts `program` over Debian's executor, starts it and waits until it serves clients.
+fn start_executor(host: &Host, program: &Path) -> io::Result<Running> {
     pacemaker::executor(host, put_in_place(host, program, EXECUTOR_PATH)?)
 }
 
-fn cib_manager(host: &Host, daemons: &Daemons) -> io::Result<Vec<Running>> {
+/// Starts corosync and a CIB manager, and waits until the manager accepts changes. Returns both processes.
+fn start_cib_manager(host: &Host, daemons: &Daemons) -> io::Result<Vec<Running>> {
     let corosync = pacemaker::corosync(host, &daemons.corosync.display().to_string())?;
     let program = put_in_place(host, &daemons.cib_manager, CIB_MANAGER_PATH)?;
     let manager = pacemaker::cib_manager(host, program, Stdio::null())?;
@@ -104,7 +108,8 @@ fn cib_manager(host: &Host, daemons: &Daemons) -> io::Result<Vec<Running>> {
     Ok(vec![corosync, manager])
 }
 
-fn fencer(host: &Host, daemons: &Daemons) -> io::Result<Vec<Running>> {
+/// Starts corosync and a fencer that needs no CIB, and waits until they serve clients. Returns both processes.
+fn start_fencer(host: &Host, daemons: &Daemons) -> io::Result<Vec<Running>> {
     let corosync = pacemaker::corosync(host, &daemons.corosync.display().to_string())?;
     Ok(vec![corosync, pacemaker::fencer(host, put_in_place(host, &daemons.fencer, FENCER_PATH)?, &["-c"])?])
 }

@@ -69,12 +69,12 @@ struct Network {
     cut: BTreeSet<(usize, usize)>,
     learned: BTreeMap<[u8; 6], usize>,
     /// The earliest frame first. The number keeps the order of frames that are due at the same time.
-    queue: BinaryHeap<Reverse<Flight>>,
+    queue: BinaryHeap<Reverse<QueuedFrame>>,
     count: u64,
 }
 
 /// A frame under way: when it is due in nanoseconds, its number, its target port and its bytes.
-type Flight = (u64, u64, usize, Arc<[u8]>);
+type QueuedFrame = (u64, u64, usize, Arc<[u8]>);
 
 impl Switch {
     /// Starts a switch for this many networks without faults.
@@ -135,10 +135,12 @@ impl Drop for Switch {
 }
 
 impl Shared {
+    /// Locks the state, even if a thread panicked while it held the lock.
     fn lock(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Runs the switch's thread: delivers due frames and reads new ones until the switch is dropped.
     fn forward(&self) {
         loop {
             let (ports, wait) = {
@@ -152,7 +154,7 @@ impl Shared {
             let ready = self.wait(&ports, wait);
             let mut state = self.lock();
             for (port, tap) in ready {
-                state.take(port, &tap);
+                state.read_frames(port, &tap);
             }
         }
     }
@@ -173,6 +175,7 @@ impl Shared {
 }
 
 impl State {
+    /// Returns all connected ports of all networks, each with its device.
     fn ports(&self) -> Vec<(Port, Arc<Tap>)> {
         let of = |(at, network): (usize, &Network)| {
             network.ports.iter().map(|(port, tap)| ((at, *port), Arc::clone(tap))).collect::<Vec<_>>()
@@ -180,18 +183,20 @@ impl State {
         self.networks.iter().enumerate().flat_map(of).collect()
     }
 
+    /// Returns the nanoseconds since the start of the switch.
     fn now(&self) -> u64 {
         u64::try_from(self.begin.elapsed().as_nanos()).unwrap_or(u64::MAX)
     }
 
-    /// Takes frames from a port and schedules their delivery.
-    fn take(&mut self, port: Port, tap: &Arc<Tap>) {
+    /// Reads up to [`BATCH`] frames from a port and schedules their delivery. Disconnects the device if its host has
+    /// ended.
+    fn read_frames(&mut self, port: Port, tap: &Arc<Tap>) {
         let mut buffer = [0; FRAME_MAX];
         for _ in 0..BATCH {
             let now = self.now();
             let Some(network) = self.networks.get_mut(port.0) else { return };
             match tap.receive(&mut buffer) {
-                Ok(Some(frame)) => network.enter(port.1, frame, now, &mut self.random),
+                Ok(Some(frame)) => network.queue_frame(port.1, frame, now, &mut self.random),
                 // There are no more frames, or the device is down.
                 Ok(None) => return,
                 Err(error) if error.raw_os_error() == Some(GONE) => return network.unplug(port.1, tap),
@@ -200,12 +205,12 @@ impl State {
         }
     }
 
-    /// Delivers the frames that are due. Returns the time until the next one is due.
+    /// Delivers the frames that are due. Returns the time until the next one is due, or `None` if none is queued.
     fn deliver(&mut self) -> Option<Duration> {
         let now = self.now();
         let mut next = None;
         for network in &mut self.networks {
-            while let Some((_, _, port, frame)) = network.due(now) {
+            while let Some((_, _, port, frame)) = network.pop_due(now) {
                 if let Some(tap) = network.ports.get(&port) {
                     // A host whose queue is full loses the frame, as on any network.
                     let _ignored = tap.send(&frame);
@@ -226,9 +231,10 @@ impl Network {
         }
     }
 
-    /// Schedules the delivery of a frame: finds its target ports and draws its arrival times.
-    fn enter(&mut self, from: usize, frame: &[u8], now: u64, random: &mut Random) {
-        let (Some(to), Some(source)) = (address(frame, 0), address(frame, 6)) else { return };
+    /// Learns a frame's source address and queues the frame for its destination's port, or for all if that is unknown.
+    /// Applies cuts and the network's conditions. A full queue drops the frame.
+    fn queue_frame(&mut self, from: usize, frame: &[u8], now: u64, random: &mut Random) {
+        let (Some(to), Some(source)) = (mac_address(frame, 0), mac_address(frame, 6)) else { return };
         if self.learned.len() >= ADDRESSES_MAX {
             self.learned.clear();
         }
@@ -251,12 +257,14 @@ impl Network {
         }
     }
 
-    fn due(&mut self, now: u64) -> Option<Flight> {
+    /// Removes and returns the earliest queued frame if it is due at `now`, in nanoseconds.
+    fn pop_due(&mut self, now: u64) -> Option<QueuedFrame> {
         self.queue.peek().filter(|Reverse(flight)| flight.0 <= now)?;
         self.queue.pop().map(|Reverse(flight)| flight)
     }
 }
 
-fn address(frame: &[u8], at: usize) -> Option<[u8; 6]> {
+/// Returns the MAC address at an offset in a frame, or `None` if the frame is too short.
+fn mac_address(frame: &[u8], at: usize) -> Option<[u8; 6]> {
     frame.get(at..at + 6)?.try_into().ok()
 }

@@ -38,13 +38,13 @@ pub fn text(random: &mut Random) -> Vec<u8> {
 /// Returns a text as Debian's pacemaker sends it. It escapes the text up to the first two adjacent bytes beyond ASCII.
 #[must_use]
 pub fn sent_by_reference(text: &[u8]) -> Vec<u8> {
-    sent(text, text.windows(2).position(|pair| pair[0] >= 0x80 && pair[1] >= 0x80))
+    escape_until(text, text.windows(2).position(|pair| pair[0] >= 0x80 && pair[1] >= 0x80))
 }
 
 /// Returns a text as Systole sends it to a program that may pass it on. It escapes the text up to the first byte beyond ASCII.
 #[must_use]
 pub fn sent_by_systole(text: &[u8]) -> Vec<u8> {
-    sent(text, text.iter().position(|byte| *byte >= 0x80))
+    escape_until(text, text.iter().position(|byte| *byte >= 0x80))
 }
 
 /// Returns what is left of a text that Systole's library gives to a program of the reference, which sends or prints it. After a
@@ -54,11 +54,12 @@ pub fn sent_by_both(text: &[u8]) -> Vec<u8> {
     let text = sent_by_systole(text);
     let first = text.iter().position(|byte| *byte >= 0x80).unwrap_or(text.len());
     let is_wide = |at: usize| text[at] >= 0x80 || at > first && matches!(text[at], b'"' | b'&' | b'<' | ..b' ');
-    sent(&text, (1..text.len()).find(|at| is_wide(at - 1) && is_wide(*at)).map(|at| at - 1))
+    escape_until(&text, (1..text.len()).find(|at| is_wide(at - 1) && is_wide(*at)).map(|at| at - 1))
 }
 
-/// Escapes a text up to a position. After it, only replaces tabs and line ends with spaces.
-fn sent(text: &[u8], end: Option<usize>) -> Vec<u8> {
+/// Escapes a text up to the position `end`, or all of it for `None`. After `end`, only replaces tabs and line ends with
+/// spaces.
+fn escape_until(text: &[u8], end: Option<usize>) -> Vec<u8> {
     let end = end.unwrap_or(text.len());
     let mut sent = Vec::new();
     for byte in &text[..end] {

@@ -23,15 +23,18 @@ pub const ALL: &[Tool] = &[
     Tool { command: &["corosync-cfgtool", "-a", "1"], normalise: as_is },
 ];
 
+/// Returns the outcome unchanged, for tools whose output is the same in every run.
 fn as_is(outcome: Outcome) -> Outcome {
     outcome
 }
 
+/// Replaces each line of standard output with the result of `change`. `None` removes the line.
 fn map_lines(outcome: Outcome, change: impl Fn(&str) -> Option<String>) -> Outcome {
     let stdout = outcome.stdout.lines().filter_map(change).map(|line| line + "\n").collect();
     Outcome { stdout, ..outcome }
 }
 
+/// Replaces the time in quorumtool's `Date:` line with `TIME`.
 fn without_date(outcome: Outcome) -> Outcome {
     map_lines(outcome, |line| Some(if line.starts_with("Date:") { "Date: TIME".to_owned() } else { line.to_owned() }))
 }
@@ -55,6 +58,8 @@ fn without_counters(outcome: Outcome) -> Outcome {
     Outcome { stdout: lines.into_iter().map(|line| line + "\n").collect(), ..outcome }
 }
 
+/// Replaces the value in one of cmapctl's lines with `N` if it is a counter, and pid and address in its key. `None` if
+/// the line is not `key (type) = value`.
 fn without_counter(line: &str) -> Option<String> {
     let (key, rest) = line.split_once(" (")?;
     let (kind, value) = rest.split_once(") = ")?;

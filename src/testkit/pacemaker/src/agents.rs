@@ -2,7 +2,7 @@
 
 use crate::{
     Cluster,
-    events::{Event, Input, Process, Work},
+    events::{AgentAction, Event, Input, Process},
     mutation::Mutation,
     part::Part,
 };
@@ -19,7 +19,8 @@ pub(crate) const RESOURCE_METADATA: &str = "<resource-agent name='Sim'><version>
                                             <action name='start' timeout='20s'/></actions></resource-agent>";
 
 impl Cluster {
-    fn start_process(&mut self, node: usize, part: Part, work: Work, duration: Duration) {
+    /// Records a running agent of the daemon `part`, and schedules its end after `duration`.
+    fn start_process(&mut self, node: usize, part: Part, work: AgentAction, duration: Duration) {
         self.last_process += 1;
         let (life, since) = (self.nodes[node].life(part), self.queue.now);
         let process = Process { number: self.last_process, life, since, work };
@@ -27,7 +28,8 @@ impl Cluster {
         self.queue.add(duration, Event::End(node, self.nodes[node].boots, process));
     }
 
-    /// Starts a resource agent.
+    /// Starts a simulated resource agent, which acts when it ends. Starts and stops take up to 1.5 s, others up to 50
+    /// ms.
     pub(crate) fn start_agent(&mut self, node: usize, operation: OperationId, invocation: &Invocation) {
         let variable = |wanted: &str| {
             let found = invocation.environment.iter().find(|(name, _)| name == wanted);
@@ -40,25 +42,31 @@ impl Cluster {
             "start" | "stop" => (20, 1500),
             _ => (5, 50),
         };
-        let duration = self.delay(duration);
-        self.start_process(node, Part::Executor, Work::Resource(operation, resource, action, is_recurring), duration);
+        let duration = self.random_delay(duration);
+        self.start_process(
+            node,
+            Part::Executor,
+            AgentAction::Resource(operation, resource, action, is_recurring),
+            duration,
+        );
     }
 
-    /// Kills a resource agent, which then has no effect.
+    /// Kills an operation's resource agent before it has an effect, and reports signal 9 to the executor. Does nothing
+    /// if the agent has ended.
     pub(crate) fn kill_agent(&mut self, node: usize, operation: OperationId) {
         let life = self.nodes[node].life(Part::Executor);
         let is_meant = |process: &Process| {
-            process.life == life && matches!(&process.work, Work::Resource(own, ..) if *own == operation)
+            process.life == life && matches!(&process.work, AgentAction::Resource(own, ..) if *own == operation)
         };
         let killed = self.processes.iter().find(|((owner, _), process)| *owner == node && is_meant(process));
         if let Some(key) = killed.map(|(key, _)| *key) {
             self.processes.remove(&key);
             let exit = ProcessExit { signal: Some((9, "Killed".to_owned())), ..ProcessExit::default() };
-            self.act_executor(node, |executor, now| executor.ended(operation, exit, now));
+            self.drive_executor(node, |executor, now| executor.ended(operation, exit, now));
         }
     }
 
-    /// Starts a fence agent.
+    /// Starts a simulated fence agent, which acts when it ends. Metadata takes up to 50 ms, other actions up to 3 s.
     pub(crate) fn start_fence_agent(&mut self, node: usize, run: RunId, agent: &Agent) {
         let parameter = |wanted: &str| {
             let found = agent.parameters.iter().find(|(name, _)| name == wanted);
@@ -66,40 +74,42 @@ impl Cluster {
         };
         let action = parameter("action").unwrap_or_default();
         let duration = if action == "metadata" { (1, 50) } else { (20, 3000) };
-        let duration = self.delay(duration);
-        self.start_process(node, Part::Fencer, Work::Fence(run, action, parameter("port")), duration);
+        let duration = self.random_delay(duration);
+        self.start_process(node, Part::Fencer, AgentAction::Fence(run, action, parameter("port")), duration);
     }
 
+    /// Kills a fence agent before it has an effect, and reports signal 9 to the fencer.
     pub(crate) fn kill_fence_agent(&mut self, node: usize, run: RunId) {
-        let is_meant = |process: &Process| matches!(&process.work, Work::Fence(own, ..) if *own == run);
+        let is_meant = |process: &Process| matches!(&process.work, AgentAction::Fence(own, ..) if *own == run);
         self.processes.retain(|(owner, _), process| *owner != node || !is_meant(process));
         let exit = ProcessExit { signal: Some((9, "Killed".to_owned())), ..ProcessExit::default() };
-        self.act_fencer(node, |fencer, now| fencer.handle_agent_exit(run, AgentExit { pid: 1, exit: Ok(exit) }, now));
+        self.drive_fencer(node, |fencer, now| fencer.handle_agent_exit(run, AgentExit { pid: 1, exit: Ok(exit) }, now));
     }
 
-    /// Carries out what a process does, and reports its end to the daemon that has started it.
+    /// Applies an agent's action and reports its exit to the daemon that started it. Does nothing if the agent was
+    /// killed. If that daemon has died, only a fence agent still has an effect.
     pub(crate) fn end_process(&mut self, node: usize, process: Process) {
         if self.processes.remove(&(node, process.number)).is_none() {
             return;
         }
         match process.work {
             // one whose executor has died has no effect here; in reality, the next probe may come too early to see it
-            Work::Resource(..) if self.nodes[node].life(Part::Executor) != process.life => {}
-            Work::Resource(operation, resource, action, is_recurring) => {
-                let code = self.act_on_resource(node, &resource, &action);
+            AgentAction::Resource(..) if self.nodes[node].life(Part::Executor) != process.life => {}
+            AgentAction::Resource(operation, resource, action, is_recurring) => {
+                let code = self.apply_resource_action(node, &resource, &action);
                 if is_recurring {
                     let (name, run) = (&self.nodes[node].name, (node, process.life, operation));
-                    self.judge.monitored(name, &resource, run, code != ocf::OK);
+                    self.judge.record_monitor_result(name, &resource, run, code != ocf::OK);
                 }
                 let exit = ProcessExit { code: Some(code), ..ProcessExit::default() };
-                self.act_executor(node, |executor, now| executor.ended(operation, exit, now));
+                self.drive_executor(node, |executor, now| executor.ended(operation, exit, now));
             }
-            Work::Fence(run, action, target) => {
+            AgentAction::Fence(run, action, target) => {
                 let stdout = if action == "metadata" { METADATA.to_owned() } else { String::new() };
-                let code = self.act_on_power(node, &action, target.as_deref(), process.since);
+                let code = self.apply_fence_action(node, &action, target.as_deref(), process.since);
                 if self.nodes[node].life(Part::Fencer) == process.life && self.nodes[node].fencer.is_some() {
                     let exit = ProcessExit { code: Some(code), stdout, ..ProcessExit::default() };
-                    self.act_fencer(node, |fencer, now| {
+                    self.drive_fencer(node, |fencer, now| {
                         fencer.handle_agent_exit(run, AgentExit { pid: 1, exit: Ok(exit) }, now);
                     });
                 }
@@ -107,8 +117,10 @@ impl Cluster {
         }
     }
 
-    fn act_on_resource(&mut self, node: usize, resource: &str, action: &str) -> i32 {
-        let lies = self.has(Mutation::LyingAgent);
+    /// Starts, stops or monitors a resource on a node, and reports a change to the judge. Returns the OCF exit code,
+    /// which is success except for the monitor of a stopped resource.
+    fn apply_resource_action(&mut self, node: usize, resource: &str, action: &str) -> i32 {
+        let lies = self.has_mutation(Mutation::LyingAgent);
         let resources = &mut self.nodes[node].resources;
         let is_change = match action {
             "start" => resources.insert(resource.to_owned()),
@@ -121,24 +133,26 @@ impl Cluster {
         };
         if is_change {
             self.trace(&format!("{}: {action} of {resource}", self.nodes[node].name));
-            self.judge.changed(&self.nodes, node, resource, action == "start");
+            self.judge.check_resource_change(&self.nodes, node, resource, action == "start");
         }
         code
     }
 
-    fn act_on_power(&mut self, node: usize, action: &str, target: Option<&str>, since: Duration) -> i32 {
+    /// Applies the action of a fence agent that began on `node` at `since`: `off` and `reboot` cut the target's power.
+    /// Returns the exit code: 1 for an unknown action or for fencing an unknown target, else 0.
+    fn apply_fence_action(&mut self, node: usize, action: &str, target: Option<&str>, since: Duration) -> i32 {
         let target = target.and_then(|name| self.nodes.iter().position(|node| node.name == name));
         match (action, target) {
             ("off" | "reboot", Some(target)) => {
                 let text = format!("{} fences {} ({action})", self.nodes[node].name, self.nodes[target].name);
                 self.trace(&text);
-                self.judge.fenced(&self.nodes, node, target, since);
-                if self.has(Mutation::LyingDevice) {
+                self.judge.check_fencing(&self.nodes, node, target, since);
+                if self.has_mutation(Mutation::LyingDevice) {
                     return 0;
                 }
                 self.cut_power(target);
                 if action == "reboot" {
-                    let delay = self.delay((3000, 15000));
+                    let delay = self.random_delay((3000, 15000));
                     self.queue.add(delay, Event::Boot(target));
                 }
                 0
@@ -148,11 +162,11 @@ impl Cluster {
         }
     }
 
-    /// Lets the controller read a resource agent's metadata.
+    /// Queues an agent's metadata for the controller with a delay of 10 to 60 ms, unless the injected bug drops it.
     pub(crate) fn read_metadata(&mut self, node: usize, agent: core_controller::Agent) {
-        if !self.has(Mutation::LostMetadata) {
-            let delay = self.delay((10, 60));
-            self.post(None, node, Part::Controller, delay, Input::Metadata(agent));
+        if !self.has_mutation(Mutation::LostMetadata) {
+            let delay = self.random_delay((10, 60));
+            self.queue_input(None, node, Part::Controller, delay, Input::Metadata(agent));
         }
     }
 }

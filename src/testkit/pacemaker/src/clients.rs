@@ -13,7 +13,7 @@ const NAME: &str = "colour";
 /// Time between two changes in milliseconds.
 const INTERVAL: (u64, u64) = (200, 10_000);
 /// Time after its way through corosync from which on a change must not get lost any more if the attribute daemon dies.
-const SETTLED: Duration = Duration::from_secs(5);
+const DURABLE_AFTER: Duration = Duration::from_secs(5);
 
 /// What a node's attribute may be.
 #[derive(Clone, Debug)]
@@ -31,14 +31,14 @@ impl Default for Expectation {
 }
 
 impl Expectation {
-    /// Notes a change that the attribute daemon has acknowledged.
-    fn change(&mut self, now: Duration, value: u64) {
-        self.settle(now);
+    /// Records a new value that the attribute daemon has acknowledged. The value can still get lost.
+    fn record_change(&mut self, now: Duration, value: u64) {
+        self.confirm_durable_changes(now);
         self.recent.push((None, value));
     }
 
-    /// Notes that corosync has delivered a message of the attribute daemon back to it.
-    pub(crate) fn deliver(&mut self, now: Duration, message: &Document) {
+    /// Records when corosync first delivered a recent change back to the attribute daemon that sent it.
+    pub(crate) fn record_delivery(&mut self, now: Duration, message: &Document) {
         for value in changes_in(message).into_iter().filter_map(|change| change.value?.parse::<u64>().ok()) {
             for (since, _) in self.recent.iter_mut().filter(|(_, own)| *own == value) {
                 since.get_or_insert(now);
@@ -46,33 +46,36 @@ impl Expectation {
         }
     }
 
-    fn settle(&mut self, now: Duration) {
+    /// Removes the oldest recent changes that were delivered at least [`DURABLE_AFTER`] ago. The last of them becomes
+    /// the only possible value.
+    fn confirm_durable_changes(&mut self, now: Duration) {
         let count =
-            self.recent.iter().take_while(|(since, _)| since.is_some_and(|since| since + SETTLED <= now)).count();
+            self.recent.iter().take_while(|(since, _)| since.is_some_and(|since| since + DURABLE_AFTER <= now)).count();
         if let Some((_, value)) = self.recent.drain(..count).next_back() {
             self.possible = [Some(value)].into();
         }
     }
 
-    /// Notes the death of the attribute daemon.
-    pub(crate) fn lose_daemon(&mut self, now: Duration) {
-        self.settle(now);
+    /// Records the death of the attribute daemon: each recent change may now be lost or not, so its value is possible.
+    pub(crate) fn record_daemon_death(&mut self, now: Duration) {
+        self.confirm_durable_changes(now);
         self.possible.extend(self.recent.drain(..).map(|(_, value)| Some(value)));
     }
 
-    /// Notes that the node has left the cluster. Its attributes end.
-    pub(crate) fn leave(&mut self) {
+    /// Records that the node has left the cluster: its attribute must no longer exist.
+    pub(crate) fn record_node_left(&mut self) {
         *self = Expectation::default();
     }
 }
 
 impl Cluster {
-    /// Starts the users.
+    /// Schedules the first change of an attribute. Each change schedules the next one.
     pub(crate) fn start_clients(&mut self) {
         self.queue.add(Duration::ZERO, Event::Change);
     }
 
-    /// Changes the attribute on a random node.
+    /// Sets the attribute of a random node to a random value, and schedules the next change. Skips the change if that
+    /// node is stopping or its attribute daemon is not ready.
     pub(crate) fn change_attribute(&mut self) {
         let node = usize::try_from(self.random.below(self.nodes.len() as u64)).expect("few nodes");
         let value = self.random.below(1 << 40);
@@ -82,23 +85,23 @@ impl Cluster {
             value: Some(value.to_string()),
             ..Change::default()
         };
-        if !self.nodes[node].is_stopping && self.request_attributes(node, &update(&[change])) {
+        if !self.nodes[node].is_stopping && self.send_attribute_request(node, &update(&[change])) {
             self.trace(&format!("{NAME} of {} becomes {value}", self.nodes[node].name));
             let now = self.queue.now;
-            self.nodes[node].expected.change(now, value);
+            self.nodes[node].expected.record_change(now, value);
         }
-        let delay = self.delay(INTERVAL);
+        let delay = self.random_delay(INTERVAL);
         self.queue.add(delay, Event::Change);
     }
 
-    /// Returns which attribute in the CIB is wrong.
-    pub(crate) fn flawed_attribute(&self, cib: &Document) -> Option<String> {
-        let found: BTreeMap<&str, u64> = values_in(cib).collect();
+    /// Describes the first node whose attribute in the CIB has none of the expected values. `None` if all are right.
+    pub(crate) fn find_wrong_attribute(&self, cib: &Document) -> Option<String> {
+        let found: BTreeMap<&str, u64> = attribute_values_in(cib).collect();
         self.nodes.iter().find_map(|node| {
             let mut expected = node.expected.clone();
             // in a calm cluster, no change waits for corosync
             expected.recent.iter_mut().for_each(|(since, _)| *since = since.or(Some(Duration::ZERO)));
-            expected.settle(self.queue.now);
+            expected.confirm_durable_changes(self.queue.now);
             let value = found.get(node.name.as_str()).copied();
             let is_possible =
                 expected.possible.contains(&value) || expected.recent.iter().any(|(_, one)| Some(*one) == value);
@@ -108,8 +111,8 @@ impl Cluster {
     }
 }
 
-/// Returns the attribute of each node that has it.
-fn values_in(cib: &Document) -> impl Iterator<Item = (&str, u64)> {
+/// Returns the name and the value of the attribute [`NAME`] for each node that has it in the CIB's status section.
+fn attribute_values_in(cib: &Document) -> impl Iterator<Item = (&str, u64)> {
     let is_named = |node: &NodeId, name| cib.name(*node) == Some(name);
     let states = cib.walk(cib.root()).nodes().filter(move |node| is_named(node, "node_state"));
     states.filter_map(move |state| {

@@ -32,8 +32,8 @@ pub(crate) struct Cluster {
     /// Processes of agents that run, by node and number.
     pub(crate) processes: BTreeMap<(usize, u64), Process>,
     pub(crate) last_process: u64,
-    /// Number of faults that may still happen at bad moments.
-    pub(crate) strikes: usize,
+    /// Number of faults that may still be aimed at a protocol step.
+    pub(crate) targeted_faults_left: usize,
     pub(crate) is_traced: bool,
     pub(crate) mutation: Option<Mutation>,
     /// Hash of all log lines.
@@ -41,6 +41,7 @@ pub(crate) struct Cluster {
 }
 
 impl Cluster {
+    /// Creates a cluster of nodes without power, each with the initial CIB on its disk. `is_traced` prints all events.
     pub(crate) fn new(
         seed: u64,
         nodes: usize,
@@ -64,17 +65,18 @@ impl Cluster {
             judge: Judge::default(),
             processes: BTreeMap::new(),
             last_process: 0,
-            strikes: 0,
+            targeted_faults_left: 0,
             is_traced,
             digest: 0,
         }
     }
 
-    /// Returns a random time in milliseconds.
-    pub(crate) fn delay(&mut self, (least, most): (u64, u64)) -> Duration {
+    /// Returns a random duration between two bounds, which are inclusive and in milliseconds.
+    pub(crate) fn random_delay(&mut self, (least, most): (u64, u64)) -> Duration {
         Duration::from_micros(least * 1000 + self.random.below((most - least) * 1000 + 1))
     }
 
+    /// Adds a log line of the daemon `part` to the run's digest, and prints it if the run is traced.
     pub(crate) fn log(&mut self, node: usize, part: Part, line: &LogLine) {
         for byte in line.text.bytes() {
             self.digest = (self.digest ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
@@ -85,61 +87,67 @@ impl Cluster {
         }
     }
 
+    /// Prints a line with the virtual time in seconds, if the run is traced.
     pub(crate) fn trace(&self, text: &str) {
         if self.is_traced {
             println!("{:9.3} {text}", self.queue.now.as_secs_f64());
         }
     }
 
+    /// Returns the virtual wall clock in seconds since 1970.
     pub(crate) fn epoch(&self) -> u64 {
         EPOCH + self.queue.now.as_secs()
     }
 
-    /// Returns the readings of a daemon's clocks. A process uses a thousandth of its time.
+    /// Returns the election clocks of a daemon that began at `started`. Its CPU time is a thousandth of its uptime.
     pub(crate) fn clocks(&self, started: Duration) -> Clocks {
         Clocks { now: self.queue.now, age: (self.queue.now - started) / 1000 }
     }
 
+    /// Returns the election clocks and the wall clock for a controller that began at `started`.
     pub(crate) fn controller_now(&self, started: Duration) -> Now {
         Now { clocks: self.clocks(started), epoch: self.epoch().cast_signed() }
     }
 
+    /// Returns the node id and name of the node with this index.
     pub(crate) fn host(&self, node: usize) -> Host {
         Host { node: self.nodes[node].id, name: self.nodes[node].name.clone() }
     }
 
-    /// Handles all events until a time.
+    /// Runs corosync and all events up to the virtual time `until`. Stops early at the first violation of a rule.
     pub(crate) fn run_until(&mut self, until: Duration) {
         while self.judge.violation().is_none() {
             if let Some((now, deliveries)) = self.network.advance(self.queue.next_time(until)) {
                 self.queue.now = now;
                 if deliveries.iter().any(|(.., delivery)| !matches!(delivery, Delivery::Message(..))) {
-                    self.judge.disturbed(self.queue.now);
+                    self.judge.record_disturbance(self.queue.now);
                 }
-                self.deliver(deliveries);
+                self.queue_deliveries(deliveries);
             } else if let Some(text) = self.network.violation() {
-                self.judge.accuse(Rule::Corosync, text);
+                self.judge.record_violation(Rule::Corosync, text);
             } else if let Some(event) = self.queue.next(until) {
-                self.handle(event);
+                self.handle_event(event);
             } else {
                 return;
             }
         }
     }
 
-    fn handle(&mut self, event: Event) {
+    /// Carries out an event, unless it is for an earlier life of its daemon or an earlier boot of its node. All but
+    /// inputs, agent exits and attribute changes count as a disturbance for the judge.
+    fn handle_event(&mut self, event: Event) {
         if !matches!(event, Event::Input(..) | Event::End(..) | Event::Change) {
-            self.judge.disturbed(self.queue.now);
+            self.judge.record_disturbance(self.queue.now);
         }
         match event {
             Event::Input(node, part, life, input) => {
-                if self.nodes[node].runs(part) && self.nodes[node].life(part) == life {
-                    self.input(node, part, input);
+                if self.nodes[node].is_running(part) && self.nodes[node].life(part) == life {
+                    self.dispatch_input(node, part, input);
                 }
             }
             Event::Start(node, part, boots) => {
-                let is_meant = self.network.is_up(node) && self.nodes[node].boots == boots;
-                if is_meant && !self.nodes[node].is_stopped && !self.nodes[node].runs(part) {
+                let is_same_boot = self.network.is_up(node) && self.nodes[node].boots == boots;
+                if is_same_boot && !self.nodes[node].is_stopped && !self.nodes[node].is_running(part) {
                     self.start_daemon(node, part);
                 }
             }
@@ -151,63 +159,70 @@ impl Cluster {
             Event::Boot(node) => self.boot(node),
             Event::Resume(node, boots) => {
                 if self.nodes[node].boots == boots && self.nodes[node].has_power {
-                    self.resume(node);
+                    self.resume_pacemaker(node);
                 }
             }
             Event::Rings => {
                 let deliveries = self.network.form_rings();
-                self.deliver(deliveries);
+                self.queue_deliveries(deliveries);
             }
             Event::Heal => {
                 self.network.heal();
-                self.join_rings();
+                self.schedule_rings_after_join();
             }
             Event::Fault => self.next_fault(),
-            Event::Strike => self.inject_fault(),
+            Event::TargetedFault => self.inject_fault(),
             Event::Change => self.change_attribute(),
         }
     }
 
-    /// Passes an input to a running daemon.
-    pub(crate) fn post(&mut self, from: Option<Part>, node: usize, to: Part, delay: Duration, input: Input) {
+    /// Queues an input for the daemon `to`, after `delay` and after earlier inputs from the same sender. The input is
+    /// dropped if that daemon ends first. `from` is `None` for corosync and other senders that are not daemons.
+    pub(crate) fn queue_input(&mut self, from: Option<Part>, node: usize, to: Part, delay: Duration, input: Input) {
         let life = self.nodes[node].life(to);
         self.queue.send(from, delay, Event::Input(node, to, life, input));
     }
 
-    pub(crate) fn deliver(&mut self, deliveries: Deliveries) {
+    /// Queues corosync's deliveries for their daemons, each with a delay of up to 3 ms.
+    pub(crate) fn queue_deliveries(&mut self, deliveries: Deliveries) {
         for (node, part, mut delivery) in deliveries {
-            let delay = self.delay((0, 3));
+            let delay = self.random_delay((0, 3));
             let mut line = None;
             if let Delivery::Quorum(_, is_quorate) = &mut delivery {
-                *is_quorate |= self.has(Mutation::AlwaysQuorate);
+                *is_quorate |= self.has_mutation(Mutation::AlwaysQuorate);
                 // quorum has a connection of its own, whose events can overtake those of the group
                 line = (self.corosync == Corosync::Real).then_some(part);
             }
-            self.post(line, node, part, delay, Input::Corosync(delivery));
+            self.queue_input(line, node, part, delay, Input::Corosync(delivery));
         }
     }
 
-    /// Sends a message to the daemons of the same kind.
+    /// Sends a message from the daemon `part` to its CPG group. Only the node `to` handles it, or all if that is
+    /// `None`.
     pub(crate) fn multicast(&mut self, node: usize, part: Part, to: Option<String>, content: Document) {
         self.send(node, Message { part, to, content: Rc::new(content), length: None });
     }
 
-    /// Passes a message to corosync.
+    /// Passes a message to a node's corosync, and queues the deliveries that follow at once.
     pub(crate) fn send(&mut self, node: usize, message: Message) {
         let deliveries = self.network.send(node, message);
-        self.deliver(deliveries);
+        self.queue_deliveries(deliveries);
     }
 
-    pub(crate) fn join_rings(&mut self) {
-        let delay = self.delay(JOIN);
+    /// Schedules new rings for the time that nodes need to join. Only the model of corosync acts on the event.
+    pub(crate) fn schedule_rings_after_join(&mut self) {
+        let delay = self.random_delay(JOIN);
         self.queue.add(delay, Event::Rings);
     }
 
-    pub(crate) fn lose_rings(&mut self) {
-        let delay = self.delay(LOSS);
+    /// Schedules new rings for the time at which corosync notices a lost node. Only the model acts on the event.
+    pub(crate) fn schedule_rings_after_loss(&mut self) {
+        let delay = self.random_delay(LOSS);
         self.queue.add(delay, Event::Rings);
     }
 
+    /// Powers a node on, starts its corosync and schedules the start of its daemons. Does nothing if the node has power
+    /// or is permanently broken.
     pub(crate) fn boot(&mut self, node: usize) {
         if self.nodes[node].has_power || self.nodes[node].is_broken {
             return;
@@ -218,30 +233,31 @@ impl Cluster {
         own.started.clear();
         self.trace(&format!("{} boots", self.nodes[node].name));
         self.network.start(node);
-        self.join_rings();
-        self.start_all(node);
+        self.schedule_rings_after_join();
+        self.schedule_daemon_starts(node);
     }
 
-    /// Has `pacemakerd` start all daemons.
-    pub(crate) fn start_all(&mut self, node: usize) {
+    /// Schedules the start of each of a node's daemons within 200 ms, as `pacemakerd` starts them.
+    pub(crate) fn schedule_daemon_starts(&mut self, node: usize) {
         let boots = self.nodes[node].boots;
         for part in Part::ALL {
-            let delay = self.delay((50, 200));
+            let delay = self.random_delay((50, 200));
             self.queue.add(delay, Event::Start(node, part, boots));
         }
     }
 
-    fn resume(&mut self, node: usize) {
+    /// Starts pacemaker again on a node where it has stopped. Does nothing on other nodes.
+    fn resume_pacemaker(&mut self, node: usize) {
         if self.nodes[node].is_stopped {
             self.trace(&format!("pacemaker starts on {}", self.nodes[node].name));
             (self.nodes[node].is_stopped, self.nodes[node].is_stopping) = (false, false);
             self.nodes[node].started.clear();
-            self.judge.resumed(node);
-            self.start_all(node);
+            self.judge.record_restart(node);
+            self.schedule_daemon_starts(node);
         }
     }
 
-    /// Ends everything on a node at once.
+    /// Ends a node's daemons, agents, resources and corosync at once. Does nothing if the node has no power.
     pub(crate) fn cut_power(&mut self, node: usize) {
         if !self.nodes[node].has_power {
             return;
@@ -252,20 +268,20 @@ impl Cluster {
         own.has_power = false;
         own.boots += 1;
         own.resources.clear();
-        own.expected.leave();
+        own.expected.record_node_left();
         self.processes.retain(|(owner, _), _| *owner != node);
         self.network.stop(node);
-        self.judge.lost_power(node);
-        self.lose_rings();
+        self.judge.record_power_loss(node);
+        self.schedule_rings_after_loss();
     }
 
     /// Kills corosync. Pacemaker's daemons end, but resources still run.
     pub(crate) fn kill_corosync(&mut self, node: usize) {
         self.trace(&format!("corosync dies on {}", self.nodes[node].name));
-        self.nodes[node].expected.leave();
+        self.nodes[node].expected.record_node_left();
         Part::ALL.into_iter().for_each(|part| self.nodes[node].end(part));
         self.network.stop(node);
-        self.judge.lost_corosync(node);
-        self.lose_rings();
+        self.judge.record_corosync_loss(node);
+        self.schedule_rings_after_loss();
     }
 }

@@ -9,7 +9,7 @@ use core_pcmk_ipc::{ClientId, Flags};
 use core_xml::Document;
 use std::{rc::Rc, time::Duration};
 
-/// The events to come. A line leads from a daemon or corosync (`None`) to a daemon on the same node.
+/// The events to come. A channel leads from a daemon or corosync (`None`) to a daemon on the same node.
 pub(crate) type Events = Queue<Event, (usize, Option<Part>, Part)>;
 
 /// Something that happens.
@@ -27,12 +27,12 @@ pub(crate) enum Event {
     Resume(usize, u64),
     /// Corosync forms new rings.
     Rings,
-    /// The network between two sides works again.
+    /// The network between the partitions works again.
     Heal,
     /// The next fault happens.
     Fault,
-    /// A fault happens at a bad moment.
-    Strike,
+    /// A fault happens during a protocol step that has just begun.
+    TargetedFault,
     /// A user changes an attribute.
     Change,
 }
@@ -64,7 +64,7 @@ pub(crate) enum Input {
 
 /// What a process does.
 #[derive(Clone, Debug)]
-pub(crate) enum Work {
+pub(crate) enum AgentAction {
     /// An action on a resource, for an operation. The flag says whether it repeats.
     Resource(OperationId, String, String, bool),
     /// An action of a fence agent, with its target.
@@ -79,13 +79,13 @@ pub(crate) struct Process {
     pub(crate) life: u64,
     /// When it was started.
     pub(crate) since: Duration,
-    pub(crate) work: Work,
+    pub(crate) work: AgentAction,
 }
 
 impl Events {
-    /// Adds an event from a daemon on the same node. `None` stands for corosync.
+    /// Schedules an event. Inputs keep their order for each node, sender and receiver; `from` is `None` for corosync.
     pub(crate) fn send(&mut self, from: Option<Part>, delay: Duration, event: Event) {
         let Event::Input(node, to, ..) = &event else { return self.add(delay, event) };
-        self.add_on((*node, from, *to), delay, event);
+        self.add_in_order((*node, from, *to), delay, event);
     }
 }

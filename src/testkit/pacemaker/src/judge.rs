@@ -63,7 +63,7 @@ pub(crate) struct Judge {
     /// Failures of a node's resource that happened, minus those that were counted.
     failures: BTreeMap<(String, String), i32>,
     /// When something last happened to a daemon, a node or the network.
-    pub(crate) calm_since: Duration,
+    pub(crate) last_disturbance: Duration,
     /// Votes since then.
     votes: usize,
     last_vote: Duration,
@@ -76,50 +76,63 @@ const ELECTION: Duration = Duration::from_secs(2);
 const CALLS_MAX: usize = 1000;
 
 impl Judge {
+    /// Returns the first violated rule with its description, if any.
     pub(crate) fn violation(&self) -> Option<&(Rule, String)> {
         self.violation.as_ref()
     }
 
-    pub(crate) fn accuse(&mut self, rule: Rule, text: impl Into<String>) {
+    /// Records the violation of a rule. Only the first violation of a run is kept.
+    pub(crate) fn record_violation(&mut self, rule: Rule, text: impl Into<String>) {
         self.violation.get_or_insert_with(|| (rule, text.into()));
     }
 
-    /// Notes that something happened to a daemon, a node or the network.
-    pub(crate) fn disturbed(&mut self, now: Duration) {
-        (self.calm_since, self.votes) = (now, 0);
+    /// Records that something happened to a daemon, a node or the network, and resets the count of election votes.
+    pub(crate) fn record_disturbance(&mut self, now: Duration) {
+        (self.last_disturbance, self.votes) = (now, 0);
     }
 
-    pub(crate) fn stopped(&mut self, node: usize, now: Duration) {
+    /// Records that pacemaker has stopped cleanly on a node. Fencing that node afterwards is a violation.
+    pub(crate) fn record_clean_stop(&mut self, node: usize, now: Duration) {
         self.stopped.insert(node, now);
     }
 
-    pub(crate) fn resumed(&mut self, node: usize) {
+    /// Records that pacemaker starts again on a node, which may therefore be fenced again.
+    pub(crate) fn record_restart(&mut self, node: usize) {
         self.stopped.remove(&node);
     }
 
-    pub(crate) fn lost_power(&mut self, node: usize) {
+    /// Records a node's power loss. It may be fenced now, even if it had stopped cleanly.
+    pub(crate) fn record_power_loss(&mut self, node: usize) {
         self.stopped.remove(&node);
     }
 
-    pub(crate) fn lost_corosync(&mut self, node: usize) {
+    /// Records the death of a node's corosync. It may be fenced now, even if it had stopped cleanly.
+    pub(crate) fn record_corosync_loss(&mut self, node: usize) {
         self.stopped.remove(&node);
     }
 
-    /// Judges a resource that was started or stopped.
-    pub(crate) fn changed(&mut self, nodes: &[Node], node: usize, resource: &str, is_start: bool) {
+    /// Checks a resource that has started or stopped, and counts starts. A single-instance resource must not run twice,
+    /// and none may stop in a run in which only daemons die.
+    pub(crate) fn check_resource_change(&mut self, nodes: &[Node], node: usize, resource: &str, is_start: bool) {
         self.starts += usize::from(is_start);
         if !is_start && self.only_daemons {
-            self.accuse(Rule::Daemons, format!("{resource} was stopped on {}", nodes[node].name));
+            self.record_violation(Rule::Daemons, format!("{resource} was stopped on {}", nodes[node].name));
         }
         let hosts: Vec<&str> =
             nodes.iter().filter(|node| node.resources.contains(resource)).map(|node| node.name.as_str()).collect();
         if SINGLE.contains(&resource) && hosts.len() > 1 {
-            self.accuse(Rule::Once, format!("{resource} runs on {}", hosts.join(" and ")));
+            self.record_violation(Rule::Once, format!("{resource} runs on {}", hosts.join(" and ")));
         }
     }
 
-    /// Notes the result of a recurring monitor. `run` stands for the operation. It fails once, however often its result is the same.
-    pub(crate) fn monitored(&mut self, node: &str, resource: &str, run: (usize, u64, OperationId), has_failed: bool) {
+    /// Records the result of a recurring monitor, which `run` identifies. Failures in a row count as one.
+    pub(crate) fn record_monitor_result(
+        &mut self,
+        node: &str,
+        resource: &str,
+        run: (usize, u64, OperationId),
+        has_failed: bool,
+    ) {
         if !has_failed {
             self.failed.remove(&run);
         } else if self.failed.insert(run) {
@@ -127,77 +140,87 @@ impl Judge {
         }
     }
 
-    /// Judges that the DC counts a failure. That of the fence device is also one if the fencer has died.
-    pub(crate) fn counted(&mut self, node: &str, resource: &str) {
+    /// Checks that an increment of a fail count matches a failure that was not counted yet. Skips the fence device,
+    /// which also fails if the fencer dies.
+    pub(crate) fn check_fail_count_increment(&mut self, node: &str, resource: &str) {
         if resource == DEVICE {
             return;
         }
         let left = self.failures.entry((node.to_owned(), resource.to_owned())).or_default();
         *left -= 1;
         if *left < 0 {
-            self.accuse(Rule::Failures, format!("a failure of {resource} on {node} counts twice"));
+            self.record_violation(Rule::Failures, format!("a failure of {resource} on {node} counts twice"));
         }
     }
 
-    /// Judges another vote in an election, and the number of requests of its sender that are open.
-    pub(crate) fn voted(&mut self, nodes: usize, calls: usize, now: Duration) {
+    /// Counts a vote in an election. Reports a violation for more than `nodes` squared votes, or if the sender has more
+    /// than [`CALLS_MAX`] open `calls`.
+    pub(crate) fn check_vote(&mut self, nodes: usize, calls: usize, now: Duration) {
         if now > self.last_vote + ELECTION {
             self.votes = 0;
         }
         (self.votes, self.last_vote) = (self.votes + 1, now);
         if self.votes > nodes * nodes {
-            self.accuse(Rule::Bounds, format!("{} votes of {nodes} nodes", self.votes));
+            self.record_violation(Rule::Bounds, format!("{} votes of {nodes} nodes", self.votes));
         }
         if calls > CALLS_MAX {
-            self.accuse(Rule::Bounds, format!("{calls} open requests"));
+            self.record_violation(Rule::Bounds, format!("{calls} open requests"));
         }
     }
 
-    /// Judges that a DC requests fencing. `reached` are the nodes of its partition, which it may fence without quorum.
-    pub(crate) fn requested(&mut self, nodes: &[Node], reached: &[usize], target: &str, now: Duration) {
+    /// Records a DC's fencing request. Reports a violation if the DC has no quorum and the target is outside `reached`,
+    /// the DC's partition.
+    pub(crate) fn check_fencing_request(&mut self, nodes: &[Node], reached: &[usize], target: &str, now: Duration) {
         let Some(index) = nodes.iter().position(|node| node.name == target) else { return };
         self.requested.insert(index, now);
         let has_quorum = 2 * reached.len() > nodes.len() || nodes.len() == 2;
         if !has_quorum && !reached.contains(&index) {
-            self.accuse(Rule::Fencing, format!("a DC requests the fencing of {target} without quorum"));
+            self.record_violation(Rule::Fencing, format!("a DC requests the fencing of {target} without quorum"));
         }
     }
 
-    /// Judges that a node fences another one with an agent that was started at `since`. A lost node may return and stop after the
-    /// request, which cannot be taken back.
-    pub(crate) fn fenced(&mut self, nodes: &[Node], by: usize, target: usize, since: Duration) {
+    /// Counts a fencing by an agent that began at `since`. Reports a violation if only daemons die in this run, or if
+    /// the target had stopped cleanly before both the agent and the DC's last request. A later stop is allowed, because
+    /// a request cannot be taken back.
+    pub(crate) fn check_fencing(&mut self, nodes: &[Node], by: usize, target: usize, since: Duration) {
         let since = self.requested.get(&target).map_or(since, |requested| since.min(*requested));
         self.fencings += 1;
         let (by_name, name) = (&nodes[by].name, &nodes[target].name);
         if self.stopped.get(&target).is_some_and(|stopped| *stopped <= since) {
-            self.accuse(Rule::Fencing, format!("{by_name} fenced {name}, which had stopped cleanly"));
+            self.record_violation(Rule::Fencing, format!("{by_name} fenced {name}, which had stopped cleanly"));
         }
         if self.only_daemons {
-            self.accuse(Rule::Daemons, format!("{by_name} fenced {name}"));
+            self.record_violation(Rule::Daemons, format!("{by_name} fenced {name}"));
         }
     }
 }
 
 impl Cluster {
-    /// Returns what is not as it should be after the faults.
-    pub(crate) fn flaw(&self) -> Option<(Rule, String)> {
+    /// Returns the first reason why the cluster has not recovered, or `None` if it has. Checks daemons, DC, resources,
+    /// CIB and corosync, in this order.
+    pub(crate) fn find_recovery_flaw(&self) -> Option<(Rule, String)> {
         let missing = self.nodes.iter().flat_map(|node| {
-            Part::ALL.into_iter().filter(|part| !node.runs(*part)).map(|part| format!("{part:?} of {}", node.name))
+            Part::ALL
+                .into_iter()
+                .filter(|part| !node.is_running(*part))
+                .map(|part| format!("{part:?} of {}", node.name))
         });
         let missing: Vec<String> = missing.collect();
         if !missing.is_empty() {
             return Some((Rule::Running, format!("these daemons do not run: {}", missing.join(", "))));
         }
-        let flaw = self.flawed_leader().or_else(|| self.flawed_resources()).or_else(|| self.flawed_cib());
-        flaw.or_else(|| Some((Rule::Corosync, self.network.flaw()?)))
+        let flaw = self.find_dc_flaw().or_else(|| self.find_resource_flaw()).or_else(|| self.find_cib_flaw());
+        flaw.or_else(|| Some((Rule::Corosync, self.network.find_recovery_flaw()?)))
     }
 
-    /// Returns what is not as it should be while a node stays off.
-    pub(crate) fn flawed_failover(&self) -> Option<(Rule, String)> {
-        self.flawed_leader().or_else(|| self.flawed_resources())
+    /// Returns the first reason why the failover from a node that stays off is incomplete. Checks only DC and
+    /// resources.
+    pub(crate) fn find_failover_flaw(&self) -> Option<(Rule, String)> {
+        self.find_dc_flaw().or_else(|| self.find_resource_flaw())
     }
 
-    fn flawed_leader(&self) -> Option<(Rule, String)> {
+    /// Returns a violation unless there is exactly one DC, which is idle, and all other controllers have joined.
+    fn find_dc_flaw(&self) -> Option<(Rule, String)> {
         let controllers = self.nodes.iter().filter_map(|node| Some((node, &node.controller.as_ref()?.machine)));
         let states: Vec<String> = controllers
             .clone()
@@ -214,7 +237,8 @@ impl Cluster {
         (leaders != 1 || !are_calm).then(|| (Rule::Leader, states.join(", ")))
     }
 
-    fn flawed_resources(&self) -> Option<(Rule, String)> {
+    /// Returns a violation unless each single-instance resource runs once, and the clone `each` on all working nodes.
+    fn find_resource_flaw(&self) -> Option<(Rule, String)> {
         let count = |resource: &str| self.nodes.iter().filter(|node| node.resources.contains(resource)).count();
         let single = SINGLE.into_iter().find(|resource| count(resource) != 1);
         let working = self.nodes.iter().filter(|node| !node.is_broken).count();
@@ -223,7 +247,9 @@ impl Cluster {
         Some((Rule::Running, format!("{resource} runs on {} of {working} nodes", count(resource))))
     }
 
-    fn flawed_cib(&self) -> Option<(Rule, String)> {
+    /// Returns a violation unless all nodes have the same CIB, and it shows all nodes as members, the resources where
+    /// they run, and the expected attributes.
+    fn find_cib_flaw(&self) -> Option<(Rule, String)> {
         let cibs: Vec<&Document> =
             self.nodes.iter().filter_map(|node| Some(node.cib.as_ref()?.manager.cib().document())).collect();
         let digests: Vec<String> = cibs.iter().map(|cib| cib_digest(cib, cib.root())).collect();
@@ -233,17 +259,17 @@ impl Cluster {
         let cib = cibs.first()?;
         let states = cib.walk(cib.root()).nodes().filter(|node| cib.name(*node) == Some("node_state"));
         let expected = [("in_ccm", "true"), ("crmd", "online"), ("join", "member"), ("expected", "member")];
-        let is_well =
+        let is_member =
             |state: &core_xml::NodeId| expected.iter().all(|(name, value)| cib.attribute(*state, name) == Some(value));
-        let well = states.filter(is_well).count();
+        let well = states.filter(is_member).count();
         if well != self.nodes.len() {
             return Some((Rule::Truth, format!("the CIB says that {well} nodes are well")));
         }
-        self.flawed_history(cib).or_else(|| self.flawed_attribute(cib).map(|text| (Rule::Attributes, text)))
+        self.find_history_flaw(cib).or_else(|| self.find_wrong_attribute(cib).map(|text| (Rule::Attributes, text)))
     }
 
-    /// Compares the nodes' histories in the CIB with what runs there.
-    fn flawed_history(&self, cib: &Document) -> Option<(Rule, String)> {
+    /// Returns a violation if the CIB's resource histories differ from what runs on the nodes. Skips the fence device.
+    fn find_history_flaw(&self, cib: &Document) -> Option<(Rule, String)> {
         let status = Status::read(Input::new(cib.clone(), self.local_time()));
         let mut recorded = BTreeSet::new();
         for rsc in status.resources().filter(|rsc| status[*rsc].is_primitive()) {

@@ -41,6 +41,8 @@ const MODELS: Kind = Kind {
     ..CLUSTERS
 };
 
+/// Runs a seed of a whole cluster, twice for every [`TWICE_INTERVAL`]th seed. Returns the numbers of starts and
+/// fencings and the recovery time, or the violation as text.
 fn run_cluster(seed: u64, corosync: Corosync) -> Result<Counts, String> {
     let is_repeated = seed.is_multiple_of(TWICE_INTERVAL);
     let result = if is_repeated { run_twice(seed, corosync) } else { run(seed, corosync, None, false) };
@@ -48,6 +50,7 @@ fn run_cluster(seed: u64, corosync: Corosync) -> Result<Counts, String> {
     Ok(([outcome.starts, outcome.fencings], outcome.recovery))
 }
 
+/// Runs a seed of a whole cluster and prints all events. Returns the outcome or the violation as text.
 fn trace_cluster(seed: u64, corosync: Corosync) -> Result<String, String> {
     run(seed, corosync, None, true).map(|outcome| format!("{outcome:?}")).map_err(|violation| violation.to_string())
 }
@@ -88,7 +91,7 @@ fn main() -> ExitCode {
             }
         },
         ["seeds", from, count] if let (Some(from), Some(count)) = (number(from), number(count)) => {
-            seeds(kind, from, count)
+            run_seeds(kind, from, count)
         }
         _ => {
             eprintln!("usage: pacemaker-sim [model | fencing] {{seeds FROM COUNT | trace SEED}}");
@@ -97,7 +100,9 @@ fn main() -> ExitCode {
     }
 }
 
-fn seeds(kind: &'static Kind, from: u64, count: u64) -> ExitCode {
+/// Runs `count` seeds, beginning with `from`, on all processors. Prints violations, progress and a summary. Fails if
+/// any seed does.
+fn run_seeds(kind: &'static Kind, from: u64, count: u64) -> ExitCode {
     let begin = Instant::now();
     let next = AtomicU64::new(from);
     let workers = std::thread::available_parallelism().map_or(1, usize::from);

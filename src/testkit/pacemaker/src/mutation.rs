@@ -59,12 +59,13 @@ impl Mutation {
 const MISSED: u32 = 50;
 
 impl Cluster {
-    pub(crate) fn has(&self, mutation: Mutation) -> bool {
+    /// Returns whether this bug is injected in the run.
+    pub(crate) fn has_mutation(&self, mutation: Mutation) -> bool {
         self.mutation == Some(mutation)
     }
 
-    /// Returns whether a message is missed because of a bug.
-    pub(crate) fn misses(&mut self, mutation: Mutation) -> bool {
-        self.has(mutation) && self.random.permille(MISSED)
+    /// Returns whether the next message is dropped: true at random ([`MISSED`]) if this bug is injected, else false.
+    pub(crate) fn drops_message(&mut self, mutation: Mutation) -> bool {
+        self.has_mutation(mutation) && self.random.permille(MISSED)
     }
 }

@@ -20,7 +20,7 @@ pub(crate) struct Node {
     pub(crate) has_power: bool,
     /// Whether it can no longer boot.
     pub(crate) is_broken: bool,
-    /// Number of its boots.
+    /// Number of its power losses. Events for an earlier boot are dropped.
     pub(crate) boots: u64,
     /// The CIB on its disk.
     pub(crate) disk: Document,
@@ -37,7 +37,7 @@ pub(crate) struct Node {
     pub(crate) controller: Option<Controller>,
     /// Messages of the controller for the attribute daemon.
     pub(crate) outbox: VecDeque<Rc<Document>>,
-    /// Number of starts of each daemon.
+    /// A counter for each daemon that rises whenever it ends. Inputs for an earlier life are dropped.
     pub(crate) lives: [u64; 5],
     /// The attribute daemon's backup of the node's values.
     pub(crate) backup: String,
@@ -58,6 +58,7 @@ pub(crate) fn node_id(index: usize) -> u32 {
 }
 
 impl Node {
+    /// Creates a node without power. Index 0 has the name `n1` and the id 1. `disk` is its stored CIB.
     pub(crate) fn new(index: usize, disk: Document) -> Node {
         Node {
             name: format!("n{}", index + 1),
@@ -85,11 +86,13 @@ impl Node {
         }
     }
 
+    /// Returns a counter that rises whenever the daemon `part` ends. It distinguishes the daemon's processes.
     pub(crate) fn life(&self, part: Part) -> u64 {
         self.lives[part as usize]
     }
 
-    pub(crate) fn runs(&self, part: Part) -> bool {
+    /// Returns whether the daemon `part` runs on this node.
+    pub(crate) fn is_running(&self, part: Part) -> bool {
         match part {
             Part::Cib => self.cib.is_some(),
             Part::Fencer => self.fencer.is_some(),
@@ -99,7 +102,8 @@ impl Node {
         }
     }
 
-    /// Ends a daemon at once.
+    /// Removes a daemon's state and timer and increments its life, without notifying other daemons. A CIB manager's CIB
+    /// is saved to the node's disk.
     pub(crate) fn end(&mut self, part: Part) {
         match part {
             Part::Cib => {
@@ -120,7 +124,8 @@ impl Node {
         self.timers[part as usize] = None;
     }
 
-    pub(crate) fn new_client(&mut self) -> ClientId {
+    /// Returns a client id that no daemon of this node has used yet.
+    pub(crate) fn new_client_id(&mut self) -> ClientId {
         self.last_client += 1;
         ClientId(self.last_client)
     }

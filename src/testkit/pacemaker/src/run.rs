@@ -11,14 +11,14 @@ use std::{
 pub const FIRST_WITH_CLIENTS: u64 = 100_000;
 /// Time until a new cluster must run.
 const START: Duration = Duration::from_secs(60);
-/// Maximum number of faults at bad moments. Half of the seeds have them.
-const STRIKES: usize = 12;
+/// Maximum number of faults that are aimed at a protocol step. Half of the seeds have them.
+const TARGETED_FAULTS_MAX: usize = 12;
 /// Time with faults.
 const FAULTS: Duration = Duration::from_secs(90);
 /// Time after the faults in which everything must be well again. Nodes may boot, and a last fencing may take its time.
 const RECOVERY: Duration = Duration::from_secs(300);
 /// Time in which everything must be well after the last change of a daemon, a node or the network.
-const SETTLING: Duration = Duration::from_secs(30);
+const STABILIZE_TIMEOUT: Duration = Duration::from_secs(30);
 /// Time after which everything must still be well.
 const CALM: Duration = Duration::from_secs(20);
 /// Time for a repair that is under way then.
@@ -57,10 +57,10 @@ impl<R: fmt::Debug> fmt::Display for Violation<R> {
     }
 }
 
-/// Runs a seed, perhaps with a bug. `is_traced` prints everything that happens.
+/// Simulates a cluster of 2, 3 or 5 nodes for a seed. `mutation` injects a bug. `is_traced` prints all events.
 ///
 /// # Errors
-/// What did not hold.
+/// The first violation of a [`Rule`].
 pub fn run(seed: u64, corosync: Corosync, mutation: Option<Mutation>, is_traced: bool) -> Result<Outcome, Violation> {
     let nodes = [3, 2, 3, 5][usize::try_from(seed % 4).unwrap_or(0)];
     let mut cluster = Cluster::new(seed, nodes, corosync, mutation, is_traced);
@@ -70,43 +70,47 @@ pub fn run(seed: u64, corosync: Corosync, mutation: Option<Mutation>, is_traced:
     result.map_err(|(rule, text)| Violation { seed, at, rule, text })
 }
 
+/// Boots the cluster, injects faults, and checks that it recovers and stays healthy. Then checks the failover from a
+/// node that stays off. Fails with the first violation.
 fn run_phases(cluster: &mut Cluster, seed: u64) -> Result<Outcome, (Rule, String)> {
     for node in 0..cluster.nodes.len() {
-        let delay = cluster.delay((0, 3000));
+        let delay = cluster.random_delay((0, 3000));
         cluster.queue.add(delay, Event::Boot(node));
     }
-    await_health(cluster, START, Cluster::flaw)?;
+    await_health(cluster, START, Cluster::find_recovery_flaw)?;
     cluster.judge.only_daemons = seed.is_multiple_of(3);
     cluster.queue.add(Duration::ZERO, Event::Fault);
     if cluster.corosync == Corosync::Real && !(seed / 8).is_multiple_of(2) {
-        cluster.strikes = STRIKES;
+        cluster.targeted_faults_left = TARGETED_FAULTS_MAX;
     }
     // older seeds stay as they were when they found bugs
     if seed >= FIRST_WITH_CLIENTS || cluster.corosync == Corosync::Real {
         cluster.start_clients();
     }
     run_until(cluster, cluster.queue.now + FAULTS)?;
-    cluster.queue.retain(|event| !matches!(event, Event::Fault | Event::Strike | Event::Change));
-    cluster.repair();
+    cluster.queue.retain(|event| !matches!(event, Event::Fault | Event::TargetedFault | Event::Change));
+    cluster.repair_faults();
     let begin = cluster.queue.now;
-    await_health(cluster, RECOVERY, Cluster::flaw)?;
+    await_health(cluster, RECOVERY, Cluster::find_recovery_flaw)?;
     let recovery = cluster.queue.now - begin;
     run_until(cluster, cluster.queue.now + CALM)?;
     // a failure that had not been noticed yet may just be repaired
-    await_health(cluster, REPAIR, Cluster::flaw)?;
+    await_health(cluster, REPAIR, Cluster::find_recovery_flaw)?;
     // failover must not depend on the return of the lost node
-    cluster.break_node();
-    await_health(cluster, SETTLING, Cluster::flawed_failover)?;
+    cluster.power_off_address_node();
+    await_health(cluster, STABILIZE_TIMEOUT, Cluster::find_failover_flaw)?;
     let (starts, fencings) = (cluster.judge.starts, cluster.judge.fencings);
     Ok(Outcome { digest: cluster.digest, starts, fencings, recovery })
 }
 
+/// Runs the cluster up to the virtual time `until`. Fails with the judge's first violation.
 fn run_until(cluster: &mut Cluster, until: Duration) -> Result<(), (Rule, String)> {
     cluster.run_until(until);
     cluster.judge.violation().cloned().map_or(Ok(()), Err)
 }
 
-/// Waits until `find_flaw` finds nothing. Fails after `limit`, or earlier if the cluster had the time to settle.
+/// Runs the cluster until `find_flaw`, called every virtual second, finds nothing. Fails with the flaw after `limit`,
+/// or after [`STABILIZE_TIMEOUT`] without a disturbance.
 fn await_health(
     cluster: &mut Cluster,
     limit: Duration,
@@ -117,7 +121,9 @@ fn await_health(
         run_until(cluster, cluster.queue.now + Duration::from_secs(1))?;
         match find_flaw(cluster) {
             None => return Ok(()),
-            Some(flaw) if cluster.queue.now >= end.min(begin.max(cluster.judge.calm_since) + SETTLING) => {
+            Some(flaw)
+                if cluster.queue.now >= end.min(begin.max(cluster.judge.last_disturbance) + STABILIZE_TIMEOUT) =>
+            {
                 return Err(flaw);
             }
             Some(_) => {}
@@ -128,7 +134,7 @@ fn await_health(
 /// Runs a seed twice. Fails also if the results differ.
 ///
 /// # Errors
-/// What did not hold.
+/// The first violation of a [`Rule`].
 pub fn run_twice(seed: u64, corosync: Corosync) -> Result<Outcome, Violation> {
     let (first, second) = (run(seed, corosync, None, false)?, run(seed, corosync, None, false)?);
     if first == second {

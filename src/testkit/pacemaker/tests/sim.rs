@@ -60,8 +60,8 @@ const FIXED_ON_MODEL: [u64; 16] = [
     217_589, // a node's messages overtook those that had waited for the network
 ];
 
-/// Calls a function for each number below `count`, on all processors.
-fn each<T: Send>(count: usize, job: impl Fn(usize) -> T + Sync) -> Vec<T> {
+/// Calls `job` for each number below `count`, on all processors. Returns the results in no particular order.
+fn run_in_parallel<T: Send>(count: usize, job: impl Fn(usize) -> T + Sync) -> Vec<T> {
     let next = AtomicUsize::new(0);
     let work = || {
         let mut results = Vec::new();
@@ -93,7 +93,7 @@ fn every_guarantee_holds_on_the_model_of_corosync() {
 
 /// Runs seeds. They must violate nothing, and must start resources and fence nodes often enough to prove something.
 fn assert_guarantees(seeds: &[u64], corosync: Corosync) {
-    let results = each(seeds.len(), |number| match seeds[number] {
+    let results = run_in_parallel(seeds.len(), |number| match seeds[number] {
         seed if seed.is_multiple_of(20) => run_twice(seed, corosync),
         seed => run(seed, corosync, None, false),
     });
@@ -107,7 +107,7 @@ fn assert_guarantees(seeds: &[u64], corosync: Corosync) {
 
 #[test]
 fn the_judge_notices_bugs() {
-    let missed = each(Mutation::ALL.len(), |number| {
+    let missed = run_in_parallel(Mutation::ALL.len(), |number| {
         let mutation = Mutation::ALL[number];
         let is_noticed = (0..BUG_SEEDS)
             .chain(FIRST_WITH_CLIENTS..FIRST_WITH_CLIENTS + BUG_SEEDS)

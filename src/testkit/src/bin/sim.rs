@@ -16,8 +16,8 @@ fn main() -> ExitCode {
     let numbers: Vec<u64> = arguments.iter().filter_map(|word| word.parse().ok()).collect();
     match (arguments.first().map(String::as_str), numbers[..].first_chunk()) {
         (Some("figures"), _) => show_figures(),
-        (Some("trace"), Some(&[seed])) => trace(seed),
-        (Some("seeds"), _) if numbers.len() == 2 => seeds(numbers[0], numbers[1]),
+        (Some("trace"), Some(&[seed])) => trace_seed(seed),
+        (Some("seeds"), _) if numbers.len() == 2 => run_seeds(numbers[0], numbers[1]),
         _ => {
             eprintln!("usage: sim seeds FROM COUNT | sim trace SEED | sim figures");
             ExitCode::FAILURE
@@ -25,7 +25,8 @@ fn main() -> ExitCode {
     }
 }
 
-fn trace(seed: u64) -> ExitCode {
+/// Runs one seed, and prints its events and its outcome. Fails if it violates a guarantee.
+fn trace_seed(seed: u64) -> ExitCode {
     match run(Plan::new(seed), None, true) {
         Ok(outcome) => {
             println!("seed {seed} passed: {outcome:?}");
@@ -38,8 +39,9 @@ fn trace(seed: u64) -> ExitCode {
     }
 }
 
-/// Runs the seeds `from` to `from + count - 1`, each twice, and compares the two runs.
-fn seeds(from: u64, count: u64) -> ExitCode {
+/// Runs `count` seeds, beginning with `from`, on all processors; each runs twice and must give the same result. Prints
+/// violations, progress and a summary. Fails if any seed does.
+fn run_seeds(from: u64, count: u64) -> ExitCode {
     let begin = Instant::now();
     let next = AtomicU64::new(from);
     let workers = std::thread::available_parallelism().map_or(1, usize::from);
@@ -67,7 +69,7 @@ fn seeds(from: u64, count: u64) -> ExitCode {
             }
         }
     });
-    total.close(from, begin.elapsed())
+    total.print_summary(from, begin.elapsed())
 }
 
 /// Sums over all seeds.
@@ -85,6 +87,7 @@ struct Total {
 }
 
 impl Total {
+    /// Adds a seed's counts to the sums, or prints its violation: the first [`SHOWN`] in full, later ones in one line.
     fn add(&mut self, result: Result<testkit::sim::Outcome, Box<Violation>>) {
         self.seeds += 1;
         match result {
@@ -109,7 +112,8 @@ impl Total {
         }
     }
 
-    fn close(&self, from: u64, took: Duration) -> ExitCode {
+    /// Prints the sums for the seeds that begin with `from`. Returns failure if any seed has failed.
+    fn print_summary(&self, from: u64, took: Duration) -> ExitCode {
         let Total { seeds, broken, sent, delivered, group_delivered, rings, quorum, memory, settled } = self;
         println!(
             "seeds {from} to {}: {} passed, {broken} failed; {sent} messages, {delivered} + {group_delivered} \
@@ -125,6 +129,8 @@ impl Total {
     }
 }
 
+/// Prints a Markdown table of the time and frames needed to form a ring and to form it again, for each cluster size
+/// with default and short timers. Fails if a run violates a guarantee.
 fn show_figures() -> ExitCode {
     println!("| hosts | timers | form: s | frames | frames / host | form again: s | frames | frames / host |");
     println!("|--:|---|--:|--:|--:|--:|--:|--:|");

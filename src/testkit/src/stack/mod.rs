@@ -72,7 +72,7 @@ impl Stack {
         }
         fs::create_dir_all(folder)?;
         PowerSwitch::install_agent(&folder.join("agents"))?;
-        power::install(&folder.join("agents"), "podman", include_str!("podman"))?;
+        power::install_script(&folder.join("agents"), "podman", include_str!("podman"))?;
         let mut systems = ring::systems(builds);
         systems.extend([None, None]);
         let hosts = systems.len();
@@ -124,6 +124,8 @@ impl Stack {
         locked(&self.lan)
     }
 
+    /// Prepares a host after its boot: installs corosync's configuration, runs [`PREPARE`] and mounts replaced programs
+    /// again.
     fn prepare(&self, host: usize) -> io::Result<()> {
         let lan = self.lan();
         self.wire.install(lan.host(host)?, &self.configuration)?;
@@ -137,6 +139,7 @@ impl Stack {
         replaced.try_for_each(|(_, new, old)| self.mount_over(host, new, old))
     }
 
+    /// Bind-mounts the file `new` over the path `old` on a host.
     fn mount_over(&self, host: usize, new: &Path, old: &str) -> io::Result<()> {
         let new = new.to_string_lossy();
         let outcome = self.run(host, 10, &["mount", "--bind", &new, old])?;
@@ -186,10 +189,11 @@ impl Stack {
     }
 
     /// Opens the log for the output of a host's program.
-    fn log(&self, host: usize, program: &str) -> io::Result<File> {
+    fn open_log(&self, host: usize, program: &str) -> io::Result<File> {
         File::options().create(true).append(true).open(self.log_path(host, program))
     }
 
+    /// Returns the path of the log for a host's program, such as `n1.corosync.log` in the stack's folder.
     fn log_path(&self, host: usize, program: &str) -> PathBuf {
         self.folder.join(format!("{}.{program}.log", lan::host_name(host)))
     }
@@ -211,10 +215,10 @@ impl Stack {
     pub fn spawn(&self, host: usize, name: &str, arguments: &[&str]) -> io::Result<Program> {
         let mut command = self.command(host, arguments[0])?;
         command.args(&arguments[1..]).stdin(Stdio::null());
-        Program::spawn(command, self.log(host, name)?)
+        Program::spawn(command, self.open_log(host, name)?)
     }
 
-    /// Starts a program that runs as long as the cluster.
+    /// Starts a program on a host that runs as long as the cluster. Its output goes to the log `name`.
     pub fn keep(&mut self, host: usize, name: &str, arguments: &[&str]) -> Result<(), String> {
         let program = self.spawn(host, name, arguments).map_err(|error| format!("{}: {error}", arguments.join(" ")))?;
         self.others.push(program);
@@ -275,7 +279,7 @@ impl Stack {
     }
 
     /// Returns whether a member's pacemakerd runs.
-    pub fn pacemaker_alive(&mut self, host: usize) -> bool {
+    pub fn is_pacemaker_running(&mut self, host: usize) -> bool {
         self.pacemaker[host].as_mut().is_some_and(Program::alive)
     }
 
@@ -290,13 +294,13 @@ impl Stack {
         self.lan().host(host).is_ok()
     }
 
-    /// Gives a host power again, with the files on its disk. No daemon runs yet.
+    /// Boots a host again, with the files on its disk. No daemon runs yet.
     pub fn restore_power(&mut self, host: usize) -> io::Result<()> {
         self.lan().power_on(host, Disk::Kept)?;
         self.prepare(host)
     }
 
-    /// Gives a member power again and starts its daemons.
+    /// Boots a member again and starts its corosync and pacemaker, without waiting for them.
     pub fn power_on(&mut self, host: usize) -> io::Result<()> {
         (self.corosync[host], self.pacemaker[host]) = (None, None);
         self.restore_power(host)?;
@@ -304,7 +308,7 @@ impl Stack {
         self.start_pacemaker(host)
     }
 
-    /// Returns the hosts that have an IPv4 address according to their kernels.
+    /// Returns the members that have this IPv4 address according to their kernels.
     #[must_use]
     pub fn holders(&self, address: &str) -> Vec<usize> {
         let arguments = ["ip", "-o", "-4", "addr", "show", "to", address];
@@ -317,16 +321,16 @@ impl Stack {
         let until = Instant::now() + Duration::from_secs(seconds);
         while !holds(self) {
             if Instant::now() > until {
-                return Err(format!("not within {seconds} s: {condition}\n{}", self.log_ends()));
+                return Err(format!("not within {seconds} s: {condition}\n{}", self.log_tails()));
             }
             thread::sleep(POLL_INTERVAL);
         }
         Ok(())
     }
 
-    /// Returns the last lines of every log.
+    /// Returns the last lines of each member's corosync and pacemaker logs.
     #[must_use]
-    pub fn log_ends(&self) -> String {
+    pub fn log_tails(&self) -> String {
         let mut ends = String::new();
         for host in 0..self.size() {
             for (name, text) in [("corosync", self.output(host, "corosync")), ("pacemaker", self.pacemaker_log(host))] {

@@ -53,13 +53,13 @@ pub struct PowerSwitch {
 
 #[derive(Debug, Default)]
 struct Shared {
-    deeds: Mutex<Vec<PowerCut>>,
+    cuts: Mutex<Vec<PowerCut>>,
     broken: AtomicBool,
     ended: AtomicBool,
 }
 
-/// Writes a script to a folder.
-pub(super) fn install(folder: &Path, name: &str, script: &str) -> io::Result<()> {
+/// Writes an executable script to a folder, which is created if necessary.
+pub(super) fn install_script(folder: &Path, name: &str, script: &str) -> io::Result<()> {
     fs::create_dir_all(folder)?;
     let path = folder.join(name);
     fs::write(&path, script)?;
@@ -80,7 +80,7 @@ impl PowerSwitch {
 
     /// Writes the agent to a folder.
     pub fn install_agent(folder: &Path) -> io::Result<()> {
-        install(folder, AGENT, SCRIPT)
+        install_script(folder, AGENT, SCRIPT)
     }
 
     /// Breaks or repairs the switch. A broken switch receives requests but does nothing.
@@ -88,10 +88,10 @@ impl PowerSwitch {
         self.shared.broken.store(broken, Ordering::Relaxed);
     }
 
-    /// Returns the power cuts that it confirmed.
+    /// Returns all power cuts that the switch has confirmed, oldest first.
     #[must_use]
     pub fn deeds(&self) -> Vec<PowerCut> {
-        locked(&self.shared.deeds).clone()
+        locked(&self.shared.cuts).clone()
     }
 }
 
@@ -105,6 +105,7 @@ impl Drop for PowerSwitch {
     }
 }
 
+/// Answers requests for the first `outlets` hosts until the switch is dropped. Ignores them while it is broken.
 fn serve(socket: &UdpSocket, shared: &Shared, lan: &Mutex<Lan>, outlets: usize) {
     let mut request = [0; REQUEST_MAX];
     while !shared.ended.load(Ordering::Relaxed) {
@@ -113,15 +114,15 @@ fn serve(socket: &UdpSocket, shared: &Shared, lan: &Mutex<Lan>, outlets: usize) 
             continue;
         }
         let text = String::from_utf8_lossy(&request[..length]).into_owned();
-        if let Some(answer) = answer(text.trim(), shared, lan, outlets) {
+        if let Some(answer) = handle_request(text.trim(), shared, lan, outlets) {
             // A client without an answer repeats its request.
             let _ignored = socket.send_to(format!("{answer}\n").as_bytes(), from);
         }
     }
 }
 
-/// Carries out a request and returns the answer. `None`: there is none.
-fn answer(request: &str, shared: &Shared, lan: &Mutex<Lan>, outlets: usize) -> Option<String> {
+/// Carries out `list`, `status HOST` or `off HOST` and returns the reply. `None` for an unknown request or host.
+fn handle_request(request: &str, shared: &Shared, lan: &Mutex<Lan>, outlets: usize) -> Option<String> {
     let names: Vec<String> = (0..outlets).map(host_name).collect();
     if request == "list" {
         return Some(names.join(" "));
@@ -135,7 +136,7 @@ fn answer(request: &str, shared: &Shared, lan: &Mutex<Lan>, outlets: usize) -> O
         "off" => {
             // This returns when the last of the host's processes has ended.
             lan.power_off(host);
-            locked(&shared.deeds).push(PowerCut { at: SystemTime::now(), host: names[host].clone(), was_on });
+            locked(&shared.cuts).push(PowerCut { at: SystemTime::now(), host: names[host].clone(), was_on });
             Some("off".to_owned())
         }
         _ => None,

@@ -102,13 +102,13 @@ impl fmt::Display for Report {
 
 /// Runs the soak test. Logs and `samples.csv` go to `folder`, whose old contents are deleted.
 pub fn run(daemons: &Daemons, length: Duration, folder: &Path) -> Result<Report, String> {
-    let stack = start(daemons, folder)?;
-    let watched = watched(&stack)?;
-    let mut series: Vec<Series> = series(&watched);
+    let stack = start_cluster(daemons, folder)?;
+    let watched = find_watched_processes(&stack)?;
+    let mut series: Vec<Series> = empty_series(&watched);
     let ended = AtomicBool::new(false);
     let (sampled, rounds) = thread::scope(|scope| {
         let (stack, ended) = (&stack, &ended);
-        let members: Vec<_> = (0..MEMBERS).map(|host| scope.spawn(move || work(stack, host, ended))).collect();
+        let members: Vec<_> = (0..MEMBERS).map(|host| scope.spawn(move || run_rounds(stack, host, ended))).collect();
         let sampled = sample_until(Instant::now() + length, ended, stack, &watched, &mut series);
         ended.store(true, Ordering::Relaxed);
         let rounds: Result<u64, String> = members
@@ -118,15 +118,16 @@ pub fn run(daemons: &Daemons, length: Duration, folder: &Path) -> Result<Report,
         (sampled, rounds)
     });
     let path = folder.join("samples.csv");
-    fs::write(&path, table(&series)).map_err(|error| format!("{}: {error}", path.display()))?;
+    fs::write(&path, samples_as_csv(&series)).map_err(|error| format!("{}: {error}", path.display()))?;
     sampled?;
     let report = Report { series, rounds: rounds? };
     await_resources(&stack)?;
     Ok(report)
 }
 
-/// Starts the cluster and its resources.
-fn start(daemons: &Daemons, folder: &Path) -> Result<Stack, String> {
+/// Starts two members with the given corosync, executor and CIB manager, without fencing. Waits until all resources
+/// run.
+fn start_cluster(daemons: &Daemons, folder: &Path) -> Result<Stack, String> {
     let build = Build { name: SYSTOLE, daemon: daemons.corosync.clone(), libraries: None, system: None };
     let stack = Stack::start(&vec![build; MEMBERS], Wire { crypto: true, ..Wire::KNET }, "", folder);
     let mut stack = stack.map_err(|error| error.to_string())?;
@@ -141,13 +142,17 @@ fn start(daemons: &Daemons, folder: &Path) -> Result<Stack, String> {
     }
     stack.start_all()?;
     stack.must(0, ROUND_TIMEOUT, &["sh", "-e", "-c", PROPERTIES])?;
-    stack.must(0, ROUND_TIMEOUT, &["cibadmin", "--modify", "--allow-create", "-o", "resources", "-X", &resources()])?;
+    stack.must(
+        0,
+        ROUND_TIMEOUT,
+        &["cibadmin", "--modify", "--allow-create", "-o", "resources", "-X", &resources_xml()],
+    )?;
     await_resources(&stack)?;
     Ok(stack)
 }
 
-/// Returns the resources' configuration.
-fn resources() -> String {
+/// Returns the XML of [`RESOURCES`] Dummy resources, each monitored every second.
+fn resources_xml() -> String {
     let mut xml = "<resources>".to_owned();
     for number in 1..=RESOURCES {
         // writing to a string cannot fail
@@ -170,8 +175,9 @@ fn await_resources(stack: &Stack) -> Result<(), String> {
     })
 }
 
-/// Does a member's rounds until the end. Returns how many. A failure ends the whole run.
-pub(super) fn work(stack: &Stack, host: usize, ended: &AtomicBool) -> Result<u64, String> {
+/// Runs the commands of [`ROUND`] on a member again and again until `ended` is set. Returns the number of rounds. A
+/// failure sets `ended`, which ends the whole run.
+pub(super) fn run_rounds(stack: &Stack, host: usize, ended: &AtomicBool) -> Result<u64, String> {
     let (mut rounds, mut next) = (0, Instant::now());
     while !ended.load(Ordering::Relaxed) {
         rounds += 1;
@@ -192,7 +198,8 @@ struct Watched {
     pid: String,
 }
 
-fn watched(stack: &Stack) -> Result<Vec<Watched>, String> {
+/// Returns the process of each of [`DAEMONS`] on each member. Fails if one does not run.
+fn find_watched_processes(stack: &Stack) -> Result<Vec<Watched>, String> {
     let all = (0..MEMBERS).flat_map(|host| DAEMONS.map(|name| (host, name)));
     all.map(|(host, name)| {
         let pid = stack.must(host, ROUND_TIMEOUT, &["pidof", name])?.trim().to_owned();
@@ -202,7 +209,7 @@ fn watched(stack: &Stack) -> Result<Vec<Watched>, String> {
 }
 
 /// Returns the empty series that [`sample`] fills, in its order.
-fn series(watched: &[Watched]) -> Vec<Series> {
+fn empty_series(watched: &[Watched]) -> Vec<Series> {
     let of_daemon = |watched: &Watched| {
         FIGURES.map(|(figure, tolerance)| {
             Series::new(format!("{} {}: {figure}", host_name(watched.host), watched.name), tolerance)
@@ -211,7 +218,7 @@ fn series(watched: &[Watched]) -> Vec<Series> {
     watched.iter().flat_map(of_daemon).collect()
 }
 
-/// Samples until a time, or until the run has ended.
+/// Appends a sample to each series every [`SAMPLE_INTERVAL`], until `time` or until `ended` is set.
 fn sample_until(
     time: Instant,
     ended: &AtomicBool,
@@ -227,7 +234,7 @@ fn sample_until(
     Ok(())
 }
 
-/// Takes one sample of each figure.
+/// Returns the current [`FIGURES`] of each watched process, in this order. Fails if a process has ended.
 fn sample(stack: &Stack, watched: &[Watched]) -> Result<Vec<u64>, String> {
     let lan = stack.lan();
     let figures = watched.iter().map(|Watched { host, name, pid }| {
@@ -237,7 +244,7 @@ fn sample(stack: &Stack, watched: &[Watched]) -> Result<Vec<u64>, String> {
             fs::read_dir(process.join("fd")).and_then(|files| Ok((files.count(), resident_kib(&process)?)));
         let (descriptors, resident) = of_process.map_err(|error| format!("{name} on {}: {error}", host_name(*host)))?;
         // a connection's folder begins with the server's pid
-        let (files, bytes) = shared_memory(&place.path("/dev/shm"), &format!("qb-{pid}-"));
+        let (files, bytes) = shared_memory_usage(&place.path("/dev/shm"), &format!("qb-{pid}-"));
         Ok([descriptors as u64, resident, files, bytes / 1024])
     });
     Ok(figures.collect::<Result<Vec<_>, String>>()?.concat())
@@ -245,18 +252,18 @@ fn sample(stack: &Stack, watched: &[Watched]) -> Result<Vec<u64>, String> {
 
 /// Returns how many entries of a folder begin with a name, with all that is below them, and the bytes that they occupy. Skips
 /// what is removed meanwhile.
-fn shared_memory(folder: &Path, start: &str) -> (u64, u64) {
+fn shared_memory_usage(folder: &Path, start: &str) -> (u64, u64) {
     let entries = fs::read_dir(folder).into_iter().flatten().flatten();
     let named = entries.filter(|entry| entry.file_name().to_string_lossy().starts_with(start));
     named.fold((0, 0), |(files, bytes), entry| {
         let Ok(metadata) = entry.metadata() else { return (files, bytes) };
-        let below = if metadata.is_dir() { shared_memory(&entry.path(), "") } else { (0, 0) };
+        let below = if metadata.is_dir() { shared_memory_usage(&entry.path(), "") } else { (0, 0) };
         (files + 1 + below.0, bytes + metadata.blocks() * 512 + below.1)
     })
 }
 
 /// Returns all samples as comma-separated values, a line for each time.
-fn table(series: &[Series]) -> String {
+fn samples_as_csv(series: &[Series]) -> String {
     let names: Vec<&str> = series.iter().map(|series| series.name.as_str()).collect();
     let mut text = names.join(",") + "\n";
     for at in 0..series.first().map_or(0, |series| series.samples.len()) {

@@ -5,6 +5,7 @@ mod attributes;
 mod cib_manager;
 mod fencing;
 mod kills;
+mod quorum_device;
 mod releases;
 mod remotes;
 mod servers;
@@ -26,7 +27,7 @@ const LONG_TIMEOUT: u32 = 60;
 /// Seconds for pacemaker to notice, decide and act on a loaded machine.
 const TIMEOUT: u64 = 90;
 
-/// Where [`agents`] mounts its file system, and the status page in it.
+/// Where [`run_debian_agents`] mounts its file system, and the status page in it.
 const MOUNTED: &str = "/run/mounted";
 const PAGE: &str = "/run/mounted/page.html";
 
@@ -52,24 +53,24 @@ pub struct Step {
 /// Pacemaker on three members. All steps run on one cluster, in this order.
 pub const PACEMAKER: [Step; 5] = [
     Step { name: "pacemaker starts an address and a power switch", act: set_up },
-    Step { name: "crm_mon, crm, pcs and corosync-cfgtool show the cluster", act: tools },
+    Step { name: "crm_mon, crm, pcs and corosync-cfgtool show the cluster", act: check_status_tools },
     Step {
         name: "power loss of the host with the address, reported by corosync-notifyd",
         act: power_loss_with_notifyd,
     },
     Step { name: "kill -9 of corosync on the host with the address", act: kill_corosync },
-    Step { name: "the host with the address is cut off, and the power switch is broken", act: cut_off },
+    Step { name: "the host with the address is cut off, and the power switch is broken", act: cut_off_and_restore },
 ];
 
-const POWER_LOSS: Step = Step { name: "power loss of the host with the address", act: power_loss };
+const POWER_LOSS: Step = Step { name: "power loss of the host with the address", act: cut_power_of_address_holder };
 
 /// Systole's executor under Debian's pacemaker, before and after all faults of [`PACEMAKER`].
 pub const EXECUTOR: [Step; 10] = [
     PACEMAKER[0],
     Step { name: "Systole's executor replaces Debian's on the expected hosts", act: check_replacements },
-    Step { name: "resources of several kinds run, are promoted, fail and recover", act: kinds },
-    Step { name: "a file system, a status page and pings, with Debian's agents", act: agents },
-    Step { name: "nginx and PostgreSQL run on each host in turn and recover from kill -9", act: servers::servers },
+    Step { name: "resources of several kinds run, are promoted, fail and recover", act: run_resource_kinds },
+    Step { name: "a file system, a status page and pings, with Debian's agents", act: run_debian_agents },
+    Step { name: "nginx and PostgreSQL run on each host in turn and recover from kill -9", act: servers::run_servers },
     Step { name: "resources survive a kill -9 of the executor", act: kill_executor },
     POWER_LOSS,
     PACEMAKER[3],
@@ -81,9 +82,9 @@ pub const EXECUTOR: [Step; 10] = [
 pub const CIB_MANAGER: [Step; 12] = [
     PACEMAKER[0],
     Step { name: "Systole's CIB manager replaces Debian's on the expected hosts", act: check_replacements },
-    Step { name: "resources of several kinds run, are promoted, fail and recover", act: kinds },
-    Step { name: "all hosts edit the CIB at the same time, and no edit is lost", act: cib_manager::edits },
-    Step { name: "a CIB that differs is detected and replaced", act: cib_manager::divergence },
+    Step { name: "resources of several kinds run, are promoted, fail and recover", act: run_resource_kinds },
+    Step { name: "all hosts edit the CIB at the same time, and no edit is lost", act: cib_manager::edit_concurrently },
+    Step { name: "a CIB that differs is detected and replaced", act: cib_manager::make_cibs_diverge },
     Step {
         name: "every host queries the others and upgrades the CIB to the newest schema",
         act: cib_manager::query_others,
@@ -92,7 +93,7 @@ pub const CIB_MANAGER: [Step; 12] = [
     POWER_LOSS,
     PACEMAKER[3],
     PACEMAKER[4],
-    Step { name: "all hosts edit the CIB again, and no edit is lost", act: cib_manager::edits },
+    Step { name: "all hosts edit the CIB again, and no edit is lost", act: cib_manager::edit_concurrently },
     Step { name: "resources move from host to host, and stop", act: move_resources },
 ];
 
@@ -111,11 +112,11 @@ pub const SCHEDULER: [Step; 7] = [
 pub const ATTRIBUTES: [Step; 7] = [
     PACEMAKER[0],
     Step { name: "Systole's attribute daemon replaces Debian's on the expected hosts", act: check_replacements },
-    Step { name: "all nodes know all values, with the writer on each node in turn", act: attributes::writers },
+    Step { name: "all nodes know all values, with the writer on each node in turn", act: attributes::rotate_writer },
     Step { name: "values survive a kill -9 of attribute daemons", act: attributes::kill_attribute_daemons },
     Step { name: "values return after a kill -9 of controllers", act: attributes::kill_controllers },
-    Step { name: "power loss of the DC ends its values", act: attributes::lose_controller },
-    Step { name: "nodes with the writer stop and start again", act: attributes::restart },
+    Step { name: "power loss of the DC ends its values", act: attributes::power_off_dc },
+    Step { name: "nodes with the writer stop and start again", act: attributes::restart_each_node },
 ];
 
 /// Nodes with all of Systole's daemons.
@@ -133,9 +134,15 @@ pub const WHOLE: [Step; 4] = [
 pub const FENCING: [Step; 6] = [
     PACEMAKER[0],
     Step { name: "a plugin of Linux-HA's stonith is a device", act: fencing::use_plugin },
-    Step { name: "two nodes fence the same one at the same time", act: fencing::ask_twice },
-    Step { name: "a device hangs, another one fails, and the next level fences", act: fencing::next_level },
-    Step { name: "both power supplies of a node are turned off, also for an attribute", act: fencing::two_supplies },
+    Step { name: "two nodes fence the same one at the same time", act: fencing::fence_from_two_nodes },
+    Step {
+        name: "a device hangs, another one fails, and the next level fences",
+        act: fencing::fall_back_to_next_level,
+    },
+    Step {
+        name: "both power supplies of a node are turned off, also for an attribute",
+        act: fencing::fence_with_two_devices,
+    },
     Step {
         name: "kill -9 of the fencer that runs the device, and of the one that was asked",
         act: fencing::kill_fencers,
@@ -145,18 +152,21 @@ pub const FENCING: [Step; 6] = [
 /// Two members, and a host with pacemaker_remote.
 pub const REMOTES: [Step; 10] = [
     PACEMAKER[0],
-    Step { name: "a remote node joins and runs a resource", act: remotes::join },
-    Step { name: "tools on the remote node reach the cluster's daemons", act: remotes::tools },
+    Step { name: "a remote node joins and runs a resource", act: remotes::add_remote_node },
+    Step { name: "tools on the remote node reach the cluster's daemons", act: remotes::check_remote_tools },
     Step { name: "the connection moves to the other node, and the resource runs on", act: remotes::move_connection },
     Step {
         name: "kill -9 of the controller with the connection, and the resource runs on",
         act: remotes::kill_controller,
     },
-    Step { name: "the node with the connection loses its power, and the resource runs on", act: remotes::lose_owner },
-    Step { name: "the remote node loses its power and is fenced", act: remotes::lose_remote },
+    Step {
+        name: "the node with the connection loses its power, and the resource runs on",
+        act: remotes::power_off_connection_host,
+    },
+    Step { name: "the remote node loses its power and is fenced", act: remotes::power_off_remote },
     Step { name: "the remote node stops, and its resource moves", act: remotes::stop_remote },
-    Step { name: "a guest joins, and leaves with its host's resource", act: remotes::guest },
-    Step { name: "a bundle runs a resource in a container on each node", act: remotes::bundle },
+    Step { name: "a guest joins, and leaves with its host's resource", act: remotes::run_guest_node },
+    Step { name: "a bundle runs a resource in a container on each node", act: remotes::run_bundle },
 ];
 
 const RELEASES_START: Step = Step { name: PACEMAKER[0].name, act: releases::set_up };
@@ -204,14 +214,16 @@ pub const CONTROLLER_PATH: &str = "/usr/lib/pacemaker/pacemaker-controld";
 
 /// A quorum device on two members.
 pub const QDEVICE: [Step; 2] = [
-    Step { name: "corosync-qdevice registers with corosync-qnetd, with certificates", act: set_up_device },
-    Step { name: "the device decides a split", act: split },
+    Step { name: "corosync-qdevice registers with corosync-qnetd, with certificates", act: quorum_device::set_up },
+    Step { name: "the device decides a split", act: quorum_device::split_members },
 ];
 
+/// Returns the indexes of all cluster members, with or without power.
 fn members(stack: &Stack) -> Vec<usize> {
     (0..stack.size()).collect()
 }
 
+/// Starts the cluster and configures the fence device `power` and the address `vip`. Both must start.
 fn set_up(stack: &mut Stack) -> Result<(), String> {
     stack.start_all()?;
     let (ip, port) = (format!("ip={}", stack.power.address.ip()), format!("ipport={}", stack.power.address.port()));
@@ -223,10 +235,10 @@ fn set_up(stack: &mut Stack) -> Result<(), String> {
     let vip = ["crm", "configure", "primitive", "vip", "ocf:heartbeat:IPaddr2", "params", &address, "cidr_netmask=24"];
     stack.must(0, SHORT_TIMEOUT, &vip)?;
     await_power_switch(stack, 0)?;
-    holder(stack).map(drop)
+    await_address_holder(stack).map(drop)
 }
 
-/// Waits until pacemaker has started the power switch's agent.
+/// Waits until `crm_mon` on a host shows the power switch's fence device as started.
 fn await_power_switch(stack: &Stack, host: usize) -> Result<(), String> {
     stack.until(TIMEOUT, "the power switch started in pacemaker", |stack| {
         let output = stack.run(host, SHORT_TIMEOUT, &["crm_mon", "-1"]);
@@ -235,7 +247,7 @@ fn await_power_switch(stack: &Stack, host: usize) -> Result<(), String> {
 }
 
 /// Waits until exactly one host has the address, and returns it.
-fn holder(stack: &Stack) -> Result<usize, String> {
+fn await_address_holder(stack: &Stack) -> Result<usize, String> {
     stack.until(TIMEOUT, &format!("{ADDRESS} on one host"), |stack| stack.holders(ADDRESS).len() == 1)?;
     stack.holders(ADDRESS).first().copied().ok_or_else(|| "no host has the address any more".to_owned())
 }
@@ -248,8 +260,9 @@ pidof ${unit%.service} > /dev/null && echo active
 end
 chmod 755 /run/tools/systemctl";
 
-fn tools(stack: &mut Stack) -> Result<(), String> {
-    script(stack, 0, SYSTEMCTL)?;
+/// Runs `crm_mon`, `crm`, `pcs` and `corosync-cfgtool` on the first host. Each must print its expected status text.
+fn check_status_tools(stack: &mut Stack) -> Result<(), String> {
+    run_script(stack, 0, SYSTEMCTL)?;
     let path = format!("PATH=/run/tools:{}", std::env::var("PATH").unwrap_or_default());
     let expected: [(&[&str], &str); 6] = [
         (&["crm_mon", "-1"], "Stack: corosync"),
@@ -281,8 +294,8 @@ fn await_takeover(stack: &Stack, lost: usize, cuts_before: usize) -> Result<(), 
     if confirmed { Ok(()) } else { Err(reason) }
 }
 
-/// Cuts a host's power. Waits until the others have it confirmed by the power switch.
-fn lose_power(stack: &mut Stack, host: usize) -> Result<(), String> {
+/// Cuts a host's power, and waits until the cluster has fenced it through the power switch.
+fn cut_power_and_await_fencing(stack: &mut Stack, host: usize) -> Result<(), String> {
     let cuts_before = stack.power.deeds().len();
     stack.power_off(host);
     stack.until(TIMEOUT, &format!("a confirmed power cut of {}", host_name(host)), |stack| {
@@ -290,30 +303,34 @@ fn lose_power(stack: &mut Stack, host: usize) -> Result<(), String> {
     })
 }
 
-/// Gives a host power again. Waits until the cluster is complete and a host has the address.
+/// Boots a member and starts its daemons. Waits until all members are online, the fence device runs and one host has
+/// the address.
 fn restore_host(stack: &mut Stack, host: usize) -> Result<(), String> {
     stack.power_on(host).map_err(|error| error.to_string())?;
     let all = members(stack);
     stack.await_ring(&all)?;
     stack.await_online(&all)?;
     await_power_switch(stack, 0)?;
-    holder(stack).map(drop)
+    await_address_holder(stack).map(drop)
 }
 
-fn power_loss(stack: &mut Stack) -> Result<(), String> {
-    let (lost, cuts_before) = (holder(stack)?, stack.power.deeds().len());
+/// Cuts the power of the host with the address. It must be fenced, another host must take over, and it must rejoin.
+fn cut_power_of_address_holder(stack: &mut Stack) -> Result<(), String> {
+    let (lost, cuts_before) = (await_address_holder(stack)?, stack.power.deeds().len());
     stack.power_off(lost);
     await_takeover(stack, lost, cuts_before)?;
     restore_host(stack, lost)
 }
 
+/// Runs [`cut_power_of_address_holder`] with `corosync-notifyd` on the other hosts. Each must report the loss and the
+/// return of the node and its link.
 fn power_loss_with_notifyd(stack: &mut Stack) -> Result<(), String> {
-    let lost = holder(stack)?;
+    let lost = await_address_holder(stack)?;
     let others: Vec<usize> = members(stack).into_iter().filter(|host| *host != lost).collect();
     for host in &others {
         stack.keep(*host, "notifyd", &["corosync-notifyd", "-f", "-o", "-n"])?;
     }
-    power_loss(stack)?;
+    cut_power_of_address_holder(stack)?;
     for host in others {
         await_notifications(stack, host, lost)?;
         // With the reference's corosync, corosync-notifyd keeps the host busy.
@@ -338,8 +355,9 @@ fn await_notifications(stack: &Stack, host: usize, lost: usize) -> Result<(), St
     Ok(())
 }
 
+/// Kills corosync on the host with the address. The host must be fenced, another must take over, and it must rejoin.
 fn kill_corosync(stack: &mut Stack) -> Result<(), String> {
-    let (lost, cuts_before) = (holder(stack)?, stack.power.deeds().len());
+    let (lost, cuts_before) = (await_address_holder(stack)?, stack.power.deeds().len());
     stack.signal_corosync(lost, Signal::SIGKILL).map_err(|error| error.to_string())?;
     await_takeover(stack, lost, cuts_before)?;
     if stack.has_power(lost) {
@@ -348,15 +366,16 @@ fn kill_corosync(stack: &mut Stack) -> Result<(), String> {
     restore_host(stack, lost)
 }
 
-fn cut_off(stack: &mut Stack) -> Result<(), String> {
+/// Runs [`cut_off_until_fenced`], then boots the fenced host, which must rejoin.
+fn cut_off_and_restore(stack: &mut Stack) -> Result<(), String> {
     let lost = cut_off_until_fenced(stack)?;
     restore_host(stack, lost)
 }
 
-/// Cuts the host with the address off while the power switch is broken, and repairs the switch. Returns the host, which has no
-/// power then.
+/// Cuts the host with the address off while the power switch is broken. The address must stop, and start elsewhere only
+/// after the switch is repaired. Heals the network and returns the host, which has no power then.
 fn cut_off_until_fenced(stack: &mut Stack) -> Result<usize, String> {
-    let (lost, cuts_before) = (holder(stack)?, stack.power.deeds().len());
+    let (lost, cuts_before) = (await_address_holder(stack)?, stack.power.deeds().len());
     stack.power.set_broken(true);
     stack.lan().split(&[lost]);
     stack.until(TIMEOUT, &format!("{} without quorum stops its address", host_name(lost)), |stack| {
@@ -372,65 +391,11 @@ fn cut_off_until_fenced(stack: &mut Stack) -> Result<usize, String> {
     Ok(lost)
 }
 
-/// Runs a script on a host. `$0` is the folder that all hosts share.
-fn script(stack: &Stack, host: usize, text: &str) -> Result<(), String> {
+/// Runs a shell script on a host for at most 120 s, and fails if a command does. `$0` is the folder that all hosts
+/// share.
+fn run_script(stack: &Stack, host: usize, text: &str) -> Result<(), String> {
     let shared = stack.folder.to_string_lossy().into_owned();
     stack.must(host, 120, &["sh", "-e", "-c", text, &shared]).map(drop)
-}
-
-fn set_up_device(stack: &mut Stack) -> Result<(), String> {
-    let server = stack.client();
-    script(
-        stack,
-        server,
-        "mkdir -p /run/corosync-qnetd /etc/corosync/qnetd; chown coroqnetd: /run/corosync-qnetd /etc/corosync/qnetd
-         rm -rf /etc/corosync/qnetd/nssdb; corosync-qnetd-certutil -i
-         cp /etc/corosync/qnetd/nssdb/qnetd-cacert.crt $0",
-    )?;
-    for host in members(stack) {
-        stack.start_corosync(host).map_err(|error| error.to_string())?;
-        script(
-            stack,
-            host,
-            "mkdir -p /run/corosync-qdevice /etc/corosync/qdevice/net; corosync-qdevice-net-certutil -i -c $0/qnetd-cacert.crt",
-        )?;
-    }
-    let kept = "/etc/corosync/qdevice/net/nssdb";
-    script(stack, 0, &format!("corosync-qdevice-net-certutil -r -n clusters; cp {kept}/qdevice-net-node.crq $0"))?;
-    script(
-        stack,
-        server,
-        "corosync-qnetd-certutil -s -c $0/qdevice-net-node.crq -n clusters
-         cp /etc/corosync/qnetd/nssdb/cluster-clusters.crt $0; chown -R coroqnetd: /etc/corosync/qnetd",
-    )?;
-    script(
-        stack,
-        0,
-        &format!("corosync-qdevice-net-certutil -M -c $0/cluster-clusters.crt; cp {kept}/qdevice-net-node.p12 $0"),
-    )?;
-    script(stack, 1, "corosync-qdevice-net-certutil -m -c $0/qdevice-net-node.p12")?;
-    stack.keep(server, "qnetd", &["corosync-qnetd", "-f"])?;
-    members(stack).into_iter().try_for_each(|host| stack.keep(host, "qdevice", &["corosync-qdevice", "-f"]))?;
-    stack.until(TIMEOUT, "three votes of three on both hosts", |stack| {
-        members(stack).iter().all(|host| votes(stack, *host).contains("Total votes:      3\n"))
-    })
-}
-
-fn votes(stack: &Stack, host: usize) -> String {
-    stack.run(host, SHORT_TIMEOUT, &["corosync-quorumtool", "-s"]).map(|output| output.stdout).unwrap_or_default()
-}
-
-/// Cuts the members off from each other. `ffsplit` breaks the tie in favour of the lowest node id.
-fn split(stack: &mut Stack) -> Result<(), String> {
-    stack.lan().cut_way(0, 0, 1);
-    stack.lan().cut_way(0, 1, 0);
-    stack.until(TIMEOUT, "n1 alone is quorate, n2 is not", |stack| {
-        let (first, second) = (votes(stack, 0), votes(stack, 1));
-        let alone = |output: &str, word: &str| output.contains("Nodes:            1\n") && output.contains(word);
-        alone(&first, "Quorate:          Yes") && alone(&second, "Quorate:          No")
-    })?;
-    stack.lan().heal_all();
-    stack.await_ring(&members(stack))
 }
 
 /// Checks that each replaced daemon runs the new program.
@@ -443,8 +408,8 @@ fn check_replacements(stack: &mut Stack) -> Result<(), String> {
     Ok(())
 }
 
-/// Returns the designated controller (DC).
-fn controller(stack: &Stack) -> Result<usize, String> {
+/// Returns the host that is the DC according to `crm_mon` on the first host. Fails if there is none.
+fn find_dc(stack: &Stack) -> Result<usize, String> {
     let output = stack.must(0, SHORT_TIMEOUT, &["crm_mon", "-1"])?;
     let name = output.split("Current DC: ").nth(1).and_then(|rest| rest.split_whitespace().next());
     let found = members(stack).into_iter().find(|host| name == Some(host_name(*host).as_str()));
@@ -452,7 +417,7 @@ fn controller(stack: &Stack) -> Result<usize, String> {
 }
 
 /// Runs a monitored OCF agent on one host and a promotable one on all hosts. Checks that the first recovers from a failure.
-fn kinds(stack: &mut Stack) -> Result<(), String> {
+fn run_resource_kinds(stack: &mut Stack) -> Result<(), String> {
     let configuration = "primitive dummy ocf:pacemaker:Dummy op monitor interval=2s timeout=20s
 primitive state ocf:pacemaker:Stateful op monitor interval=3s role=Promoted timeout=20s op monitor interval=4s timeout=20s
 clone states state meta promotable=true
@@ -460,7 +425,7 @@ clone states state meta promotable=true
     configure(stack, configuration)?;
     await_resources(stack)?;
     // Without its state file the agent reports a failure.
-    let owner = owner(stack, "dummy")?;
+    let owner = locate_resource(stack, "dummy")?;
     stack.must(
         owner,
         SHORT_TIMEOUT,
@@ -474,7 +439,7 @@ clone states state meta promotable=true
 
 /// Moves a file system and a status page from host to host, and pings the client from all hosts. Uses the agents of Debian's
 /// resource-agents and pacemaker-resource-agents.
-fn agents(stack: &mut Stack) -> Result<(), String> {
+fn run_debian_agents(stack: &mut Stack) -> Result<(), String> {
     let client = stack.size();
     let configuration = format!(
         "primitive fs ocf:heartbeat:Filesystem params device=tmpfs directory={MOUNTED} fstype=tmpfs op monitor interval=5s timeout=40s
@@ -505,10 +470,11 @@ clone reach pings
         })
     })?;
     // The next steps concern other resources.
-    remove(stack, &["web", "reach"], "fs page pings")
+    remove_resources(stack, &["web", "reach"], "fs page pings")
 }
 
-/// Waits until all resources of [`kinds`] run.
+/// Waits until `dummy` runs, and the clone of [`run_resource_kinds`] is promoted on one member and unpromoted on the
+/// rest.
 fn await_resources(stack: &Stack) -> Result<(), String> {
     stack.until(TIMEOUT, "dummy and the promotable clone run", |stack| {
         let Ok(output) = stack.run(0, SHORT_TIMEOUT, &["crm_mon", "-1"]) else { return false };
@@ -523,23 +489,24 @@ fn await_resources(stack: &Stack) -> Result<(), String> {
     })
 }
 
-/// Returns the host on which pacemaker runs a resource.
-fn owner(stack: &Stack, resource: &str) -> Result<usize, String> {
+/// Returns the member on which a resource runs. Fails if it runs on none.
+fn locate_resource(stack: &Stack, resource: &str) -> Result<usize, String> {
     let output = stack.must(0, SHORT_TIMEOUT, &["crm_resource", "--resource", resource, "--locate"])?;
     let found = members(stack).into_iter().find(|host| output.trim_end().ends_with(&host_name(*host)));
     found.ok_or_else(|| format!("no host has {resource}: {output}"))
 }
 
-/// Runs `crm_resource`.
+/// Runs `crm_resource` with these arguments on the first host. Fails unless it succeeds.
 fn crm_resource(stack: &Stack, arguments: &[&str]) -> Result<(), String> {
     stack.must(0, LONG_TIMEOUT, &[&["crm_resource"], arguments].concat()).map(drop)
 }
 
+/// Adds a constraint that moves a resource to a host. Does not wait for the move; the constraint stays.
 fn move_to(stack: &Stack, resource: &str, host: usize) -> Result<(), String> {
     crm_resource(stack, &["--resource", resource, "--move", "--force", "--node", &host_name(host)])
 }
 
-/// Moves the address to a host.
+/// Moves the address to a host, waits until only that host has it, and removes the constraint again.
 fn place_address(stack: &Stack, host: usize) -> Result<(), String> {
     move_to(stack, "vip", host)?;
     stack.until(TIMEOUT, &format!("the address on {}", host_name(host)), |stack| stack.holders(ADDRESS) == [host])?;
@@ -553,8 +520,9 @@ fn configure(stack: &Stack, configuration: &str) -> Result<(), String> {
         .map(drop)
 }
 
-/// Stops resources and deletes them and their parts from the configuration.
-fn remove(stack: &Stack, resources: &[&str], parts: &str) -> Result<(), String> {
+/// Stops resources, waits for the cluster, and deletes them and `parts` from the configuration. `parts` are the ids of
+/// their children, separated by spaces.
+fn remove_resources(stack: &Stack, resources: &[&str], parts: &str) -> Result<(), String> {
     let stop: String =
         resources.iter().map(|name| format!("crm_resource -r {name} --meta -p target-role -v Stopped && ")).collect();
     let gone = format!("crm --force configure delete {} {parts}", resources.join(" "));
@@ -562,6 +530,8 @@ fn remove(stack: &Stack, resources: &[&str], parts: &str) -> Result<(), String> 
     stack.must(0, 2 * LONG_TIMEOUT, &["sh", "-c", &script]).map(drop)
 }
 
+/// Moves the address to the first host with a replaced daemon, and kills the executor there. A new one must start, all
+/// members must be online and all resources must run. Does nothing without such a host.
 fn kill_executor(stack: &mut Stack) -> Result<(), String> {
     let Some(host) = stack.replacements().first().map(|(host, ..)| *host) else { return Ok(()) };
     place_address(stack, host)?;
@@ -576,6 +546,7 @@ fn kill_executor(stack: &mut Stack) -> Result<(), String> {
     stack.until(TIMEOUT, "the address is on one host", |stack| stack.holders(ADDRESS).len() == 1)
 }
 
+/// Moves `dummy` and the address to each member in turn, then stops the address. No host may have it afterwards.
 fn move_resources(stack: &mut Stack) -> Result<(), String> {
     await_resources(stack)?;
     for host in members(stack) {
@@ -583,7 +554,7 @@ fn move_resources(stack: &mut Stack) -> Result<(), String> {
             move_to(stack, resource, host)?;
         }
         stack.until(TIMEOUT, &format!("the address and dummy on {}", host_name(host)), |stack| {
-            stack.holders(ADDRESS) == [host] && owner(stack, "dummy").is_ok_and(|owner| owner == host)
+            stack.holders(ADDRESS) == [host] && locate_resource(stack, "dummy").is_ok_and(|owner| owner == host)
         })?;
         for resource in ["dummy", "vip"] {
             crm_resource(stack, &["--resource", resource, "--clear"])?;

@@ -30,9 +30,9 @@ pub(crate) struct Engines {
     cluster: Cluster,
     /// The engines' time at the start of the run.
     begin: Nanos,
-    /// Each node's side of a cut network.
+    /// Each node's network partition.
     sides: Vec<usize>,
-    /// Whether frames may be lost or late for another reason than the sides.
+    /// Whether frames may be lost or late for another reason than the partitions.
     is_disturbed: bool,
     connections: BTreeMap<(usize, Part), Connection>,
     /// Each node's last event about quorum, which a new controller gets at once.
@@ -43,10 +43,11 @@ pub(crate) struct Engines {
 }
 
 /// Returns the index of the node with an id.
-fn index(id: u32) -> usize {
+fn node_index(id: u32) -> usize {
     id as usize - 1
 }
 
+/// Returns a violated guarantee as `rule: text`.
 fn describe(BrokenGuarantee { rule, text }: &BrokenGuarantee) -> String {
     format!("{rule}: {text}")
 }
@@ -69,8 +70,9 @@ impl Engines {
         }
     }
 
-    /// Calls the cluster. Keeps the first guarantee that it violates.
-    fn call<T>(&mut self, call: impl FnOnce(&mut Cluster) -> Result<T, BrokenGuarantee>) -> Option<T> {
+    /// Calls the simulated corosync cluster. Returns `None` if it violates a guarantee, and records the first
+    /// violation.
+    fn call_cluster<T>(&mut self, call: impl FnOnce(&mut Cluster) -> Result<T, BrokenGuarantee>) -> Option<T> {
         call(&mut self.cluster).map_err(|broken| self.broken.get_or_insert(broken)).ok()
     }
 
@@ -79,32 +81,36 @@ impl Engines {
         if let Some(connection) = self.connections.get(&(node, part)) {
             return Some(connection.process);
         }
-        let process = self.call(|cluster| cluster.open(node, part as u8))??;
+        let process = self.call_cluster(|cluster| cluster.open(node, part as u8))??;
         let members = Members::new("group", Host { node: process.node.0, name: String::new() }, process.pid);
         self.connections.insert((node, part), Connection { process, members });
         Some(process)
     }
 
-    /// Converts the engines' events for the daemons that run.
+    /// Removes the engines' pending events, and returns those about quorum and CPG as deliveries for connected daemons.
     fn take_deliveries(&mut self) -> Deliveries {
         let mut deliveries = Deliveries::new();
         for (node, event) in self.cluster.take_events() {
             match event {
                 HostEvent::Quorum { quorate, members, .. } => {
-                    let delivery = Delivery::Quorum(members.iter().map(|id| index(id.0)).collect(), quorate);
+                    let delivery = Delivery::Quorum(members.iter().map(|id| node_index(id.0)).collect(), quorate);
                     if self.connections.contains_key(&(node, Part::Controller)) {
                         deliveries.push((node, Part::Controller, delivery.clone()));
                     }
                     self.quorum.insert(node, delivery);
                 }
-                HostEvent::Cpg(process, event) => deliveries.extend(self.convert(process, event).unwrap_or_default()),
+                HostEvent::Cpg(process, event) => {
+                    deliveries.extend(self.convert_cpg_event(process, event).unwrap_or_default());
+                }
                 _ => {}
             }
         }
         deliveries
     }
 
-    fn convert(&mut self, process: Process, event: Cpg) -> Option<Deliveries> {
+    /// Converts a CPG event for a process into deliveries for its daemon, and updates the known members. `None` for
+    /// other kinds of events, and for unknown processes or messages.
+    fn convert_cpg_event(&mut self, process: Process, event: Cpg) -> Option<Deliveries> {
         let (&(node, part), connection) = self.connections.iter_mut().find(|(_, own)| own.process == process)?;
         match event {
             Cpg::Changed { members, joined, left } => {
@@ -115,7 +121,7 @@ impl Engines {
                 let before = connection.members.hosts_before(change);
                 connection.members.change(change, &|_| None);
                 let delivery =
-                    |hosts: Vec<Host>| Delivery::Members(hosts.iter().map(|host| index(host.node)).collect());
+                    |hosts: Vec<Host>| Delivery::Members(hosts.iter().map(|host| node_index(host.node)).collect());
                 let reports = before.into_iter().chain([connection.members.hosts()]);
                 Some(reports.map(|hosts| (node, part, delivery(hosts))).collect())
             }
@@ -125,7 +131,7 @@ impl Engines {
                 if missing > 1 {
                     self.messages.insert(id, (message.clone(), missing - 1));
                 }
-                Some(vec![(node, part, Delivery::Message(index(from.node.0), message))])
+                Some(vec![(node, part, Delivery::Message(node_index(from.node.0), message))])
             }
             _ => None,
         }
@@ -134,12 +140,12 @@ impl Engines {
 
 impl Network for Engines {
     fn start(&mut self, node: usize) {
-        self.call(|cluster| cluster.start(node));
+        self.call_cluster(|cluster| cluster.start(node));
     }
 
     fn stop(&mut self, node: usize) {
         if self.is_up(node) {
-            self.call(|cluster| cluster.end(node, true));
+            self.call_cluster(|cluster| cluster.end(node, true));
         }
         self.connections.retain(|(own, _), _| *own != node);
         self.quorum.remove(&node);
@@ -151,16 +157,16 @@ impl Network for Engines {
 
     fn cut(&mut self, node: usize, side: usize) {
         self.sides[node] = side;
-        self.call(|cluster| cluster.inject(Fault::Heal));
+        self.call_cluster(|cluster| cluster.inject(Fault::Heal));
         for node in (0..self.sides.len()).filter(|node| self.sides[*node] != 0).collect::<Vec<usize>>() {
-            self.call(|cluster| cluster.inject(Fault::Isolate(node)));
+            self.call_cluster(|cluster| cluster.inject(Fault::Isolate(node)));
         }
     }
 
-    fn is_whole(&self, node: usize) -> bool {
+    fn is_in_full_ring(&self, node: usize) -> bool {
         let view = &self.cluster.judge.view;
         let has_all = |(_, members): &(_, &[_])| members.len() == view.places.len();
-        let is_reached = view.places.keys().all(|id| self.sides[index(id.0)] == self.sides[node]);
+        let is_reached = view.places.keys().all(|id| self.sides[node_index(id.0)] == self.sides[node]);
         !self.is_disturbed && is_reached && view.stable_rings().iter().any(has_all)
     }
 
@@ -173,7 +179,7 @@ impl Network for Engines {
 
     fn leave(&mut self, node: usize, part: Part) -> Deliveries {
         if let Some(Connection { process, .. }) = self.connections.remove(&(node, part)) {
-            self.call(|cluster| cluster.request(process, ClientAction::End));
+            self.call_cluster(|cluster| cluster.request(process, ClientAction::End));
         }
         self.take_deliveries()
     }
@@ -185,7 +191,7 @@ impl Network for Engines {
             let content = &message.content;
             let length = message.length.unwrap_or_else(|| content.text(content.root(), Form::Compact).len());
             self.messages.insert(id, (message, self.sides.len()));
-            self.call(|cluster| cluster.request(process, ClientAction::Send(length)));
+            self.call_cluster(|cluster| cluster.request(process, ClientAction::Send(length)));
         }
         self.take_deliveries()
     }
@@ -205,14 +211,14 @@ impl Network for Engines {
             if now >= end || self.broken.is_some() {
                 return None;
             }
-            self.call(|cluster| cluster.run_until(end));
+            self.call_cluster(|cluster| cluster.run_until(end));
         }
     }
 
-    fn disturb(&mut self, fault: Fault) {
+    fn inject_corosync_fault(&mut self, fault: Fault) {
         self.is_disturbed = true;
         let fault = if let Fault::Pause(node, until) = fault { Fault::Pause(node, self.begin + until) } else { fault };
-        self.call(|cluster| cluster.inject(fault));
+        self.call_cluster(|cluster| cluster.inject(fault));
     }
 
     fn heal(&mut self) {
@@ -225,7 +231,7 @@ impl Network for Engines {
         self.broken.as_ref().map(describe)
     }
 
-    fn flaw(&self) -> Option<String> {
+    fn find_recovery_flaw(&self) -> Option<String> {
         let judge = &self.cluster.judge;
         judge.unsettled(true).or_else(|| judge.finish(true).into_iter().next()).as_ref().map(describe)
     }

@@ -54,17 +54,17 @@ pub(crate) trait Network {
     fn stop(&mut self, node: usize);
     /// Returns whether a node's corosync runs.
     fn is_up(&self, node: usize) -> bool;
-    /// Moves a node to a side of the cut network. Side 0 is that of all others.
+    /// Moves a node to a network partition. All nodes that are not cut off are in partition 0.
     fn cut(&mut self, node: usize, side: usize);
     /// Ends all cuts and other faults of the network, and all pauses of corosync.
     fn heal(&mut self);
     /// Returns whether a node is in one ring with all others that run, and reaches them.
-    fn is_whole(&self, node: usize) -> bool;
-    /// Lets a daemon join its group.
+    fn is_in_full_ring(&self, node: usize) -> bool;
+    /// Adds a daemon to its CPG group. Returns the deliveries that follow at once.
     fn join(&mut self, node: usize, part: Part) -> Deliveries;
-    /// Removes a daemon from its group.
+    /// Removes a daemon from its CPG group. Returns the deliveries that follow at once.
     fn leave(&mut self, node: usize, part: Part) -> Deliveries;
-    /// Sends a message to a node's group, after those that wait.
+    /// Sends a message to its CPG group, after the node's waiting messages. Returns the deliveries that follow at once.
     fn send(&mut self, from: usize, message: Message) -> Deliveries;
 
     /// Returns whether a node's corosync accepts new members of groups now.
@@ -83,15 +83,15 @@ pub(crate) trait Network {
     }
 
     /// Injects a fault of the network or of corosync's process.
-    fn disturb(&mut self, _fault: Fault) {}
+    fn inject_corosync_fault(&mut self, _fault: Fault) {}
 
-    /// Returns a guarantee that corosync has violated.
+    /// Describes the first guarantee that corosync has violated so far, if any.
     fn violation(&self) -> Option<String> {
         None
     }
 
-    /// Returns a guarantee that corosync's whole history violates, if the cluster is calm.
-    fn flaw(&self) -> Option<String> {
+    /// Checks corosync's final state and its whole history after the faults. Describes the first violation, if any.
+    fn find_recovery_flaw(&self) -> Option<String> {
         None
     }
 }

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Clone, Debug, Default)]
 struct Member {
     is_up: bool,
-    /// The side of a cut network.
+    /// Its network partition.
     side: usize,
     ring: Option<u64>,
     groups: BTreeSet<Part>,
@@ -36,35 +36,39 @@ impl Model {
         Model { members, rings: BTreeMap::new(), last_ring: 0 }
     }
 
-    fn reached_by(&self, node: usize) -> BTreeSet<usize> {
+    /// Returns the nodes in a node's network partition whose corosync runs.
+    fn reachable_nodes(&self, node: usize) -> BTreeSet<usize> {
         let side = self.members[node].side;
         let is_reached = |other: &usize| self.members[*other].is_up && self.members[*other].side == side;
         (0..self.members.len()).filter(is_reached).collect()
     }
 
-    /// Returns the nodes of a node's ring, if none was lost or can join.
-    fn ring_of(&self, node: usize) -> Option<&BTreeSet<usize>> {
+    /// Returns the members of a node's ring. `None` if it has no ring, or if a member is down or cut off.
+    fn intact_ring_of(&self, node: usize) -> Option<&BTreeSet<usize>> {
         let ring = self.rings.get(&self.members[node].ring?)?;
-        let reached = self.reached_by(node);
+        let reached = self.reachable_nodes(node);
         ring.is_subset(&reached).then_some(ring)
     }
 
-    /// Returns whether a node's partition may act alone.
+    /// Returns whether a node's ring has a majority. One of two nodes is quorate if it has seen the other since its
+    /// start.
     pub(crate) fn is_quorate(&self, node: usize) -> bool {
         let ring = self.members[node].ring.and_then(|ring| self.rings.get(&ring));
         let (size, all) = (ring.map_or(0, BTreeSet::len), self.members.len());
         2 * size > all || (all == 2 && size == 1 && self.members[node].has_seen_all)
     }
 
-    fn group(&self, node: usize, part: Part) -> Vec<usize> {
-        let ring = self.ring_of(node).into_iter().flatten().copied();
+    /// Returns the nodes in a node's ring on which the daemon `part` is in its CPG group. Empty without an intact ring.
+    fn group_members(&self, node: usize, part: Part) -> Vec<usize> {
+        let ring = self.intact_ring_of(node).into_iter().flatten().copied();
         ring.filter(|member| self.members[*member].groups.contains(&part)).collect()
     }
 
-    /// Returns what a member of a group learns about it.
-    fn membership(&self, node: usize, part: Part) -> Deliveries {
-        let Some(ring) = self.ring_of(node) else { return Deliveries::new() };
-        let mut deliveries = vec![(node, part, Delivery::Members(self.group(node, part)))];
+    /// Returns the delivery of its group's members to a daemon; a controller also gets the quorum. Empty without an
+    /// intact ring.
+    fn membership_deliveries(&self, node: usize, part: Part) -> Deliveries {
+        let Some(ring) = self.intact_ring_of(node) else { return Deliveries::new() };
+        let mut deliveries = vec![(node, part, Delivery::Members(self.group_members(node, part)))];
         if part == Part::Controller {
             let ring = ring.iter().copied().collect();
             deliveries.push((node, part, Delivery::Quorum(ring, self.is_quorate(node))));
@@ -72,8 +76,9 @@ impl Model {
         deliveries
     }
 
-    fn changes(&self, node: usize, part: Part) -> Deliveries {
-        let group = self.group(node, part);
+    /// Returns a delivery of the current members for each member of a daemon's CPG group.
+    fn group_change_deliveries(&self, node: usize, part: Part) -> Deliveries {
+        let group = self.group_members(node, part);
         group.iter().map(|member| (*member, part, Delivery::Members(group.clone()))).collect()
     }
 }
@@ -100,33 +105,34 @@ impl Network for Model {
         self.members.iter_mut().for_each(|member| member.side = 0);
     }
 
-    fn is_whole(&self, node: usize) -> bool {
+    fn is_in_full_ring(&self, node: usize) -> bool {
         let up = self.members.iter().filter(|member| member.is_up).count();
-        self.ring_of(node).is_some_and(|ring| ring.len() == up)
+        self.intact_ring_of(node).is_some_and(|ring| ring.len() == up)
     }
 
     fn join(&mut self, node: usize, part: Part) -> Deliveries {
         self.members[node].groups.insert(part);
         self.members[node].held.retain(|message| message.part != part);
-        let mut deliveries: Deliveries = self.changes(node, part).into_iter().filter(|(to, ..)| *to != node).collect();
-        deliveries.extend(self.membership(node, part));
+        let mut deliveries: Deliveries =
+            self.group_change_deliveries(node, part).into_iter().filter(|(to, ..)| *to != node).collect();
+        deliveries.extend(self.membership_deliveries(node, part));
         deliveries
     }
 
     fn leave(&mut self, node: usize, part: Part) -> Deliveries {
         self.members[node].groups.remove(&part);
-        if self.ring_of(node).is_none() {
+        if self.intact_ring_of(node).is_none() {
             self.members[node].left.insert(part);
         }
-        self.changes(node, part)
+        self.group_change_deliveries(node, part)
     }
 
     fn send(&mut self, from: usize, message: Message) -> Deliveries {
-        if self.ring_of(from).is_none() || !self.members[from].held.is_empty() {
+        if self.intact_ring_of(from).is_none() || !self.members[from].held.is_empty() {
             self.members[from].held.push(message);
             return Deliveries::new();
         }
-        let group = self.group(from, message.part);
+        let group = self.group_members(from, message.part);
         group.into_iter().map(|to| (to, message.part, Delivery::Message(from, message.clone()))).collect()
     }
 
@@ -137,7 +143,7 @@ impl Network for Model {
             if !self.members[node].is_up || changed.contains(&node) {
                 continue;
             }
-            let reached = self.reached_by(node);
+            let reached = self.reachable_nodes(node);
             let ring = self.members[node].ring;
             let are_together = reached.iter().all(|member| self.members[*member].ring == ring);
             if are_together && ring.and_then(|ring| self.rings.get(&ring)) == Some(&reached) {
@@ -157,13 +163,13 @@ impl Network for Model {
         let nodes: Vec<usize> = unchanged.into_iter().chain(changed).collect();
         for node in &nodes {
             for part in self.members[*node].groups.clone() {
-                let group = self.group(*node, part);
+                let group = self.group_members(*node, part);
                 let rest: Vec<usize> =
                     group.iter().filter(|member| !self.members[**member].left.contains(&part)).copied().collect();
                 if rest.len() < group.len() && rest.contains(node) {
                     deliveries.push((*node, part, Delivery::Members(rest)));
                 }
-                deliveries.extend(self.membership(*node, part));
+                deliveries.extend(self.membership_deliveries(*node, part));
             }
         }
         nodes.iter().for_each(|node| self.members[*node].left.clear());

@@ -1,6 +1,6 @@
 //! The attribute daemon.
 
-use super::answer_in;
+use super::parse_cib_reply;
 use crate::{Cluster, corosync::Delivery, events::Input, mutation::Mutation, part::Part};
 use core_attributes::{
     Action, Attributes as Machine, Backup, Recovered, delete_own_values, is_relevant, status_queries, values_in_backup,
@@ -41,6 +41,8 @@ pub(crate) struct Attributes {
 }
 
 impl Cluster {
+    /// Starts the attribute daemon and connects it to the CIB manager. Unless it is respawned, it clears its backup and
+    /// first deletes the node's values from the CIB.
     pub(super) fn start_attributes(&mut self, node: usize, is_respawned: bool) {
         let cib = self.connect_to_cib(node, Part::Attributes, &[Notification::Diff, Notification::Replace]);
         self.nodes[node].attributes = Some(Attributes {
@@ -56,7 +58,7 @@ impl Cluster {
         });
         if !is_respawned {
             self.nodes[node].backup.clear();
-            self.call_for_attributes(
+            self.send_attributes_cib_request(
                 node,
                 Purpose::Wipe,
                 delete_own_values(&self.nodes[node].name).expect("a simple name"),
@@ -66,15 +68,17 @@ impl Cluster {
 
     /// Continues with the backup, after a restarted daemon has joined its group.
     pub(super) fn restore_attributes(&mut self, node: usize) {
-        self.finish_preparation(node, Some(Recovered::Backup(values_in_backup(&self.nodes[node].backup))));
+        self.start_attributes_machine(node, Some(Recovered::Backup(values_in_backup(&self.nodes[node].backup))));
     }
 
-    fn call_for_attributes(&mut self, node: usize, purpose: Purpose, mut command: Command) {
+    /// Sends a synchronous request of the attribute daemon to the CIB manager. Without a connection, a write is
+    /// reported as failed 10 ms later, and other requests are dropped.
+    fn send_attributes_cib_request(&mut self, node: usize, purpose: Purpose, mut command: Command) {
         let Some(own) = &mut self.nodes[node].attributes else { return };
         let Some(client) = own.cib else {
             if let Purpose::Write(name) = purpose {
                 own.unwritten.push(name);
-                self.post(None, node, Part::Attributes, Duration::from_millis(10), Input::Retry);
+                self.queue_input(None, node, Part::Attributes, Duration::from_millis(10), Input::Retry);
             }
             return;
         };
@@ -85,8 +89,9 @@ impl Cluster {
         self.call_cib(node, Part::Attributes, client, call, &command);
     }
 
-    /// Handles the end of the CIB manager.
-    pub(super) fn lose_cib(&mut self, node: usize) {
+    /// Handles the end of the CIB manager in the attribute daemon: abandons open requests and schedules a reconnect. If
+    /// the initial deletion of values was still open, the daemon starts without it.
+    pub(super) fn handle_cib_manager_loss(&mut self, node: usize) {
         let Some(own) = &mut self.nodes[node].attributes else { return };
         own.cib = None;
         own.status = None;
@@ -99,17 +104,18 @@ impl Cluster {
                 _ => {}
             }
         }
-        self.post(None, node, Part::Attributes, Duration::from_millis(10), Input::Retry);
+        self.queue_input(None, node, Part::Attributes, Duration::from_millis(10), Input::Retry);
         if has_not_wiped {
-            self.finish_preparation(node, None);
+            self.start_attributes_machine(node, None);
         }
     }
 
-    /// Tries to reach the CIB manager again, and reports what was not written.
-    fn retry_attributes(&mut self, node: usize) {
+    /// Reports the attribute daemon's lost writes as failed, then reconnects it to the CIB manager and reads the
+    /// status. Schedules another attempt if the CIB manager does not run yet.
+    fn reconnect_attributes_to_cib(&mut self, node: usize) {
         let Some(own) = &mut self.nodes[node].attributes else { return };
         for name in std::mem::take(&mut own.unwritten) {
-            self.act_attributes(node, |machine, clocks| {
+            self.drive_attributes(node, |machine, clocks| {
                 machine.handle_write_result(&name, Err(CibError::NotConnected.rc()), clocks);
             });
         }
@@ -118,83 +124,87 @@ impl Cluster {
             return;
         }
         if own.cib.is_none() {
-            let delay = self.delay((20, 80));
-            return self.post(None, node, Part::Attributes, delay, Input::Retry);
+            let delay = self.random_delay((20, 80));
+            return self.queue_input(None, node, Part::Attributes, delay, Input::Retry);
         }
         let cib = self.connect_to_cib(node, Part::Attributes, &[Notification::Diff, Notification::Replace]);
         if let Some(own) = &mut self.nodes[node].attributes {
             own.cib = Some(cib);
         }
-        self.read_status(node);
+        self.query_status_for_attributes(node);
     }
 
-    /// Reads nodes and values from the CIB. Another request for this waits until the current one is complete.
-    fn read_status(&mut self, node: usize) {
+    /// Queries the CIB for nodes and values for the attribute daemon. If such queries are open or there is no
+    /// connection, they are sent later.
+    fn query_status_for_attributes(&mut self, node: usize) {
         let Some(own) = &mut self.nodes[node].attributes else { return };
         own.must_read = own.status.is_some() || own.cib.is_none();
         if own.must_read {
             return;
         }
         own.status = Some([None, None]);
-        self.act_attributes(node, |machine, _| machine.begin_status());
+        self.drive_attributes(node, |machine, _| machine.begin_status());
         for (index, query) in status_queries().into_iter().enumerate() {
-            self.call_for_attributes(node, Purpose::Status(index), query);
+            self.send_attributes_cib_request(node, Purpose::Status(index), query);
         }
     }
 
-    /// Starts the state machine. After a crash, `recovered` has the values of the backup.
-    fn finish_preparation(&mut self, node: usize, recovered: Option<Recovered>) {
+    /// Starts the attribute daemon's state machine, and passes it the inputs that have waited. After a crash,
+    /// `recovered` has the values of the backup.
+    fn start_attributes_machine(&mut self, node: usize, recovered: Option<Recovered>) {
         let host = self.host(node);
         let Some(own) = &mut self.nodes[node].attributes else { return };
         own.machine = Some(Machine::new(host));
         let backlog = std::mem::take(&mut own.backlog);
-        self.act_attributes(node, |machine, _| machine.start(recovered));
-        backlog.into_iter().for_each(|input| self.input_attributes(node, input));
-        self.input_attributes(node, Input::Outbox);
+        self.drive_attributes(node, |machine, _| machine.start(recovered));
+        backlog.into_iter().for_each(|input| self.handle_attributes_input(node, input));
+        self.handle_attributes_input(node, Input::Outbox);
     }
 
-    pub(super) fn input_attributes(&mut self, node: usize, input: Input) {
+    /// Passes an input to the attribute daemon. Deliveries from corosync wait until its state machine has started.
+    pub(super) fn handle_attributes_input(&mut self, node: usize, input: Input) {
         let Some(own) = &mut self.nodes[node].attributes else { return };
         if own.machine.is_none() && matches!(input, Input::Corosync(_)) {
             return own.backlog.push(input);
         }
         match input {
-            Input::Tick(_) => self.act_attributes(node, Machine::tick),
-            Input::Retry => self.retry_attributes(node),
+            Input::Tick(_) => self.drive_attributes(node, Machine::tick),
+            Input::Retry => self.reconnect_attributes_to_cib(node),
             Input::Outbox if own.machine.is_some() => {
                 while let Some(message) = self.nodes[node].outbox.pop_front() {
-                    self.act_attributes(node, |machine, _| drop(machine.handle_request("hacluster", &message)));
+                    self.drive_attributes(node, |machine, _| drop(machine.handle_request("hacluster", &message)));
                 }
             }
             Input::Corosync(Delivery::Members(members)) => {
                 let hosts = self.hosts(&members);
-                self.act_attributes(node, |machine, clocks| machine.handle_members(&hosts, clocks));
+                self.drive_attributes(node, |machine, clocks| machine.handle_members(&hosts, clocks));
             }
             Input::Corosync(Delivery::Message(from, message)) => {
                 if from == node {
-                    self.nodes[node].expected.deliver(self.queue.now, &message.content);
+                    self.nodes[node].expected.record_delivery(self.queue.now, &message.content);
                 }
                 let from = self.nodes[from].name.clone();
-                let is_missed = self.misses(Mutation::MissedValues);
+                let is_missed = self.drops_message(Mutation::MissedValues);
                 if !is_missed && message.to.as_ref().is_none_or(|to| *to == self.nodes[node].name) {
-                    self.act_attributes(node, |machine, clocks| machine.handle_peer(&from, &message.content, clocks));
+                    self.drive_attributes(node, |machine, clocks| machine.handle_peer(&from, &message.content, clocks));
                 }
             }
             Input::Message(_, is_reply, message) if is_reply || Kind::of(&message) == Ok(Kind::Reply) => {
-                self.answer_to_attributes(node, &message);
+                self.handle_attributes_cib_reply(node, &message);
             }
-            Input::Message(_, _, message) if is_relevant(&message) => self.read_status(node),
+            Input::Message(_, _, message) if is_relevant(&message) => self.query_status_for_attributes(node),
             _ => {}
         }
     }
 
-    fn answer_to_attributes(&mut self, node: usize, message: &Document) {
-        let Some((call, result)) = answer_in(message) else { return };
+    /// Handles the CIB manager's reply to a request of the attribute daemon, according to the request's [`Purpose`].
+    fn handle_attributes_cib_reply(&mut self, node: usize, message: &Document) {
+        let Some((call, result)) = parse_cib_reply(message) else { return };
         let Some(own) = &mut self.nodes[node].attributes else { return };
         match own.calls.remove(&call) {
-            Some(Purpose::Wipe) => self.finish_preparation(node, None),
+            Some(Purpose::Wipe) => self.start_attributes_machine(node, None),
             Some(Purpose::Write(name)) => {
-                self.act_attributes(node, |machine, clocks| {
+                self.drive_attributes(node, |machine, clocks| {
                     machine.handle_write_result(&name, result.map(drop), clocks);
                 });
             }
@@ -204,11 +214,11 @@ impl Cluster {
                 if let [Some(_), Some(_)] = status {
                     let [values, nodes] = own.status.take().unwrap_or_default().map(Option::flatten);
                     let must_read = own.must_read;
-                    self.act_attributes(node, |machine, clocks| {
+                    self.drive_attributes(node, |machine, clocks| {
                         machine.handle_status(values.as_ref(), nodes.as_ref(), clocks);
                     });
                     if must_read {
-                        self.read_status(node);
+                        self.query_status_for_attributes(node);
                     }
                 }
             }
@@ -216,14 +226,16 @@ impl Cluster {
         }
     }
 
-    /// Passes a client's request to the daemon. Returns false if it does not run yet.
-    pub(crate) fn request_attributes(&mut self, node: usize, message: &Document) -> bool {
+    /// Passes a request of the user root to the attribute daemon. Returns false if the daemon is not ready for it.
+    pub(crate) fn send_attribute_request(&mut self, node: usize, message: &Document) -> bool {
         let is_ready = self.nodes[node].attributes.as_ref().is_some_and(|own| own.machine.is_some());
-        self.act_attributes(node, |machine, _| drop(machine.handle_request("root", message)));
+        self.drive_attributes(node, |machine, _| drop(machine.handle_request("root", message)));
         is_ready
     }
 
-    fn act_attributes(&mut self, node: usize, act: impl FnOnce(&mut Machine, Clocks)) {
+    /// Calls `act` on the attribute daemon's state machine, carries out its actions and sets its timer. Does nothing if
+    /// the state machine has not started.
+    fn drive_attributes(&mut self, node: usize, act: impl FnOnce(&mut Machine, Clocks)) {
         let Some(started) = self.nodes[node].attributes.as_ref().map(|own| own.started) else { return };
         let clocks = self.clocks(started);
         let own = self.nodes[node].attributes.as_mut().and_then(|own| own.machine.as_mut());
@@ -234,13 +246,14 @@ impl Cluster {
         self.set_timer(node, Part::Attributes, deadline);
     }
 
+    /// Carries out the attribute daemon's actions: messages, CIB requests, backups and log lines. Ignores alerts.
     fn carry_out_for_attributes(&mut self, node: usize, actions: Vec<Action>) {
         for action in actions {
             match action {
                 Action::Send(to, message) => self.multicast(node, Part::Attributes, to, message),
-                Action::Write(name, command) => self.call_for_attributes(node, Purpose::Write(name), command),
-                Action::Delete(command) => self.call_for_attributes(node, Purpose::Delete, command),
-                Action::ReadStatus => self.read_status(node),
+                Action::Write(name, command) => self.send_attributes_cib_request(node, Purpose::Write(name), command),
+                Action::Delete(command) => self.send_attributes_cib_request(node, Purpose::Delete, command),
+                Action::ReadStatus => self.query_status_for_attributes(node),
                 Action::Backup(Backup::Replace(text)) => self.nodes[node].backup = text,
                 Action::Backup(Backup::Append(text)) => self.nodes[node].backup += &text,
                 Action::Alert(_) => {}

@@ -24,12 +24,14 @@ pub(crate) struct Cib {
     pub(crate) clients: BTreeMap<ClientId, Part>,
 }
 
-fn message_in(bytes: &[u8]) -> Rc<Document> {
+/// Returns the XML of an encoded IPC message. Panics if the message is invalid.
+fn decode_message(bytes: &[u8]) -> Rc<Document> {
     let text = decode(bytes, TEXT_MAX).expect("a message").text;
     Rc::new(Document::parse(&text, Limits::default()).expect("valid XML"))
 }
 
 impl Cluster {
+    /// Starts a node's CIB manager with the CIB from the node's disk.
     pub(super) fn start_cib(&mut self, node: usize) {
         let mut document = self.nodes[node].disk.clone();
         stored::prepare_for_start(&mut document, true);
@@ -39,13 +41,15 @@ impl Cluster {
         self.nodes[node].cib = Some(Cib { manager, clients: BTreeMap::new() });
     }
 
+    /// Returns the virtual wall clock as a date and time.
     pub(crate) fn local_time(&self) -> DateTime {
         DateTime::from_timestamp(self.epoch().cast_signed())
     }
 
-    /// Connects a daemon to the CIB manager.
+    /// Registers the daemon `part` as a client of the CIB manager and subscribes it to `notifications`. Returns its
+    /// client id. Panics if the CIB manager does not run.
     pub(super) fn connect_to_cib(&mut self, node: usize, part: Part, notifications: &[Notification]) -> ClientId {
-        let id = self.nodes[node].new_client();
+        let id = self.nodes[node].new_client_id();
         let uuid = format!("{node}-{}", id.0);
         let channel = Channel::Local { pid: 100 + part as u32, trusted: true, buffer: usize::MAX };
         let (text, local) = (self.epoch().to_string(), self.local_time());
@@ -67,39 +71,43 @@ impl Cluster {
         id
     }
 
-    /// Sends a request to the CIB manager.
+    /// Queues a request of the daemon `part` for the node's CIB manager. `call` is the call id for the reply.
     pub(super) fn call_cib(&mut self, node: usize, part: Part, client: ClientId, call: i32, command: &Command) {
         let is_synchronous = command.options.contains(CallOptions::SYNC_CALL);
         let flags = if is_synchronous { Flags::CLIENT_RESPONSE } else { Flags::empty() };
         let message = Rc::new(command.document(call, &format!("{node}-{}", client.0)));
-        let delay = self.delay((0, 1));
-        self.post(Some(part), node, Part::Cib, delay, Input::Request(client, call, flags, message));
+        let delay = self.random_delay((0, 1));
+        self.queue_input(Some(part), node, Part::Cib, delay, Input::Request(client, call, flags, message));
     }
 
-    pub(super) fn input_cib(&mut self, node: usize, input: Input) {
+    /// Passes a timer, a membership, a peer's message or a client's request to the CIB manager. Skips messages for
+    /// other nodes.
+    pub(super) fn handle_cib_input(&mut self, node: usize, input: Input) {
         match input {
-            Input::Tick(_) => self.act_cib(node, |manager, system| manager.tick(system)),
+            Input::Tick(_) => self.drive_cib(node, |manager, system| manager.tick(system)),
             Input::Corosync(Delivery::Members(members)) => {
-                self.act_cib(node, |manager, _| manager.finish_shutdown_if_alone(members.len()));
+                self.drive_cib(node, |manager, _| manager.finish_shutdown_if_alone(members.len()));
             }
             Input::Corosync(Delivery::Message(from, message)) => {
                 let from = self.nodes[from].name.clone();
-                let is_missed = self.misses(Mutation::MissedChanges);
+                let is_missed = self.drops_message(Mutation::MissedChanges);
                 if !is_missed && message.to.as_ref().is_none_or(|to| *to == self.nodes[node].name) {
                     let message = Rc::unwrap_or_clone(message.content);
-                    self.act_cib(node, |manager, system| manager.receive_from_peer(&from, message, system));
+                    self.drive_cib(node, |manager, system| manager.receive_from_peer(&from, message, system));
                 }
             }
             Input::Request(client, id, flags, message) => {
                 let message = Rc::unwrap_or_clone(message);
                 let envelope = Envelope { id, flags };
-                self.act_cib(node, |manager, system| manager.receive(client, envelope, message, system));
+                self.drive_cib(node, |manager, system| manager.receive(client, envelope, message, system));
             }
             _ => {}
         }
     }
 
-    fn act_cib(&mut self, node: usize, act: impl FnOnce(&mut Manager, System<'_>)) {
+    /// Calls `act` on the CIB manager, if it runs. Then sends its replies, events and messages, and sets its timer.
+    /// Ignores its requests to write the CIB or to exit.
+    fn drive_cib(&mut self, node: usize, act: impl FnOnce(&mut Manager, System<'_>)) {
         let (text, local) = (self.epoch().to_string(), self.local_time());
         let now = Now { seconds: self.queue.now.as_secs(), text: &text, local };
         let Some(cib) = &mut self.nodes[node].cib else { return };
@@ -109,15 +117,15 @@ impl Cluster {
         let mut last_event: Option<(Rc<[u8]>, Rc<Document>)> = None;
         for action in actions {
             match action {
-                Action::Reply(to, bytes) => self.answer_from_cib(node, to, true, message_in(&bytes)),
+                Action::Reply(to, bytes) => self.send_to_cib_client(node, to, true, decode_message(&bytes)),
                 Action::Event(to, bytes) => {
                     let known = last_event.take().filter(|(last, _)| Rc::ptr_eq(last, &bytes));
                     let (_, message) = last_event.insert(known.unwrap_or_else(|| {
-                        let message = message_in(&bytes);
+                        let message = decode_message(&bytes);
                         (bytes, message)
                     }));
                     let message = message.clone();
-                    self.answer_from_cib(node, to, false, message);
+                    self.send_to_cib_client(node, to, false, message);
                 }
                 Action::Send(to, text) => {
                     let content = Rc::new(Document::parse(&text, Limits::default()).expect("valid XML"));
@@ -130,11 +138,12 @@ impl Cluster {
         self.set_timer(node, Part::Cib, deadline.map(Duration::from_secs));
     }
 
-    fn answer_from_cib(&mut self, node: usize, to: ClientId, is_reply: bool, message: Rc<Document>) {
+    /// Queues a reply or event of the CIB manager for a client. Drops it if the client is not connected.
+    fn send_to_cib_client(&mut self, node: usize, to: ClientId, is_reply: bool, message: Rc<Document>) {
         let client = self.nodes[node].cib.as_ref().and_then(|cib| cib.clients.get(&to)).copied();
         if let Some(client) = client {
-            let delay = self.delay((0, 1));
-            self.post(Some(Part::Cib), node, client, delay, Input::Message(Part::Cib, is_reply, message));
+            let delay = self.random_delay((0, 1));
+            self.queue_input(Some(Part::Cib), node, client, delay, Input::Message(Part::Cib, is_reply, message));
         }
     }
 }

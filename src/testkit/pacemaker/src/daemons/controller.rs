@@ -1,6 +1,6 @@
 //! The controller, and the scheduler that it asks.
 
-use super::{answer_in, fencer::process_id};
+use super::{fencer::process_id, parse_cib_reply};
 use crate::{
     Cluster,
     agents::RESOURCE_METADATA,
@@ -31,8 +31,8 @@ use std::{
 /// Time for which a controller that stops waits for the answers to its last requests, as the daemon does.
 const EXIT_TIME: Duration = Duration::from_secs(5);
 /// Probability of a fault soon after a controller's state has changed, and after it has requested fencing, per mille.
-const STRIKE_IN_STATE: u32 = 60;
-const STRIKE_IN_FENCING: u32 = 400;
+const FAULT_CHANCE_AFTER_STATE_CHANGE: u32 = 60;
+const FAULT_CHANCE_AFTER_FENCING: u32 = 400;
 
 /// The controller with its connections.
 pub(crate) struct Controller {
@@ -50,7 +50,7 @@ pub(crate) struct Controller {
     fencer: Option<ClientId>,
     fence_calls: BTreeMap<i32, u32>,
     /// Requests that wait for the fencer.
-    orders: VecDeque<(Option<u32>, Call)>,
+    fencer_requests: VecDeque<(Option<u32>, Call)>,
     transitions: u32,
     exit: Option<Exit>,
 }
@@ -71,6 +71,7 @@ fn controller_id(node: usize, life: u64) -> String {
 }
 
 impl Cluster {
+    /// Starts a node's controller and connects it to the CIB manager, the executor and, if it runs, the fencer.
     pub(super) fn start_controller(&mut self, node: usize, is_restarted: bool) {
         let all: Vec<usize> = (0..self.nodes.len()).collect();
         let life = self.nodes[node].life(Part::Controller);
@@ -99,34 +100,35 @@ impl Cluster {
             running: None,
             fencer: None,
             fence_calls: BTreeMap::new(),
-            orders: VecDeque::new(),
+            fencer_requests: VecDeque::new(),
             transitions: 0,
             exit: None,
         });
-        self.send_orders(node);
-        self.act_controller(node, |machine, now| {
+        self.send_fencer_requests(node);
+        self.drive_controller(node, |machine, now| {
             machine.start(now);
             machine.handle_load(Load::default(), now);
         });
     }
 
-    /// Handles the end of the fencer: its open requests have no result.
-    pub(super) fn lose_fencer(&mut self, node: usize) {
+    /// Handles the end of the fencer in the controller: each open fencing request ends without a result.
+    pub(super) fn handle_fencer_loss(&mut self, node: usize) {
         let Some(own) = &mut self.nodes[node].controller else { return };
         own.fencer = None;
         for number in std::mem::take(&mut own.fence_calls).into_values() {
-            self.act_controller(node, |machine, now| machine.fencing_ended(number, None, now));
+            self.drive_controller(node, |machine, now| machine.fencing_ended(number, None, now));
         }
     }
 
-    /// Sends requests to the fencer, if it runs.
-    pub(super) fn send_orders(&mut self, node: usize) {
+    /// Sends the controller's queued requests to the fencer, and connects first if necessary. They stay queued if the
+    /// fencer does not run.
+    pub(super) fn send_fencer_requests(&mut self, node: usize) {
         let Some(known) = self.nodes[node].controller.as_ref().map(|own| own.fencer) else { return };
         let Some(client) = known.or_else(|| self.connect_to_fencer(node, Part::Controller)) else { return };
         loop {
             let Some(own) = &mut self.nodes[node].controller else { return };
             own.fencer = Some(client);
-            let Some((number, order)) = own.orders.pop_front() else { return };
+            let Some((number, order)) = own.fencer_requests.pop_front() else { return };
             own.last_call += 1;
             let call = own.last_call;
             if let Some(number) = number {
@@ -136,7 +138,8 @@ impl Cluster {
         }
     }
 
-    fn send_command(&mut self, node: usize) {
+    /// Sends the controller's next queued request to the executor, unless an earlier one still waits for its reply.
+    fn send_next_executor_request(&mut self, node: usize) {
         let Some(own) = &mut self.nodes[node].controller else { return };
         if own.running.is_some() {
             return;
@@ -146,103 +149,108 @@ impl Cluster {
         own.last_call += 1;
         let (call, client) = (own.last_call, own.executor);
         let message = Rc::new(command.document(&format!("{node}-{}", client.0)));
-        let delay = self.delay((0, 1));
+        let delay = self.random_delay((0, 1));
         let request = Input::Request(client, call, Flags::CLIENT_RESPONSE, message);
-        self.post(Some(Part::Controller), node, Part::Executor, delay, request);
+        self.queue_input(Some(Part::Controller), node, Part::Executor, delay, request);
     }
 
-    /// Returns whether a bug keeps something from the controller.
-    fn is_lost(&self, input: &Input) -> bool {
+    /// Returns whether the injected bug drops this input before it reaches the controller.
+    fn is_dropped_by_mutation(&self, input: &Input) -> bool {
         match input {
-            Input::Message(Part::Executor, false, _) => self.has(Mutation::LostResults),
-            Input::Message(Part::Fencer, ..) => self.has(Mutation::LostFencing),
+            Input::Message(Part::Executor, false, _) => self.has_mutation(Mutation::LostResults),
+            Input::Message(Part::Fencer, ..) => self.has_mutation(Mutation::LostFencing),
             Input::Message(Part::Cib, _, message) => {
                 let is_answer = Kind::of(message) == Ok(Kind::Reply);
-                self.has(if is_answer { Mutation::LostAnswers } else { Mutation::LostNotifications })
+                self.has_mutation(if is_answer { Mutation::LostAnswers } else { Mutation::LostNotifications })
             }
-            Input::Planned(..) => self.has(Mutation::LostPlans),
+            Input::Planned(..) => self.has_mutation(Mutation::LostPlans),
             _ => false,
         }
     }
 
-    pub(super) fn input_controller(&mut self, node: usize, input: Input) {
-        if self.is_lost(&input) {
+    /// Passes an input to the controller's state machine, unless the injected bug drops it. Skips messages for other
+    /// nodes.
+    pub(super) fn handle_controller_input(&mut self, node: usize, input: Input) {
+        if self.is_dropped_by_mutation(&input) {
             return;
         }
         match input {
-            Input::Tick(_) => self.act_controller(node, Machine::tick),
+            Input::Tick(_) => self.drive_controller(node, Machine::tick),
             Input::Corosync(Delivery::Members(members)) => {
                 let hosts = self.hosts(&members);
-                self.act_controller(node, |machine, now| machine.handle_group(&hosts, now));
+                self.drive_controller(node, |machine, now| machine.handle_group(&hosts, now));
             }
             Input::Corosync(Delivery::Quorum(members, is_quorate)) => {
                 let hosts = self.hosts(&members);
                 if let Some(own) = &mut self.nodes[node].controller {
                     own.reached = members;
                 }
-                self.act_controller(node, |machine, now| machine.handle_quorum(&hosts, is_quorate, now));
+                self.drive_controller(node, |machine, now| machine.handle_quorum(&hosts, is_quorate, now));
             }
             Input::Corosync(Delivery::Message(from, message)) => {
-                self.note_leader(node, from, &message.content);
+                self.record_joined_dc(node, from, &message.content);
                 let from = self.nodes[from].name.clone();
-                let is_missed = self.misses(Mutation::MissedOrders);
+                let is_missed = self.drops_message(Mutation::MissedOrders);
                 if !is_missed && message.to.as_ref().is_none_or(|to| *to == self.nodes[node].name) {
                     let message = Rc::unwrap_or_clone(message.content);
-                    self.act_controller(node, |machine, now| machine.handle_peer(&from, message, now));
+                    self.drive_controller(node, |machine, now| machine.handle_peer(&from, message, now));
                 }
             }
-            Input::Message(Part::Cib, _, message) => self.hear_cib(node, &message),
+            Input::Message(Part::Cib, _, message) => self.handle_controller_cib_message(node, &message),
             Input::Message(Part::Executor, true, message) => {
                 let answered = self.nodes[node].controller.as_mut().and_then(|own| own.running.take());
                 if let Some(number) = answered {
                     let result = rc_of(&message);
-                    self.act_controller(node, |machine, now| machine.executor_answered(number, result, now));
-                    self.send_command(node);
+                    self.drive_controller(node, |machine, now| machine.executor_answered(number, result, now));
+                    self.send_next_executor_request(node);
                 }
             }
             Input::Message(Part::Executor, false, message) => {
-                self.act_controller(node, |machine, now| machine.handle_executor_event(None, &message, now));
+                self.drive_controller(node, |machine, now| machine.handle_executor_event(None, &message, now));
             }
             Input::Message(_, _, message) => match fencer::Notification::of(&message) {
                 Some(fencer::Notification::Result(call, result)) => {
                     let own = self.nodes[node].controller.as_mut();
                     if let Some(number) = own.and_then(|own| own.fence_calls.remove(&call)) {
-                        self.act_controller(node, |machine, now| machine.fencing_ended(number, Some(&result), now));
+                        self.drive_controller(node, |machine, now| machine.fencing_ended(number, Some(&result), now));
                     }
                 }
                 Some(fencer::Notification::Event(name, details)) if name == fencer::Event::Fence.name() => {
-                    self.act_controller(node, |machine, now| machine.handle_fencing(&details, now));
+                    self.drive_controller(node, |machine, now| machine.handle_fencing(&details, now));
                 }
                 _ => {}
             },
             Input::Metadata(agent) => {
                 let text = (agent.class == "ocf").then_some(RESOURCE_METADATA);
-                self.act_controller(node, |machine, now| machine.metadata_read(&agent, text, now));
+                self.drive_controller(node, |machine, now| machine.metadata_read(&agent, text, now));
             }
             Input::Planned(reference, graph) => {
                 let graph = Rc::unwrap_or_clone(graph);
-                self.act_controller(node, |machine, now| machine.handle_graph(&reference, graph, "a file", now));
+                self.drive_controller(node, |machine, now| machine.handle_graph(&reference, graph, "a file", now));
             }
-            Input::Stop => self.act_controller(node, Machine::stop),
+            Input::Stop => self.drive_controller(node, Machine::stop),
             _ => {}
         }
     }
 
-    fn hear_cib(&mut self, node: usize, message: &Document) {
+    /// Passes a notification of the CIB manager, or its reply to an open request, to the controller.
+    fn handle_controller_cib_message(&mut self, node: usize, message: &Document) {
         if Kind::of(message) != Ok(Kind::Reply) {
-            if self.has(Mutation::RepeatedNotifications) {
-                self.act_controller(node, |machine, now| machine.handle_cib_event(message, now));
+            if self.has_mutation(Mutation::RepeatedNotifications) {
+                self.drive_controller(node, |machine, now| machine.handle_cib_event(message, now));
             }
-            return self.act_controller(node, |machine, now| machine.handle_cib_event(message, now));
+            return self.drive_controller(node, |machine, now| machine.handle_cib_event(message, now));
         }
-        let Some((call, result)) = answer_in(message) else { return };
+        let Some((call, result)) = parse_cib_reply(message) else { return };
         let number = self.nodes[node].controller.as_mut().and_then(|own| own.cib_calls.remove(&call));
         if let Some(number) = number {
-            self.act_controller(node, |machine, now| machine.cib_answered(number, result, now));
+            self.drive_controller(node, |machine, now| machine.cib_answered(number, result, now));
         }
     }
 
-    fn act_controller(&mut self, node: usize, act: impl FnOnce(&mut Machine, Now)) {
+    /// Calls `act` on the controller, if it runs. Then carries out its actions, sets its timer and ends it if it wants
+    /// to exit. A change of its state may schedule a fault.
+    fn drive_controller(&mut self, node: usize, act: impl FnOnce(&mut Machine, Now)) {
         let Some(started) = self.nodes[node].controller.as_ref().map(|own| own.started) else { return };
         let now = self.controller_now(started);
         let Some(own) = &mut self.nodes[node].controller else { return };
@@ -250,21 +258,23 @@ impl Cluster {
         act(&mut own.machine, now);
         let (actions, deadline) = (own.machine.take_actions(), own.machine.deadline());
         if own.machine.state() != before {
-            self.provoke(STRIKE_IN_STATE);
+            self.maybe_schedule_targeted_fault(FAULT_CHANCE_AFTER_STATE_CHANGE);
         }
         self.carry_out_for_controller(node, actions);
         self.set_timer(node, Part::Controller, deadline);
-        self.exit_controller(node);
+        self.finish_controller_exit(node);
     }
 
+    /// Carries out the controller's actions, and reports votes, operations, fail counts and fencing requests to the
+    /// judge. A reset cuts the node's power and drops the remaining actions.
     fn carry_out_for_controller(&mut self, node: usize, actions: Vec<Action>) {
         for action in actions {
             let Some(own) = &mut self.nodes[node].controller else { return };
             match action {
                 Action::Send(to, message) => {
                     if Header::of(&message).is_some_and(|header| header.task == task::VOTE) {
-                        let calls = own.cib_calls.len() + own.commands.len() + own.orders.len();
-                        self.judge.voted(self.nodes.len(), calls, self.queue.now);
+                        let calls = own.cib_calls.len() + own.commands.len() + own.fencer_requests.len();
+                        self.judge.check_vote(self.nodes.len(), calls, self.queue.now);
                     }
                     self.multicast(node, Part::Controller, to, message);
                 }
@@ -276,42 +286,42 @@ impl Cluster {
                 }
                 Action::Execute(_, number, command) => {
                     let is_leader = own.machine.is_leader();
-                    self.judge_order(node, is_leader, &command);
+                    self.check_transition_key(node, is_leader, &command);
                     if let Some(own) = &mut self.nodes[node].controller {
                         own.commands.push_back((number, command));
                     }
-                    self.send_command(node);
+                    self.send_next_executor_request(node);
                 }
                 Action::ReadMetadata(agent) => self.read_metadata(node, agent),
                 Action::Fence(number, call) => {
                     let reached = own.reached.clone();
-                    own.orders.push_back((Some(number), call.clone()));
+                    own.fencer_requests.push_back((Some(number), call.clone()));
                     if let Request::Fence { target, .. } = &call.request {
-                        self.judge.requested(&self.nodes, &reached, target, self.queue.now);
+                        self.judge.check_fencing_request(&self.nodes, &reached, target, self.queue.now);
                     }
-                    self.send_orders(node);
-                    self.provoke(STRIKE_IN_FENCING);
+                    self.send_fencer_requests(node);
+                    self.maybe_schedule_targeted_fault(FAULT_CHANCE_AFTER_FENCING);
                 }
                 Action::SynchronizeFencing => {
                     let options = Options::SYNCHRONOUS | Options::BROADCAST;
-                    own.orders
+                    own.fencer_requests
                         .push_back((None, Call { request: Request::History { target: None }, options, timeout: 5 }));
-                    self.send_orders(node);
+                    self.send_fencer_requests(node);
                 }
-                Action::Plan(reference, cib) => self.plan(node, reference, cib),
+                Action::Plan(reference, cib) => self.run_scheduler(node, reference, cib),
                 Action::SetAttributes(message) => {
-                    self.judge_failures(&message);
+                    self.check_fail_count_updates(&message);
                     self.nodes[node].outbox.push_back(Rc::new(message));
-                    let delay = self.delay((0, 2));
-                    self.post(Some(Part::Controller), node, Part::Attributes, delay, Input::Outbox);
+                    let delay = self.random_delay((0, 2));
+                    self.queue_input(Some(Part::Controller), node, Part::Attributes, delay, Input::Outbox);
                 }
                 Action::Reset(_) => {
                     self.cut_power(node);
-                    let delay = self.delay((3000, 15000));
+                    let delay = self.random_delay((3000, 15000));
                     return self.queue.add(delay, Event::Boot(node));
                 }
                 Action::Exit(code) => {
-                    let (deadline, was_reachable) = (self.queue.now + EXIT_TIME, self.network.is_whole(node));
+                    let (deadline, was_reachable) = (self.queue.now + EXIT_TIME, self.network.is_in_full_ring(node));
                     own.exit.get_or_insert(Exit { code, deadline, was_reachable });
                 }
                 Action::Log(line) => self.log(node, Part::Controller, &line),
@@ -321,8 +331,8 @@ impl Cluster {
         }
     }
 
-    /// Notes that a node joins a DC's cluster.
-    fn note_leader(&mut self, node: usize, from: usize, message: &Document) {
+    /// Records `from` as the node's DC if the message accepts the node's request to join.
+    fn record_joined_dc(&mut self, node: usize, from: usize, message: &Document) {
         let is_accepted = |header: &Header<'_>| {
             header.task == task::WELCOME && message.attribute(message.root(), task::WELCOME) == Some("true")
         };
@@ -332,8 +342,9 @@ impl Cluster {
         }
     }
 
-    /// Judges an operation that a controller has its executor run: its DC must have ordered it.
-    fn judge_order(&mut self, node: usize, is_leader: bool, command: &Command) {
+    /// Reports a violation if an operation's transition key is not from the DC that the node has joined last. On the
+    /// DC, the key must be its own.
+    fn check_transition_key(&mut self, node: usize, is_leader: bool, command: &Command) {
         if command.operation() != Operation::Execute {
             return;
         }
@@ -344,34 +355,35 @@ impl Cluster {
         let expected = leader.map(|(node, life)| controller_id(node, life));
         if let Some(key) = key.filter(|key| Some(&key.controller) != expected.as_ref()) {
             let text = format!("{} obeys {}, not {expected:?}", self.nodes[node].name, key.controller);
-            self.judge.accuse(Rule::Orders, text);
+            self.judge.record_violation(Rule::Orders, text);
         }
     }
 
-    /// Judges how the DC counts failures of monitors.
-    fn judge_failures(&mut self, message: &Document) {
+    /// Reports each increment of a fail count in an attribute update to the judge.
+    fn check_fail_count_updates(&mut self, message: &Document) {
         for change in changes_in(message).into_iter().filter(|change| change.value.as_deref() == Some("value++")) {
             let name = change.name.as_deref().unwrap_or_default();
             let resource = name.strip_prefix("fail-count-").and_then(|name| name.split_once('#'));
             if let (Some((resource, _)), Some(host)) = (resource, &change.host) {
-                self.judge.counted(host, resource);
+                self.judge.check_fail_count_increment(host, resource);
             }
         }
     }
 
-    /// Plans a transition, as the scheduler does.
-    fn plan(&mut self, node: usize, reference: String, cib: Document) {
+    /// Runs the scheduler on `cib`, and queues the transition graph for the controller with a delay of 2 to 40 ms.
+    fn run_scheduler(&mut self, node: usize, reference: String, cib: Document) {
         let Some(own) = &mut self.nodes[node].controller else { return };
         let number = own.transitions;
         own.transitions += 1;
         let status = Status::read(State::new(cib, self.local_time()));
         let graph = core_scheduler::schedule(status, core_scheduler::Settings::default()).write_graph(number);
-        let delay = self.delay((2, 40));
-        self.post(None, node, Part::Controller, delay, Input::Planned(reference, Rc::new(graph)));
+        let delay = self.random_delay((2, 40));
+        self.queue_input(None, node, Part::Controller, delay, Input::Planned(reference, Rc::new(graph)));
     }
 
-    /// Ends the controller if it wants to, and pacemaker with it if a user wanted that.
-    fn exit_controller(&mut self, node: usize) {
+    /// Ends the controller if it has requested its exit. With status 0, it first waits up to [`EXIT_TIME`] for its last
+    /// requests. Status 0 or [`FATAL`] stops pacemaker on the node; any other counts as a crash.
+    fn finish_controller_exit(&mut self, node: usize) {
         let own = &self.nodes[node];
         let Some((exit, controller)) = own.controller.as_ref().and_then(|own| Some((own.exit?, own))) else { return };
         let Exit { code, deadline, was_reachable } = exit;
@@ -382,24 +394,25 @@ impl Cluster {
         if code != 0 && code != FATAL {
             return self.kill_daemon(node, Part::Controller);
         }
-        if code == 0 && was_reachable && self.network.is_whole(node) {
-            self.judge.stopped(node, self.queue.now);
+        if code == 0 && was_reachable && self.network.is_in_full_ring(node) {
+            self.judge.record_clean_stop(node, self.queue.now);
         }
         self.stop_pacemaker(node);
     }
 
-    /// Ends all daemons of a node.
+    /// Ends all of pacemaker's daemons on a node, in reverse start order; corosync runs on. If a user requested the
+    /// stop, schedules a new start within 20 s.
     pub(crate) fn stop_pacemaker(&mut self, node: usize) {
         if std::mem::replace(&mut self.nodes[node].is_stopped, true) {
             return;
         }
         if self.nodes[node].is_stopping {
-            let delay = self.delay((1000, 20_000));
+            let delay = self.random_delay((1000, 20_000));
             self.queue.add(delay, Event::Resume(node, self.nodes[node].boots));
         }
         for part in Part::ALL.into_iter().rev() {
             self.end_daemon(node, part);
         }
-        self.nodes[node].expected.leave();
+        self.nodes[node].expected.record_node_left();
     }
 }

@@ -23,18 +23,19 @@ pub(crate) struct Executor {
 }
 
 impl Cluster {
+    /// Starts a node's executor, without resources and connections.
     pub(super) fn start_executor(&mut self, node: usize) {
         let machine = Machine::new();
         let executor = Executor { machine, controller: None, fencer: None, last_call: 1, fencings: BTreeMap::new() };
         self.nodes[node].executor = Some(executor);
     }
 
-    /// Connects the controller to the executor.
+    /// Registers the controller as a client of the executor. Returns its client id. Panics if no executor runs.
     pub(super) fn connect_to_executor(&mut self, node: usize) -> ClientId {
-        let id = self.nodes[node].new_client();
+        let id = self.nodes[node].new_client_id();
         let identity = ClientIdentity { uuid: format!("{node}-{}", id.0), pid: 1, privileged: true };
         let hello = executor::registration(Some("crmd"), false);
-        self.act_executor(node, |executor, now| {
+        self.drive_executor(node, |executor, now| {
             executor.connect(id, identity);
             executor.receive(id, 1, &hello, now);
         });
@@ -42,33 +43,39 @@ impl Cluster {
         id
     }
 
-    pub(super) fn input_executor(&mut self, node: usize, input: Input) {
+    /// Passes a timer, a request or a result from the fencer to the executor, or retries a request to the fencer.
+    pub(super) fn handle_executor_input(&mut self, node: usize, input: Input) {
         match input {
-            Input::Tick(_) => self.act_executor(node, Machine::tick),
+            Input::Tick(_) => self.drive_executor(node, Machine::tick),
             Input::Request(client, id, _, message) => {
-                self.act_executor(node, |executor, now| executor.receive(client, id, &message, now));
+                self.drive_executor(node, |executor, now| executor.receive(client, id, &message, now));
             }
-            Input::AskFencer(operation, call, attempts) => self.ask_fencer(node, operation, call, attempts),
+            Input::AskFencer(operation, call, attempts) => {
+                self.send_executor_fence_request(node, operation, call, attempts);
+            }
             Input::Message(_, is_reply, message) => {
                 let answer = if is_reply { decode_sync_reply(&message) } else { decode_result(&message) };
                 let own = self.nodes[node].executor.as_mut();
                 let found =
                     answer.zip(own).and_then(|((call, outcome), own)| Some((own.fencings.remove(&call)?, outcome)));
                 if let Some((operation, outcome)) = found {
-                    self.act_executor(node, |executor, now| executor.handle_fencer_result(operation, outcome, now));
+                    self.drive_executor(node, |executor, now| executor.handle_fencer_result(operation, outcome, now));
                 }
             }
             _ => {}
         }
     }
 
-    pub(crate) fn act_executor(&mut self, node: usize, act: impl FnOnce(&mut Machine, Now)) {
+    /// Calls `act` on the executor, if it runs. Then carries out its actions and sets its timer.
+    pub(crate) fn drive_executor(&mut self, node: usize, act: impl FnOnce(&mut Machine, Now)) {
         let now = Now { monotonic: self.queue.now, epoch: self.epoch().cast_signed() };
         let Some(own) = &mut self.nodes[node].executor else { return };
         act(&mut own.machine, now);
         self.carry_out_for_executor(node);
     }
 
+    /// Carries out the executor's actions until none is left, then sets its timer. Only the controller receives replies
+    /// and notifications.
     fn carry_out_for_executor(&mut self, node: usize) {
         loop {
             let Some(own) = &mut self.nodes[node].executor else { return };
@@ -84,7 +91,7 @@ impl Cluster {
                     }
                     Action::Start(operation, invocation) => {
                         self.start_agent(node, operation, &invocation);
-                        self.act_executor(node, |executor, now| executor.started(operation, 1, now));
+                        self.drive_executor(node, |executor, now| executor.started(operation, 1, now));
                         continue;
                     }
                     Action::Kill(operation, _) => {
@@ -92,7 +99,7 @@ impl Cluster {
                         continue;
                     }
                     Action::Fence(operation, call) => {
-                        self.ask_fencer(node, operation, Rc::new(call), 0);
+                        self.send_executor_fence_request(node, operation, Rc::new(call), 0);
                         continue;
                     }
                     Action::Log(line) => {
@@ -101,16 +108,18 @@ impl Cluster {
                     }
                     _ => continue,
                 };
-                let delay = self.delay((0, 1));
+                let delay = self.random_delay((0, 1));
                 let message = Input::Message(Part::Executor, answer.0, answer.1);
-                self.post(Some(Part::Executor), node, Part::Controller, delay, message);
+                self.queue_input(Some(Part::Executor), node, Part::Controller, delay, message);
             }
         }
         let timer = self.nodes[node].executor.as_ref().and_then(|executor| executor.machine.next_timer());
         self.set_timer(node, Part::Executor, timer);
     }
 
-    fn ask_fencer(&mut self, node: usize, operation: OperationId, call: Rc<Call>, attempts: u32) {
+    /// Sends the executor's request for an operation to the fencer, and connects first if necessary. Without a fencer,
+    /// retries every [`PAUSE`] and fails the operation after [`ATTEMPTS`] retries.
+    fn send_executor_fence_request(&mut self, node: usize, operation: OperationId, call: Rc<Call>, attempts: u32) {
         let known = self.nodes[node].executor.as_ref().and_then(|executor| executor.fencer);
         let is_known =
             |id: &ClientId| self.nodes[node].fencer.as_ref().is_some_and(|fencer| fencer.clients.contains_key(id));
@@ -118,12 +127,12 @@ impl Cluster {
         let Some(own) = &mut self.nodes[node].executor else { return };
         let Some(client) = client else {
             if attempts == ATTEMPTS {
-                return self.act_executor(node, |executor, now| {
+                return self.drive_executor(node, |executor, now| {
                     executor.handle_fencer_result(operation, no_connection(), now);
                 });
             }
             let again = Input::AskFencer(operation, call, attempts + 1);
-            return self.post(None, node, Part::Executor, PAUSE, again);
+            return self.queue_input(None, node, Part::Executor, PAUSE, again);
         };
         own.fencer = Some(client);
         own.last_call += 1;

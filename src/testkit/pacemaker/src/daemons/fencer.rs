@@ -23,21 +23,24 @@ pub(crate) struct Fencer {
     cib: ClientId,
 }
 
-/// Returns the process id of a daemon's life.
+/// Returns a simulated process id, which differs for each daemon and each of its lives.
 pub(super) fn process_id(part: Part, life: u64) -> u32 {
     1000 * (part as u32 + 1) + u32::try_from(life).unwrap_or(0)
 }
 
 impl Cluster {
+    /// Starts a node's fencer, which requests the CIB. The controller, if it runs, connects and sends its queued
+    /// requests.
     pub(super) fn start_fencer(&mut self, node: usize) {
         let cib = self.connect_to_cib(node, Part::Fencer, &[Notification::Diff]);
         let settings = Settings { node: self.nodes[node].name.clone(), is_alone: false, sbd_timeout: None };
         let clients = BTreeMap::new();
         self.nodes[node].fencer = Some(Fencer { machine: Machine::new(settings), clients, cib });
         self.read_cib_for_fencer(node);
-        self.send_orders(node);
+        self.send_fencer_requests(node);
     }
 
+    /// Queries the local CIB manager for the whole CIB. The reply replaces the fencer's copy.
     fn read_cib_for_fencer(&mut self, node: usize) {
         let Some(client) = self.nodes[node].fencer.as_ref().map(|fencer| fencer.cib) else { return };
         let options = CallOptions::SCOPE_LOCAL | CallOptions::SYNC_CALL;
@@ -45,15 +48,16 @@ impl Cluster {
         self.call_cib(node, Part::Fencer, client, 2, &query);
     }
 
-    /// Connects a daemon to the fencer, if it runs.
+    /// Registers the daemon `part` as a client of the fencer; a controller also subscribes to fencing events. Returns
+    /// the client id, or `None` if the fencer does not run.
     pub(super) fn connect_to_fencer(&mut self, node: usize, part: Part) -> Option<ClientId> {
         self.nodes[node].fencer.as_ref()?;
-        let id = self.nodes[node].new_client();
+        let id = self.nodes[node].new_client_id();
         let pid = process_id(part, self.nodes[node].life(part));
         let name = if part == Part::Controller { "pacemaker-controld" } else { "pacemaker-execd" };
         let (register, subscribe) =
             (fencer::registration(Some(name)), fencer::subscription(fencer::Event::Fence.name(), true));
-        self.act_fencer(node, |fencer, now| {
+        self.drive_fencer(node, |fencer, now| {
             fencer.connect(id, ClientIdentity { uuid: format!("{node}-{}", id.0), pid, is_privileged: true });
             fencer.receive(id, (1, Flags::CLIENT_RESPONSE), register, now);
             if part == Part::Controller {
@@ -64,45 +68,48 @@ impl Cluster {
         Some(id)
     }
 
-    /// Sends a request to the fencer.
+    /// Queues a request of the daemon `part` for the node's fencer. `number` is the call id for the reply.
     pub(super) fn call_fencer(&mut self, node: usize, part: Part, client: ClientId, number: i32, call: &Call) {
         let flags = if call.is_synchronous() { Flags::CLIENT_RESPONSE } else { Flags::empty() };
         let message = Rc::new(call.document(&format!("{node}-{}", client.0), number));
-        let delay = self.delay((0, 1));
-        self.post(Some(part), node, Part::Fencer, delay, Input::Request(client, number, flags, message));
+        let delay = self.random_delay((0, 1));
+        self.queue_input(Some(part), node, Part::Fencer, delay, Input::Request(client, number, flags, message));
     }
 
-    pub(super) fn input_fencer(&mut self, node: usize, input: Input) {
+    /// Passes a timer, a membership, a peer's message, a client's request or a message of the CIB manager to the
+    /// fencer. Skips messages for other nodes.
+    pub(super) fn handle_fencer_input(&mut self, node: usize, input: Input) {
         let local = self.local_time();
         match input {
-            Input::Tick(_) => self.act_fencer(node, Machine::tick),
+            Input::Tick(_) => self.drive_fencer(node, Machine::tick),
             Input::Corosync(Delivery::Members(members)) => {
                 let hosts = self.hosts(&members);
-                self.act_fencer(node, |fencer, now| fencer.set_members(&hosts, now));
+                self.drive_fencer(node, |fencer, now| fencer.set_members(&hosts, now));
             }
             Input::Corosync(Delivery::Message(from, message)) => {
                 let from = self.nodes[from].name.clone();
                 if message.to.as_ref().is_none_or(|to| *to == self.nodes[node].name) {
-                    self.act_fencer(node, |fencer, now| fencer.receive_from_peer(&from, &message.content, now));
+                    self.drive_fencer(node, |fencer, now| fencer.receive_from_peer(&from, &message.content, now));
                 }
             }
             Input::Request(client, id, flags, message) => {
                 let message = Rc::unwrap_or_clone(message);
-                self.act_fencer(node, |fencer, now| fencer.receive(client, (id, flags), message, now));
+                self.drive_fencer(node, |fencer, now| fencer.receive(client, (id, flags), message, now));
             }
             Input::Message(_, _, message) if cib::Kind::of(&message) == Ok(cib::Kind::Reply) => {
                 if let Some(cib) = cib::output_of(&message) {
-                    self.act_fencer(node, |fencer, now| fencer.replace_cib(cib, local, now));
+                    self.drive_fencer(node, |fencer, now| fencer.replace_cib(cib, local, now));
                 }
             }
             Input::Message(_, _, message) => {
-                self.act_fencer(node, |fencer, now| fencer.follow_cib(&message, local, now));
+                self.drive_fencer(node, |fencer, now| fencer.follow_cib(&message, local, now));
             }
             _ => {}
         }
     }
 
-    pub(crate) fn act_fencer(&mut self, node: usize, act: impl FnOnce(&mut Machine, Now)) {
+    /// Calls `act` on the fencer, if it runs. Then carries out its actions and sets its timer.
+    pub(crate) fn drive_fencer(&mut self, node: usize, act: impl FnOnce(&mut Machine, Now)) {
         let random = (u128::from(self.random.draw()) << 64) | u128::from(self.random.draw());
         let now = Now { monotonic: self.queue.now, epoch: Duration::from_secs(EPOCH) + self.queue.now, random };
         let Some(own) = &mut self.nodes[node].fencer else { return };
@@ -111,21 +118,23 @@ impl Cluster {
         self.carry_out_for_fencer(node, actions);
     }
 
+    /// Carries out the fencer's actions, then sets its timer. A panic action cuts the node's power and schedules its
+    /// boot.
     fn carry_out_for_fencer(&mut self, node: usize, actions: Vec<Action>) {
         for action in actions {
             let Some(own) = &mut self.nodes[node].fencer else { return };
             match action {
                 Action::Reply { client, options, message } => {
                     let address = own.machine.reply_address(&client, options, &message);
-                    self.answer_from_fencer(node, address, &message);
+                    self.send_to_fencer_clients(node, address, &message);
                 }
                 Action::SendEvent { client, message } => {
                     let address = own.machine.client_address(&client);
-                    self.answer_from_fencer(node, address, &message);
+                    self.send_to_fencer_clients(node, address, &message);
                 }
                 Action::Notify(event, message) => {
                     let addresses = own.machine.subscribers(event);
-                    self.answer_from_fencer(node, addresses, &message);
+                    self.send_to_fencer_clients(node, addresses, &message);
                 }
                 Action::Send { node: to, message } => self.multicast(node, Part::Fencer, to, message),
                 Action::Run(run, agent) => self.start_fence_agent(node, run, &agent),
@@ -133,7 +142,7 @@ impl Cluster {
                 Action::RequestCib => self.read_cib_for_fencer(node),
                 Action::Panic => {
                     self.cut_power(node);
-                    let delay = self.delay((3000, 15000));
+                    let delay = self.random_delay((3000, 15000));
                     self.queue.add(delay, Event::Boot(node));
                 }
                 Action::Log(line) => self.log(node, Part::Fencer, &line),
@@ -143,13 +152,14 @@ impl Cluster {
         self.set_timer(node, Part::Fencer, timer);
     }
 
-    fn answer_from_fencer(&mut self, node: usize, to: impl IntoIterator<Item = Address>, message: &Document) {
+    /// Queues a reply or event of the fencer for each of these clients that is still connected.
+    fn send_to_fencer_clients(&mut self, node: usize, to: impl IntoIterator<Item = Address>, message: &Document) {
         for Address { client, request } in to {
             let client = self.nodes[node].fencer.as_ref().and_then(|fencer| fencer.clients.get(&client)).copied();
             if let Some(client) = client {
-                let delay = self.delay((0, 1));
+                let delay = self.random_delay((0, 1));
                 let message = Input::Message(Part::Fencer, request.is_some(), Rc::new(message.clone()));
-                self.post(Some(Part::Fencer), node, client, delay, message);
+                self.queue_input(Some(Part::Fencer), node, client, delay, message);
             }
         }
     }

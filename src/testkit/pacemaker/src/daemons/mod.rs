@@ -25,8 +25,8 @@ use std::time::Duration;
 /// Delay after which a daemon that needs others tries again to start.
 const RETRY: (u64, u64) = (50, 100);
 
-/// Returns the number of the call that the CIB manager answers, and the result.
-fn answer_in(message: &Document) -> Option<(i32, Result<Option<Document>, i32>)> {
+/// Returns the call id of a CIB manager's reply, with the output or the error code. `None` if there is no call id.
+fn parse_cib_reply(message: &Document) -> Option<(i32, Result<Option<Document>, i32>)> {
     let result = match rc_of(message) {
         Some(0) => Ok(output_of(message)),
         rc => Err(rc.unwrap_or(CibError::NoMessage.rc())),
@@ -35,11 +35,13 @@ fn answer_in(message: &Document) -> Option<(i32, Result<Option<Document>, i32>)>
 }
 
 impl Cluster {
+    /// Returns the node ids and names of the nodes with these indexes.
     pub(crate) fn hosts(&self, nodes: &[usize]) -> Vec<Host> {
         nodes.iter().map(|node| self.host(*node)).collect()
     }
 
-    /// Starts a daemon, or tries again later if it needs another one.
+    /// Starts a daemon and joins it to its CPG group, if it has one. Schedules another attempt instead if corosync or a
+    /// daemon that it needs is not ready.
     pub(crate) fn start_daemon(&mut self, node: usize, part: Part) {
         let own = &self.nodes[node];
         let is_ready = match part {
@@ -48,7 +50,7 @@ impl Cluster {
             Part::Controller => own.cib.is_some() && own.executor.is_some(),
         };
         if !is_ready || !self.network.accepts_members(node) {
-            let delay = self.delay(RETRY);
+            let delay = self.random_delay(RETRY);
             return self.queue.add(delay, Event::Start(node, part, self.nodes[node].boots));
         }
         let is_respawned = !self.nodes[node].started.insert(part);
@@ -62,36 +64,37 @@ impl Cluster {
         }
         if part != Part::Executor {
             let deliveries = self.network.join(node, part);
-            self.deliver(deliveries);
+            self.queue_deliveries(deliveries);
         }
         if part == Part::Attributes && is_respawned {
             self.restore_attributes(node);
         }
     }
 
-    /// Ends a daemon. Others notice it.
+    /// Ends a daemon, if it runs, and notifies its CPG group and the node's other daemons. The fencer and the
+    /// controller die with the CIB manager; the controller also dies with the executor.
     pub(crate) fn end_daemon(&mut self, node: usize, part: Part) {
-        if !self.nodes[node].runs(part) {
+        if !self.nodes[node].is_running(part) {
             return;
         }
         if part == Part::Attributes {
             let now = self.queue.now;
-            self.nodes[node].expected.lose_daemon(now);
+            self.nodes[node].expected.record_daemon_death(now);
         }
         self.nodes[node].end(part);
         let deliveries = self.network.leave(node, part);
-        self.deliver(deliveries);
+        self.queue_deliveries(deliveries);
         self.disconnect(node, part);
         match part {
             Part::Cib => {
-                self.lose_cib(node);
+                self.handle_cib_manager_loss(node);
                 for lost in [Part::Fencer, Part::Controller] {
                     self.kill_daemon(node, lost);
                 }
             }
             Part::Fencer => {
-                self.act_executor(node, |executor, now| executor.fencer_lost(now));
-                self.lose_fencer(node);
+                self.drive_executor(node, |executor, now| executor.fencer_lost(now));
+                self.handle_fencer_loss(node);
             }
             Part::Executor => self.kill_daemon(node, Part::Controller),
             Part::Attributes | Part::Controller => {}
@@ -119,13 +122,13 @@ impl Cluster {
         if part == Part::Controller {
             let client = own.executor.as_mut().and_then(|executor| executor.controller.take());
             if let Some(client) = client {
-                self.act_executor(node, |executor, now| executor.disconnect(client, now));
+                self.drive_executor(node, |executor, now| executor.disconnect(client, now));
             }
         }
     }
 
-    /// Passes an input to its daemon.
-    pub(crate) fn input(&mut self, node: usize, part: Part, input: Input) {
+    /// Passes an input to the daemon `part`. Drops the tick of a timer that has been replaced.
+    pub(crate) fn dispatch_input(&mut self, node: usize, part: Part, input: Input) {
         if let Input::Tick(at) = input {
             let timer = &mut self.nodes[node].timers[part as usize];
             if *timer != Some(at) {
@@ -134,15 +137,15 @@ impl Cluster {
             *timer = None;
         }
         match part {
-            Part::Cib => self.input_cib(node, input),
-            Part::Fencer => self.input_fencer(node, input),
-            Part::Executor => self.input_executor(node, input),
-            Part::Attributes => self.input_attributes(node, input),
-            Part::Controller => self.input_controller(node, input),
+            Part::Cib => self.handle_cib_input(node, input),
+            Part::Fencer => self.handle_fencer_input(node, input),
+            Part::Executor => self.handle_executor_input(node, input),
+            Part::Attributes => self.handle_attributes_input(node, input),
+            Part::Controller => self.handle_controller_input(node, input),
         }
     }
 
-    /// Sets a daemon's timer.
+    /// Schedules a tick of a daemon at `deadline`, unless an earlier one is pending. `None` does not cancel the timer.
     fn set_timer(&mut self, node: usize, part: Part, deadline: Option<Duration>) {
         let Some(at) = deadline.map(|at| at.max(self.queue.now)) else { return };
         if self.nodes[node].timers[part as usize].is_none_or(|known| known > at) {

@@ -45,8 +45,8 @@ pub(super) struct Topology {
     pub(super) levels: Vec<Level>,
 }
 
-/// Returns some of the names, but at least one.
-fn some(random: &mut Random, names: &[String], chance: u32) -> BTreeSet<String> {
+/// Chooses each name with a probability of `chance` per mille. Returns the first name if none was chosen.
+fn random_subset(random: &mut Random, names: &[String], chance: u32) -> BTreeSet<String> {
     let mut chosen: BTreeSet<String> = names.iter().filter(|_| random.permille(chance)).cloned().collect();
     if chosen.is_empty() {
         chosen.extend(names.first().cloned());
@@ -55,14 +55,18 @@ fn some(random: &mut Random, names: &[String], chance: u32) -> BTreeSet<String> 
 }
 
 impl Topology {
-    /// Creates devices and levels for a cluster with a number of nodes.
+    /// Draws one to four devices, and up to two levels for each target, for `count` nodes and [`SPARE`].
     pub(super) fn new(random: &mut Random, count: usize) -> Topology {
         let members: Vec<String> = (1..=count).map(|number| format!("n{number}")).collect();
         let nodes: Vec<String> = members.iter().cloned().chain([SPARE.to_owned()]).collect();
         let devices: Vec<Device> = (0..=random.below(4))
             .map(|number| Device {
                 id: format!("d{number}"),
-                targets: if random.permille(600) { nodes.iter().cloned().collect() } else { some(random, &nodes, 600) },
+                targets: if random.permille(600) {
+                    nodes.iter().cloned().collect()
+                } else {
+                    random_subset(random, &nodes, 600)
+                },
                 is_listed: random.permille(600),
                 banned: members.iter().filter(|_| random.permille(150)).cloned().collect(),
                 limit: [Some(1), Some(1), Some(2), None][usize::try_from(random.below(4)).unwrap_or(0)],
@@ -74,19 +78,21 @@ impl Topology {
         for target in &nodes {
             let count = [0, 0, 1, 2][usize::try_from(random.below(4)).unwrap_or(0)];
             for index in 1..=count {
-                let devices = some(random, &ids, 500).into_iter().collect();
+                let devices = random_subset(random, &ids, 500).into_iter().collect();
                 levels.push(Level { target: target.clone(), index, devices });
             }
         }
         Topology { nodes, devices, levels }
     }
 
-    /// Returns the CIB, perhaps with a bug.
+    /// Returns a CIB with the nodes, devices, bans and levels. `mutation` may leave out devices, limits or bans, or
+    /// shorten levels.
     pub(super) fn cib(&self, mutation: Option<Mutation>) -> Document {
         let (mut nodes, mut devices, mut bans, mut levels) =
             (String::new(), String::new(), String::new(), String::new());
         for (number, name) in self.nodes.iter().enumerate() {
-            let _ = write!(nodes, "<node id='{}' uname='{name}'/>", number + 1);
+            // writing to a string cannot fail
+            let _ignored = write!(nodes, "<node id='{}' uname='{name}'/>", number + 1);
         }
         for Device { id, targets, is_listed, banned, limit, delay } in &self.devices {
             let limit = match limit {
@@ -96,7 +102,7 @@ impl Topology {
             let names: Vec<&str> = targets.iter().map(String::as_str).collect();
             let list =
                 is_listed.then(|| format!("<nvpair id='{id}-l' name='pcmk_host_list' value='{}'/>", names.join(" ")));
-            let _ = write!(
+            let _ignored = write!(
                 devices,
                 "<primitive id='{id}' class='stonith' type='fence_sim'><instance_attributes id='{id}-a'>{}\
                  <nvpair id='{id}-n' name='pcmk_action_limit' value='{limit}'/>\
@@ -104,7 +110,8 @@ impl Topology {
                 list.unwrap_or_default()
             );
             for node in banned.iter().filter(|_| mutation != Some(Mutation::NoBans)) {
-                let _ = write!(bans, "<rsc_location id='{id}-{node}' rsc='{id}' node='{node}' score='-INFINITY'/>");
+                let _ignored =
+                    write!(bans, "<rsc_location id='{id}-{node}' rsc='{id}' node='{node}' score='-INFINITY'/>");
             }
         }
         if mutation == Some(Mutation::NoDevices) {
@@ -113,7 +120,7 @@ impl Topology {
         for Level { target, index, devices } in &self.levels {
             let count = if mutation == Some(Mutation::ShortLevels) { 1 } else { devices.len() };
             let devices = devices[..count].join(",");
-            let _ = write!(
+            let _ignored = write!(
                 levels,
                 "<fencing-level id='{target}-{index}' target='{target}' index='{index}' devices='{devices}'/>"
             );
@@ -129,14 +136,15 @@ impl Topology {
         self.devices.iter().find(|device| device.id == id)
     }
 
-    /// Returns the sets of devices of which one is enough to fence a target.
-    pub(super) fn ways(&self, target: &str) -> Vec<Vec<&str>> {
+    /// Returns the alternatives for fencing a target; each lists devices that must all succeed. These are the target's
+    /// levels, or each single device if it has none.
+    pub(super) fn fencing_alternatives(&self, target: &str) -> Vec<Vec<&str>> {
         let levels = self.levels.iter().filter(|level| level.target == target);
         let ways: Vec<Vec<&str>> = levels.map(|level| level.devices.iter().map(String::as_str).collect()).collect();
         if ways.is_empty() { self.devices.iter().map(|device| vec![device.id.as_str()]).collect() } else { ways }
     }
 
-    /// Returns whether a node may use a device for a target.
+    /// Returns whether a device can fence the target and is not banned from the node.
     pub(super) fn can_use(&self, node: &str, device: &str, target: &str) -> bool {
         let device = self.device(device);
         device.is_some_and(|device| device.targets.contains(target) && !device.banned.contains(node))

@@ -9,47 +9,52 @@ const FAULTS: (u64, u64) = (100, 12_000);
 const REQUESTS: (u64, u64) = (10, 8000);
 
 impl Cluster {
-    fn any(&mut self, count: usize) -> usize {
+    /// Returns a random index below `count`.
+    fn random_index(&mut self, count: usize) -> usize {
         usize::try_from(self.random.below(count as u64)).expect("an index")
     }
 
+    /// Kills a random node's fencer, cuts its power, cuts it off or does nothing. Schedules the repair and the next
+    /// fault.
     pub(super) fn next_fault(&mut self) {
-        let node = self.any(self.nodes.len());
+        let node = self.random_index(self.nodes.len());
         match self.random.below(6) {
             0..3 if self.nodes[node].fencer.is_some() => {
                 self.trace(&format!("the fencer of {} dies", self.nodes[node].name));
                 self.end_fencer(node);
                 let deliveries = self.network.leave(node, Part::Fencer);
-                self.deliver(deliveries);
-                let delay = self.delay((5, 60));
+                self.queue_deliveries(deliveries);
+                let delay = self.random_delay((5, 60));
                 self.queue.add(delay, Event::Start(node));
             }
             3 => {
                 self.cut_power(node);
-                let delay = self.delay((2000, 40_000));
+                let delay = self.random_delay((2000, 40_000));
                 self.queue.add(delay, Event::Boot(node));
             }
             4 => {
                 self.trace(&format!("{} is cut off", self.nodes[node].name));
                 self.network.cut(node, node + 1);
-                self.lose_rings();
-                let delay = self.delay((50, 20_000));
+                self.schedule_rings_after_loss();
+                let delay = self.random_delay((50, 20_000));
                 self.queue.add(delay, Event::Heal);
             }
             _ => {}
         }
-        let delay = self.delay(FAULTS);
+        let delay = self.random_delay(FAULTS);
         self.queue.add(delay, Event::Fault);
     }
 
+    /// Ends all network partitions and schedules new rings.
     pub(super) fn heal(&mut self) {
         self.trace("the network works");
         self.network.heal();
-        self.lose_rings();
+        self.schedule_rings_after_loss();
     }
 
+    /// Requests the fencing of a random target on a random node, if its fencer runs. Schedules the next request.
     pub(super) fn next_request(&mut self) {
-        let (node, target) = (self.any(self.nodes.len()), self.any(self.topology.nodes.len()));
+        let (node, target) = (self.random_index(self.nodes.len()), self.random_index(self.topology.nodes.len()));
         if self.nodes[node].fencer.is_some() {
             let target = self.topology.nodes[target].clone();
             let action = if self.random.permille(600) { "reboot" } else { "off" }.to_owned();
@@ -58,9 +63,9 @@ impl Cluster {
                 1..10 => Options::empty(),
                 _ => Options::ALLOW_SELF,
             };
-            self.call(node, Request::Fence { target, action, tolerance: 0, delay: 0 }, options);
+            self.send_request(node, Request::Fence { target, action, tolerance: 0, delay: 0 }, options);
         }
-        let delay = self.delay(REQUESTS);
+        let delay = self.random_delay(REQUESTS);
         self.queue.add(delay, Event::Request);
     }
 }

@@ -74,86 +74,113 @@ pub(super) struct Judge {
 }
 
 impl Judge {
+    /// Returns the first violated rule with its description, if any.
     pub(super) fn violation(&self) -> Option<&(Rule, String)> {
         self.violation.as_ref()
     }
 
-    pub(super) fn accuse(&mut self, rule: Rule, text: impl Into<String>) {
+    /// Records the violation of a rule. Only the first violation of a run is kept.
+    pub(super) fn record_violation(&mut self, rule: Rule, text: impl Into<String>) {
         self.violation.get_or_insert_with(|| (rule, text.into()));
     }
 
-    /// Returns the time since which a target is being fenced.
-    pub(super) fn fenced_since(&self, target: &str, now: Duration) -> Option<Duration> {
+    /// Returns when the current fencing of a target began, or `None` if there is no request for it. A request counts
+    /// until [`LATE_FENCING_MAX`] after its result.
+    pub(super) fn fencing_start_time(&self, target: &str, now: Duration) -> Option<Duration> {
         let is_open = |request: &&Request| {
             request.target == target && request.result.as_ref().is_none_or(|(end, _)| *end + LATE_FENCING_MAX >= now)
         };
         self.requests.values().filter(is_open).map(|request| request.since).min()
     }
 
-    /// Checks an agent that starts. `running` are the others, and `others` the nodes that could do the same.
-    pub(super) fn started(&mut self, topology: &Topology, run: &Run, running: &[Run], others: &[&str], now: Duration) {
+    /// Checks that a power action may start: it is requested, allowed, within the device's limit, and `on` follows
+    /// `off`. A node may fence itself only after all `others`, which can use the device too, have tried. `running` are
+    /// the fencer's other power actions.
+    pub(super) fn check_agent_start(
+        &mut self,
+        topology: &Topology,
+        run: &Run,
+        running: &[Run],
+        others: &[&str],
+        now: Duration,
+    ) {
         let Run { node, device, action, target } = run;
         let text = format!("{device} runs '{action}' for {target} on {node}");
         let same = running.iter().filter(|other| other.node == *node && other.device == *device).count();
         let limit = topology.device(device).and_then(|device| device.limit);
         if limit.is_some_and(|limit| same >= limit) {
-            self.accuse(Rule::Devices, format!("{text} with {same} others"));
+            self.record_violation(Rule::Devices, format!("{text} with {same} others"));
         }
         if !topology.can_use(node, device, target) {
-            self.accuse(Rule::Devices, format!("{text}, which it may not"));
+            self.record_violation(Rule::Devices, format!("{text}, which it may not"));
         }
-        let Some(since) = self.fenced_since(target, now) else {
-            return self.accuse(Rule::Devices, format!("{text} without a request"));
+        let Some(since) = self.fencing_start_time(target, now) else {
+            return self.record_violation(Rule::Devices, format!("{text} without a request"));
         };
         let has_tried = |other: &&&str| {
             let attempt = ((**other).to_owned(), device.clone(), target.clone());
             self.attempts.get(&attempt).is_some_and(|at| *at >= since)
         };
         if node == target && others.iter().any(|other| !has_tried(&other)) {
-            self.accuse(Rule::Others, format!("{text}, but one of {others:?} could do that"));
+            self.record_violation(Rule::Others, format!("{text}, but one of {others:?} could do that"));
         }
         self.attempts.insert((node.clone(), device.clone(), target.clone()), now);
-        let all_off =
-            || topology.ways(target).iter().any(|way| way.iter().all(|device| self.is_off(device, target, since)));
+        let all_off = || {
+            topology
+                .fencing_alternatives(target)
+                .iter()
+                .any(|way| way.iter().all(|device| self.has_fenced_since(device, target, since)))
+        };
         if action == "on" && !all_off() {
-            self.accuse(Rule::Truth, format!("{text} before it is off"));
+            self.record_violation(Rule::Truth, format!("{text} before it is off"));
         }
     }
 
-    fn is_off(&self, device: &str, target: &str, since: Duration) -> bool {
+    /// Returns whether a device has fenced the target at or after `since`.
+    fn has_fenced_since(&self, device: &str, target: &str, since: Duration) -> bool {
         self.successes.get(&(device.to_owned(), target.to_owned())).is_some_and(|at| *at >= since)
     }
 
     /// Records that a device has fenced a node.
-    pub(super) fn fenced(&mut self, device: &str, target: &str, now: Duration) {
+    pub(super) fn record_fencing(&mut self, device: &str, target: &str, now: Duration) {
         self.fencings += 1;
         self.successes.insert((device.to_owned(), target.to_owned()), now);
     }
 
-    /// Checks the result of a request.
-    pub(super) fn answered(&mut self, topology: &Topology, call: i32, result: FenceResult, now: Duration) {
+    /// Records a request's result. Reports a violation for a second result, or for a success although the target was
+    /// neither fenced nor manually confirmed.
+    pub(super) fn check_result(&mut self, topology: &Topology, call: i32, result: FenceResult, now: Duration) {
         let Some(request) = self.requests.get_mut(&call) else { return };
         if request.result.is_some() {
-            return self.accuse(Rule::Answers, format!("call {call} has two results"));
+            return self.record_violation(Rule::Answers, format!("call {call} has two results"));
         }
-        let is_well = result.is_success();
+        let is_success = result.is_success();
         request.result = Some((now, result));
         let Request { target, since, options, .. } = request.clone();
-        let is_fenced =
-            topology.ways(&target).iter().any(|way| way.iter().all(|device| self.is_off(device, &target, since)));
+        let is_fenced = topology
+            .fencing_alternatives(&target)
+            .iter()
+            .any(|way| way.iter().all(|device| self.has_fenced_since(device, &target, since)));
         let confirmed = |request: &Request| request.target == target && request.options.contains(Options::CONFIRMED);
-        if is_well && !is_fenced && !options.contains(Options::CONFIRMED) && !self.requests.values().any(confirmed) {
-            self.accuse(Rule::Truth, format!("call {call} reports that {target} was fenced"));
+        if is_success && !is_fenced && !options.contains(Options::CONFIRMED) && !self.requests.values().any(confirmed) {
+            self.record_violation(Rule::Truth, format!("call {call} reports that {target} was fenced"));
         }
     }
 
-    /// Checks the end of an operation as a fencer reports it. Partitions of a cluster can see different ends.
-    pub(super) fn ended(&mut self, (node, life): (usize, u64), id: String, is_well: bool, is_whole: bool) {
-        if *self.ends.entry(id.clone()).or_insert(is_well) != is_well && is_whole {
-            self.accuse(Rule::Agreement, format!("operation {id} ended well only on some nodes"));
+    /// Checks a fencer's notification that the operation `id` has ended: it must come only once. If the cluster was
+    /// stable (`is_stable`), the result must equal the first one that any fencer reported.
+    pub(super) fn check_end_notification(
+        &mut self,
+        (node, life): (usize, u64),
+        id: String,
+        is_success: bool,
+        is_stable: bool,
+    ) {
+        if *self.ends.entry(id.clone()).or_insert(is_success) != is_success && is_stable {
+            self.record_violation(Rule::Agreement, format!("operation {id} ended well only on some nodes"));
         }
         if !self.reports.insert((node, life, id.clone())) {
-            self.accuse(Rule::Agreement, format!("n{} reports the end of operation {id} twice", node + 1));
+            self.record_violation(Rule::Agreement, format!("n{} reports the end of operation {id} twice", node + 1));
         }
     }
 
@@ -170,13 +197,13 @@ impl Judge {
             entries
         };
         if let Some(entry) = histories.iter().flatten().find(|entry| !entry.state.has_ended()) {
-            self.accuse(Rule::Leftovers, format!("an operation is still pending: {entry:?}"));
+            self.record_violation(Rule::Leftovers, format!("an operation is still pending: {entry:?}"));
         }
         let all: Vec<_> = histories.iter().map(summary).collect();
         for (one, other) in all.iter().zip(all.iter().skip(1)).filter(|(one, other)| one != other) {
             let extra = one.iter().chain(other).find(|entry| !one.contains(entry) || !other.contains(entry));
             let counts = (one.len(), other.len());
-            self.accuse(Rule::Leftovers, format!("two histories of {counts:?} operations differ: {extra:?}"));
+            self.record_violation(Rule::Leftovers, format!("two histories of {counts:?} operations differ: {extra:?}"));
         }
     }
 }

@@ -32,10 +32,10 @@ pub struct Outcome {
     pub fencings: usize,
 }
 
-/// Runs a seed, perhaps with a bug. `is_traced` prints everything that happens.
+/// Simulates the fencers of 2 to 4 nodes for a seed. `mutation` injects a bug. `is_traced` prints all events.
 ///
 /// # Errors
-/// What did not hold.
+/// The first violation of a [`Rule`].
 pub fn run(seed: u64, mutation: Option<Mutation>, is_traced: bool) -> Result<Outcome, Violation<Rule>> {
     let nodes = [3, 2, 4][usize::try_from(seed % 3).unwrap_or(0)];
     let mut cluster = Cluster::new(seed, nodes, mutation, is_traced);
@@ -45,9 +45,11 @@ pub fn run(seed: u64, mutation: Option<Mutation>, is_traced: bool) -> Result<Out
     result.map_err(|(rule, text)| Violation { seed, at, rule, text })
 }
 
+/// Boots the nodes, injects faults and requests, and lets the cluster recover. Then checks that all requests have
+/// ended, that fencing works and that the histories agree. Fails with the first violation.
 fn run_phases(cluster: &mut Cluster) -> Result<Outcome, (Rule, String)> {
     for node in 0..cluster.nodes.len() {
-        let delay = cluster.delay((0, 3000));
+        let delay = cluster.random_delay((0, 3000));
         cluster.queue.add(delay, Event::Boot(node));
     }
     run_for(cluster, START)?;
@@ -56,39 +58,40 @@ fn run_phases(cluster: &mut Cluster) -> Result<Outcome, (Rule, String)> {
     run_for(cluster, FAULTS)?;
     cluster.trace("no more faults");
     cluster.queue.retain(|event| !matches!(event, Event::Fault | Event::Request));
-    cluster.are_devices_well = true;
+    cluster.are_devices_reliable = true;
     cluster.queue.add(Duration::ZERO, Event::Heal);
     for node in 0..cluster.nodes.len() {
         cluster.queue.add(Duration::from_secs(60), Event::Boot(node));
     }
     run_for(cluster, QUIET_TIME)?;
-    check_rest(cluster)?;
+    check_idle(cluster)?;
     for node in 0..cluster.nodes.len() {
-        check_success(cluster, node)?;
+        check_spare_fencing(cluster, node)?;
     }
     // the DC's controller does this when a node joins
-    cluster.call(0, Request::History { target: None }, Options::BROADCAST | Options::DISCARD_REPLY);
+    cluster.send_request(0, Request::History { target: None }, Options::BROADCAST | Options::DISCARD_REPLY);
     run_for(cluster, START)?;
     for node in 0..cluster.nodes.len() {
-        cluster.call(node, Request::History { target: None }, Options::SYNCHRONOUS);
+        cluster.send_request(node, Request::History { target: None }, Options::SYNCHRONOUS);
     }
     run_for(cluster, START)?;
     let histories = std::mem::take(&mut cluster.histories);
     if histories.len() != cluster.nodes.len() {
-        cluster.judge.accuse(Rule::Answers, format!("only {} histories", histories.len()));
+        cluster.judge.record_violation(Rule::Answers, format!("only {} histories", histories.len()));
     }
     cluster.judge.compare_histories(&histories);
     run_for(cluster, Duration::ZERO)?;
     Ok(Outcome { digest: cluster.digest, requests: cluster.judge.requests.len(), fencings: cluster.judge.fencings })
 }
 
+/// Runs the cluster for a span of virtual time. Fails with the judge's first violation.
 fn run_for(cluster: &mut Cluster, time: Duration) -> Result<(), (Rule, String)> {
     cluster.run_until(cluster.queue.now + time);
     cluster.judge.violation().cloned().map_or(Ok(()), Err)
 }
 
-/// Checks that all requests are answered, and that no fencer waits for anything.
-fn check_rest(cluster: &Cluster) -> Result<(), (Rule, String)> {
+/// Fails if a request has no result although its fencer still runs, or if a fencer still has a timer.
+fn check_idle(cluster: &Cluster) -> Result<(), (Rule, String)> {
     for (call, request) in &cluster.judge.requests {
         let is_alive = cluster.nodes[request.node].life == request.life;
         if is_alive && request.result.is_none() {
@@ -104,14 +107,14 @@ fn check_rest(cluster: &Cluster) -> Result<(), (Rule, String)> {
     }
 }
 
-/// Checks that a node can have a target fenced if any device can do that.
-fn check_success(cluster: &mut Cluster, node: usize) -> Result<(), (Rule, String)> {
+/// Requests the fencing of [`SPARE`] on a node. Fails unless it succeeds exactly if the devices and levels allow it.
+fn check_spare_fencing(cluster: &mut Cluster, node: usize) -> Result<(), (Rule, String)> {
     let request = Request::Fence { target: SPARE.to_owned(), action: "off".to_owned(), tolerance: 0, delay: 0 };
-    cluster.call(node, request, Options::ALLOW_SELF);
+    cluster.send_request(node, request, Options::ALLOW_SELF);
     run_for(cluster, QUIET_TIME)?;
     let topology = &cluster.topology;
     let is_usable = |device: &&str| cluster.nodes.iter().any(|node| topology.can_use(&node.name, device, SPARE));
-    let expected = topology.ways(SPARE).iter().any(|way| way.iter().all(&is_usable));
+    let expected = topology.fencing_alternatives(SPARE).iter().any(|way| way.iter().all(&is_usable));
     let result = cluster.judge.requests.last_key_value().and_then(|(_, request)| request.result.as_ref());
     if result.is_some_and(|(_, result)| FenceResult::is_success(result)) == expected {
         return Ok(());
@@ -126,7 +129,7 @@ fn check_success(cluster: &mut Cluster, node: usize) -> Result<(), (Rule, String
 /// Runs a seed twice. Fails also if the results differ.
 ///
 /// # Errors
-/// What did not hold.
+/// The first violation of a [`Rule`].
 pub fn run_twice(seed: u64) -> Result<Outcome, Violation<Rule>> {
     let (first, second) = (run(seed, None, false)?, run(seed, None, false)?);
     if first == second {

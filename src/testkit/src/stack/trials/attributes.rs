@@ -1,8 +1,8 @@
 //! Steps that test attribute daemons: each node has the writer in turn, and values survive the death of daemons.
 
 use super::{
-    LONG_TIMEOUT, SHORT_TIMEOUT, Stack, TIMEOUT, cib_manager::await_same_cib, controller, holder, host_name,
-    kills::kill, lose_power, members, restore_host,
+    LONG_TIMEOUT, SHORT_TIMEOUT, Stack, TIMEOUT, await_address_holder, cib_manager::await_same_cib,
+    cut_power_and_await_fencing, find_dc, host_name, kills::kill_and_await_restart, members, restore_host,
 };
 use std::{thread, time::Duration};
 
@@ -14,22 +14,23 @@ const KILLS_MAX: usize = 20;
 const SET: &str = "attrd_updater -N $0 -n trial -U $1
 attrd_updater -N $0 -n 'fail-count-vip#monitor_10000' -U $1";
 
-/// Returns the node whose attribute daemon became the writer last.
-fn writer(stack: &Stack) -> Option<usize> {
+/// Returns the node whose attribute daemon became the writer last, according to the logs. `None` if none has.
+fn find_writer(stack: &Stack) -> Option<usize> {
     let time = |host: &usize| stack.pacemaker_log(*host).lines().rfind(|line| line.contains(WRITER)).map(str::to_owned);
     members(stack).into_iter().filter_map(|host| Some((time(&host)?, host))).max().map(|(_, host)| host)
 }
 
+/// Kills a host's attribute daemon and waits until it has been started again.
 fn kill_attribute_daemon(stack: &Stack, host: usize) -> Result<(), String> {
-    kill(stack, host, "pacemaker-attrd")
+    kill_and_await_restart(stack, host, "pacemaker-attrd")
 }
 
-/// Makes the attribute daemon of a node the writer by killing the others. The one that has used the processor most wins an
-/// election, so this one gets some work.
+/// Makes a node's attribute daemon the writer by killing the current writer, up to [`KILLS_MAX`] times. The daemon with
+/// the most CPU time wins an election, so this one first gets some queries.
 fn move_writer(stack: &Stack, host: usize) -> Result<(), String> {
     const WORK: &str = "for i in $(seq 300); do attrd_updater -n trial -QA > /dev/null || :; done";
     for _ in 0..KILLS_MAX {
-        match writer(stack) {
+        match find_writer(stack) {
             Some(found) if found == host => return Ok(()),
             Some(found) => {
                 stack.must(host, LONG_TIMEOUT, &["sh", "-c", WORK])?;
@@ -43,7 +44,8 @@ fn move_writer(stack: &Stack, host: usize) -> Result<(), String> {
     Err(format!("{} did not become the writer after {KILLS_MAX} kills", host_name(host)))
 }
 
-fn set(stack: &Stack, from: usize, host: usize, value: usize) -> Result<(), String> {
+/// Sets the attribute `trial` and a fail count of `host` to `value`, with `attrd_updater` on the host `from`.
+fn set_values(stack: &Stack, from: usize, host: usize, value: usize) -> Result<(), String> {
     stack.must(from, SHORT_TIMEOUT, &["sh", "-e", "-c", SET, &host_name(host), &value.to_string()]).map(drop)
 }
 
@@ -65,31 +67,33 @@ fn await_values(stack: &Stack, host: usize, value: usize) -> Result<(), String> 
     })
 }
 
-/// Sets values of each node from another node, with the writer on each node in turn.
-pub(super) fn writers(stack: &mut Stack) -> Result<(), String> {
+/// Sets values of each node from another node, with the writer on each node in turn. All attribute daemons and the CIB
+/// must get them.
+pub(super) fn rotate_writer(stack: &mut Stack) -> Result<(), String> {
     for host in members(stack) {
         move_writer(stack, host)?;
         for target in members(stack) {
             let value = 100 * (host + 1) + target;
-            set(stack, (target + 1) % stack.size(), target, value)?;
+            set_values(stack, (target + 1) % stack.size(), target, value)?;
             await_values(stack, target, value)?;
         }
     }
     await_same_cib(stack).map(drop)
 }
 
-/// Kills Systole's attribute daemons right after a change: the one of the changed node, and the writer.
+/// Kills each of Systole's attribute daemons right after a change: once as the daemon of the changed node, once as the
+/// writer. No value may get lost.
 pub(super) fn kill_attribute_daemons(stack: &mut Stack) -> Result<(), String> {
     let daemons = stack.replacements().iter().filter(|(.., old)| *old == super::ATTRIBUTE_DAEMON_PATH);
     let hosts: Vec<usize> = daemons.map(|(host, ..)| *host).collect();
     for (round, host) in hosts.into_iter().enumerate() {
         let value = 1000 + round;
-        set(stack, host, host, value)?;
+        set_values(stack, host, host, value)?;
         kill_attribute_daemon(stack, host)?;
         await_values(stack, host, value)?;
         move_writer(stack, host)?;
         let other = (host + 1) % stack.size();
-        set(stack, other, other, value)?;
+        set_values(stack, other, other, value)?;
         kill_attribute_daemon(stack, host)?;
         await_values(stack, other, value)?;
         await_values(stack, host, value)?;
@@ -113,9 +117,9 @@ pub(super) fn kill_controllers(stack: &mut Stack) -> Result<(), String> {
     set_fencing(stack, "false")?;
     for host in members(stack) {
         let value = 2000 + host;
-        set(stack, host, host, value)?;
+        set_values(stack, host, host, value)?;
         await_values(stack, host, value)?;
-        kill(stack, host, "pacemaker-controld")?;
+        kill_and_await_restart(stack, host, "pacemaker-controld")?;
         // until then, the DC may not have noticed it
         thread::sleep(Duration::from_secs(3));
         stack.await_online(&members(stack))?;
@@ -124,16 +128,17 @@ pub(super) fn kill_controllers(stack: &mut Stack) -> Result<(), String> {
     set_fencing(stack, "true")
 }
 
-/// Cuts the power of the DC. When it is back, it has none of its old values.
-pub(super) fn lose_controller(stack: &mut Stack) -> Result<(), String> {
-    let lost = controller(stack)?;
-    set(stack, lost, lost, 3000)?;
+/// Sets values of the DC, cuts its power and boots it again. It must not get its old attribute `trial` back.
+pub(super) fn power_off_dc(stack: &mut Stack) -> Result<(), String> {
+    let lost = find_dc(stack)?;
+    set_values(stack, lost, lost, 3000)?;
     await_values(stack, lost, 3000)?;
-    lose_power(stack, lost)?;
+    cut_power_and_await_fencing(stack, lost)?;
     restore_host(stack, lost)?;
     await_no_values(stack, lost)
 }
 
+/// Waits until a query on a host finds neither its attribute `trial` nor `shutdown` in the CIB.
 fn await_no_values(stack: &Stack, host: usize) -> Result<(), String> {
     let path = format!("//node_state[@uname='{}']//nvpair[@name='trial' or @name='shutdown']", host_name(host));
     stack.until(TIMEOUT, &format!("{} without old values", host_name(host)), |stack| {
@@ -143,7 +148,7 @@ fn await_no_values(stack: &Stack, host: usize) -> Result<(), String> {
 
 /// Stops pacemaker on each node, whose attribute daemon is the writer, and starts it again. The node must not be stopped again
 /// because of the old request for its shutdown.
-pub(super) fn restart(stack: &mut Stack) -> Result<(), String> {
+pub(super) fn restart_each_node(stack: &mut Stack) -> Result<(), String> {
     for host in members(stack) {
         move_writer(stack, host)?;
         stack.must(host, 2 * LONG_TIMEOUT, &["pacemakerd", "--shutdown"])?;
@@ -154,5 +159,5 @@ pub(super) fn restart(stack: &mut Stack) -> Result<(), String> {
         stack.await_online(&members(stack))?;
         await_no_values(stack, host)?;
     }
-    holder(stack).map(drop)
+    await_address_holder(stack).map(drop)
 }

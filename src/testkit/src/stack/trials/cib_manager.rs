@@ -2,8 +2,8 @@
 //! end.
 
 use super::{
-    LONG_TIMEOUT, SHORT_TIMEOUT, Stack, TIMEOUT, await_resources, check_replacements, controller, host_name,
-    lose_power, members, restore_host,
+    LONG_TIMEOUT, SHORT_TIMEOUT, Stack, TIMEOUT, await_resources, check_replacements, cut_power_and_await_fencing,
+    find_dc, host_name, members, restore_host,
 };
 use std::thread;
 
@@ -17,7 +17,9 @@ cibadmin --modify -o constraints -X \"<rsc_location id='edit-$0-$i' score='1$i'/
 done
 cibadmin --delete --xpath \"//rsc_location[@id='edit-$0-5']\"";
 
-pub(super) fn edits(stack: &mut Stack) -> Result<(), String> {
+/// Runs [`EDITS`] on all members at the same time, then adds a constraint with crmsh on each. All must end with the
+/// same CIB, which must have each member's last edits.
+pub(super) fn edit_concurrently(stack: &mut Stack) -> Result<(), String> {
     let clear = "cibadmin --delete-all --force --xpath \"//rsc_location[starts-with(@id, 'edit-')]\"";
     stack.must(0, LONG_TIMEOUT, &["sh", "-e", "-c", clear])?;
     let stack = &*stack;
@@ -107,6 +109,8 @@ sleep 0.1
 done
 cibadmin --upgrade --force 2>&1 || true";
 
+/// Runs [`QUERY_OTHERS`] on each member: it must read the same resources from all, and its schema upgrade must reach
+/// all.
 pub(super) fn query_others(stack: &mut Stack) -> Result<(), String> {
     let names: Vec<String> = members(stack).into_iter().map(host_name).collect();
     let others = names.join(" ");
@@ -128,8 +132,10 @@ cibadmin --node $0 --modify -o status -X \"<node_state id='$id' diverged='yes'/>
 cibadmin --query --local | grep -q diverged=
 crm_attribute -t crm_config -n diverged-$0 -v $$";
 
-pub(super) fn divergence(stack: &mut Stack) -> Result<(), String> {
-    let dc = controller(stack)?;
+/// Changes the status section on one member at a time, except the DC. The CIBs must become equal again, without the
+/// change.
+pub(super) fn make_cibs_diverge(stack: &mut Stack) -> Result<(), String> {
+    let dc = find_dc(stack)?;
     for host in members(stack).into_iter().filter(|host| *host != dc) {
         stack.must(host, LONG_TIMEOUT, &["sh", "-e", "-c", DIVERGE, &host_name(host)])?;
         if await_same_cib(stack)?.contains("diverged=") {
@@ -139,8 +145,8 @@ pub(super) fn divergence(stack: &mut Stack) -> Result<(), String> {
     Ok(())
 }
 
-/// Kills a host's CIB manager. Daemons that lose their CIB manager end and are started again. The other hosts may cut the
-/// host's power before that.
+/// Kills the CIB manager of the first host with a replaced daemon, if any. The host's daemons must restart, or it is
+/// fenced and booted. Then all members must be online with the same CIB, and all resources must run.
 pub(super) fn kill_cib_manager(stack: &mut Stack) -> Result<(), String> {
     let Some(host) = stack.replacements().first().map(|(host, ..)| *host) else { return Ok(()) };
     let find = ["pidof", "pacemaker-based", "pacemaker-controld"];
@@ -157,7 +163,7 @@ pub(super) fn kill_cib_manager(stack: &mut Stack) -> Result<(), String> {
     // pacemakerd 2.1.5 asks corosync before it restarts a daemon. If corosync is too busy to answer, it never restarts it.
     let all_daemons = "for name in based fenced execd attrd schedulerd controld; do pidof pacemaker-$name; done";
     if stack.has_power(host) && stack.must(host, SHORT_TIMEOUT, &["sh", "-e", "-c", all_daemons]).is_err() {
-        lose_power(stack, host)?;
+        cut_power_and_await_fencing(stack, host)?;
     }
     if !stack.has_power(host) {
         restore_host(stack, host)?;

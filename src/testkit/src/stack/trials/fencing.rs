@@ -1,7 +1,8 @@
 //! Fence devices that hang, fail or belong together, and fencers that die while they work. The third member is the target.
 
 use super::{
-    AGENT, LONG_TIMEOUT, SHORT_TIMEOUT, Stack, TIMEOUT, await_power_switch, configure, kills::kill, restore_host,
+    AGENT, LONG_TIMEOUT, SHORT_TIMEOUT, Stack, TIMEOUT, await_power_switch, configure, kills::kill_and_await_restart,
+    restore_host,
 };
 use std::{thread, time::Duration};
 
@@ -11,7 +12,7 @@ const AT_WORK: Duration = Duration::from_secs(2);
 /// Asks the local fencer to turn the target off.
 const FENCE: [&str; 5] = ["stonith_admin", "--fence", "n3", "--timeout", "50"];
 
-/// Adds a device for the target, with more parameters.
+/// Adds a fence device for the target with `more` parameters, and waits until the first host's fencer lists it.
 fn add_device(stack: &Stack, name: &str, more: &str) -> Result<(), String> {
     let switch = stack.power.address;
     let parameters = format!("ip={} ipport={} pcmk_host_list=n3 {more}", switch.ip(), switch.port());
@@ -22,7 +23,7 @@ fn add_device(stack: &Stack, name: &str, more: &str) -> Result<(), String> {
     })
 }
 
-/// Sets the levels of devices, each with its attributes.
+/// Replaces the fencing topology. Each of `levels` is the XML attributes of one `fencing-level`.
 fn set_levels(stack: &Stack, levels: &[&str]) -> Result<(), String> {
     let element = |(number, level): (usize, &&str)| format!("<fencing-level id='level-{number}' {level}/>");
     let elements: String = levels.iter().enumerate().map(element).collect();
@@ -32,7 +33,8 @@ fn set_levels(stack: &Stack, levels: &[&str]) -> Result<(), String> {
     stack.must(0, SHORT_TIMEOUT, &["sh", "-c", change, &topology]).map(drop)
 }
 
-/// Has a node turn the target off, and checks that the power switch did so this many times. The DC may want it, too.
+/// Fences the target from the host `from`, then boots it again. Fails with fewer than `cuts` power cuts; the DC may
+/// cause more.
 fn fence(stack: &mut Stack, from: usize, cuts: usize) -> Result<(), String> {
     let before = stack.power.deeds().len();
     stack.must(from, LONG_TIMEOUT, &FENCE)?;
@@ -40,6 +42,7 @@ fn fence(stack: &mut Stack, from: usize, cuts: usize) -> Result<(), String> {
     if done >= cuts { restore_host(stack, TARGET) } else { Err(format!("{done} power cuts, and not {cuts}")) }
 }
 
+/// Removes all fencing levels, then stops and deletes the devices in `names`, which spaces separate.
 fn remove_devices(stack: &Stack, names: &str) -> Result<(), String> {
     set_levels(stack, &[])?;
     let remove = format!(
@@ -49,7 +52,8 @@ fn remove_devices(stack: &Stack, names: &str) -> Result<(), String> {
     stack.must(0, LONG_TIMEOUT, &["sh", "-e", "-c", &remove]).map(drop)
 }
 
-/// The plugin claims to fence a node that does not exist.
+/// Adds Linux-HA's `null` plugin as a device, and removes it again. Its monitor must succeed, and so must the fencing
+/// of a node that does not exist.
 pub(super) fn use_plugin(stack: &mut Stack) -> Result<(), String> {
     configure(stack, "primitive plugin stonith:null params hostlist=nobody op monitor interval=1s\n")?;
     let monitored = "//lrm_resource[@id='plugin']/lrm_rsc_op[@operation='monitor'][@interval='1000'][@rc-code='0']";
@@ -60,8 +64,8 @@ pub(super) fn use_plugin(stack: &mut Stack) -> Result<(), String> {
     remove_devices(stack, "plugin")
 }
 
-/// Two nodes want the same at the same time. It happens once.
-pub(super) fn ask_twice(stack: &mut Stack) -> Result<(), String> {
+/// Requests the target's fencing on two nodes at the same time. Both requests must succeed, with one power cut.
+pub(super) fn fence_from_two_nodes(stack: &mut Stack) -> Result<(), String> {
     await_power_switch(stack, 0)?;
     let before = stack.power.deeds().len();
     let shared = &*stack;
@@ -74,8 +78,8 @@ pub(super) fn ask_twice(stack: &mut Stack) -> Result<(), String> {
     if cuts == 1 { restore_host(stack, TARGET) } else { Err(format!("{cuts} power cuts")) }
 }
 
-/// The devices of the first two levels hang and fail. The third level fences.
-pub(super) fn next_level(stack: &mut Stack) -> Result<(), String> {
+/// Fences the target with three levels. The first level's device hangs and the second's fails, so the third must fence.
+pub(super) fn fall_back_to_next_level(stack: &mut Stack) -> Result<(), String> {
     add_device(stack, "hung", "hold=1000 pcmk_off_timeout=4s pcmk_off_retries=1")?;
     add_device(stack, "broken", "broken=1 pcmk_off_retries=1")?;
     let levels = [
@@ -88,8 +92,9 @@ pub(super) fn next_level(stack: &mut Stack) -> Result<(), String> {
     remove_devices(stack, "hung broken")
 }
 
-/// A node with two power supplies is only off without both. The second time, the level belongs to all nodes with an attribute.
-pub(super) fn two_supplies(stack: &mut Stack) -> Result<(), String> {
+/// Fences the target with a level of two devices, as for two power supplies; both must cut the power. The level names
+/// the target first by its name, then by a node attribute.
+pub(super) fn fence_with_two_devices(stack: &mut Stack) -> Result<(), String> {
     add_device(stack, "other", "")?;
     set_levels(stack, &["target='n3' index='1' devices='power,other'"])?;
     fence(stack, 1, 2)?;
@@ -99,7 +104,8 @@ pub(super) fn two_supplies(stack: &mut Stack) -> Result<(), String> {
     remove_devices(stack, "other")
 }
 
-/// Kills the fencer that runs the device, and then the one that was asked. The target counts as fenced only once it is off.
+/// Fences the target twice with a slow device. Kills first the delegate, then the fencer that received the request. A
+/// request may succeed only once the target is off.
 pub(super) fn kill_fencers(stack: &mut Stack) -> Result<(), String> {
     add_device(stack, "slow", "hold=6")?;
     configure(stack, "location slow-1 slow -inf: n1\nlocation slow-3 slow -inf: n3\n")?;
@@ -110,7 +116,7 @@ pub(super) fn kill_fencers(stack: &mut Stack) -> Result<(), String> {
         let result = thread::scope(|scope| {
             let asked = scope.spawn(|| shared.run(0, LONG_TIMEOUT, &FENCE));
             thread::sleep(AT_WORK);
-            kill(shared, victim, "pacemaker-fenced")?;
+            kill_and_await_restart(shared, victim, "pacemaker-fenced")?;
             asked.join().map_err(|_| "a thread panicked".to_owned())?.map_err(|error| error.to_string())
         })?;
         let is_off = |stack: &Stack| stack.power.deeds().len() > before;

@@ -20,14 +20,14 @@ const ADDRESSES: &str = "addresses";
 /// Time after which a cluster would have fenced a node, or stopped its resources.
 const REACTION: Duration = Duration::from_secs(5);
 
-/// Kills a daemon and waits until pacemakerd has started it again.
-pub(super) fn kill(stack: &Stack, host: usize, daemon: &str) -> Result<(), String> {
+/// Kills a daemon with SIGKILL, and waits about 30 s at most until `pacemakerd` has started it again.
+pub(super) fn kill_and_await_restart(stack: &Stack, host: usize, daemon: &str) -> Result<(), String> {
     let kill = "old=$(pidof $0); kill -9 $old
         for try in $(seq 300); do new=$(pidof $0) && [ $new != $old ] && exit 0; sleep 0.1; done; exit 1";
     stack.must(host, LONG_TIMEOUT, &["sh", "-c", kill, daemon]).map(drop)
 }
 
-/// Adds a long text that cannot be compressed well. Each daemon reads the whole CIB with it.
+/// Adds a resource with a random description of 400 KB, which compresses badly. The resource must start.
 pub(super) fn lengthen_cib(stack: &mut Stack) -> Result<(), String> {
     let add = "text=$(head -c 300000 /dev/urandom | base64 --wrap=0)
         echo \"<resources><primitive id='long' class='ocf' provider='pacemaker' type='Dummy' description='$text'/></resources>\" |
@@ -38,7 +38,8 @@ pub(super) fn lengthen_cib(stack: &mut Stack) -> Result<(), String> {
     if found.contains("is running on") { Ok(()) } else { Err(format!("the new resource does not run: {found}")) }
 }
 
-/// Kills each daemon of the node with the address, on each node in turn.
+/// Moves the address to each member in turn, and kills each of pacemaker's daemons there. No node may be fenced and the
+/// address must not stop. It must still be movable at the end.
 pub(super) fn kill_each_daemon(stack: &mut Stack) -> Result<(), String> {
     let (all, cuts) = (members(stack), stack.power.deeds().len());
     for host in all.clone() {
@@ -52,7 +53,7 @@ pub(super) fn kill_each_daemon(stack: &mut Stack) -> Result<(), String> {
                 stack.must(host, SHORT_TIMEOUT, &["pkill", "-KILL", "-x", daemon])?;
                 stack.start_pacemaker(host).map_err(|error| error.to_string())?;
             } else {
-                kill(stack, host, daemon)?;
+                kill_and_await_restart(stack, host, daemon)?;
             }
             thread::sleep(REACTION);
             stack.await_online(&all)?;

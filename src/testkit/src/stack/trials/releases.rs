@@ -5,10 +5,10 @@
 //! join the older ones again only after a restart and without its CIB.
 
 use super::{
-    ADDRESS, SHORT_TIMEOUT, Stack, TIMEOUT, check_replacements,
+    ADDRESS, SHORT_TIMEOUT, Stack, TIMEOUT, await_address_holder, check_replacements,
     cib_manager::{await_same_cib, await_same_cib_of},
-    controller, crm_resource, cut_off_until_fenced, holder, host_name, kill_corosync, lose_power, members,
-    place_address, power_loss, restore_host,
+    crm_resource, cut_off_until_fenced, cut_power_and_await_fencing, cut_power_of_address_holder, find_dc, host_name,
+    kill_corosync, members, place_address, restore_host,
 };
 use crate::{cluster::ring::DEBIAN_13, stack::soak};
 use std::{
@@ -34,7 +34,8 @@ pub(super) fn set_up(stack: &mut Stack) -> Result<(), String> {
     crm_resource(stack, &[&["--resource", "vip"], &stickiness[..]].concat())
 }
 
-/// All hosts change the CIB and attributes and query all daemons at the same time. The ring must not change.
+/// Changes the CIB and attributes and queries the daemons from all members for [`TRAFFIC`]. The ring must not change,
+/// and the CIB must have each member's last change.
 pub(super) fn send_traffic(stack: &mut Stack) -> Result<(), String> {
     check_replacements(stack)?;
     let stack = &*stack;
@@ -45,7 +46,7 @@ pub(super) fn send_traffic(stack: &mut Stack) -> Result<(), String> {
     let (before, ended) = (ring()?, AtomicBool::new(false));
     let rounds: Result<Vec<u64>, String> = thread::scope(|scope| {
         let ended = &ended;
-        let work = |host| scope.spawn(move || soak::work(stack, host, ended));
+        let work = |host| scope.spawn(move || soak::run_rounds(stack, host, ended));
         let running: Vec<_> = members(stack).into_iter().map(work).collect();
         thread::sleep(TRAFFIC);
         ended.store(true, Ordering::Relaxed);
@@ -65,17 +66,17 @@ pub(super) fn send_traffic(stack: &mut Stack) -> Result<(), String> {
     Ok(())
 }
 
-/// Cuts each host's power while it has the address.
+/// Cuts each host's power while it has the address. It must be fenced and rejoin, and all CIBs must become equal.
 pub(super) fn fence_each_host(stack: &mut Stack) -> Result<(), String> {
     for host in members(stack) {
         place_address(stack, host)?;
-        power_loss(stack)?;
+        cut_power_of_address_holder(stack)?;
         await_same_cib(stack)?;
     }
     Ok(())
 }
 
-/// Kills each host's corosync while it has the address.
+/// Kills each host's corosync while it has the address. It must be fenced and rejoin, and all CIBs must become equal.
 pub(super) fn kill_each_corosync(stack: &mut Stack) -> Result<(), String> {
     for host in members(stack) {
         place_address(stack, host)?;
@@ -90,13 +91,13 @@ pub(super) fn kill_each_corosync(stack: &mut Stack) -> Result<(), String> {
 pub(super) fn change_controller(stack: &mut Stack) -> Result<(), String> {
     let (candidates, mut before) = (older_hosts(stack), BTreeSet::new());
     while before.len() < candidates.len() {
-        let dc = controller(stack)?;
+        let dc = find_dc(stack)?;
         if !candidates.contains(&dc) || !before.insert(dc) {
             return Err(format!("{} is the DC; candidates: {candidates:?}, before: {before:?}", host_name(dc)));
         }
         members(stack).into_iter().try_for_each(|host| place_address(stack, host))?;
         await_same_cib(stack)?;
-        lose_power(stack, dc)?;
+        cut_power_and_await_fencing(stack, dc)?;
         restore_host(stack, dc)?;
     }
     await_same_cib(stack).map(drop)
@@ -120,7 +121,8 @@ pub(super) fn cut_off_each_host(stack: &mut Stack) -> Result<(), String> {
     Ok(())
 }
 
-/// Cuts each host with the older pacemaker off and connects it again, without fencing.
+/// Cuts each host with the older pacemaker off and connects it again, without fencing. Another host must take the
+/// address. After the merge, one host must have it and all CIBs must become equal.
 pub(super) fn split_and_merge(stack: &mut Stack) -> Result<(), String> {
     let fencing = ["crm_attribute", "-t", "crm_config", "-n", "stonith-enabled", "-v"];
     stack.must(0, SHORT_TIMEOUT, &[&fencing[..], &["false"]].concat())?;
@@ -139,7 +141,7 @@ pub(super) fn split_and_merge(stack: &mut Stack) -> Result<(), String> {
         stack.lan().heal_all();
         stack.await_ring(&all)?;
         stack.await_online(&all)?;
-        holder(stack)?;
+        await_address_holder(stack)?;
         await_same_cib(stack)?;
     }
     stack.must(0, SHORT_TIMEOUT, &[&fencing[..], &["true"]].concat()).map(drop)
@@ -151,11 +153,11 @@ pub(super) fn retire_older_hosts(stack: &mut Stack) -> Result<(), String> {
     let rest: Vec<usize> = members(stack).into_iter().filter(|host| !older.contains(host)).collect();
     for host in older {
         place_address(stack, host)?;
-        lose_power(stack, host)?;
+        cut_power_and_await_fencing(stack, host)?;
     }
     stack.await_online(&rest)?;
-    holder(stack)?;
-    if !rest.contains(&controller(stack)?) {
+    await_address_holder(stack)?;
+    if !rest.contains(&find_dc(stack)?) {
         return Err("no Debian 13 host is the DC".to_owned());
     }
     rest.iter().try_for_each(|host| place_address(stack, *host))?;

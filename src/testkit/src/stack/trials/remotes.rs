@@ -1,8 +1,8 @@
 //! A host with pacemaker_remote as a remote node, and as a guest. Two members take turns as the owner of the connection.
 
 use super::{
-    AGENT, LONG_TIMEOUT, SHORT_TIMEOUT, Stack, TIMEOUT, await_power_switch, configure, controller, crm_resource,
-    host_name, kills::kill, members, move_to, owner, remove, script,
+    AGENT, LONG_TIMEOUT, SHORT_TIMEOUT, Stack, TIMEOUT, await_power_switch, configure, crm_resource, find_dc,
+    host_name, kills::kill_and_await_restart, locate_resource, members, move_to, remove_resources, run_script,
 };
 use crate::library::unpacked;
 use std::{thread, time::Duration};
@@ -23,11 +23,12 @@ install --group=haclient --mode=640 $0/authkey /etc/pacemaker/authkey";
 /// Starts pacemaker_remote on its host.
 fn start_remote(stack: &mut Stack) -> Result<(), String> {
     let program = unpacked("pacemaker-remoted")?;
-    script(stack, stack.remote(), "mkdir -p /var/log/pacemaker")?;
+    run_script(stack, stack.remote(), "mkdir -p /var/log/pacemaker")?;
     stack.keep(stack.remote(), "remoted", &[&program.to_string_lossy()])
 }
 
-fn address(stack: &Stack) -> String {
+/// Returns the IPv4 address of the host with `pacemaker-remoted`.
+fn remote_address(stack: &Stack) -> String {
     format!("10.77.0.{}", stack.remote() + 1)
 }
 
@@ -42,15 +43,16 @@ fn await_status(stack: &Stack, expected: &[&str]) -> Result<(), String> {
     stack.until(TIMEOUT, &format!("crm_mon shows {expected:?}"), holds)
 }
 
-/// Returns when the resource on the remote node was started.
-fn started(stack: &Stack) -> Result<String, String> {
+/// Returns inode and modification time of the resource's state file on the remote host, which change with each start.
+/// Fails if the resource does not run there.
+fn resource_start_stamp(stack: &Stack) -> Result<String, String> {
     stack.must(stack.remote(), SHORT_TIMEOUT, &["stat", "--format=%i %y", STATE])
 }
 
-/// Fails unless the resource has run on without a failure since `before`.
-fn check_resource(stack: &Stack, before: &str) -> Result<(), String> {
+/// Waits for several monitors. Fails if the resource has a fail count, or if its start stamp differs from `before`.
+fn check_resource_undisturbed(stack: &Stack, before: &str) -> Result<(), String> {
     thread::sleep(MONITORED);
-    let (now, status) = (started(stack)?, stack.must(0, SHORT_TIMEOUT, &["crm_mon", "-1", "-f"])?);
+    let (now, status) = (resource_start_stamp(stack)?, stack.must(0, SHORT_TIMEOUT, &["crm_mon", "-1", "-f"])?);
     let has_failed = status.lines().any(|line| line.contains(RESOURCE) && line.contains("fail-count"));
     if now == before && !has_failed {
         Ok(())
@@ -59,11 +61,13 @@ fn check_resource(stack: &Stack, before: &str) -> Result<(), String> {
     }
 }
 
-pub(super) fn join(stack: &mut Stack) -> Result<(), String> {
-    members(stack).into_iter().chain([stack.remote()]).try_for_each(|host| script(stack, host, SHARE_KEY))?;
+/// Shares a key, starts `pacemaker-remoted` and configures the remote node with a fence device and a resource. The node
+/// must come online and run the resource.
+pub(super) fn add_remote_node(stack: &mut Stack) -> Result<(), String> {
+    members(stack).into_iter().chain([stack.remote()]).try_for_each(|host| run_script(stack, host, SHARE_KEY))?;
     start_remote(stack)?;
     let switch = stack.power.address;
-    let (server, plug) = (address(stack), host_name(stack.remote()));
+    let (server, plug) = (remote_address(stack), host_name(stack.remote()));
     configure(
         stack,
         &format!(
@@ -81,11 +85,11 @@ location vip-near vip -inf: {REMOTE}
         stack,
         &[&format!("Node {REMOTE}: online"), &format!("{RESOURCE}\t(ocf:pacemaker:Dummy):\t Started")],
     )?;
-    started(stack).map(drop)
+    resource_start_stamp(stack).map(drop)
 }
 
 /// Runs Debian's tools on the remote node: the owner of the connection relays them to its daemons.
-pub(super) fn tools(stack: &mut Stack) -> Result<(), String> {
+pub(super) fn check_remote_tools(stack: &mut Stack) -> Result<(), String> {
     let remote = stack.remote();
     let expected: [(&[&str], &str); 8] = [
         (&["crm_node", "--name"], REMOTE),
@@ -112,26 +116,28 @@ pub(super) fn tools(stack: &mut Stack) -> Result<(), String> {
 
 /// Moves the connection to each member. The resource runs on, and its failures are noticed by the new owner.
 pub(super) fn move_connection(stack: &mut Stack) -> Result<(), String> {
-    let before = started(stack)?;
+    let before = resource_start_stamp(stack)?;
     for host in members(stack) {
         move_to(stack, REMOTE, host)?;
         stack.until(TIMEOUT, &format!("the connection on {}", host_name(host)), |stack| {
-            owner(stack, REMOTE).is_ok_and(|owner| owner == host)
+            locate_resource(stack, REMOTE).is_ok_and(|owner| owner == host)
         })?;
-        check_resource(stack, &before)?;
+        check_resource_undisturbed(stack, &before)?;
         crm_resource(stack, &["--resource", REMOTE, "--clear"])?;
     }
     stack.must(stack.remote(), SHORT_TIMEOUT, &["rm", STATE])?;
-    stack.until(TIMEOUT, "the resource recovered", |stack| started(stack).is_ok())?;
+    stack.until(TIMEOUT, "the resource recovered", |stack| resource_start_stamp(stack).is_ok())?;
     await_status(stack, &[&format!("{RESOURCE}: migration-threshold=1000000 fail-count=1")])?;
     crm_resource(stack, &["--resource", RESOURCE, "--cleanup"])
 }
 
-/// Kills the controller that has the connection. Its successor must connect again before the cluster does anything else.
+/// Kills the controller that has the connection. The remote node must be online again, its resource must run on there,
+/// and no node may be fenced.
 pub(super) fn kill_controller(stack: &mut Stack) -> Result<(), String> {
-    let (before, owner, cuts) = (started(stack)?, owner(stack, REMOTE)?, stack.power.deeds().len());
-    kill(stack, owner, "pacemaker-controld")?;
-    check_resource(stack, &before)?;
+    let (before, owner, cuts) =
+        (resource_start_stamp(stack)?, locate_resource(stack, REMOTE)?, stack.power.deeds().len());
+    kill_and_await_restart(stack, owner, "pacemaker-controld")?;
+    check_resource_undisturbed(stack, &before)?;
     await_status(stack, &[&format!("Node {REMOTE}: online")])?;
     let place = stack.must(0, SHORT_TIMEOUT, &["crm_resource", "--resource", RESOURCE, "--locate"])?;
     if stack.power.deeds().len() > cuts {
@@ -140,8 +146,10 @@ pub(super) fn kill_controller(stack: &mut Stack) -> Result<(), String> {
     if place.trim_end().ends_with(REMOTE) { Ok(()) } else { Err(format!("{RESOURCE} moved: {place}")) }
 }
 
-pub(super) fn lose_owner(stack: &mut Stack) -> Result<(), String> {
-    let (before, lost) = (started(stack)?, owner(stack, REMOTE)?);
+/// Cuts the power of the member with the connection, and boots it once the other member has taken over. The resource on
+/// the remote node must run on.
+pub(super) fn power_off_connection_host(stack: &mut Stack) -> Result<(), String> {
+    let (before, lost) = (resource_start_stamp(stack)?, locate_resource(stack, REMOTE)?);
     stack.power_off(lost);
     let other = 1 - lost;
     stack.until(TIMEOUT, &format!("the connection on {}", host_name(other)), |stack| {
@@ -151,46 +159,49 @@ pub(super) fn lose_owner(stack: &mut Stack) -> Result<(), String> {
     stack.power_on(lost).map_err(|error| error.to_string())?;
     let all = members(stack);
     stack.await_ring(&all)?;
-    stack.until(TIMEOUT, "a DC", |stack| controller(stack).is_ok())?;
+    stack.until(TIMEOUT, "a DC", |stack| find_dc(stack).is_ok())?;
     await_power_switch(stack, 0)?;
     await_status(stack, &[&format!("Node {REMOTE}: online")])?;
-    check_resource(stack, &before)
+    check_resource_undisturbed(stack, &before)
 }
 
-pub(super) fn lose_remote(stack: &mut Stack) -> Result<(), String> {
+/// Cuts the remote node's power. It must be fenced and its resource must move to a member. After its boot, it must come
+/// online and run the resource again.
+pub(super) fn power_off_remote(stack: &mut Stack) -> Result<(), String> {
     let (remote, cuts) = (stack.remote(), stack.power.deeds().len());
     stack.power_off(remote);
     stack.until(TIMEOUT, "a confirmed power cut of the remote node", |stack| {
         stack.power.deeds().iter().skip(cuts).any(|cut| cut.host == host_name(remote))
     })?;
-    stack.until(TIMEOUT, "the resource on a member", |stack| owner(stack, RESOURCE).is_ok())?;
+    stack.until(TIMEOUT, "the resource on a member", |stack| locate_resource(stack, RESOURCE).is_ok())?;
     stack.restore_power(remote).map_err(|error| error.to_string())?;
     start_remote(stack)?;
     crm_resource(stack, &["--resource", REMOTE, "--cleanup"])?;
     await_status(stack, &[&format!("Node {REMOTE}: online")])?;
-    stack.until(TIMEOUT, "the resource on the remote node", |stack| started(stack).is_ok())
+    stack.until(TIMEOUT, "the resource on the remote node", |stack| resource_start_stamp(stack).is_ok())
 }
 
-/// Stops the connection, and then pacemaker_remote. (Debian's pacemaker_remote ends at once if it is stopped while it is connected.
-/// Its node is then fenced.)
+/// Stops the connection, then `pacemaker-remoted`, and removes the remote node. Its resource must move to a member
+/// without fencing. (Debian's daemon ends at once if it is stopped while connected, and its node is then fenced.)
 pub(super) fn stop_remote(stack: &mut Stack) -> Result<(), String> {
     let (remote, cuts) = (stack.remote(), stack.power.deeds().len());
     let role = ["--meta", "--set-parameter", "target-role", "--parameter-value", "Stopped"];
     crm_resource(stack, &[&["--resource", REMOTE], &role[..]].concat())?;
-    stack.until(TIMEOUT, "the resource on a member", |stack| owner(stack, RESOURCE).is_ok())?;
+    stack.until(TIMEOUT, "the resource on a member", |stack| locate_resource(stack, RESOURCE).is_ok())?;
     await_status(stack, &[&format!("Node {REMOTE}: OFFLINE")])?;
     stack.must(remote, SHORT_TIMEOUT, &["pkill", "-TERM", "-x", "pacemaker-remot"])?;
     thread::sleep(MONITORED);
     if stack.power.deeds().len() > cuts {
         return Err("the remote node was fenced although it had stopped".to_owned());
     }
-    remove(stack, &[REMOTE, RESOURCE, "far-power"], "")
+    remove_resources(stack, &[REMOTE, RESOURCE, "far-power"], "")
 }
 
-/// Runs a guest: the resource that stands for the virtual machine, and pacemaker_remote on the host that stands for its inside.
-pub(super) fn guest(stack: &mut Stack) -> Result<(), String> {
+/// Adds a guest node with a resource, moves it to each member and removes it. The resource must run after each move and
+/// stop at the end. A Dummy resource stands for the virtual machine, and the remote host for its inside.
+pub(super) fn run_guest_node(stack: &mut Stack) -> Result<(), String> {
     start_remote(stack)?;
-    let server = address(stack);
+    let server = remote_address(stack);
     configure(
         stack,
         &format!(
@@ -202,15 +213,15 @@ location {RESOURCE}-inside {RESOURCE} inf: {GUEST}
         ),
     )?;
     await_status(stack, &[&format!("Node {GUEST}: online")])?;
-    stack.until(TIMEOUT, "the resource in the guest", |stack| started(stack).is_ok())?;
+    stack.until(TIMEOUT, "the resource in the guest", |stack| resource_start_stamp(stack).is_ok())?;
     for host in members(stack) {
         move_to(stack, "machine", host)?;
         stack.until(TIMEOUT, &format!("the guest on {}", host_name(host)), |stack| {
-            owner(stack, "machine").is_ok_and(|owner| owner == host) && started(stack).is_ok()
+            locate_resource(stack, "machine").is_ok_and(|owner| owner == host) && resource_start_stamp(stack).is_ok()
         })?;
     }
-    remove(stack, &["machine", RESOURCE], "")?;
-    if started(stack).is_ok() { Err("the resource still runs in the guest".to_owned()) } else { Ok(()) }
+    remove_resources(stack, &["machine", RESOURCE], "")?;
+    if resource_start_stamp(stack).is_ok() { Err("the resource still runs in the guest".to_owned()) } else { Ok(()) }
 }
 
 /// Lets a host find the members by name: a container has the address of its host.
@@ -220,15 +231,16 @@ const NAME_HOSTS: &str = "cat /etc/hosts - > /run/hosts <<end
 end
 mount --bind /run/hosts /etc/hosts";
 
-/// Runs a bundle with one container. The host with pacemaker_remote stands for its inside.
-pub(super) fn bundle(stack: &mut Stack) -> Result<(), String> {
-    members(stack).into_iter().try_for_each(|host| script(stack, host, NAME_HOSTS))?;
+/// Adds a bundle with one container, moves it to each member and removes it. Its resource must start anew with each
+/// move and stop at the end. The remote host stands for the container's inside.
+pub(super) fn run_bundle(stack: &mut Stack) -> Result<(), String> {
+    members(stack).into_iter().try_for_each(|host| run_script(stack, host, NAME_HOSTS))?;
     let configuration = format!(
         "<bundle id='shop'><podman image='{}' replicas='1' run-command='/usr/sbin/pacemaker-remoted'/><network control-port='3121'/>
 <primitive id='{RESOURCE}' class='ocf' provider='pacemaker' type='Dummy'>
 <instance_attributes id='state'><nvpair id='state-file' name='state' value='{STATE}'/></instance_attributes>
 <operations><op id='monitor' name='monitor' interval='2s' timeout='20s'/></operations></primitive></bundle>",
-        address(stack)
+        remote_address(stack)
     );
     stack.must(0, SHORT_TIMEOUT, &["cibadmin", "--create", "--scope", "resources", "--xml-text", &configuration])?;
     let mut before = String::new();
@@ -237,17 +249,23 @@ pub(super) fn bundle(stack: &mut Stack) -> Result<(), String> {
         let other = host_name(1 - host);
         crm_resource(stack, &["--resource", "shop", "--ban", "--node", &other])?;
         stack.until(TIMEOUT, &format!("the container on {}", host_name(host)), |stack| {
-            owner(stack, "shop-podman-0").is_ok_and(|owner| owner == host)
+            locate_resource(stack, "shop-podman-0").is_ok_and(|owner| owner == host)
         })?;
         await_status(stack, &["Node shop-0: online"])?;
-        stack.until(TIMEOUT, "the resource in the container", |stack| started(stack).is_ok_and(|now| now != before))?;
-        before = started(stack)?;
-        check_resource(stack, &before)?;
+        stack.until(TIMEOUT, "the resource in the container", |stack| {
+            resource_start_stamp(stack).is_ok_and(|now| now != before)
+        })?;
+        before = resource_start_stamp(stack)?;
+        check_resource_undisturbed(stack, &before)?;
         crm_resource(stack, &["--resource", "shop", "--clear"])?;
     }
     // crmsh does not know bundles
     let stop = "crm_resource --resource shop --meta --set-parameter target-role --parameter-value Stopped
         crm_resource --wait --timeout 60s; cibadmin --delete --xml-text '<bundle id=\"shop\"/>'";
     stack.must(0, 2 * LONG_TIMEOUT, &["sh", "-e", "-c", stop])?;
-    if started(stack).is_ok() { Err("the resource still runs in the container".to_owned()) } else { Ok(()) }
+    if resource_start_stamp(stack).is_ok() {
+        Err("the resource still runs in the container".to_owned())
+    } else {
+        Ok(())
+    }
 }

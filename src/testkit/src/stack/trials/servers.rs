@@ -1,6 +1,6 @@
 //! Servers under pacemaker with Debian's agents: nginx, and PostgreSQL with its data on shared storage.
 
-use super::{SHORT_TIMEOUT, Stack, TIMEOUT, configure, host_name, members, move_to, remove, script};
+use super::{SHORT_TIMEOUT, Stack, TIMEOUT, configure, host_name, members, move_to, remove_resources, run_script};
 use std::fs;
 
 /// Prepares a host: mounts the database's folder from the shared folder `$0`, and configures a web server whose page names the
@@ -30,8 +30,8 @@ const GROUP: &str = "servers";
 const ASK: &str = "runuser -u postgres -- psql -AtXq -c";
 const FETCH: &str = "import sys, urllib.request; print(urllib.request.urlopen(sys.argv[1], timeout=5).read().decode())";
 
-/// Returns the database's answer to a query on a host.
-fn ask(stack: &Stack, host: usize, query: &str) -> Result<String, String> {
+/// Runs an SQL query with `psql` on a host and returns its output.
+fn query_database(stack: &Stack, host: usize, query: &str) -> Result<String, String> {
     stack.must(host, SHORT_TIMEOUT, &["sh", "-c", &format!("cd /; {ASK} \"$0\""), query])
 }
 
@@ -42,24 +42,24 @@ fn await_servers(stack: &Stack, host: usize, rows: &str) -> Result<(), String> {
     stack.until(TIMEOUT, &format!("the page and {rows} rows on {}", host_name(host)), |stack| {
         let fetched = stack.run(stack.client(), SHORT_TIMEOUT, &["python3", "-c", FETCH, &url]);
         fetched.is_ok_and(|output| output.stdout.contains(&page))
-            && ask(stack, host, "select count(*) from kept").is_ok_and(|output| output.trim() == rows)
+            && query_database(stack, host, "select count(*) from kept").is_ok_and(|output| output.trim() == rows)
     })
 }
 
 /// Runs both servers on each host in turn. Checks that the database keeps its rows, and that both recover from `kill -9`.
-pub(super) fn servers(stack: &mut Stack) -> Result<(), String> {
+pub(super) fn run_servers(stack: &mut Stack) -> Result<(), String> {
     let shared = stack.folder.join("database");
     fs::create_dir(&shared).map_err(|error| format!("{}: {error}", shared.display()))?;
-    members(stack).into_iter().try_for_each(|host| script(stack, host, PREPARE))?;
-    script(stack, 0, CREATE)?;
+    members(stack).into_iter().try_for_each(|host| run_script(stack, host, PREPARE))?;
+    run_script(stack, 0, CREATE)?;
     configure(stack, RESOURCES)?;
     move_to(stack, GROUP, 0)?;
-    stack.until(TIMEOUT, "the database answers on n1", |stack| ask(stack, 0, "select 1").is_ok())?;
-    ask(stack, 0, "create table kept (value int)")?;
+    stack.until(TIMEOUT, "the database answers on n1", |stack| query_database(stack, 0, "select 1").is_ok())?;
+    query_database(stack, 0, "create table kept (value int)")?;
     for (host, rows) in members(stack).into_iter().zip(1..) {
         move_to(stack, GROUP, host)?;
         stack.until(TIMEOUT, "the database takes rows", |stack| {
-            ask(stack, host, "insert into kept values (1)").is_ok()
+            query_database(stack, host, "insert into kept values (1)").is_ok()
         })?;
         await_servers(stack, host, &rows.to_string())?;
     }
@@ -72,5 +72,5 @@ pub(super) fn servers(stack: &mut Stack) -> Result<(), String> {
         })?;
         await_servers(stack, last, &rows)?;
     }
-    remove(stack, &[GROUP], "database site")
+    remove_resources(stack, &[GROUP], "database site")
 }
