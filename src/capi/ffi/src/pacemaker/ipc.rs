@@ -3,20 +3,16 @@
 //! Counterpart: `lib/common/ipc_client.c` (2.1.5). Each request has an id. A reply with another id is a late one and is dropped.
 //! After a timeout, no request is sent until the late reply has arrived.
 
-use core_pcmk_ipc::{Flags, Message, TEXT_MAX, decode, encode};
+use core_pcmk_ipc::{DecodeError, Flags, TEXT_MAX, decode, encode};
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use std::cell::RefCell;
 use std::ffi::CStr;
 use std::os::fd::{BorrowedFd, RawFd};
 use std::time::{Duration, Instant};
-use sys_pcmk_client::ConnectError;
+use sys_pcmk_client::{ConnectError, ReplyError, receive_reply};
 use sys_qb::Client;
 
-/// Delay before a request is sent again to a daemon whose buffer is full.
-const RETRY_DELAY: Duration = Duration::from_millis(1);
-/// Milliseconds between checks of the time limit while a reply is awaited.
-const REPLY_POLL_INTERVAL: i32 = 1000;
 const SEND: &CStr = c"crm_ipc_send";
 /// Maximum number of events per iteration of the main loop.
 const EVENTS_MAX: usize = 10;
@@ -149,15 +145,8 @@ impl Ipc {
             Errno::EMSGSIZE
         })?;
         let limit = timeout.map(|timeout| Instant::now() + timeout + Duration::from_secs(1));
-        loop {
-            match self.client.send(&[&bytes]) {
-                Ok(()) => return Ok(self.last_id),
-                Err(Errno::EAGAIN) if self.is_connected() && limit.is_none_or(|limit| Instant::now() < limit) => {
-                    std::thread::sleep(RETRY_DELAY);
-                }
-                Err(errno) => return Err(errno),
-            }
-        }
+        sys_pcmk_client::send_request(&self.client, &bytes, limit)?;
+        Ok(self.last_id)
     }
 
     /// Receives and discards the reply to a request that timed out, if one is due. Returns `EALREADY` if it does not
@@ -185,36 +174,25 @@ impl Ipc {
     /// the reply is still due.
     fn await_reply(&mut self, id: i32, limit: Option<Instant>) -> Result<String, Errno> {
         const FUNCTION: &CStr = c"internal_ipc_get_reply";
-        loop {
-            match self.client.receive(&mut self.buffer, REPLY_POLL_INTERVAL) {
-                Ok(length) => match self.decode_message(length) {
-                    Ok(message) if message.id == id => return Ok(message.text),
-                    Ok(message) => {
-                        crate::log!(Error, FUNCTION, "Discarding old reply {} (need {id})", message.id);
-                    }
-                    Err(errno) => return Err(errno),
-                },
-                Err(errno) if !self.is_connected() => {
-                    let service = self.service;
-                    crate::log!(Error, FUNCTION, "{service} IPC provider disconnected while waiting for message {id}");
-                    return Err(errno);
-                }
-                Err(_) => {}
-            }
-            if limit.is_some_and(|limit| Instant::now() >= limit) {
+        let log_late = |late| crate::log!(Error, FUNCTION, "Discarding old reply {late} (need {id})");
+        receive_reply(&self.client, &mut self.buffer, id, limit, log_late).map_err(|error| match error {
+            ReplyError::TimedOut => {
                 self.is_reply_pending = true;
-                return Err(Errno::ETIMEDOUT);
+                Errno::ETIMEDOUT
             }
-        }
+            ReplyError::Lost(errno) => {
+                let service = self.service;
+                crate::log!(Error, FUNCTION, "{service} IPC provider disconnected while waiting for message {id}");
+                errno
+            }
+            ReplyError::Invalid(error) => self.report_invalid_message(&error),
+        })
     }
 
-    /// Decodes the first `length` bytes of the receive buffer. Returns `EBADMSG` if they are not a valid message.
-    fn decode_message(&self, length: usize) -> Result<Message, Errno> {
-        let bytes = self.buffer.get(..length).ok_or(Errno::EBADMSG)?;
-        decode(bytes, TEXT_MAX).map_err(|(error, _)| {
-            crate::log!(Error, c"crm_ipc_decompress", "{} message: {error}", self.service);
-            Errno::EBADMSG
-        })
+    /// Logs why a received message is invalid, and returns `EBADMSG`.
+    fn report_invalid_message(&self, error: &DecodeError) -> Errno {
+        crate::log!(Error, c"crm_ipc_decompress", "{} message: {error}", self.service);
+        Errno::EBADMSG
     }
 
     /// Returns the next event, or `None` if none is waiting.
@@ -223,7 +201,10 @@ impl Ipc {
     /// An errno if the connection is lost or the message is invalid.
     pub fn next_event(&mut self) -> Result<Option<String>, Errno> {
         match self.client.event(&mut self.buffer, 0) {
-            Ok(length) => self.decode_message(length).map(|message| Some(message.text)),
+            Ok(length) => match decode(&self.buffer[..length], TEXT_MAX) {
+                Ok(message) => Ok(Some(message.text)),
+                Err((error, _)) => Err(self.report_invalid_message(&error)),
+            },
             Err(Errno::EAGAIN) => Ok(None),
             Err(errno) => Err(errno),
         }

@@ -7,15 +7,13 @@ use std::{
     sync::{Arc, Mutex, PoisonError},
     time::{Duration, Instant},
 };
-use sys_pcmk_client::connect;
+use sys_pcmk_client::{connect, receive_reply, send_request};
 use sys_poll::Readable;
 use sys_qb::Client;
 use tokio::task::spawn_blocking;
 
 /// Default timeout for a reply.
 pub const CALL_TIMEOUT: Duration = Duration::from_secs(60);
-/// Pause before a request is sent again to a daemon that had no room for it.
-const RETRY_DELAY: Duration = Duration::from_millis(1);
 
 /// An error of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -69,9 +67,10 @@ impl Connection {
         let Connection { client, call_lock } = self.clone();
         let exchange = move || {
             let _lock = call_lock.lock().unwrap_or_else(PoisonError::into_inner);
-            let deadline = Instant::now() + timeout;
-            send_until(&client, &message, deadline)?;
-            receive_reply(&client, id, deadline)
+            let deadline = Some(Instant::now() + timeout);
+            send_request(&client, &message, deadline).ok()?;
+            let reply = receive_reply(&client, &mut vec![0; client.max_message()], id, deadline, drop).ok()?;
+            Document::parse(&reply, Limits::default()).ok()
         };
         spawn_blocking(exchange).await.ok().flatten().ok_or(CallError::Lost)
     }
@@ -91,7 +90,7 @@ impl Connection {
     pub async fn send_with(&self, id: i32, message: &Document, flags: Flags) -> Result<(), CallError> {
         let message = self.encode(id, message, flags)?;
         let client = self.client.clone();
-        let send = move || send_until(&client, &message, Instant::now() + CALL_TIMEOUT);
+        let send = move || send_request(&client, &message, Some(Instant::now() + CALL_TIMEOUT)).ok();
         spawn_blocking(send).await.ok().flatten().ok_or(CallError::Lost)
     }
 
@@ -114,30 +113,6 @@ impl Connection {
                 Err(Errno::EAGAIN) if self.client.drain_notifications().is_ok() => ready.clear_ready(),
                 Err(_) => return,
             }
-        }
-    }
-}
-
-/// Sends a request, and waits for room if the daemon is behind. Returns `None` after `deadline` or any other error.
-fn send_until(client: &Client, request: &[u8], deadline: Instant) -> Option<()> {
-    loop {
-        match client.send(&[request]) {
-            Err(Errno::EAGAIN) if client.is_connected() && Instant::now() < deadline => std::thread::sleep(RETRY_DELAY),
-            result => return result.ok(),
-        }
-    }
-}
-
-/// Returns the reply to request `id`, and discards late replies to other requests. Returns `None` after `deadline`, for
-/// a lost connection, and for an invalid message.
-fn receive_reply(client: &Client, id: i32, deadline: Instant) -> Option<Document> {
-    let mut bytes = vec![0; client.max_message()];
-    loop {
-        let left = deadline.saturating_duration_since(Instant::now());
-        let length = client.receive(&mut bytes, i32::try_from(left.as_millis()).unwrap_or(i32::MAX)).ok()?;
-        let reply = decode(&bytes[..length], TEXT_MAX).ok()?;
-        if reply.id == id {
-            return Document::parse(&reply.text, Limits::default()).ok();
         }
     }
 }

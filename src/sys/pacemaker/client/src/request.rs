@@ -1,0 +1,70 @@
+//! Sends a request to a daemon and waits for its reply. Both steps block.
+
+use core_pcmk_ipc::{DecodeError, TEXT_MAX, decode};
+use nix::errno::Errno;
+use std::time::{Duration, Instant};
+use sys_qb::Client;
+
+/// Delay before a request is sent again to a daemon whose buffer is full.
+const RETRY_DELAY: Duration = Duration::from_millis(1);
+/// Maximum time between checks of the connection while a reply is awaited.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The reason why there is no reply.
+#[derive(Debug)]
+pub enum ReplyError {
+    /// The deadline has passed. The reply may still arrive.
+    TimedOut,
+    /// The connection is lost.
+    Lost(Errno),
+    /// The daemon sent something that is no message.
+    Invalid(DecodeError),
+}
+
+/// Sends an encoded request. While the daemon's buffer is full, retries until `deadline`, or forever without one.
+///
+/// # Errors
+/// `EAGAIN` after the deadline, or the errno of a lost connection or of a request that is too long.
+pub fn send_request(client: &Client, request: &[u8], deadline: Option<Instant>) -> Result<(), Errno> {
+    loop {
+        match client.send(&[request]) {
+            Err(Errno::EAGAIN) if client.is_connected() && !has_passed(deadline) => std::thread::sleep(RETRY_DELAY),
+            result => return result,
+        }
+    }
+}
+
+/// Returns the text of the reply to request `id`. Waits until `deadline`, or forever without one. Discards late replies
+/// to other requests, and passes their ids to `on_late`. `buffer` must have room for the connection's longest message.
+///
+/// # Errors
+/// See [`ReplyError`].
+pub fn receive_reply(
+    client: &Client,
+    buffer: &mut [u8],
+    id: i32,
+    deadline: Option<Instant>,
+    mut on_late: impl FnMut(i32),
+) -> Result<String, ReplyError> {
+    loop {
+        let left = deadline.map_or(POLL_INTERVAL, |deadline| deadline.saturating_duration_since(Instant::now()));
+        let milliseconds = left.min(POLL_INTERVAL).as_micros().div_ceil(1000) as i32;
+        match client.receive(buffer, milliseconds) {
+            Ok(length) => match decode(&buffer[..length], TEXT_MAX) {
+                Ok(reply) if reply.id == id => return Ok(reply.text),
+                Ok(reply) => on_late(reply.id),
+                Err((error, _)) => return Err(ReplyError::Invalid(error)),
+            },
+            Err(errno) if !client.is_connected() => return Err(ReplyError::Lost(errno)),
+            Err(_) => {}
+        }
+        if has_passed(deadline) {
+            return Err(ReplyError::TimedOut);
+        }
+    }
+}
+
+/// Returns whether there is a deadline and it is not in the future.
+fn has_passed(deadline: Option<Instant>) -> bool {
+    deadline.is_some_and(|deadline| Instant::now() >= deadline)
+}
