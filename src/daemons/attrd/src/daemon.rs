@@ -334,9 +334,9 @@ impl Daemon {
         let Some(joined) = self.joined.get() else { return };
         loop {
             let deadline = joined.attributes.borrow().deadline();
-            let wait = deadline.unwrap_or_default().saturating_sub(self.started.elapsed());
+            let wait = deadline.map(|deadline| deadline.saturating_sub(self.started.elapsed()));
             tokio::select! {
-                () = tokio::time::sleep(wait), if deadline.is_some() => {
+                () = sys_poll::sleep_for(wait) => {
                     self.with_attributes(Attributes::tick);
                 }
                 () = self.rescheduled.notified() => {}

@@ -179,9 +179,9 @@ impl Daemon {
     pub(crate) async fn run_timers(self: Rc<Daemon>) {
         loop {
             let deadline = self.manager.borrow().deadline();
-            let wait = Duration::from_secs(deadline.unwrap_or(u64::MAX)).saturating_sub(self.connections.age());
+            let wait = deadline.map(|deadline| Duration::from_secs(deadline).saturating_sub(self.connections.age()));
             tokio::select! {
-                () = tokio::time::sleep(wait), if deadline.is_some() => {
+                () = sys_poll::sleep_for(wait) => {
                     self.with_manager(Manager::tick);
                 }
                 () = self.rescheduled.notified() => {}

@@ -58,9 +58,9 @@ impl Machine {
     /// Waits until an event was handled. Calls the state machine at its deadline.
     pub(crate) async fn wait_for_change(&self) {
         let deadline = self.controller.borrow().deadline();
-        let wait = deadline.unwrap_or_default().saturating_sub(self.started.elapsed());
+        let wait = deadline.map(|deadline| deadline.saturating_sub(self.started.elapsed()));
         tokio::select! {
-            () = tokio::time::sleep(wait), if deadline.is_some() => self.handle(Controller::tick),
+            () = sys_poll::sleep_for(wait) => self.handle(Controller::tick),
             () = self.changed.notified() => {}
         }
     }

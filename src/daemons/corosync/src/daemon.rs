@@ -65,13 +65,13 @@ impl Daemon {
     /// Calls the engine, then notifies clients and wakes the tasks that have new work.
     pub(crate) fn with<R>(&self, call: impl FnOnce(&mut Engine, &mut DaemonShell) -> R) -> R {
         let inner = &mut *self.inner.borrow_mut();
-        let wake_before = inner.engine.next_deadline();
+        let wake_before = inner.engine.next_deadline().unwrap_or(Nanos::MAX);
         let result = call(&mut inner.engine, &mut inner.shell);
         inner.shell.io.clients.notify();
         if inner.shell.io.clients.need_flush() {
             self.behind.notify_one();
         }
-        if inner.engine.next_deadline() < wake_before || inner.shell.has_pending_requests() {
+        if inner.engine.next_deadline().is_some_and(|at| at < wake_before) || inner.shell.has_pending_requests() {
             self.changed.notify_one();
         }
         if self.deferred.get() && inner.engine.has_room() {

@@ -125,10 +125,8 @@ async fn watch_interface(daemon: Rc<Daemon>, downcheck: u32) {
 
 /// Sleeps until the engine's current deadline, or forever if it has none. Does not notice later changes.
 async fn wait_for_deadline(daemon: &Daemon) {
-    match daemon.next_deadline() {
-        Some(at) => tokio::time::sleep(Duration::from_nanos(at.saturating_sub(clock::monotonic()))).await,
-        None => std::future::pending().await,
-    }
+    let wait = daemon.next_deadline().map(|at| Duration::from_nanos(at.saturating_sub(clock::monotonic())));
+    sys_poll::sleep_for(wait).await;
 }
 
 /// Sends waiting events to slow clients when there is room. Clients do not report that they read, so they are polled:

@@ -67,15 +67,9 @@ impl Daemon {
     /// Calls the executor when its timers expire.
     pub(crate) async fn run_timers(self: &Rc<Daemon>) {
         loop {
-            let next = self.executor.borrow().next_timer();
-            let wait = async {
-                match next {
-                    Some(next) => tokio::time::sleep(next.saturating_sub(self.connections.age())).await,
-                    None => std::future::pending().await,
-                }
-            };
+            let wait = self.executor.borrow().next_timer().map(|next| next.saturating_sub(self.connections.age()));
             tokio::select! {
-                () = wait => self.with_executor(Executor::tick),
+                () = sys_poll::sleep_for(wait) => self.with_executor(Executor::tick),
                 () = self.timer.notified() => {}
             }
         }

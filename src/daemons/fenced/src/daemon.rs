@@ -93,15 +93,9 @@ impl Daemon {
     /// Calls the fencer when its timers expire.
     pub(crate) async fn run_timers(&self) {
         loop {
-            let next = self.fencer.borrow().next_timer();
-            let wait = async {
-                match next {
-                    Some(next) => tokio::time::sleep(next.saturating_sub(self.connections.age())).await,
-                    None => std::future::pending().await,
-                }
-            };
+            let wait = self.fencer.borrow().next_timer().map(|next| next.saturating_sub(self.connections.age()));
             tokio::select! {
-                () = wait => self.with_fencer(Fencer::tick),
+                () = sys_poll::sleep_for(wait) => self.with_fencer(Fencer::tick),
                 () = self.timer.notified() => {}
             }
         }

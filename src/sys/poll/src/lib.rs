@@ -1,12 +1,21 @@
-//! Waits for descriptors in the event loop, and limits the number of connecting clients.
+//! Waits for descriptors and timers in the event loop, and limits the number of connecting clients.
 
 mod gate;
 
 pub use gate::{AdmissionGate, HandshakeSlot};
 use std::io;
 use std::os::fd::{AsFd, AsRawFd, OwnedFd, RawFd};
+use std::time::Duration;
 use tokio::io::Interest;
 use tokio::io::unix::{AsyncFd, AsyncFdReadyGuard};
+
+/// Sleeps until a state machine's next timer expires in `wait`. Never returns for `None`, which means no timer.
+pub async fn sleep_for(wait: Option<Duration>) {
+    match wait {
+        Some(wait) => tokio::time::sleep(wait).await,
+        None => std::future::pending().await,
+    }
+}
 
 /// Reports when a descriptor becomes readable. It holds a duplicate, so the original may be closed.
 #[derive(Debug)]

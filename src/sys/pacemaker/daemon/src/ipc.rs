@@ -250,16 +250,10 @@ fn handle_requests<S: Service>(service: &Rc<S>, id: ClientId) -> Remaining {
 async fn serve_client<S: Service>(service: &Rc<S>, id: ClientId, socket: &Readable, wake: &Notify) {
     loop {
         let Some(due) = service.connections().time_until_flush(id) else { return };
-        let flush = async {
-            match due {
-                Some(wait) => tokio::time::sleep(wait).await,
-                None => std::future::pending().await,
-            }
-        };
         let mut ready = tokio::select! {
             ready = socket.ready() => match ready { Ok(ready) => ready, Err(_) => return },
             () = wake.notified() => continue,
-            () = flush => {
+            () = sys_poll::sleep_for(due) => {
                 service.connections().flush(id);
                 continue;
             }
