@@ -279,7 +279,7 @@ fn has_element_name(document: &Document, node: NodeId, name: &str) -> bool {
     document.name(node) == Some(name)
 }
 
-/// Sets a cluster option in the first pair with its name, in document order. Without one, adds it to
+/// Sets a cluster option in all pairs with its name, because any of them may be in effect. Without one, adds it to
 /// `cib-bootstrap-options`, which is created if necessary.
 pub fn set_cluster_option(cib: &mut Document, name: &str, value: &str) {
     let mut options = cib.root();
@@ -288,8 +288,8 @@ pub fn set_cluster_option(cib: &mut Document, name: &str, value: &str) {
     }
     let sets: Vec<NodeId> = cib.elements(options).collect();
     let is_option = |pair: &NodeId| cib.attribute(*pair, "name") == Some(name);
-    let known = sets.iter().flat_map(|set| cib.elements(*set)).find(is_option);
-    let pair = known.unwrap_or_else(|| {
+    let mut pairs: Vec<NodeId> = sets.iter().flat_map(|set| cib.elements(*set)).filter(is_option).collect();
+    if pairs.is_empty() {
         let first = sets.into_iter().find(|set| cib.id(*set) == Some(FIRST_OPTION_SET));
         let set = first.unwrap_or_else(|| {
             let set = cib.append_element(options, "cluster_property_set");
@@ -299,7 +299,31 @@ pub fn set_cluster_option(cib: &mut Document, name: &str, value: &str) {
         let pair = cib.append_element(set, "nvpair");
         cib.set_attribute(pair, "id", &format!("{FIRST_OPTION_SET}-{name}"));
         cib.set_attribute(pair, "name", name);
-        pair
-    });
-    cib.set_attribute(pair, "value", value);
+        pairs.push(pair);
+    }
+    for pair in pairs {
+        cib.set_attribute(pair, "value", value);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Input, Status};
+    use core_values::DateTime;
+    use core_xml::Limits;
+
+    #[test]
+    fn a_new_value_is_in_effect_if_several_sets_have_the_option() {
+        let set = |id: &str| {
+            let pair = format!("<nvpair id='{id}-watchdog' name='have-watchdog' value='true'/>");
+            format!("<cluster_property_set id='{id}'>{pair}</cluster_property_set>")
+        };
+        let sets = set("other") + &set(FIRST_OPTION_SET);
+        let text = format!("<cib><configuration><crm_config>{sets}</crm_config></configuration></cib>");
+        let mut cib = Document::parse(&text, Limits::default()).unwrap();
+        set_cluster_option(&mut cib, "have-watchdog", "false");
+        let status = Status::read(Input::new(cib, DateTime::from_timestamp(0)));
+        assert_eq!(status.options.text("have-watchdog"), Some("false"));
+    }
 }
