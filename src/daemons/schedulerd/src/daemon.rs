@@ -1,6 +1,6 @@
 //! The state that all clients share, and the handling of their requests.
 
-use crate::inputs::{ERRORS, Inputs, OTHERS, Saved, WARNINGS};
+use crate::inputs::{ERRORS, FOLDER, Inputs, OTHERS, Saved, WARNINGS};
 use core_messages::scheduler::{ACK, ACK_INVALID, NACK, Request, reply};
 use core_pcmk_ipc::{ClientId, Flags, Message, TEXT_MAX, decode, encode};
 use core_scheduler::{Settings, schedule};
@@ -49,7 +49,7 @@ impl Daemon {
             environment,
             logger,
             schemas,
-            inputs: RefCell::default(),
+            inputs: RefCell::new(Inputs::new(FOLDER.into())),
             next_transition: Cell::new(0),
             last_event: Cell::new(0),
             longest_message: Cell::new(0),

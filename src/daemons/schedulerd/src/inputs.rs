@@ -34,8 +34,10 @@ pub(crate) enum Saved {
 }
 
 /// The saved inputs.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct Inputs {
+    folder: PathBuf,
+    /// Digest of the last input, unless it was not saved.
     last_digest: Option<String>,
     last_file: Option<PathBuf>,
 }
@@ -48,27 +50,29 @@ pub(crate) fn check_folder() -> io::Result<()> {
 }
 
 impl Inputs {
-    /// Saves an input, unless it is the last one again or the limit is 0. `limit` is the value of the series' option.
+    pub(crate) fn new(folder: PathBuf) -> Inputs {
+        Inputs { folder, last_digest: None, last_file: None }
+    }
+
+    /// Saves an input, unless it has just been saved or the limit is 0. `limit` is the value of the series' option.
     /// Before writing, sets the CIB's `execution-date` to `time`, in seconds since 1970.
     pub(crate) fn save(&mut self, cib: &mut Document, time: u64, series: Series, limit: Option<&str>) -> Saved {
         let parse = |limit: &str| limit.parse().ok();
         let limit = limit.and_then(parse).or_else(|| default_option(series.option).and_then(parse)).unwrap_or(-1);
         let digest = cib_digest(cib, cib.root());
-        let is_unchanged = self.last_digest.as_ref() == Some(&digest);
-        self.last_digest = Some(digest);
         if limit == 0 {
-            self.last_file = None;
+            (self.last_digest, self.last_file) = (None, None);
             return Saved::Disabled;
         }
-        if is_unchanged {
+        if self.last_digest.as_ref() == Some(&digest) {
             return Saved::Unchanged;
         }
-        let folder = PathBuf::from(FOLDER);
-        let counter = folder.join(format!("{}.last", series.name));
+        let counter = self.folder.join(format!("{}.last", series.name));
         let number = fs::read_to_string(&counter).ok().and_then(|text| text.trim().parse::<u32>().ok()).unwrap_or(0);
-        let file = folder.join(format!("{}-{number}.bz2", series.name));
+        let file = self.folder.join(format!("{}-{number}.bz2", series.name));
         cib.set_attribute(cib.root(), "execution-date", &time.to_string());
         let written = sys_cib::write_plain(&file, cib).and_then(|()| fs::write(counter, next_number(number, limit)));
+        self.last_digest = written.is_ok().then_some(digest);
         self.last_file = Some(file);
         written.map_or_else(Saved::Failed, |()| Saved::Written)
     }
@@ -88,6 +92,20 @@ fn next_number(number: u32, limit: i64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_input_is_saved_again_only_after_a_failed_write() {
+        let folder = std::env::temp_dir().join(format!("systole-inputs-{}", std::process::id()));
+        let mut inputs = Inputs::new(folder.clone());
+        let mut save = || inputs.save(&mut Document::new("cib"), 0, OTHERS, None);
+        let without_folder = save();
+        fs::create_dir(&folder).unwrap();
+        let (with_folder, repeated) = (save(), save());
+        fs::remove_dir_all(&folder).unwrap();
+        assert!(matches!(without_folder, Saved::Failed(_)), "{without_folder:?}");
+        assert!(matches!(with_folder, Saved::Written), "{with_folder:?}");
+        assert!(matches!(repeated, Saved::Unchanged), "{repeated:?}");
+    }
 
     #[test]
     fn a_full_series_starts_again() {
