@@ -21,6 +21,6 @@ pub use dispatch::{Events, Frame, Lists, dispatch};
 pub use entry::guard;
 pub use handle_state::HandleState;
 pub use handles::Handles;
-pub use pointers::{bytes, c_str, input, output, set, set_required};
+pub use pointers::{bytes, c_str, input, output, set, set_required, set_with};
 pub use ring::CRingId;
 pub use thread::start_thread;

@@ -1,7 +1,7 @@
 //! Conversions between C and Rust: texts, nodes and result codes.
 
 pub(crate) use capi_ffi::pacemaker::{c_text, malloc_text, parse, text};
-pub(crate) use capi_ffi::set;
+pub(crate) use capi_ffi::{set, set_with};
 use core_xml::Document;
 use std::ffi::c_int;
 use std::ptr::null_mut;

@@ -1,6 +1,6 @@
 //! Reads and writes the cluster's own CIB file with its digest.
 
-use crate::convert::{EINVAL, set, text, to_c_node};
+use crate::convert::{EINVAL, set, set_with, text, to_c_node};
 use capi_ffi::pacemaker::functions;
 use core_cib::Cib;
 use core_types::LogLine;
@@ -71,10 +71,8 @@ functions! {
         log_lines(&lines, SOURCE);
         match read {
             Ok(document) => {
-                if !root.is_null() {
-                    // SAFETY: valid for a write, by the caller's contract
-                    unsafe { set(root, to_c_node(&document)) };
-                }
+                // SAFETY: null or valid for a write, by the caller's contract
+                unsafe { set_with(root, || to_c_node(&document)) };
                 0
             }
             Err(ReadError::Io(error)) => -error.raw_os_error().unwrap_or(libc::EIO),

@@ -4,7 +4,7 @@
 
 use crate::attribute_location::AttributeLocation;
 use crate::attributes::{FIND, request, update_attribute};
-use crate::convert::{EINVAL, ENXIO, c_text, malloc_text, set, text};
+use crate::convert::{EINVAL, ENXIO, c_text, malloc_text, set, set_with, text};
 use crate::requests::cib_internal_op;
 use crate::types::Cib;
 use capi_ffi::pacemaker::{Output, functions, log, results};
@@ -34,10 +34,8 @@ functions! {
         match unsafe { find_node(cib, &name) } {
             Some((found, remote)) => {
                 log!(Info, FUNCTION, "Mapped node name '{name}' to UUID {found}");
-                if !id.is_null() {
-                    // SAFETY: valid for a write, by the caller's contract
-                    unsafe { set(id, malloc_text(&found)) };
-                }
+                // SAFETY: null or valid for a write, by the caller's contract
+                unsafe { set_with(id, || malloc_text(&found)) };
                 // SAFETY: null or valid for a write
                 unsafe { set(is_remote, c_int::from(remote)) };
                 0

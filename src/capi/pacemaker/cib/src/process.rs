@@ -3,7 +3,7 @@
 //! Counterpart: `lib/cib/cib_ops.c` (2.1.5). `core_cib` does the work on a document. The result overwrites the nodes of the CIB,
 //! so that pointers to its root stay valid.
 
-use crate::convert::{EINVAL, ENXIO, root_integer, set, text, to_c_node};
+use crate::convert::{EINVAL, ENXIO, root_integer, set, set_with, text, to_c_node};
 use crate::schemas::Installed;
 use capi_ffi::pacemaker::{functions, log, results};
 use core_cib::{CallOptions, Cib, CibError, FEATURE_SET, Failure, Operation, Origin, Request};
@@ -65,7 +65,7 @@ unsafe fn apply_operation(operation: Operation, call: Call) -> c_int {
         Err(Failure { error, answer, .. }) => {
             if let Some(answer) = answer {
                 // SAFETY: null or valid for a write, by the caller's contract
-                unsafe { set(call.answer, to_c_node(&answer)) };
+                unsafe { set_with(call.answer, || to_c_node(&answer)) };
             }
             error.rc()
         }
@@ -118,7 +118,7 @@ unsafe fn query(call: Call) -> c_int {
         }
         Ok(core_cib::Answer::Made(created)) => {
             // SAFETY: null or valid for a write
-            unsafe { set(call.answer, to_c_node(&created)) };
+            unsafe { set_with(call.answer, || to_c_node(&created)) };
             0
         }
         Err(error) => error.rc(),

@@ -110,7 +110,7 @@ functions! {
             && let Some(text) = &result.output
         {
             // SAFETY: null or valid for a write, by the caller's contract
-            unsafe { capi_ffi::set(output, malloc_text(text)) };
+            unsafe { capi_ffi::set_with(output, || malloc_text(text)) };
         }
         answer.code()
     }
