@@ -23,10 +23,11 @@ impl Options {
     /// Reads the options that are in effect at a time.
     #[must_use]
     pub fn of(cib: &Document, now: &DateTime) -> Options {
-        let properties = properties(cib, now);
+        let sets = property_sets(cib);
+        let properties = merge_properties(cib, &sets, now);
         let number = |text: &str| text.trim().parse().ok().filter(|limit| *limit > 0);
         let limit = properties.get(IPC_LIMIT.name).and_then(|text| number(text));
-        let vary = property_sets(cib).iter().any(|set| cib.child(*set, Some("rule")).is_some());
+        let vary = sets.iter().any(|set| cib.child(*set, Some("rule")).is_some());
         Options {
             access_rules: properties.get(ENABLE_ACL.name).is_some_and(|text| is_true(text)),
             ipc_limit: limit.unwrap_or(QUEUE_MAX),
@@ -45,8 +46,13 @@ fn property_sets(cib: &Document) -> Vec<NodeId> {
 /// here, although the first set decides in the controller and the scheduler.
 #[must_use]
 pub fn properties(cib: &Document, now: &DateTime) -> BTreeMap<String, String> {
+    merge_properties(cib, &property_sets(cib), now)
+}
+
+/// Implements [`properties`] for the CIB's sorted sets.
+fn merge_properties(cib: &Document, sets: &[NodeId], now: &DateTime) -> BTreeMap<String, String> {
     let mut found = BTreeMap::new();
-    Context::at(now).merge_sets(cib, &property_sets(cib), true, &mut found);
+    Context::at(now).merge_sets(cib, sets, true, &mut found);
     found
 }
 
