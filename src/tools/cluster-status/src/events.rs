@@ -167,14 +167,14 @@ fn attribute_event(patchset: &Document, node: Element, path: &str, cib: &Documen
 
 /// Returns the event that a node was fenced, or could not be.
 pub(crate) fn fencing_event(details: &Details) -> Event {
-    let is_well = details.result.is_success();
-    let reason = details.result.outcome.reason.as_ref().filter(|_| !is_well);
+    let is_success = details.result.is_success();
+    let reason = details.result.outcome.reason.as_ref().filter(|_| !is_success);
     new_event(
         "fencing",
         json!({
             "node": details.target,
             "task": details.action,
-            "result": if is_well { "ok" } else { "failed" },
+            "result": if is_success { "ok" } else { "failed" },
             "reason": reason,
             "by": details.delegate,
             "for": details.client_name,

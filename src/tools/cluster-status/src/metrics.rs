@@ -89,7 +89,7 @@ fn add_scrapes(collector: &Collector, report: &Report, disks: &disks::State) {
     sources.extend(disks.drbd.as_ref().map(|drbd| ("drbd", drbd.found.is_some(), drbd.took)));
     let durations = sources.iter().map(|(name, _, took)| ([(*name).to_owned()], took.as_secs_f64()));
     collector.add("scrape_duration_seconds", "Duration of a collector scrape.", ["collector"], durations);
-    let successes = sources.iter().map(|(name, is_well, _)| ([(*name).to_owned()], flag_value(*is_well)));
+    let successes = sources.iter().map(|(name, is_success, _)| ([(*name).to_owned()], flag_value(*is_success)));
     collector.add("scrape_success", "Whether a collector succeeded.", ["collector"], successes);
 }
 

@@ -73,15 +73,15 @@ impl Delegate {
         &self,
         next: &mut VecDeque<String>,
         action: &str,
-        is_well: bool,
+        is_success: bool,
         is_required: bool,
     ) -> Option<String> {
-        if !is_well && is_required {
+        if !is_success && is_required {
             return None;
         }
         while let Some(id) = next.pop_front() {
             let device = self.devices.get(&id);
-            if device.is_some_and(|device| !is_well || device.is_required(action)) {
+            if device.is_some_and(|device| !is_success || device.is_required(action)) {
                 return Some(id);
             }
         }

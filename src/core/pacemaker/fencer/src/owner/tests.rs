@@ -222,7 +222,7 @@ impl Cluster {
         results.first()
     }
 
-    fn is_well(&self, client: &str) -> Option<bool> {
+    fn is_success(&self, client: &str) -> Option<bool> {
         self.result(client).map(FenceResult::is_success)
     }
 

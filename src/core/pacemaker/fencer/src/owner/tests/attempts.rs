@@ -36,7 +36,7 @@ fn another_fencer_is_tried_after_a_failure() {
     cluster.fence("n1", "c", "off", "n3");
     cluster.advance(4.0);
     assert_eq!(cluster.used, ["n1: off n3 a", "n1: off n3 b", "n2: off n3 a"]);
-    assert_eq!(cluster.is_well("c"), Some(true));
+    assert_eq!(cluster.is_success("c"), Some(true));
 }
 
 #[test]
@@ -45,7 +45,7 @@ fn failures_after_the_query_s_timer_are_timeouts() {
         let mut cluster = Cluster::new([("n1", vec![failing("a").timeout(20).lasting(seconds)])]);
         cluster.fence("n1", "c", "off", "n3");
         cluster.advance(20.0);
-        assert_eq!(cluster.is_well("c"), Some(false), "{seconds}");
+        assert_eq!(cluster.is_success("c"), Some(false), "{seconds}");
         assert_eq!(cluster.status("c"), Some(status), "{seconds}");
     }
 }
@@ -72,7 +72,7 @@ fn missing_devices_are_told_from_failed_ones() {
     cluster.fence("n1", "d", "off", "n3");
     cluster.advance(2.0);
     assert_eq!(cluster.status("d"), Some(ExecStatus::Done));
-    assert_eq!(cluster.is_well("d"), Some(false));
+    assert_eq!(cluster.is_success("d"), Some(false));
     cluster.nodes.get_mut("n2").unwrap().answers = false;
     cluster.fence("n1", "e", "off", "n3");
     cluster.advance(12.0);
@@ -90,7 +90,7 @@ fn another_fencer_takes_over_from_a_delegate_that_leaves() {
     assert_eq!(cluster.used.last().unwrap(), "n4: off n3 a");
     assert_eq!(cluster.totals, [("c".to_owned(), 24), ("c".to_owned(), 12)]);
     cluster.advance(10.0);
-    assert_eq!(cluster.is_well("c"), Some(true), "the new attempt has time of its own");
+    assert_eq!(cluster.is_success("c"), Some(true), "the new attempt has time of its own");
     // without another fencer, the devices are not missing
     let mut cluster = Cluster::new([("n1", vec![]), ("n2", vec![hangs("a")])]);
     cluster.fence("n1", "c", "off", "n3");
@@ -118,7 +118,7 @@ fn delays_extend_the_timeouts_of_the_owner_only() {
     assert_eq!(cluster.orders[0].timeout, 10);
     assert_eq!(cluster.orders[0].delay, 2);
     cluster.advance(13.0);
-    assert_eq!(cluster.is_well("c"), Some(true));
+    assert_eq!(cluster.is_success("c"), Some(true));
     // no delay at all
     cluster.call("n1", "d", &delayed(request("off", "n4", 10), -1));
     assert!(cluster.has_logged("Total timeout set to 12 for peer's fencing targeting n4"));

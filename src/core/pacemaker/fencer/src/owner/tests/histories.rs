@@ -58,7 +58,7 @@ fn operations_that_their_owner_does_not_list_have_failed() {
     cluster.nodes.get_mut("n2").unwrap().devices = vec![working("a")];
     cluster.synchronize("n1");
     cluster.advance(2.0);
-    assert_eq!(cluster.is_well("d"), Some(true), "the duplicate was carried out");
+    assert_eq!(cluster.is_success("d"), Some(true), "the duplicate was carried out");
 }
 
 #[test]

@@ -122,7 +122,7 @@ impl Session {
     /// Checks that no client has a second result, or a success without a device or person that confirms it.
     fn check(&self) {
         for Client { name, target, time, .. } in &self.clients {
-            if self.cluster.is_well(name) == Some(true) {
+            if self.cluster.is_success(name) == Some(true) {
                 let is_confirmed = |(end, fenced): &(f64, String)| end >= time && fenced == target;
                 assert!(self.cluster.confirmed.iter().any(is_confirmed), "{name} got an unfounded success");
             }

@@ -6,7 +6,7 @@ use super::*;
 fn a_client_gets_its_result_after_all_fencers_could_learn_it() {
     let mut cluster = Cluster::new([("n1", vec![]), ("n2", vec![working("a")])]);
     cluster.fence("n1", "c", "off", "n3");
-    assert_eq!(cluster.is_well("c"), None, "nothing ran yet");
+    assert_eq!(cluster.is_success("c"), None, "nothing ran yet");
     assert!(cluster.has_logged("Total timeout set to 12 for peer's fencing targeting n3"));
     assert!(cluster.has_logged("Requesting that n2 perform 'off' action targeting n3 | for client c (12s)"));
     assert_eq!(cluster.totals, [("c".to_owned(), 12)]);
@@ -14,9 +14,9 @@ fn a_client_gets_its_result_after_all_fencers_could_learn_it() {
     let now = cluster.now();
     cluster.owner("n1").receive_from_peer("n2", &report.2, now);
     cluster.carry_out("n1");
-    assert_eq!(cluster.is_well("c"), None, "the result is on its way to all fencers");
+    assert_eq!(cluster.is_success("c"), None, "the result is on its way to all fencers");
     cluster.deliver();
-    assert_eq!(cluster.is_well("c"), Some(true));
+    assert_eq!(cluster.is_success("c"), Some(true));
     for node in ["n1", "n2"] {
         assert_eq!(cluster.states(node), [("off n3".to_owned(), State::Done)]);
         assert!(cluster.events.contains(&(node.to_owned(), Event::Fence)));
@@ -37,7 +37,7 @@ fn the_same_request_of_another_client_shares_the_result() {
     ));
     assert!(cluster.totals.contains(&("d".to_owned(), 12)));
     cluster.advance(5.0);
-    assert_eq!(["c", "d", "e", "f"].map(|client| cluster.is_well(client)), [Some(true); 4]);
+    assert_eq!(["c", "d", "e", "f"].map(|client| cluster.is_success(client)), [Some(true); 4]);
     assert_eq!(cluster.used, ["n1: reboot n3 a", "n1: off n3 a"]);
 }
 
@@ -50,7 +50,7 @@ fn requests_of_one_client_are_separate_operations() {
     cluster.advance(5.0);
     assert_eq!(cluster.used.len(), 2);
     assert_eq!(cluster.replies["c"].len(), 2);
-    assert_eq!(cluster.is_well("d"), Some(true), "a request that equals two others has one result");
+    assert_eq!(cluster.is_success("d"), Some(true), "a request that equals two others has one result");
 }
 
 #[test]
@@ -62,7 +62,7 @@ fn duplicates_are_carried_out_when_the_owner_leaves() {
     cluster.kill("n1");
     assert_eq!(cluster.used.len(), 2, "the new operation starts at once");
     cluster.advance(2.0);
-    assert_eq!(cluster.is_well("d"), Some(true));
+    assert_eq!(cluster.is_success("d"), Some(true));
     let expected = [State::Failed, State::Done].map(|state| ("off n3".to_owned(), state));
     assert_eq!(cluster.states("n4"), expected, "nothing of the dead owner is pending");
     assert_eq!(cluster.states("n2"), expected);
@@ -78,12 +78,12 @@ fn a_recent_success_is_enough_with_tolerance() {
         Call { request, options: Options::empty(), timeout: 10 }
     };
     cluster.call("n1", "d", &tolerant("off"));
-    assert_eq!(cluster.is_well("d"), Some(true));
+    assert_eq!(cluster.is_success("d"), Some(true));
     cluster.call("n1", "e", &tolerant("reboot"));
-    assert_eq!(cluster.is_well("e"), None, "another action");
+    assert_eq!(cluster.is_success("e"), None, "another action");
     cluster.advance(10.0);
     cluster.call("n1", "f", &tolerant("off"));
-    assert_eq!(cluster.is_well("f"), None, "too long ago");
+    assert_eq!(cluster.is_success("f"), None, "too long ago");
 }
 
 #[test]
@@ -93,14 +93,14 @@ fn a_person_s_confirmation_is_an_operation_of_its_own() {
     let mut confirmation = request("off", "n3", 10);
     confirmation.options |= Options::CONFIRMED;
     cluster.send_call("n1", "d", &confirmation);
-    assert_eq!(cluster.is_well("d"), None, "other fencers do not know it yet");
+    assert_eq!(cluster.is_success("d"), None, "other fencers do not know it yet");
     cluster.deliver();
-    assert_eq!(cluster.is_well("d"), Some(true));
-    assert_eq!(cluster.is_well("c"), None);
+    assert_eq!(cluster.is_success("d"), Some(true));
+    assert_eq!(cluster.is_success("c"), None);
     let entries = cluster.list("n2");
     assert_eq!(entries[1].delegate.as_deref(), Some("a human"));
     cluster.advance(5.0);
-    assert_eq!(cluster.is_well("c"), Some(true));
+    assert_eq!(cluster.is_success("c"), Some(true));
 }
 
 #[test]
@@ -110,7 +110,7 @@ fn a_request_to_fence_this_node_is_forwarded() {
     assert_eq!(cluster.totals, [("c".to_owned(), 12)], "the new owner reports its timeout");
     assert_eq!(cluster.used, ["n2: reboot n1 a"]);
     cluster.advance(2.0);
-    assert_eq!(cluster.is_well("c"), Some(true));
+    assert_eq!(cluster.is_success("c"), Some(true));
     for node in ["n1", "n2"] {
         let entries = cluster.list(node);
         assert_eq!(entries.len(), 1, "the forwarded request is not listed");
@@ -124,14 +124,14 @@ fn a_forwarded_request_survives_its_new_owner() {
     cluster.fence("n1", "c", "reboot", "n1");
     cluster.kill("n2");
     cluster.advance(2.0);
-    assert_eq!(cluster.is_well("c"), Some(true));
+    assert_eq!(cluster.is_success("c"), Some(true));
     // a fencer that does not react to the forwarded request
     let mut cluster = Cluster::new([("n1", vec![working("a")]), ("n2", vec![])]);
     cluster.send_call("n1", "c", &request("on", "n1", 10));
     cluster.messages.clear();
     cluster.advance(12.0);
     cluster.advance(2.0);
-    assert_eq!(cluster.is_well("c"), Some(true));
+    assert_eq!(cluster.is_success("c"), Some(true));
 }
 
 #[test]

@@ -18,7 +18,7 @@ fn a_level_succeeds_only_with_all_its_devices() {
     assert!(cluster.has_logged("Requesting that n1 perform 'off' action targeting n3 using f1 | for client c (3s)"));
     cluster.advance(5.0);
     assert_eq!(cluster.used, ["f1", "t2", "f2", "t3", "t4"].map(|device| format!("n1: off n3 {device}")));
-    assert_eq!(cluster.is_well("c"), Some(true));
+    assert_eq!(cluster.is_success("c"), Some(true));
 }
 
 #[test]
@@ -38,7 +38,7 @@ fn missing_devices_lead_to_the_next_level() {
     cluster.fence("n1", "c", "off", "n3");
     cluster.advance(2.0);
     assert_eq!(cluster.used.len(), 1);
-    assert_eq!(cluster.is_well("c"), Some(true));
+    assert_eq!(cluster.is_success("c"), Some(true));
     cluster.add_level("n1", "n4", 1, &["a"]);
     cluster.fence("n1", "d", "off", "n4");
     assert_eq!(cluster.status("d"), Some(ExecStatus::NoFenceDevice));
@@ -54,7 +54,7 @@ fn a_silent_delegate_is_replaced_at_the_same_level() {
     cluster.call("n1", "c", &delayed(request("off", "n3", 10), 1));
     cluster.advance(15.0);
     assert_eq!(cluster.used, ["n0: off n3 a", "n1: off n3 a"]);
-    assert_eq!(cluster.is_well("c"), Some(true));
+    assert_eq!(cluster.is_success("c"), Some(true));
     assert_eq!(cluster.orders.iter().map(|order| order.delay).collect::<Vec<_>>(), [1, 0], "delays only apply once");
 }
 
@@ -66,7 +66,7 @@ fn a_reboot_with_several_devices_turns_all_off_before_any_on() {
     cluster.fence("n2", "d", "reboot", "n3");
     cluster.advance(5.0);
     assert_eq!(cluster.used, ["off n3 a", "off n3 b", "on n3 a", "on n3 b"].map(|run| format!("n1: {run}")));
-    assert_eq!([cluster.is_well("c"), cluster.is_well("d")], [Some(true); 2], "for others, it is a reboot");
+    assert_eq!([cluster.is_success("c"), cluster.is_success("d")], [Some(true); 2], "for others, it is a reboot");
     assert_eq!(cluster.states("n2")[0], ("reboot n3".to_owned(), State::Done));
     for text in [
         "Remapping multiple-device reboot targeting n3",
@@ -92,7 +92,7 @@ fn a_target_that_stays_off_was_rebooted() {
     cluster.add_level("n1", "n3", 1, &["off", "no_on", "required", "disallowed"]);
     cluster.fence("n1", "c", "reboot", "n3");
     cluster.advance(10.0);
-    assert_eq!(cluster.is_well("c"), Some(true));
+    assert_eq!(cluster.is_success("c"), Some(true));
     assert!(cluster.used.iter().all(|run| run.contains(": off")), "{:?}", cluster.used);
     for text in [
         "Not turning n3 back on using off because the device is configured to stay off",
@@ -112,7 +112,7 @@ fn a_failed_off_undoes_the_phases() {
     cluster.fence("n1", "c", "reboot", "n3");
     cluster.advance(5.0);
     assert_eq!(cluster.used, ["off n3 a", "off n3 b", "reboot n3 a"].map(|run| format!("n1: {run}")));
-    assert_eq!(cluster.is_well("c"), Some(true));
+    assert_eq!(cluster.is_success("c"), Some(true));
 }
 
 #[test]
@@ -124,14 +124,14 @@ fn a_timeout_while_the_target_is_turned_on_is_a_success() {
     cluster.advance(1.0);
     cluster.runs.clear();
     cluster.advance(100.0);
-    assert_eq!(cluster.is_well("c"), Some(false), "the second 'off' is not confirmed");
+    assert_eq!(cluster.is_success("c"), Some(false), "the second 'off' is not confirmed");
     let mut cluster = Cluster::new([("n1", vec![working("a"), working("b")])]);
     cluster.add_level("n1", "n3", 1, &["a", "b"]);
     cluster.fence("n1", "c", "reboot", "n3");
     cluster.advance(1.5);
     cluster.nodes.get_mut("n1").unwrap().devices.iter_mut().for_each(|device| device.behaviour = Behaviour::Hangs);
     cluster.advance(100.0);
-    assert_eq!(cluster.is_well("c"), Some(true));
+    assert_eq!(cluster.is_success("c"), Some(true));
 }
 
 #[test]
@@ -142,7 +142,7 @@ fn requests_do_not_share_a_reboot_that_turns_the_target_on() {
     cluster.advance(2.5);
     cluster.fence("n1", "d", "reboot", "n3");
     cluster.advance(10.0);
-    assert_eq!(cluster.is_well("d"), Some(true));
+    assert_eq!(cluster.is_success("d"), Some(true));
     assert_eq!(cluster.used.len(), 8);
 }
 
@@ -157,7 +157,7 @@ fn unfencing_runs_the_required_devices_of_all_levels() {
     }
     cluster.fence("n1", "c", "on", "n1");
     cluster.advance(20.0);
-    assert_eq!(cluster.is_well("c"), Some(true));
+    assert_eq!(cluster.is_success("c"), Some(true));
     for device in ["t1", "t2", "t3", "t4"] {
         assert!(cluster.used.contains(&format!("n1: on n1 {device}")), "{device}");
     }
@@ -165,7 +165,7 @@ fn unfencing_runs_the_required_devices_of_all_levels() {
     cluster.nodes.get_mut("n1").unwrap().devices[2].behaviour = Behaviour::Fails;
     cluster.fence("n1", "d", "on", "n1");
     cluster.advance(20.0);
-    assert_eq!(cluster.is_well("d"), Some(false));
+    assert_eq!(cluster.is_success("d"), Some(false));
 }
 
 #[test]

@@ -20,11 +20,11 @@ fn a_target_that_left_is_fenced_after_the_watchdog_s_time() {
     set_watchdog(&mut cluster, 30, None);
     cluster.fence("n1", "c", "reboot", "n3");
     cluster.advance(29.0);
-    assert_eq!(cluster.is_well("c"), None, "longer than the request's timeout");
+    assert_eq!(cluster.is_success("c"), None, "longer than the request's timeout");
     assert_eq!(cluster.totals, [("c".to_owned(), 30)]);
     assert_eq!(cluster.states("n1"), [("reboot n3".to_owned(), State::Running)]);
     cluster.advance(1.0);
-    assert_eq!(cluster.is_well("c"), Some(true));
+    assert_eq!(cluster.is_success("c"), Some(true));
 }
 
 #[test]
@@ -49,9 +49,9 @@ fn a_target_is_ordered_to_fence_itself_and_may_leave() {
     cluster.advance(5.0);
     cluster.kill("n2");
     cluster.advance(24.0);
-    assert_eq!(cluster.is_well("c"), None);
+    assert_eq!(cluster.is_success("c"), None);
     cluster.advance(1.0);
-    assert_eq!(cluster.is_well("c"), Some(true));
+    assert_eq!(cluster.is_success("c"), Some(true));
 }
 
 #[test]
@@ -62,10 +62,10 @@ fn a_level_continues_after_the_watchdog_s_time() {
     cluster.fence("n1", "c", "off", "n2");
     assert!(cluster.has_logged("Total timeout set to 48 "), "{:?}", cluster.log);
     cluster.advance(30.0);
-    assert_eq!(cluster.is_well("c"), None);
+    assert_eq!(cluster.is_success("c"), None);
     assert_eq!(cluster.used.last().unwrap().as_str(), "n1: off n2 a");
     cluster.advance(1.0);
-    assert_eq!(cluster.is_well("c"), Some(true));
+    assert_eq!(cluster.is_success("c"), Some(true));
 }
 
 #[test]
@@ -74,5 +74,5 @@ fn turning_on_needs_an_answer() {
     set_watchdog(&mut cluster, 5, None);
     cluster.fence("n1", "c", "on", "n2");
     cluster.advance(30.0);
-    assert_eq!(cluster.is_well("c"), Some(false));
+    assert_eq!(cluster.is_success("c"), Some(false));
 }
