@@ -35,7 +35,7 @@ fn keys() -> Keys {
 
 /// Makes a node encrypt its packets and accept no others.
 fn encrypt(world: &mut SimulatedNetwork, node: usize) {
-    world.with(node, |knet, shell| {
+    world.with_node(node, |knet, shell| {
         let used = knet.set_keys(1, Some(keys())).and_then(|()| knet.use_keys(1, shell));
         used.expect("the node had no keys");
         knet.allow_clear(false, shell);
@@ -50,7 +50,7 @@ pub fn run(input: &[u8]) {
     if encrypted {
         (0..2).for_each(|node| encrypt(&mut world, node));
     }
-    world.form();
+    world.await_links();
     let mut steps = 0;
     for record in records::read(input) {
         steps += 1;
@@ -81,7 +81,7 @@ pub fn run(input: &[u8]) {
                 }
             }
         }
-        assert!((0..2).all(|node| world.heard(node).iter().all(|frame| frame.len() <= FRAME_MAX)));
+        assert!((0..2).all(|node| world.take_received(node).iter().all(|frame| frame.len() <= FRAME_MAX)));
     }
     check_recovery(&mut world, steps);
 }
@@ -89,13 +89,13 @@ pub fn run(input: &[u8]) {
 /// Checks that the links recover by themselves. An attacker that sends future sequence numbers can make a node drop as many
 /// frames.
 fn check_recovery(world: &mut SimulatedNetwork, steps: usize) {
-    world.form();
+    world.await_links();
     for (from, to) in [(0, 1), (1, 0)] {
         for _ in 0..=steps {
             world.send(from, None, &[1; 4000]);
             world.run(2 * MILLIS);
         }
-        assert!(world.heard(to).contains(&vec![1; 4000]), "frames arrive after the input: {}", world.log(to));
+        assert!(world.take_received(to).contains(&vec![1; 4000]), "frames arrive after the input: {}", world.log(to));
     }
 }
 

@@ -3,7 +3,7 @@
 //!
 //! Hosts and networks are counted from 0. Host `h` is called `n{h+1}`. On network `n` it has the device `e{n}` with [`address`]
 //! and [`address6`]. A network is a [`Switch`] of this process, or one of the kernel's bridges for benchmarks: no packet leaves
-//! it. Needs root, TAP devices or the kernel's bridges, iproute2 and util-linux: [`missing`] names what is missing.
+//! it. Needs root, TAP devices or the kernel's bridges, iproute2 and util-linux: [`skip_reason`] names what is missing.
 
 use crate::{
     host::{Host, Outcome, System},
@@ -60,7 +60,7 @@ fn octet(number: usize) -> u8 {
 
 /// Returns why virtual hosts can't run here, or `None` if they can.
 #[must_use]
-pub fn missing() -> Option<String> {
+pub fn skip_reason() -> Option<String> {
     if !nix::unistd::geteuid().is_root() {
         return Some("virtual hosts on a network need root".to_owned());
     }
@@ -282,7 +282,7 @@ impl Lan {
     }
 
     /// Blocks packets from a host to another one on a network, in this direction only.
-    pub fn cut_way(&self, network: usize, from: usize, to: usize) {
+    pub fn cut_direction(&self, network: usize, from: usize, to: usize) {
         self.set_open(network, from, to, false);
     }
 

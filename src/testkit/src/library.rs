@@ -41,7 +41,7 @@ impl Drop for Folder {
 /// # Panics
 /// The build fails.
 #[must_use]
-pub fn built(name: &str, major: u32) -> Folder {
+pub fn build_library(name: &str, major: u32) -> Folder {
     let package = format!("capi-{name}");
     let from = build(&package);
     let library = Folder::new(&package);

@@ -93,7 +93,7 @@ pub fn prepare(host: &Host, script: &str) -> io::Result<()> {
 }
 
 /// Allows the cluster's user to use corosync, as pacemakerd does.
-pub fn allow(host: &Host) -> io::Result<()> {
+pub fn allow_cluster_user(host: &Host) -> io::Result<()> {
     host.write("/etc/corosync/uidgid.d/pacemaker", "uidgid {\n\tuid: hacluster\n\tgid: haclient\n}\n")
 }
 
@@ -107,9 +107,9 @@ pub fn corosync_with(host: &Host, program: &str, system: &str) -> io::Result<Run
     let configuration = Transport::Knet.configuration().replace("name: alone", "name: n1");
     let configuration = configuration.replace("system {\n", &format!("system {{\n\t{system}\n"));
     host.write("/etc/corosync/corosync.conf", &configuration)?;
-    allow(host)?;
+    allow_cluster_user(host)?;
     let mut corosync = Running::spawn(host, program, &["-f"], Stdio::null())?;
-    corosync.serves(host, "cpg")?;
+    corosync.try_await_socket(host, "cpg")?;
     Ok(corosync)
 }
 
@@ -117,7 +117,7 @@ pub fn corosync_with(host: &Host, program: &str, system: &str) -> io::Result<Run
 pub fn cib_manager(host: &Host, program: &str, output: Stdio) -> io::Result<Running> {
     let arguments = [&AS_CLUSTER_USER[1..], &IN_CLUSTER, &[program]].concat();
     let mut manager = Running::spawn(host, AS_CLUSTER_USER[0], &arguments, output)?;
-    manager.serves(host, "cib_shm")?;
+    manager.try_await_socket(host, "cib_shm")?;
     Ok(manager)
 }
 
@@ -125,7 +125,7 @@ pub fn cib_manager(host: &Host, program: &str, output: Stdio) -> io::Result<Runn
 pub fn executor(host: &Host, program: &str) -> io::Result<Running> {
     let settings = ["PCMK_stderr=no", "PCMK_logfile=/run/log", "NOTIFY_SOCKET=/run/no", program];
     let mut executor = Running::spawn(host, "env", &settings, Stdio::null())?;
-    executor.serves(host, "lrmd")?;
+    executor.try_await_socket(host, "lrmd")?;
     Ok(executor)
 }
 
@@ -133,13 +133,13 @@ pub fn executor(host: &Host, program: &str) -> io::Result<Running> {
 pub fn fencer(host: &Host, program: &str, options: &[&str]) -> io::Result<Running> {
     let arguments = [&IN_CLUSTER[1..], &[program], options].concat();
     let mut fencer = Running::spawn(host, IN_CLUSTER[0], &arguments, Stdio::null())?;
-    fencer.serves(host, "stonith-ng")?;
+    fencer.try_await_socket(host, "stonith-ng")?;
     Ok(fencer)
 }
 
 /// Makes the host's next CIB manager listen on port 1234, and with TLS on 1235. `hacluster` can log in with `secret`: a manager
 /// that does not run as root can check only its own user's password.
-pub fn let_in(host: &Host) -> io::Result<()> {
+pub fn enable_remote_cib_login(host: &Host) -> io::Result<()> {
     prepare(host, PORTS)
 }
 
@@ -191,14 +191,14 @@ impl Running {
     /// # Panics
     /// The daemon ends, or exceeds the time limit.
     pub fn await_socket(&mut self, host: &Host, name: &str) {
-        self.serves(host, name).expect("it serves");
+        self.try_await_socket(host, name).expect("it serves");
     }
 
     /// Waits until the daemon serves a socket. Fails if the daemon ends or exceeds the time limit.
-    pub fn serves(&mut self, host: &Host, name: &str) -> io::Result<()> {
+    pub fn try_await_socket(&mut self, host: &Host, name: &str) -> io::Result<()> {
         let until = Instant::now() + TIMEOUT;
         while !host.listening()?.iter().any(|socket| socket == name) {
-            if !self.runs() {
+            if !self.is_running() {
                 return Err(io::Error::other(format!("the daemon ended before it served {name}")));
             }
             if Instant::now() > until {
@@ -210,7 +210,7 @@ impl Running {
     }
 
     /// Returns whether the daemon runs.
-    pub fn runs(&mut self) -> bool {
+    pub fn is_running(&mut self) -> bool {
         matches!(self.0.try_wait(), Ok(None))
     }
 

@@ -100,25 +100,25 @@ impl Rogue {
     }
 
     /// Writes 32-bit words into a ring buffer's header or data file, each at an offset in bytes.
-    pub fn poke(&self, ring: Ring, part: Part, words: &[(usize, u32)]) -> io::Result<()> {
+    pub fn write_words(&self, ring: Ring, part: Part, words: &[(usize, u32)]) -> io::Result<()> {
         let file = self.file(ring, part)?;
         words.iter().try_for_each(|(at, word)| file.write_all_at(&word.to_ne_bytes(), *at as u64))
     }
 
     /// Writes a chunk header to the request ring buffer, at a position in words. The chunk is not counted yet.
-    pub fn place(&self, position: u32, length: u32, marker: u32) -> io::Result<()> {
+    pub fn write_chunk_header(&self, position: u32, length: u32, marker: u32) -> io::Result<()> {
         let at = |steps| self.geometry.after(position, steps) as usize * 4;
-        self.poke(Ring::Request, Part::Data, &[(at(0), length), (at(1), marker)])
+        self.write_words(Ring::Request, Part::Data, &[(at(0), length), (at(1), marker)])
     }
 
     /// Sets the number of chunks in the request ring buffer.
     pub fn count(&self, chunks: u32) -> io::Result<()> {
-        self.poke(Ring::Request, Part::Header, &[(header::SEMAPHORE, chunks)])
+        self.write_words(Ring::Request, Part::Header, &[(header::SEMAPHORE, chunks)])
     }
 
     /// Writes a chunk header with this length to the ring buffer's start, counts the chunk and notifies the server.
     pub fn inject(&self, length: u32) -> io::Result<()> {
-        self.place(0, length, CHUNK_READY)?;
+        self.write_chunk_header(0, length, CHUNK_READY)?;
         self.count(1)?;
         self.notify(1);
         Ok(())

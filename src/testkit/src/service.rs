@@ -80,7 +80,7 @@ impl Service {
     pub fn alive(&mut self) -> bool {
         match self {
             Service::Corosync(daemon) => daemon.alive(),
-            Service::Pacemaker(_, daemons) => daemons.iter_mut().all(Running::runs),
+            Service::Pacemaker(_, daemons) => daemons.iter_mut().all(Running::is_running),
         }
     }
 }

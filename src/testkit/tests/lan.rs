@@ -14,7 +14,7 @@ use testkit::{
 /// Returns whether a test must be skipped, and prints why. It writes to stderr itself, because libtest hides the output of a
 /// passing test.
 fn should_skip(test: &str) -> bool {
-    let reason = lan::missing();
+    let reason = lan::skip_reason();
     if let Some(reason) = &reason {
         writeln!(stderr(), "skipped: {test}: {reason}").expect("stderr is open");
     }
@@ -62,7 +62,7 @@ fn cuts_block_only_the_named_connections() {
     let all: Vec<u8> = (0..20).collect();
     let none = Vec::<u8>::new();
     assert_eq!(arriving(0, 1, 0), all);
-    lan.cut_way(0, 0, 1);
+    lan.cut_direction(0, 0, 1);
     assert_eq!(arriving(0, 2, 0), all);
     assert_eq!(arriving(0, 1, 0), none);
     assert_eq!(arriving(0, 1, 1), all, "the other network");

@@ -9,7 +9,7 @@ use crate::{
     stage::{self, Stage},
 };
 use std::{collections::BTreeSet, fs};
-use testkit::{cluster::conf::Wire, lan, stack::Stack};
+use testkit::{cluster::conf::NetworkSettings, lan, stack::Stack};
 
 /// The browser.
 const CHROMIUM: &str = "/usr/bin/chromium";
@@ -27,7 +27,7 @@ const TIMEOUT: u64 = 60;
 /// other nodes must report the same incident ids. Writes screenshots to the target folder.
 pub(crate) fn browser(members: &str, staged: bool) -> Result<()> {
     let stage = if staged { Stage::for_release()? } else { stage::build_and_stage()? };
-    if let Some(reason) = packages::for_pacemaker().err().or_else(lan::missing) {
+    if let Some(reason) = packages::for_pacemaker().err().or_else(lan::skip_reason) {
         println!("skipped: {reason}");
         return Ok(());
     }
@@ -37,7 +37,13 @@ pub(crate) fn browser(members: &str, staged: bool) -> Result<()> {
     }
     let folder = layout::target()?.join("browser");
     let quorum = if members.len() == 2 { "\ttwo_node: 1\n\twait_for_all: 0\n" } else { "" };
-    let mut stack = pacemaker::start_hosts_in(&folder, members, Wire { crypto: true, ..Wire::KNET }, quorum, &stage)?;
+    let mut stack = pacemaker::start_hosts_in(
+        &folder,
+        members,
+        NetworkSettings { crypto: true, ..NetworkSettings::KNET },
+        quorum,
+        &stage,
+    )?;
     stack.start_all()?;
     repeats::configure_fencing_and_address(&stack, "pcmk_delay_max=0")?;
     let lost = stack.holders(ADDRESS).first().copied().unwrap_or_default();
@@ -45,22 +51,22 @@ pub(crate) fn browser(members: &str, staged: bool) -> Result<()> {
     let own = others[0];
     let program = stage.program(VIEWER).to_string_lossy().into_owned();
     for host in &others {
-        stack.keep(*host, EVENTS, &[&program, "--follow", "--json"])?;
+        stack.spawn_background(*host, EVENTS, &[&program, "--follow", "--json"])?;
     }
-    stack.keep(own, VIEWER, &[&program, "--serve"])?;
-    stack.until(TIMEOUT, "the page", |stack| {
+    stack.spawn_background(own, VIEWER, &[&program, "--serve"])?;
+    stack.wait_until(TIMEOUT, "the page", |stack| {
         stack.run(own, 5, &["curl", "-s", PAGE]).is_ok_and(|output| output.stdout.contains("/resource/vip"))
     })?;
     save_screenshot(&stack, own, "before.png", "1200,1000")?;
     save_screenshot(&stack, own, "phone.png", "500,1000")?;
     let debugging = "--remote-debugging-port=9222";
-    stack.keep(own, "chromium", &[&[CHROMIUM], &OPTIONS[..], &[debugging, PAGE]].concat())?;
+    stack.spawn_background(own, "chromium", &[&[CHROMIUM], &OPTIONS[..], &[debugging, PAGE]].concat())?;
     await_title(&stack, own, "\"title\": \"clusters\"")?;
     println!("the open page shows a cluster that is well");
     stack.power_off(lost);
     await_title(&stack, own, &format!("{} is ", lan::host_name(lost)))?;
     println!("the open page shows that {} is lost", lan::host_name(lost));
-    stack.until(TIMEOUT, "the address on another node", |stack| {
+    stack.wait_until(TIMEOUT, "the address on another node", |stack| {
         stack.holders(ADDRESS).first().is_some_and(|holder| others.contains(holder))
     })?;
     save_screenshot(&stack, own, "after.png", "1200,910")?;
@@ -90,12 +96,12 @@ fn save_screenshot(stack: &Stack, host: usize, name: &str, size: &str) -> Result
     let (file, size) = (format!("--screenshot={}", path.display()), format!("--window-size={size}"));
     // the stream of updates never ends
     let own = ["--timeout=3000", "--user-data-dir=/run/home/pictures", &file, &size, PAGE];
-    stack.must(host, 30, &[&[CHROMIUM], &OPTIONS[..4], &own[..]].concat()).map(drop)
+    stack.run_checked(host, 30, &[&[CHROMIUM], &OPTIONS[..4], &own[..]].concat()).map(drop)
 }
 
 /// Waits until the title of the open page contains a text.
 fn await_title(stack: &Stack, host: usize, text: &str) -> Result<()> {
-    stack.until(TIMEOUT, &format!("{text} in the title of the page"), |stack| {
+    stack.wait_until(TIMEOUT, &format!("{text} in the title of the page"), |stack| {
         let pages = stack.run(host, 5, &["curl", "-s", "http://127.0.0.1:9222/json/list"]);
         pages.is_ok_and(|pages| pages.stdout.contains(text))
     })

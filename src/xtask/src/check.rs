@@ -233,14 +233,14 @@ fn compare_with_reference(tally: &mut Tally, stage: &Stage, folder: Option<&str>
 
 /// Runs the short selection of `make clusters`, all clusters at the same time. Skips it if this machine can't run them.
 fn run_short_clusters(tally: &mut Tally, stage: &Stage) {
-    if let Some(reason) = lan::missing() {
+    if let Some(reason) = lan::skip_reason() {
         return tally.skip(&format!("clusters: {reason}"));
     }
     let mut report = |verdict: Step, seconds| {
         println!("({seconds} s)");
         tally.record(&verdict.name, verdict.outcome);
     };
-    let trials = trials::short();
+    let trials = trials::short_trials();
     let width = trials.len();
     if let Err(reason) = clusters::run_trials(trials, SEED, width, stage, &mut report) {
         tally.fail(&format!("clusters: {reason}"));

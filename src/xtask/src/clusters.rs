@@ -48,7 +48,7 @@ const ARM64: &str = "arm64";
 impl Choice {
     /// Returns the trials that `--short` and `--only` select, each with the faults that `--fault` selects.
     fn trials(&self) -> Vec<Trial> {
-        let mut trials = if self.short { trials::short() } else { trials::table() };
+        let mut trials = if self.short { trials::short_trials() } else { trials::all_trials() };
         trials.retain(|trial| trial.name().contains(&self.only));
         trials.iter_mut().for_each(|trial| trial.faults.retain(|fault| fault.name.contains(&self.fault)));
         trials
@@ -70,7 +70,7 @@ impl Choice {
 pub(crate) fn clusters(choice: &Choice) -> Result<()> {
     packages::for_check()?;
     let stage = if choice.staged { Stage::for_release()? } else { stage::build_and_stage()? };
-    if let Some(reason) = lan::missing() {
+    if let Some(reason) = lan::skip_reason() {
         return Err(format!("no clusters: {reason}"));
     }
     let (mut trials, seed) = (choice.trials(), choice.seed);
@@ -114,7 +114,7 @@ fn run_soak(length: Duration, stage: &Stage) -> Result<()> {
     println!("{SOAK}: {} minutes; logs and samples: {}", length.as_secs() / 60, folder.display());
     let figures = soak::run(&daemons, length, &folder)?;
     println!("{figures}");
-    figures.judge()
+    figures.check_limits()
 }
 
 /// Runs trials with the staged files, `width` at a time. Passes each step's result and its duration in seconds to

@@ -8,7 +8,7 @@ use crate::{
 };
 use std::{path::Path, time::Instant};
 use testkit::{
-    cluster::conf::Wire,
+    cluster::conf::NetworkSettings,
     lan,
     stack::{
         Stack,
@@ -88,7 +88,7 @@ const MIGRATION: &str = "migration";
 /// trial. Skips trials with a message if this machine can't run them.
 pub(crate) fn pacemaker(only: &str, staged: bool) -> Result<()> {
     let stage = if staged { Stage::for_release()? } else { stage::build_and_stage()? };
-    if let Some(reason) = packages::for_pacemaker().err().or_else(lan::missing) {
+    if let Some(reason) = packages::for_pacemaker().err().or_else(lan::skip_reason) {
         println!("skipped: all trials: {reason}");
         return Ok(());
     }
@@ -139,14 +139,20 @@ pub(crate) fn pacemaker(only: &str, staged: bool) -> Result<()> {
 fn start_hosts(members: &str, quorum: &str, stage: &Stage) -> Result<Stack> {
     let folder = layout::target()?.join("pacemaker").join(members);
     println!("{members}: logs in {}", folder.display());
-    start_hosts_in(&folder, members, Wire { crypto: true, ..Wire::KNET }, quorum, stage)
+    start_hosts_in(&folder, members, NetworkSettings { crypto: true, ..NetworkSettings::KNET }, quorum, stage)
 }
 
 /// Starts a host for each letter of `members` (see [`TRIALS`]), with logs in `folder`. `quorum` has additional lines
 /// for the quorum section. No daemon runs yet.
-pub(crate) fn start_hosts_in(folder: &Path, members: &str, wire: Wire, quorum: &str, stage: &Stage) -> Result<Stack> {
+pub(crate) fn start_hosts_in(
+    folder: &Path,
+    members: &str,
+    settings: NetworkSettings,
+    quorum: &str,
+    stage: &Stage,
+) -> Result<Stack> {
     let builds = builds::for_hosts(members, stage)?;
-    let mut stack = Stack::start(&builds, wire, quorum, folder).map_err(|error| error.to_string())?;
+    let mut stack = Stack::start(&builds, settings, quorum, folder).map_err(|error| error.to_string())?;
     for (host, letter) in members.chars().enumerate() {
         replace_daemons(&mut stack, host, letter, stage)?;
     }

@@ -12,7 +12,7 @@ use std::{
     time::{Duration, Instant, SystemTime},
 };
 use testkit::{
-    cluster::conf::Wire,
+    cluster::conf::NetworkSettings,
     lan::{self, host_name},
     stack::{Stack, power::AGENT},
 };
@@ -79,7 +79,7 @@ enum Fault {
 /// if a round fails. Only [`Fault::RandomSplit`] may end with both nodes fenced.
 pub(crate) fn repeats(choice: &Choice) -> Result<()> {
     let stage = if choice.staged { Stage::for_release()? } else { stage::build_and_stage()? };
-    if let Some(reason) = packages::for_pacemaker().err().or_else(lan::missing) {
+    if let Some(reason) = packages::for_pacemaker().err().or_else(lan::skip_reason) {
         println!("skipped: {reason}");
         return Ok(());
     }
@@ -113,9 +113,9 @@ pub(crate) fn repeats(choice: &Choice) -> Result<()> {
 /// measured times, without rounds in which both nodes were fenced.
 fn repeat_on_cluster(choice: &Choice, number: u32, rounds: u32, stage: &Stage) -> Result<Vec<Duration>> {
     let folder = layout::target()?.join("repeats").join(number.to_string());
-    let wire = Wire { crypto: true, token: choice.token, ..Wire::KNET };
+    let settings = NetworkSettings { crypto: true, token: choice.token, ..NetworkSettings::KNET };
     let quorum = if choice.members.len() == 2 { "\ttwo_node: 1\n\twait_for_all: 0\n" } else { "" };
-    let mut stack = pacemaker::start_hosts_in(&folder, &choice.members, wire, quorum, stage)?;
+    let mut stack = pacemaker::start_hosts_in(&folder, &choice.members, settings, quorum, stage)?;
     stack.start_all()?;
     configure_fencing_and_address(
         &stack,
@@ -167,11 +167,11 @@ pub(crate) fn configure_fencing_and_address(stack: &Stack, delay: &str) -> Resul
     let names = format!("pcmk_host_list={}", names.join(" "));
     let agent = format!("stonith:{AGENT}");
     let parameters = ["params", &ip, &port, &names, delay];
-    stack.must(0, 30, &[&["crm", "configure", "primitive", "power", &agent], &parameters[..]].concat())?;
+    stack.run_checked(0, 30, &[&["crm", "configure", "primitive", "power", &agent], &parameters[..]].concat())?;
     let address = format!("ip={ADDRESS}");
     let vip = ["crm", "configure", "primitive", "vip", "ocf:heartbeat:IPaddr2", "params", &address, "cidr_netmask=24"];
-    stack.must(0, 30, &vip)?;
-    stack.until(TIMEOUT, "the address on a node", |stack| stack.holders(ADDRESS).len() == 1)
+    stack.run_checked(0, 30, &vip)?;
+    stack.wait_until(TIMEOUT, "the address on a node", |stack| stack.holders(ADDRESS).len() == 1)
 }
 
 /// Adds dummy resources with a monitor, and waits until they run.
@@ -181,7 +181,7 @@ fn add_resources(stack: &Stack, count: usize) -> Result<()> {
             echo \"<operations><op id='r$i-monitor' name='monitor' interval='60s'/></operations></primitive>\"
         done; echo '</resources>'; } | cibadmin --modify --allow-create --scope resources --xml-pipe";
     if count > 0 {
-        stack.must(0, 30, &["sh", "-c", add, &count.to_string()])?;
+        stack.run_checked(0, 30, &["sh", "-c", add, &count.to_string()])?;
     }
     await_resources(stack, count)
 }
@@ -197,13 +197,13 @@ fn await_resources(stack: &Stack, count: usize) -> Result<()> {
         let Ok(output) = stack.run(survivor(stack), 30, &["crm_mon", "-1"]) else { return false };
         output.stdout.lines().filter(|line| line.contains(":Dummy") && line.contains("Started")).count() == count
     };
-    stack.until(START_TIMEOUT, "all resources running", run)
+    stack.wait_until(START_TIMEOUT, "all resources running", run)
 }
 
 /// Returns the resident memory of all of pacemaker's daemons on the first node with power, in KiB.
 fn pacemaker_memory_kib(stack: &Stack) -> Result<u64> {
     let read = "for pid in $(pgrep pacemaker); do grep VmRSS /proc/$pid/status; done";
-    let lines = stack.must(survivor(stack), 30, &["sh", "-c", read])?;
+    let lines = stack.run_checked(survivor(stack), 30, &["sh", "-c", read])?;
     Ok(lines.split_whitespace().filter_map(|word| word.parse::<u64>().ok()).sum())
 }
 
@@ -211,15 +211,15 @@ fn pacemaker_memory_kib(stack: &Stack) -> Result<u64> {
 /// time until the fencing, or `None` if both were fenced.
 fn split_cluster(stack: &mut Stack) -> Result<Option<Duration>> {
     let begin = Instant::now();
-    (0..2).for_each(|node| stack.lan().cut_way(0, node, 1 - node));
+    (0..2).for_each(|node| stack.lan().cut_direction(0, node, 1 - node));
     let is_on = |stack: &Stack| [0, 1].map(|host| stack.has_power(host));
-    stack.until(TIMEOUT, "a node without power", |stack| is_on(stack) != [true, true])?;
+    stack.wait_until(TIMEOUT, "a node without power", |stack| is_on(stack) != [true, true])?;
     let time = begin.elapsed();
     thread::sleep(SURVIVAL);
     if is_on(stack) == [false, false] {
         return Ok(None);
     }
-    stack.until(TIMEOUT, "the address on the survivor", |stack| stack.holders(ADDRESS).len() == 1)?;
+    stack.wait_until(TIMEOUT, "the address on the survivor", |stack| stack.holders(ADDRESS).len() == 1)?;
     Ok(Some(time))
 }
 
@@ -234,11 +234,11 @@ fn stay_busy(stack: &Stack) -> Result<Option<Duration>> {
         .map(|number| stack.spawn(stack.client(), &format!("busy-{number}"), &work))
         .collect::<std::io::Result<Vec<_>>>()
         .map_err(|error| error.to_string())?;
-    while busy.iter_mut().any(testkit::cluster::ring::Program::alive) {
+    while busy.iter_mut().any(testkit::cluster::ring::Program::is_alive) {
         thread::sleep(SURVIVAL);
     }
     let after: Vec<usize> = (0..stack.size()).map(changes).collect();
-    if after != before || !stack.power.deeds().is_empty() {
+    if after != before || !stack.power.power_cuts().is_empty() {
         return Err("a node lost contact".to_owned());
     }
     Ok(Some(begin.elapsed()))
@@ -248,7 +248,7 @@ fn stay_busy(stack: &Stack) -> Result<Option<Duration>> {
 fn fail_over(stack: &mut Stack) -> Result<Option<Duration>> {
     // the returned node may take the address or the fence device
     thread::sleep(SURVIVAL);
-    stack.until(TIMEOUT, "the address on a node", |stack| stack.holders(ADDRESS).len() == 1)?;
+    stack.wait_until(TIMEOUT, "the address on a node", |stack| stack.holders(ADDRESS).len() == 1)?;
     let lost = stack.holders(ADDRESS).first().copied().unwrap_or_default();
     let begin = SystemTime::now();
     stack.power_off(lost);

@@ -26,7 +26,7 @@ const LOG_MESSAGES: [&str; 10] = [
 fn run(manager: &str, more: &str) -> Option<(String, String)> {
     let required = ["/usr/sbin/cibadmin", "/usr/bin/python3", COROSYNC, REFERENCE];
     let host = pacemaker::host("remote clients", &required, &[])?;
-    pacemaker::let_in(&host).expect("a CIB with ports");
+    pacemaker::enable_remote_cib_login(&host).expect("a CIB with ports");
     host.write("/run/remote.py", CLIENTS).expect("a file of the host");
     let _corosync = pacemaker::corosync(&host, COROSYNC).expect("corosync");
     let log = std::fs::File::create(host.path("/run/manager.log")).expect("a file of the host");
@@ -34,7 +34,7 @@ fn run(manager: &str, more: &str) -> Option<(String, String)> {
     pacemaker::await_changes(&host).expect("a CIB manager that accepts changes");
     let clients = shell(&host, &format!("python3 /run/remote.py {more} 2>&1"));
     let log_text = std::fs::read_to_string(host.path("/run/manager.log")).expect("a log");
-    assert!(clients.success() && daemon.runs(), "{clients:?} {log_text}");
+    assert!(clients.success() && daemon.is_running(), "{clients:?} {log_text}");
     Some((clients.stdout, log_text))
 }
 

@@ -107,13 +107,13 @@ fn compare(systole_output: &str, reference_output: &str) {
 #[test]
 fn debian_s_daemon_sends_the_same_messages_with_systole_s_libcrmservice() {
     let (Some(one), Some(other)) = (host("the library"), host("the library")) else { return };
-    let library = testkit::library::built("crmservice", 28);
+    let library = testkit::library::build_library("crmservice", 28);
     std::os::unix::fs::symlink(&library.0, one.path("/run/libraries")).expect("a link of the host");
     let (mut systole, mut reference) = (start(&one, REFERENCE), start(&other, REFERENCE));
     let mapped = shell(&one, "cat /proc/$(pgrep -f '[/]usr/lib/pacemaker/pacemaker-execd$')/maps").stdout;
     assert!(mapped.contains("/libcrmservice.so\n") && !mapped.contains("/libcrmservice.so.28."), "{mapped}");
     compare(&client_on(&one, "session"), &client_on(&other, "session"));
-    assert!(systole.runs() && reference.runs());
+    assert!(systole.is_running() && reference.is_running());
     let end = systole.terminate(&one, "pacemaker-execd");
     assert_eq!(end.status, "exit 0", "{end:?}");
 }
@@ -124,7 +124,7 @@ fn both_daemons_send_the_same_messages() {
     let (mut systole, mut reference) = (start(&one, SYSTOLE), start(&other, REFERENCE));
     let (systole_output, reference_output) = (client_on(&one, "session"), client_on(&other, "session"));
     compare(&systole_output, &reference_output);
-    assert!(systole.runs() && reference.runs());
+    assert!(systole.is_running() && reference.is_running());
     let end = systole.terminate(&one, "pacemaker-execd");
     assert_eq!(end.status, "exit 0", "{end:?}");
     assert_eq!(shell(&one, "ls /dev/shm").stdout, "");
@@ -136,7 +136,7 @@ fn invalid_messages_many_resources_and_lost_clients_do_no_harm() {
     let mut daemon = start(&host, SYSTOLE);
     let output = client_on(&host, "crowd");
     assert!(output.contains("crowd: all results received"), "{output}");
-    assert!(daemon.runs());
+    assert!(daemon.is_running());
     // the daemon may need a moment to notice that the clients have disconnected
     let gone = shell(&host, "for each in $(seq 200); do [ -n \"$(ls /dev/shm)\" ] || exit 0; sleep 0.1; done; exit 1");
     assert!(gone.success(), "the ring buffers of disconnected clients are removed");
@@ -210,7 +210,7 @@ fn both_daemons_send_the_same_messages_about_units() {
     });
     compare(&systole_output, &reference_output);
     assert_eq!(shell(&one, CALLS_AND_OVERRIDES).stdout, shell(&other, CALLS_AND_OVERRIDES).stdout);
-    assert!(systole.runs() && reference.runs());
+    assert!(systole.is_running() && reference.is_running());
 }
 
 fn stop_fence_device(client: &mut TestClient) {
@@ -261,7 +261,7 @@ fn selected_functions_are_traced_and_recorded_in_a_blackbox() {
             assert!(shell(&host, &format!("kill -{signal} $(pidof pacemaker-execd)")).success());
             let until = std::time::Instant::now() + testkit::pacemaker::TIMEOUT;
             while !log().contains(message) {
-                assert!(std::time::Instant::now() < until && daemon.runs(), "{program}: {signal}");
+                assert!(std::time::Instant::now() < until && daemon.is_running(), "{program}: {signal}");
                 std::thread::sleep(testkit::pacemaker::POLL_INTERVAL);
             }
             client_on(&host, "greeting");
@@ -281,7 +281,7 @@ fn end_with_watchdog(host: &Host, program: &str, value: &str, sbd: &str, runs: b
     let mut daemon = Running::start(host, "env", &["PCMK_logfacility=none", "PCMK_logfile=/run/log", &sbd, program]);
     daemon.await_socket(host, "lrmd");
     let mut other = runs.then(|| Running::start(host, "/run/sbd", &["1000"]));
-    assert!(other.as_mut().is_none_or(Running::runs));
+    assert!(other.as_mut().is_none_or(Running::is_running));
     let this = std::env::current_exe().expect("this program");
     let mut client = host.command("timeout");
     client

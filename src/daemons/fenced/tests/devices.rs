@@ -92,7 +92,7 @@ fn start(program: &str) -> Option<(Host, [Running; 3])> {
     await_changes(&host).expect("the CIB can be changed");
     let arguments = [&IN_CLUSTER[1..], &["PCMK_stderr=no", "PCMK_logfile=/run/log", program]].concat();
     let mut fencer = Running::spawn(&host, IN_CLUSTER[0], &arguments, Stdio::null()).expect("nsenter runs");
-    fencer.serves(&host, "stonith-ng").expect("a fencer");
+    fencer.try_await_socket(&host, "stonith-ng").expect("a fencer");
     Some((host, [corosync, manager, fencer]))
 }
 

@@ -134,7 +134,7 @@ fn corosync_stops_after_a_fatal_error() {
     let end = start(&host).end();
     assert_eq!(end.status, "exit 100");
     let until = Instant::now() + TIMEOUT;
-    while corosync.runs() {
+    while corosync.is_running() {
         assert!(Instant::now() < until, "corosync runs on");
         std::thread::sleep(POLL_INTERVAL);
     }
@@ -146,5 +146,5 @@ fn corosync_does_not_stop_below_running_daemons() {
     let _pacemakerd = start(&host);
     wait_until(&host, "all daemons run", TIMEOUT, || all_run(&host));
     let refused = shell(&host, "exec 2>&1; corosync-cfgtool -H");
-    assert!(refused.stdout.contains("Could not shutdown") && corosync.runs(), "{refused:?}");
+    assert!(refused.stdout.contains("Could not shutdown") && corosync.is_running(), "{refused:?}");
 }

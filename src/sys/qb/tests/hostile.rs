@@ -78,7 +78,7 @@ fn attackers_lose_only_their_own_connection() {
     under_attack("greedy", |service| drop(Rogue::connect(service, u32::MAX)));
     under_attack("no-marker", |service| {
         let rogue = connect(service);
-        rogue.place(0, 16, 0).unwrap();
+        rogue.write_chunk_header(0, 16, 0).unwrap();
         rogue.count(1).unwrap();
         rogue.notify(1);
         assert!(rogue.is_dropped());
@@ -100,7 +100,7 @@ fn attackers_lose_only_their_own_connection() {
             let rogue = connect(service);
             for ring in [Ring::Request, Ring::Response, Ring::Event] {
                 let words = [header::READ, header::WRITE, header::WORDS].map(|at| (at, position));
-                rogue.poke(ring, Part::Header, &words).unwrap();
+                rogue.write_words(ring, Part::Header, &words).unwrap();
             }
             rogue.inject(32).unwrap();
             assert!(rogue.is_dropped(), "position {position}");
@@ -109,7 +109,7 @@ fn attackers_lose_only_their_own_connection() {
     for (ring, part) in FILES {
         under_attack("truncation", |service| {
             let rogue = connect(service);
-            rogue.place(0, 32, CHUNK_READY).unwrap();
+            rogue.write_chunk_header(0, 32, CHUNK_READY).unwrap();
             // truncated first: otherwise the server may have finished the request already
             rogue.file(ring, part).unwrap().set_len(0).unwrap();
             if (ring, part) != (Ring::Request, Part::Header) {
@@ -125,7 +125,7 @@ fn attackers_lose_only_their_own_connection() {
             let rogue = connect(service);
             for ring in [Ring::Response, Ring::Event] {
                 let words = [(0, u32::MAX), (4, u32::MAX), (8, flags)].map(|(at, word)| (header::SEMAPHORE + at, word));
-                rogue.poke(ring, Part::Header, &words).unwrap();
+                rogue.write_words(ring, Part::Header, &words).unwrap();
             }
             rogue.inject(32).unwrap();
             std::thread::sleep(Duration::from_millis(200));
@@ -136,7 +136,7 @@ fn attackers_lose_only_their_own_connection() {
         let rogue = connect(service);
         let mut position = 0;
         for _ in 0..200 {
-            let _ignored = rogue.place(position, 2000, CHUNK_READY);
+            let _ignored = rogue.write_chunk_header(position, 2000, CHUNK_READY);
             let _ignored = rogue.count(1);
             rogue.notify(1);
             position = (position + 502) % rogue.words();

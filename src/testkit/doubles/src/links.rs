@@ -137,7 +137,7 @@ impl SimulatedNetwork {
     }
 
     /// Advances the clock until all nodes reach each other. Panics after ten simulated seconds.
-    pub fn form(&mut self) {
+    pub fn await_links(&mut self) {
         let nodes = self.nodes.len();
         for _ in 0..100 {
             self.run(100 * MILLIS);
@@ -221,19 +221,19 @@ impl SimulatedNetwork {
 
     /// Sends a frame to one node, or to all.
     pub fn send(&mut self, from: usize, to: Option<usize>, frame: &[u8]) {
-        self.with(from, |knet, shell| {
+        self.with_node(from, |knet, shell| {
             let now = shell.clock();
             knet.send(to.map(node_id), frame, now, shell);
         });
     }
 
     /// Removes and returns the frames that a node has received since the last call.
-    pub fn heard(&mut self, node: usize) -> Vec<Vec<u8>> {
+    pub fn take_received(&mut self, node: usize) -> Vec<Vec<u8>> {
         std::mem::take(&mut self.nodes[node].received)
     }
 
     /// Calls a function with a node's state machine.
-    pub fn with<T>(&mut self, node: usize, act: impl FnOnce(&mut Knet, &mut dyn Shell) -> T) -> T {
+    pub fn with_node<T>(&mut self, node: usize, act: impl FnOnce(&mut Knet, &mut dyn Shell) -> T) -> T {
         let state = &mut self.nodes[node];
         act(&mut state.knet, &mut state.shell)
     }
@@ -264,12 +264,12 @@ impl SimulatedNetwork {
     }
 
     /// Sets the path MTU towards a node, in bytes with IP and UDP headers. Longer packets are lost without an error.
-    pub fn narrow(&mut self, node: usize, mtu: u32) {
+    pub fn set_path_mtu(&mut self, node: usize, mtu: u32) {
         self.path_mtus[node] = mtu;
     }
 
     /// Sets the MTU of a node's own interface, in bytes. Sending a longer packet fails with [`SendError::TooLong`].
-    pub fn interface(&mut self, node: usize, mtu: u32) {
+    pub fn set_interface_mtu(&mut self, node: usize, mtu: u32) {
         self.nodes[node].shell.interface = mtu;
     }
 

@@ -83,7 +83,7 @@ struct Total {
     rings: usize,
     quorum: usize,
     memory: i64,
-    settled: u64,
+    time_to_stable: u64,
 }
 
 impl Total {
@@ -99,7 +99,7 @@ impl Total {
                 self.rings += counts.rings;
                 self.quorum += counts.quorum;
                 self.memory = self.memory.max(counts.memory);
-                self.settled = self.settled.max(outcome.settled);
+                self.time_to_stable = self.time_to_stable.max(outcome.time_to_stable);
             }
             Err(violation) => {
                 self.broken += 1;
@@ -114,7 +114,7 @@ impl Total {
 
     /// Prints the sums for the seeds that begin with `from`. Returns failure if any seed has failed.
     fn print_summary(&self, from: u64, took: Duration) -> ExitCode {
-        let Total { seeds, broken, sent, delivered, group_delivered, rings, quorum, memory, settled } = self;
+        let Total { seeds, broken, sent, delivered, group_delivered, rings, quorum, memory, time_to_stable } = self;
         println!(
             "seeds {from} to {}: {} passed, {broken} failed; {sent} messages, {delivered} + {group_delivered} \
              deliveries, {rings} ring changes, {quorum} quorum updates; an engine used {} KiB at most; stable \
@@ -122,7 +122,7 @@ impl Total {
             from + seeds - 1,
             seeds - *broken as u64,
             memory / 1024,
-            *settled as f64 / SECOND as f64,
+            *time_to_stable as f64 / SECOND as f64,
             took.as_secs()
         );
         if *broken == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }

@@ -13,7 +13,7 @@ const KEY_LENGTH: usize = 256;
 
 /// The network below a ring.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Wire {
+pub struct NetworkSettings {
     /// `transport:` of corosync.conf.
     pub transport: &'static str,
     /// Number of networks, with one link on each.
@@ -23,15 +23,15 @@ pub struct Wire {
     /// `knet_compression_model`.
     pub compression: Option<&'static str>,
     /// Whether the nodes have IPv6 addresses instead of IPv4.
-    pub six: bool,
+    pub ipv6: bool,
     /// Time without a token after which a ring of two breaks, in milliseconds. Larger rings have more time.
     pub token: u32,
 }
 
-impl Wire {
+impl NetworkSettings {
     /// kronosnet without additional settings.
-    pub const KNET: Wire =
-        Wire { transport: "knet", links: 1, crypto: false, compression: None, six: false, token: 1000 };
+    pub const KNET: NetworkSettings =
+        NetworkSettings { transport: "knet", links: 1, crypto: false, compression: None, ipv6: false, token: 1000 };
 
     /// Returns the corosync.conf of a cluster: node ids from 1, one vote each, a short token timeout. Quorum needs a majority.
     /// In larger clusters, a node that was stopped in order no longer counts.
@@ -40,7 +40,7 @@ impl Wire {
         self.configuration_with(hosts, if hosts > 2 { "\tallow_downscale: 1\n" } else { "" })
     }
 
-    /// Returns the same as [`Wire::configuration`], but with the lines `quorum` in the `quorum` section instead of
+    /// Returns the same as [`NetworkSettings::configuration`], but with the lines `quorum` in the `quorum` section instead of
     /// `allow_downscale`.
     #[must_use]
     pub fn configuration_with(self, hosts: usize, quorum: &str) -> String {
@@ -61,7 +61,7 @@ impl Wire {
             let _ignored = write!(text, "\tnode {{\n\t\tname: {}\n\t\tnodeid: {}\n", lan::host_name(host), host + 1);
             for link in 0..self.links {
                 let address: std::net::IpAddr =
-                    if self.six { lan::address6(host, link).into() } else { lan::address(host, link).into() };
+                    if self.ipv6 { lan::address6(host, link).into() } else { lan::address(host, link).into() };
                 let _ignored = writeln!(text, "\t\tring{link}_addr: {address}");
             }
             text.push_str("\t}\n");
@@ -88,7 +88,7 @@ impl Wire {
     }
 }
 
-impl fmt::Display for Wire {
+impl fmt::Display for NetworkSettings {
     fn fmt(&self, f: &mut fmt::Formatter) -> fmt::Result {
         f.write_str(self.transport)?;
         if self.crypto {
@@ -97,7 +97,7 @@ impl fmt::Display for Wire {
         if let Some(model) = self.compression {
             write!(f, " {model}")?;
         }
-        if self.six {
+        if self.ipv6 {
             f.write_str(" IPv6")?;
         }
         if self.links > 1 {

@@ -151,7 +151,7 @@ fn stop_daemon(cluster: &mut Cluster) -> Result<(), String> {
     let (host, others) = choose_host(cluster);
     start_traffic(cluster, USUAL_TRAFFIC)?;
     cluster.daemon(host).and_then(|daemon| daemon.signal(Signal::SIGTERM)).map_err(to_text)?;
-    cluster.wait_until("its end", |cluster| Ok(!cluster.daemon(host)?.alive()))?;
+    cluster.wait_until("its end", |cluster| Ok(!cluster.daemon(host)?.is_alive()))?;
     cluster.await_agreement(&others)?;
     require_success(cluster, 0, &format!("corosync-quorumtool -s | grep -x 'Expected votes:   {}'", others.len()))?;
     cluster.start_daemon(host).map_err(to_text)?;
@@ -203,7 +203,7 @@ fn split_network(cluster: &mut Cluster) -> Result<(), String> {
 fn cut_one_way(cluster: &mut Cluster) -> Result<(), String> {
     let (host, _) = choose_host(cluster);
     start_traffic(cluster, LIGHT_TRAFFIC)?;
-    (0..cluster.lan.networks()).for_each(|network| cluster.lan.cut_way(network, host, 0));
+    (0..cluster.lan.networks()).for_each(|network| cluster.lan.cut_direction(network, host, 0));
     if cluster.runs_only_systole() {
         await_separate_rings(cluster)?;
     } else {
@@ -337,11 +337,11 @@ fn fill_disk(cluster: &mut Cluster) -> Result<(), String> {
     cluster.kill_daemon(0);
     cluster.wait_until("the others notice", |cluster| {
         let gone = |view: View| view.ring.is_some_and(|ring| !ring.1.contains(&1));
-        Ok(!cluster.daemon(host)?.alive() || gone(cluster.view(host)?))
+        Ok(!cluster.daemon(host)?.is_alive() || gone(cluster.view(host)?))
     })?;
     require_success(cluster, host, "test \"$(stat -c %s /var/lib/corosync/ringid_*)\" = 8")?;
     require_success(cluster, host, "rm /var/lib/corosync/filler")?;
-    if !cluster.daemon(host).map_err(to_text)?.alive() {
+    if !cluster.daemon(host).map_err(to_text)?.is_alive() {
         cluster.start_daemon(host).map_err(to_text)?;
     }
     cluster.start_daemon(0).map_err(to_text)?;

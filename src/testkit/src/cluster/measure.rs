@@ -4,7 +4,7 @@
 //! builds can use them in turns.
 
 use super::{
-    conf::Wire,
+    conf::NetworkSettings,
     ring::{Build, Program},
 };
 use crate::{
@@ -45,7 +45,7 @@ pub struct Programs {
 
 /// Hosts on which rings are measured.
 #[derive(Debug)]
-pub struct Track {
+pub struct BenchmarkHosts {
     programs: Programs,
     folder: PathBuf,
     /// Dropped last: a host ends only after all its processes were waited for.
@@ -55,8 +55,8 @@ pub struct Track {
 /// A running ring. Dropping it kills its daemons.
 #[derive(Debug)]
 pub struct Running<'a> {
-    track: &'a mut Track,
-    wire: Wire,
+    track: &'a mut BenchmarkHosts,
+    settings: NetworkSettings,
     builds: Vec<Build>,
     daemons: Vec<Option<Program>>,
     watches: Vec<Option<Program>>,
@@ -87,22 +87,22 @@ struct Report {
     nodes: usize,
 }
 
-impl Track {
+impl BenchmarkHosts {
     /// Starts hosts for rings of up to `hosts` nodes. Deletes `folder` and creates it again for logs and disks.
-    pub fn start(hosts: usize, programs: Programs, folder: &Path) -> io::Result<Track> {
+    pub fn start(hosts: usize, programs: Programs, folder: &Path) -> io::Result<BenchmarkHosts> {
         if folder.exists() {
             fs::remove_dir_all(folder)?;
         }
         fs::create_dir_all(folder)?;
         let lan = Lan::bridged(hosts, 1, &folder.join("disks"))?;
-        Ok(Track { programs, folder: folder.to_owned(), lan })
+        Ok(BenchmarkHosts { programs, folder: folder.to_owned(), lan })
     }
 
     /// Starts a ring with a host for each build, and waits until it is complete.
-    pub fn run(&mut self, builds: &[Build], wire: Wire) -> Result<Running<'_>, String> {
+    pub fn run(&mut self, builds: &[Build], settings: NetworkSettings) -> Result<Running<'_>, String> {
         let mut running = Running {
             track: self,
-            wire,
+            settings,
             builds: builds.to_vec(),
             daemons: builds.iter().map(|_| None).collect(),
             watches: builds.iter().map(|_| None).collect(),
@@ -140,7 +140,7 @@ impl Running<'_> {
             // A measurement ended while this host had no power.
             self.track.lan.power_on(host, Disk::Kept)?;
         }
-        self.wire.install(self.track.lan.host(host)?, &self.wire.configuration_with(self.builds.len(), ""))?;
+        self.settings.install(self.track.lan.host(host)?, &self.settings.configuration_with(self.builds.len(), ""))?;
         let log = self.track.log_path(host, "watch");
         let _ignored = fs::remove_file(&log); // there is none before the first ring
         self.watches[host] = None;
@@ -201,7 +201,7 @@ impl Running<'_> {
     }
 
     /// Cuts a host's power and returns the time until the others report the ring without it. Then restarts the host.
-    pub fn death(&mut self, host: usize) -> Result<Duration, String> {
+    pub fn measure_power_loss(&mut self, host: usize) -> Result<Duration, String> {
         let survivors: Vec<usize> = (0..self.builds.len()).filter(|other| *other != host).collect();
         let begin = now().map_err(|error| error.to_string())?;
         self.track.lan.power_off(host);
@@ -219,7 +219,7 @@ impl Running<'_> {
     }
 
     /// Runs `ring` on all hosts, with `seconds` for each phase and a time limit in seconds. Returns each host's results.
-    pub fn carry(&self, seconds: f64, timeout: u32) -> Result<Vec<Vec<Phase>>, String> {
+    pub fn measure_throughput(&self, seconds: f64, timeout: u32) -> Result<Vec<Vec<Phase>>, String> {
         let outcomes: Vec<io::Result<Outcome>> = thread::scope(|scope| {
             let each = |host| scope.spawn(move || self.run_benchmark_on(host, seconds, timeout));
             let running: Vec<_> = (0..self.builds.len()).map(each).collect();

@@ -2,7 +2,7 @@
 
 use super::{
     check,
-    conf::Wire,
+    conf::NetworkSettings,
     log::{Change, Event, Log, Process, Quorum, Ring},
 };
 use crate::{
@@ -105,7 +105,7 @@ impl Program {
     }
 
     /// Returns whether the program runs.
-    pub fn alive(&mut self) -> bool {
+    pub fn is_alive(&mut self) -> bool {
         matches!(self.nsenter.try_wait(), Ok(None))
     }
 
@@ -119,7 +119,7 @@ impl Program {
 impl Drop for Program {
     fn drop(&mut self) {
         // If nsenter has ended, so has its child, and another process may have its id.
-        while self.alive() {
+        while self.is_alive() {
             let _ignored = nix::sys::signal::kill(self.pid, Signal::SIGKILL); // it may have ended already
             // nsenter stops itself some time after its child was stopped, and does not wait for the child then.
             let _ignored = nix::sys::signal::kill(Pid::from_raw(self.nsenter.id().cast_signed()), Signal::SIGCONT);
@@ -219,7 +219,7 @@ impl View {
 /// A running cluster.
 #[derive(Debug)]
 pub struct Cluster {
-    wire: Wire,
+    settings: NetworkSettings,
     builds: Vec<Build>,
     daemons: Vec<Option<Program>>,
     witnesses: Vec<Witness>,
@@ -233,15 +233,21 @@ pub struct Cluster {
 impl Cluster {
     /// Starts a cluster with a host for each build and a witness (the compiled `program`) on each. Logs go to `folder`. Does
     /// not wait until the hosts are in one ring.
-    pub fn start(builds: &[Build], wire: Wire, seed: u64, program: &Path, folder: &Path) -> io::Result<Cluster> {
+    pub fn start(
+        builds: &[Build],
+        settings: NetworkSettings,
+        seed: u64,
+        program: &Path,
+        folder: &Path,
+    ) -> io::Result<Cluster> {
         if folder.exists() {
             fs::remove_dir_all(folder)?;
         }
         fs::create_dir_all(folder)?;
-        let lan = Lan::start_systems(systems(builds), wire.links, seed, &folder.join("disks"))?;
+        let lan = Lan::start_systems(systems(builds), settings.links, seed, &folder.join("disks"))?;
         let mut cluster = Cluster {
             lan,
-            wire,
+            settings,
             builds: builds.to_vec(),
             daemons: builds.iter().map(|_| None).collect(),
             witnesses: Vec::new(),
@@ -271,7 +277,7 @@ impl Cluster {
 
     /// Writes the cluster's corosync.conf and key to a host. Fails if the host has no power.
     fn install_configuration(&self, host: usize) -> io::Result<()> {
-        self.wire.install(self.lan.host(host)?, &self.wire.configuration(self.size()))
+        self.settings.install(self.lan.host(host)?, &self.settings.configuration(self.size()))
     }
 
     /// Opens the file `HOST.BUILD.KIND` in the log folder for appending, and creates it if needed. Returns its path and

@@ -1,7 +1,7 @@
 //! The clusters to test, and the faults for each.
 
 use super::{
-    conf::Wire,
+    conf::NetworkSettings,
     faults::{self, Fault},
     ring::{Build, Cluster},
 };
@@ -13,7 +13,7 @@ pub struct Trial {
     /// The hosts: `r` runs the reference, `o` runs Systole, `t` runs Debian 13.
     pub hosts: &'static str,
     /// The network.
-    pub wire: Wire,
+    pub settings: NetworkSettings,
     /// The faults.
     pub faults: Vec<Fault>,
 }
@@ -22,7 +22,7 @@ impl Trial {
     /// Returns the trial's hosts and network as text.
     #[must_use]
     pub fn name(&self) -> String {
-        format!("{} {}", self.hosts, self.wire)
+        format!("{} {}", self.hosts, self.settings)
     }
 }
 
@@ -35,11 +35,11 @@ pub struct Step {
     pub outcome: Result<(), String>,
 }
 
-const CRYPTO: Wire = Wire { crypto: true, ..Wire::KNET };
-const TWO_LINKS: Wire = Wire { links: 2, ..Wire::KNET };
-const KNET_IPV6: Wire = Wire { six: true, ..Wire::KNET };
-const UDPU_IPV6: Wire = Wire { six: true, ..UDPU };
-const UDPU: Wire = Wire { transport: "udpu", ..Wire::KNET };
+const CRYPTO: NetworkSettings = NetworkSettings { crypto: true, ..NetworkSettings::KNET };
+const TWO_LINKS: NetworkSettings = NetworkSettings { links: 2, ..NetworkSettings::KNET };
+const KNET_IPV6: NetworkSettings = NetworkSettings { ipv6: true, ..NetworkSettings::KNET };
+const UDPU_IPV6: NetworkSettings = NetworkSettings { ipv6: true, ..UDPU };
+const UDPU: NetworkSettings = NetworkSettings { transport: "udpu", ..NetworkSettings::KNET };
 
 /// The compression models of Debian's libknet.
 const COMPRESSIONS: [&str; 7] = ["zlib", "lz4", "lz4hc", "lzo2", "lzma", "bzip2", "zstd"];
@@ -52,51 +52,56 @@ const DEBIAN_13_MIXES: [&str; 5] = ["rrt", "ot", "to", "rot", "rto"];
 
 /// Returns a trial with every fault that these hosts and links allow. Leaves out SIGSTOP for two nodes of the reference
 /// with udpu.
-fn with_all_faults(hosts: &'static str, wire: Wire) -> Trial {
+fn with_all_faults(hosts: &'static str, settings: NetworkSettings) -> Trial {
     let has_systole = hosts.ends_with('o');
     // Two nodes of the reference with udpu never find each other again after this.
-    let never_recovers = |fault: &Fault| (hosts, wire.transport) == ("rr", "udpu") && fault.name.starts_with("SIGSTOP");
+    let never_recovers =
+        |fault: &Fault| (hosts, settings.transport) == ("rr", "udpu") && fault.name.starts_with("SIGSTOP");
     let is_applicable = |fault: &Fault| {
         fault.hosts <= hosts.len()
-            && fault.links <= wire.links
+            && fault.links <= settings.links
             && (has_systole || !fault.needs_systole)
             && !never_recovers(fault)
     };
-    Trial { hosts, wire, faults: faults::ALL.into_iter().filter(is_applicable).collect() }
+    Trial { hosts, settings, faults: faults::ALL.into_iter().filter(is_applicable).collect() }
 }
 
 /// Returns a trial with only those faults whose names begin with one of `names`.
-fn with_faults(hosts: &'static str, wire: Wire, names: &[&str]) -> Trial {
-    let mut trial = with_all_faults(hosts, wire);
+fn with_faults(hosts: &'static str, settings: NetworkSettings, names: &[&str]) -> Trial {
+    let mut trial = with_all_faults(hosts, settings);
     trial.faults.retain(|fault| names.iter().any(|name| fault.name.starts_with(name)));
     trial
 }
 
 /// Returns a selection that takes a few minutes.
 #[must_use]
-pub fn short() -> Vec<Trial> {
+pub fn short_trials() -> Vec<Trial> {
     vec![
-        with_all_faults("roo", Wire { links: 2, ..CRYPTO }),
+        with_all_faults("roo", NetworkSettings { links: 2, ..CRYPTO }),
         with_faults("oo", UDPU, &["traffic", "kill", "SIGSTOP", "cut"]),
-        with_faults("ro", Wire { compression: Some("lz4"), ..Wire::KNET }, &["traffic", "power", "30 %"]),
+        with_faults(
+            "ro",
+            NetworkSettings { compression: Some("lz4"), ..NetworkSettings::KNET },
+            &["traffic", "power", "30 %"],
+        ),
     ]
 }
 
 /// Returns all trials.
 #[must_use]
-pub fn table() -> Vec<Trial> {
+pub fn all_trials() -> Vec<Trial> {
     let mut trials: Vec<Trial> = Vec::new();
-    for wire in [Wire::KNET, UDPU, TWO_LINKS, CRYPTO] {
-        trials.extend(MIXES.map(|hosts| with_all_faults(hosts, wire)));
+    for settings in [NetworkSettings::KNET, UDPU, TWO_LINKS, CRYPTO] {
+        trials.extend(MIXES.map(|hosts| with_all_faults(hosts, settings)));
     }
-    trials.extend(DEBIAN_13_MIXES.map(|hosts| with_all_faults(hosts, Wire { links: 2, ..CRYPTO })));
+    trials.extend(DEBIAN_13_MIXES.map(|hosts| with_all_faults(hosts, NetworkSettings { links: 2, ..CRYPTO })));
     let names = ["traffic", "kill", "cut"];
-    for wire in [KNET_IPV6, UDPU_IPV6] {
-        trials.extend(["rrr", "rro", "roo", "ooo"].map(|hosts| with_faults(hosts, wire, &names)));
+    for settings in [KNET_IPV6, UDPU_IPV6] {
+        trials.extend(["rrr", "rro", "roo", "ooo"].map(|hosts| with_faults(hosts, settings, &names)));
     }
     for model in COMPRESSIONS {
-        let wire = Wire { compression: Some(model), ..CRYPTO };
-        trials.extend(["rr", "ro", "roo"].map(|hosts| with_faults(hosts, wire, &names)));
+        let settings = NetworkSettings { compression: Some(model), ..CRYPTO };
+        trials.extend(["rr", "ro", "roo"].map(|hosts| with_faults(hosts, settings, &names)));
     }
     trials
 }
@@ -115,7 +120,7 @@ pub fn run(
     let folder = folder.join(name.replace([' ', '/'], "-"));
     let all_hosts: Vec<usize> = (0..builds.len()).collect();
     let begin = Instant::now();
-    let started = Cluster::start(builds, trial.wire, seed, program, &folder).map_err(|error| error.to_string());
+    let started = Cluster::start(builds, trial.settings, seed, program, &folder).map_err(|error| error.to_string());
     let started = started.and_then(|mut cluster| cluster.await_agreement(&all_hosts).map(|()| cluster));
     let mut cluster = match started {
         Ok(cluster) => cluster,

@@ -52,7 +52,7 @@ pub fn measure_clean_stop(hosts: usize) -> Result<Cost, BrokenGuarantee> {
 /// the cost.
 fn measure_until_stable(cluster: &mut Cluster, one: bool) -> Result<Cost, BrokenGuarantee> {
     let halves = |cluster: &Cluster| cluster.judge.view.stable_rings().len() == 2;
-    measure_until(cluster, |cluster| match cluster.judge.unsettled(one) {
+    measure_until(cluster, |cluster| match cluster.judge.find_unstable_hosts(one) {
         None if one || halves(cluster) => Ok(()),
         None => Err(BrokenGuarantee { rule: "T12", text: "the halves form no rings".to_owned() }),
         Some(broken) => Err(broken),

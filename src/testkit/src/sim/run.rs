@@ -20,15 +20,15 @@ pub struct Outcome {
     pub counts: Counts,
     /// A hash of all frames that arrived.
     pub digest: u64,
-    /// Virtual time from the last fault until all hosts were settled.
-    pub settled: Nanos,
+    /// Virtual time from the last fault until all hosts were in stable rings.
+    pub time_to_stable: Nanos,
 }
 
 /// Runs a plan. Fails if it violates a guarantee.
 pub fn run(plan: Plan, mutation: Option<Mutation>, trace: bool) -> Result<Outcome, Box<Violation>> {
     let mut cluster = Cluster::new(plan, mutation, trace);
     match run_phases(&mut cluster) {
-        Ok(settled) => Ok(Outcome { counts: cluster.judge.counts(), digest: cluster.digest(), settled }),
+        Ok(time_to_stable) => Ok(Outcome { counts: cluster.judge.counts(), digest: cluster.digest(), time_to_stable }),
         Err(broken) => Err(Box::new(cluster.history.report(&cluster.plan, cluster.moment, broken))),
     }
 }
@@ -61,11 +61,11 @@ fn run_phases(cluster: &mut Cluster) -> Result<Nanos, Vec<BrokenGuarantee>> {
         check_ring_changes(cluster).map_err(one)?;
     }
     await_stable_rings(cluster).map_err(one)?;
-    let settled = cluster.moment.now - faults_ended;
+    let time_to_stable = cluster.moment.now - faults_ended;
     cluster.next_act = Nanos::MAX;
     check_idle(cluster).map_err(one)?;
     let broken = cluster.judge.finish(!cluster.plan.one_way);
-    if broken.is_empty() { Ok(settled) } else { Err(broken) }
+    if broken.is_empty() { Ok(time_to_stable) } else { Err(broken) }
 }
 
 /// Checks that rings do not change all the time while one direction is cut. There may be several rings then.
@@ -90,7 +90,7 @@ fn await_stable_rings(cluster: &mut Cluster) -> Result<(), BrokenGuarantee> {
         cluster.run_until(cluster.moment.now + 2 * SECOND)?;
     }
     loop {
-        match cluster.judge.unsettled(!cluster.plan.one_way) {
+        match cluster.judge.find_unstable_hosts(!cluster.plan.one_way) {
             None => return Ok(()),
             Some(broken) if cluster.moment.now >= bound => return Err(broken),
             Some(_) => cluster.run_until(cluster.moment.now + SECOND / 4)?,
@@ -103,10 +103,11 @@ fn await_stable_rings(cluster: &mut Cluster) -> Result<(), BrokenGuarantee> {
 fn check_idle(cluster: &mut Cluster) -> Result<(), BrokenGuarantee> {
     cluster.run_until(cluster.moment.now + QUIET)?;
     let bound = cluster.moment.now + cluster.plan.settle;
-    let done =
-        |cluster: &Cluster| cluster.judge.all_delivered() && cluster.judge.unsettled(!cluster.plan.one_way).is_none();
+    let done = |cluster: &Cluster| {
+        cluster.judge.all_delivered() && cluster.judge.find_unstable_hosts(!cluster.plan.one_way).is_none()
+    };
     if !cluster.plan.one_way
-        && let Some(broken) = cluster.judge.unsettled(true)
+        && let Some(broken) = cluster.judge.find_unstable_hosts(true)
     {
         return Err(broken);
     }

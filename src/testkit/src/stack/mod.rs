@@ -7,7 +7,7 @@ pub mod trials;
 
 use crate::{
     cluster::{
-        conf::Wire,
+        conf::NetworkSettings,
         ring::{self, Build, Program},
     },
     host::Outcome,
@@ -52,7 +52,7 @@ pub struct Stack {
     pub power: PowerSwitch,
     lan: Arc<Mutex<Lan>>,
     builds: Vec<Build>,
-    wire: Wire,
+    settings: NetworkSettings,
     configuration: String,
     corosync: Vec<Option<Program>>,
     pacemaker: Vec<Option<Program>>,
@@ -66,7 +66,7 @@ pub struct Stack {
 impl Stack {
     /// Starts a member for each build, and two more hosts. `quorum` is added to the quorum section of corosync.conf. Logs go to
     /// `folder`. No daemon runs yet.
-    pub fn start(builds: &[Build], wire: Wire, quorum: &str, folder: &Path) -> io::Result<Stack> {
+    pub fn start(builds: &[Build], settings: NetworkSettings, quorum: &str, folder: &Path) -> io::Result<Stack> {
         if folder.exists() {
             fs::remove_dir_all(folder)?;
         }
@@ -76,15 +76,15 @@ impl Stack {
         let mut systems = ring::systems(builds);
         systems.extend([None, None]);
         let hosts = systems.len();
-        let lan = Lan::start_systems(systems, wire.links, 0, &folder.join("disks"))?;
+        let lan = Lan::start_systems(systems, settings.links, 0, &folder.join("disks"))?;
         let lan = Arc::new(Mutex::new(lan));
         let power = PowerSwitch::start(&lan, hosts, builds.len())?;
         let stack = Stack {
             power,
             lan,
             builds: builds.to_vec(),
-            wire,
-            configuration: wire.configuration_with(builds.len(), quorum),
+            settings,
+            configuration: settings.configuration_with(builds.len(), quorum),
             corosync: builds.iter().map(|_| None).collect(),
             pacemaker: builds.iter().map(|_| None).collect(),
             others: Vec::new(),
@@ -128,7 +128,7 @@ impl Stack {
     /// again.
     fn prepare(&self, host: usize) -> io::Result<()> {
         let lan = self.lan();
-        self.wire.install(lan.host(host)?, &self.configuration)?;
+        self.settings.install(lan.host(host)?, &self.configuration)?;
         let output = lan.host(host)?.command("sh").args(["-c", PREPARE]).arg(&self.folder).output()?;
         let reason = String::from_utf8_lossy(&output.stderr).trim().to_owned();
         if !output.status.success() {
@@ -178,7 +178,7 @@ impl Stack {
     }
 
     /// Runs a program and returns its output. Fails with the output unless the program succeeds.
-    pub fn must(&self, host: usize, seconds: u32, arguments: &[&str]) -> Result<String, String> {
+    pub fn run_checked(&self, host: usize, seconds: u32, arguments: &[&str]) -> Result<String, String> {
         let outcome =
             self.run(host, seconds, arguments).map_err(|error| format!("{}: {error}", arguments.join(" ")))?;
         if outcome.success() {
@@ -219,7 +219,7 @@ impl Stack {
     }
 
     /// Starts a program on a host that runs as long as the cluster. Its output goes to the log `name`.
-    pub fn keep(&mut self, host: usize, name: &str, arguments: &[&str]) -> Result<(), String> {
+    pub fn spawn_background(&mut self, host: usize, name: &str, arguments: &[&str]) -> Result<(), String> {
         let program = self.spawn(host, name, arguments).map_err(|error| format!("{}: {error}", arguments.join(" ")))?;
         self.others.push(program);
         Ok(())
@@ -249,7 +249,7 @@ impl Stack {
 
     /// Waits until each of these members is in a quorate ring with as many nodes.
     pub fn await_ring(&self, members: &[usize]) -> Result<(), String> {
-        self.until(60, "one quorate ring", |stack| {
+        self.wait_until(60, "one quorate ring", |stack| {
             members.iter().all(|host| {
                 let output = stack.run(*host, 5, &["corosync-quorumtool", "-s"]);
                 let nodes = format!("Nodes:            {}\n", members.len());
@@ -262,7 +262,7 @@ impl Stack {
     pub fn await_online(&self, members: &[usize]) -> Result<(), String> {
         let names: Vec<String> = members.iter().copied().map(lan::host_name).collect();
         let expected = format!("Online: [ {} ]", names.join(" "));
-        self.until(90, &format!("pacemaker's \"{expected}\""), |stack| {
+        self.wait_until(90, &format!("pacemaker's \"{expected}\""), |stack| {
             members.iter().all(|host| {
                 let output = stack.run(*host, 5, &["crm_mon", "-1"]);
                 output.is_ok_and(|output| {
@@ -276,11 +276,6 @@ impl Stack {
     pub fn signal_corosync(&self, host: usize, signal: Signal) -> io::Result<()> {
         let program = self.corosync[host].as_ref().ok_or_else(|| io::Error::other("corosync was not started"))?;
         program.signal(signal)
-    }
-
-    /// Returns whether a member's pacemakerd runs.
-    pub fn is_pacemaker_running(&mut self, host: usize) -> bool {
-        self.pacemaker[host].as_mut().is_some_and(Program::alive)
     }
 
     /// Cuts a member's power.
@@ -317,7 +312,12 @@ impl Stack {
     }
 
     /// Waits until `holds` returns `true`, for `seconds` at most. `condition` describes it in the error.
-    pub fn until(&self, seconds: u64, condition: &str, mut holds: impl FnMut(&Stack) -> bool) -> Result<(), String> {
+    pub fn wait_until(
+        &self,
+        seconds: u64,
+        condition: &str,
+        mut holds: impl FnMut(&Stack) -> bool,
+    ) -> Result<(), String> {
         let until = Instant::now() + Duration::from_secs(seconds);
         while !holds(self) {
             if Instant::now() > until {

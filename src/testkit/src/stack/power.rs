@@ -90,7 +90,7 @@ impl PowerSwitch {
 
     /// Returns all power cuts that the switch has confirmed, oldest first.
     #[must_use]
-    pub fn deeds(&self) -> Vec<PowerCut> {
+    pub fn power_cuts(&self) -> Vec<PowerCut> {
         locked(&self.shared.cuts).clone()
     }
 }

@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{
     cluster::{
-        conf::Wire,
+        conf::NetworkSettings,
         ring::{Build, SYSTOLE},
     },
     daemon::resident_kib,
@@ -80,7 +80,7 @@ pub struct Report {
 
 impl Report {
     /// Returns an error that names each figure that leaks.
-    pub fn judge(&self) -> Result<(), String> {
+    pub fn check_limits(&self) -> Result<(), String> {
         let leaks: Vec<&str> =
             self.series.iter().filter(|series| series.is_leak()).map(|series| series.name.as_str()).collect();
         if leaks.is_empty() { Ok(()) } else { Err(format!("does not level off: {}", leaks.join(", "))) }
@@ -129,7 +129,8 @@ pub fn run(daemons: &Daemons, length: Duration, folder: &Path) -> Result<Report,
 /// run.
 fn start_cluster(daemons: &Daemons, folder: &Path) -> Result<Stack, String> {
     let build = Build { name: SYSTOLE, daemon: daemons.corosync.clone(), libraries: None, system: None };
-    let stack = Stack::start(&vec![build; MEMBERS], Wire { crypto: true, ..Wire::KNET }, "", folder);
+    let stack =
+        Stack::start(&vec![build; MEMBERS], NetworkSettings { crypto: true, ..NetworkSettings::KNET }, "", folder);
     let mut stack = stack.map_err(|error| error.to_string())?;
     let configuration = stack.configuration().replace("logging {\n", NO_BLACKBOX);
     for host in 0..MEMBERS {
@@ -141,8 +142,8 @@ fn start_cluster(daemons: &Daemons, folder: &Path) -> Result<Stack, String> {
         }
     }
     stack.start_all()?;
-    stack.must(0, ROUND_TIMEOUT, &["sh", "-e", "-c", PROPERTIES])?;
-    stack.must(
+    stack.run_checked(0, ROUND_TIMEOUT, &["sh", "-e", "-c", PROPERTIES])?;
+    stack.run_checked(
         0,
         ROUND_TIMEOUT,
         &["cibadmin", "--modify", "--allow-create", "-o", "resources", "-X", &resources_xml()],
@@ -167,7 +168,7 @@ fn resources_xml() -> String {
 
 /// Waits until all resources run and no operation has failed.
 fn await_resources(stack: &Stack) -> Result<(), String> {
-    stack.until(START_TIMEOUT, "all resources run, and none has failed", |stack| {
+    stack.wait_until(START_TIMEOUT, "all resources run, and none has failed", |stack| {
         stack.run(0, ROUND_TIMEOUT, &["crm_mon", "-1"]).is_ok_and(|output| {
             let started = output.stdout.lines().filter(|line| line.contains("soak") && line.contains("Started"));
             started.count() == RESOURCES && !output.stdout.contains("Failed")
@@ -181,7 +182,8 @@ pub(super) fn run_rounds(stack: &Stack, host: usize, ended: &AtomicBool) -> Resu
     let (mut rounds, mut next) = (0, Instant::now());
     while !ended.load(Ordering::Relaxed) {
         rounds += 1;
-        let done = stack.must(host, ROUND_TIMEOUT, &["sh", "-e", "-c", ROUND, &host_name(host), &rounds.to_string()]);
+        let done =
+            stack.run_checked(host, ROUND_TIMEOUT, &["sh", "-e", "-c", ROUND, &host_name(host), &rounds.to_string()]);
         done.inspect_err(|_| ended.store(true, Ordering::Relaxed))?;
         // a slow machine does fewer rounds, not several at once
         next = (next + ROUND_INTERVAL).max(Instant::now());
@@ -202,7 +204,7 @@ struct Watched {
 fn find_watched_processes(stack: &Stack) -> Result<Vec<Watched>, String> {
     let all = (0..MEMBERS).flat_map(|host| DAEMONS.map(|name| (host, name)));
     all.map(|(host, name)| {
-        let pid = stack.must(host, ROUND_TIMEOUT, &["pidof", name])?.trim().to_owned();
+        let pid = stack.run_checked(host, ROUND_TIMEOUT, &["pidof", name])?.trim().to_owned();
         Ok(Watched { host, name, pid })
     })
     .collect()

@@ -230,17 +230,21 @@ fn set_up(stack: &mut Stack) -> Result<(), String> {
     let names: Vec<String> = members(stack).into_iter().map(host_name).collect();
     let hosts = format!("pcmk_host_list={}", names.join(" "));
     let agent = format!("stonith:{AGENT}");
-    stack.must(0, SHORT_TIMEOUT, &["crm", "configure", "primitive", "power", &agent, "params", &ip, &port, &hosts])?;
+    stack.run_checked(
+        0,
+        SHORT_TIMEOUT,
+        &["crm", "configure", "primitive", "power", &agent, "params", &ip, &port, &hosts],
+    )?;
     let address = format!("ip={ADDRESS}");
     let vip = ["crm", "configure", "primitive", "vip", "ocf:heartbeat:IPaddr2", "params", &address, "cidr_netmask=24"];
-    stack.must(0, SHORT_TIMEOUT, &vip)?;
+    stack.run_checked(0, SHORT_TIMEOUT, &vip)?;
     await_power_switch(stack, 0)?;
     await_address_holder(stack).map(drop)
 }
 
 /// Waits until `crm_mon` on a host shows the power switch's fence device as started.
 fn await_power_switch(stack: &Stack, host: usize) -> Result<(), String> {
-    stack.until(TIMEOUT, "the power switch started in pacemaker", |stack| {
+    stack.wait_until(TIMEOUT, "the power switch started in pacemaker", |stack| {
         let output = stack.run(host, SHORT_TIMEOUT, &["crm_mon", "-1"]);
         output.is_ok_and(|output| output.stdout.lines().any(|line| line.contains(AGENT) && line.contains("Started")))
     })
@@ -248,7 +252,7 @@ fn await_power_switch(stack: &Stack, host: usize) -> Result<(), String> {
 
 /// Waits until exactly one host has the address, and returns it.
 fn await_address_holder(stack: &Stack) -> Result<usize, String> {
-    stack.until(TIMEOUT, &format!("{ADDRESS} on one host"), |stack| stack.holders(ADDRESS).len() == 1)?;
+    stack.wait_until(TIMEOUT, &format!("{ADDRESS} on one host"), |stack| stack.holders(ADDRESS).len() == 1)?;
     stack.holders(ADDRESS).first().copied().ok_or_else(|| "no host has the address any more".to_owned())
 }
 
@@ -273,7 +277,7 @@ fn check_status_tools(stack: &mut Stack) -> Result<(), String> {
         (&["corosync-cfgtool", "-n"], "nodeid: 2 reachable"),
     ];
     for (arguments, expected) in expected {
-        let output = stack.must(0, SHORT_TIMEOUT, arguments)?;
+        let output = stack.run_checked(0, SHORT_TIMEOUT, arguments)?;
         if !output.contains(expected) {
             return Err(format!("`{}` does not print \"{expected}\":\n{output}", arguments.join(" ")));
         }
@@ -284,22 +288,22 @@ fn check_status_tools(stack: &mut Stack) -> Result<(), String> {
 /// Waits until a host other than `lost` has the address. Fails unless a power cut of `lost` was confirmed since there were
 /// `cuts_before`.
 fn await_takeover(stack: &Stack, lost: usize, cuts_before: usize) -> Result<(), String> {
-    stack.until(
+    stack.wait_until(
         TIMEOUT,
         &format!("{ADDRESS} on another host than {}", host_name(lost)),
         |stack| matches!(stack.holders(ADDRESS)[..], [one] if one != lost),
     )?;
-    let confirmed = stack.power.deeds().iter().skip(cuts_before).any(|cut| cut.host == host_name(lost));
+    let confirmed = stack.power.power_cuts().iter().skip(cuts_before).any(|cut| cut.host == host_name(lost));
     let reason = format!("another host took over from {} before its power cut was confirmed", host_name(lost));
     if confirmed { Ok(()) } else { Err(reason) }
 }
 
 /// Cuts a host's power, and waits until the cluster has fenced it through the power switch.
 fn cut_power_and_await_fencing(stack: &mut Stack, host: usize) -> Result<(), String> {
-    let cuts_before = stack.power.deeds().len();
+    let cuts_before = stack.power.power_cuts().len();
     stack.power_off(host);
-    stack.until(TIMEOUT, &format!("a confirmed power cut of {}", host_name(host)), |stack| {
-        stack.power.deeds().iter().skip(cuts_before).any(|cut| cut.host == host_name(host))
+    stack.wait_until(TIMEOUT, &format!("a confirmed power cut of {}", host_name(host)), |stack| {
+        stack.power.power_cuts().iter().skip(cuts_before).any(|cut| cut.host == host_name(host))
     })
 }
 
@@ -316,7 +320,7 @@ fn restore_host(stack: &mut Stack, host: usize) -> Result<(), String> {
 
 /// Cuts the power of the host with the address. It must be fenced, another host must take over, and it must rejoin.
 fn cut_power_of_address_holder(stack: &mut Stack) -> Result<(), String> {
-    let (lost, cuts_before) = (await_address_holder(stack)?, stack.power.deeds().len());
+    let (lost, cuts_before) = (await_address_holder(stack)?, stack.power.power_cuts().len());
     stack.power_off(lost);
     await_takeover(stack, lost, cuts_before)?;
     restore_host(stack, lost)
@@ -328,13 +332,13 @@ fn power_loss_with_notifyd(stack: &mut Stack) -> Result<(), String> {
     let lost = await_address_holder(stack)?;
     let others: Vec<usize> = members(stack).into_iter().filter(|host| *host != lost).collect();
     for host in &others {
-        stack.keep(*host, "notifyd", &["corosync-notifyd", "-f", "-o", "-n"])?;
+        stack.spawn_background(*host, "notifyd", &["corosync-notifyd", "-f", "-o", "-n"])?;
     }
     cut_power_of_address_holder(stack)?;
     for host in others {
         await_notifications(stack, host, lost)?;
         // With the reference's corosync, corosync-notifyd keeps the host busy.
-        stack.must(host, SHORT_TIMEOUT, &["pkill", "corosync-notif"])?;
+        stack.run_checked(host, SHORT_TIMEOUT, &["pkill", "corosync-notif"])?;
     }
     Ok(())
 }
@@ -350,14 +354,14 @@ fn await_notifications(stack: &Stack, host: usize, lost: usize) -> Result<(), St
     ];
     for event in events {
         let condition = format!("corosync-notifyd on {} reports \"{event}\"", host_name(host));
-        stack.until(TIMEOUT, &condition, |stack| stack.output(host, "notifyd").contains(&event))?;
+        stack.wait_until(TIMEOUT, &condition, |stack| stack.output(host, "notifyd").contains(&event))?;
     }
     Ok(())
 }
 
 /// Kills corosync on the host with the address. The host must be fenced, another must take over, and it must rejoin.
 fn kill_corosync(stack: &mut Stack) -> Result<(), String> {
-    let (lost, cuts_before) = (await_address_holder(stack)?, stack.power.deeds().len());
+    let (lost, cuts_before) = (await_address_holder(stack)?, stack.power.power_cuts().len());
     stack.signal_corosync(lost, Signal::SIGKILL).map_err(|error| error.to_string())?;
     await_takeover(stack, lost, cuts_before)?;
     if stack.has_power(lost) {
@@ -375,10 +379,10 @@ fn cut_off_and_restore(stack: &mut Stack) -> Result<(), String> {
 /// Cuts the host with the address off while the power switch is broken. The address must stop, and start elsewhere only
 /// after the switch is repaired. Heals the network and returns the host, which has no power then.
 fn cut_off_until_fenced(stack: &mut Stack) -> Result<usize, String> {
-    let (lost, cuts_before) = (await_address_holder(stack)?, stack.power.deeds().len());
+    let (lost, cuts_before) = (await_address_holder(stack)?, stack.power.power_cuts().len());
     stack.power.set_broken(true);
     stack.lan().split(&[lost]);
-    stack.until(TIMEOUT, &format!("{} without quorum stops its address", host_name(lost)), |stack| {
+    stack.wait_until(TIMEOUT, &format!("{} without quorum stops its address", host_name(lost)), |stack| {
         stack.holders(ADDRESS).is_empty()
     })?;
     thread::sleep(UNCONFIRMED);
@@ -395,7 +399,7 @@ fn cut_off_until_fenced(stack: &mut Stack) -> Result<usize, String> {
 /// share.
 fn run_script(stack: &Stack, host: usize, text: &str) -> Result<(), String> {
     let shared = stack.folder.to_string_lossy().into_owned();
-    stack.must(host, 120, &["sh", "-e", "-c", text, &shared]).map(drop)
+    stack.run_checked(host, 120, &["sh", "-e", "-c", text, &shared]).map(drop)
 }
 
 /// Checks that each replaced daemon runs the new program.
@@ -403,14 +407,14 @@ fn check_replacements(stack: &mut Stack) -> Result<(), String> {
     for (host, new, old) in stack.replacements() {
         let path = new.to_string_lossy().into_owned();
         let compare = "cmp \"$0\" /proc/$(pidof \"$1\")/exe";
-        stack.must(*host, SHORT_TIMEOUT, &["sh", "-c", compare, &path, old])?;
+        stack.run_checked(*host, SHORT_TIMEOUT, &["sh", "-c", compare, &path, old])?;
     }
     Ok(())
 }
 
 /// Returns the host that is the DC according to `crm_mon` on the first host. Fails if there is none.
 fn find_dc(stack: &Stack) -> Result<usize, String> {
-    let output = stack.must(0, SHORT_TIMEOUT, &["crm_mon", "-1"])?;
+    let output = stack.run_checked(0, SHORT_TIMEOUT, &["crm_mon", "-1"])?;
     let name = output.split("Current DC: ").nth(1).and_then(|rest| rest.split_whitespace().next());
     let found = members(stack).into_iter().find(|host| name == Some(host_name(*host).as_str()));
     found.ok_or_else(|| format!("there is no DC: {output}"))
@@ -426,12 +430,12 @@ clone states state meta promotable=true
     await_resources(stack)?;
     // Without its state file the agent reports a failure.
     let owner = locate_resource(stack, "dummy")?;
-    stack.must(
+    stack.run_checked(
         owner,
         SHORT_TIMEOUT,
         &["sh", "-c", "rm /run/Dummy-dummy.state /run/resource-agents/Dummy-dummy.state 2>/dev/null || true"],
     )?;
-    stack.until(TIMEOUT, "a failure of dummy counted", |stack| {
+    stack.wait_until(TIMEOUT, "a failure of dummy counted", |stack| {
         stack.run(0, SHORT_TIMEOUT, &["crm_mon", "-1f"]).is_ok_and(|output| output.stdout.contains("fail-count=1"))
     })?;
     await_resources(stack)
@@ -457,13 +461,13 @@ clone reach pings
             let look = format!("findmnt {MOUNTED} && test -s {PAGE}");
             stack.run(other, SHORT_TIMEOUT, &["sh", "-c", &look]).is_ok_and(|output| output.success())
         };
-        stack.until(TIMEOUT, &format!("the file system and the page on {} alone", host_name(host)), |stack| {
+        stack.wait_until(TIMEOUT, &format!("the file system and the page on {} alone", host_name(host)), |stack| {
             let there: Vec<usize> = members(stack).into_iter().filter(|other| has(stack, *other)).collect();
             there == [host]
         })?;
         crm_resource(stack, &["--resource", "web", "--clear"])?;
     }
-    stack.until(TIMEOUT, "all hosts reach the client", |stack| {
+    stack.wait_until(TIMEOUT, "all hosts reach the client", |stack| {
         let output = stack.run(0, SHORT_TIMEOUT, &["crm_mon", "-1A"]);
         output.is_ok_and(|output| {
             output.stdout.lines().filter(|line| line.contains("pingd")).count() == members(stack).len()
@@ -476,7 +480,7 @@ clone reach pings
 /// Waits until `dummy` runs, and the clone of [`run_resource_kinds`] is promoted on one member and unpromoted on the
 /// rest.
 fn await_resources(stack: &Stack) -> Result<(), String> {
-    stack.until(TIMEOUT, "dummy and the promotable clone run", |stack| {
+    stack.wait_until(TIMEOUT, "dummy and the promotable clone run", |stack| {
         let Ok(output) = stack.run(0, SHORT_TIMEOUT, &["crm_mon", "-1"]) else { return false };
         let has =
             |first: &str, second: &str| output.stdout.lines().any(|line| line.contains(first) && line.contains(second));
@@ -491,14 +495,14 @@ fn await_resources(stack: &Stack) -> Result<(), String> {
 
 /// Returns the member on which a resource runs. Fails if it runs on none.
 fn locate_resource(stack: &Stack, resource: &str) -> Result<usize, String> {
-    let output = stack.must(0, SHORT_TIMEOUT, &["crm_resource", "--resource", resource, "--locate"])?;
+    let output = stack.run_checked(0, SHORT_TIMEOUT, &["crm_resource", "--resource", resource, "--locate"])?;
     let found = members(stack).into_iter().find(|host| output.trim_end().ends_with(&host_name(*host)));
     found.ok_or_else(|| format!("no host has {resource}: {output}"))
 }
 
 /// Runs `crm_resource` with these arguments on the first host. Fails unless it succeeds.
 fn crm_resource(stack: &Stack, arguments: &[&str]) -> Result<(), String> {
-    stack.must(0, LONG_TIMEOUT, &[&["crm_resource"], arguments].concat()).map(drop)
+    stack.run_checked(0, LONG_TIMEOUT, &[&["crm_resource"], arguments].concat()).map(drop)
 }
 
 /// Adds a constraint that moves a resource to a host. Does not wait for the move; the constraint stays.
@@ -509,14 +513,16 @@ fn move_to(stack: &Stack, resource: &str, host: usize) -> Result<(), String> {
 /// Moves the address to a host, waits until only that host has it, and removes the constraint again.
 fn place_address(stack: &Stack, host: usize) -> Result<(), String> {
     move_to(stack, "vip", host)?;
-    stack.until(TIMEOUT, &format!("the address on {}", host_name(host)), |stack| stack.holders(ADDRESS) == [host])?;
+    stack.wait_until(TIMEOUT, &format!("the address on {}", host_name(host)), |stack| {
+        stack.holders(ADDRESS) == [host]
+    })?;
     crm_resource(stack, &["--resource", "vip", "--clear"])
 }
 
 /// Adds to the configuration, which is in crmsh's syntax.
 fn configure(stack: &Stack, configuration: &str) -> Result<(), String> {
     stack
-        .must(0, LONG_TIMEOUT, &["sh", "-c", "printf %s \"$0\" | crm configure load update -", configuration])
+        .run_checked(0, LONG_TIMEOUT, &["sh", "-c", "printf %s \"$0\" | crm configure load update -", configuration])
         .map(drop)
 }
 
@@ -527,7 +533,7 @@ fn remove_resources(stack: &Stack, resources: &[&str], parts: &str) -> Result<()
         resources.iter().map(|name| format!("crm_resource -r {name} --meta -p target-role -v Stopped && ")).collect();
     let gone = format!("crm --force configure delete {} {parts}", resources.join(" "));
     let script = format!("{stop}crm_resource --wait --timeout 100s && {gone}");
-    stack.must(0, 2 * LONG_TIMEOUT, &["sh", "-c", &script]).map(drop)
+    stack.run_checked(0, 2 * LONG_TIMEOUT, &["sh", "-c", &script]).map(drop)
 }
 
 /// Moves the address to the first host with a replaced daemon, and kills the executor there. A new one must start, all
@@ -535,15 +541,15 @@ fn remove_resources(stack: &Stack, resources: &[&str], parts: &str) -> Result<()
 fn kill_executor(stack: &mut Stack) -> Result<(), String> {
     let Some(host) = stack.replacements().first().map(|(host, ..)| *host) else { return Ok(()) };
     place_address(stack, host)?;
-    stack.must(host, SHORT_TIMEOUT, &["sh", "-c", "kill -9 $(pidof pacemaker-execd)"])?;
-    stack.until(TIMEOUT, "another executor runs", |stack| {
+    stack.run_checked(host, SHORT_TIMEOUT, &["sh", "-c", "kill -9 $(pidof pacemaker-execd)"])?;
+    stack.wait_until(TIMEOUT, "another executor runs", |stack| {
         stack.run(host, SHORT_TIMEOUT, &["pidof", "pacemaker-execd"]).is_ok_and(|output| output.success())
     })?;
     check_replacements(stack)?;
     await_resources(stack)?;
     let all = members(stack);
     stack.await_online(&all)?;
-    stack.until(TIMEOUT, "the address is on one host", |stack| stack.holders(ADDRESS).len() == 1)
+    stack.wait_until(TIMEOUT, "the address is on one host", |stack| stack.holders(ADDRESS).len() == 1)
 }
 
 /// Moves `dummy` and the address to each member in turn, then stops the address. No host may have it afterwards.
@@ -553,7 +559,7 @@ fn move_resources(stack: &mut Stack) -> Result<(), String> {
         for resource in ["dummy", "vip"] {
             move_to(stack, resource, host)?;
         }
-        stack.until(TIMEOUT, &format!("the address and dummy on {}", host_name(host)), |stack| {
+        stack.wait_until(TIMEOUT, &format!("the address and dummy on {}", host_name(host)), |stack| {
             stack.holders(ADDRESS) == [host] && locate_resource(stack, "dummy").is_ok_and(|owner| owner == host)
         })?;
         for resource in ["dummy", "vip"] {
@@ -564,5 +570,5 @@ fn move_resources(stack: &mut Stack) -> Result<(), String> {
         stack,
         &["--resource", "vip", "--meta", "--set-parameter", "target-role", "--parameter-value", "Stopped"],
     )?;
-    stack.until(TIMEOUT, "no host has the address", |stack| stack.holders(ADDRESS).is_empty())
+    stack.wait_until(TIMEOUT, "no host has the address", |stack| stack.holders(ADDRESS).is_empty())
 }

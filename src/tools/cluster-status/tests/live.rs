@@ -72,7 +72,7 @@ fn the_state_is_shown_in_all_ways() {
     let events = until(&host, change, "\"event\":\"membership\"");
     assert!(events.contains("\"incident\":\"0."), "{events}");
     until(&host, "cat /run/stream", "\"event\":\"membership\"");
-    assert!(server.runs());
+    assert!(server.is_running());
     drop(manager.terminate(&host, "pacemaker-based"));
     until(&host, "curl -s http://127.0.0.1:9664/metrics", "ha_cluster_scrape_success{collector=\"pacemaker\"} 0");
     until(&host, "curl -s http://127.0.0.1:9665/", "does not run on this node");

@@ -4,7 +4,7 @@
 use std::process::Stdio;
 use testkit::{
     host::Host,
-    library::{built, daemon},
+    library::{build_library, daemon},
     pacemaker::{self, Running, shell},
 };
 
@@ -51,13 +51,13 @@ fn live_cib_is_that_of_the_manager_or_the_environment() {
 #[test]
 fn the_cib_of_another_host_is_read() {
     let Some(host) = pacemaker::host("remote CIB", &[MANAGER, COROSYNC, "/usr/sbin/cibadmin"], &[]) else { return };
-    pacemaker::let_in(&host).expect("ports and a password");
+    pacemaker::enable_remote_cib_login(&host).expect("ports and a password");
     let _corosync = pacemaker::corosync(&host, COROSYNC).expect("corosync starts");
     let manager = daemon("pacemaker-based");
     let _manager = pacemaker::cib_manager(&host, &manager.to_string_lossy(), Stdio::null()).expect("a CIB manager");
     pacemaker::await_changes(&host).expect("the CIB can be changed");
     assert!(shell(&host, "cibadmin -C -o nodes -X '<node id=\"1\" uname=\"node3\"/>'").success());
-    let library = built("cib", 27);
+    let library = build_library("cib", 27);
     let environment = format!(
         "LD_LIBRARY_PATH={} CIB_port=1234 CIB_encrypted=false CIB_server=127.0.0.1 CIB_user=hacluster",
         library.0.display()

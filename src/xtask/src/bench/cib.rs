@@ -5,7 +5,7 @@ use super::table::{self, Figure};
 use crate::{Result, builds, layout, stage::Stage};
 use std::path::Path;
 use testkit::{
-    cluster::conf::Wire,
+    cluster::conf::NetworkSettings,
     lan,
     pacemaker::{self, AS_CLUSTER_USER},
     stack::{Stack, trials::CIB_MANAGER_PATH},
@@ -35,7 +35,7 @@ struct Figures {
 
 /// Measures both implementations, prints the tables and writes them to the docs.
 pub(super) fn measure(seconds: u32, stage: &Stage) -> Result<()> {
-    if let Some(reason) = lan::missing() {
+    if let Some(reason) = lan::skip_reason() {
         return Err(format!("no cluster of several hosts: {reason}"));
     }
     let folder = layout::target()?.join("bench/clusters");
@@ -66,34 +66,35 @@ fn measure_one(
     seconds: u32,
     figures: &mut Figures,
 ) -> Result<()> {
-    let mut stack = Stack::start(&vec![builds::reference(); HOSTS], Wire::KNET, "", folder)
+    let mut stack = Stack::start(&vec![builds::reference(); HOSTS], NetworkSettings::KNET, "", folder)
         .map_err(|error| format!("virtual hosts: {error}"))?;
     let members: Vec<usize> = (0..HOSTS).collect();
     for host in &members {
         if let Some((replacement, _)) = replacement {
             stack.replace(*host, replacement, CIB_MANAGER_PATH).map_err(|error| error.to_string())?;
         }
-        let allowed = stack.lan().host(*host).and_then(pacemaker::allow);
+        let allowed = stack.lan().host(*host).and_then(pacemaker::allow_cluster_user);
         allowed.and_then(|()| stack.start_corosync(*host)).map_err(|error| error.to_string())?;
     }
     stack.await_ring(&members)?;
     for host in &members {
         let cluster = ["env", "HA_cluster_type=corosync", "PCMK_logfacility=none", CIB_MANAGER_PATH];
-        stack.keep(*host, "based", &[&AS_CLUSTER_USER[..], &cluster[..]].concat())?;
+        stack.spawn_background(*host, "based", &[&AS_CLUSTER_USER[..], &cluster[..]].concat())?;
     }
-    stack.until(START_TIMEOUT, "a CIB manager on every host", |stack| {
+    stack.wait_until(START_TIMEOUT, "a CIB manager on every host", |stack| {
         let serves = |host: &usize| stack.run(*host, 5, &["cibadmin", "--query", "--local"]);
         members.iter().all(|host| serves(host).is_ok_and(|output| output.success()))
     })?;
     for count in RESOURCES {
         let command = [&*program.to_string_lossy(), &seconds.to_string(), &count.to_string()];
-        let output = stack.must(0, TIMEOUT * seconds.max(1), &command)?;
+        let output = stack.run_checked(0, TIMEOUT * seconds.max(1), &command)?;
         figures.with_debian_libcib.extend(output.lines().filter_map(Figure::parse_line));
-        let output = stack.must(0, 5, &["sh", "-c", &super::resident_memory_script("pacemaker-based")])?;
+        let output = stack.run_checked(0, 5, &["sh", "-c", &super::resident_memory_script("pacemaker-based")])?;
         figures.with_debian_libcib.push(super::parse_resident_memory(count.into(), &output)?);
         if let Some((_, stage)) = replacement {
             let systole = format!("LD_LIBRARY_PATH={}", stage.libdir.display());
-            let output = stack.must(0, TIMEOUT * seconds.max(1), &[&["env", &systole], &command[..]].concat())?;
+            let output =
+                stack.run_checked(0, TIMEOUT * seconds.max(1), &[&["env", &systole], &command[..]].concat())?;
             figures.with_systole_libcib.extend(output.lines().filter_map(Figure::parse_line));
         }
     }

@@ -63,7 +63,7 @@ fn measure_one(executor: &Path, programs: &Programs, seconds: u32) -> Result<Vec
     }
     let output = output_of(host.command("sh").args(["-c", &super::resident_memory_script("pacemaker-execd")]))?;
     figures.push(super::parse_resident_memory(0, &output)?);
-    if running.runs() { Ok(figures) } else { Err(format!("{} ended", executor.display())) }
+    if running.is_running() { Ok(figures) } else { Err(format!("{} ended", executor.display())) }
 }
 
 /// Returns the executor's delays from request to fork, and from the agent's exit and the executor's wake-up to the

@@ -59,5 +59,5 @@ fn measure_one(fencer: &Path, client: &Path, agent: &Path, seconds: u32) -> Resu
     let output =
         super::execd::output_of(host.command("sh").args(["-c", &super::resident_memory_script("pacemaker-fence")]))?;
     figures.push(super::parse_resident_memory(0, &output)?);
-    if running.runs() { Ok(figures) } else { Err(format!("{} ended", fencer.display())) }
+    if running.is_running() { Ok(figures) } else { Err(format!("{} ended", fencer.display())) }
 }

@@ -5,8 +5,8 @@ use crate::{Result, builds, layout, stage::Stage};
 use std::{fmt::Write, time::Instant};
 use testkit::{
     cluster::{
-        conf::Wire,
-        measure::{Phase, Programs, Running, Track},
+        conf::NetworkSettings,
+        measure::{BenchmarkHosts, Phase, Programs, Running},
         ring::Build,
     },
     lan,
@@ -45,13 +45,13 @@ type Part = (&'static str, fn(&mut Bench) -> Result<()>);
 const PARTS: [Part; 4] = [
     ("start", measure_starts),
     ("death", measure_power_loss),
-    ("plain", |bench| measure_messages(bench, Wire::KNET)),
-    ("encrypted", |bench| measure_messages(bench, Wire { crypto: true, ..Wire::KNET })),
+    ("plain", |bench| measure_messages(bench, NetworkSettings::KNET)),
+    ("encrypted", |bench| measure_messages(bench, NetworkSettings { crypto: true, ..NetworkSettings::KNET })),
 ];
 
 /// The hosts, and all figures so far.
 struct Bench {
-    track: Track,
+    track: BenchmarkHosts,
     builds: (Build, Build),
     /// Duration of a figure of messages.
     seconds: f64,
@@ -66,8 +66,8 @@ pub(super) fn measure(seconds: u32, only: &str, stage: &Stage) -> Result<()> {
         return Err(format!("no rings of several hosts: {reason}"));
     }
     let programs = Programs { ring: super::compile_program("ring")?, watch: super::compile_program("watch")? };
-    let track =
-        Track::start(HOSTS, programs, &layout::target()?.join("bench/rings")).map_err(|error| error.to_string())?;
+    let track = BenchmarkHosts::start(HOSTS, programs, &layout::target()?.join("bench/rings"))
+        .map_err(|error| error.to_string())?;
     let seconds = f64::from(seconds) / 4.0;
     let mut bench = Bench {
         track,
@@ -106,13 +106,13 @@ impl Bench {
     fn measure_ring<T>(
         &mut self,
         hosts: &str,
-        wire: Wire,
+        settings: NetworkSettings,
         measure: impl Fn(&mut Running<'_>) -> Result<T>,
     ) -> Result<T> {
         let builds = self.builds(hosts);
         let mut attempt = 1;
         loop {
-            let measured = self.track.run(&builds, wire).and_then(|mut ring| measure(&mut ring));
+            let measured = self.track.run(&builds, settings).and_then(|mut ring| measure(&mut ring));
             match measured {
                 Err(reason) if attempt < ATTEMPTS => {
                     self.log_progress(&format!("{hosts} failed, trying again: {reason}"));
@@ -159,8 +159,8 @@ fn measure_starts(bench: &mut Bench) -> Result<()> {
                 "start of {hosts} hosts, round {round} of {ROUNDS}: the reference, then Systole"
             ));
             for (kind, letter) in ["r", "o"].into_iter().enumerate() {
-                let formed =
-                    bench.measure_ring(&letter.repeat(hosts), Wire::KNET, |ring| Ok(ring.formed.as_secs_f64()))?;
+                let formed = bench
+                    .measure_ring(&letter.repeat(hosts), NetworkSettings::KNET, |ring| Ok(ring.formed.as_secs_f64()))?;
                 bench.add_figure(kind, &format!("{hosts} hosts start: s until all are quorate"), 0, formed);
             }
         }
@@ -175,8 +175,10 @@ fn measure_power_loss(bench: &mut Bench) -> Result<()> {
             "power loss in a ring of three, round {round} of {DEATH_ROUNDS}: the reference, then Systole"
         ));
         for (kind, letter) in ["r", "o"].into_iter().enumerate() {
-            let deaths = |ring: &mut Running<'_>| (0..DEATHS).map(|host| ring.death(host)).collect::<Result<Vec<_>>>();
-            let times = bench.measure_ring(&letter.repeat(DEATHS), Wire::KNET, deaths)?;
+            let deaths = |ring: &mut Running<'_>| {
+                (0..DEATHS).map(|host| ring.measure_power_loss(host)).collect::<Result<Vec<_>>>()
+            };
+            let times = bench.measure_ring(&letter.repeat(DEATHS), NetworkSettings::KNET, deaths)?;
             for time in times {
                 bench.add_figure(kind, "a host of 3 loses its power: s until the others' ring", 0, time.as_secs_f64());
             }
@@ -187,18 +189,20 @@ fn measure_power_loss(bench: &mut Bench) -> Result<()> {
 
 /// Measures the rate of CPG messages and the daemons' processor time, in rings of the reference, of Systole and of
 /// both.
-fn measure_messages(bench: &mut Bench, wire: Wire) -> Result<()> {
+fn measure_messages(bench: &mut Bench, settings: NetworkSettings) -> Result<()> {
     #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss)]
     let timeout = (bench.seconds.ceil() as u32) * TIMEOUT;
     for round in 1..=ROUNDS {
-        bench.log_progress(&format!("messages over {wire}, round {round} of {ROUNDS}: the reference, Systole, mixed"));
+        bench.log_progress(&format!(
+            "messages over {settings}, round {round} of {ROUNDS}: the reference, Systole, mixed"
+        ));
         for (kind, (_, hosts)) in CARRIERS.into_iter().enumerate() {
             let seconds = bench.seconds;
-            let seen = bench.measure_ring(hosts, wire, |ring| ring.carry(seconds, timeout))?;
+            let seen = bench.measure_ring(hosts, settings, |ring| ring.measure_throughput(seconds, timeout))?;
             let Some(phases) = seen.first().map(Vec::len) else { continue };
             for at in 0..phases {
                 let of_all: Vec<&Phase> = seen.iter().filter_map(|host| host.get(at)).collect();
-                add_phase_figures(bench, kind, wire, &of_all);
+                add_phase_figures(bench, kind, settings, &of_all);
             }
         }
     }
@@ -208,17 +212,17 @@ fn measure_messages(bench: &mut Bench, wire: Wire) -> Result<()> {
 /// Stores the message rate of one phase, and the daemons' processor time per message in microseconds. `of_all` has each
 /// node's result for that phase.
 #[allow(clippy::cast_precision_loss)]
-fn add_phase_figures(bench: &mut Bench, kind: usize, wire: Wire, of_all: &[&Phase]) {
+fn add_phase_figures(bench: &mut Bench, kind: usize, settings: NetworkSettings, of_all: &[&Phase]) {
     let Some(first) = of_all.first() else { return };
     let senders = if first.senders == 1 { "one of 3 sends" } else { "all 3 send" };
     let messages = first.messages as f64;
     // The ring is as fast as its last node, and costs as much as all of its nodes.
     let seconds = of_all.iter().map(|phase| phase.seconds).fold(0.0, f64::max);
     let processor: u64 = of_all.iter().map(|phase| phase.processor).sum();
-    bench.add_figure(kind, &format!("{wire}, {senders}: messages per second"), first.size, messages / seconds);
+    bench.add_figure(kind, &format!("{settings}, {senders}: messages per second"), first.size, messages / seconds);
     bench.add_figure(
         kind,
-        &format!("{wire}, {senders}: daemons' CPU us"),
+        &format!("{settings}, {senders}: daemons' CPU us"),
         first.size,
         processor as f64 / 1e3 / messages,
     );

@@ -172,7 +172,7 @@ fn check_installed(tally: &mut Tally, host: &Host, packages: &[PathBuf]) -> Resu
     verify()?;
     run_on(host, REPLACE, packages)?;
     verify()?;
-    if !daemons.iter_mut().all(Running::runs) {
+    if !daemons.iter_mut().all(Running::is_running) {
         return Err("replacing the packages by another version ended a daemon".to_owned());
     }
     use_tools(host)?;

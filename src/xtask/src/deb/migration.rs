@@ -15,7 +15,7 @@ use std::{
     time::{Duration, Instant},
 };
 use testkit::{
-    cluster::conf::Wire,
+    cluster::conf::NetworkSettings,
     host::Host,
     lan::{Lan, host_name},
     machine::Machine,
@@ -93,8 +93,8 @@ pub(crate) fn migrate() -> Result<()> {
     let lan = Lan::start(MEMBERS + 1, 1, 0, &folder.join("disks")).map_err(to_text)?;
     let hosts: Vec<&Host> = (0..=MEMBERS).map(|host| lan.host(host)).collect::<io::Result<_>>().map_err(to_text)?;
     let [members @ .., client] = hosts.as_slice() else { return Err("there are no hosts".to_owned()) };
-    let configuration = Wire::KNET.configuration_with(MEMBERS, "");
-    members.iter().try_for_each(|host| Wire::KNET.install(host, &configuration)).map_err(to_text)?;
+    let configuration = NetworkSettings::KNET.configuration_with(MEMBERS, "");
+    members.iter().try_for_each(|host| NetworkSettings::KNET.install(host, &configuration)).map_err(to_text)?;
     let machines: Vec<Machine> =
         members.iter().copied().map(Machine::boot).collect::<io::Result<_>>().map_err(to_text)?;
     for machine in &machines {

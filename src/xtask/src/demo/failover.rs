@@ -64,7 +64,7 @@ pub(super) fn show(stack: &mut Stack) -> Result<()> {
     println!("both hosts are online after {:.1} seconds", begin.elapsed().as_secs_f64());
     configure_fencing_and_address(stack)?;
     let started = "the power switch in use by pacemaker";
-    stack.until(TIMEOUT, started, |stack| {
+    stack.wait_until(TIMEOUT, started, |stack| {
         let output = stack.run(0, 5, &["crm_mon", "-1"]);
         output.is_ok_and(|output| output.stdout.lines().any(|line| line.contains(AGENT) && line.contains("Started")))
     })?;
@@ -110,7 +110,7 @@ fn configure_fencing_and_address(stack: &Stack) -> Result<()> {
 
 /// Waits until one host has the address. Returns the other host, and the one with the address.
 fn await_address_holder(stack: &Stack) -> Result<(usize, usize)> {
-    stack.until(TIMEOUT, &format!("{ADDRESS} on one host"), |stack| stack.holders(ADDRESS).len() == 1)?;
+    stack.wait_until(TIMEOUT, &format!("{ADDRESS} on one host"), |stack| stack.holders(ADDRESS).len() == 1)?;
     let lost = stack.holders(ADDRESS).first().copied().unwrap_or_default();
     Ok((MEMBERS.into_iter().find(|host| *host != lost).unwrap_or_default(), lost))
 }
@@ -121,7 +121,7 @@ pub(crate) fn await_ping_reply(stack: &Stack, after: SystemTime, timeout: u64) -
     let answers =
         |stack: &Stack| stack.output(client, "ping").lines().filter_map(parse_reply_time).find(|at| *at > after);
     let text = format!("an answer from {ADDRESS} to the client: the address did not come back");
-    stack.until(timeout, &text, |stack| answers(stack).is_some())?;
+    stack.wait_until(timeout, &text, |stack| answers(stack).is_some())?;
     answers(stack).ok_or(text)
 }
 
@@ -143,7 +143,7 @@ fn print_timeline(stack: &Stack, (left, lost): (usize, usize), begin: SystemTime
         let at = log.lines().filter(|text| text.contains(&line)).find_map(|text| seconds_since(text, begin));
         events.extend(at.map(|at| (at, name(event.meaning))));
     }
-    for power_cut in stack.power.deeds().iter().filter(|power_cut| power_cut.host == host_name(lost)) {
+    for power_cut in stack.power.power_cuts().iter().filter(|power_cut| power_cut.host == host_name(lost)) {
         let state = if power_cut.was_on { "it was still on" } else { "it had no power" };
         events
             .push((since(power_cut.at), format!("the power switch confirms that {} is off ({state})", power_cut.host)));

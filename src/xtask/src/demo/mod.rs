@@ -11,7 +11,7 @@ use crate::{
 };
 use std::{path::PathBuf, process::Command};
 use testkit::{
-    cluster::conf::Wire,
+    cluster::conf::NetworkSettings,
     lan,
     stack::{Stack, trials::TWO_NODES},
 };
@@ -23,7 +23,7 @@ const SECONDS: u32 = 30;
 const MEMBERS: [usize; 2] = [0, 1];
 
 /// The cluster's network: kronosnet, encrypted and signed.
-const WIRE: Wire = Wire { crypto: true, ..Wire::KNET };
+const WIRE: NetworkSettings = NetworkSettings { crypto: true, ..NetworkSettings::KNET };
 
 /// Debian's tools, with an explanation of their output.
 const TOOLS: [(&[&str], &str); 3] = [
@@ -40,7 +40,7 @@ const GROUPS: (&[&str], &str) =
 pub(crate) fn demo() -> Result<()> {
     println!("1. Checking the packages that the demo needs");
     packages::for_demo()?;
-    if let Some(reason) = lan::missing() {
+    if let Some(reason) = lan::skip_reason() {
         return Err(format!("can't start virtual hosts: {reason}"));
     }
     println!("all packages are installed\n\n2. Building Systole's libraries and daemons");
@@ -128,7 +128,7 @@ fn run_chat(stack: &Stack, chat: &std::path::Path) -> Result<()> {
 /// Runs a command on a host, and prints it with an explanation and its output.
 fn show_command(stack: &Stack, host: usize, command: &[&str], explanation: &str) -> Result<()> {
     println!("\n{}$ {}\n  ({explanation})", lan::host_name(host), command.join(" "));
-    let output = stack.must(host, SECONDS, command)?;
+    let output = stack.run_checked(host, SECONDS, command)?;
     output.lines().filter(|line| !line.trim().is_empty()).for_each(|line| println!("    {line}"));
     Ok(())
 }

@@ -36,7 +36,7 @@ done";
 /// Returns the output of the session and the program on their own cluster. `libraries` takes precedence over Debian's libraries,
 /// and `manager` replaces Debian's manager.
 fn run(program: &Path, libraries: Option<&Path>, manager: Option<&Path>, port: [(&str, &str); 2]) -> Option<String> {
-    let host = cluster(pacemaker::let_in, manager)?;
+    let host = cluster(pacemaker::enable_remote_cib_login, manager)?;
     let folder = Folder::new("remote");
     let mut command = shell(&host, &format!("exec 2>&1\n{SESSION}"));
     command.arg(&folder.0).arg(program).env_remove("LD_LIBRARY_PATH").envs(port);
@@ -89,7 +89,7 @@ fn passwords_that_are_not_utf8_are_accepted() {
     }
     let (library, manager) = (systole_library(), daemon("pacemaker-based"));
     let prepare = |host: &Host| {
-        pacemaker::let_in(host)?;
+        pacemaker::enable_remote_cib_login(host)?;
         pacemaker::prepare(host, LATIN_1_PASSWORD)
     };
     let Some(host) = cluster(prepare, Some(&manager)) else { return };

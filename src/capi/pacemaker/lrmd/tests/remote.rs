@@ -9,7 +9,7 @@ use std::path::Path;
 use std::process::Stdio;
 use testkit::{
     host::Host,
-    library::{Folder, assert_same_lines, built, skipped, unpacked},
+    library::{Folder, assert_same_lines, build_library, skipped, unpacked},
     pacemaker::{self, Running, shell},
 };
 
@@ -34,7 +34,7 @@ fn remoted(host: &Host, program: &Path, own_network: bool) -> Running {
         "for each in $(seq 600); do grep -q ':0C31 .* 0A ' /proc/$(pgrep -x {PROCESS})/net/tcp6 && exit; sleep 0.1; done 2>/dev/null; exit 1"
     );
     let seen = shell(host, &listens);
-    assert!(seen.success() && running.runs(), "{program} doesn't listen");
+    assert!(seen.success() && running.is_running(), "{program} doesn't listen");
     running
 }
 
@@ -52,7 +52,7 @@ fn a_session_with_a_remote_executor_is_the_same_with_both_libraries() {
     let program = compile(&folder, "session", include_str!("session.c"));
     let Some(expected) = session(&program, &executor, None) else { return };
     assert!(expected.lines().count() > 200, "{expected}");
-    let library = built("lrmd", 28);
+    let library = build_library("lrmd", 28);
     assert_same_lines(&expected, &session(&program, &executor, Some(&library)).expect("a host, as before"));
 }
 
@@ -81,7 +81,7 @@ fn proxy_session(program: &Path, executor: &Path, answer: &str, library: Option<
     let output = run(&host, library, program, &[network.trim(), answer, CLIENTS]);
     let end = running.end();
     assert_eq!(end.status, "exit 0", "{end:?}");
-    assert!(manager.runs());
+    assert!(manager.is_running());
     Some(output + &shell(&host, "cat /run/said").stdout)
 }
 
@@ -90,7 +90,7 @@ fn proxied_clients_get_the_same_replies_with_both_libraries() {
     let Ok(executor) = unpacked(REMOTED).inspect_err(|why| skipped(why)) else { return };
     let folder = Folder::new("lrmd-proxy");
     let program = compile(&folder, "proxy", include_str!("proxy.c"));
-    let library = built("lrmd", 28);
+    let library = build_library("lrmd", 28);
     for answer in ["ack", "nack"] {
         let Some(expected) = proxy_session(&program, &executor, answer, None) else { return };
         assert!(expected.lines().count() > 60, "{expected}");

@@ -6,7 +6,7 @@ mod common;
 use common::{REFERENCE, compile, host, run};
 use std::path::{Path, PathBuf};
 use testkit::{
-    library::{Folder, assert_same_lines, built, daemon},
+    library::{Folder, assert_same_lines, build_library, daemon},
     pacemaker,
 };
 
@@ -15,7 +15,7 @@ fn session(program: &Path, executor: &Path, library: Option<&Folder>) -> Option<
     let host = host("a session")?;
     let mut running = pacemaker::executor(&host, &executor.display().to_string()).expect("an executor");
     let output = run(&host, library, program, &[]);
-    running.runs();
+    running.is_running();
     Some(output)
 }
 
@@ -26,7 +26,8 @@ fn a_session_is_the_same_with_both_libraries_and_both_executors() {
         return;
     }
     let program = compile(&folder, "session", include_str!("session.c"));
-    let (library, systole, reference) = (built("lrmd", 28), daemon("pacemaker-execd"), PathBuf::from(REFERENCE));
+    let (library, systole, reference) =
+        (build_library("lrmd", 28), daemon("pacemaker-execd"), PathBuf::from(REFERENCE));
     let output = |executor, library| session(&program, executor, library).expect("a host, as before");
     let expected = output(&reference, None);
     assert!(expected.lines().count() > 200, "{expected}");

@@ -8,7 +8,7 @@ use common::{REFERENCE, compile, host, run};
 use core_types::text::{from_bytes, resolve_stand_ins, to_bytes};
 use std::{fs, path::PathBuf};
 use testkit::{
-    library::{Folder, built, daemon},
+    library::{Folder, build_library, daemon},
     pacemaker,
     random::Random,
     texts::{sent_by_reference, sent_by_systole, text},
@@ -38,7 +38,8 @@ fn check(texts: &[(Vec<u8>, Vec<u8>)]) {
         return;
     }
     let program = compile(&folder, "texts", include_str!("texts.c"));
-    let (library, systole, reference) = (built("lrmd", 28), daemon("pacemaker-execd"), PathBuf::from(REFERENCE));
+    let (library, systole, reference) =
+        (build_library("lrmd", 28), daemon("pacemaker-execd"), PathBuf::from(REFERENCE));
     for (executor, library) in [(&systole, Some(&library)), (&systole, None), (&reference, Some(&library))] {
         let name = format!("{}, Systole's library: {}", executor.display(), library.is_some());
         let host = host("texts").expect("a host, as before");
@@ -50,7 +51,7 @@ fn check(texts: &[(Vec<u8>, Vec<u8>)]) {
         }
         let mut running = pacemaker::executor(&host, &executor.display().to_string()).expect("an executor");
         let output = run(&host, library, &program, &[AGENTS, &texts.len().to_string()]);
-        running.runs();
+        running.is_running();
         assert_eq!(output.lines().count(), texts.len(), "{name}\n{output}");
         for (line, (parameter, reason)) in output.lines().zip(texts) {
             assert!(line.starts_with("rc=1 status=0 "), "{name}: {line}");

@@ -18,8 +18,8 @@ impl Ring {
     /// Forms a ring of nodes with two links between them.
     fn form(nodes: usize) -> Ring {
         let mut network = SimulatedNetwork::new(nodes, 2, Policy::Passive);
-        network.form();
-        let now = network.with(0, |_, shell| shell.clock());
+        network.await_links();
+        let now = network.with_node(0, |_, shell| shell.clock());
         let config = |node| Config {
             token: TOKEN,
             token_retransmit: 238,
@@ -45,7 +45,7 @@ impl Ring {
             self.network.run(MILLIS);
             self.now += MILLIS;
             for node in 0..self.totems.len() {
-                for frame in self.network.heard(node) {
+                for frame in self.network.take_received(node) {
                     self.totems[node].handle_frame(self.now, &frame);
                     self.act(node);
                 }

@@ -56,7 +56,7 @@ impl Frames {
 #[test]
 fn frames_arrive_unchanged_or_not_at_all() {
     let mut network = SimulatedNetwork::new(2, 1, Policy::Passive);
-    network.form();
+    network.await_links();
     let mut frames = Frames::new();
     for index in 0..FRAMES {
         network.send(0, None, &frames.contents(index));
@@ -67,7 +67,7 @@ fn frames_arrive_unchanged_or_not_at_all() {
         let lost = if index / NUMBERS % 5 == 4 { 20_000 } else { 10 };
         network.disturb(Disturbance { lost, late: 20_000, copied: 10_000, delay: 6 * MILLIS });
         network.run(MILLIS);
-        network.heard(1).iter().for_each(|frame| frames.check(frame));
+        network.take_received(1).iter().for_each(|frame| frames.check(frame));
     }
     let arrived = frames.arrived.iter().filter(|&&arrived| arrived).count();
     assert!(arrived > FRAMES * 8 / 10, "only {arrived} of {FRAMES} frames arrived");

@@ -11,15 +11,18 @@ const KEY: [u8; 128] = [7; 128];
 #[test]
 fn frames_of_all_lengths_reach_all_nodes_once() {
     let mut network = SimulatedNetwork::new(3, 1, Policy::Passive);
-    network.form();
+    network.await_links();
     for length in [1, 1445, 1446, 1447, 1448, 8000, 65535, 65536] {
         let frame: Vec<u8> = (0..length).map(|byte| (byte * 7 + byte / 251) as u8).collect();
         network.send(0, None, &frame);
         network.run(10 * MILLIS);
-        assert!(network.heard(1) == [frame.clone()] && network.heard(2) == [frame.clone()], "{length} bytes");
+        assert!(
+            network.take_received(1) == [frame.clone()] && network.take_received(2) == [frame.clone()],
+            "{length} bytes"
+        );
         network.send(0, Some(2), &frame);
         network.run(10 * MILLIS);
-        assert!(network.heard(1).is_empty() && network.heard(2) == [frame], "{length} bytes to one");
+        assert!(network.take_received(1).is_empty() && network.take_received(2) == [frame], "{length} bytes to one");
     }
 }
 
@@ -28,42 +31,42 @@ fn sealed_and_compressed_frames_arrive_unchanged() {
     let mut network = SimulatedNetwork::new(2, 1, Policy::Passive);
     for node in 0..2 {
         let keys = Keys::new("aes256", "sha256", &KEY).unwrap();
-        network.with(node, |knet, shell| {
+        network.with_node(node, |knet, shell| {
             knet.set_keys(1, Some(keys)).unwrap();
             knet.use_keys(1, shell).unwrap();
             knet.allow_clear(false, shell);
             knet.set_compression(Some(Compressor::new(Model::Lz4, 1).unwrap()), 0);
         });
     }
-    network.form();
+    network.await_links();
     assert_eq!(network.status(0, 1).mtu, 1397, "not the reference's MTU on an Ethernet");
     let frame = vec![b'x'; 30000];
     network.send(0, None, &frame);
     network.send(0, None, b"short");
     network.run(10 * MILLIS);
-    assert_eq!(network.heard(1), [frame, b"short".to_vec()]);
-    let (sent, received) = network.with(0, |knet, _| (knet.statistics().clone(), 0));
+    assert_eq!(network.take_received(1), [frame, b"short".to_vec()]);
+    let (sent, received) = network.with_node(0, |knet, _| (knet.statistics().clone(), 0));
     assert_eq!(sent.tx_compressed_packets, 1);
     assert_eq!(sent.tx_compressed_original_bytes, 30000);
     assert_eq!(received, 0);
     // packets with other keys and clear packets are dropped
-    network.with(0, |knet, shell| {
+    network.with_node(0, |knet, shell| {
         knet.set_keys(2, Some(Keys::new("aes256", "sha256", &[8; 128]).unwrap())).unwrap();
         knet.use_keys(2, shell).unwrap();
     });
     network.send(0, None, b"other key");
-    network.with(0, |knet, shell| knet.use_keys(0, shell).unwrap());
+    network.with_node(0, |knet, shell| knet.use_keys(0, shell).unwrap());
     network.send(0, None, b"clear");
     network.run(10 * MILLIS);
-    assert!(network.heard(1).is_empty());
+    assert!(network.take_received(1).is_empty());
     assert!(network.log(1).contains("Unable to decrypt packet from"));
 }
 
 #[test]
 fn a_link_that_is_cut_in_one_direction_is_down_for_both_nodes() {
     let mut network = SimulatedNetwork::new(2, 2, Policy::Passive);
-    network.with(0, |knet, shell| knet.set_priority(NodeId(2), 0, 9, shell).unwrap());
-    network.form();
+    network.with_node(0, |knet, shell| knet.set_priority(NodeId(2), 0, 9, shell).unwrap());
+    network.await_links();
     network.run(12_000 * MILLIS);
     network.cut(0, 1, 0, true);
     network.run(1000 * MILLIS);
@@ -72,7 +75,7 @@ fn a_link_that_is_cut_in_one_direction_is_down_for_both_nodes() {
     for (from, to) in [(0, 1), (1, 0)] {
         network.send(from, None, b"by the other link");
         network.run(10 * MILLIS);
-        assert_eq!(network.heard(to), [b"by the other link"]);
+        assert_eq!(network.take_received(to), [b"by the other link"]);
     }
     network.cut(0, 1, 1, true);
     network.run(1000 * MILLIS);
@@ -86,14 +89,14 @@ fn a_link_that_is_cut_in_one_direction_is_down_for_both_nodes() {
 fn frames_over_several_links_arrive_once() {
     for policy in [Policy::Active, Policy::RoundRobin] {
         let mut network = SimulatedNetwork::new(2, 3, policy);
-        network.form();
+        network.await_links();
         let frames: Vec<Vec<u8>> = (0..200u8).map(|number| vec![number; 3000]).collect();
         for frame in &frames {
             network.send(0, None, frame);
             network.run(2 * MILLIS);
         }
-        assert!(network.heard(1) == frames, "{policy:?}");
-        let packets = network.with(0, |knet, _| knet.link_statistics(NodeId(2), 2).unwrap().tx_data_packets);
+        assert!(network.take_received(1) == frames, "{policy:?}");
+        let packets = network.with_node(0, |knet, _| knet.link_statistics(NodeId(2), 2).unwrap().tx_data_packets);
         assert_eq!(packets, if policy == Policy::Active { 600 } else { 201 });
     }
 }
@@ -101,23 +104,23 @@ fn frames_over_several_links_arrive_once() {
 #[test]
 fn frames_are_fitted_to_a_narrow_path() {
     let mut network = SimulatedNetwork::new(3, 1, Policy::Passive);
-    network.narrow(1, 900);
-    network.form();
+    network.set_path_mtu(1, 900);
+    network.await_links();
     network.run(30_000 * MILLIS);
     assert!(network.status(0, 1).mtu < 900 && network.status(0, 2).mtu == 1446);
     assert!(network.log(0).contains("possible MTU misconfiguration"));
     network.send(0, None, &[1; 10_000]);
     network.run(10 * MILLIS);
-    assert_eq!(network.heard(1).len(), 1);
-    assert_eq!(network.heard(2).len(), 1);
+    assert_eq!(network.take_received(1).len(), 1);
+    assert_eq!(network.take_received(2).len(), 1);
 }
 
 #[test]
 fn a_fixed_mtu_stays_when_links_come_back() {
     let mut network = SimulatedNetwork::new(2, 1, Policy::Passive);
-    network.with(0, |knet, shell| knet.set_mtu(Some(1000), shell));
+    network.with_node(0, |knet, shell| knet.set_mtu(Some(1000), shell));
     for _ in 0..2 {
-        network.form();
+        network.await_links();
         assert_eq!(network.status(0, 1).mtu, 946);
         assert_eq!(network.status(1, 0).mtu, 1446);
         network.cut(0, 1, 0, true);
@@ -125,8 +128,8 @@ fn a_fixed_mtu_stays_when_links_come_back() {
         assert!(!network.reaches(0, 1));
         network.cut(0, 1, 0, false);
     }
-    network.with(0, |knet, shell| knet.set_mtu(None, shell));
-    network.form();
+    network.with_node(0, |knet, shell| knet.set_mtu(None, shell));
+    network.await_links();
     network.run(10 * MILLIS);
     assert_eq!(network.status(0, 1).mtu, 1446);
 }
@@ -134,49 +137,49 @@ fn a_fixed_mtu_stays_when_links_come_back() {
 #[test]
 fn a_smaller_interface_mtu_is_used_at_once() {
     let mut network = SimulatedNetwork::new(2, 1, Policy::Passive);
-    network.form();
-    network.interface(0, ETHERNET - 300);
+    network.await_links();
+    network.set_interface_mtu(0, ETHERNET - 300);
     network.send(0, None, &[1; 10_000]);
     network.run(10 * MILLIS);
     network.send(0, None, &[2; 10_000]);
     network.run(10 * MILLIS);
-    assert_eq!(network.heard(1), [vec![2; 10_000]]);
+    assert_eq!(network.take_received(1), [vec![2; 10_000]]);
 }
 
 #[test]
 fn frames_arrive_after_a_node_restarts() {
     let mut network = SimulatedNetwork::new(2, 1, Policy::Passive);
-    network.form();
+    network.await_links();
     for _ in 0..3 {
         network.send(0, None, b"frame");
         network.run(300 * MILLIS);
-        assert_eq!(network.heard(1).len(), 1);
+        assert_eq!(network.take_received(1).len(), 1);
         // restarts so fast that the other node never sees the link as down
         network.restart(0);
-        network.form();
+        network.await_links();
     }
 }
 
 #[test]
 fn numbers_reused_after_frames_to_other_nodes_are_new() {
     let mut network = SimulatedNetwork::new(3, 1, Policy::Passive);
-    network.form();
+    network.await_links();
     network.send(0, Some(2), b"first");
     network.run(2 * MILLIS);
-    assert_eq!(network.heard(2).len(), 1);
+    assert_eq!(network.take_received(2).len(), 1);
     for _ in 0..65_535 {
         network.send(0, Some(1), b"x");
     }
     network.run(2 * MILLIS);
     network.send(0, Some(2), b"again");
     network.run(2 * MILLIS);
-    assert_eq!(network.heard(2), [b"again"]);
+    assert_eq!(network.take_received(2), [b"again"]);
 }
 
 #[test]
 fn a_pause_of_the_process_takes_no_link_down() {
     let mut network = SimulatedNetwork::new(2, 1, Policy::Passive);
-    network.form();
+    network.await_links();
     network.run(12_000 * MILLIS);
     network.sleep(0, 5000 * MILLIS);
     assert!(!network.log(0).contains("is down"));
@@ -185,8 +188,8 @@ fn a_pause_of_the_process_takes_no_link_down() {
 #[test]
 fn packet_loss_takes_no_link_down() {
     let mut network = SimulatedNetwork::new(2, 1, Policy::Passive);
-    network.form();
-    network.with(0, |knet, _| {
+    network.await_links();
+    network.with_node(0, |knet, _| {
         knet.set_pings(NodeId(2), 0, Pings { interval: 100, timeout: 2000, precision: 100 }).unwrap();
     });
     network.lose(30);
@@ -198,14 +201,14 @@ fn packet_loss_takes_no_link_down() {
 fn frames_are_accepted_while_a_link_is_coming_up() {
     let mut network = SimulatedNetwork::new(2, 1, Policy::Passive);
     // node 0 needs fewer pongs, and sends as soon as it has them
-    network.with(0, |knet, _| knet.set_pong_count(NodeId(2), 0, 1).unwrap());
+    network.with_node(0, |knet, _| knet.set_pong_count(NodeId(2), 0, 1).unwrap());
     while !network.reaches(0, 1) {
         network.run(MILLIS);
     }
     assert!(!network.reaches(1, 0));
     network.send(0, None, b"early");
     network.run(2 * MILLIS);
-    assert_eq!(network.heard(1), [b"early"]);
+    assert_eq!(network.take_received(1), [b"early"]);
     network.run(10 * MILLIS);
     assert!(network.reaches(1, 0));
 }
@@ -213,9 +216,9 @@ fn frames_are_accepted_while_a_link_is_coming_up() {
 #[test]
 fn frames_from_a_node_that_does_not_answer_are_dropped() {
     let mut network = SimulatedNetwork::new(2, 1, Policy::Passive);
-    network.form();
+    network.await_links();
     // node 0 still counts its link as up
-    network.with(0, |knet, _| {
+    network.with_node(0, |knet, _| {
         knet.set_pings(NodeId(2), 0, Pings { interval: 250, timeout: 60_000, precision: 1 }).unwrap();
     });
     network.cut(1, 0, 0, true);
@@ -225,5 +228,5 @@ fn frames_from_a_node_that_does_not_answer_are_dropped() {
     assert!(network.reaches(0, 1));
     network.send(0, None, b"one way");
     network.run(2 * MILLIS);
-    assert!(network.heard(1).is_empty());
+    assert!(network.take_received(1).is_empty());
 }

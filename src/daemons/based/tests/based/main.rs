@@ -111,7 +111,7 @@ fn debian_s_tools_have_the_same_results_with_both_daemons() {
     assert_eq!(systole_output, reference_output);
     assert!(systole_output.lines().count() > 200, "{systole_output}");
     assert_eq!(final_cib(&one), final_cib(&other));
-    assert!(daemon.runs());
+    assert!(daemon.is_running());
     let end = daemon.terminate(&one, "pacemaker-based");
     assert!(end.success(), "{end:?}");
     let leftovers = shell(&one, "ls /dev/shm; ls /var/lib/pacemaker/cib | grep -v -e '^cib-[0-9]*[.]raw' -e '^cib[.]'");
@@ -301,5 +301,5 @@ fn clients_of_a_large_cib_get_larger_buffers() {
     assert!(after > before, "{before}, {after}");
     // compressed and uncompressed
     assert_eq!(first.stdout, shell(&host, "cibadmin --query").stdout);
-    assert!(daemon.runs());
+    assert!(daemon.is_running());
 }

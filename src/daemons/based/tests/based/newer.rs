@@ -84,7 +84,7 @@ fn recorded_messages_of_pacemaker_3_get_replies() {
     let mut client = host.command("timeout");
     client.arg("60").arg(this).args(["--exact", "newer::the_newer_client", "--nocapture"]).env(CLIENT, "1");
     let outcome = Outcome::of(&client.output().expect("nsenter runs"));
-    assert!(outcome.success() && daemon.runs(), "{}\n{}", outcome.stdout, outcome.stderr);
+    assert!(outcome.success() && daemon.is_running(), "{}\n{}", outcome.stdout, outcome.stderr);
     let lines: Vec<&str> = outcome.stdout.lines().filter(|line| line.starts_with(['<', 'c'])).collect();
     let expected = [
         "cib_clientid=",

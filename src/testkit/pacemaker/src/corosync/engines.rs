@@ -81,7 +81,7 @@ impl Engines {
         if let Some(connection) = self.connections.get(&(node, part)) {
             return Some(connection.process);
         }
-        let process = self.call_cluster(|cluster| cluster.open(node, part as u8))??;
+        let process = self.call_cluster(|cluster| cluster.start_process(node, part as u8))??;
         let members = Members::new("group", Host { node: process.node.0, name: String::new() }, process.pid);
         self.connections.insert((node, part), Connection { process, members });
         Some(process)
@@ -145,7 +145,7 @@ impl Network for Engines {
 
     fn stop(&mut self, node: usize) {
         if self.is_up(node) {
-            self.call_cluster(|cluster| cluster.end(node, true));
+            self.call_cluster(|cluster| cluster.crash_host(node, true));
         }
         self.connections.retain(|(own, _), _| *own != node);
         self.quorum.remove(&node);
@@ -233,6 +233,6 @@ impl Network for Engines {
 
     fn find_recovery_flaw(&self) -> Option<String> {
         let judge = &self.cluster.judge;
-        judge.unsettled(true).or_else(|| judge.finish(true).into_iter().next()).as_ref().map(describe)
+        judge.find_unstable_hosts(true).or_else(|| judge.finish(true).into_iter().next()).as_ref().map(describe)
     }
 }

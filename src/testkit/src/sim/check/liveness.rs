@@ -6,7 +6,7 @@ use core_types::NodeId;
 
 /// Returns a violation of T12 unless every host is in a stable ring (see [`View::stable_rings`]). With `one`, all hosts
 /// must also be in the same ring.
-pub(super) fn unsettled(view: &View, one: bool) -> Option<BrokenGuarantee> {
+pub(super) fn find_unstable_hosts(view: &View, one: bool) -> Option<BrokenGuarantee> {
     let rings = view.stable_rings();
     let settled: usize = rings.iter().map(|(_, members)| members.len()).sum();
     if settled == view.hosts && (!one || rings.len() == 1) {

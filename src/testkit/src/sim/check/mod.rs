@@ -117,8 +117,8 @@ impl Judge {
 
     /// Returns a violation of T12 unless every host is in a ring whose members have all ended its sync. With `one`, all
     /// hosts must also be in the same ring.
-    pub fn unsettled(&self, one: bool) -> Option<BrokenGuarantee> {
-        liveness::unsettled(&self.view, one)
+    pub fn find_unstable_hosts(&self, one: bool) -> Option<BrokenGuarantee> {
+        liveness::find_unstable_hosts(&self.view, one)
     }
 
     /// Returns the numbers of checked events.

@@ -221,7 +221,7 @@ impl Cluster {
 
     /// Ends a host at once, as a crash does. Without `keep_disk`, it loses its disk, is not restarted at random for
     /// three seconds, and all frames for replays are dropped.
-    pub fn end(&mut self, index: usize, keep_disk: bool) -> Result<(), BrokenGuarantee> {
+    pub fn crash_host(&mut self, index: usize, keep_disk: bool) -> Result<(), BrokenGuarantee> {
         let (instance, now) = ((self.hosts[index].id, self.hosts[index].life), self.moment.now);
         self.hosts[index].end(keep_disk, self.mutation == Some(Mutation::DiskForgets));
         if !keep_disk {
@@ -290,7 +290,7 @@ impl Cluster {
         }
         if dead {
             let keep_disk = self.down_until[index] != Nanos::MAX;
-            return self.end(index, keep_disk);
+            return self.crash_host(index, keep_disk);
         }
         self.judge.check_awake(now, instance, memory)
     }
@@ -395,7 +395,7 @@ impl Cluster {
             running.stop();
         }
         self.run_host(index)?;
-        if self.hosts[index].running.is_some() { self.end(index, true) } else { Ok(()) }
+        if self.hosts[index].running.is_some() { self.crash_host(index, true) } else { Ok(()) }
     }
 
     /// Makes this number of randomly chosen past frames arrive again within 100 ms. Does nothing if none are stored.

@@ -19,7 +19,7 @@ impl Cluster {
     }
 
     /// Starts a process that will join a group. Returns `None` if its host does not run.
-    pub fn open(&mut self, index: usize, group: u8) -> Result<Option<Process>, BrokenGuarantee> {
+    pub fn start_process(&mut self, index: usize, group: u8) -> Result<Option<Process>, BrokenGuarantee> {
         self.last_pid += 1;
         let process = self.hosts[index].start_process(self.last_pid, group);
         self.run_host_if_awake(index)?;

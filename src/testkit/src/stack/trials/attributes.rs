@@ -33,7 +33,7 @@ fn move_writer(stack: &Stack, host: usize) -> Result<(), String> {
         match find_writer(stack) {
             Some(found) if found == host => return Ok(()),
             Some(found) => {
-                stack.must(host, LONG_TIMEOUT, &["sh", "-c", WORK])?;
+                stack.run_checked(host, LONG_TIMEOUT, &["sh", "-c", WORK])?;
                 kill_attribute_daemon(stack, found)?;
             }
             None => {}
@@ -46,7 +46,7 @@ fn move_writer(stack: &Stack, host: usize) -> Result<(), String> {
 
 /// Sets the attribute `trial` and a fail count of `host` to `value`, with `attrd_updater` on the host `from`.
 fn set_values(stack: &Stack, from: usize, host: usize, value: usize) -> Result<(), String> {
-    stack.must(from, SHORT_TIMEOUT, &["sh", "-e", "-c", SET, &host_name(host), &value.to_string()]).map(drop)
+    stack.run_checked(from, SHORT_TIMEOUT, &["sh", "-e", "-c", SET, &host_name(host), &value.to_string()]).map(drop)
 }
 
 /// Waits until all attribute daemons and the CIB have the values of [`SET`].
@@ -54,7 +54,7 @@ fn await_values(stack: &Stack, host: usize, value: usize) -> Result<(), String> 
     let name = host_name(host);
     let in_cib = format!("//node_state[@uname='{name}']//nvpair[@value='{value}']");
     let known = format!("host=\"{name}\" value=\"{value}\"");
-    stack.until(TIMEOUT, &format!("{value} as the values of {name} on all nodes"), |stack| {
+    stack.wait_until(TIMEOUT, &format!("{value} as the values of {name} on all nodes"), |stack| {
         let is_known = |from: usize, attribute: &str| {
             let query = ["attrd_updater", "-n", attribute, "-QA"];
             stack.run(from, SHORT_TIMEOUT, &query).is_ok_and(|output| output.stdout.contains(&known))
@@ -112,7 +112,7 @@ pub(super) fn kill_controllers(stack: &mut Stack) -> Result<(), String> {
         |value: &str| ["crm_attribute", "-t", "crm_config", "-n", "stonith-enabled", "-v", value].map(str::to_owned);
     let set_fencing = |stack: &Stack, value| {
         let command = fencing(value);
-        stack.must(0, SHORT_TIMEOUT, &command.each_ref().map(String::as_str)).map(drop)
+        stack.run_checked(0, SHORT_TIMEOUT, &command.each_ref().map(String::as_str)).map(drop)
     };
     set_fencing(stack, "false")?;
     for host in members(stack) {
@@ -141,7 +141,7 @@ pub(super) fn power_off_dc(stack: &mut Stack) -> Result<(), String> {
 /// Waits until a query on a host finds neither its attribute `trial` nor `shutdown` in the CIB.
 fn await_no_values(stack: &Stack, host: usize) -> Result<(), String> {
     let path = format!("//node_state[@uname='{}']//nvpair[@name='trial' or @name='shutdown']", host_name(host));
-    stack.until(TIMEOUT, &format!("{} without old values", host_name(host)), |stack| {
+    stack.wait_until(TIMEOUT, &format!("{} without old values", host_name(host)), |stack| {
         stack.run(host, SHORT_TIMEOUT, &["cibadmin", "--query", "--xpath", &path]).is_ok_and(|output| !output.success())
     })
 }
@@ -151,8 +151,8 @@ fn await_no_values(stack: &Stack, host: usize) -> Result<(), String> {
 pub(super) fn restart_each_node(stack: &mut Stack) -> Result<(), String> {
     for host in members(stack) {
         move_writer(stack, host)?;
-        stack.must(host, 2 * LONG_TIMEOUT, &["pacemakerd", "--shutdown"])?;
-        stack.until(TIMEOUT, "pacemaker stopped", |stack| {
+        stack.run_checked(host, 2 * LONG_TIMEOUT, &["pacemakerd", "--shutdown"])?;
+        stack.wait_until(TIMEOUT, "pacemaker stopped", |stack| {
             stack.run(host, SHORT_TIMEOUT, &["pidof", "pacemakerd"]).is_ok_and(|output| !output.success())
         })?;
         stack.start_pacemaker(host).map_err(|error| error.to_string())?;

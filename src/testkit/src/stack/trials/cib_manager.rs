@@ -21,12 +21,12 @@ cibadmin --delete --xpath \"//rsc_location[@id='edit-$0-5']\"";
 /// same CIB, which must have each member's last edits.
 pub(super) fn edit_concurrently(stack: &mut Stack) -> Result<(), String> {
     let clear = "cibadmin --delete-all --force --xpath \"//rsc_location[starts-with(@id, 'edit-')]\"";
-    stack.must(0, LONG_TIMEOUT, &["sh", "-e", "-c", clear])?;
+    stack.run_checked(0, LONG_TIMEOUT, &["sh", "-e", "-c", clear])?;
     let stack = &*stack;
     let outcomes: Vec<Result<String, String>> = thread::scope(|scope| {
         let edit = |host: usize| {
             let name = host_name(host);
-            scope.spawn(move || stack.must(host, 3 * LONG_TIMEOUT, &["sh", "-e", "-c", EDITS, &name]))
+            scope.spawn(move || stack.run_checked(host, 3 * LONG_TIMEOUT, &["sh", "-e", "-c", EDITS, &name]))
         };
         let running: Vec<_> = members(stack).into_iter().map(edit).collect();
         running.into_iter().map(|one| one.join().unwrap_or_else(|_| Err("a thread panicked".to_owned()))).collect()
@@ -34,7 +34,7 @@ pub(super) fn edit_concurrently(stack: &mut Stack) -> Result<(), String> {
     outcomes.into_iter().try_for_each(|outcome| outcome.map(drop))?;
     for host in members(stack) {
         let (id, name) = (format!("edit-crm-{}", host_name(host)), host_name(host));
-        stack.must(host, LONG_TIMEOUT, &["crm", "configure", "location", &id, "dummy", "0:", &name])?;
+        stack.run_checked(host, LONG_TIMEOUT, &["crm", "configure", "location", &id, "dummy", "0:", &name])?;
     }
     let cib = await_same_cib(stack)?;
     for name in members(stack).into_iter().map(host_name) {
@@ -86,7 +86,7 @@ pub(super) fn await_same_cib(stack: &Stack) -> Result<String, String> {
 /// Waits until these hosts have the same CIB, and returns it.
 pub(super) fn await_same_cib_of(stack: &Stack, hosts: &[usize]) -> Result<String, String> {
     let mut cibs = Vec::new();
-    let equal = stack.until(TIMEOUT, "all hosts have the same CIB", |stack| {
+    let equal = stack.wait_until(TIMEOUT, "all hosts have the same CIB", |stack| {
         cibs = hosts.iter().filter_map(|host| own_cib(stack, *host)).collect();
         cibs.len() == hosts.len() && cibs.windows(2).all(|pair| pair[0] == pair[1])
     });
@@ -115,7 +115,7 @@ pub(super) fn query_others(stack: &mut Stack) -> Result<(), String> {
     let names: Vec<String> = members(stack).into_iter().map(host_name).collect();
     let others = names.join(" ");
     for (host, name) in names.iter().enumerate() {
-        let output = stack.must(host, 2 * LONG_TIMEOUT, &["sh", "-e", "-c", QUERY_OTHERS, name, &others])?;
+        let output = stack.run_checked(host, 2 * LONG_TIMEOUT, &["sh", "-e", "-c", QUERY_OTHERS, name, &others])?;
         let cib = await_same_cib(stack)?;
         if cib.contains("validate-with=\"pacemaker-3.8\"") || !output.contains("already the latest") {
             return Err(format!("{name} did not upgrade: {output}\n{cib}"));
@@ -137,7 +137,7 @@ crm_attribute -t crm_config -n diverged-$0 -v $$";
 pub(super) fn make_cibs_diverge(stack: &mut Stack) -> Result<(), String> {
     let dc = find_dc(stack)?;
     for host in members(stack).into_iter().filter(|host| *host != dc) {
-        stack.must(host, LONG_TIMEOUT, &["sh", "-e", "-c", DIVERGE, &host_name(host)])?;
+        stack.run_checked(host, LONG_TIMEOUT, &["sh", "-e", "-c", DIVERGE, &host_name(host)])?;
         if await_same_cib(stack)?.contains("diverged=") {
             return Err(format!("all hosts took over the wrong change of {}", host_name(host)));
         }
@@ -150,19 +150,19 @@ pub(super) fn make_cibs_diverge(stack: &mut Stack) -> Result<(), String> {
 pub(super) fn kill_cib_manager(stack: &mut Stack) -> Result<(), String> {
     let Some(host) = stack.replacements().first().map(|(host, ..)| *host) else { return Ok(()) };
     let find = ["pidof", "pacemaker-based", "pacemaker-controld"];
-    let before = stack.must(host, SHORT_TIMEOUT, &find)?;
-    let killed = stack.must(host, SHORT_TIMEOUT, &find[..2])?;
-    stack.must(host, SHORT_TIMEOUT, &["kill", "-9", killed.trim()])?;
-    stack.until(TIMEOUT, &format!("another CIB manager on {}, or its power cut", host_name(host)), |stack| {
+    let before = stack.run_checked(host, SHORT_TIMEOUT, &find)?;
+    let killed = stack.run_checked(host, SHORT_TIMEOUT, &find[..2])?;
+    stack.run_checked(host, SHORT_TIMEOUT, &["kill", "-9", killed.trim()])?;
+    stack.wait_until(TIMEOUT, &format!("another CIB manager on {}, or its power cut", host_name(host)), |stack| {
         let is_other = |pid: &str| before.split_whitespace().all(|old| old != pid);
         let others = |output: &str| output.split_whitespace().filter(|pid| is_other(pid)).count();
         !stack.has_power(host) || stack.run(host, SHORT_TIMEOUT, &find).is_ok_and(|output| others(&output.stdout) == 2)
     })?;
     let witness = (host + 1) % stack.size();
-    stack.must(witness, 2 * LONG_TIMEOUT, &["crm_resource", "--wait", "--timeout", "100s"])?;
+    stack.run_checked(witness, 2 * LONG_TIMEOUT, &["crm_resource", "--wait", "--timeout", "100s"])?;
     // pacemakerd 2.1.5 asks corosync before it restarts a daemon. If corosync is too busy to answer, it never restarts it.
     let all_daemons = "for name in based fenced execd attrd schedulerd controld; do pidof pacemaker-$name; done";
-    if stack.has_power(host) && stack.must(host, SHORT_TIMEOUT, &["sh", "-e", "-c", all_daemons]).is_err() {
+    if stack.has_power(host) && stack.run_checked(host, SHORT_TIMEOUT, &["sh", "-e", "-c", all_daemons]).is_err() {
         cut_power_and_await_fencing(stack, host)?;
     }
     if !stack.has_power(host) {

@@ -17,7 +17,7 @@ fn add_device(stack: &Stack, name: &str, more: &str) -> Result<(), String> {
     let switch = stack.power.address;
     let parameters = format!("ip={} ipport={} pcmk_host_list=n3 {more}", switch.ip(), switch.port());
     configure(stack, &format!("primitive {name} stonith:{AGENT} params {parameters}\n"))?;
-    stack.until(TIMEOUT, &format!("{name} is a device"), |stack| {
+    stack.wait_until(TIMEOUT, &format!("{name} is a device"), |stack| {
         let output = stack.run(0, SHORT_TIMEOUT, &["stonith_admin", "--list-registered"]);
         output.is_ok_and(|output| output.stdout.lines().any(|line| line.trim() == name))
     })
@@ -30,15 +30,15 @@ fn set_levels(stack: &Stack, levels: &[&str]) -> Result<(), String> {
     let topology = format!("<fencing-topology>{elements}</fencing-topology>");
     let change =
         "cibadmin --delete --xml-text '<fencing-topology/>'; cibadmin --create --scope configuration --xml-text \"$0\"";
-    stack.must(0, SHORT_TIMEOUT, &["sh", "-c", change, &topology]).map(drop)
+    stack.run_checked(0, SHORT_TIMEOUT, &["sh", "-c", change, &topology]).map(drop)
 }
 
 /// Fences the target from the host `from`, then boots it again. Fails with fewer than `cuts` power cuts; the DC may
 /// cause more.
 fn fence(stack: &mut Stack, from: usize, cuts: usize) -> Result<(), String> {
-    let before = stack.power.deeds().len();
-    stack.must(from, LONG_TIMEOUT, &FENCE)?;
-    let done = stack.power.deeds().len() - before;
+    let before = stack.power.power_cuts().len();
+    stack.run_checked(from, LONG_TIMEOUT, &FENCE)?;
+    let done = stack.power.power_cuts().len() - before;
     if done >= cuts { restore_host(stack, TARGET) } else { Err(format!("{done} power cuts, and not {cuts}")) }
 }
 
@@ -49,7 +49,7 @@ fn remove_devices(stack: &Stack, names: &str) -> Result<(), String> {
         "for name in {names}; do crm_resource --resource $name --meta -p target-role -v Stopped; done
         crm_resource --wait --timeout 50s; crm --force configure delete {names}"
     );
-    stack.must(0, LONG_TIMEOUT, &["sh", "-e", "-c", &remove]).map(drop)
+    stack.run_checked(0, LONG_TIMEOUT, &["sh", "-e", "-c", &remove]).map(drop)
 }
 
 /// Adds Linux-HA's `null` plugin as a device, and removes it again. Its monitor must succeed, and so must the fencing
@@ -57,24 +57,24 @@ fn remove_devices(stack: &Stack, names: &str) -> Result<(), String> {
 pub(super) fn use_plugin(stack: &mut Stack) -> Result<(), String> {
     configure(stack, "primitive plugin stonith:null params hostlist=nobody op monitor interval=1s\n")?;
     let monitored = "//lrm_resource[@id='plugin']/lrm_rsc_op[@operation='monitor'][@interval='1000'][@rc-code='0']";
-    stack.until(TIMEOUT, "the plugin was monitored", |stack| {
-        stack.must(0, SHORT_TIMEOUT, &["cibadmin", "--query", "--xpath", monitored]).is_ok()
+    stack.wait_until(TIMEOUT, "the plugin was monitored", |stack| {
+        stack.run_checked(0, SHORT_TIMEOUT, &["cibadmin", "--query", "--xpath", monitored]).is_ok()
     })?;
-    stack.must(1, LONG_TIMEOUT, &["stonith_admin", "--fence", "nobody", "--timeout", "20"])?;
+    stack.run_checked(1, LONG_TIMEOUT, &["stonith_admin", "--fence", "nobody", "--timeout", "20"])?;
     remove_devices(stack, "plugin")
 }
 
 /// Requests the target's fencing on two nodes at the same time. Both requests must succeed, with one power cut.
 pub(super) fn fence_from_two_nodes(stack: &mut Stack) -> Result<(), String> {
     await_power_switch(stack, 0)?;
-    let before = stack.power.deeds().len();
+    let before = stack.power.power_cuts().len();
     let shared = &*stack;
     thread::scope(|scope| {
-        let other = scope.spawn(|| shared.must(1, LONG_TIMEOUT, &FENCE));
-        let own = shared.must(0, LONG_TIMEOUT, &FENCE);
+        let other = scope.spawn(|| shared.run_checked(1, LONG_TIMEOUT, &FENCE));
+        let own = shared.run_checked(0, LONG_TIMEOUT, &FENCE);
         other.join().map_err(|_| "a thread panicked".to_owned())?.and(own)
     })?;
-    let cuts = stack.power.deeds().len() - before;
+    let cuts = stack.power.power_cuts().len() - before;
     if cuts == 1 { restore_host(stack, TARGET) } else { Err(format!("{cuts} power cuts")) }
 }
 
@@ -98,7 +98,7 @@ pub(super) fn fence_with_two_devices(stack: &mut Stack) -> Result<(), String> {
     add_device(stack, "other", "")?;
     set_levels(stack, &["target='n3' index='1' devices='power,other'"])?;
     fence(stack, 1, 2)?;
-    stack.must(0, SHORT_TIMEOUT, &["crm_attribute", "--node", "n3", "--name", "rack", "--update", "left"])?;
+    stack.run_checked(0, SHORT_TIMEOUT, &["crm_attribute", "--node", "n3", "--name", "rack", "--update", "left"])?;
     set_levels(stack, &["target-attribute='rack' target-value='left' index='1' devices='power,other'"])?;
     fence(stack, 0, 2)?;
     remove_devices(stack, "other")
@@ -111,7 +111,7 @@ pub(super) fn kill_fencers(stack: &mut Stack) -> Result<(), String> {
     configure(stack, "location slow-1 slow -inf: n1\nlocation slow-3 slow -inf: n3\n")?;
     set_levels(stack, &["target='n3' index='1' devices='slow'"])?;
     for victim in [1, 0] {
-        let before = stack.power.deeds().len();
+        let before = stack.power.power_cuts().len();
         let shared = &*stack;
         let result = thread::scope(|scope| {
             let asked = scope.spawn(|| shared.run(0, LONG_TIMEOUT, &FENCE));
@@ -119,13 +119,13 @@ pub(super) fn kill_fencers(stack: &mut Stack) -> Result<(), String> {
             kill_and_await_restart(shared, victim, "pacemaker-fenced")?;
             asked.join().map_err(|_| "a thread panicked".to_owned())?.map_err(|error| error.to_string())
         })?;
-        let is_off = |stack: &Stack| stack.power.deeds().len() > before;
+        let is_off = |stack: &Stack| stack.power.power_cuts().len() > before;
         if result.success() && !is_off(stack) {
             return Err(format!("n3 counts as fenced, but it has power: {}{}", result.stdout, result.stderr));
         }
         // without success, the user tries again
-        stack.until(TIMEOUT, "n3 is off", |stack| is_off(stack) || stack.run(0, LONG_TIMEOUT, &FENCE).is_err())?;
-        stack.until(TIMEOUT, "n3 is fenced", |stack| is_off(stack))?;
+        stack.wait_until(TIMEOUT, "n3 is off", |stack| is_off(stack) || stack.run(0, LONG_TIMEOUT, &FENCE).is_err())?;
+        stack.wait_until(TIMEOUT, "n3 is fenced", |stack| is_off(stack))?;
         restore_host(stack, TARGET)?;
     }
     remove_devices(stack, "slow")

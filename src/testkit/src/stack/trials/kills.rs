@@ -24,7 +24,7 @@ const REACTION: Duration = Duration::from_secs(5);
 pub(super) fn kill_and_await_restart(stack: &Stack, host: usize, daemon: &str) -> Result<(), String> {
     let kill = "old=$(pidof $0); kill -9 $old
         for try in $(seq 300); do new=$(pidof $0) && [ $new != $old ] && exit 0; sleep 0.1; done; exit 1";
-    stack.must(host, LONG_TIMEOUT, &["sh", "-c", kill, daemon]).map(drop)
+    stack.run_checked(host, LONG_TIMEOUT, &["sh", "-c", kill, daemon]).map(drop)
 }
 
 /// Adds a resource with a random description of 400 KB, which compresses badly. The resource must start.
@@ -33,24 +33,24 @@ pub(super) fn lengthen_cib(stack: &mut Stack) -> Result<(), String> {
         echo \"<resources><primitive id='long' class='ocf' provider='pacemaker' type='Dummy' description='$text'/></resources>\" |
             cibadmin --modify --allow-create --scope resources --xml-pipe
         crm_resource --wait --timeout 60s";
-    stack.must(0, LONG_TIMEOUT, &["sh", "-e", "-c", add]).map(drop)?;
-    let found = stack.must(0, SHORT_TIMEOUT, &["crm_resource", "--resource", "long", "--locate"])?;
+    stack.run_checked(0, LONG_TIMEOUT, &["sh", "-e", "-c", add]).map(drop)?;
+    let found = stack.run_checked(0, SHORT_TIMEOUT, &["crm_resource", "--resource", "long", "--locate"])?;
     if found.contains("is running on") { Ok(()) } else { Err(format!("the new resource does not run: {found}")) }
 }
 
 /// Moves the address to each member in turn, and kills each of pacemaker's daemons there. No node may be fenced and the
 /// address must not stop. It must still be movable at the end.
 pub(super) fn kill_each_daemon(stack: &mut Stack) -> Result<(), String> {
-    let (all, cuts) = (members(stack), stack.power.deeds().len());
+    let (all, cuts) = (members(stack), stack.power.power_cuts().len());
     for host in all.clone() {
         // the constraint stays, so that the address does not return to another node
         move_to(stack, "vip", host)?;
-        stack.until(TIMEOUT, "the address on the node", |stack| stack.holders(ADDRESS) == [host])?;
+        stack.wait_until(TIMEOUT, "the address on the node", |stack| stack.holders(ADDRESS) == [host])?;
         let before = stack.output(host, ADDRESSES).len();
-        stack.keep(host, ADDRESSES, &["ip", "-o", "monitor", "address"])?;
+        stack.spawn_background(host, ADDRESSES, &["ip", "-o", "monitor", "address"])?;
         for daemon in DAEMONS {
             if daemon == LAUNCHER {
-                stack.must(host, SHORT_TIMEOUT, &["pkill", "-KILL", "-x", daemon])?;
+                stack.run_checked(host, SHORT_TIMEOUT, &["pkill", "-KILL", "-x", daemon])?;
                 stack.start_pacemaker(host).map_err(|error| error.to_string())?;
             } else {
                 kill_and_await_restart(stack, host, daemon)?;
@@ -58,7 +58,7 @@ pub(super) fn kill_each_daemon(stack: &mut Stack) -> Result<(), String> {
             thread::sleep(REACTION);
             stack.await_online(&all)?;
             let name = format!("kill -9 of {daemon} on {}", host_name(host));
-            if let Some(cut) = stack.power.deeds().get(cuts) {
+            if let Some(cut) = stack.power.power_cuts().get(cuts) {
                 return Err(format!("{name}: {} was fenced", cut.host));
             }
             let changes = stack.output(host, ADDRESSES).split_off(before);

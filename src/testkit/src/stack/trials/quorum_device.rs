@@ -35,9 +35,11 @@ pub(super) fn set_up(stack: &mut Stack) -> Result<(), String> {
         &format!("corosync-qdevice-net-certutil -M -c $0/cluster-clusters.crt; cp {kept}/qdevice-net-node.p12 $0"),
     )?;
     run_script(stack, 1, "corosync-qdevice-net-certutil -m -c $0/qdevice-net-node.p12")?;
-    stack.keep(server, "qnetd", &["corosync-qnetd", "-f"])?;
-    members(stack).into_iter().try_for_each(|host| stack.keep(host, "qdevice", &["corosync-qdevice", "-f"]))?;
-    stack.until(TIMEOUT, "three votes of three on both hosts", |stack| {
+    stack.spawn_background(server, "qnetd", &["corosync-qnetd", "-f"])?;
+    members(stack)
+        .into_iter()
+        .try_for_each(|host| stack.spawn_background(host, "qdevice", &["corosync-qdevice", "-f"]))?;
+    stack.wait_until(TIMEOUT, "three votes of three on both hosts", |stack| {
         members(stack).iter().all(|host| quorum_status(stack, *host).contains("Total votes:      3\n"))
     })
 }
@@ -50,9 +52,9 @@ fn quorum_status(stack: &Stack, host: usize) -> String {
 /// Cuts the two members off from each other. Only `n1` must stay quorate, because `ffsplit` favours the lowest node id.
 /// They must form one ring again when the network heals.
 pub(super) fn split_members(stack: &mut Stack) -> Result<(), String> {
-    stack.lan().cut_way(0, 0, 1);
-    stack.lan().cut_way(0, 1, 0);
-    stack.until(TIMEOUT, "n1 alone is quorate, n2 is not", |stack| {
+    stack.lan().cut_direction(0, 0, 1);
+    stack.lan().cut_direction(0, 1, 0);
+    stack.wait_until(TIMEOUT, "n1 alone is quorate, n2 is not", |stack| {
         let (first, second) = (quorum_status(stack, 0), quorum_status(stack, 1));
         let alone = |output: &str, word: &str| output.contains("Nodes:            1\n") && output.contains(word);
         alone(&first, "Quorate:          Yes") && alone(&second, "Quorate:          No")

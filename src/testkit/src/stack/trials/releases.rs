@@ -40,7 +40,7 @@ pub(super) fn send_traffic(stack: &mut Stack) -> Result<(), String> {
     check_replacements(stack)?;
     let stack = &*stack;
     let ring = || {
-        let output = stack.must(0, SHORT_TIMEOUT, &["corosync-quorumtool", "-s"])?;
+        let output = stack.run_checked(0, SHORT_TIMEOUT, &["corosync-quorumtool", "-s"])?;
         Ok::<_, String>(output.lines().find(|line| line.starts_with("Ring ID:")).map(str::to_owned))
     };
     let (before, ended) = (ring()?, AtomicBool::new(false));
@@ -125,7 +125,7 @@ pub(super) fn cut_off_each_host(stack: &mut Stack) -> Result<(), String> {
 /// address. After the merge, one host must have it and all CIBs must become equal.
 pub(super) fn split_and_merge(stack: &mut Stack) -> Result<(), String> {
     let fencing = ["crm_attribute", "-t", "crm_config", "-n", "stonith-enabled", "-v"];
-    stack.must(0, SHORT_TIMEOUT, &[&fencing[..], &["false"]].concat())?;
+    stack.run_checked(0, SHORT_TIMEOUT, &[&fencing[..], &["false"]].concat())?;
     let all = members(stack);
     for host in older_hosts(stack) {
         place_address(stack, host)?;
@@ -133,7 +133,7 @@ pub(super) fn split_and_merge(stack: &mut Stack) -> Result<(), String> {
         let others: Vec<usize> = all.iter().copied().filter(|other| *other != host).collect();
         stack.await_ring(&others)?;
         stack.await_online(&others)?;
-        stack.until(
+        stack.wait_until(
             TIMEOUT,
             &format!("the address on one of the others than {}", host_name(host)),
             |stack| matches!(stack.holders(ADDRESS)[..], [one] if one != host),
@@ -144,7 +144,7 @@ pub(super) fn split_and_merge(stack: &mut Stack) -> Result<(), String> {
         await_address_holder(stack)?;
         await_same_cib(stack)?;
     }
-    stack.must(0, SHORT_TIMEOUT, &[&fencing[..], &["true"]].concat()).map(drop)
+    stack.run_checked(0, SHORT_TIMEOUT, &[&fencing[..], &["true"]].concat()).map(drop)
 }
 
 /// Cuts the power of the hosts with the older pacemaker for good, as at the end of an upgrade. A Debian 13 host becomes the DC.

@@ -24,7 +24,7 @@ install --group=haclient --mode=640 $0/authkey /etc/pacemaker/authkey";
 fn start_remote(stack: &mut Stack) -> Result<(), String> {
     let program = unpacked("pacemaker-remoted")?;
     run_script(stack, stack.remote(), "mkdir -p /var/log/pacemaker")?;
-    stack.keep(stack.remote(), "remoted", &[&program.to_string_lossy()])
+    stack.spawn_background(stack.remote(), "remoted", &[&program.to_string_lossy()])
 }
 
 /// Returns the IPv4 address of the host with `pacemaker-remoted`.
@@ -40,19 +40,19 @@ fn await_status(stack: &Stack, expected: &[&str]) -> Result<(), String> {
         let output = online.and_then(|host| shown(host).ok()).map(|output| output.stdout).unwrap_or_default();
         expected.iter().all(|text| output.contains(text))
     };
-    stack.until(TIMEOUT, &format!("crm_mon shows {expected:?}"), holds)
+    stack.wait_until(TIMEOUT, &format!("crm_mon shows {expected:?}"), holds)
 }
 
 /// Returns inode and modification time of the resource's state file on the remote host, which change with each start.
 /// Fails if the resource does not run there.
 fn resource_start_stamp(stack: &Stack) -> Result<String, String> {
-    stack.must(stack.remote(), SHORT_TIMEOUT, &["stat", "--format=%i %y", STATE])
+    stack.run_checked(stack.remote(), SHORT_TIMEOUT, &["stat", "--format=%i %y", STATE])
 }
 
 /// Waits for several monitors. Fails if the resource has a fail count, or if its start stamp differs from `before`.
 fn check_resource_undisturbed(stack: &Stack, before: &str) -> Result<(), String> {
     thread::sleep(MONITORED);
-    let (now, status) = (resource_start_stamp(stack)?, stack.must(0, SHORT_TIMEOUT, &["crm_mon", "-1", "-f"])?);
+    let (now, status) = (resource_start_stamp(stack)?, stack.run_checked(0, SHORT_TIMEOUT, &["crm_mon", "-1", "-f"])?);
     let has_failed = status.lines().any(|line| line.contains(RESOURCE) && line.contains("fail-count"));
     if now == before && !has_failed {
         Ok(())
@@ -102,12 +102,12 @@ pub(super) fn check_remote_tools(stack: &mut Stack) -> Result<(), String> {
         (&["crm_resource", "--resource", RESOURCE, "--locate"], REMOTE),
     ];
     for (arguments, expected) in expected {
-        let output = stack.must(remote, SHORT_TIMEOUT, arguments)?;
+        let output = stack.run_checked(remote, SHORT_TIMEOUT, arguments)?;
         if !output.contains(expected) {
             return Err(format!("`{}` does not print \"{expected}\":\n{output}", arguments.join(" ")));
         }
     }
-    stack.until(TIMEOUT, "both attributes of the remote node in the CIB", |stack| {
+    stack.wait_until(TIMEOUT, "both attributes of the remote node in the CIB", |stack| {
         let query = ["cibadmin", "--query", "--xpath", "//node_state[@id='far']/transient_attributes"];
         let output = stack.run(0, SHORT_TIMEOUT, &query).map(|output| output.stdout).unwrap_or_default();
         output.contains("value=\"red\"") && output.contains("value=\"3\"")
@@ -119,14 +119,14 @@ pub(super) fn move_connection(stack: &mut Stack) -> Result<(), String> {
     let before = resource_start_stamp(stack)?;
     for host in members(stack) {
         move_to(stack, REMOTE, host)?;
-        stack.until(TIMEOUT, &format!("the connection on {}", host_name(host)), |stack| {
+        stack.wait_until(TIMEOUT, &format!("the connection on {}", host_name(host)), |stack| {
             locate_resource(stack, REMOTE).is_ok_and(|owner| owner == host)
         })?;
         check_resource_undisturbed(stack, &before)?;
         crm_resource(stack, &["--resource", REMOTE, "--clear"])?;
     }
-    stack.must(stack.remote(), SHORT_TIMEOUT, &["rm", STATE])?;
-    stack.until(TIMEOUT, "the resource recovered", |stack| resource_start_stamp(stack).is_ok())?;
+    stack.run_checked(stack.remote(), SHORT_TIMEOUT, &["rm", STATE])?;
+    stack.wait_until(TIMEOUT, "the resource recovered", |stack| resource_start_stamp(stack).is_ok())?;
     await_status(stack, &[&format!("{RESOURCE}: migration-threshold=1000000 fail-count=1")])?;
     crm_resource(stack, &["--resource", RESOURCE, "--cleanup"])
 }
@@ -135,12 +135,12 @@ pub(super) fn move_connection(stack: &mut Stack) -> Result<(), String> {
 /// and no node may be fenced.
 pub(super) fn kill_controller(stack: &mut Stack) -> Result<(), String> {
     let (before, owner, cuts) =
-        (resource_start_stamp(stack)?, locate_resource(stack, REMOTE)?, stack.power.deeds().len());
+        (resource_start_stamp(stack)?, locate_resource(stack, REMOTE)?, stack.power.power_cuts().len());
     kill_and_await_restart(stack, owner, "pacemaker-controld")?;
     check_resource_undisturbed(stack, &before)?;
     await_status(stack, &[&format!("Node {REMOTE}: online")])?;
-    let place = stack.must(0, SHORT_TIMEOUT, &["crm_resource", "--resource", RESOURCE, "--locate"])?;
-    if stack.power.deeds().len() > cuts {
+    let place = stack.run_checked(0, SHORT_TIMEOUT, &["crm_resource", "--resource", RESOURCE, "--locate"])?;
+    if stack.power.power_cuts().len() > cuts {
         return Err("a node was fenced".to_owned());
     }
     if place.trim_end().ends_with(REMOTE) { Ok(()) } else { Err(format!("{RESOURCE} moved: {place}")) }
@@ -152,14 +152,14 @@ pub(super) fn power_off_connection_host(stack: &mut Stack) -> Result<(), String>
     let (before, lost) = (resource_start_stamp(stack)?, locate_resource(stack, REMOTE)?);
     stack.power_off(lost);
     let other = 1 - lost;
-    stack.until(TIMEOUT, &format!("the connection on {}", host_name(other)), |stack| {
+    stack.wait_until(TIMEOUT, &format!("the connection on {}", host_name(other)), |stack| {
         let output = stack.run(other, SHORT_TIMEOUT, &["crm_resource", "--resource", REMOTE, "--locate"]);
         output.is_ok_and(|output| output.stdout.trim_end().ends_with(&host_name(other)))
     })?;
     stack.power_on(lost).map_err(|error| error.to_string())?;
     let all = members(stack);
     stack.await_ring(&all)?;
-    stack.until(TIMEOUT, "a DC", |stack| find_dc(stack).is_ok())?;
+    stack.wait_until(TIMEOUT, "a DC", |stack| find_dc(stack).is_ok())?;
     await_power_switch(stack, 0)?;
     await_status(stack, &[&format!("Node {REMOTE}: online")])?;
     check_resource_undisturbed(stack, &before)
@@ -168,30 +168,30 @@ pub(super) fn power_off_connection_host(stack: &mut Stack) -> Result<(), String>
 /// Cuts the remote node's power. It must be fenced and its resource must move to a member. After its boot, it must come
 /// online and run the resource again.
 pub(super) fn power_off_remote(stack: &mut Stack) -> Result<(), String> {
-    let (remote, cuts) = (stack.remote(), stack.power.deeds().len());
+    let (remote, cuts) = (stack.remote(), stack.power.power_cuts().len());
     stack.power_off(remote);
-    stack.until(TIMEOUT, "a confirmed power cut of the remote node", |stack| {
-        stack.power.deeds().iter().skip(cuts).any(|cut| cut.host == host_name(remote))
+    stack.wait_until(TIMEOUT, "a confirmed power cut of the remote node", |stack| {
+        stack.power.power_cuts().iter().skip(cuts).any(|cut| cut.host == host_name(remote))
     })?;
-    stack.until(TIMEOUT, "the resource on a member", |stack| locate_resource(stack, RESOURCE).is_ok())?;
+    stack.wait_until(TIMEOUT, "the resource on a member", |stack| locate_resource(stack, RESOURCE).is_ok())?;
     stack.restore_power(remote).map_err(|error| error.to_string())?;
     start_remote(stack)?;
     crm_resource(stack, &["--resource", REMOTE, "--cleanup"])?;
     await_status(stack, &[&format!("Node {REMOTE}: online")])?;
-    stack.until(TIMEOUT, "the resource on the remote node", |stack| resource_start_stamp(stack).is_ok())
+    stack.wait_until(TIMEOUT, "the resource on the remote node", |stack| resource_start_stamp(stack).is_ok())
 }
 
 /// Stops the connection, then `pacemaker-remoted`, and removes the remote node. Its resource must move to a member
 /// without fencing. (Debian's daemon ends at once if it is stopped while connected, and its node is then fenced.)
 pub(super) fn stop_remote(stack: &mut Stack) -> Result<(), String> {
-    let (remote, cuts) = (stack.remote(), stack.power.deeds().len());
+    let (remote, cuts) = (stack.remote(), stack.power.power_cuts().len());
     let role = ["--meta", "--set-parameter", "target-role", "--parameter-value", "Stopped"];
     crm_resource(stack, &[&["--resource", REMOTE], &role[..]].concat())?;
-    stack.until(TIMEOUT, "the resource on a member", |stack| locate_resource(stack, RESOURCE).is_ok())?;
+    stack.wait_until(TIMEOUT, "the resource on a member", |stack| locate_resource(stack, RESOURCE).is_ok())?;
     await_status(stack, &[&format!("Node {REMOTE}: OFFLINE")])?;
-    stack.must(remote, SHORT_TIMEOUT, &["pkill", "-TERM", "-x", "pacemaker-remot"])?;
+    stack.run_checked(remote, SHORT_TIMEOUT, &["pkill", "-TERM", "-x", "pacemaker-remot"])?;
     thread::sleep(MONITORED);
-    if stack.power.deeds().len() > cuts {
+    if stack.power.power_cuts().len() > cuts {
         return Err("the remote node was fenced although it had stopped".to_owned());
     }
     remove_resources(stack, &[REMOTE, RESOURCE, "far-power"], "")
@@ -213,10 +213,10 @@ location {RESOURCE}-inside {RESOURCE} inf: {GUEST}
         ),
     )?;
     await_status(stack, &[&format!("Node {GUEST}: online")])?;
-    stack.until(TIMEOUT, "the resource in the guest", |stack| resource_start_stamp(stack).is_ok())?;
+    stack.wait_until(TIMEOUT, "the resource in the guest", |stack| resource_start_stamp(stack).is_ok())?;
     for host in members(stack) {
         move_to(stack, "machine", host)?;
-        stack.until(TIMEOUT, &format!("the guest on {}", host_name(host)), |stack| {
+        stack.wait_until(TIMEOUT, &format!("the guest on {}", host_name(host)), |stack| {
             locate_resource(stack, "machine").is_ok_and(|owner| owner == host) && resource_start_stamp(stack).is_ok()
         })?;
     }
@@ -242,17 +242,21 @@ pub(super) fn run_bundle(stack: &mut Stack) -> Result<(), String> {
 <operations><op id='monitor' name='monitor' interval='2s' timeout='20s'/></operations></primitive></bundle>",
         remote_address(stack)
     );
-    stack.must(0, SHORT_TIMEOUT, &["cibadmin", "--create", "--scope", "resources", "--xml-text", &configuration])?;
+    stack.run_checked(
+        0,
+        SHORT_TIMEOUT,
+        &["cibadmin", "--create", "--scope", "resources", "--xml-text", &configuration],
+    )?;
     let mut before = String::new();
     for host in members(stack) {
         // the container leaves the other member
         let other = host_name(1 - host);
         crm_resource(stack, &["--resource", "shop", "--ban", "--node", &other])?;
-        stack.until(TIMEOUT, &format!("the container on {}", host_name(host)), |stack| {
+        stack.wait_until(TIMEOUT, &format!("the container on {}", host_name(host)), |stack| {
             locate_resource(stack, "shop-podman-0").is_ok_and(|owner| owner == host)
         })?;
         await_status(stack, &["Node shop-0: online"])?;
-        stack.until(TIMEOUT, "the resource in the container", |stack| {
+        stack.wait_until(TIMEOUT, "the resource in the container", |stack| {
             resource_start_stamp(stack).is_ok_and(|now| now != before)
         })?;
         before = resource_start_stamp(stack)?;
@@ -262,7 +266,7 @@ pub(super) fn run_bundle(stack: &mut Stack) -> Result<(), String> {
     // crmsh does not know bundles
     let stop = "crm_resource --resource shop --meta --set-parameter target-role --parameter-value Stopped
         crm_resource --wait --timeout 60s; cibadmin --delete --xml-text '<bundle id=\"shop\"/>'";
-    stack.must(0, 2 * LONG_TIMEOUT, &["sh", "-e", "-c", stop])?;
+    stack.run_checked(0, 2 * LONG_TIMEOUT, &["sh", "-e", "-c", stop])?;
     if resource_start_stamp(stack).is_ok() {
         Err("the resource still runs in the container".to_owned())
     } else {

@@ -32,14 +32,14 @@ const FETCH: &str = "import sys, urllib.request; print(urllib.request.urlopen(sy
 
 /// Runs an SQL query with `psql` on a host and returns its output.
 fn query_database(stack: &Stack, host: usize, query: &str) -> Result<String, String> {
-    stack.must(host, SHORT_TIMEOUT, &["sh", "-c", &format!("cd /; {ASK} \"$0\""), query])
+    stack.run_checked(host, SHORT_TIMEOUT, &["sh", "-c", &format!("cd /; {ASK} \"$0\""), query])
 }
 
 /// Waits until the database on this host has that many rows and the client gets the host's page.
 fn await_servers(stack: &Stack, host: usize, rows: &str) -> Result<(), String> {
     let url = format!("http://10.77.0.{}/", host + 1);
     let page = format!("page of {}", host_name(host));
-    stack.until(TIMEOUT, &format!("the page and {rows} rows on {}", host_name(host)), |stack| {
+    stack.wait_until(TIMEOUT, &format!("the page and {rows} rows on {}", host_name(host)), |stack| {
         let fetched = stack.run(stack.client(), SHORT_TIMEOUT, &["python3", "-c", FETCH, &url]);
         fetched.is_ok_and(|output| output.stdout.contains(&page))
             && query_database(stack, host, "select count(*) from kept").is_ok_and(|output| output.trim() == rows)
@@ -54,19 +54,19 @@ pub(super) fn run_servers(stack: &mut Stack) -> Result<(), String> {
     run_script(stack, 0, CREATE)?;
     configure(stack, RESOURCES)?;
     move_to(stack, GROUP, 0)?;
-    stack.until(TIMEOUT, "the database answers on n1", |stack| query_database(stack, 0, "select 1").is_ok())?;
+    stack.wait_until(TIMEOUT, "the database answers on n1", |stack| query_database(stack, 0, "select 1").is_ok())?;
     query_database(stack, 0, "create table kept (value int)")?;
     for (host, rows) in members(stack).into_iter().zip(1..) {
         move_to(stack, GROUP, host)?;
-        stack.until(TIMEOUT, "the database takes rows", |stack| {
+        stack.wait_until(TIMEOUT, "the database takes rows", |stack| {
             query_database(stack, host, "insert into kept values (1)").is_ok()
         })?;
         await_servers(stack, host, &rows.to_string())?;
     }
     let (last, rows) = (members(stack).len() - 1, members(stack).len().to_string());
     for (server, failed) in ["nginx", "postgres"].into_iter().zip(1..) {
-        stack.must(last, SHORT_TIMEOUT, &["sh", "-c", "kill -9 $(pidof \"$0\")", server])?;
-        stack.until(TIMEOUT, &format!("{server} counted as failed"), |stack| {
+        stack.run_checked(last, SHORT_TIMEOUT, &["sh", "-c", "kill -9 $(pidof \"$0\")", server])?;
+        stack.wait_until(TIMEOUT, &format!("{server} counted as failed"), |stack| {
             let output = stack.run(0, SHORT_TIMEOUT, &["crm_mon", "-1f"]);
             output.is_ok_and(|output| output.stdout.matches("fail-count=").count() == failed)
         })?;

@@ -1,7 +1,7 @@
 //! Shared parts of the tests.
 
 use std::{path::Path, process::Command};
-use testkit::library::{Folder, built, skipped};
+use testkit::library::{Folder, build_library, skipped};
 
 const REFERENCE: &str = "/usr/lib/x86_64-linux-gnu/libcrmservice.so.28";
 
@@ -16,7 +16,7 @@ pub(crate) fn library(needed: &[&str]) -> Option<Folder> {
         skipped("needs root");
         return None;
     }
-    Some(built("crmservice", 28))
+    Some(build_library("crmservice", 28))
 }
 
 /// Runs a script in its own namespaces, with Debian's library or the libraries of a folder. Returns its output.

@@ -131,13 +131,13 @@ fn rogue() -> Rogue {
 
 fn holding_the_ring() -> State {
     let rogue = rogue();
-    rogue.place(0, 0, CHUNK_WRITING).expect("a file");
+    rogue.write_chunk_header(0, 0, CHUNK_WRITING).expect("a file");
     Box::new(rogue)
 }
 
 fn half_a_request() -> State {
     let rogue = rogue();
-    rogue.place(0, 1 << 19, CHUNK_WRITING).expect("a file");
+    rogue.write_chunk_header(0, 1 << 19, CHUNK_WRITING).expect("a file");
     rogue.notify(1);
     Box::new(rogue)
 }

@@ -31,8 +31,8 @@ fn connect() -> Rogue {
 /// Writes a valid request into the ring buffer at `position`, without counting it yet.
 fn write_request(rogue: &Rogue, position: u32) {
     let words = LOCAL_GET.iter().zip(2..).map(|(word, at)| ((position + at) as usize * 4, *word));
-    rogue.poke(Ring::Request, Part::Data, &words.collect::<Vec<_>>()).expect("a file");
-    rogue.place(position, 16, CHUNK_READY).expect("a file");
+    rogue.write_words(Ring::Request, Part::Data, &words.collect::<Vec<_>>()).expect("a file");
+    rogue.write_chunk_header(position, 16, CHUNK_READY).expect("a file");
 }
 
 /// Waits until the response ring's write position reaches `wanted`. Returns false if the connection ends or times out
@@ -61,7 +61,7 @@ fn lengths() {
 fn markers() {
     for marker in [0, CHUNK_READ, CHUNK_WRITING, !CHUNK_READY] {
         let rogue = connect();
-        rogue.place(0, 16, marker).expect("a file");
+        rogue.write_chunk_header(0, 16, marker).expect("a file");
         rogue.count(1).expect("a file");
         rogue.notify(1);
         assert!(rogue.is_dropped(), "marker {marker:x}");
@@ -74,7 +74,7 @@ fn positions() {
         let rogue = connect();
         for ring in RINGS {
             let both = [header::READ, header::WRITE].map(|at| (at, position));
-            rogue.poke(ring, Part::Header, &both).expect("a file");
+            rogue.write_words(ring, Part::Header, &both).expect("a file");
         }
         // In any case, the next chunk is not at this position.
         write_request(&rogue, 0);
@@ -88,7 +88,7 @@ fn word_size() {
     for words in [0, 1, 1024, 1 << 29, u32::MAX] {
         let rogue = connect();
         for ring in RINGS {
-            rogue.poke(ring, Part::Header, &[(header::WORDS, words)]).expect("a file");
+            rogue.write_words(ring, Part::Header, &[(header::WORDS, words)]).expect("a file");
         }
         write_request(&rogue, 0);
         rogue.count(1).expect("a file");
@@ -104,7 +104,7 @@ fn semaphores() {
             let rogue = connect();
             for ring in [Ring::Response, Ring::Event] {
                 let words = [(0, count), (4, u32::MAX), (8, flags)].map(|(at, word)| (header::SEMAPHORE + at, word));
-                rogue.poke(ring, Part::Header, &words).expect("a file");
+                rogue.write_words(ring, Part::Header, &words).expect("a file");
             }
             write_request(&rogue, 0);
             rogue.count(count).expect("a file");
@@ -122,7 +122,7 @@ fn cut_off() {
             let rogue = connect();
             // The event ring buffer is not used before there is an event. So an invalid message ends the connection.
             let bytes = if ring == Ring::Event { u32::MAX } else { 8000 };
-            rogue.place(0, bytes, CHUNK_READY).expect("a file");
+            rogue.write_chunk_header(0, bytes, CHUNK_READY).expect("a file");
             // Truncate the file before the message is counted. Otherwise the daemon may have handled it already.
             rogue.file(ring, part).expect("a file").set_len(length).expect("a shorter file");
             if (ring, part) != (Ring::Request, Part::Header) {

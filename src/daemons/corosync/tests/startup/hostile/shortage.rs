@@ -91,7 +91,7 @@ fn connections_are_refused_without_shared_memory() {
             for ring in [Ring::Request, Ring::Response, Ring::Event] {
                 let rogue = Rogue::connect("cpg", MESSAGE as u32).expect("a connection");
                 let file = rogue.file(ring, Part::Data).expect("a file");
-                rogue.place(0, 1 << 16, CHUNK_READY).expect("a file");
+                rogue.write_chunk_header(0, 1 << 16, CHUNK_READY).expect("a file");
                 let hole = FallocateFlags::FALLOC_FL_PUNCH_HOLE | FallocateFlags::FALLOC_FL_KEEP_SIZE;
                 fallocate(&file, hole, 0, 1 << 20).expect("a hole");
                 let _ignored = std::fs::write("/dev/shm/full", vec![1; 16 << 20]); // fills what is left
