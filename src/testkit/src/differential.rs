@@ -13,6 +13,7 @@ use std::{
     ffi::OsStr,
     fmt::Write,
     fs, io,
+    panic::resume_unwind,
     path::{Path, PathBuf},
     thread,
 };
@@ -90,8 +91,8 @@ pub fn compare(programs: &[Program], tools: bool, combinations: &[Combination], 
         };
         let runs: Vec<_> = combinations.iter().map(start).collect();
         let finish = |(run, others): (thread::ScopedJoinHandle<'_, Results>, thread::ScopedJoinHandle<'_, Results>)| {
-            let mut results = run.join().unwrap_or_default();
-            results.extend(others.join().unwrap_or_default());
+            let mut results = run.join().unwrap_or_else(|panic| resume_unwind(panic));
+            results.extend(others.join().unwrap_or_else(|panic| resume_unwind(panic)));
             results
         };
         runs.into_iter().map(finish).collect()

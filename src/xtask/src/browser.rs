@@ -26,6 +26,9 @@ const TIMEOUT: u64 = 60;
 /// Opens the page, cuts the power of the node with the cluster's address, and waits until the open page shows that. The
 /// other nodes must report the same incident ids. Writes screenshots to the target folder.
 pub(crate) fn browser(members: &str, staged: bool) -> Result<()> {
+    if members.len() < 2 {
+        return Err(format!("--members {members}: the trial needs at least two nodes, such as `aa`"));
+    }
     let stage = if staged { Stage::for_release()? } else { stage::build_and_stage()? };
     if let Some(reason) = packages::for_pacemaker().err().or_else(lan::skip_reason) {
         println!("skipped: {reason}");

@@ -138,7 +138,7 @@ fn count_before(line: &str, word: &str) -> usize {
 }
 
 /// Checks that each of Systole's headers declares the same as the reference's. Counts one test per header, or one
-/// skipped test if a header can't be read.
+/// skipped test if the reference's headers can't be read.
 fn check_headers(tally: &mut Tally) {
     match headers::find_differences() {
         Ok((count, differences)) => {

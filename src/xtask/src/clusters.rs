@@ -102,6 +102,12 @@ pub(crate) fn clusters(choice: &Choice) -> Result<()> {
         let step = Step { name: SOAK.to_owned(), outcome: run_soak(length, &stage) };
         report(step, begin.elapsed().as_secs());
     }
+    if passed + failed + skipped == 0 {
+        return Err(format!(
+            "no cluster's name contains `{}`, or none has a fault with `{}`",
+            choice.only, choice.fault
+        ));
+    }
     println!("{passed} passed, {failed} failed, {skipped} clusters skipped, seed {seed}");
     if failed == 0 { Ok(()) } else { Err("clusters failed".to_owned()) }
 }

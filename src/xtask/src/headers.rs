@@ -33,6 +33,7 @@ const FAMILIES: [Family; 2] = [
 ];
 
 /// Returns the number of headers, and the first difference of each header that differs from the reference's.
+/// A header of Systole that can't be parsed counts as different. Fails if one of the reference can't be parsed.
 pub(crate) fn find_differences() -> Result<(usize, Vec<String>)> {
     let systole = layout::root().join("include");
     let (mut count, mut found) = (0, Vec::new());
@@ -40,11 +41,15 @@ pub(crate) fn find_differences() -> Result<(usize, Vec<String>)> {
         let base = systole.join(family.base);
         for header in list_files(&base.join(family.folder))? {
             let name = header.strip_prefix(&base).unwrap_or(&header);
-            let (left, right) =
-                (family.declarations(Path::new(REFERENCE), name)?, family.declarations(&systole, name)?);
+            let expected = family.declarations(Path::new(REFERENCE), name)?;
             count += 1;
-            if let Some((a, b)) = first_difference(&left, &right) {
-                found.push(format!("{}: reference `{a}`, Systole `{b}`", name.display()));
+            match family.declarations(&systole, name) {
+                Ok(declarations) => {
+                    if let Some((a, b)) = first_difference(&expected, &declarations) {
+                        found.push(format!("{}: reference `{a}`, Systole `{b}`", name.display()));
+                    }
+                }
+                Err(reason) => found.push(reason),
             }
         }
     }

@@ -131,6 +131,9 @@ pub(crate) fn pacemaker(only: &str, staged: bool) -> Result<()> {
             }
         }
     }
+    if passed + failed + skipped == 0 {
+        return Err(format!("no trial has the members or the name `{only}`"));
+    }
     println!("{passed} passed, {failed} failed, {skipped} skipped");
     if failed == 0 { Ok(()) } else { Err("pacemaker's trials failed".to_owned()) }
 }

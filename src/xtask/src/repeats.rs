@@ -78,6 +78,9 @@ enum Fault {
 /// Repeats a fault on clusters that run in parallel, and prints the shortest, median and longest time. Returns an error
 /// if a round fails. Only [`Fault::RandomSplit`] may end with both nodes fenced.
 pub(crate) fn repeats(choice: &Choice) -> Result<()> {
+    if matches!(choice.only, Fault::Split | Fault::RandomSplit) && choice.members.len() != 2 {
+        return Err(format!("--members {}: a split needs exactly two nodes, such as `aa`", choice.members));
+    }
     let stage = if choice.staged { Stage::for_release()? } else { stage::build_and_stage()? };
     if let Some(reason) = packages::for_pacemaker().err().or_else(lan::skip_reason) {
         println!("skipped: {reason}");

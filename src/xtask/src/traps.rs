@@ -134,6 +134,9 @@ impl Trap {
 
 /// Tries the mistakes whose names contain `only`. Returns an error if one is not noticed.
 pub(crate) fn traps(only: &str) -> Result<()> {
+    if !TRAPS.iter().any(|trap| trap.name.contains(only)) {
+        return Err(format!("no trap's name contains `{only}`"));
+    }
     let folder = layout::target()?.join("traps");
     let copy = "rm -rf \"$0/src\" && mkdir -p \"$0\" && cp -a Cargo.toml Cargo.lock fuzz src \"$0\"";
     run::run(Command::new("sh").current_dir(layout::root()).args(["-c", copy]).arg(&folder))?;

@@ -80,7 +80,10 @@ impl Cluster {
 
     /// Kills a fence agent before it has an effect, and reports signal 9 to the fencer.
     pub(crate) fn kill_fence_agent(&mut self, node: usize, run: RunId) {
-        let is_meant = |process: &Process| matches!(&process.work, AgentAction::Fence(own, ..) if *own == run);
+        let life = self.nodes[node].life(Part::Fencer);
+        let is_meant = |process: &Process| {
+            process.life == life && matches!(&process.work, AgentAction::Fence(own, ..) if *own == run)
+        };
         self.processes.retain(|(owner, _), process| *owner != node || !is_meant(process));
         let exit = ProcessExit { signal: Some((9, "Killed".to_owned())), ..ProcessExit::default() };
         self.drive_fencer(node, |fencer, now| fencer.handle_agent_exit(run, AgentExit { pid: 1, exit: Ok(exit) }, now));

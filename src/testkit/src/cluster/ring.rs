@@ -458,9 +458,10 @@ impl Cluster {
     fn describe_state(&self) -> String {
         let mut text = String::new();
         for witness in self.witnesses.iter().filter(|witness| witness.program.is_some()) {
-            let View { me, ring, members, quorum, accepted, pending, .. } = &witness.view;
+            let View { me, ring, members, quorum, accepted, pending, last, .. } = &witness.view;
             text += &format!(
-                "  {}: me {me:?}, ring {ring:?}, members {members:?}, quorum {quorum:?}, sent {accepted}, pending {pending}\n",
+                "  {}: me {me:?}, ring {ring:?}, members {members:?}, quorum {quorum:?}, sent {accepted}, pending {pending}, \
+                 last received {last:?}\n",
                 host_name(witness.node as usize - 1)
             );
         }

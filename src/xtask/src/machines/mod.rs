@@ -34,6 +34,9 @@ const TRIALS: [(&str, usize, &str); 3] = [
 /// Builds the Debian packages and a disk image with them, and runs the trials whose names contain `only`. Returns an
 /// error if one fails.
 pub(crate) fn machines(only: &str) -> Result<()> {
+    if !TRIALS.iter().any(|(name, ..)| name.contains(only)) {
+        return Err(format!("no trial's name contains `{only}`"));
+    }
     packages::for_machines()?;
     deb::deb()?;
     let target = layout::target()?;

@@ -140,9 +140,13 @@ pub(super) fn power_off_dc(stack: &mut Stack) -> Result<(), String> {
 
 /// Waits until a query on a host finds neither its attribute `trial` nor `shutdown` in the CIB.
 fn await_no_values(stack: &Stack, host: usize) -> Result<(), String> {
+    /// How `cibadmin` ends if the XPath matches nothing (`CRM_EX_NOSUCH`).
+    const NO_MATCH: &str = "exit 105";
     let path = format!("//node_state[@uname='{}']//nvpair[@name='trial' or @name='shutdown']", host_name(host));
     stack.wait_until(TIMEOUT, &format!("{} without old values", host_name(host)), |stack| {
-        stack.run(host, SHORT_TIMEOUT, &["cibadmin", "--query", "--xpath", &path]).is_ok_and(|output| !output.success())
+        stack
+            .run(host, SHORT_TIMEOUT, &["cibadmin", "--query", "--xpath", &path])
+            .is_ok_and(|output| output.status == NO_MATCH)
     })
 }
 
