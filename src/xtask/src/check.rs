@@ -247,8 +247,8 @@ fn run_short_clusters(tally: &mut Tally, stage: &Stage) {
     }
 }
 
-/// Counts and prints the results of each combination. Shows how results differ only for the first [`FAILURES_SHOWN`]
-/// failures.
+/// Counts and prints, for each combination, the tests that agree with the reference, differ or were skipped. Shows the
+/// differences only for the first [`FAILURES_SHOWN`] failures.
 fn count_comparisons(tally: &mut Tally, suite: &Suite, lines: &[Line]) {
     for combination in &suite.combinations {
         let mut agreed = 0;

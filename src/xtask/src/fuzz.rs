@@ -108,8 +108,8 @@ fn remove_connection_files(pid: u32) {
     }
 }
 
-/// Replaces a target's committed corpus by the fewest inputs that give the same coverage. Adds the smallest first, up
-/// to [`CORPUS_MAX`] bytes, and leaves out seeds.
+/// Replaces a target's committed corpus by the fewest inputs that give the same coverage, without seeds. Keeps the
+/// smallest up to [`CORPUS_MAX`] bytes in all, so coverage may be lost beyond that.
 fn minimise_corpus(paths: &Paths, name: &str) -> Result<()> {
     let (mut command, folders) = fuzzer_command(paths, name)?;
     let fewest = paths.work.join(name).join("fewest");

@@ -24,7 +24,8 @@ pub(crate) struct Machine {
 }
 
 impl Machine {
-    /// Creates the state machine with a function that gets the time.
+    /// Starts the clock, and calls `create` with the current time to build the controller. `buffer` is the size of IPC
+    /// buffers in bytes.
     pub(crate) fn new(create: impl FnOnce(Now) -> Controller, logger: Rc<Logger>, buffer: usize) -> Machine {
         let started = Instant::now();
         Machine {

@@ -51,7 +51,7 @@ impl InterfaceMonitor {
     }
 
     /// Returns whether the sockets are bound to the network.
-    pub fn is_regular(&self) -> bool {
+    pub fn is_bound_to_network(&self) -> bool {
         self.bound == Bound::Regular
     }
 
@@ -144,7 +144,7 @@ mod tests {
         assert_eq!(watch.tick(&host(true), true), None);
         let down = Some("The network interface is down.".to_owned());
         assert_eq!(bound(watch.tick(&host(false), true)), Some((1, down)));
-        assert!(!watch.is_regular());
+        assert!(!watch.is_bound_to_network());
         assert_eq!(watch.tick(&host(false), true), None);
         assert_eq!(bound(watch.tick(&host(true), true)), Some((3, up())));
     }

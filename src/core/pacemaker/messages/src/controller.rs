@@ -196,7 +196,7 @@ impl TransitionKey {
         Some(TransitionKey { action, transition, expected_code, controller: controller.to_owned() })
     }
 
-    /// Reads only the expected exit code of a key.
+    /// Returns a key's expected exit code. `None` if any part of the key is missing or a number is invalid.
     #[must_use]
     pub fn parse_expected_code(text: &str) -> Option<i32> {
         TransitionKey::split(text).map(|(_, _, expected_code, _)| expected_code)

@@ -62,8 +62,8 @@ impl Multicast {
         changed
     }
 
-    /// Returns whether the sockets are bound to the network.
-    pub(crate) fn is_regular(&self) -> bool {
-        self.watch.is_regular()
+    /// Returns whether the sockets are bound to the cluster's interface. While that is down, they use the loopback.
+    pub(crate) fn is_bound_to_network(&self) -> bool {
+        self.watch.is_bound_to_network()
     }
 }

@@ -30,7 +30,7 @@ impl Unicast {
             .map_err(|error| format!("bind token socket failed: {} on {local}", error_with_errno(&error)))?;
         let mut unicast = Unicast { socket, watch: InterfaceMonitor::new(own) };
         unicast.check(true, true, lines);
-        if unicast.is_regular() {
+        if unicast.is_bound_to_network() {
             Ok(unicast)
         } else {
             Err("One of your ip addresses are now bound to localhost. Corosync would not work correctly.".to_owned())
@@ -65,15 +65,15 @@ impl Unicast {
         true
     }
 
-    /// Returns whether the network is up.
-    pub(crate) fn is_regular(&self) -> bool {
-        self.watch.is_regular()
+    /// Returns whether the sockets are bound to the cluster's interface. While that is down, they use the loopback.
+    pub(crate) fn is_bound_to_network(&self) -> bool {
+        self.watch.is_bound_to_network()
     }
 
     /// Sends a frame. Does nothing if the network is down.
     pub(crate) fn send(&self, destination: Destination, frame: &[u8]) -> io::Result<()> {
         match destination {
-            _ if !self.is_regular() => Ok(()),
+            _ if !self.is_bound_to_network() => Ok(()),
             Destination::Node(node) => self.socket.send(node, frame),
             Destination::Everyone => self.socket.send_all(frame),
         }

@@ -31,6 +31,7 @@ pub(crate) struct Model {
 }
 
 impl Model {
+    /// Creates this many nodes in one partition, with corosync stopped on all.
     pub(crate) fn new(nodes: usize) -> Model {
         let members = vec![Member::default(); nodes];
         Model { members, rings: BTreeMap::new(), last_ring: 0 }

@@ -78,12 +78,12 @@ fn first_difference(cibs: &[String]) -> Option<String> {
     cibs.windows(2).find_map(differs)
 }
 
-/// Waits until all hosts have the same CIB, and returns it.
+/// Waits until all hosts have the same CIB, and returns it. Ignores the attributes that [`own_cib`] removes.
 pub(super) fn await_same_cib(stack: &Stack) -> Result<String, String> {
     await_same_cib_of(stack, &members(stack))
 }
 
-/// Waits until these hosts have the same CIB, and returns it.
+/// Like [`await_same_cib`], for these hosts only.
 pub(super) fn await_same_cib_of(stack: &Stack, hosts: &[usize]) -> Result<String, String> {
     let mut cibs = Vec::new();
     let equal = stack.wait_until(TIMEOUT, "all hosts have the same CIB", |stack| {

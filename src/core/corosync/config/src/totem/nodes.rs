@@ -40,8 +40,9 @@ fn find_name(map: &Map, wanted: &str, short: bool) -> Option<u32> {
     node_names(map).find(|(_, name)| &name[..cut(name)] == wanted).map(|(position, _)| position)
 }
 
-/// Finds the node with the local host name, in full or without parts of the domain.
-fn find_by_own_name(map: &Map, host_name: &str) -> Option<u32> {
+/// Returns the position in the nodelist of the node whose `name` or `ring0_addr` is the host name. Tries ever shorter
+/// domains, and at last compares without any domain.
+fn find_position_by_host_name(map: &Map, host_name: &str) -> Option<u32> {
     let mut name = host_name;
     loop {
         if let Some(position) = find_name(map, name, false) {
@@ -78,7 +79,7 @@ fn find_by_address(map: &Map, system: &dyn SystemInfo, addresses: &[IpAddr]) -> 
 /// Finds the local node in the nodelist and publishes its position (`find_local_node`).
 pub(crate) fn find_local(map: &mut Map, system: &dyn SystemInfo) -> Option<u32> {
     let host_name = system.node_name()?;
-    let position = find_by_own_name(map, &host_name).or_else(|| {
+    let position = find_position_by_host_name(map, &host_name).or_else(|| {
         let addresses = system.local_addresses()?;
         find_by_interface(map, system, &addresses).or_else(|| find_by_address(map, system, &addresses))
     })?;

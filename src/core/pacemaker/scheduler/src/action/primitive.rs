@@ -160,7 +160,8 @@ impl Plan {
         }
     }
 
-    /// Returns whether a multiply active resource may stay active on a node (`is_expected_node()`).
+    /// Returns whether a restart skips this node, because `multiple-active=stop_unexpected` keeps the resource running
+    /// there (`is_expected_node()`). Returns false unless a restart is being created.
     fn is_expected_node(&self, rsc: RscId, node: NodeId) -> bool {
         let resource = &self.status[rsc];
         resource.is(RscFlags::STOP_UNEXPECTED | RscFlags::RESTARTING)

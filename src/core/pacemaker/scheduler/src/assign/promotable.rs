@@ -78,14 +78,16 @@ impl Plan {
         for instance in self.status[clone].children.clone() {
             self.set_promotion_priority(instance, clone);
         }
-        self.sort_by_promotion(clone);
+        self.score_and_sort_for_promotion(clone);
         let mut count = 0;
         for instance in self.status[clone].children.clone() {
             self.set_instance_role(instance, clone, &mut count);
         }
     }
 
-    /// Sets the priority with which an instance is promoted (`set_instance_priority()`).
+    /// Sets an assigned instance's promotion priority and sort index from its promotion score, locations and
+    /// colocations (`set_instance_priority()`). First changes the current role from started to unpromoted, even without
+    /// a node.
     fn set_promotion_priority(&mut self, instance: RscId, clone: RscId) {
         if self.status.role(instance, true) == Role::Started {
             for rsc in self.status.tree(instance) {
@@ -116,8 +118,9 @@ impl Plan {
         self.rsc_mut(instance).sort_index = if is_promoted { INFINITY } else { self.status[instance].priority };
     }
 
-    /// Sorts instances so that those come first that should be promoted (`sort_promotable_instances()`).
-    fn sort_by_promotion(&mut self, clone: RscId) {
+    /// Adds priorities, colocations and tickets to a clone's node scores, and sorts its instances so that the best to
+    /// promote come first (`sort_promotable_instances()`). Does nothing when called again.
+    fn score_and_sort_for_promotion(&mut self, clone: RscId) {
         if std::mem::replace(&mut self.rsc_mut(clone).is_promotion_sorted, true) {
             return;
         }
