@@ -422,12 +422,18 @@ impl Cluster {
         self.wait_until("the last message sent", |cluster| Ok(views(cluster)?.iter().all(|view| !view.pending)))?;
         // After one more message from each, none of the earlier ones can arrive.
         let before = views(self).map_err(|error| error.to_string())?;
-        hosts.iter().try_for_each(|host| self.send_command(*host, "mark")).map_err(|error| error.to_string())?;
+        let (mut marks, mut marked_rings) = (0, Vec::new());
         self.wait_until("all messages delivered", |cluster| {
             let now = views(cluster)?;
+            // A ring may break some time after its fault has ended. A mark then reaches only its own partition.
+            let rings: Vec<usize> = now.iter().map(|view| view.rings).collect();
+            if rings != marked_rings {
+                hosts.iter().try_for_each(|host| cluster.send_command(*host, "mark"))?;
+                (marks, marked_rings) = (marks + 1, rings);
+            }
             let senders: Vec<(Process, u64)> = now.iter().filter_map(|view| Some((view.me?, view.accepted))).collect();
             let got = |view: &View| senders.iter().all(|(from, number)| view.is_last_received(*from, *number));
-            let marked = now.iter().zip(&before).all(|(now, before)| now.accepted > before.accepted);
+            let marked = now.iter().zip(&before).all(|(now, before)| now.accepted >= before.accepted + marks);
             Ok(marked && now.iter().all(got))
         })
     }
