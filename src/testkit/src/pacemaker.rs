@@ -214,7 +214,7 @@ impl Running {
         matches!(self.0.try_wait(), Ok(None))
     }
 
-    /// Ends the daemon by SIGTERM. `name` is the name of its process.
+    /// Sends SIGTERM to the host's processes called `name`, and waits for the daemon's end without a time limit.
     ///
     /// # Panics
     /// There is no such process.

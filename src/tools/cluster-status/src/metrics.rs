@@ -60,7 +60,7 @@ fn number_value(value: i64) -> f64 {
 pub(crate) fn metrics(report: &Report, disks: &disks::State, now: i64) -> String {
     let collector = Collector::default();
     let is_up = report.problem.is_none();
-    add_scrapes(&collector, report, disks);
+    add_scrape_metrics(&collector, report, disks);
     if is_up {
         add_cluster(&collector, report, now);
         add_nodes(&collector, report);
@@ -78,8 +78,9 @@ pub(crate) fn metrics(report: &Report, disks: &disks::State, now: i64) -> String
     text.replace(" inf\n", " +Inf\n").replace(" -inf\n", " -Inf\n")
 }
 
-/// Adds whether each source answered, and in which time.
-fn add_scrapes(collector: &Collector, report: &Report, disks: &disks::State) {
+/// Adds the metrics `scrape_success` and `scrape_duration_seconds` for pacemaker and corosync, and for sbd and DRBD if
+/// `disks` has them.
+fn add_scrape_metrics(collector: &Collector, report: &Report, disks: &disks::State) {
     let corosync_took = report.corosync.as_ref().map_or(Duration::ZERO, |corosync| corosync.took);
     let mut sources = vec![
         ("pacemaker", report.problem.is_none(), report.took),

@@ -36,7 +36,7 @@ macro_rules! broken {
 }
 pub(crate) use broken;
 
-/// Numbers of checked events.
+/// Numbers of checked events, and the highest memory use.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counts {
     /// Messages that totem accepted.
@@ -121,7 +121,7 @@ impl Judge {
         liveness::find_unstable_hosts(&self.view, one)
     }
 
-    /// Returns the numbers of checked events.
+    /// Returns how many messages, rings and quorum updates were checked, and the highest memory use of an engine.
     pub fn counts(&self) -> Counts {
         let (sent, delivered, rings) = self.totem.counts();
         let (group_sent, group_delivered) = self.cpg.counts();

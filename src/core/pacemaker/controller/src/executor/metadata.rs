@@ -39,7 +39,8 @@ impl Metadata {
 
 impl Controller {
     /// Runs an operation, or queues it if it needs meta-data that is not cached. A start also refreshes cached
-    /// meta-data, because the agent may have been replaced, but does not wait for the result.
+    /// meta-data, because the agent may have been replaced, but does not wait for the result. `locked_since` is the
+    /// time of the resource's shutdown lock.
     pub(super) fn run_with_metadata(&mut self, operation: Operation, locked_since: Option<i64>) {
         if !operation.needs_metadata() {
             return self.run_operation(operation, locked_since);
