@@ -265,8 +265,8 @@ fn lose_frames(cluster: &mut Cluster) -> Result<(), String> {
     all_hosts(cluster).into_iter().try_for_each(|host| await_deliveries(cluster, host))
 }
 
-/// Delays, reorders and copies packets on all networks. Every host must still receive messages, and the ring must not
-/// change.
+/// Starts light traffic, then delays, reorders and copies packets on all networks for a while. Every host must still
+/// receive messages, and the ring must not change. Heals the networks afterwards; the traffic continues.
 fn delay_frames(cluster: &mut Cluster) -> Result<(), String> {
     start_traffic(cluster, LIGHT_TRAFFIC)?;
     let before = count_rings(cluster)?;
