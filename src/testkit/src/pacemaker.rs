@@ -210,6 +210,7 @@ impl Running {
     }
 
     /// Returns whether the daemon runs.
+    #[must_use]
     pub fn is_running(&mut self) -> bool {
         matches!(self.0.try_wait(), Ok(None))
     }

@@ -15,7 +15,7 @@ fn session(program: &Path, executor: &Path, library: Option<&Folder>) -> Option<
     let host = host("a session")?;
     let mut running = pacemaker::executor(&host, &executor.display().to_string()).expect("an executor");
     let output = run(&host, library, program, &[]);
-    running.is_running();
+    let _ignored = running.is_running(); // reaps the executor, which the session kills
     Some(output)
 }
 

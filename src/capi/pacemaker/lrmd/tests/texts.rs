@@ -51,7 +51,7 @@ fn check(texts: &[(Vec<u8>, Vec<u8>)]) {
         }
         let mut running = pacemaker::executor(&host, &executor.display().to_string()).expect("an executor");
         let output = run(&host, library, &program, &[AGENTS, &texts.len().to_string()]);
-        running.is_running();
+        assert!(running.is_running(), "the executor has ended");
         assert_eq!(output.lines().count(), texts.len(), "{name}\n{output}");
         for (line, (parameter, reason)) in output.lines().zip(texts) {
             assert!(line.starts_with("rc=1 status=0 "), "{name}: {line}");
