@@ -160,12 +160,12 @@ impl Harness {
             step::CLIENT => self.toggle(client),
             _ => self.neighbour.cut = !self.neighbour.cut,
         }
-        self.settle();
+        self.run_until_idle();
         1
     }
 
     /// Runs both nodes and delivers their frames until nothing is left to do at this moment.
-    fn settle(&mut self) {
+    fn run_until_idle(&mut self) {
         for _ in 0..ROUNDS_MAX {
             self.engine.run(&mut self.shell);
             let sent = self.neighbour.act(self.shell.now);
@@ -198,13 +198,13 @@ impl Harness {
     fn pass(&mut self, millis: u64) {
         let until = self.shell.now + millis * MILLIS;
         while self.shell.now < until {
-            self.settle();
+            self.run_until_idle();
             let due = [self.engine.next_deadline(), self.neighbour.totem.next_timeout()];
             let next = due.into_iter().flatten().min().unwrap_or(until).min(until);
             self.shell.now = next.max(self.shell.now + MILLIS / 10);
             self.neighbour.totem.handle_timeout(self.shell.now);
         }
-        self.settle();
+        self.run_until_idle();
     }
 
     fn is_answered(&mut self) -> bool {
@@ -212,7 +212,7 @@ impl Harness {
         let request = RequestHeader::new(0, size_of::<RequestHeader>());
         // The answer is checked below.
         let _ignored = self.engine.client_request(&mut self.shell, WELL_BEHAVED, request.as_bytes());
-        self.settle();
+        self.run_until_idle();
         self.shell.answers.iter().any(|(conn, answer)| {
             *conn == WELL_BEHAVED && ResponseHeader::read_from_prefix(answer).is_ok_and(|(header, _)| header.error == 1)
         })

@@ -62,7 +62,7 @@ fn discard_output(host: &mut FakeHost) {
 
 /// Does everything that follows from the service's calls: delivers its multicasts to the service itself, and reports changes of
 /// the map and of quorum.
-pub(crate) fn settle(host: &mut FakeHost, service: &mut dyn Service) {
+pub(crate) fn run_until_idle(host: &mut FakeHost, service: &mut dyn Service) {
     for _ in 0..ROUNDS_MAX {
         discard_output(host);
         if let Some((quorate, members, ring)) = host.quorum_updates.pop_front() {
@@ -91,7 +91,7 @@ pub(crate) fn pass(host: &mut FakeHost, service: &mut dyn Service, millis: u64) 
         if !host.expire_next(service, until) {
             break;
         }
-        settle(host, service);
+        run_until_idle(host, service);
     }
     host.now = until;
     update_statistics(host);

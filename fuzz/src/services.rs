@@ -1,6 +1,6 @@
 //! A target with one service. Its clients, the other nodes and the ring do anything to it, in any order.
 
-use crate::host::{host, pass, settle};
+use crate::host::{host, pass, run_until_idle};
 use crate::records;
 use core_icmap::Value;
 use core_service::{Configuration, Peer, Service, SyncStep};
@@ -85,12 +85,12 @@ pub(crate) fn run(new: fn(&Files) -> Box<dyn Service>, input: &[u8]) {
     if harness.service.start(&mut harness.host).is_err() {
         return;
     }
-    harness.settle();
+    harness.run_until_idle();
     harness.connect(0);
     harness.connect(1);
     for record in records::read(input) {
         harness.step(&record);
-        harness.settle();
+        harness.run_until_idle();
     }
     harness.finish();
 }
@@ -100,8 +100,8 @@ fn nodes(mask: u16) -> Vec<NodeId> {
 }
 
 impl Harness {
-    fn settle(&mut self) {
-        settle(&mut self.host, &mut *self.service);
+    fn run_until_idle(&mut self) {
+        run_until_idle(&mut self.host, &mut *self.service);
         let connected = self.host.clients.get_or_insert_default();
         self.clients.iter_mut().for_each(|place| *place = place.filter(|conn| connected.contains(conn)));
     }
@@ -224,7 +224,7 @@ impl Harness {
                 break;
             }
         }
-        settle(host, service);
+        run_until_idle(host, service);
         if aborted { service.sync_abort(host) } else { service.sync_activate(host) }
     }
 
@@ -245,10 +245,10 @@ impl Harness {
             self.host.clients.get_or_insert_default().remove(&conn);
             self.service.disconnected(&mut self.host, conn);
         }
-        self.settle();
+        self.run_until_idle();
         assert_eq!(self.files.buffers.borrow().open.len(), 0, "buffers end with their clients");
         pass(&mut self.host, &mut *self.service, PASS_MAX);
         self.service.stop(&mut self.host);
-        self.settle();
+        self.run_until_idle();
     }
 }

@@ -25,7 +25,7 @@ use std::{
     rc::Rc,
     sync::Arc,
 };
-use text::{plain, time};
+use text::{printable, time};
 use tokio::{
     net::TcpListener,
     signal::unix::{SignalKind, signal},
@@ -77,7 +77,7 @@ async fn print_events(viewer: &Viewer, is_json: bool) {
             sys_os::print(format!("{line}\n"));
         } else if let Ok(event) = serde_json::from_str(&line) {
             let at = time(sys_cib::now().timestamp());
-            sys_os::print(format!("{at} {}\n", plain(&events::describe(&event))));
+            sys_os::print(format!("{at} {}\n", printable(&events::describe(&event))));
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::{
     report::{Report, Resource},
-    text::{plain, time},
+    text::{printable, time},
 };
 use core_messages::fencer::{HistoryEntry, State};
 use maud::{DOCTYPE, Markup, html};
@@ -18,7 +18,7 @@ pub(crate) fn page(title: &str, content: &Markup, is_live: bool) -> String {
             head {
                 meta charset="utf-8";
                 meta name="viewport" content="width=device-width, initial-scale=1";
-                title { (plain(title)) }
+                title { (printable(title)) }
                 link rel="stylesheet" href="/style.css";
             }
             body {
@@ -42,22 +42,22 @@ fn render_overview(report: &Report) -> Markup {
     let warnings = report.warnings();
     let (online, all) = report.node_counts("online");
     html! {
-        h1 { (if report.name.is_empty() { "Cluster".to_owned() } else { plain(&report.name) }) }
+        h1 { (if report.name.is_empty() { "Cluster".to_owned() } else { printable(&report.name) }) }
         @if report.problem.is_none() {
-            p { (online) " of " (all) " nodes online. DC: " (plain(report.dc.as_deref().unwrap_or("none"))) ". CIB " (report.version) "." }
+            p { (online) " of " (all) " nodes online. DC: " (printable(report.dc.as_deref().unwrap_or("none"))) ". CIB " (report.version) "." }
         }
         @if warnings.is_empty() {
             p.well { "Everything is well." }
         } @else {
-            ul.warnings { @for warning in &warnings { li { (plain(warning)) } } }
+            ul.warnings { @for warning in &warnings { li { (printable(warning)) } } }
         }
         @if !report.running.is_empty() {
             h2 { "In progress" }
-            ul { @for (task, resource, node) in &report.running { li { (task) " of " (plain(resource)) " on " (plain(node)) } } }
+            ul { @for (task, resource, node) in &report.running { li { (task) " of " (printable(resource)) " on " (printable(node)) } } }
         }
         @if !report.planned.is_empty() {
             h2 { "Planned" }
-            ul { @for change in &report.planned { li { (plain(change)) } } }
+            ul { @for change in &report.planned { li { (printable(change)) } } }
         }
         @if !report.failures.is_empty() { (render_failures(report)) }
         @if !report.resources.is_empty() { (render_resources(&report.resources)) }
@@ -82,7 +82,7 @@ fn render_table(title: &str, columns: &[&str], rows: &Markup) -> Markup {
 
 /// Renders a text with the CSS class `good` or `bad`.
 fn render_state(text: &str, is_good: bool) -> Markup {
-    html! { span.good[is_good].bad[!is_good] { (plain(text)) } }
+    html! { span.good[is_good].bad[!is_good] { (printable(text)) } }
 }
 
 /// Renders the table of failed operations, with their nodes, exit reasons and times.
@@ -90,11 +90,11 @@ fn render_failures(report: &Report) -> Markup {
     let rows = html! {
         @for failure in &report.failures {
             tr {
-                th scope="row" { (plain(&failure.operation)) }
-                td { (plain(&failure.node)) }
+                th scope="row" { (printable(&failure.operation)) }
+                td { (printable(&failure.node)) }
                 td {
                     (render_state(failure.result, false))
-                    @if !failure.reason.is_empty() { ": " (plain(&failure.reason)) }
+                    @if !failure.reason.is_empty() { ": " (printable(&failure.reason)) }
                 }
                 td { (failure.at.map(time).unwrap_or_default()) }
             }
@@ -109,17 +109,17 @@ fn render_resources(resources: &[Resource]) -> Markup {
         @for resource in resources {
             tr {
                 th scope="row" {
-                    a href=(format!("/resource/{}", percent_encode(&resource.id))) { (plain(&resource.id)) }
-                    @if !resource.description.is_empty() { br; span.note { (plain(&resource.description)) } }
+                    a href=(format!("/resource/{}", percent_encode(&resource.id))) { (printable(&resource.id)) }
+                    @if !resource.description.is_empty() { br; span.note { (printable(&resource.description)) } }
                 }
                 td {
                     @if resource.has_failed() { (render_state("failed", false)) ", " }
-                    (plain(&resource.role))
+                    (printable(&resource.role))
                     @if !resource.is_managed { ", not managed" }
                 }
-                td { (plain(&resource.node)) }
-                td { (plain(&resource.group)) " " (plain(&resource.clone)) }
-                td.note { (plain(&resource.agent)) }
+                td { (printable(&resource.node)) }
+                td { (printable(&resource.group)) " " (printable(&resource.clone)) }
+                td.note { (printable(&resource.agent)) }
             }
         }
     };
@@ -131,7 +131,7 @@ fn render_nodes(report: &Report) -> Markup {
     let rows = html! {
         @for node in &report.nodes {
             tr {
-                th scope="row" { (plain(&node.name)) @if node.flags["dc"] { " (DC)" } }
+                th scope="row" { (printable(&node.name)) @if node.flags["dc"] { " (DC)" } }
                 td { (render_state(node.state, node.state == "online")) }
                 td { (node.resource_count) }
             }
@@ -148,11 +148,11 @@ fn render_corosync(report: &Report) -> Markup {
         @for link in &corosync.links {
             tr {
                 th scope="row" { "Link " (link.number) }
-                td { (plain(&link.address)) }
+                td { (printable(&link.address)) }
                 td { (render_state(if link.is_faulty { "down" } else { "connected" }, !link.is_faulty)) }
                 td {
                     @for (node, _, latency) in corosync.latencies.iter().filter(|(_, number, _)| *number == link.number) {
-                        @let name = corosync.members.iter().find(|member| member.id == *node).map(|member| plain(&member.name));
+                        @let name = corosync.members.iter().find(|member| member.id == *node).map(|member| printable(&member.name));
                         (name.unwrap_or_default()) ": " (latency) " µs "
                     }
                 }
@@ -174,10 +174,10 @@ fn render_fencing(history: &[HistoryEntry]) -> Markup {
         @for entry in history.iter().take(FENCING_MAX) {
             @let result = match entry.state { State::Done => "ok", State::Failed => "failed", _ => "in progress" };
             tr {
-                th scope="row" { (plain(&entry.target)) }
-                td { (plain(&entry.action)) }
+                th scope="row" { (printable(&entry.target)) }
+                td { (printable(&entry.action)) }
                 td { (render_state(result, entry.state != State::Failed)) }
-                td { (plain(entry.delegate.as_deref().unwrap_or_default())) }
+                td { (printable(entry.delegate.as_deref().unwrap_or_default())) }
                 td { @if entry.ended.0 > 0 { (time(entry.ended.0)) } }
             }
         }
@@ -189,9 +189,9 @@ fn render_fencing(history: &[HistoryEntry]) -> Markup {
 pub(crate) fn resource(id: &str, explanation: &str) -> Markup {
     html! {
         p { a href="/" { "Back to the cluster" } }
-        h1 { (plain(id)) }
+        h1 { (printable(id)) }
         p { "What the score on each node consists of, and what requires each action. Resources go to the node with the highest score." }
-        pre { (explanation.lines().map(plain).collect::<Vec<_>>().join("\n")) }
+        pre { (explanation.lines().map(printable).collect::<Vec<_>>().join("\n")) }
     }
 }
 

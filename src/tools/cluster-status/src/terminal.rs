@@ -2,7 +2,7 @@
 
 use crate::{
     report::Report,
-    text::{plain, time},
+    text::{printable, time},
 };
 use std::fmt::Write as _;
 
@@ -41,11 +41,15 @@ pub(crate) fn overview(report: &Report, has_colours: bool) -> String {
     if report.problem.is_none() {
         let (online, all) = report.node_counts("online");
         let dc = report.dc.as_deref().unwrap_or("none");
-        let _ignored =
-            writeln!(text, "{}: {online} of {all} nodes online, DC {}", colours.title(&plain(&report.name)), plain(dc));
+        let _ignored = writeln!(
+            text,
+            "{}: {online} of {all} nodes online, DC {}",
+            colours.title(&printable(&report.name)),
+            printable(dc)
+        );
     }
     for warning in &warnings {
-        let _ignored = writeln!(text, "{} {}", colours.bad("!"), plain(warning));
+        let _ignored = writeln!(text, "{} {}", colours.bad("!"), printable(warning));
     }
     if warnings.is_empty() {
         let _ignored = writeln!(text, "{}", colours.good("Everything is well"));
@@ -55,7 +59,7 @@ pub(crate) fn overview(report: &Report, has_colours: bool) -> String {
     }
     for node in &report.nodes {
         let state = if node.state == "online" { colours.good(node.state) } else { colours.bad(node.state) };
-        let _ignored = writeln!(text, "  {:<20} {state}, {} resources", plain(&node.name), node.resource_count);
+        let _ignored = writeln!(text, "  {:<20} {state}, {} resources", printable(&node.name), node.resource_count);
     }
     if !report.resources.is_empty() {
         let _ignored = writeln!(text, "\n{}", colours.title("Resources"));
@@ -66,24 +70,25 @@ pub(crate) fn overview(report: &Report, has_colours: bool) -> String {
         } else {
             resource.role.clone()
         };
-        let holder = [&resource.group, &resource.clone].map(|name| plain(name)).join(" ");
+        let holder = [&resource.group, &resource.clone].map(|name| printable(name)).join(" ");
         let holder = if holder.trim().is_empty() { String::new() } else { format!(" ({})", holder.trim()) };
-        let name = plain(&resource.id) + &holder;
-        let _ignored = writeln!(text, "  {name:<32} {role} {}", plain(&resource.node));
+        let name = printable(&resource.id) + &holder;
+        let _ignored = writeln!(text, "  {name:<32} {role} {}", printable(&resource.node));
     }
     for (task, resource, node) in &report.running {
-        let _ignored = writeln!(text, "  now: {task} of {} on {}", plain(resource), plain(node));
+        let _ignored = writeln!(text, "  now: {task} of {} on {}", printable(resource), printable(node));
     }
     for change in &report.planned {
-        let _ignored = writeln!(text, "  next: {}", plain(change));
+        let _ignored = writeln!(text, "  next: {}", printable(change));
     }
     if !report.failures.is_empty() {
         let _ignored = writeln!(text, "\n{}", colours.title("Failures"));
     }
     for failure in &report.failures {
         let at = failure.at.map(time).unwrap_or_default();
-        let reason = if failure.reason.is_empty() { String::new() } else { format!(": {}", plain(&failure.reason)) };
-        let (operation, node) = (plain(&failure.operation), plain(&failure.node));
+        let reason =
+            if failure.reason.is_empty() { String::new() } else { format!(": {}", printable(&failure.reason)) };
+        let (operation, node) = (printable(&failure.operation), printable(&failure.node));
         let _ignored = writeln!(text, "  {at} {operation} on {node}: {}{reason}", colours.bad(failure.result));
     }
     text

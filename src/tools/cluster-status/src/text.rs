@@ -1,7 +1,7 @@
 //! Makes text from agents and users safe to show.
 
 /// Replaces control characters, with which a text could change a terminal.
-pub(crate) fn plain(text: &str) -> String {
+pub(crate) fn printable(text: &str) -> String {
     text.chars().map(|character| if character.is_control() { '\u{fffd}' } else { character }).collect()
 }
 
@@ -17,6 +17,6 @@ mod tests {
 
     #[test]
     fn control_sequences_lose_their_effect() {
-        assert_eq!(plain("a\u{1b}[31mb\u{9b}\n"), "a\u{fffd}[31mb\u{fffd}\u{fffd}");
+        assert_eq!(printable("a\u{1b}[31mb\u{9b}\n"), "a\u{fffd}[31mb\u{fffd}\u{fffd}");
     }
 }

@@ -24,7 +24,7 @@ fn increments_in_quick_succession_all_count() {
         group.post(0, &update("fail-count-r", "value++"));
     }
     group.post(0, &update("fail-count-r", "value+=5"));
-    group.settle();
+    group.run_until_idle();
     assert_eq!(group.stored("n1", "fail-count-r"), Some("8"));
     group.request(0, &update("greeting", "hello++"));
     assert_eq!(group.stored("n1", "greeting"), Some("hello++"));
@@ -37,7 +37,7 @@ fn an_increment_right_after_a_new_dampening_adds_to_the_value() {
     let dampening = Some("0".to_owned());
     group.post(0, &Change { task: Some(Task::UpdateDelay), value: None, dampening, ..update("count", "") });
     group.post(0, &update("count", "value++"));
-    group.settle();
+    group.run_until_idle();
     assert_eq!(group.values("count", "n1"), ["6", "6"]);
 }
 
@@ -112,7 +112,7 @@ fn a_new_writer_writes_what_the_old_one_has_not() {
         group.post(host, &both);
         group.deliver_messages();
         group.kill(writer);
-        group.settle();
+        group.run_until_idle();
         group.pass_seconds(5);
         let name = group.name(host).to_owned();
         assert_eq!(group.stored(&name, "a"), Some("1"), "{dampening}");
@@ -128,17 +128,17 @@ fn values_return_with_the_controller() {
     for is_quick in [true, false] {
         group.remove_attributes("n1");
         if !is_quick {
-            group.settle();
+            group.run_until_idle();
         }
         group.set_online("n1", false);
         if !is_quick {
-            group.settle();
+            group.run_until_idle();
             assert_eq!(group.stored("n1", "a"), None);
             group.request(1, &Change { host: Some("n1".to_owned()), ..update("b", "2") });
             assert_eq!(group.stored("n1", "b"), None);
         }
         group.set_online("n1", true);
-        group.settle();
+        group.run_until_idle();
         assert_eq!(group.stored("n1", "a"), Some("1"), "{is_quick}");
     }
     assert_eq!(group.stored("n1", "b"), Some("2"));
@@ -151,7 +151,7 @@ fn a_write_that_comes_too_late_is_undone() {
     group.deliver_messages();
     group.remove_attributes("n1");
     group.set_online("n1", false);
-    group.settle();
+    group.run_until_idle();
     assert_eq!(group.names_in_cib("n1"), [""; 0]);
 }
 
@@ -165,12 +165,12 @@ fn a_restarted_daemon_keeps_the_values_of_its_node() {
         let later = Change { task: Some(Task::UpdateBoth), dampening: Some("60s".to_owned()), ..update("late", "2") };
         group.request(victim, &later);
         group.kill(victim);
-        group.settle();
+        group.run_until_idle();
         // the DC counts a failure while the daemon is away
         let other = (victim + 1) % 3;
         group.request(other, &Change { host: Some(name.clone()), ..update("stored", "value++") });
         group.restart(victim, true);
-        group.settle();
+        group.run_until_idle();
         group.pass_seconds(61);
         let expected = [("private", "1"), ("late", "2")];
         for (attribute, value) in expected {
@@ -190,7 +190,7 @@ fn a_value_that_is_set_right_after_a_restart_stays() {
         let late = Change { task: Some(Task::UpdateBoth), dampening: Some("60s".to_owned()), ..update("state", "old") };
         group.request(victim, &late);
         group.kill(victim);
-        group.settle();
+        group.run_until_idle();
         // the others will correct the value from the CIB, but a client is faster
         group.restart(victim, true);
         group.request(victim, &update("state", "new"));
@@ -212,7 +212,7 @@ fn the_backup_has_values_that_nobody_else_has() {
         group.backup(0).push_str("<attrd_update attr_name='te");
         group.remove_attributes("n1");
         group.restore(0);
-        group.settle();
+        group.run_until_idle();
         assert_eq!(group.stored("n1", "text"), Some("<&> \"ä\""));
         assert_eq!(group.values("private", "n1"), ["1"]);
         assert_eq!(group.names_in_cib("n1"), ["text"]);
@@ -224,12 +224,12 @@ fn members_only_correct_those_values_of_a_backup_that_other_nodes_have_set() {
     let mut group = Group::new(2);
     group.request(1, &update("own", "old"));
     group.split(&[1]);
-    group.settle();
+    group.run_until_idle();
     group.request(1, &update("own", "new"));
     group.kill(1);
     group.heal();
     group.restore(1);
-    group.settle();
+    group.run_until_idle();
     assert_eq!(group.values("own", "n2"), ["new"; 2]);
 
     // the daemon dies before it handles the change
@@ -238,7 +238,7 @@ fn members_only_correct_those_values_of_a_backup_that_other_nodes_have_set() {
     group.kill(1);
     *group.backup(1) = backup;
     group.restore(1);
-    group.settle();
+    group.run_until_idle();
     assert_eq!(group.values("failures", "n2"), ["1"; 2]);
 }
 
@@ -251,7 +251,7 @@ fn the_backup_does_not_grow_with_the_number_of_changes() {
     }
     group.kill(0);
     group.restore(0);
-    group.settle();
+    group.run_until_idle();
     assert_eq!(group.values("a", "n1"), ["1999"]);
 }
 
@@ -260,9 +260,9 @@ fn a_node_that_starts_has_no_old_values() {
     let mut group = Group::new(3);
     group.request(0, &update("a", "1"));
     group.kill(0);
-    group.settle();
+    group.run_until_idle();
     group.restart(0, false);
-    group.settle();
+    group.run_until_idle();
     assert_eq!(group.values("a", "n1"), ["-"; 3]);
     assert_eq!(group.stored("n1", "a"), None);
 }
@@ -274,10 +274,10 @@ fn a_crash_right_after_the_start_brings_no_old_values_back() {
     group.kill(0);
     group.remove_attributes("n1");
     group.set_online("n1", false);
-    group.settle();
+    group.run_until_idle();
     group.restart(0, true);
     group.set_online("n1", true);
-    group.settle();
+    group.run_until_idle();
     assert_eq!(group.values("a", "n1"), vec!["-".to_owned(); 2]);
     assert_eq!(group.stored("n1", "a"), None);
 }
@@ -294,7 +294,7 @@ fn a_value_that_returns_from_before_the_start_is_removed() {
     ));
     group.set_online("n1", false);
     group.set_online("n1", true);
-    group.settle();
+    group.run_until_idle();
     assert_eq!(group.names_in_cib("n1"), ["a", "old"]);
     group.pass_seconds(6);
     assert_eq!(group.names_in_cib("n1"), ["a"]);
@@ -306,11 +306,11 @@ fn values_are_written_before_the_controller_has_returned() {
     let mut group = Group::new(1);
     group.request(0, &update("a", "1"));
     group.remove_state("n1");
-    group.settle();
+    group.run_until_idle();
     assert_eq!(group.stored("n1", "a"), Some("1"));
     group.kill(0);
     group.restart(0, true);
-    group.settle();
+    group.run_until_idle();
     assert_eq!(group.values("a", "n1"), ["1"]);
 }
 
@@ -319,13 +319,13 @@ fn after_a_merge_each_node_decides_about_its_own_values() {
     let mut group = Group::new(3);
     group.request(0, &update("a", "1"));
     group.split(&[0]);
-    group.settle();
+    group.run_until_idle();
     assert_eq!(group.writers().len(), 2);
     group.request(0, &update("a", "2"));
     group.request(1, &Change { host: Some("n1".to_owned()), ..update("a", "3") });
     group.request(2, &update("a", "4"));
     group.heal();
-    group.settle();
+    group.run_until_idle();
     assert_eq!(group.writers().len(), 1);
     assert_eq!(group.values("a", "n1"), ["2"; 3]);
     assert_eq!(group.values("a", "n3"), ["4"; 3]);

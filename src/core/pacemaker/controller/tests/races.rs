@@ -16,7 +16,7 @@ fn report_fencing(cluster: &mut Cluster, was_absent: bool) {
         let details = Details { was_absent: was_absent && node == 3, ..details.clone() };
         cluster.with(node, |controller, now| controller.handle_fencing(&details, now));
     }
-    cluster.settle();
+    cluster.run_until_idle();
 }
 
 /// Returns a cluster of nodes 1 and 2 whose DC has made an offer to node 3, which does not get it.
@@ -116,7 +116,7 @@ fn a_fenced_node_stops_if_it_saw_the_fencing_begin_or_may_run_resources() {
         }
         if is_starting {
             cluster.order_start(3);
-            cluster.settle();
+            cluster.run_until_idle();
             let text = str::to_owned;
             let agent = Agent { class: text("ocf"), provider: Some(text("test")), kind: text("Test") };
             cluster.with(3, |controller, now| controller.metadata_read(&agent, None, now));
@@ -146,7 +146,7 @@ fn the_dc_does_not_wait_for_an_order_that_arrives_during_an_election() {
     // only node 2 loses the DC for a moment
     cluster.report_group_to(2, &[2, 3]);
     cluster.report_group_to(2, &ALL);
-    cluster.settle();
+    cluster.run_until_idle();
     assert_eq!(cluster.state(1), State::Planning);
     assert_eq!(cluster.state(2), State::Member);
 }
@@ -155,7 +155,7 @@ fn the_dc_does_not_wait_for_an_order_that_arrives_during_an_election() {
 fn the_dc_does_not_wait_for_a_replaced_controller() {
     let mut cluster = Cluster::of(&ALL);
     cluster.order_start(2);
-    cluster.settle();
+    cluster.run_until_idle();
     assert_eq!(cluster.state(1), State::Running);
     cluster.start(2, true);
     assert_eq!(cluster.state(1), State::Planning);
@@ -167,7 +167,7 @@ fn the_dc_does_not_wait_for_a_replaced_controller_that_had_not_joined() {
     let mut cluster = with_open_offer();
     cluster.pass_seconds(181);
     cluster.order_start(3);
-    cluster.settle();
+    cluster.run_until_idle();
     cluster.isolated.clear();
     cluster.start(3, true);
     assert_eq!(cluster.state(1), State::Planning);
@@ -181,7 +181,7 @@ fn a_lost_node_is_fenced_at_once_whichever_report_comes_first() {
         let mut cluster = Cluster::of(&ALL);
         cluster.add_to_state(3, &attribute_of(3, "colour"));
         cluster.order_start(3);
-        cluster.settle();
+        cluster.run_until_idle();
         cluster.isolated.insert(3);
         reports[first](&mut cluster, &[1, 2]);
         reports[1 - first](&mut cluster, &[1, 2]);
@@ -204,7 +204,7 @@ fn a_request_to_stop_only_counts_for_the_controller_that_made_it() {
     // all nodes join again after an election
     cluster.report_group_to(3, &[2, 3]);
     cluster.report_group_to(3, &ALL);
-    cluster.settle();
+    cluster.run_until_idle();
     assert!(cluster.planned_node(2).shutdown);
     assert!(!cluster.planned_node(3).shutdown);
 }
@@ -213,7 +213,7 @@ fn a_request_to_stop_only_counts_for_the_controller_that_made_it() {
 fn the_dc_withdraws_the_request_of_a_controller_that_dies_while_it_stops() {
     let mut cluster = Cluster::of(&ALL);
     cluster.with(3, Controller::stop);
-    cluster.settle();
+    cluster.run_until_idle();
     assert!(cluster.attributes["shutdown"].is_some());
     cluster.report_controllers(&[1, 2]);
     assert_eq!(cluster.attributes["shutdown"], None);

@@ -44,7 +44,7 @@ impl Group {
         let members = ages.iter().enumerate().map(member).collect();
         let mut group = Group { members, now: Duration::from_secs(10), random: random | 1, votes: 0, is_aging: true };
         group.announce_members();
-        group.settle();
+        group.run_until_idle();
         group
     }
 
@@ -120,7 +120,7 @@ impl Group {
     }
 
     /// Delivers all events, then lets time pass until no member has sent a vote for a while.
-    fn settle(&mut self) {
+    fn run_until_idle(&mut self) {
         for _ in 0..5 {
             let mut steps = 0;
             while self.step() {
@@ -155,7 +155,7 @@ fn the_oldest_process_wins_then_the_first_name() {
         let mut group = Group::new(ages, 1);
         group.is_aging = false;
         group.start(ages.len() - 1);
-        group.settle();
+        group.run_until_idle();
         assert_eq!(group.winner(), winner, "{ages:?}");
     }
 }
@@ -184,7 +184,7 @@ fn a_missing_vote_delays_the_result_until_the_timeout() {
     let mut group = Group::new(&[5, 1], 1);
     group.start(0);
     group.members[1].inbox.clear();
-    group.settle();
+    group.run_until_idle();
     let clocks = group.clocks(0);
     let election = &mut group.members[0].election;
     let deadline = election.deadline().expect("a timeout");
@@ -198,12 +198,12 @@ fn a_member_that_joins_during_an_election_gets_a_vote_to_answer() {
     let mut group = Group::new(&[5, 1, 3], 1);
     let late = group.members.pop().expect("three members");
     group.announce_members();
-    group.settle();
+    group.run_until_idle();
     group.start(0);
     group.members[1].inbox.clear();
     group.members.push(late);
     group.announce_members();
-    group.settle();
+    group.run_until_idle();
     assert_eq!(group.winner(), "n1");
 }
 
@@ -212,7 +212,7 @@ fn a_node_that_may_not_win_gives_its_vote_away() {
     let mut group = Group::new(&[5, 1], 1);
     group.members[0].election.set_can_win(false);
     group.start(1);
-    group.settle();
+    group.run_until_idle();
     assert_eq!(group.winner(), "n2");
 }
 
@@ -262,7 +262,7 @@ proptest! {
             group.start(starter.index(ages.len()));
             (0..progress).take_while(|_| group.step()).for_each(drop);
         }
-        group.settle();
+        group.run_until_idle();
         let winner = group.winner().to_owned();
         let votes_max = starters_count * ages.len() * (ages.len() + 1) / 2;
         prop_assert!(group.votes <= votes_max, "{} votes", group.votes);
@@ -274,7 +274,7 @@ proptest! {
             if group.members.len() > 1 {
                 group.lose(0);
             }
-            group.settle();
+            group.run_until_idle();
             group.winner();
         }
     }

@@ -71,7 +71,7 @@ impl Group {
             group.members.push(member);
         }
         (0..size).for_each(|index| group.restart(index, false));
-        group.settle();
+        group.run_until_idle();
         group
     }
 
@@ -200,18 +200,18 @@ impl Group {
 
     pub(crate) fn request(&mut self, index: usize, change: &Change) {
         self.post(index, change);
-        self.settle();
+        self.run_until_idle();
     }
 
     pub(crate) fn clear(&mut self, index: usize, failures: &Failures) {
         self.with(index, |daemon, _| drop(daemon.handle_request("root", &failures.document())));
-        self.settle();
+        self.run_until_idle();
     }
 
     pub(crate) fn remove_peer(&mut self, index: usize, host: &str) {
         let message = attributes::command(Task::RemovePeer, Some(host));
         self.with(index, |daemon, _| drop(daemon.handle_request("root", &message)));
-        self.settle();
+        self.run_until_idle();
     }
 
     /// Sends a message and returns the reply.
@@ -257,7 +257,7 @@ impl Group {
     }
 
     /// Delivers all messages and makes all changes of the CIB.
-    pub(crate) fn settle(&mut self) {
+    pub(crate) fn run_until_idle(&mut self) {
         self.deliver_messages();
         let mut changes = 0;
         while let Some((index, name, command)) = self.writes.pop_front() {
@@ -283,7 +283,7 @@ impl Group {
                     self.with(index, Attributes::tick);
                 }
             }
-            self.settle();
+            self.run_until_idle();
         }
     }
 

@@ -108,7 +108,7 @@ impl Cluster {
         let settings = Settings { id, nodes: hosts(&ALL), is_restarted, cores: 2, ..Settings::default() };
         self.controllers.insert(node, Controller::new(hosts(&[node]).remove(0), settings, self.now(node)));
         self.with(node, Controller::start);
-        self.settle();
+        self.run_until_idle();
     }
 
     /// Reports to the controllers of some nodes that these nodes are corosync's members.
@@ -116,7 +116,7 @@ impl Cluster {
         for node in nodes {
             self.with(*node, |controller, now| controller.handle_quorum(&hosts(nodes), nodes.len() > 1, now));
         }
-        self.settle();
+        self.run_until_idle();
     }
 
     /// Reports to the controllers of some nodes that they are the group.
@@ -124,15 +124,15 @@ impl Cluster {
         for node in nodes {
             self.report_group_to(*node, nodes);
         }
-        self.settle();
+        self.run_until_idle();
     }
 
-    /// Reports the group's members to one controller. Its actions wait for [`Cluster::settle`].
+    /// Reports the group's members to one controller. Its actions wait for [`Cluster::run_until_idle`].
     pub(crate) fn report_group_to(&mut self, node: u32, members: &[u32]) {
         self.with(node, |controller, now| controller.handle_group(&hosts(members), now));
     }
 
-    /// Passes an event to a controller, if it runs. Its actions wait for [`Cluster::settle`].
+    /// Passes an event to a controller, if it runs. Its actions wait for [`Cluster::run_until_idle`].
     pub(crate) fn with(&mut self, node: u32, event: impl FnOnce(&mut Controller, Now)) {
         let now = self.now(node);
         if let Some(controller) = self.controllers.get_mut(&node) {
@@ -142,7 +142,7 @@ impl Cluster {
     }
 
     /// Carries out all actions, and those that follow from them. Executors and fencers never answer.
-    pub(crate) fn settle(&mut self) {
+    pub(crate) fn run_until_idle(&mut self) {
         let mut count = 0;
         while let Some((node, action)) = self.actions.pop_front() {
             count += 1;
@@ -197,7 +197,7 @@ impl Cluster {
     /// Adds XML to a node's state in the CIB, as another daemon does.
     pub(crate) fn add_to_state(&mut self, node: u32, content: &str) {
         self.change_cib(&addition(node, content)).unwrap();
-        self.settle();
+        self.run_until_idle();
     }
 
     /// Replaces the CIB with that of another partition, in which a node's state has more XML.
@@ -206,7 +206,7 @@ impl Cluster {
         cib::change(&mut other, &addition(node, content)).unwrap();
         let (operation, data) = (Operation::Replace.name().to_owned(), Some(other.document().clone()));
         self.change_cib(&Command { operation, data, ..Command::default() }).unwrap();
-        self.settle();
+        self.run_until_idle();
     }
 
     /// Changes the CIB and notifies all controllers.
@@ -224,12 +224,12 @@ impl Cluster {
             self.now += Duration::from_millis(500);
             for node in ALL {
                 self.with(node, Controller::tick);
-                self.settle();
+                self.run_until_idle();
             }
         }
     }
 
-    /// Gives the DC on node 1 a transition that starts a resource on a node. The order waits for [`Cluster::settle`].
+    /// Gives the DC on node 1 a transition that starts a resource on a node. The order waits for [`Cluster::run_until_idle`].
     pub(crate) fn order_start(&mut self, node: u32) {
         let graph = parse(&format!(
             "<transition_graph transition_id='0'><synapse id='0'><action_set>\
