@@ -103,10 +103,7 @@ pub(crate) fn clusters(choice: &Choice) -> Result<()> {
         report(step, begin.elapsed().as_secs());
     }
     if passed + failed + skipped == 0 {
-        return Err(format!(
-            "no cluster's name contains `{}`, or none has a fault with `{}`",
-            choice.only, choice.fault
-        ));
+        return Err(format!("no trial matches --only '{}' and --fault '{}'", choice.only, choice.fault));
     }
     println!("{passed} passed, {failed} failed, {skipped} clusters skipped, seed {seed}");
     if failed == 0 { Ok(()) } else { Err("clusters failed".to_owned()) }

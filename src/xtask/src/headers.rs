@@ -33,7 +33,7 @@ const FAMILIES: [Family; 2] = [
 ];
 
 /// Returns the number of headers, and the first difference of each header that differs from the reference's.
-/// A header of Systole that can't be parsed counts as different. Fails if one of the reference can't be parsed.
+/// Counts Systole's header as different if it can't be parsed. Fails if the reference's can't be parsed.
 pub(crate) fn find_differences() -> Result<(usize, Vec<String>)> {
     let systole = layout::root().join("include");
     let (mut count, mut found) = (0, Vec::new());

@@ -220,8 +220,8 @@ fn write_item(item: &Item) -> std::io::Result<()> {
     fs::rename(&fresh, &item.path)
 }
 
-/// Removes an installed item; a missing one is no error. Keeps changed configuration files, and folders that are not
-/// empty or belong to a Debian package.
+/// Removes an installed item; a missing one is not an error. Keeps changed configuration files, and folders that are
+/// not empty or belong to a Debian package.
 fn remove_item(item: &Item) -> Result<()> {
     let removed = match &item.content {
         Content::Folder if belongs_to_package(&item.path) => return Ok(()),

@@ -59,11 +59,11 @@ impl Inputs {
     pub(crate) fn save(&mut self, cib: &mut Document, time: u64, series: Series, limit: Option<&str>) -> Saved {
         let parse = |limit: &str| limit.parse().ok();
         let limit = limit.and_then(parse).or_else(|| default_option(series.option).and_then(parse)).unwrap_or(-1);
-        let digest = cib_digest(cib, cib.root());
         if limit == 0 {
             (self.last_digest, self.last_file) = (None, None);
             return Saved::Disabled;
         }
+        let digest = cib_digest(cib, cib.root());
         if self.last_digest.as_ref() == Some(&digest) {
             return Saved::Unchanged;
         }

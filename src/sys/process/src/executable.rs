@@ -102,8 +102,8 @@ impl Executable {
         self.arguments.pointers.len()
     }
 
-    /// Replaces this process by the program, with its streams and user, in a new process group. Unblocks all signals;
-    /// ignored ones stay ignored, except SIGPIPE. Returns an errno if that fails.
+    /// Replaces this process with the program, using its streams and user, in a new process group. Unblocks all
+    /// signals; ignored ones stay ignored, except SIGPIPE. Returns an errno if that fails.
     ///
     /// # Safety
     /// The process is new, has one thread and a table of signal handlers of its own, and all signals are blocked.

@@ -104,7 +104,7 @@ impl Builder<'_> {
         starts.map(|start| self.text[start..].as_ptr())
     }
 
-    /// Copies one node to libxml2, without parent or children. Attribute values are changed by [`relayable`].
+    /// Copies one node to libxml2, without parent or children. Passes attribute values through [`relayable`].
     fn create_node(&mut self, node: NodeId) -> NonNull<ffi::xmlNode> {
         let (document, tree) = (self.document, self.tree.as_ptr());
         match document.kind(node) {

@@ -265,8 +265,9 @@ fn lose_frames(cluster: &mut Cluster) -> Result<(), String> {
     all_hosts(cluster).into_iter().try_for_each(|host| await_deliveries(cluster, host))
 }
 
-/// Starts light traffic, then delays, reorders and copies packets on all networks for a while. Every host must still
-/// receive messages, and the ring must not change. Heals the networks afterwards; the traffic continues.
+/// Starts light traffic, then delays, reorders and duplicates packets on all networks for a while. Fails if a host
+/// stops receiving messages or the ring changes. Heals the networks only if every host has received messages. Leaves
+/// the traffic running.
 fn delay_frames(cluster: &mut Cluster) -> Result<(), String> {
     start_traffic(cluster, LIGHT_TRAFFIC)?;
     let before = count_rings(cluster)?;

@@ -4,7 +4,7 @@
 //! caller polls the descriptor itself, they are not delivered.
 
 use crate::callbacks::{dispatch, free_notify, remove_all_callbacks};
-use crate::convert::{COMM_CODES, ECOMM, EINVAL, ENOMSG, ENOTCONN, EPROTO, parse, set, text, to_c_node};
+use crate::convert::{COMM_CODES, ECOMM, EINVAL, ENOMSG, ENOTCONN, EPROTO, parse, set, set_with, text, to_c_node};
 use crate::object;
 use crate::requests::{is_consistent, read_command};
 use crate::types::{Cib, Dnotify, connection, state, variant};
@@ -376,10 +376,10 @@ functions! {
         }
         match outcome {
             Ok((result, found)) => {
-                let wanted = !output.is_null() && !request.options.contains(CallOptions::DISCARD_REPLY);
+                let wanted = !request.options.contains(CallOptions::DISCARD_REPLY);
                 if let Some(found) = found.filter(|_| wanted) {
-                    // SAFETY: valid for a write, by the caller's contract
-                    unsafe { set(output, to_c_node(&found)) };
+                    // SAFETY: null or valid for a write, by the caller's contract
+                    unsafe { set_with(output, || to_c_node(&found)) };
                 }
                 result
             }

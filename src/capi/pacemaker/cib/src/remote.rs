@@ -4,7 +4,7 @@
 //! carries asynchronous requests, their replies and events. Each one needs a login with user name and password.
 
 use crate::callbacks::dispatch;
-use crate::convert::{EINVAL, ENOMSG, ENOTCONN, EPROTO, UNSUPPORTED, parse, set, text, to_c_node};
+use crate::convert::{EINVAL, ENOMSG, ENOTCONN, EPROTO, UNSUPPORTED, parse, set, set_with, text, to_c_node};
 use crate::object;
 use crate::requests::read_command;
 use crate::types::{Cib, Dnotify, connection, state, variant};
@@ -435,9 +435,9 @@ functions! {
         // SAFETY: of this library; none of the caller's callbacks runs meanwhile
         match own.perform(unsafe { &mut *cib }, &request) {
             Ok((result, found)) => {
-                if let Some(found) = found.filter(|_| !output.is_null()) {
-                    // SAFETY: valid for a write, by the caller's contract
-                    unsafe { set(output, to_c_node(&found)) };
+                if let Some(found) = found {
+                    // SAFETY: null or valid for a write, by the caller's contract
+                    unsafe { set_with(output, || to_c_node(&found)) };
                 }
                 result
             }

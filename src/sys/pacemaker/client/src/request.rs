@@ -17,7 +17,7 @@ pub enum ReplyError {
     TimedOut,
     /// The connection is lost.
     Lost(Errno),
-    /// The daemon sent something that is no message.
+    /// The daemon sent an invalid message.
     Invalid(DecodeError),
 }
 

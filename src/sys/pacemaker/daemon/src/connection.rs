@@ -21,7 +21,7 @@ pub enum CallError {
     /// The message exceeds the IPC buffer.
     #[error(transparent)]
     TooLong(#[from] EncodeError),
-    /// The daemon has ended, does not read or reply in time, or replied with something that is no message.
+    /// The daemon has ended, does not read or reply in time, or sent an invalid reply.
     #[error("no reply")]
     Lost,
 }

@@ -400,8 +400,8 @@ impl Cluster {
         self.stop_pacemaker(node);
     }
 
-    /// Ends all of pacemaker's daemons on a node, in reverse start order; corosync runs on. If a user requested the
-    /// stop, schedules a new start within 20 s.
+    /// Ends all of pacemaker's daemons on a node, in reverse start order; corosync keeps running. If a user requested
+    /// the stop, schedules a new start within 20 s.
     pub(crate) fn stop_pacemaker(&mut self, node: usize) {
         if std::mem::replace(&mut self.nodes[node].is_stopped, true) {
             return;

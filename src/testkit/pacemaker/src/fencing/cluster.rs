@@ -209,8 +209,8 @@ impl Cluster {
         }
     }
 
-    /// Removes a node's fencer and increments its life, so that queued inputs are dropped. Its agents run on, and the
-    /// caller must notify corosync.
+    /// Removes a node's fencer and increments its life, so that queued inputs are dropped. Its agents keep running, and
+    /// the caller must notify corosync.
     pub(super) fn end_fencer(&mut self, node: usize) {
         let own = &mut self.nodes[node];
         (own.fencer, own.timer, own.life) = (None, None, own.life + 1);

@@ -233,7 +233,7 @@ impl Member {
         if last { self.fragments.remove(&from) } else { None }
     }
 
-    /// Records a message that the process `own` received. Fails if it was not sent like this (T1), its sender is no
+    /// Records a message that the process `own` received. Fails if it was not sent like this (T1), its sender is not a
     /// member (T11), or it repeats (T2) or skips (T8) a number. `sent` has the length of each accepted message.
     fn check_delivery(
         &mut self,

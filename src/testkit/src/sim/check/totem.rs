@@ -118,7 +118,7 @@ impl Totem {
     }
 
     /// Starts the host's epoch in a new ring. Fails if no transitional configuration came before (T9). Also fails (T7)
-    /// if the ring id did not increase or was not stored, or if the host is no member.
+    /// if the ring id did not increase or was not stored, or if the host is not a member.
     fn check_regular_configuration(
         &mut self,
         instance: Instance,

@@ -131,7 +131,7 @@ pub(super) fn move_connection(stack: &mut Stack) -> Result<(), String> {
     crm_resource(stack, &["--resource", RESOURCE, "--cleanup"])
 }
 
-/// Kills the controller that has the connection. The remote node must be online again, its resource must run on there,
+/// Kills the controller that has the connection. The remote node must be online again, its resource must keep running,
 /// and no node may be fenced.
 pub(super) fn kill_controller(stack: &mut Stack) -> Result<(), String> {
     let (before, owner, cuts) =
@@ -147,7 +147,7 @@ pub(super) fn kill_controller(stack: &mut Stack) -> Result<(), String> {
 }
 
 /// Cuts the power of the member with the connection, and boots it once the other member has taken over. The resource on
-/// the remote node must run on.
+/// the remote node must keep running.
 pub(super) fn power_off_connection_host(stack: &mut Stack) -> Result<(), String> {
     let (before, lost) = (resource_start_stamp(stack)?, locate_resource(stack, REMOTE)?);
     stack.power_off(lost);

@@ -41,7 +41,7 @@ fn find_name(map: &Map, wanted: &str, short: bool) -> Option<u32> {
 }
 
 /// Returns the position in the nodelist of the node whose `name` or `ring0_addr` is the host name. Tries ever shorter
-/// domains, and at last compares without any domain.
+/// domains, and finally compares without any domain.
 fn find_position_by_host_name(map: &Map, host_name: &str) -> Option<u32> {
     let mut name = host_name;
     loop {

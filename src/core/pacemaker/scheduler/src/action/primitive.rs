@@ -160,8 +160,8 @@ impl Plan {
         }
     }
 
-    /// Returns whether a restart skips this node, because `multiple-active=stop_unexpected` keeps the resource running
-    /// there (`is_expected_node()`). Returns false unless a restart is being created.
+    /// Returns whether a restart skips `node`: the resource has `multiple-active=stop_unexpected`, is assigned to
+    /// `node` and is meant to keep running (`is_expected_node()`). Returns false unless a restart is being created.
     fn is_expected_node(&self, rsc: RscId, node: NodeId) -> bool {
         let resource = &self.status[rsc];
         resource.is(RscFlags::STOP_UNEXPECTED | RscFlags::RESTARTING)
