@@ -89,8 +89,7 @@ impl Finder {
     /// Returns the event that a node joined or left, unless that was reported already.
     fn membership_event(&mut self, patchset: &Document, node: Element) -> Option<Event> {
         let field = |name| patchset.attribute(node, name);
-        // newer controllers write the time instead of `true`
-        let is_member = field("in_ccm").is_some_and(|value| !matches!(value, "false" | "0"));
+        let is_member = field("in_ccm").is_some_and(core_values::is_member);
         let state = match (is_member, field("join")) {
             (true, Some("member")) => "online",
             (true, _) => "joining",

@@ -79,11 +79,12 @@ pub(crate) fn delete_offline(id: &str) -> Option<Command> {
 pub(crate) fn nodes_in(nodes: &Document) -> BTreeMap<String, Node> {
     let node = |node| {
         let attribute = |name| nodes.attribute(node, name);
-        // newer controllers write the time since which it holds, or 0
-        let holds =
-            |name, word| attribute(name).map(|value| value == word || value.parse().is_ok_and(|since: u64| since > 0));
         let is_remote = attribute("remote_node").is_some_and(core_values::is_true);
-        let is_online = if is_remote { holds("in_ccm", "true") } else { holds("crmd", "online") };
+        let is_online = if is_remote {
+            attribute("in_ccm").map(core_values::is_member)
+        } else {
+            attribute("crmd").map(core_values::is_controller_online)
+        };
         let id = attribute("id")?.to_owned();
         Some((key(attribute("uname")?), Node { id, is_online, is_remote }))
     };

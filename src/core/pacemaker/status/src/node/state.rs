@@ -3,7 +3,7 @@
 use super::NodeKind;
 use crate::{NoQuorumPolicy, NodeId, Role, RscFlags, Status, parse_at_least};
 use core_types::Level;
-use core_values::{INFINITY, is_true};
+use core_values::{INFINITY, is_controller_online, is_member, is_true};
 use core_xml::NodeId as Element;
 
 /// What a `node_state` says about a cluster node, in lower case.
@@ -32,8 +32,8 @@ impl Status {
         (self[node].unclean, self[node].unseen) = (false, false);
         let lower = |name| text(name).map(str::to_ascii_lowercase);
         let membership = Membership {
-            is_member: text("in_ccm").map(is_true),
-            has_controller: lower("crmd").as_deref() == Some("online"),
+            is_member: text("in_ccm").map(is_member),
+            has_controller: text("crmd").is_some_and(is_controller_online),
             join: lower("join").unwrap_or_default(),
             expected: lower("expected"),
         };
