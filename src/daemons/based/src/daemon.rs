@@ -136,7 +136,7 @@ impl Daemon {
 
     /// Handles a message from a client on another host.
     pub(crate) fn handle_remote_request(&self, from: ClientId, text: &str) {
-        match Document::parse(text, Limits::default()) {
+        match Document::parse(text, Limits::any_width()) {
             Ok(request) => self.with_manager(|manager, system| manager.receive_remote(from, request, system)),
             Err(error) => {
                 let text = format!("Invalid XML in message from client {from:?}: {error}");
@@ -278,7 +278,7 @@ impl Service for Daemon {
     fn handle_request(self: &Rc<Daemon>, from: ClientId, bytes: &[u8]) {
         let envelope = |id, flags| Envelope { id, flags };
         match decode(bytes, TEXT_MAX) {
-            Ok(Message { id, flags, text }) => match Document::parse(&text, Limits::default()) {
+            Ok(Message { id, flags, text }) => match Document::parse(&text, Limits::any_width()) {
                 Ok(request) => {
                     self.with_manager(|manager, system| manager.receive(from, envelope(id, flags), request, system));
                 }

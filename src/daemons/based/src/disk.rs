@@ -2,6 +2,7 @@
 
 use core_cib::{Cib, stored};
 use core_types::Level;
+use core_xml::Escapes;
 use std::cell::{Cell, RefCell};
 use std::path::PathBuf;
 use std::rc::Rc;
@@ -17,6 +18,7 @@ const WRITE_PAUSE_FACTOR: u32 = 3;
 /// State of the writes to disk.
 pub(crate) struct Disk {
     root: PathBuf,
+    escapes: Escapes,
     logger: Rc<Logger>,
     enabled: Cell<bool>,
     /// Whether there is a CIB that was not written yet.
@@ -27,9 +29,10 @@ pub(crate) struct Disk {
 }
 
 impl Disk {
-    pub(crate) fn new(root: PathBuf, enabled: bool, logger: Rc<Logger>) -> Disk {
+    pub(crate) fn new(root: PathBuf, escapes: Escapes, enabled: bool, logger: Rc<Logger>) -> Disk {
         Disk {
             root,
+            escapes,
             logger,
             enabled: Cell::new(enabled),
             is_write_requested: Cell::new(false),
@@ -80,12 +83,13 @@ impl Disk {
                 self.wake.notified().await;
                 continue;
             }
-            let (cib, root) = (newest(), self.root.clone());
+            let (cib, root, escapes) = (newest(), self.root.clone(), self.escapes);
             let now = sys_os::local_time().text();
             let mut stamps = file_stamps.take();
             let write = move || {
                 let mut lines = Vec::new();
-                let written = sys_cib::write((root.as_path(), stored::LIVE), &cib, &now, None, &mut stamps, &mut lines);
+                let stored = stored::store(&cib, &now, escapes);
+                let written = sys_cib::write((root.as_path(), stored::LIVE), &stored, None, &mut stamps, &mut lines);
                 (written, stamps, lines)
             };
             let began = Instant::now();

@@ -4,7 +4,7 @@ use core_cib::manager::Host;
 use core_cib::{CibError, FEATURE_SET, Upgraded};
 use core_schema::{Schemas, Severity};
 use core_types::Level;
-use core_xml::Document;
+use core_xml::{Document, Escapes};
 use sys_pcmk::Logger;
 use sys_xml::{Folder, schema_folder};
 
@@ -32,6 +32,12 @@ impl ThisHost {
     /// Returns the newest schema (`xml_latest_schema()`).
     pub(crate) fn latest(&self) -> &str {
         self.schemas.catalogue().latest_name()
+    }
+
+    /// Returns the escapes of the installed pacemaker. Its schemas show the release if its `pacemakerd` was replaced.
+    pub(crate) fn escapes(&self) -> Escapes {
+        let has_new_schema = self.schemas.catalogue().has_standard_escapes();
+        if has_new_schema { Escapes::Standard } else { Escapes::of_feature_set(&self.feature_set) }
     }
 
     /// Logs the messages about CIBs since the last call.

@@ -62,9 +62,9 @@ pub(crate) fn start(options: Options, environment: &Environment, logger: Rc<Logg
     };
     let user = sys_os::user_name(sys_os::effective_user()).ok().flatten().unwrap_or_else(|| USER.to_owned());
     let name = cluster.as_ref().map_or_else(|| HOST.to_owned(), Cluster::own_name);
-    let setup = Setup { host: name, alone: options.stand_alone, user };
+    let setup = Setup { host: name, alone: options.stand_alone, user, escapes: host.escapes() };
     let manager = Manager::new(cib, broken, setup, &sys_cib::now());
-    let disk = Disk::new(root, options.writes && can_write, logger.clone());
+    let disk = Disk::new(root, host.escapes(), options.writes && can_write, logger.clone());
     Ok(Daemon::new(manager, host, cluster, logger, disk, environment.clone()))
 }
 
@@ -105,6 +105,10 @@ impl Folder for Files<'_> {
             Some(((metadata.ctime(), metadata.ctime_nsec()), entry.file_name().into_string().ok()?))
         };
         entries.filter_map(changed).collect()
+    }
+
+    fn read_counter(&self) -> Option<String> {
+        fs::read_to_string(self.path.join(stored::LAST)).ok()
     }
 
     fn archive(&mut self) -> bool {

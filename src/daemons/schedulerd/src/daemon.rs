@@ -7,7 +7,7 @@ use core_scheduler::{Settings, schedule};
 use core_schema::{Acceptance, Schemas};
 use core_status::{Input, Options, Status};
 use core_types::Level;
-use core_xml::{Document, Form, Limits, NodeId};
+use core_xml::{Document, Escapes, Form, Limits};
 use std::{
     cell::{Cell, RefCell},
     collections::HashSet,
@@ -58,8 +58,7 @@ impl Daemon {
     }
 
     /// Plans the transition for a CIB, and saves the CIB. Returns the reply.
-    fn reply_with_transition(&self, request: &Document, cib: NodeId) -> Document {
-        let mut cib = request.extract(cib);
+    fn reply_with_transition(&self, request: &Document, mut cib: Document) -> Document {
         let outcome = self.plan(&cib);
         let (series, level, remark) = match (outcome.has_errors, outcome.has_warnings) {
             (true, _) => (ERRORS, Level::Error, " (with errors)"),
@@ -132,9 +131,9 @@ impl Daemon {
     }
 
     /// Sends a message to a client: an answer to its message with this id, or an event.
-    fn send(&self, to: ClientId, answered: Option<i32>, message: &Document) {
+    fn send(&self, to: ClientId, answered: Option<i32>, message: &Document, escapes: Escapes) {
         let limit = self.connections.max_message(to);
-        let text = message.text(message.root(), Form::Compact);
+        let text = message.text_with(message.root(), Form::Compact, escapes);
         let (id, flags) = match answered {
             Some(id) => (id, Flags::SERVER_FREE),
             None => (self.last_event.get().wrapping_add(1), Flags::SERVER_EVENT | Flags::SERVER_FREE),
@@ -222,10 +221,14 @@ impl Service for Daemon {
             Ok(_) => ACK,
         };
         if let Some((id, _)) = header.filter(|(_, flags)| flags.contains(Flags::CLIENT_RESPONSE)) {
-            self.send(from, Some(id), &ack.document());
+            self.send(from, Some(id), &ack.document(), Escapes::Legacy);
         }
         match (&message, request) {
-            (Ok(message), Ok(Request::Plan(cib))) => self.send(from, None, &self.reply_with_transition(message, cib)),
+            (Ok(message), Ok(Request::Plan(cib))) => {
+                let cib = message.extract(cib);
+                let escapes = Escapes::of_cib(&cib);
+                self.send(from, None, &self.reply_with_transition(message, cib), escapes);
+            }
             (_, Ok(Request::Hello | Request::Plan(_))) => {}
             (_, Ok(Request::Reply)) => self.log(Level::Info, "pe_ipc_dispatch", "Ignoring IPC reply"),
             (_, Ok(Request::Misdirected(to))) => {

@@ -2,7 +2,7 @@
 
 use crate::{
     Access, CallOptions, Cib, CibError, FEATURE_SET, Operation,
-    merge::{Data, add, find_target, merge_into_match},
+    merge::{Data, Merger, delete_targets, find_target},
     section,
 };
 use core_values::evaluate_increment;
@@ -406,7 +406,7 @@ impl Cib {
     /// Merges the data into the matching element from `top` down. Without a match, appends it to `top` if `CAN_CREATE`
     /// is set, and otherwise returns [`CibError::NotFound`].
     fn merge_or_create(&mut self, top: NodeId, data: Data<'_>, options: CallOptions) -> Result<(), CibError> {
-        if merge_into_match(&mut self.document, top, data) {
+        if Merger::default().merge_into_match(&mut self.document, top, data)? {
             Ok(())
         } else if options.contains(CallOptions::CAN_CREATE) {
             self.document.append_uncounted_copy(top, data.0, data.1);
@@ -427,9 +427,10 @@ impl Cib {
         }
         let section = section::find(&self.document, request.section).ok_or(CibError::Invalid);
         let added = if Some(name) == request.section { data.elements(element).collect() } else { vec![element] };
+        let mut merger = Merger::default();
         for element in added {
             let outcome = section.and_then(|section| {
-                add(&mut self.document, section, (data, element))?;
+                merger.add(&mut self.document, section, (data, element))?;
                 request
                     .access
                     .map_or(Ok(()), |access| access.check_new_element(&self.document, section, (data, element)))
@@ -472,12 +473,9 @@ impl Cib {
         let (data, element) = request.data.ok_or(CibError::Invalid)?;
         let section = section::find(&self.document, request.section);
         let of_section = data.name(element) == request.section;
-        let targets = if of_section { data.elements(element).collect() } else { vec![element] };
-        for element in targets {
-            let found = section.and_then(|section| find_target(&self.document, section, (data, element), true));
-            if let Some(found) = found {
-                self.document.remove(found);
-            }
+        let targets: Vec<NodeId> = if of_section { data.elements(element).collect() } else { vec![element] };
+        if let Some(section) = section {
+            delete_targets(&mut self.document, section, data, &targets);
         }
         Ok(())
     }
@@ -497,7 +495,7 @@ impl Cib {
                 (Operation::Delete | Operation::Replace, _) if element == root => return Err(CibError::Invalid),
                 (Operation::Delete, _) => self.remove_if_attached(element),
                 (Operation::Modify, Some(data)) => {
-                    if !merge_into_match(&mut self.document, element, data) {
+                    if !Merger::default().merge_into_match(&mut self.document, element, data)? {
                         outcome = Err(CibError::NotFound);
                         continue;
                     }

@@ -4,120 +4,180 @@
 
 use crate::CibError;
 use core_values::evaluate_increment;
-use core_xml::{Document, Kind, NodeId};
+use core_xml::{ChildIndex, Document, Kind, Limits, NodeId, Wanted};
+use std::collections::{HashMap, VecDeque};
 
 /// An element of a request's data.
 pub(crate) type Data<'a> = (&'a Document, NodeId);
 
-/// Copies the attributes of an element to `target`. Increments such as `score++` start from the existing value.
-pub(crate) fn merge_attributes(cib: &mut Document, target: NodeId, (data, element): Data<'_>) {
-    for attribute in data.attributes(element) {
-        let (name, value) = (attribute.name(), attribute.value());
-        let old = cib.attribute(target, name);
-        let assigned = old.and_then(|old| evaluate_increment(name, Some(old), value));
-        cib.set_attribute(target, name, assigned.as_deref().unwrap_or(value));
-    }
+/// Maximum number of deletions for which a section is searched again each time, without an index.
+const SEARCHES_MAX: usize = 16;
+
+/// A series of merges into a CIB whose changes are tracked. Nothing else may add to the CIB meanwhile.
+#[derive(Default)]
+pub(crate) struct Merger {
+    index: ChildIndex,
 }
 
-/// Merges `element` and its descendants into `target` and adds what is missing (`pcmk__xml_update()`).
-pub(crate) fn merge(cib: &mut Document, target: NodeId, (data, element): Data<'_>) {
-    merge_attributes(cib, target, (data, element));
-    for child in data.children(element) {
-        match data.kind(child) {
-            Kind::Element(name) => {
-                let found = matching_child(cib, target, name, identity(data, child));
-                let found = found.unwrap_or_else(|| cib.append_element(target, name));
-                merge(cib, found, (data, child));
+impl Merger {
+    /// Merges an element into the first one with the same name and `id`, from `top` down (`update_xml_child()`). Returns
+    /// false if there is none.
+    pub(crate) fn merge_into_match(
+        &mut self,
+        cib: &mut Document,
+        top: NodeId,
+        (data, element): Data<'_>,
+    ) -> Result<bool, CibError> {
+        let same = |node: &NodeId| cib.name(*node) == data.name(element) && cib.id(*node) == data.id(element);
+        let Some(found) = cib.walk(top).nodes().find(same) else { return Ok(false) };
+        self.merge(cib, found, (data, element))?;
+        Ok(true)
+    }
+
+    /// Adds an element to a parent (`add_cib_object()`). Fails if the parent has one with the same name and `id`.
+    pub(crate) fn add(
+        &mut self,
+        cib: &mut Document,
+        parent: NodeId,
+        (data, element): Data<'_>,
+    ) -> Result<(), CibError> {
+        let name = data.name(element).ok_or(CibError::Invalid)?;
+        if self.index.find(cib, parent, Wanted::element(name, data.id(element))).is_some() {
+            return Err(CibError::Exists);
+        }
+        self.add_or_merge(cib, parent, (data, element))
+    }
+
+    /// Merges `element` and its descendants into `target` and adds what is missing (`pcmk__xml_update()`). Children match
+    /// by name and `id`, or else `id-ref`.
+    fn merge(&mut self, cib: &mut Document, target: NodeId, (data, element): Data<'_>) -> Result<(), CibError> {
+        self.merge_attributes(cib, target, (data, element))?;
+        for child in data.children(element) {
+            let Some(name) = data.name(child) else {
+                self.merge_comment(cib, target, (data, child));
+                continue;
+            };
+            let wanted = match (data.id(child), data.attribute(child, "id-ref")) {
+                (None, Some(reference)) => Wanted::WithReference(name, reference),
+                (id, _) => Wanted::element(name, id),
+            };
+            let found = self.index.find(cib, target, wanted).unwrap_or_else(|| cib.append_element(target, name));
+            self.merge(cib, found, (data, child))?;
+        }
+        Ok(())
+    }
+
+    /// Adds or merges an element with its descendants (`update_cib_object()`). Its attribute `replace` lists child elements,
+    /// separated by commas, that are removed first.
+    fn add_or_merge(&mut self, cib: &mut Document, parent: NodeId, (data, element): Data<'_>) -> Result<(), CibError> {
+        let Some(name) = data.name(element) else {
+            self.merge_comment(cib, parent, (data, element));
+            return Ok(());
+        };
+        let found = self.index.find(cib, parent, Wanted::element(name, data.id(element)));
+        let target = found.unwrap_or_else(|| cib.append_element(parent, name));
+        for dropped in data.attribute(element, "replace").unwrap_or_default().split(',').filter(|name| !name.is_empty())
+        {
+            if let Some(child) = self.index.find(cib, target, Wanted::Named(dropped)) {
+                cib.remove(child);
             }
-            Kind::Comment(comment) => merge_comment(cib, target, comment, (data, child)),
-            Kind::Text(_) | Kind::Cdata(_) => {}
+        }
+        self.merge_attributes(cib, target, (data, element))?;
+        if data.attribute(element, "replace").is_some() {
+            cib.remove_attribute(target, "replace");
+        }
+        data.children(element).try_for_each(|child| self.add_or_merge(cib, target, (data, child)))
+    }
+
+    /// Copies the attributes of an element to `target`. Increments such as `score++` start from the existing value. Fails
+    /// if `target` gets more attributes than a parser accepts, because the CIB could not be read again.
+    fn merge_attributes(
+        &mut self,
+        cib: &mut Document,
+        target: NodeId,
+        (data, element): Data<'_>,
+    ) -> Result<(), CibError> {
+        let mut has_grown = false;
+        for attribute in data.attributes(element) {
+            let (name, value) = (attribute.name(), attribute.value());
+            let old = cib.attribute(target, name);
+            has_grown |= old.is_none();
+            let assigned = old.and_then(|old| evaluate_increment(name, Some(old), value));
+            cib.set_attribute(target, name, assigned.as_deref().unwrap_or(value));
+        }
+        self.index.update(cib, target);
+        let is_too_wide = has_grown && cib.attributes(target).count() > Limits::default().attributes;
+        if is_too_wide { Err(CibError::TooLong) } else { Ok(()) }
+    }
+
+    /// Adds a comment, unless the parent has one with the same text, ignoring case. Ignores other kinds of nodes.
+    fn merge_comment(&mut self, cib: &mut Document, target: NodeId, (data, node): Data<'_>) {
+        if let Kind::Comment(comment) = data.kind(node)
+            && self.index.find(cib, target, Wanted::Comment(comment)).is_none()
+        {
+            let copy = cib.insert_copy(target, None, data, node);
+            self.index.update(cib, copy);
         }
     }
 }
 
-/// Adds a comment, unless the parent has one with the same text, ignoring case.
-fn merge_comment(cib: &mut Document, target: NodeId, comment: &str, (data, node): Data<'_>) {
-    let same = |other: NodeId| matches!(cib.kind(other), Kind::Comment(text) if text.eq_ignore_ascii_case(comment));
-    if !cib.children(target).any(same) {
-        cib.insert_copy(target, None, data, node);
-    }
+/// Returns the first element below `top` that a replacement or deletion refers to.
+pub(crate) fn find_target(cib: &Document, top: NodeId, data: Data<'_>, delete: bool) -> Option<NodeId> {
+    cib.walk(top).nodes().skip(1).find(|node| is_target(cib, *node, data, delete))
 }
 
-/// Returns the attribute that identifies an element among siblings of the same name: `id`, or else `id-ref`.
-fn identity(data: &Document, element: NodeId) -> Option<(&'static str, &str)> {
-    ["id", "id-ref"].into_iter().find_map(|name| data.attribute(element, name).map(|value| (name, value)))
+/// Returns whether a replacement or deletion refers to a node (`replace_xml_child()`). The name must match, and the `id` if
+/// one is given. With `delete`, all given attributes must match.
+fn is_target(cib: &Document, node: NodeId, (data, element): Data<'_>, delete: bool) -> bool {
+    let has =
+        |name: &str, value: &str| cib.attribute(node, name).is_some_and(|found| found.eq_ignore_ascii_case(value));
+    cib.name(node).is_some_and(|found| found.eq_ignore_ascii_case(data.name(element).unwrap_or_default()))
+        && data.id(element).is_none_or(|id| cib.id(node) == Some(id))
+        && (!delete || data.attributes(element).all(|wanted| has(wanted.name(), wanted.value())))
 }
 
-/// Returns the first child with this element name and, if `identity` is given, with this attribute and value.
-fn matching_child(
-    cib: &Document,
-    parent: NodeId,
-    name: &str,
-    identity: Option<(&'static str, &str)>,
-) -> Option<NodeId> {
-    cib.elements(parent).find(|child| {
-        cib.name(*child) == Some(name)
-            && identity.is_none_or(|(attribute, value)| cib.attribute(*child, attribute) == Some(value))
-    })
-}
-
-/// Merges an element into the first one with the same name and `id`, from `top` down (`update_xml_child()`). Returns false if
-/// there is none.
-pub(crate) fn merge_into_match(cib: &mut Document, top: NodeId, (data, element): Data<'_>) -> bool {
-    let same = |node: &NodeId| cib.name(*node) == data.name(element) && cib.id(*node) == data.id(element);
-    let found = cib.walk(top).nodes().find(same);
-    if let Some(found) = found {
-        merge(cib, found, (data, element));
-    }
-    found.is_some()
-}
-
-/// Returns the first element below `top` that a replacement or deletion refers to (`replace_xml_child()`). The name must match,
-/// and the `id` if one is given. With `delete`, all given attributes must match.
-pub(crate) fn find_target(cib: &Document, top: NodeId, (data, element): Data<'_>, delete: bool) -> Option<NodeId> {
-    let name = data.name(element).unwrap_or_default();
-    let id = data.id(element);
-    let has = |node: NodeId, attribute: &str, value: &str| {
-        cib.attribute(node, attribute).is_some_and(|found| found.eq_ignore_ascii_case(value))
-    };
-    cib.walk(top).nodes().skip(1).find(|node| {
-        cib.name(*node).is_some_and(|found| found.eq_ignore_ascii_case(name))
-            && (id.is_none() || cib.id(*node) == id)
-            && (!delete || data.attributes(element).all(|wanted| has(*node, wanted.name(), wanted.value())))
-    })
-}
-
-/// Adds an element to a parent (`add_cib_object()`). Fails if the parent has one with the same name and `id`.
-pub(crate) fn add(cib: &mut Document, parent: NodeId, (data, element): Data<'_>) -> Result<(), CibError> {
-    let name = data.name(element).ok_or(CibError::Invalid)?;
-    if matching_child(cib, parent, name, data.id(element).map(|id| ("id", id))).is_some() {
-        return Err(CibError::Exists);
-    }
-    add_or_merge(cib, parent, (data, element));
-    Ok(())
-}
-
-/// Adds or merges an element with its descendants (`update_cib_object()`). Its attribute `replace` lists child elements,
-/// separated by commas, that are removed first.
-fn add_or_merge(cib: &mut Document, parent: NodeId, (data, element): Data<'_>) {
-    let Some(name) = data.name(element) else {
-        if let Kind::Comment(comment) = data.kind(element) {
-            merge_comment(cib, parent, comment, (data, element));
-        }
-        return;
-    };
-    let found = matching_child(cib, parent, name, data.id(element).map(|id| ("id", id)));
-    let target = found.unwrap_or_else(|| cib.append_element(parent, name));
-    for dropped in data.attribute(element, "replace").unwrap_or_default().split(',').filter(|name| !name.is_empty()) {
-        if let Some(child) = cib.child(target, Some(dropped)) {
-            cib.remove(child);
+/// Deletes the first match below `top` for each of these elements of the data. The CIB's changes must be tracked.
+pub(crate) fn delete_targets(cib: &mut Document, top: NodeId, data: &Document, elements: &[NodeId]) {
+    let mut candidates = (elements.len() > SEARCHES_MAX).then(|| Candidates::below(cib, top));
+    for element in elements {
+        let found = match &mut candidates {
+            Some(candidates) => candidates.find(cib, (data, *element)),
+            None => find_target(cib, top, (data, *element), true),
+        };
+        if let Some(found) = found {
+            cib.remove(found);
         }
     }
-    merge_attributes(cib, target, (data, element));
-    if data.attribute(element, "replace").is_some() {
-        cib.remove_attribute(target, "replace");
+}
+
+/// The elements of a section in document order, under each of their [`search_keys`].
+struct Candidates(HashMap<String, VecDeque<NodeId>>);
+
+impl Candidates {
+    fn below(cib: &Document, top: NodeId) -> Candidates {
+        let mut lists: HashMap<String, VecDeque<NodeId>> = HashMap::new();
+        for node in cib.walk(top).nodes().skip(1) {
+            for key in search_keys(cib, node) {
+                lists.entry(key).or_default().push_back(node);
+            }
+        }
+        Candidates(lists)
     }
-    for child in data.children(element) {
-        add_or_merge(cib, target, (data, child));
+
+    /// Returns the first element that a deletion refers to. Searches only the shortest list that must contain it.
+    fn find(&mut self, cib: &Document, data: Data<'_>) -> Option<NodeId> {
+        let rarest = search_keys(data.0, data.1).min_by_key(|key| self.0.get(key).map_or(0, VecDeque::len))?;
+        let list = self.0.get_mut(&rarest)?;
+        while list.front().is_some_and(|node| !cib.is_attached(*node)) {
+            list.pop_front();
+        }
+        list.iter().copied().find(|node| is_target(cib, *node, data, true) && cib.is_attached(*node))
     }
+}
+
+/// Returns an element's name alone and with each of its attributes, in lower case.
+fn search_keys(document: &Document, node: NodeId) -> impl Iterator<Item = String> {
+    let name = document.name(node).unwrap_or_default();
+    let pairs = document.attributes(node).map(move |pair| format!("{name} {}={}", pair.name(), pair.value()));
+    pairs.chain([name.to_owned()]).map(|key| key.to_ascii_lowercase())
 }

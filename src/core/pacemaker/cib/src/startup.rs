@@ -16,6 +16,8 @@ pub trait Folder {
     fn read(&mut self, name: &str) -> Option<Result<Document, LoadError>>;
     /// Returns the names of all files with the times of their last change.
     fn list(&self) -> Vec<((i64, i64), String)>;
+    /// Returns the content of `cib.last`; `None` if it cannot be read.
+    fn read_counter(&self) -> Option<String>;
     /// Renames `cib.xml` and its digest, so that they are not overwritten. Returns whether this succeeded.
     fn archive(&mut self) -> bool;
     /// Logs a line under the name of the reference's function.
@@ -73,15 +75,12 @@ pub fn select_cib(folder: &mut impl Folder, discard_status: bool, latest: &str) 
     Ok(Selected { cib, can_write })
 }
 
-/// Reads the most recently changed backup that is usable, and logs each attempt. Returns `None` if there is none.
+/// Reads the newest backup that is usable, and logs each attempt. Returns `None` if there is none.
 fn newest_backup(folder: &mut impl Folder) -> Option<Document> {
     const FUNCTION: &str = "readCibXmlFile";
     let text = format!("Primary configuration corrupt or unusable, trying backups in {}", folder.path().display());
     folder.log(Level::Warning, FUNCTION, text);
-    let mut backups = folder.list();
-    backups.retain(|(_, name)| stored::is_backup(name));
-    backups.sort();
-    for (_, name) in backups.into_iter().rev() {
+    for name in list_backups(folder) {
         log_read(folder, FUNCTION, &name);
         let path = folder.path().join(&name).display().to_string();
         if let Some(Ok(document)) = folder.read(&name) {
@@ -92,6 +91,21 @@ fn newest_backup(folder: &mut impl Folder) -> Option<Document> {
         folder.log(Level::Warning, FUNCTION, format!("Continuing but {path} will NOT be used."));
     }
     None
+}
+
+/// Returns the names of the backups, newest first. The clock may have been set back, so numbered backups are in the order
+/// of their numbers. Other files have the places that their times give them.
+fn list_backups(folder: &impl Folder) -> Vec<String> {
+    let mut files = folder.list();
+    files.sort();
+    let names: Vec<String> =
+        files.into_iter().rev().map(|(_, name)| name).filter(|name| stored::is_backup(name)).collect();
+    let counter = folder.read_counter().unwrap_or_default();
+    let age = |name: &str| stored::backup_age(name, &counter);
+    let mut numbered: Vec<&String> = names.iter().filter(|name| age(name).is_some()).collect();
+    numbered.sort_by_key(|name| age(name));
+    let mut numbered = numbered.into_iter();
+    names.iter().filter_map(|name| if age(name).is_some() { numbered.next() } else { Some(name) }).cloned().collect()
 }
 
 /// Logs that the CIB file `name` is about to be read.
@@ -130,6 +144,10 @@ mod tests {
 
         fn list(&self) -> Vec<((i64, i64), String)> {
             (0..).zip(&self.files).map(|(time, (name, _))| ((time, 0), (*name).to_owned())).collect()
+        }
+
+        fn read_counter(&self) -> Option<String> {
+            self.files.iter().find(|(name, _)| *name == stored::LAST).map(|(_, content)| content.clone())
         }
 
         fn archive(&mut self) -> bool {
@@ -175,6 +193,16 @@ mod tests {
         assert_eq!(epoch(&selected), Some("2"));
         assert!(selected.can_write && folder.archived);
         assert!(folder.log.iter().any(|text| text == "Continuing but /cib/cib-2.raw will NOT be used."));
+    }
+
+    #[test]
+    fn the_newest_backup_is_found_after_the_clock_was_set_back() {
+        let files =
+            vec![("cib-0.raw", cib(3)), ("cib-98.raw", cib(1)), ("cib-99.raw", cib(2)), (stored::LAST, "1".to_owned())];
+        let mut folder = Files { files, ..Files::default() };
+        assert_eq!(epoch(&select_cib(&mut folder, true, "none").unwrap()), Some("3"));
+        folder.files.push(("cib-restored.raw", cib(7)));
+        assert_eq!(epoch(&select_cib(&mut folder, true, "none").unwrap()), Some("7"));
     }
 
     #[test]

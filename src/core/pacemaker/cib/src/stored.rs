@@ -4,7 +4,7 @@
 //! digest of `cib.xml`. Earlier versions are kept as `cib-N.raw`, and `cib.last` holds the next N.
 
 use crate::Cib;
-use core_xml::{Document, Form, Limits, disk_digest, is_disk_digest};
+use core_xml::{Document, Escapes, Form, Limits, disk_digest, is_disk_digest};
 
 /// Name of the CIB's file.
 pub const LIVE: &str = "cib.xml";
@@ -51,9 +51,10 @@ pub enum Digest<'a> {
     Of(&'a str),
 }
 
-/// Converts a CIB for the disk. Drops the status, which a start does not restore.
+/// Converts a CIB for the disk. Drops the status, which a start does not restore. `escapes` are those of the host's
+/// pacemaker, whose CIB manager must be able to start with the files.
 #[must_use]
-pub fn store(cib: &Cib, now: &str) -> Stored {
+pub fn store(cib: &Cib, now: &str, escapes: Escapes) -> Stored {
     let mut document = cib.document().clone();
     let root = document.root();
     document.set_attribute(root, "num_updates", "0");
@@ -63,8 +64,8 @@ pub fn store(cib: &Cib, now: &str) -> Stored {
     }
     let part = |name| document.attribute(root, name).unwrap_or("0");
     Stored {
-        text: document.text(root, Form::Formatted),
-        digest: disk_digest(&document, root),
+        text: document.text_with(root, Form::Formatted, escapes),
+        digest: disk_digest(&document, root, escapes),
         version: format!("{}.{}.0", part("admin_epoch"), part("epoch")),
     }
 }
@@ -126,6 +127,15 @@ pub fn after_backup(number: u32) -> String {
     (if next >= BACKUPS { 0 } else { next }).to_string()
 }
 
+/// Returns the number of backups that were made after the one with this file name, by the content of `cib.last`. Returns
+/// `None` for a file that no CIB manager has numbered, or if `last` is no number.
+#[must_use]
+pub fn backup_age(name: &str, last: &str) -> Option<u32> {
+    let parse = |text: &str| text.parse().ok().filter(|number: &u32| *number < BACKUPS);
+    let number = parse(name.strip_prefix("cib-")?.strip_suffix(".raw")?)?;
+    Some((parse(last.trim())? + BACKUPS - 1 - number) % BACKUPS)
+}
+
 /// Returns whether a file name is that of a backup that a cluster can start with.
 #[must_use]
 pub fn is_backup(name: &str) -> bool {
@@ -145,7 +155,7 @@ mod tests {
 
     #[test]
     fn unchanged_files_are_accepted_and_edited_files_are_refused() {
-        let stored = store(&cib(), "Mon Nov 23 03:27:16 2026");
+        let stored = store(&cib(), "Mon Nov 23 03:27:16 2026", Escapes::Legacy);
         assert!(stored.text.ends_with("</cib>\n") && !stored.text.contains("status"));
         assert_eq!(stored.version, "0.3.0");
         let read = |content: &str| verify(content.into(), Digest::Of(&stored.digest)).map(drop);

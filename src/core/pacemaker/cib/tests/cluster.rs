@@ -8,7 +8,7 @@ use core_cib::manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Exi
 use core_cib::{CallOptions, Cib, Operation, Origin, Request, Versioning, stored};
 use core_pcmk_ipc::{Flags, TEXT_MAX, decode};
 use core_values::DateTime;
-use core_xml::{Document, Form, Limits, Version, cib_digest};
+use core_xml::{Document, Escapes, Form, Limits, Version, cib_digest};
 use proptest::{collection::vec, prelude::*};
 use std::collections::{BTreeSet, VecDeque};
 use test_doubles::AnySchema;
@@ -87,7 +87,7 @@ fn digest(manager: &Manager) -> String {
 
 impl SimulatedCluster {
     fn new() -> SimulatedCluster {
-        let disk = stored::store(&Cib::empty("none", 1), "then").text;
+        let disk = stored::store(&Cib::empty("none", 1), "then", Escapes::Legacy).text;
         let mut cluster = SimulatedCluster {
             hosts: (0..HOSTS).map(|_| None).collect(),
             disks: vec![disk; HOSTS],
@@ -139,7 +139,7 @@ impl SimulatedCluster {
             }
             Action::Write(_) => {
                 let at = self.hosts[host].as_mut().expect("a running node");
-                at.disk = stored::store(at.manager.cib(), "then").text;
+                at.disk = stored::store(at.manager.cib(), "then", Escapes::Legacy).text;
             }
             Action::Exit(how) => {
                 assert_eq!(how, Exit::Done);
@@ -230,7 +230,7 @@ impl SimulatedCluster {
         self.deliver_all();
         let mut cib = parse(&self.disks[host]);
         stored::prepare_for_start(&mut cib, true);
-        let setup = Setup { host: name(host), alone: false, user: "root".to_owned() };
+        let setup = Setup { host: name(host), alone: false, user: "root".to_owned(), escapes: Escapes::Legacy };
         let mut manager = Manager::new(Cib::new(cib).expect("a CIB"), None, setup, &DateTime::EPOCH);
         let who = ClientIdentity {
             uuid: format!("c-{host}"),

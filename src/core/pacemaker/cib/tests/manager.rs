@@ -4,7 +4,7 @@ use core_cib::manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Man
 use core_cib::{Cib, CibError};
 use core_pcmk_ipc::{Flags, StreamDecoder, TEXT_MAX, decode};
 use core_values::DateTime;
-use core_xml::{Document, Limits};
+use core_xml::{Document, Escapes, Limits};
 use test_doubles::AnySchema;
 
 struct Table {
@@ -22,7 +22,8 @@ const RESPONSE: Flags = Flags::CLIENT_RESPONSE;
 
 impl Table {
     fn new() -> Table {
-        let setup = Setup { host: "localhost".to_owned(), alone: true, user: "hacluster".to_owned() };
+        let setup =
+            Setup { host: "localhost".to_owned(), alone: true, user: "hacluster".to_owned(), escapes: Escapes::Legacy };
         let mut manager = Manager::new(Cib::empty("none", 0), None, setup, &DateTime::EPOCH);
         for (id, user, writer) in CLIENTS {
             let identity = ClientIdentity {
@@ -42,7 +43,7 @@ impl Table {
     }
 
     fn send(&mut self, from: ClientId, id: i32, flags: Flags, text: &str) -> Vec<Action> {
-        let request = Document::parse(text, Limits::default()).unwrap();
+        let request = Document::parse(text, Limits::any_width()).unwrap();
         let now = Now { seconds: self.seconds, text: "now", local: DateTime::EPOCH };
         self.manager.receive(from, Envelope { id, flags }, request, System { now, host: &AnySchema });
         self.manager.take_actions()
@@ -336,7 +337,7 @@ fn replies_longer_than_the_client_s_buffer_become_errors() {
 
 #[test]
 fn a_broken_cib_is_returned_and_not_changed() {
-    let setup = Setup { host: "h".to_owned(), alone: true, user: "root".to_owned() };
+    let setup = Setup { host: "h".to_owned(), alone: true, user: "root".to_owned(), escapes: Escapes::Legacy };
     let manager = Manager::new(Cib::empty("none", 0), Some(CibError::Schema), setup, &DateTime::EPOCH);
     let mut table = Table { manager, seconds: 0 };
     let identity = ClientIdentity {
@@ -436,4 +437,11 @@ fn newer_schemas_are_returned() {
     assert!(reply.contains("<cib_calldata><schemas newer-than=\"pacemaker-3.1\"/></cib_calldata>"), "{reply}");
     let reply = Table::new().request(READER, "cib_schemas", "", "");
     assert!(reply.contains("cib_rc=\"-22\""), "{reply}");
+}
+
+#[test]
+fn a_request_with_too_many_attributes_gets_an_error() {
+    let attributes: String = (0..60_000).map(|number| format!(" a{number}=''")).collect();
+    let reply = Table::new().request(ONE, "cib_modify", "", &format!("<status{attributes}/>"));
+    assert!(reply.contains(&format!("cib_rc=\"{}\"", CibError::TooLong.rc())), "{reply}");
 }

@@ -1,10 +1,11 @@
 //! Messages between one manager and its peers.
 
-use core_cib::Cib;
 use core_cib::manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Exit, Manager, Now, Setup, System};
+use core_cib::{CallOptions, Cib};
 use core_pcmk_ipc::{Flags, TEXT_MAX, decode};
+use core_types::Level;
 use core_values::DateTime;
-use core_xml::{Document, Limits};
+use core_xml::{Document, Escapes, Limits};
 use test_doubles::AnySchema;
 
 const CLIENT: ClientId = ClientId(1);
@@ -17,7 +18,7 @@ fn parse(text: &str) -> Document {
 
 /// Creates the manager of n1 with one client, `c-1`.
 fn manager() -> Manager {
-    let setup = Setup { host: "n1".to_owned(), alone: false, user: "root".to_owned() };
+    let setup = Setup { host: "n1".to_owned(), alone: false, user: "root".to_owned(), escapes: Escapes::Legacy };
     let mut manager = Manager::new(Cib::empty("none", 5), None, setup, &DateTime::EPOCH);
     let identity = ClientIdentity {
         uuid: "c-1".to_owned(),
@@ -316,4 +317,25 @@ fn unknown_operations_from_peers_are_refused_by_the_named_node() {
     assert!(output[0].contains("cib_rc=\"-22\" cib_isreplyto=\"n2\""), "{output:?}");
     assert!(receive_from_n2(&mut manager, &request.replace("cib_host='n1'", "")).is_empty(), "each host would answer");
     assert!(receive_from_n2(&mut manager, &output[0]["n2: ".len()..]).is_empty(), "a reply gets no reply");
+}
+
+#[test]
+fn routine_messages_of_peers_cause_no_warning() {
+    let mut manager = manager();
+    manager.shut_down(3, NOW);
+    let acknowledgement = "<cib-reply t='cib' cib_op='cib_shutdown_req' cib_rc='0' cib_isreplyto='n1'/>";
+    let older_cib = "<x t='cib' cib_op='cib_replace' cib_update='true'><cib_calldata>\
+                     <cib admin_epoch='0' epoch='1' num_updates='0'/></cib_calldata></x>";
+    let conditional = format!(
+        "<x t='cib' cib_op='cib_modify' cib_callopt='{}' cib_section='//node_state[@in_ccm]'><cib_calldata>\
+         <node_state id='1'/></cib_calldata></x>",
+        CallOptions::XPATH.bits()
+    );
+    for message in [older_cib, &conditional, acknowledgement, acknowledgement] {
+        manager.receive_from_peer("n2", parse(message), SYSTEM);
+        let is_warning =
+            |action: &Action| matches!(action, Action::Log(line) if line.level as u8 <= Level::Warning as u8);
+        let actions = manager.take_actions();
+        assert!(!actions.iter().any(is_warning), "{actions:?}");
+    }
 }

@@ -1,7 +1,7 @@
 //! What the history records about an agent's parameters (`controld_metadata.c`, `build_parameter_list()`, 2.1.5). The scheduler
 //! reads from it whether changed parameters require a restart, and which parameters `crm_report` must hide.
 
-use core_status::{digested_parameters, parameters_digest};
+use core_status::{digested_parameters, escapes_of_dc, parameters_digest};
 use core_xml::{Document, Kind, Limits, NodeId as Element, ParseError, compare_versions};
 use std::{cmp::Ordering, collections::BTreeMap};
 
@@ -100,14 +100,14 @@ impl AgentMetadata {
             let digested = parameters.iter().filter(|(name, _)| names.contains(&name.as_str()));
             let digested = digested.map(|(name, value)| (name.clone(), value.clone())).collect();
             attributes.push(("op-force-restart", list));
-            attributes.push(("op-restart-digest", parameters_digest(&digested).to_string()));
+            attributes.push(("op-restart-digest", parameters_digest(&digested, escapes_of_dc(parameters)).to_string()));
         }
         let (list, names) = self.parameter_names(|parameter| parameter.is_private);
         if !names.is_empty() {
             let mut public = digested_parameters(parameters);
             public.retain(|name, _| !names.contains(&name.as_str()));
             attributes.push(("op-secure-params", list));
-            attributes.push(("op-secure-digest", parameters_digest(&public).to_string()));
+            attributes.push(("op-secure-digest", parameters_digest(&public, escapes_of_dc(parameters)).to_string()));
         }
         attributes
     }

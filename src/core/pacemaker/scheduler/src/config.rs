@@ -163,7 +163,7 @@ impl Plan {
         let field = |name| input.cib.attribute(entry.element, name);
         let is_private_change = self.settings.ignore_private_changes
             && digests.change != Change::None
-            && field("op-secure-digest") == Some(&*digests.public);
+            && field("op-secure-digest").is_some_and(|recorded| digests.public.matches(recorded));
         match digests.change {
             _ if is_private_change => {
                 self.add_remark(|plan| {

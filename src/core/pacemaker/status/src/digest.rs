@@ -2,8 +2,8 @@
 
 use crate::{NodeId, RscId, StartRequirement, Status, Task, history::HistoryEntry};
 use core_messages::cib::FEATURE_SET;
-use core_xml::{Document, compare_versions, disk_digest};
-use std::{cmp::Ordering, collections::BTreeMap, sync::Arc};
+use core_xml::{Document, Escapes, compare_versions, disk_digest, disk_digests};
+use std::{cmp::Ordering, collections::BTreeMap, fmt, sync::Arc};
 
 /// First feature set whose digests without secrets contain the operation's timeout.
 const SECURE_WITH_META: &str = "3.16.0";
@@ -27,31 +27,66 @@ pub struct Digests {
     /// The result of the last comparison. Later ones depend on it, as in the reference.
     pub change: Change,
     /// Digest of all parameters.
-    pub all: Arc<str>,
+    pub all: Digest,
     /// Digest without private parameters.
-    pub public: Arc<str>,
+    pub public: Digest,
     /// Digest of parameters that require a restart.
-    pub restart: Option<Arc<str>>,
+    pub restart: Option<Digest>,
 }
 
 type Parameters = BTreeMap<String, String>;
 
-/// Returns the digest of parameters, which are sorted by name.
-#[must_use]
-pub fn parameters_digest(parameters: &Parameters) -> Arc<str> {
+/// The digest of parameters in the forms of all releases. It is displayed in the form of the CIB's feature set.
+#[derive(Clone, Debug)]
+pub struct Digest(Arc<[String]>);
+
+impl Digest {
+    /// Returns all forms. Most parameters have only one.
+    pub fn forms(&self) -> impl Iterator<Item = &str> {
+        self.0.iter().map(String::as_str)
+    }
+
+    /// Returns whether a node of any release has recorded this digest.
+    #[must_use]
+    pub fn matches(&self, recorded: &str) -> bool {
+        self.forms().any(|form| form == recorded)
+    }
+}
+
+impl fmt::Display for Digest {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(self.forms().next().unwrap_or_default())
+    }
+}
+
+/// Returns the element whose text the digest of parameters is computed from.
+fn parameters_element(parameters: &Parameters) -> Document {
     let mut document = Document::new("parameters");
     let root = document.root();
     for (name, value) in parameters {
         document.set_attribute(root, name, value);
     }
-    disk_digest(&document, root).into()
+    document
+}
+
+/// Returns the digest of parameters, which are sorted by name.
+#[must_use]
+pub fn parameters_digest(parameters: &Parameters, escapes: Escapes) -> Arc<str> {
+    let document = parameters_element(parameters);
+    disk_digest(&document, document.root(), escapes).into()
+}
+
+/// Returns the escapes for the digests of an operation with these parameters: those of the DC that requested it.
+#[must_use]
+pub fn escapes_of_dc(parameters: &Parameters) -> Escapes {
+    Escapes::of_feature_set(parameters.get("crm_feature_set").map_or(FEATURE_SET, String::as_str))
 }
 
 /// Returns the digest that the history records for an operation (`add_op_digest_to_xml()`). `parameters` are all that its agent
 /// got, with meta-attributes.
 #[must_use]
 pub fn recorded_digest(parameters: &BTreeMap<String, String>) -> Arc<str> {
-    parameters_digest(&digested_parameters(parameters))
+    parameters_digest(&digested_parameters(parameters), escapes_of_dc(parameters))
 }
 
 /// Returns an agent's parameters without those that do not count for the recorded digest (`pcmk__filter_op_for_digest()`).
@@ -102,14 +137,13 @@ impl Status {
         } else {
             field("op-restart-digest")
         };
-        let differs =
-            |known: Option<&str>| restart_digest.is_some_and(|recorded| known.is_some_and(|known| known != recorded));
-        digests.change = if differs(digests.restart.as_deref()) {
+        let differs = |known: &Digest| restart_digest.is_some_and(|recorded| !known.matches(recorded));
+        digests.change = if digests.restart.as_ref().is_some_and(differs) {
             Change::Restart
         } else {
             match field("op-digest") {
                 None => Change::Unknown,
-                Some(recorded) if *recorded == *digests.all => Change::None,
+                Some(recorded) if digests.all.matches(recorded) => Change::None,
                 Some(_) if entry.interval == 0 && digests.change == Change::Restart => Change::Restart,
                 Some(_) => Change::Any,
             }
@@ -190,8 +224,12 @@ impl Status {
     }
 
     /// Returns the digest of parameters. Caches it, because many operations have the same parameters.
-    fn cached_digest(&self, parameters: Parameters) -> Arc<str> {
-        self.known_digests.borrow_mut().entry(parameters).or_insert_with_key(parameters_digest).clone()
+    fn cached_digest(&self, parameters: Parameters) -> Digest {
+        let compute = |parameters: &Parameters| {
+            let document = parameters_element(parameters);
+            Digest(disk_digests(&document, document.root(), Escapes::of_cib(&self.input.cib)).collect())
+        };
+        self.known_digests.borrow_mut().entry(parameters).or_insert_with_key(compute).clone()
     }
 
     /// Returns the name of the node on which a bundle's container runs or will run, if a connection needs it as its address

@@ -33,7 +33,7 @@ mod work;
 
 pub use core_messages::cib::FEATURE_SET;
 pub use demand::{Request, RequiredAction, Runnability, StartRequirement};
-pub use digest::{Change, Digests, digested_parameters, parameters_digest, recorded_digest};
+pub use digest::{Change, Digest, Digests, digested_parameters, escapes_of_dc, parameters_digest, recorded_digest};
 pub use failcount::{FailCount, Failures};
 pub use history::{Failure, History, HistoryEntry, PARAMETER_CHANGE};
 pub use ids::{DefinitionId, NodeId, RscId};
@@ -136,6 +136,8 @@ pub struct Status {
     node_order: Vec<NodeId>,
     /// The first node with each name, in lower case.
     node_names: HashMap<String, NodeId>,
+    /// See [`Status::has_remote_nodes`].
+    has_remote_nodes: bool,
     resources: Vec<Resource>,
     definitions: Vec<Definition>,
     known_definitions: FxHashMap<Element, DefinitionId>,
@@ -151,7 +153,7 @@ pub struct Status {
     expired: HashSet<Element>,
     digests: FxHashMap<(NodeId, RscId, Task, u32), Digests>,
     /// Digests by parameters.
-    known_digests: RefCell<HashMap<BTreeMap<String, String>, Arc<str>>>,
+    known_digests: RefCell<HashMap<BTreeMap<String, String>, Digest>>,
     operation_meta: RefCell<OperationMeta>,
     demands: Vec<RequiredAction>,
     /// Resources and nodes whose fail counts will be reset.
@@ -178,6 +180,7 @@ impl Status {
             nodes: Vec::new(),
             node_order: Vec::new(),
             node_names: HashMap::new(),
+            has_remote_nodes: false,
             resources: Vec::new(),
             definitions: Vec::new(),
             known_definitions: FxHashMap::default(),

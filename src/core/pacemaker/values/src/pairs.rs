@@ -1,7 +1,8 @@
 //! Lists of names with values in messages: an element `attributes` with an attribute for each pair. A name that is no valid
-//! attribute name is in an element `param`.
+//! attribute name is in an element `param`, and so are the pairs beyond the parser's limit for attributes.
 
-use core_xml::{Document, NodeId, is_name};
+use core_xml::{Document, Limits, NodeId, is_name};
+use std::collections::HashSet;
 
 const LIST: &str = "attributes";
 const PAIR: &str = "param";
@@ -23,16 +24,16 @@ pub fn append_pairs<N: AsRef<str>, V: AsRef<str>>(
     parent: NodeId,
     pairs: impl IntoIterator<Item = (N, V)>,
 ) {
-    let list = document.append_element(parent, LIST);
-    for (name, value) in pairs {
-        let (name, value) = (name.as_ref(), value.as_ref());
-        if !is_name(name) {
-            let pair = document.append_element(list, PAIR);
-            document.set_attribute(pair, NAME, name);
-            document.set_attribute(pair, VALUE, value);
-        } else if document.attribute(list, name).is_none() {
-            document.set_attribute(list, name, value);
-        }
+    let pairs: Vec<(N, V)> = pairs.into_iter().collect();
+    let (mut short, mut long, mut known) = (Vec::new(), Vec::new(), HashSet::new());
+    let pairs = pairs.iter().map(|(name, value)| (name.as_ref(), value.as_ref()));
+    for (name, value) in pairs.filter(|(name, _)| known.insert(*name)) {
+        let fits = is_name(name) && short.len() < Limits::default().attributes;
+        if fits { &mut short } else { &mut long }.push((name, value));
+    }
+    let list = document.append_element_with(parent, LIST, short);
+    for (name, value) in long {
+        document.append_element_with(list, PAIR, [(NAME, name), (VALUE, value)]);
     }
 }
 
@@ -50,5 +51,14 @@ mod tests {
         assert_eq!(text, "<m><attributes ip=\"1\"><param name=\"2\" value=\"b\"/></attributes></m>");
         assert_eq!(pairs_in(&message, root).collect::<Vec<_>>(), [("ip", "1"), ("2", "b")]);
         assert_eq!(pairs_in(&Document::new("m"), root).count(), 0);
+    }
+
+    #[test]
+    fn a_long_list_can_be_read_again() {
+        let mut message = Document::new("m");
+        let root = message.root();
+        append_pairs(&mut message, root, (0..200_000).map(|number| (format!("p{number}"), "1")));
+        let read = Document::parse(&message.text(root, Form::Compact), Limits::default()).unwrap();
+        assert_eq!(pairs_in(&read, read.root()).count(), 200_000);
     }
 }

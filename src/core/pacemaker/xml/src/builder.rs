@@ -6,9 +6,12 @@ use crate::{
     storage::{Content, Entry, Span},
     unescape::{normalize_line_ends, resolve_references},
 };
-use std::{borrow::Cow, collections::BTreeSet};
+use std::{
+    borrow::Cow,
+    collections::{BTreeSet, HashSet},
+};
 
-/// The limits for a document. Attributes are limited because the search for duplicates compares them all.
+/// The limits for a document. Attributes are limited because each search for one visits all of its element.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
     /// Maximum length in bytes.
@@ -19,12 +22,24 @@ pub struct Limits {
     pub attributes: usize,
 }
 
-impl Default for Limits {
-    /// Returns 256 MiB, 256 levels as in libxml2, and 256 attributes.
-    fn default() -> Limits {
-        Limits { length: 256 << 20, depth: 256, attributes: 256 }
+impl Limits {
+    /// Returns the default limits with any number of attributes in well-formed text. The caller must not search wide elements
+    /// for each of their attributes.
+    #[must_use]
+    pub fn any_width() -> Limits {
+        Limits { attributes: usize::MAX, ..Limits::default() }
     }
 }
+
+impl Default for Limits {
+    /// Returns 256 MiB, 256 levels as in libxml2, and 1024 attributes.
+    fn default() -> Limits {
+        Limits { length: 256 << 20, depth: 256, attributes: 1024 }
+    }
+}
+
+/// Maximum number of attributes that the search for duplicates compares in pairs.
+const COMPARED_IN_PAIRS_MAX: usize = 64;
 
 /// A start tag. Its names and values are parts of the document's text.
 #[derive(Default)]
@@ -43,7 +58,7 @@ pub(crate) struct Tag {
 pub(crate) struct Builder {
     pub(crate) document: Document,
     source_length: usize,
-    limits: Limits,
+    pub(crate) limits: Limits,
     /// Open elements with their names as written, innermost last.
     open: Vec<(NodeId, Span)>,
     prefixes: Prefixes,
@@ -173,6 +188,10 @@ impl Builder {
 
     /// Returns the name that two attributes have. Only compares names that could be equal by their length and ends.
     fn find_duplicate(&self, attributes: &[Entry]) -> Option<&str> {
+        if attributes.len() > COMPARED_IN_PAIRS_MAX {
+            let mut names = HashSet::new();
+            return attributes.iter().map(|entry| self.text_of(entry.name)).find(|name| !names.insert(*name));
+        }
         let mut seen = 0_u64;
         for (index, entry) in attributes.iter().enumerate() {
             let text = self.text_of(entry.name);

@@ -202,10 +202,12 @@ impl Differing {
         let mut is_counted = vec![true; new.len()];
         let mut old_place = 0;
         let mut deleted = Vec::new();
-        for attribute in old {
+        for (old_index, attribute) in old.iter().enumerate() {
             let here = old_place;
             old_place += 1;
-            let Some(index) = new.iter().position(|new| new.name == attribute.name) else {
+            let is_same = |new: &Attribute<'_>| new.name == attribute.name;
+            let unmoved = new.get(old_index).is_some_and(is_same).then_some(old_index);
+            let Some(index) = unmoved.or_else(|| new.iter().position(is_same)) else {
                 deleted.push((attribute.name.to_owned(), attribute.value.to_owned()));
                 continue;
             };

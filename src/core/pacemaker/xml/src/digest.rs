@@ -1,64 +1,78 @@
 //! Digests of trees: the MD5 checksum of their text in hexadecimal (`lib/common/digest.c`).
+//!
+//! The text depends on the release ([`Escapes`]). Systole writes the digest that its reader expects and accepts those of all
+//! releases.
 
 use crate::{
     compare_versions,
     document::Document,
     node::NodeId,
-    text::{Form, Purpose},
+    text::{Attributes, Escape, Escapes, Form},
 };
 use md5::{Digest, Md5};
 use std::cmp::Ordering;
 
+/// A function that computes one version of digests.
+type Compute = fn(&Document, NodeId, Escape) -> String;
+
 /// Returns the digest for comparisons between nodes ("v2", feature set 3.0.5 and later): of the compact text without
-/// change metadata.
+/// change metadata, with the escapes of the document's feature set.
 #[must_use]
 pub fn cib_digest(document: &Document, node: NodeId) -> String {
-    content_digest(document, node, true)
+    content_digest(document, node, Escapes::of_cib(document).function())
 }
 
-/// Returns whether a digest is this CIB's [`cib_digest`].
+/// Returns whether a digest is this CIB's [`cib_digest`] in any release.
 #[must_use]
 pub fn is_cib_digest(document: &Document, node: NodeId, digest: &str) -> bool {
-    matches_either_form(digest, |stand_ins| content_digest(document, node, stand_ins))
+    all_forms(document, node, Escapes::of_cib(document), content_digest).any(|own| own.eq_ignore_ascii_case(digest))
 }
 
 /// Returns the digest for a CIB on disk (`cib.xml.sig`), "v1" without sorting.
 #[must_use]
-pub fn disk_digest(document: &Document, node: NodeId) -> String {
-    whole_digest(document, node, true)
+pub fn disk_digest(document: &Document, node: NodeId, escapes: Escapes) -> String {
+    whole_digest(document, node, escapes.function())
 }
 
-/// Returns whether a digest is this CIB's [`disk_digest`].
+/// Returns the [`disk_digest`] with these escapes, and then those that other releases may have computed.
+pub fn disk_digests(document: &Document, node: NodeId, escapes: Escapes) -> impl Iterator<Item = String> {
+    all_forms(document, node, escapes, whole_digest)
+}
+
+/// Returns whether a digest is this CIB's [`disk_digest`] in any release.
 #[must_use]
 pub fn is_disk_digest(document: &Document, node: NodeId, digest: &str) -> bool {
-    matches_either_form(digest, |stand_ins| whole_digest(document, node, stand_ins))
+    disk_digests(document, node, Escapes::of_cib(document)).any(|own| own.eq_ignore_ascii_case(digest))
 }
 
-/// Returns whether a digest equals `compute(true)` or `compute(false)`, ignoring case. The second is the form without
-/// stand-in characters, which Systole before 0.2 and the reference may have used.
-fn matches_either_form(digest: &str, compute: impl Fn(bool) -> String) -> bool {
-    [true, false].into_iter().any(|stand_ins| compute(stand_ins).eq_ignore_ascii_case(digest))
+/// Returns the digest with the escapes `first`, and then the other ones if they may differ. Computes each only when it is
+/// requested.
+fn all_forms(document: &Document, node: NodeId, first: Escapes, compute: Compute) -> impl Iterator<Item = String> {
+    let functions = first.accepted_functions().into_iter().enumerate();
+    let needed = functions.take_while(move |(index, _)| *index != 1 || !document.has_one_text(node));
+    needed.map(move |(_, escape)| compute(document, node, escape))
 }
 
-/// Returns the "v2" digest: of the compact text without change metadata. For `stand_ins`, see [`Purpose::Digest`].
-fn content_digest(document: &Document, node: NodeId, stand_ins: bool) -> String {
+/// Returns the "v2" digest: of the compact text without change metadata.
+fn content_digest(document: &Document, node: NodeId, escape: Escape) -> String {
     let mut text = String::new();
-    document.write_text(node, Form::Compact, Purpose::Digest { content_only: true, stand_ins }, &mut text);
+    document.write_text(node, Form::Compact, escape, Attributes::Content, &mut text);
     md5(&text)
 }
 
 /// Returns the "v1" digest: of the compact text with all attributes, between a space and a newline.
-fn whole_digest(document: &Document, node: NodeId, stand_ins: bool) -> String {
+fn whole_digest(document: &Document, node: NodeId, escape: Escape) -> String {
     let mut text = String::from(" ");
-    document.write_text(node, Form::Compact, Purpose::Digest { content_only: false, stand_ins }, &mut text);
+    document.write_text(node, Form::Compact, escape, Attributes::All, &mut text);
     text.push('\n');
     md5(&text)
 }
 
 /// Returns the digest that a patchset contains of the resulting CIB: "v2" if the CIB's feature set is 3.0.5 or later, else "v1".
 #[must_use]
-pub fn patched_digest(cib: &Document) -> String {
-    if uses_v2_digest(cib) { cib_digest(cib, cib.root()) } else { disk_digest(cib, cib.root()) }
+pub fn patched_digest(cib: &Document, escapes: Escapes) -> String {
+    let compute = if uses_v2_digest(cib) { content_digest } else { whole_digest };
+    compute(cib, cib.root(), escapes.function())
 }
 
 /// Returns whether a digest is this CIB's [`patched_digest`].
@@ -78,7 +92,7 @@ fn uses_v2_digest(cib: &Document) -> bool {
 #[must_use]
 pub fn operation_digest(document: &Document, node: NodeId) -> String {
     let sorted = document.sorted(node);
-    disk_digest(&sorted, sorted.root())
+    disk_digest(&sorted, sorted.root(), Escapes::Legacy)
 }
 
 /// Returns the MD5 checksum as 32 lower-case hexadecimal digits.

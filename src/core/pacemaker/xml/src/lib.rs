@@ -9,6 +9,7 @@
 
 mod builder;
 mod change;
+mod child_index;
 mod compare;
 mod digest;
 mod document;
@@ -30,15 +31,18 @@ mod xpath;
 
 pub use builder::{Limits, is_name, sanitize_id};
 pub use change::Touched;
+pub use child_index::{ChildIndex, Wanted};
 pub use compare::AttributeOrder;
-pub use digest::{cib_digest, disk_digest, is_cib_digest, is_disk_digest, operation_digest, patched_digest};
+pub use digest::{
+    cib_digest, disk_digest, disk_digests, is_cib_digest, is_disk_digest, operation_digest, patched_digest,
+};
 pub use document::{Document, parse_integer};
 pub use excerpt::{ChildSelection, Excerpt};
 pub use journal::Deletion;
 pub use node::{Attribute, Kind, NodeId};
 pub use parse::ParseError;
 pub use patchset::{DIFFERENCE_MARKER, PatchError, Patchset, Version, patch_versions, v1_changes_configuration};
-pub use text::{Form, escaped, relayable};
+pub use text::{Escapes, Form, escaped, relayable};
 pub use version::compare_versions;
 pub use walk::{Children, Step, Walk};
 pub use xpath::{XPath, XPathError};

@@ -40,11 +40,12 @@ pub(crate) fn repair(text: &str, limits: Limits) -> Option<Document> {
         return None;
     }
     let mut builder = Builder::new(text.to_owned(), limits);
+    let mut ends = ValueEnds::default();
     let mut at = 0;
     while let Some(length) = text[at..].find('<') {
         let end = at + length;
         builder.text(Span::new(at, end), text[end..].starts_with("</")).ok()?;
-        at = parse_markup(text, end, &mut builder)?;
+        at = parse_markup(text, end, &mut builder, &mut ends)?;
     }
     builder.text(Span::new(at, text.len()), false).ok()?;
     builder.end().ok()?;
@@ -52,7 +53,7 @@ pub(crate) fn repair(text: &str, limits: Limits) -> Option<Document> {
 }
 
 /// Parses the markup that begins with `<` at a position. Returns the position of its end.
-fn parse_markup(text: &str, at: usize, builder: &mut Builder) -> Option<usize> {
+fn parse_markup(text: &str, at: usize, builder: &mut Builder, ends: &mut ValueEnds) -> Option<usize> {
     let rest = &text[at..];
     if rest.starts_with("<!") || rest.starts_with("<?") {
         builder.parse_other_markup(at).ok()
@@ -64,14 +65,16 @@ fn parse_markup(text: &str, at: usize, builder: &mut Builder) -> Option<usize> {
         matches.then(|| builder.close())?;
         Some(at + name.len() + 3)
     } else {
-        parse_start_tag(text, at, builder)
+        parse_start_tag(text, at, builder, ends)
     }
 }
 
 /// Parses a start tag at a position. Returns the position of its end.
-fn parse_start_tag(text: &str, at: usize, builder: &mut Builder) -> Option<usize> {
+fn parse_start_tag(text: &str, at: usize, builder: &mut Builder, ends: &mut ValueEnds) -> Option<usize> {
     let name_end = at + 1 + text[at + 1..].find(|character: char| " \t\r\n/>".contains(character))?;
-    let (attributes, end) = parse_attributes(text, name_end)?;
+    // the search for duplicates is quadratic
+    let limit = builder.limits.attributes.min(Limits::default().attributes);
+    let (attributes, end) = parse_attributes(text, name_end, limit, ends)?;
     let (named, unnamed): (Vec<_>, Vec<_>) = attributes
         .iter()
         .map(|attribute| (attribute.name, attribute_value(attribute.value)))
@@ -105,10 +108,16 @@ fn open_element(builder: &mut Builder, name: &str, attributes: &[(&str, String)]
     builder.open(&mut tag).ok()
 }
 
-/// Parses the attributes from a position on. Returns them and the position of `>` or `/>`.
-fn parse_attributes(text: &str, mut at: usize) -> Option<(Vec<Attribute<'_>>, usize)> {
+/// Parses the attributes from a position on. Returns them and the position of `>` or `/>`. Returns `None` for more than
+/// `limit` attributes, including duplicates.
+fn parse_attributes<'a>(
+    text: &'a str,
+    mut at: usize,
+    limit: usize,
+    ends: &mut ValueEnds,
+) -> Option<(Vec<Attribute<'a>>, usize)> {
     let mut found: Vec<Attribute<'_>> = Vec::new();
-    loop {
+    for _ in 0..=limit {
         at += leading_space(&text[at..]);
         if text[at..].starts_with('>') || text[at..].starts_with("/>") {
             return Some((found, at));
@@ -119,7 +128,7 @@ fn parse_attributes(text: &str, mut at: usize) -> Option<(Vec<Attribute<'_>>, us
         if name.contains(['<', '>', '=']) && name.contains(SPACES) {
             return None; // a value without quotation marks, or a tag that does not end
         }
-        let end = value_end(text, start, quote)?;
+        let end = ends.find(text, start, quote)?;
         at = end + 1;
         let attribute = Attribute { name, start, value: &text[start..end] };
         match found.iter().position(|known| known.name == name) {
@@ -141,6 +150,7 @@ fn parse_attributes(text: &str, mut at: usize) -> Option<(Vec<Attribute<'_>>, us
             }
         }
     }
+    None
 }
 
 /// Finds the first value after a position. Returns the position of its equals sign, its quotation mark, and its own position.
@@ -153,14 +163,28 @@ fn value_start(text: &str, at: usize) -> Option<(usize, char, usize)> {
     })
 }
 
-/// Returns the position of the end of a value that begins at `start`.
-fn value_end(text: &str, start: usize, quote: char) -> Option<usize> {
-    let mut ends = text[start..].match_indices(quote).map(|(offset, _)| start + offset);
-    let first = ends.next()?;
-    if text[start..first].is_ascii() || is_followed_by_markup(&text[first + 1..], quote) {
-        return Some(first);
+/// A search for the ends of a text's values, from the first value to the last.
+#[derive(Default)]
+struct ValueEnds {
+    /// The quotation marks that no markup follows anywhere in the rest of the text. It is not searched again for them.
+    exhausted: Vec<char>,
+}
+
+impl ValueEnds {
+    /// Returns the position of the end of a value that begins at `start`.
+    fn find(&mut self, text: &str, start: usize, quote: char) -> Option<usize> {
+        let mut ends = text[start..].match_indices(quote).map(|(offset, _)| start + offset);
+        let first = ends.next()?;
+        let is_end = |end: &usize| is_followed_by_markup(&text[end + 1..], quote);
+        if text[start..first].is_ascii() || self.exhausted.contains(&quote) || is_end(&first) {
+            return Some(first);
+        }
+        let later = ends.find(is_end);
+        if later.is_none() {
+            self.exhausted.push(quote);
+        }
+        later.or(Some(first))
     }
-    ends.find(|end| is_followed_by_markup(&text[end + 1..], quote)).or(Some(first))
 }
 
 /// Returns whether a text begins with another attribute, or with the end of this tag and then a new tag.

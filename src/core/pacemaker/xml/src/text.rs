@@ -5,8 +5,11 @@
 //! - The reference escapes nothing after the first non-ASCII character. It reads `ü &quot;` and forwards `ü "`, which no parser
 //!   accepts. Quotation marks, `&` and `<` there therefore become stand-in characters ([`core_types::text`]), which
 //!   [`Document::parse`] resolves. [`Document::direct_text`] has none, for receivers that do not forward values.
+//!
+//! Since 2.1.8 the reference writes values without loss, and leaves apostrophes as they are ([`Escapes::Standard`]).
 
 use crate::{
+    compare_versions,
     document::Document,
     node::{Kind, NodeId},
     walk::Step,
@@ -23,20 +26,50 @@ pub enum Form {
     Formatted,
 }
 
-/// The purpose of a text.
+/// The way in which a release of pacemaker writes attribute values. Its digests depend on it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Purpose {
-    /// For receivers that may forward the values.
-    Reading,
-    /// For receivers that do not forward the values.
-    DirectUse,
-    /// For a digest.
-    Digest {
-        /// Whether to leave out change metadata.
-        content_only: bool,
-        /// Whether to use stand-in characters for quotation marks, `&` and `<` after a non-ASCII character.
-        stand_ins: bool,
-    },
+pub enum Escapes {
+    /// Up to 2.1.7. Tabs and line breaks are lost.
+    Legacy,
+    /// Since 2.1.8.
+    Standard,
+}
+
+impl Escapes {
+    /// Returns the escapes of the release with this feature set.
+    #[must_use]
+    pub fn of_feature_set(feature_set: &str) -> Escapes {
+        if compare_versions(feature_set, "3.19.5").is_lt() { Escapes::Legacy } else { Escapes::Standard }
+    }
+
+    /// Returns the escapes of a CIB's feature set, which is that of the oldest node. Without one, they are the legacy ones.
+    #[must_use]
+    pub fn of_cib(cib: &Document) -> Escapes {
+        cib.attribute(cib.root(), "crm_feature_set").map_or(Escapes::Legacy, Escapes::of_feature_set)
+    }
+
+    /// Returns the function that Systole writes values with.
+    pub(crate) fn function(self) -> Escape {
+        match self {
+            Escapes::Legacy => escape_for_relay,
+            Escapes::Standard => escape_standard,
+        }
+    }
+
+    /// Returns the functions that values in a digest may have been written with, beginning with Systole's own. Both
+    /// generations of the reference may hold a value itself or its stand-ins.
+    pub(crate) fn accepted_functions(self) -> [Escape; 4] {
+        let other = if self == Escapes::Legacy { Escapes::Standard } else { Escapes::Legacy };
+        [self.function(), other.function(), escape_for_old_digest, escape_standard_with_stand_ins]
+    }
+}
+
+/// The attributes that a text contains.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Attributes {
+    All,
+    /// All but change metadata.
+    Content,
 }
 
 /// Change metadata: the origin and time of changes. Digests and patchsets omit them (`pcmk__xa_filterable()`).
@@ -49,35 +82,55 @@ pub(crate) fn is_change_metadata(name: &str) -> bool {
 }
 
 impl Document {
-    /// Returns a node and its descendants as XML. Text between elements is left out.
+    /// Returns a node and its descendants as XML with [`Escapes::Legacy`]. Text between elements is left out.
     #[must_use]
     pub fn text(&self, node: NodeId, form: Form) -> String {
+        self.text_with(node, form, Escapes::Legacy)
+    }
+
+    /// Does the same as [`Document::text`] with the escapes of the reader's release.
+    #[must_use]
+    pub fn text_with(&self, node: NodeId, form: Form, escapes: Escapes) -> String {
         let mut text = String::new();
-        self.write_text(node, form, Purpose::Reading, &mut text);
+        self.write_text(node, form, escapes.function(), Attributes::All, &mut text);
         text
+    }
+
+    /// Returns whether all releases write the same text for a node and its descendants, and so have the same digest.
+    #[must_use]
+    pub fn has_one_text(&self, node: NodeId) -> bool {
+        self.attributes_within(node).filter(|attribute| !is_plain_text(attribute.value)).all(|attribute| {
+            let texts = Escapes::Legacy.accepted_functions().map(|escape| {
+                let mut text = String::new();
+                escape(attribute.value, &mut text);
+                text
+            });
+            texts.iter().all(|text| *text == texts[0])
+        })
     }
 
     /// Returns the document in one line for receivers that do not forward values: with XML's own escapes and the original bytes.
     #[must_use]
     pub fn direct_text(&self) -> Vec<u8> {
         let mut text = String::new();
-        self.write_text(self.root(), Form::Compact, Purpose::DirectUse, &mut text);
+        self.write_text(self.root(), Form::Compact, escape_for_any_parser, Attributes::All, &mut text);
         match to_bytes(&text) {
             Cow::Owned(bytes) => bytes,
             Cow::Borrowed(_) => text.into_bytes(),
         }
     }
 
-    /// Appends a node and its descendants as XML. `purpose` selects the escapes and whether change metadata is left
-    /// out.
-    pub(crate) fn write_text(&self, top: NodeId, form: Form, purpose: Purpose, text: &mut String) {
+    /// Appends a node and its descendants as XML.
+    pub(crate) fn write_text(
+        &self,
+        top: NodeId,
+        form: Form,
+        escape: Escape,
+        attributes: Attributes,
+        text: &mut String,
+    ) {
         let is_formatted = form == Form::Formatted;
-        let content_only = matches!(purpose, Purpose::Digest { content_only: true, .. });
-        let escape = match purpose {
-            Purpose::Digest { stand_ins: false, .. } => escape_for_old_digest,
-            Purpose::DirectUse => escape_for_any_parser,
-            _ => escape_for_relay,
-        };
+        let content_only = attributes == Attributes::Content;
         if top == self.root() {
             text.reserve(self.storage.text_size());
         }
@@ -123,7 +176,7 @@ impl Document {
                 for attribute in self.attributes(node) {
                     if !content_only || !is_change_metadata(attribute.name()) {
                         text.extend([" ", attribute.name(), "=\""]);
-                        if plain_length(attribute.value.as_bytes()) == attribute.value.len() {
+                        if is_plain_text(attribute.value) {
                             text.push_str(attribute.value);
                         } else {
                             escape(attribute.value, text);
@@ -145,6 +198,11 @@ const fn is_plain(byte: u8) -> bool {
     matches!(byte, b' '..=b'~') && !matches!(byte, b'<' | b'>' | b'&' | b'"' | b'\'')
 }
 
+/// Returns whether [`is_plain`] holds for all bytes of a value.
+fn is_plain_text(value: &str) -> bool {
+    plain_length(value.as_bytes()) == value.len()
+}
+
 /// Returns the number of bytes at the start of a text for which [`is_plain`] holds.
 pub(crate) fn plain_length(text: &[u8]) -> usize {
     const ONES: u64 = u64::from_ne_bytes([1; 8]);
@@ -164,7 +222,7 @@ pub(crate) fn plain_length(text: &[u8]) -> usize {
 }
 
 /// A function that appends an escaped attribute value.
-type Escape = fn(value: &str, text: &mut String);
+pub(crate) type Escape = fn(value: &str, text: &mut String);
 
 /// Returns a value in a form that the reference's libraries can store, because they escape only ASCII when they write it.
 #[must_use]
@@ -201,6 +259,29 @@ fn push_relayable(rest: &str, text: &mut String) {
 fn escape_for_old_digest(value: &str, text: &mut String) {
     let rest = escape_ascii(value, text);
     text.push_str(rest);
+}
+
+/// Escapes a value as the reference does since 2.1.8. Characters that XML forbids become stand-ins.
+fn escape_standard(value: &str, text: &mut String) {
+    for character in value.chars() {
+        match character {
+            '<' => text.push_str("&lt;"),
+            '>' => text.push_str("&gt;"),
+            '"' => text.push_str("&quot;"),
+            '&' => text.push_str("&amp;"),
+            '\t' => text.push_str("&#x09;"),
+            '\n' => text.push_str("&#x0A;"),
+            '\r' => text.push_str("&#x0D;"),
+            '\u{7f}' => text.push_str("&#x7F;"),
+            '\0'..='\u{1f}' | '\u{fffe}' | '\u{ffff}' => push_stand_in(character, text),
+            _ => text.push(character),
+        }
+    }
+}
+
+/// Escapes a value as the reference does since 2.1.8 after it received the value with stand-ins.
+fn escape_standard_with_stand_ins(value: &str, text: &mut String) {
+    escape_standard(&relayable(value), text);
 }
 
 /// Appends a value to `text` with XML's standard escapes. Replaces characters that XML forbids by similar ones.

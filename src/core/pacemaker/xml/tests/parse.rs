@@ -145,8 +145,8 @@ fn documents_beyond_the_limits_are_refused() {
     let empty_inside = format!("{}<b/>{}", "<a>".repeat(256), "</a>".repeat(256));
     assert!(read(&empty_inside).expect_err("too deep").contains("more than 256 nested elements"));
     let wide = |count: usize| format!("<a {}/>", (0..count).map(|n| format!("a{n}=\"\" ")).collect::<String>());
-    assert!(read(&wide(256)).is_ok());
-    assert!(read(&wide(257)).expect_err("too many").contains("more than 256 attributes"));
+    assert!(read(&wide(1024)).is_ok());
+    assert!(read(&wide(1025)).expect_err("too many").contains("more than 1024 attributes"));
     let limits = Limits { length: 3, ..Limits::default() };
     let error = Document::parse("<a/>", limits).expect_err("too long");
     assert_eq!(error.to_string(), "line 1, column 1: 4 bytes exceed the limit of 3");

@@ -1,7 +1,7 @@
 //! Compares texts, digests and patchsets with those of `crm_diff` and `cibadmin` from pacemaker-cli-utils. Skipped if they are
 //! missing.
 
-use core_xml::{AttributeOrder, Document, Form, Limits, PatchError, cib_digest, disk_digest, patched_digest};
+use core_xml::{AttributeOrder, Document, Escapes, Form, Limits, PatchError, cib_digest, disk_digest, patched_digest};
 use proptest::{
     collection::vec,
     prelude,
@@ -209,7 +209,7 @@ fn texts_and_digests_are_equal_to_the_reference_s() {
             assert_eq!(document.text(document.root(), Form::Formatted), formatted, "{text}");
         }
         let disk = run(Command::new("cibadmin").args(["--md5-sum", "--xml-file"]).arg(&file));
-        assert_eq!(disk_digest(&document, document.root()), disk.trim(), "{text}");
+        assert_eq!(disk_digest(&document, document.root(), Escapes::Legacy), disk.trim(), "{text}");
         let versioned = run(Command::new("cibadmin").args(["--md5-sum-versioned", "--xml-file"]).arg(&file));
         assert_eq!(cib_digest(&document, document.root()), versioned.trim(), "{text}");
     }
@@ -255,7 +255,7 @@ impl Pair {
         };
         if order == AttributeOrder::Ignored {
             after.accept_changes();
-            diff.set_attribute(diff.root(), "digest", &patched_digest(&after));
+            diff.set_attribute(diff.root(), "digest", &patched_digest(&after, Escapes::Legacy));
         }
         text(&diff)
     }

@@ -17,6 +17,8 @@ pub use write::{Failed, FileStamps, Owner, write};
 use core_cib::stored::{self, Digest, LoadError};
 use core_types::{Level, LogLine};
 use core_xml::Document;
+use flate2::read::MultiGzDecoder;
+use liblzma::read::XzDecoder;
 use std::{
     fs::{self, File, Permissions},
     io::{self, Read, Write},
@@ -55,7 +57,7 @@ pub fn digest_path(path: &Path) -> PathBuf {
 pub fn read_and_verify(path: &Path, digest: &Path, lines: &mut Vec<LogLine>) -> Result<Document, ReadError> {
     const FUNCTION: &str = "cib_file_read_and_verify";
     let name = path.display();
-    let content = read(path).inspect_err(|error| {
+    let content = read_xml(path).inspect_err(|error| {
         let reason = os_error(error);
         lines.push(LogLine::new(
             Level::Warning,
@@ -102,9 +104,26 @@ fn to_stored_digest<'a>(content: &'a io::Result<Vec<u8>>, path: &Path, lines: &m
 
 /// Returns the first [`SIZE_MAX`] bytes of a file. The rest is left out without an error.
 fn read(path: &Path) -> io::Result<Vec<u8>> {
+    read_limited(File::open(path)?)
+}
+
+/// Returns the first [`SIZE_MAX`] bytes of a stream.
+fn read_limited(stream: impl Read) -> io::Result<Vec<u8>> {
     let mut content = Vec::new();
-    File::open(path)?.take(SIZE_MAX).read_to_end(&mut content)?;
+    stream.take(SIZE_MAX).read_to_end(&mut content)?;
     Ok(content)
+}
+
+/// Reads a file like [`read`]. Decompresses gzip and xz whatever the file's name is, as libxml2 does for the reference.
+/// Damaged data are returned as they are, so that they count as invalid XML.
+fn read_xml(path: &Path) -> io::Result<Vec<u8>> {
+    let content = read(path)?;
+    let decompressed = match content.as_slice() {
+        packed @ [0x1f, 0x8b, ..] => read_limited(MultiGzDecoder::new(packed)).ok(),
+        packed @ [0xfd, b'7', b'z', b'X', b'Z', 0, ..] => read_limited(XzDecoder::new(packed)).ok(),
+        _ => None,
+    };
+    Ok(decompressed.unwrap_or(content))
 }
 
 /// Returns an error's text as strerror(3) does, with its number.

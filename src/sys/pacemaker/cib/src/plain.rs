@@ -1,11 +1,11 @@
 //! CIB files with any name and without a digest, for command line tools.
 
-use crate::{SIZE_MAX, read};
+use crate::{read_limited, read_xml};
 use bzip2::{Compression, read::BzDecoder, write::BzEncoder};
-use core_xml::{Document, Form, Limits, ParseError};
+use core_xml::{Document, Escapes, Form, Limits, ParseError};
 use std::{
     fs::File,
-    io::{self, Read, Write},
+    io::{self, Write},
     path::Path,
 };
 
@@ -29,19 +29,19 @@ fn is_compressed(path: &Path) -> bool {
     path.extension().is_some_and(|extension| extension == "bz2")
 }
 
-/// Reads a document (`filename2xml()`). `-` is standard input. Files whose names end with `.bz2` are decompressed.
+/// Reads a document (`filename2xml()`). `-` is standard input. Files whose names end with `.bz2` are decompressed, and
+/// so are all files in the formats gzip and xz.
 ///
 /// # Errors
 /// The file can't be read or is not XML.
 pub fn read_plain(path: &Path) -> Result<Document, FileError> {
-    let mut content = Vec::new();
-    if path == Path::new("-") {
-        io::stdin().take(SIZE_MAX).read_to_end(&mut content)?;
+    let content = if path == Path::new("-") {
+        read_limited(io::stdin())?
     } else if is_compressed(path) {
-        BzDecoder::new(File::open(path)?).take(SIZE_MAX).read_to_end(&mut content)?;
+        read_limited(BzDecoder::new(File::open(path)?))?
     } else {
-        content = read(path)?;
-    }
+        read_xml(path)?
+    };
     Ok(Document::parse_file(content, Limits::default())?)
 }
 
@@ -50,7 +50,7 @@ pub fn read_plain(path: &Path) -> Result<Document, FileError> {
 /// # Errors
 /// The document was not written. The file may be empty then, as with the reference.
 pub fn write_plain(path: &Path, document: &Document) -> io::Result<()> {
-    let text = document.text(document.root(), Form::Formatted);
+    let text = document.text_with(document.root(), Form::Formatted, Escapes::of_cib(document));
     let mut file = File::create(path)?;
     if is_compressed(path) {
         let mut encoder = BzEncoder::new(&mut file, Compression::new(5));

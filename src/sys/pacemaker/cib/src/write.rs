@@ -1,7 +1,7 @@
 //! Writes a CIB with its digest (`cib_file_write_with_digest()`). Keeps the old CIB as a backup and replaces it in one step.
 
 use crate::{ReadError, digest_path, os_error, read, read_and_verify, sync_directory, write_new};
-use core_cib::{Cib, stored};
+use core_cib::stored::{self, Stored};
 use core_types::{Level, LogLine};
 use std::{
     fs::{self, OpenOptions},
@@ -65,8 +65,7 @@ impl FileStamps {
 /// The step that failed; `lines` has the reason. The old CIB is still there, in its place or as a backup.
 pub fn write(
     (directory, name): (&Path, &str),
-    cib: &Cib,
-    now: &str,
+    stored: &Stored,
     owner: Option<Owner>,
     seen: &mut Option<FileStamps>,
     lines: &mut Vec<LogLine>,
@@ -78,7 +77,7 @@ pub fn write(
         lines.push(LogLine::new(Level::Error, "cib_file_backup", format!("{what}: {}", os_error(&error))));
         Failed::Backup
     })?;
-    save(directory, &path, &stored::store(cib, now), owner, lines).map_err(|(what, error)| {
+    save(directory, &path, stored, owner, lines).map_err(|(what, error)| {
         lines.push(LogLine::new(Level::Error, FUNCTION, format!("{what}: {}", os_error(&error))));
         Failed::Save
     })?;
@@ -107,7 +106,7 @@ fn verify_old(path: &Path, known: Option<FileStamps>, lines: &mut Vec<LogLine>) 
 fn save(
     directory: &Path,
     path: &Path,
-    stored: &stored::Stored,
+    stored: &Stored,
     owner: Option<Owner>,
     lines: &mut Vec<LogLine>,
 ) -> Result<(), (String, io::Error)> {

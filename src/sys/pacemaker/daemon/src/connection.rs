@@ -120,7 +120,8 @@ impl Connection {
 /// Returns the flags and the XML of an IPC message; `None` if it is invalid.
 fn decode_message(bytes: &[u8]) -> Option<(Flags, Document)> {
     let message = decode(bytes, TEXT_MAX).ok()?;
-    Some((message.flags, Document::parse(&message.text, Limits::default()).ok()?))
+    // a fence action in the scheduler's graph has one attribute for each of the node's attributes
+    Some((message.flags, Document::parse(&message.text, Limits::any_width()).ok()?))
 }
 
 #[cfg(test)]

@@ -14,7 +14,7 @@ use core_cib::{
 use core_messages::cib::{self, CallOptions, Command, Notification, Subscription};
 use core_pcmk_ipc::{ClientId, Flags, TEXT_MAX, decode};
 use core_values::DateTime;
-use core_xml::{Document, Limits};
+use core_xml::{Document, Escapes, Limits};
 use std::{collections::BTreeMap, rc::Rc, time::Duration};
 use test_doubles::AnySchema;
 
@@ -36,7 +36,12 @@ impl Cluster {
         let mut document = self.nodes[node].disk.clone();
         stored::prepare_for_start(&mut document, true);
         let cib = core_cib::Cib::new(document).expect("a CIB");
-        let setup = Setup { host: self.nodes[node].name.clone(), alone: false, user: "hacluster".to_owned() };
+        let setup = Setup {
+            host: self.nodes[node].name.clone(),
+            alone: false,
+            user: "hacluster".to_owned(),
+            escapes: Escapes::Legacy,
+        };
         let manager = Manager::new(cib, None, setup, &self.local_time());
         self.nodes[node].cib = Some(Cib { manager, clients: BTreeMap::new() });
     }

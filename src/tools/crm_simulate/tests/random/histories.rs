@@ -197,7 +197,7 @@ impl Writer<'_> {
         if self.random.permille(60) {
             parameters.insert("fake".to_owned(), "old".to_owned());
         }
-        let digest = parameters_digest(&parameters);
+        let digest = parameters_digest(&parameters, core_xml::Escapes::Legacy);
         let restart = match self.random.below(20) {
             0 => format!(" op-force-restart=\" fake \" op-restart-digest=\"{digest}\""),
             1 => format!(" op-secure-params=\" passwd \" op-secure-digest=\"{digest}\""),

@@ -8,7 +8,7 @@ use crate::{
 };
 use core_pcmk_ipc::Flags;
 use core_types::Level;
-use core_xml::{Document, Form, NodeId, cib_digest, patch_versions, patched_digest, v1_changes_configuration};
+use core_xml::{Document, Escapes, Form, NodeId, cib_digest, patch_versions, patched_digest, v1_changes_configuration};
 use messages::Notification;
 
 /// Interval between patches with a digest, in seconds.
@@ -362,7 +362,7 @@ impl Manager {
         let Some(patch) = &failure.patch else { return };
         let mut diff = (**patch).clone();
         if let Some(rejected) = &failure.rejected {
-            add_digest(&mut diff, rejected, &mut self.digest_due, context.system.now);
+            add_digest(&mut diff, rejected, self.setup.escapes, &mut self.digest_due, context.system.now);
         }
         for line in diff_log::lines(&diff) {
             self.log(Level::Info, "cib_perform_op", line);
@@ -402,7 +402,7 @@ impl Manager {
         let mut patch = change.patch;
         if let Some(diff) = &mut patch {
             if !context.is_in_place() {
-                add_digest(diff, self.cib.document(), &mut self.digest_due, context.system.now);
+                add_digest(diff, self.cib.document(), self.setup.escapes, &mut self.digest_due, context.system.now);
             }
             for line in diff_log::lines(diff) {
                 self.log(Level::Info, "cib_perform_op", line);
@@ -520,13 +520,8 @@ impl Manager {
         self.log(level, "cib_process_request", text);
     }
 
-    /// Logs the result of a request: a change at level info, a failed change as a warning, and all others as a trace.
+    /// Logs the result of a request.
     fn log_completion(&mut self, context: &RequestContext<'_>, result: Result<(), CibError>) {
-        let level = match result {
-            _ if !context.operation.modifies() => Level::Trace,
-            Ok(()) => Level::Info,
-            Err(_) => Level::Warning,
-        };
         let text = format!(
             "Completed {} operation for section {}: {} (rc={}, origin={}/{}/{}, version={})",
             context.operation.name(),
@@ -538,7 +533,7 @@ impl Manager {
             context.call,
             self.version()
         );
-        self.log(level, "cib_process_request", text);
+        self.log(context.completion_level(result), "cib_process_request", text);
     }
 
     /// Returns the CIB's version for the log, as `admin_epoch.epoch.num_updates`.
@@ -556,10 +551,10 @@ fn is_format_1(diff: &Document) -> bool {
 
 /// Adds the CIB's digest to its patch if the time `due` is reached, and then sets `due` to [`DIGEST_INTERVAL`] from
 /// now.
-fn add_digest(diff: &mut Document, cib: &Document, due: &mut u64, now: Now<'_>) {
+fn add_digest(diff: &mut Document, cib: &Document, escapes: Escapes, due: &mut u64, now: Now<'_>) {
     if now.seconds >= *due {
         *due = now.seconds + DIGEST_INTERVAL;
-        diff.set_attribute(diff.root(), "digest", &patched_digest(cib));
+        diff.set_attribute(diff.root(), "digest", &patched_digest(cib, escapes));
     }
 }
 

@@ -1,7 +1,8 @@
 //! A request with everything that is needed to perform it.
 
 use super::{System, messages};
-use crate::{Access, CallOptions, Operation, Origin, Request, section};
+use crate::{Access, CallOptions, CibError, Operation, Origin, Request, section};
+use core_types::Level;
 use core_xml::Document;
 use messages::RequestFields;
 
@@ -68,6 +69,21 @@ impl<'a> RequestContext<'a> {
             options.set(CallOptions::ZERO_COPY, self.is_in_place());
         }
         options
+    }
+
+    /// Returns the level at which the request's result is logged. Only changes that fail unexpectedly are warnings or errors.
+    pub(super) fn completion_level(&self, result: Result<(), CibError>) -> Level {
+        let is_peer_s_cib = messages::is_true(self.request, messages::UPDATE);
+        match result {
+            _ if !self.operation.modifies() => Level::Trace,
+            Ok(()) => Level::Info,
+            // all nodes may offer their CIBs, and the newest one is kept
+            Err(CibError::OldData | CibError::DiffResync | CibError::DiffFailed) if is_peer_s_cib => Level::Trace,
+            Err(_) if is_peer_s_cib => Level::Error,
+            // daemons use an XPath as the condition of a change
+            Err(CibError::NotFound) if self.options.contains(CallOptions::XPATH) => Level::Info,
+            Err(_) => Level::Warning,
+        }
     }
 
     /// Returns the schema that all nodes must upgrade to; `None` until the primary has selected it.

@@ -24,7 +24,7 @@ pub use core_pcmk_ipc::ClientId;
 use core_pcmk_ipc::Flags;
 use core_types::{Level, LogLine};
 use core_values::DateTime;
-use core_xml::Document;
+use core_xml::{Document, Escapes, Form, Limits};
 pub use diff_log::lines as patch_lines;
 use messages::{Notification, Subscription};
 pub use options::{Options, properties};
@@ -140,6 +140,8 @@ pub struct Setup {
     pub alone: bool,
     /// The user that the daemon runs as.
     pub user: String,
+    /// The escapes of the host's pacemaker, for all messages and for the digests in patches.
+    pub escapes: Escapes,
 }
 
 /// A connected client.
@@ -298,6 +300,7 @@ impl Manager {
         match request.attribute(root, messages::OPERATION) {
             Some(messages::REGISTER) => self.register(from, envelope),
             Some(messages::NOTIFY) => self.subscribe(from, envelope, &request),
+            _ if is_too_wide(&request) => self.refuse_wide(Caller { client: from, message: envelope.id }, &request),
             _ => {
                 request.set_attribute(root, messages::ORIGIN, &self.setup.host);
                 if self.setup.alone {
@@ -311,6 +314,14 @@ impl Manager {
             let node = self.setup.host.clone();
             self.receive_from_peer(&node, own_message, system);
         }
+    }
+
+    /// Refuses a request that [`is_too_wide`].
+    fn refuse_wide(&mut self, caller: Caller, request: &Document) {
+        let (client, limit) = (self.name_of(caller.client).unwrap_or_default(), Limits::default().attributes);
+        let text = format!("Refusing request from {client}: an element has more than {limit} attributes");
+        self.log(Level::Error, "cib_process_request", text);
+        self.answer_error(caller, request, CibError::TooLong);
     }
 
     /// Handles a message from the named node's manager.
@@ -364,12 +375,12 @@ impl Manager {
     fn send(&mut self, to: ClientId, id: i32, message: &Document, flags: Flags) -> bool {
         let Some(client) = self.clients.get(&to) else { return true };
         let Channel::Local { pid, buffer, .. } = client.identity.channel else {
-            self.send_remote(&[to], &message.text(message.root(), core_xml::Form::Compact));
+            self.send_remote(&[to], &self.text_of(message));
             return true;
         };
         let is_event = flags.contains(Flags::SERVER_EVENT);
         let id = if is_event { self.next_event_id() } else { id };
-        let text = message.text(message.root(), core_xml::Form::Compact);
+        let text = self.text_of(message);
         self.longest = self.longest.max(text.len());
         match core_pcmk_ipc::encode(&text, id, flags | Flags::SERVER_FREE, buffer) {
             Ok(bytes) if is_event => self.actions.push(Action::Event(to, bytes.into())),
@@ -399,7 +410,7 @@ impl Manager {
         if to.is_empty() && remote.is_empty() {
             return;
         }
-        let text = message.text(message.root(), core_xml::Form::Compact);
+        let text = self.text_of(message);
         self.send_remote(&remote, &text);
         if to.is_empty() {
             return;
@@ -418,6 +429,11 @@ impl Manager {
         }
     }
 
+    /// Returns the text of a message to a client or peer.
+    fn text_of(&self, message: &Document) -> String {
+        message.text_with(message.root(), Form::Compact, self.setup.escapes)
+    }
+
     /// Increments and returns the id for events. It wraps around.
     fn next_event_id(&mut self) -> i32 {
         self.events = self.events.wrapping_add(1);
@@ -428,4 +444,12 @@ impl Manager {
     fn log(&mut self, level: Level, function: &'static str, text: String) {
         self.actions.push(Action::Log(LogLine { level, function, text }));
     }
+}
+
+/// Returns whether an element of a request has more attributes than peers and other readers of the CIB accept.
+fn is_too_wide(request: &Document) -> bool {
+    request
+        .walk(request.root())
+        .nodes()
+        .any(|node| request.attributes(node).nth(Limits::default().attributes).is_some())
 }

@@ -3,7 +3,7 @@
 use super::{Action, Exit, Manager, Now, System, messages};
 use crate::{CibError, Operation};
 use core_types::Level;
-use core_xml::{Document, Form, Version, cib_digest, is_cib_digest};
+use core_xml::{Document, Version, cib_digest, is_cib_digest};
 
 /// Time after the last change at which the primary requests the peers' digests, in seconds.
 const DIGEST_CHECK_DELAY: u64 = 5;
@@ -29,6 +29,8 @@ pub(super) struct Peers {
     pub(super) pinged_by: Option<String>,
     /// Time at which a shutdown ends without an acknowledgement, in seconds.
     shutdown_deadline: Option<u64>,
+    /// Whether [`Action::Exit`] was queued. The other peers' acknowledgements may still arrive.
+    has_exited: bool,
 }
 
 /// Returns whether `version` is newer than `other` only by `num_updates`.
@@ -48,7 +50,7 @@ impl Manager {
         if self.setup.alone {
             self.own_messages.push_back(message);
         } else {
-            let text = message.text(message.root(), Form::Compact);
+            let text = self.text_of(&message);
             self.actions.push(Action::Send(to.map(str::to_owned), text));
         }
     }
@@ -235,7 +237,7 @@ impl Manager {
         } else if self.is_leaving() {
             self.log(Level::Info, FUNCTION, format!("Peer {host} has acknowledged our shutdown request"));
             self.exit(FUNCTION, Exit::Done);
-        } else {
+        } else if !self.peers.has_exited {
             let text = format!("Peer {host} mistakenly thinks we wanted to shut down");
             self.log(Level::Error, FUNCTION, text);
             return Err(CibError::Invalid);
@@ -247,6 +249,7 @@ impl Manager {
     /// log.
     fn exit(&mut self, caller: &str, how: Exit) {
         self.peers.shutdown_deadline = None;
+        self.peers.has_exited = true;
         let suffix = if how == Exit::Done { " from mainloop" } else { " fast" };
         self.log(Level::Info, "terminate_cib", format!("{caller}: Exiting{suffix}..."));
         self.actions.push(Action::Exit(how));

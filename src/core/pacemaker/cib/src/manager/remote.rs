@@ -6,7 +6,7 @@
 use super::{Action, ClientId, Envelope, Manager, System, messages};
 use core_pcmk_ipc::{Flags, encode_remote};
 use core_types::leading_digits;
-use core_xml::{Document, Form};
+use core_xml::Document;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -40,7 +40,7 @@ impl Manager {
     pub fn welcome(&mut self, client: ClientId) {
         let Some(uuid) = self.clients.get(&client).map(|client| &client.identity.uuid) else { return };
         let welcome = messages::welcome(messages::LOGIN_RESULT, uuid);
-        self.send_remote(&[client], &welcome.text(welcome.root(), Form::Compact));
+        self.send_remote(&[client], &self.text_of(&welcome));
     }
 
     /// Handles a message from a client on another host. Replaces the attributes that identify its sender, and removes

@@ -93,6 +93,7 @@ pub(super) fn of_peer(operation: Operation, fields: RoutingFields<'_>, own: &str
         Operation::Upgrade if fields.has_refusal => return if is_reply { Route::PassOn } else { Route::Ignore },
         Operation::Upgrade if !fields.has_schema && !primary => return Route::Ignore,
         Operation::Upgrade => {}
+        Operation::Shutdown if fields.reply_to.is_some() && !is_reply => return Route::Ignore,
         Operation::Shutdown => {
             return Route::Perform(ReplyTargets { client: false, peer: fields.reply_to.is_none() });
         }
@@ -169,6 +170,7 @@ mod tests {
             (Ping, "cib_isreplyto='n1'", Route::Pong),
             (Shutdown, "", perform(false, true)),
             (Shutdown, "cib_isreplyto='n1'", perform(false, false)),
+            (Shutdown, "cib_isreplyto='n2'", Route::Ignore),
             (Upgrade, "", Route::Ignore),
             (Upgrade, "cib_schema_max='pacemaker-3.9' cib_delegated_from='n1'", perform(true, false)),
             (Upgrade, "cib_upgrade_rc='-211' cib_isreplyto='n1'", Route::PassOn),

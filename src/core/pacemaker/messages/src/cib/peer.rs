@@ -70,10 +70,13 @@ pub fn whole_cib(cib: &Document, request: &Document, origin: &str, to_all: bool)
         (ANSWERED_OPERATION, operation),
         (UPDATE, "true"),
         (FEATURES, FEATURE_SET),
-        (DIGEST, &cib_digest(cib, cib.root())),
     ];
     for (name, value) in attributes {
         message.set_attribute(root, name, value);
+    }
+    // the reference refuses a CIB with the digest of another release, but accepts one without a digest
+    if cib.has_one_text(cib.root()) {
+        message.set_attribute(root, DIGEST, &cib_digest(cib, cib.root()));
     }
     append_wrapped_copy(&mut message, CALL_DATA, cib, cib.root());
     message

@@ -2,7 +2,7 @@
 
 use super::{ActionFlags, ActionId, Key, Reason};
 use crate::{OrderFlags, Plan};
-use core_status::{NodeId, NodeKind, RscFlags, RscId, StartRequirement, Task};
+use core_status::{Digest, NodeId, NodeKind, RscFlags, RscId, StartRequirement, Task};
 use core_types::Level;
 use std::borrow::Cow;
 
@@ -66,9 +66,9 @@ impl Plan {
             let agent = self.status.definition(rsc).agent.clone().unwrap_or_default();
             let id = &self.status[rsc].id;
             let (known_all, known_public) = ("#digests-all", "#digests-secure");
-            let is_known = |attribute: &str, digest: &str| {
+            let is_known = |attribute: &str, digest: &Digest| {
                 let known = self.status[node].attribute(attribute);
-                known.map(|known| known.contains(&format!("{id}:{agent}:{digest}")))
+                known.map(|known| digest.forms().any(|form| known.contains(&format!("{id}:{agent}:{form}"))))
             };
             all += &format!("{id}:{agent}:{},", digests.all);
             public += &format!("{id}:{agent}:{},", digests.public);

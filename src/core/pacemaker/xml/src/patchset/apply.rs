@@ -1,12 +1,19 @@
 //! Applies patchsets.
 
-use super::{PatchError, Version, failed, format, versions};
+use super::{
+    PatchError, Version, failed, format,
+    positions::{Cursor, Departures},
+    versions,
+};
 use crate::{
     builder::Limits,
+    child_index::{ChildIndex, Wanted},
     digest::{is_patched_digest, patched_digest},
     document::Document,
     node::{Kind, NodeId},
+    text::Escapes,
 };
+use std::collections::HashMap;
 
 /// A step of a patchset's path: the name of an element, and its `id` if the path contains it.
 struct PathStep<'a> {
@@ -59,7 +66,10 @@ impl Document {
         if is_patched_digest(self, expected) {
             Ok(())
         } else {
-            Err(PatchError::Digest { expected: expected.to_owned(), found: patched_digest(self) })
+            Err(PatchError::Digest {
+                expected: expected.to_owned(),
+                found: patched_digest(self, Escapes::of_cib(self)),
+            })
         }
     }
 
@@ -87,60 +97,67 @@ impl Document {
     fn apply_changes(&mut self, patchset: &Document) -> Result<(), PatchError> {
         let mut outcome = Ok(());
         let (mut insertions, mut moved) = (Vec::new(), Vec::new());
+        let (mut index, mut departures) = (ChildIndex::default(), Departures::default());
         for change in patchset.elements(patchset.root()) {
             let Some(operation) = patchset.attribute(change, "operation") else { continue };
             let path = patchset.attribute(change, "path").unwrap_or_default();
             let position = patchset.integer(change, "position").unwrap_or(-1);
-            let found = self.find_path(path, if operation == "delete" { position } else { -1 });
+            let found = self.find_path(path, if operation == "delete" { position } else { -1 }, &mut index);
             match (operation, found) {
                 ("delete", None) => {}
                 (_, None) => outcome = failed(format!("missing node: {path}")),
-                ("delete", Some(node)) => self.remove(node),
-                ("modify", Some(node)) => outcome = outcome.and(self.replace_attributes(node, patchset, change)),
+                ("delete", Some(node)) => {
+                    departures.record_removal(self, node);
+                    self.remove(node);
+                }
+                ("modify", Some(node)) => {
+                    outcome = outcome.and(self.replace_attributes(node, patchset, change));
+                    index.update(self, node);
+                }
                 ("create", Some(node)) => insertions.push((position, change, node)),
                 ("move", Some(node)) => {
-                    if i32::try_from(self.position(node)) != Ok(position) {
+                    if departures.record_move(self, node).is_none_or(|old| i32::try_from(old) != Ok(position)) {
                         moved.push(node);
                     }
                     self.reorder(node, None);
+                    index.move_to_end(self, node);
                     insertions.push((position, change, node));
                 }
                 _ => outcome = failed(format!("unknown operation: {operation:?}")),
             }
         }
         insertions.sort_by_key(|(position, ..)| *position);
+        let mut cursors = HashMap::new();
         for (position, change, node) in insertions {
             let target = usize::try_from(position).unwrap_or(0);
             if !self.is_attached(node) {
                 outcome = failed("the patchset deletes a node that it also moves or extends".to_owned());
             } else if patchset.attribute(change, "operation") == Some("move") {
-                self.move_to(node, target);
+                let reached = self.move_to(node, target, &mut cursors);
                 // the position must not be after the last sibling
-                if patchset.integer(change, "position").unwrap_or(0) != i32::try_from(self.position(node)).unwrap_or(-1)
-                {
+                if i32::try_from(reached) != Ok(patchset.integer(change, "position").unwrap_or(0)) {
                     outcome = failed(format!("invalid position {position} for {}", self.path(node)));
                 }
-            } else {
-                outcome = outcome.and(self.apply_creation(node, target, patchset, change));
+            } else if let Some(created) = patchset.first_child(change) {
+                outcome = outcome.and(self.create_at(node, target, (patchset, created), &mut cursors));
             }
         }
         moved.into_iter().for_each(|node| self.mark_moved(node));
         outcome
     }
 
-    /// Inserts the node in a `create` change as child number `target` of `parent`, or last if there are fewer children.
-    /// Does nothing if the change is empty.
-    fn apply_creation(
+    /// Inserts a copy of a patchset's node as child number `target` of `parent`, or last if there are fewer children.
+    fn create_at(
         &mut self,
         parent: NodeId,
         target: usize,
-        patchset: &Document,
-        change: NodeId,
+        (patchset, created): (&Document, NodeId),
+        cursors: &mut HashMap<NodeId, Cursor>,
     ) -> Result<(), PatchError> {
-        let Some(created) = patchset.first_child(change) else { return Ok(()) };
         self.check_depth(parent, patchset, created)?;
-        let next = self.children(parent).nth(target);
-        self.insert_copy(parent, next, patchset, created);
+        let cursor = cursors.entry(parent).or_insert_with(|| Cursor::new(self, parent));
+        let next = cursor.advance(self, target, None);
+        cursor.record_insertion(self.insert_copy(parent, next, patchset, created));
         Ok(())
     }
 
@@ -153,11 +170,14 @@ impl Document {
         failed(format!("cannot create a node in {}", self.path(parent)))
     }
 
-    /// Moves a node to a position among its siblings.
-    fn move_to(&mut self, node: NodeId, target: usize) {
-        let Some(parent) = self.parent(node) else { return };
-        let next = self.children(parent).filter(|sibling| *sibling != node).nth(target);
+    /// Moves a node to a position among its siblings, or to the end if there are fewer. Returns its new position.
+    fn move_to(&mut self, node: NodeId, target: usize, cursors: &mut HashMap<NodeId, Cursor>) -> usize {
+        let Some(parent) = self.parent(node) else { return 0 };
+        let cursor = cursors.entry(parent).or_insert_with(|| Cursor::new(self, parent));
+        let next = cursor.advance(self, target, Some(node));
         self.reorder(node, next);
+        cursor.record_insertion(node);
+        cursor.position()
     }
 
     /// Replaces all attributes of an element with those in the `change-result` of a `modify` change. Fails if the node
@@ -175,7 +195,7 @@ impl Document {
     }
 
     /// Returns the node at a patchset's path. If `position` is not negative, it selects a comment at the end of the path.
-    fn find_path(&self, path: &str, position: i32) -> Option<NodeId> {
+    fn find_path(&self, path: &str, position: i32, index: &mut ChildIndex) -> Option<NodeId> {
         let mut steps = path_steps(path)?.into_iter().peekable();
         let first = steps.next()?;
         let mut node = self.root();
@@ -183,6 +203,10 @@ impl Document {
             return None;
         }
         while let Some(step) = steps.next() {
+            if step.name != "comment" || step.id.is_some() {
+                node = index.find(self, node, Wanted::element(step.name, step.id))?;
+                continue;
+            }
             let target = if steps.peek().is_none() { usize::try_from(position).ok() } else { None };
             node = self.children(node).enumerate().find_map(|(index, child)| {
                 let is_other_position =

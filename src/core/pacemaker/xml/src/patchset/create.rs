@@ -69,12 +69,16 @@ impl Document {
     /// Adds created, modified and moved nodes in document order. A move comes after the changes below it.
     fn append_changes(&self, diff: &mut Document) {
         let mut walk = self.walk(self.root());
+        // the number of children that were left, for each open element and for the document
+        let mut positions = vec![0];
         while let Some(step) = walk.next() {
             match step {
                 Step::Enter(node) => {
+                    let position = positions.last().copied().unwrap_or(0);
+                    positions.push(0);
                     let marks = self.node(node).marks;
                     if marks.contains(Marks::CREATED) {
-                        self.append_creation(diff, node);
+                        self.append_creation(diff, node, position);
                         walk.skip_children();
                     } else if marks.intersects(Marks::DIRTY | Marks::HAS_NEW) {
                         self.append_modification(diff, node);
@@ -83,20 +87,23 @@ impl Document {
                     }
                 }
                 Step::Leave(node) => {
+                    positions.pop();
+                    let Some(position) = positions.last_mut() else { continue };
                     if self.node(node).marks.contains(Marks::MOVED) && !self.node(node).marks.contains(Marks::CREATED) {
                         let change = append_change(diff, "move", &self.path(node));
-                        diff.set_attribute(change, "position", &self.position(node).to_string());
+                        diff.set_attribute(change, "position", &position.to_string());
                     }
+                    *position += 1;
                 }
             }
         }
     }
 
     /// Adds a `create` change with the parent's path, the node's position, and a copy of the node and its descendants.
-    fn append_creation(&self, diff: &mut Document, node: NodeId) {
+    fn append_creation(&self, diff: &mut Document, node: NodeId, position: usize) {
         let parent = self.parent(node).map(|parent| self.path(parent));
         let change = append_change(diff, "create", parent.as_deref().unwrap_or("/"));
-        diff.set_attribute(change, "position", &self.position(node).to_string());
+        diff.set_attribute(change, "position", &position.to_string());
         diff.insert_copy(change, None, self, node);
     }
 
@@ -122,9 +129,7 @@ impl Document {
         }
         let result = diff.append_element(change, "change-result");
         let element = diff.append_element(result, self.name(node).unwrap_or_default());
-        for attribute in self.attributes(node) {
-            diff.set_attribute(element, attribute.name(), attribute.value());
-        }
+        diff.copy_attributes(element, self, node);
     }
 }
 

@@ -5,6 +5,7 @@
 
 mod apply;
 mod create;
+mod positions;
 mod v1;
 
 pub use create::Patchset;

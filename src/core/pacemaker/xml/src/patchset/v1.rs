@@ -14,7 +14,7 @@ use crate::{
     digest::patched_digest,
     document::Document,
     node::{Kind, NodeId},
-    text::is_change_metadata,
+    text::{Escapes, is_change_metadata},
     walk::{Step, Walk},
     xpath::XPath,
 };
@@ -64,7 +64,7 @@ impl Document {
             }
         }
         diff.set_attribute(root, "format", "1");
-        diff.set_attribute(root, "digest", &patched_digest(self));
+        diff.set_attribute(root, "digest", &patched_digest(self, Escapes::Legacy));
         Some(Patchset { diff, configuration })
     }
 
