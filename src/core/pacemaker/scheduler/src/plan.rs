@@ -144,7 +144,7 @@ impl Plan {
     }
 
     /// Chooses a node for each resource (`allocate_resources()`). Connections to remote nodes come first, because other
-    /// resources may run on those nodes.
+    /// resources may run on those nodes. Connections stay stopped if all of them have the names of cluster nodes.
     fn assign_resources(&mut self) {
         if self.status.options.placement != PlacementStrategy::Default {
             self.sort_resources();
@@ -153,7 +153,7 @@ impl Plan {
         let resources = self.status.resource_order.clone();
         let is_connection = |plan: &Plan, rsc: RscId| plan.status[rsc].is_connection;
         for rsc in resources.iter().copied() {
-            if is_connection(self, rsc) {
+            if is_connection(self, rsc) && self.status.has_remote_nodes() {
                 let target = self.status[rsc].partial_migration.map(|(_, target)| target);
                 self.assign(rsc, target);
             }

@@ -52,6 +52,9 @@ impl Plan {
     /// Orders all actions on remote and guest nodes relative to the starts and stops of their connections
     /// (`pcmk__order_remote_connection_actions()`).
     pub(crate) fn order_remote_actions(&mut self) {
+        if !self.status.has_remote_nodes() {
+            return;
+        }
         for id in self.newest_first() {
             let action = &self[id];
             let Some(rsc) = action.rsc else { continue };

@@ -75,7 +75,8 @@ impl HistoryEntry {
     /// Compares the times of two operations (`pe__is_newer_op()`). `same_node` says whether entries that do not name their node
     /// are from the same one. This is no total order.
     #[must_use]
-    pub fn compare(&self, other: &HistoryEntry, cib: &Document, same_node: bool) -> Ordering {
+    pub fn compare(&self, other: &HistoryEntry, input: &Input, same_node: bool) -> Ordering {
+        let cib = &input.cib;
         let node = |entry: &HistoryEntry| cib.attribute(entry.element, "on_node");
         let same_node = match (node(self), node(other)) {
             (Some(one), Some(other)) => one.eq_ignore_ascii_case(other),
@@ -87,12 +88,26 @@ impl HistoryEntry {
             (-1, -1) => Ordering::Equal,
             (0.., _) if same_node && calls.0 < calls.1 => Ordering::Less,
             (_, 0..) if same_node && calls.0 > calls.1 => Ordering::Greater,
+            (0.., 0..) if same_node && self.is_failure_after_step_back(other, input) => Ordering::Greater,
+            (0.., 0..) if same_node && other.is_failure_after_step_back(self, input) => Ordering::Less,
             (0.., 0..) => match (self.changed, other.changed) {
                 (Some(one), Some(other)) => one.cmp(&other),
                 _ => Ordering::Equal,
             },
             _ => self.compare_transitions(other, cib),
         }
+    }
+
+    /// Returns whether this is a failure that only seems older than another result of the same recurring call, because the
+    /// clock was set back between them. The other result then lies in the future. It must not hide the failure.
+    fn is_failure_after_step_back(&self, other: &HistoryEntry, input: &Input) -> bool {
+        let now = input.now.timestamp();
+        self.is_last_failure() && self.changed.zip(other.changed).is_some_and(|(own, other)| own <= now && now < other)
+    }
+
+    /// Returns whether this is the entry that keeps a resource's last failure.
+    pub(super) fn is_last_failure(&self) -> bool {
+        self.id.ends_with("_last_failure_0")
     }
 
     /// Compares two operations by their transition numbers, for when one has not ended. Within one transition or
@@ -145,7 +160,7 @@ impl History {
         // the reference starts from the last one
         unsorted.reverse();
         let mut order: Vec<usize> = (0..unsorted.len()).collect();
-        sort_list(&mut order, |one, other| unsorted[*one].compare(&unsorted[*other], cib, true));
+        sort_list(&mut order, |one, other| unsorted[*one].compare(&unsorted[*other], input, true));
         let mut places: Vec<Option<HistoryEntry>> = unsorted.into_iter().map(Some).collect();
         let entries: Vec<HistoryEntry> = order.into_iter().filter_map(|index| places[index].take()).collect();
         let (start, last_stop) = active_range(&entries);

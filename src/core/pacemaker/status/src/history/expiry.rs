@@ -13,7 +13,7 @@ impl Status {
     /// resource's parameters changed since its last failure.
     pub(super) fn check_expiry(&mut self, rsc: RscId, node: NodeId, entry: &HistoryEntry) -> bool {
         let now = self.input.now.timestamp();
-        let is_last_failure = entry.id.ends_with("_last_failure_0");
+        let is_last_failure = entry.is_last_failure();
         let (mut is_expired, mut reset, mut unexpired) = (false, None, 0);
         let timeout = self[rsc].failure_timeout;
         if let Some(changed) = entry.changed.filter(|_| timeout > 0) {

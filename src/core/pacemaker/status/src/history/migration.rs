@@ -50,7 +50,7 @@ impl Status {
         self.recorded_operations(node, rsc).iter().any(|other| {
             other.element != entry.element
                 && matches!(other.task, Task::Start | Task::Stop | Task::MigrateTo | Task::MigrateFrom)
-                && other.compare(entry, &self.input.cib, same_node) == Ordering::Greater
+                && other.compare(entry, &self.input, same_node) == Ordering::Greater
         })
     }
 
@@ -70,7 +70,7 @@ impl Status {
         self.has_newer_action(rsc, node, entry, same_node)
             || self
                 .find_successful(rsc, node, &Task::Monitor, None, ocf::NOT_RUNNING)
-                .is_some_and(|monitor| monitor.compare(entry, &self.input.cib, same_node) == Ordering::Greater)
+                .is_some_and(|monitor| monitor.compare(entry, &self.input, same_node) == Ordering::Greater)
     }
 
     /// Applies a successful `migrate_to` (`unpack_migrate_to_success()`). Depending on the target's `migrate_from`,

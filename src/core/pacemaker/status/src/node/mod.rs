@@ -99,6 +99,12 @@ impl Status {
         self.node_order.iter().copied()
     }
 
+    /// Returns whether any node is a remote node or a guest. A connection with the name of a cluster node creates none.
+    #[must_use]
+    pub fn has_remote_nodes(&self) -> bool {
+        self.has_remote_nodes
+    }
+
     /// Returns the node with a name. Ignores case.
     #[must_use]
     pub fn find_node(&self, name: &str) -> Option<NodeId> {

@@ -11,6 +11,7 @@ impl Status {
     /// Creates a node (`pe_create_node()`). Returns `None` if there are too many.
     pub(crate) fn create_node(&mut self, id: &str, name: &str, kind: NodeKind, score: i32) -> Option<NodeId> {
         let node = NodeId::new(self.nodes.len())?;
+        self.has_remote_nodes |= kind == NodeKind::Remote;
         let kind_name = if kind == NodeKind::Remote { "remote" } else { "cluster" };
         self.nodes.push(Node {
             id: id.to_owned(),
@@ -40,10 +41,10 @@ impl Status {
             is_unpacked: false,
         });
         let names = &self.nodes;
-        // nodes are kept sorted; a new one comes before those with the same name
+        // nodes are kept sorted; a new one comes before those with the same name, so it is the one that the name finds
         let place = self.node_order.partition_point(|other| compare_names(&names[other.index()].name, name).is_lt());
         self.node_order.insert(place, node);
-        self.node_names.entry(name.to_ascii_lowercase()).or_insert(node);
+        self.node_names.insert(name.to_ascii_lowercase(), node);
         Some(node)
     }
 

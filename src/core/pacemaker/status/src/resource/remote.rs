@@ -161,7 +161,7 @@ impl Status {
     /// Returns the connection to the guest that a resource contains (`pe__resource_contains_guest_node()`).
     #[must_use]
     pub fn guest_connection(&self, container: RscId) -> Option<RscId> {
-        self[container].fillers.iter().copied().find(|filler| self[*filler].is_connection)
+        self[container].fillers.iter().copied().find(|filler| self[*filler].is_connection && self.has_remote_nodes())
     }
 
     /// Returns whether a resource is the connection to a remote node that is no guest (`pe__resource_is_remote_conn()`).
