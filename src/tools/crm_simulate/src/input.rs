@@ -98,10 +98,17 @@ fn read_file(path: &Path) -> Result<Document, InputError> {
     read_plain(path).map_err(|error| InputError::File(name, error))
 }
 
+/// Returns the file of the shadow CIB that the environment selects, if any. It stands in for the running cluster.
+#[must_use]
+pub fn active_shadow() -> Option<PathBuf> {
+    let name = env::var_os("CIB_shadow").filter(|name| !name.is_empty())?;
+    Some(shadow_file(&name, Path::new(sys_cib::FOLDER), &mut Vec::new()))
+}
+
 /// Returns the CIB that the environment selects: a shadow CIB, a file, or by default that of the running cluster (`cib_new()`).
 fn read_live() -> Result<Document, InputError> {
-    if let Some(name) = env::var_os("CIB_shadow").filter(|name| !name.is_empty()) {
-        return read_file(&shadow_file(&name, Path::new(sys_cib::FOLDER), &mut Vec::new()));
+    if let Some(path) = active_shadow() {
+        return read_file(&path);
     }
     match env::var_os("CIB_file") {
         Some(path) => read_file(&PathBuf::from(path)),

@@ -12,7 +12,7 @@ mod profile;
 mod simulate;
 
 pub use arguments::{Command, Depth, Format, Options, Refusal, Sections, Source, parse, quote};
-pub use input::{InputError, Reader};
+pub use input::{InputError, Reader, active_shadow};
 pub use output::{Output, Text, version};
 pub use profile::profile;
 pub use simulate::{Report, report};

@@ -3,8 +3,11 @@
 
 use core_log::level_name;
 use core_types::{Level, LogLine};
-use core_xml::{Document, Form};
-use crm_simulate::{Command, Options, Output, Reader, Refusal, Report, exit, parse, profile, quote, report, version};
+use core_xml::{Document, Escapes, Form, cib_digest};
+use crm_simulate::{
+    Command, Options, Output, Reader, Refusal, Report, Source, active_shadow, exit, parse, profile, quote, report,
+    version,
+};
 use nix::errno::Errno;
 use std::{
     fs, io,
@@ -54,9 +57,15 @@ fn run(options: &Options, request: &str) -> Result<u8, Failure> {
         let opened = fs::OpenOptions::new().append(true).create(true).open(path);
         opened.map_err(|error| (exit::NO_SUCH_OBJECT, describe_write_error(path, &error)))?;
     }
+    // events and simulated actions change a shadow CIB, also without --in-place
+    let shadow = if options.source == Source::Live { active_shadow() } else { None };
+    let shadow = shadow.map(|path| (path, cib_digest(&cib, cib.root())));
     let report = report(cib, options, &clock, request);
     print_log(&report.log, options.verbosity);
-    let code = write_files(&report, options).map_or_else(
+    let result = &report.output.cib;
+    let changed_shadow =
+        shadow.filter(|(_, before)| *before != cib_digest(result, result.root())).map(|(path, _)| path);
+    let code = write_files(&report, options, changed_shadow.as_ref()).map_or_else(
         |(code, reason)| {
             sys_os::print_error(format_args!("crm_simulate: {reason}\n"));
             code
@@ -95,9 +104,15 @@ fn print_log(log: &[LogLine], verbosity: u8) {
     }
 }
 
-/// Writes the CIBs, the graph and the drawing that the options request. Stops at the first error.
-fn write_files(report: &Report, options: &Options) -> Result<(), Failure> {
-    let text = |document: &Document| document.text(document.root(), Form::Formatted);
+/// Writes the CIBs, the graph and the drawing that the options request, and the result to `shadow`. Stops at the first
+/// error.
+fn write_files(report: &Report, options: &Options, shadow: Option<&PathBuf>) -> Result<(), Failure> {
+    for path in options.output.iter().chain(shadow) {
+        let written = sys_cib::write_plain(path, &report.output.cib);
+        written.map_err(|error| (exit::NO_SUCH_OBJECT, describe_write_error(path, &error)))?;
+    }
+    let escapes = Escapes::of_cib(&report.output.cib);
+    let text = |document: &Document| document.text_with(document.root(), Form::Formatted, escapes);
     // a large CIB becomes a text only if it is wanted
     let write = |path: &Option<PathBuf>, content: &dyn Fn() -> Option<String>, code| match path {
         None => Ok(()),
@@ -106,7 +121,6 @@ fn write_files(report: &Report, options: &Options) -> Result<(), Failure> {
             Some(content) => fs::write(path, content).map_err(|error| (code, describe_write_error(path, &error))),
         },
     };
-    write(&options.output, &|| Some(text(&report.output.cib)), exit::NO_SUCH_OBJECT)?;
     write(&options.input, &|| report.input.as_ref().map(text), exit::NO_SUCH_OBJECT)?;
     write(&options.graph, &|| report.graph.as_ref().map(text), exit::IO)?;
     write(&options.dot, &|| report.dot.clone(), exit::IO)

@@ -220,3 +220,41 @@ fn without_times(text: &str) -> String {
     }
     kept
 }
+
+#[test]
+fn compressed_files_are_read_whatever_their_names_are() {
+    let Some(folder) = folder("compressed") else { return };
+    for (program, name) in [("gzip", "cib.xml.gz"), ("gzip", "cib.xml"), ("xz", "cib.xz")] {
+        let packed =
+            Command::new(program).arg("-c").arg(own_case("small-preferences")).output().expect("it is installed");
+        fs::write(folder.join(name), packed.stdout).expect("the file can be written");
+        assert_eq!(run(SYSTOLE, &["-Sx", name], &folder).code, Some(0), "{name}");
+        assert_equal(&["-Sx", name], &folder);
+    }
+}
+
+#[test]
+fn a_shadow_cib_is_changed_and_a_file_in_its_role_is_not() {
+    let Some(folder) = folder("shadow") else { return };
+    for (variable, options, is_changed) in [
+        ("CIB_shadow=test", "-LX --node-up=new", true),
+        ("CIB_shadow=test", "-LS --node-up=new", true),
+        ("CIB_shadow=test", "-L --node-up=new", true),
+        ("CIB_shadow=test", "-LR", false),
+        ("CIB_file=shadow.test", "-LX --node-up=new", false),
+    ] {
+        for program in [REFERENCE, SYSTOLE] {
+            let (original, shadow) = (own_case("small-preferences"), folder.join("shadow.test"));
+            fs::copy(&original, &shadow).expect("the file can be written");
+            let arguments: Vec<&str> = [variable, program].into_iter().chain(options.split(' ')).collect();
+            assert_eq!(run("env", &arguments, &folder).code, Some(0), "{arguments:?}");
+            let text = fs::read_to_string(&shadow).expect("the file is there");
+            assert_eq!(text.contains("uname=\"new\""), is_changed, "{arguments:?}");
+            assert_eq!(
+                fs::read_to_string(original).is_ok_and(|original| original != text),
+                is_changed,
+                "{arguments:?}"
+            );
+        }
+    }
+}
