@@ -3,7 +3,7 @@
 use crate::{
     Result, clusters,
     combinations::{self, Suite},
-    deb, headers, layout, packages, pages, prototypes, run,
+    cts_cli, deb, headers, layout, packages, pages, prototypes, run,
     stage::{self, Stage},
     tally::{Parts, Tally},
     test_programs,
@@ -12,6 +12,7 @@ use std::{
     cmp::Reverse,
     path::PathBuf,
     process::Command,
+    thread,
     time::{Duration, Instant},
 };
 use testkit::{
@@ -62,20 +63,7 @@ pub(crate) fn check(only: &str) -> Result<()> {
     // The tests' build: a release build takes as long as a third of all this, and `make demo` has one.
     let stage = if parts.begin("stage") { stage::stage_for_tests() } else { Stage::for_tests() };
     match stage {
-        Ok(stage) => {
-            if parts.begin("ABI") {
-                check_abi(&mut tally, &stage);
-            }
-            if parts.begin("Debian packages") {
-                deb::check::check(&mut tally, &stage);
-            }
-            if parts.begin("C programs and tools in all combinations") {
-                compare_with_reference(&mut tally, &stage, None);
-            }
-            if parts.begin("clusters of the reference and Systole, with faults") {
-                run_short_clusters(&mut tally, &stage);
-            }
-        }
+        Ok(stage) => check_staged(&mut tally, &mut parts, &stage),
         Err(reason) => {
             tally.fail(&format!("stage: {reason}"));
             // Without staged files there is nothing to compare with the reference.
@@ -87,6 +75,33 @@ pub(crate) fn check(only: &str) -> Result<()> {
         return Err(format!("no part's name contains `{only}`"));
     }
     tally.print_summary()
+}
+
+/// Runs the parts that need staged files. pacemaker's tests of its tools run beside the others, which mostly wait.
+fn check_staged(tally: &mut Tally, parts: &mut Parts, stage: &Stage) {
+    const TOOLS: &str = "pacemaker's tests of its tools (cts-cli)";
+    let source = parts.is_wanted(TOOLS).then(|| lan::skip_reason().map_or_else(packages::pacemaker_source, Err));
+    thread::scope(|scope| {
+        let tools = source.map(|source| source.map(|source| scope.spawn(move || cts_cli::run_with(&source, stage))));
+        if parts.begin("ABI") {
+            check_abi(tally, stage);
+        }
+        if parts.begin("Debian packages") {
+            deb::check::check(tally, stage);
+        }
+        if parts.begin("C programs and tools in all combinations") {
+            compare_with_reference(tally, stage, None);
+        }
+        if parts.begin("clusters of the reference and Systole, with faults") {
+            run_short_clusters(tally, stage);
+        }
+        let Some(tools) = tools.filter(|_| parts.begin(TOOLS)) else { return };
+        match tools.map(|running| running.join().expect("the thread does not panic")) {
+            Ok(Ok(summary)) => tally.pass(&format!("cts-cli: {summary}")),
+            Ok(Err(differences)) => tally.fail(&format!("cts-cli:\n{differences}")),
+            Err(reason) => tally.skip(&format!("cts-cli: {reason}")),
+        }
+    });
 }
 
 /// Compares headers, C programs and tools, or only one folder's programs, with the staged files. Skips tests whose files are

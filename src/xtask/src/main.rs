@@ -27,6 +27,7 @@ mod check;
 mod clusters;
 mod combinations;
 mod crates;
+mod cts_cli;
 mod deb;
 mod debian_13;
 mod debootstrap;

@@ -1,7 +1,7 @@
 //! `make pacemaker`: runs Debian's pacemaker and quorum device on clusters of Systole's corosync and mixed ones, with faults.
 
 use crate::{
-    Result, builds,
+    Result, builds, cts_cli,
     deb::migration,
     layout, packages, run,
     stage::{self, Stage},
@@ -73,14 +73,6 @@ fn test_shells() -> Result<()> {
 /// The name of the part that runs pacemaker's own tests of its tools.
 const TOOLS: &str = "tools";
 
-/// Runs pacemaker's own tests of its command-line tools (the test `cts` of `capi-cib`). Downloads pacemaker's sources
-/// first.
-fn test_tools() -> Result<()> {
-    let mut cargo = run::cargo();
-    cargo.env("PACEMAKER_SOURCE", packages::pacemaker_source()?);
-    run::run(cargo.args(["test", "--package", "capi-cib", "--test", "cts", "--", "--ignored", "--nocapture"]))
-}
-
 /// The name of the part that migrates a cluster to Systole's packages and back.
 const MIGRATION: &str = "migration";
 
@@ -93,7 +85,8 @@ pub(crate) fn pacemaker(only: &str, staged: bool) -> Result<()> {
         return Ok(());
     }
     let (mut passed, mut failed, mut skipped) = (0, 0, 0);
-    let alone = [(SHELLS, test_shells as fn() -> Result<()>), (TOOLS, test_tools), (MIGRATION, migration::migrate)];
+    let alone: [(&str, &dyn Fn() -> Result<()>); 3] =
+        [(SHELLS, &test_shells), (TOOLS, &|| cts_cli::run(&stage)), (MIGRATION, &migration::migrate)];
     for (name, run) in alone.into_iter().filter(|(name, _)| only.is_empty() || *name == only) {
         match run() {
             Ok(()) => passed += 1,
@@ -163,7 +156,7 @@ pub(crate) fn start_hosts_in(
 }
 
 /// Systole's daemons of pacemaker: the letter of hosts that run it, its name, and the path of Debian's.
-const DAEMONS: [(char, &str, &str); 7] = [
+pub(crate) const DAEMONS: [(char, &str, &str); 7] = [
     ('p', "pacemakerd", LAUNCHER_PATH),
     ('b', "pacemaker-based", CIB_MANAGER_PATH),
     ('e', "pacemaker-execd", EXECUTOR_PATH),

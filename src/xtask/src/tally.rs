@@ -70,9 +70,13 @@ impl Parts {
     pub(crate) fn new(only: &str) -> Parts {
         Parts { only: only.to_owned(), run: Vec::new() }
     }
+    /// Returns whether a part is to be run.
+    pub(crate) fn is_wanted(&self, name: &str) -> bool {
+        name.contains(&self.only)
+    }
     /// Begins a part, which ends when the next one begins. Returns false if it is to be left out.
     pub(crate) fn begin(&mut self, name: &'static str) -> bool {
-        let wanted = name.contains(&self.only);
+        let wanted = self.is_wanted(name);
         if wanted {
             println!("\n== {name}");
             self.run.push(Part { name, begin: Instant::now(), processor: processor_time(), details: Vec::new() });

@@ -1,0 +1,49 @@
+//! Runs pacemaker's own tests of its command-line tools (`cts/cts-cli`) with all of Systole's libraries and programs. The
+//! script compares each output with the one in pacemaker's sources.
+
+use crate::{Result, layout, pacemaker::DAEMONS, packages, stage::Stage};
+use std::{fs, io, path::Path};
+use testkit::{host::Host, pacemaker};
+
+/// Prepares the script of the sources in `$2` as pacemaker's build does, and runs it in the folder `$1`. The lowest priority
+/// leaves the processors to other tests. After a failure, prints the differences.
+const SESSION: &str = r#"
+cp -r "$2/cts/cli" "$1" && cd "$1" || exit
+sed -e 's|@BASH_PATH@|/bin/bash|' -e 's|@CRM_DAEMON_DIR@|/usr/lib/pacemaker|g' -e 's|@CRM_SCHEMA_DIRECTORY@|/usr/share/pacemaker|' \
+  "$2/cts/cts-cli.in" > cts-cli
+nice -n 19 timeout 1200 bash ./cts-cli > summary 2>&1 && exec tail -n 1 summary
+grep -v '^\* Passed' summary
+for output in /tmp/cts-cli.*.??????????; do
+  diff -wu "cli/regression.$(echo "$output" | cut -d . -f 2).exp" "$output" | head -n 40
+done
+exit 1"#;
+
+/// Runs the tests on a virtual host. `source` is the folder with pacemaker's sources. Returns the script's last line.
+pub(crate) fn run_with(source: &Path, stage: &Stage) -> Result<String> {
+    let folder = layout::target()?.join("cts-cli");
+    let _ignored = fs::remove_dir_all(&folder); // it only exists after an earlier run
+    fs::create_dir_all(&folder).map_err(|error| format!("{}: {error}", folder.display()))?;
+    let host = start_host(stage).map_err(|error| format!("no virtual host: {error}"))?;
+    let mut command = host.command("bash");
+    command.args(["-c", SESSION, "bash"]).arg(&folder).arg(source);
+    command.env("LD_LIBRARY_PATH", &stage.libdir).env("LC_ALL", "C").env_remove("TMPDIR");
+    let output = command.output().map_err(|error| error.to_string())?;
+    let printed = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).trim_end().to_owned();
+    if output.status.success() { Ok(printed) } else { Err(printed) }
+}
+
+/// Downloads pacemaker's sources if necessary, runs the tests and prints their number.
+pub(crate) fn run(stage: &Stage) -> Result<()> {
+    println!("cts-cli: {}", run_with(&packages::pacemaker_source()?, stage)?);
+    Ok(())
+}
+
+/// Starts a host on which the staged programs replace Debian's.
+fn start_host(stage: &Stage) -> io::Result<Host> {
+    let host = pacemaker::boot(&[])?;
+    let daemons = DAEMONS.map(|(_, name, path)| (name, path));
+    for (name, path) in daemons.into_iter().chain([("crm_simulate", "/usr/sbin/crm_simulate")]) {
+        pacemaker::replace(&host, path, &stage.program(name))?;
+    }
+    Ok(host)
+}
