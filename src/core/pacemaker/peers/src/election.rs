@@ -11,7 +11,7 @@ use core_messages::{cib::FEATURE_SET, election::Vote};
 use core_xml::compare_versions;
 use std::{cmp::Ordering, collections::BTreeSet, time::Duration};
 
-/// Time after which a member that voted wins without the missing votes.
+/// Default time after which a member that voted wins without the missing votes.
 const TIMEOUT: Duration = Duration::from_secs(120);
 /// Time after a loss in which a member does not stand again: the better member will win.
 const LOSS_DAMPENING: Duration = Duration::from_secs(2);
@@ -72,6 +72,8 @@ pub struct Election {
     /// When to send a vote that exceeded the limit.
     postponed: Option<Duration>,
     can_win: bool,
+    /// Time after which the local node wins without the missing votes.
+    timeout: Duration,
 }
 
 impl Election {
@@ -90,6 +92,7 @@ impl Election {
             storm: (Duration::ZERO, 0),
             postponed: None,
             can_win: true,
+            timeout: TIMEOUT,
         }
     }
 
@@ -116,13 +119,18 @@ impl Election {
         self.can_win = can_win;
     }
 
+    /// Sets the time after which later rounds end without the missing votes.
+    pub fn set_timeout(&mut self, timeout: Duration) {
+        self.timeout = timeout;
+    }
+
     /// Starts a new round of the election. Returns the local node's vote.
     pub fn start(&mut self, clocks: Clocks) -> Step {
         let age = self.own_age(clocks);
         self.round = self.round.checked_add(1).unwrap_or(1);
         self.standing = Standing::Voting;
         self.voters.clear();
-        self.deadline = Some(clocks.now + TIMEOUT);
+        self.deadline = Some(clocks.now + self.timeout);
         (self.loss, self.postponed) = (None, None);
         Step::Vote(Vote::new(self.own.node, self.round, age))
     }

@@ -1,4 +1,4 @@
-//! Messages between pacemaker's daemons on different nodes, the membership of their groups, and elections.
+//! Messages between pacemaker's daemons on different nodes, the identity of nodes, the membership of groups, and elections.
 //!
 //! Replaces `lib/cluster/cpg.c` and `membership.c` (2.1.5). All daemons of a kind are members of one CPG group, which delivers
 //! every message to all members in the same order. A message for one node contains its name. The others ignore it.
@@ -9,6 +9,8 @@
 pub mod election;
 mod members;
 mod message;
+mod nodes;
 
 pub use members::{Change, Members};
 pub use message::{DecodeError, HEADER_SIZE, Host, Kind, PeerMessage, decode, encode};
+pub use nodes::{Learned, Node, Nodes};

@@ -1,9 +1,8 @@
 //! Members of a CPG group and the names of their nodes.
 
-use crate::Host;
+use crate::{Host, Node, Nodes};
 use core_cpg::wire::{Address, reason};
 use core_types::{Level, LogLine};
-use std::collections::BTreeMap;
 
 /// The reference's function that logs changes of a group.
 const MEMBERSHIP: &str = "pcmk_cpg_membership";
@@ -21,7 +20,6 @@ pub struct Change<'a> {
 
 #[derive(Clone, Debug, Default)]
 struct Peer {
-    name: Option<String>,
     is_member: bool,
     /// The node's processes in the group.
     pids: Vec<u32>,
@@ -33,7 +31,7 @@ pub struct Members {
     group: String,
     own: Host,
     pid: u32,
-    peers: BTreeMap<u32, Peer>,
+    peers: Nodes<Peer>,
     /// Number of changes so far, for the log.
     changes: u32,
 }
@@ -42,8 +40,8 @@ impl Members {
     /// Creates the membership of a group that the process `pid` on node `own` has joined. Counts it as a member immediately.
     #[must_use]
     pub fn new(group: &str, own: Host, pid: u32) -> Members {
-        let own_peer = Peer { name: Some(own.name.clone()), is_member: true, pids: vec![pid] };
-        Members { group: group.to_owned(), peers: BTreeMap::from([(own.node, own_peer)]), own, pid, changes: 0 }
+        let own_peer = Peer { is_member: true, pids: vec![pid] };
+        Members { group: group.to_owned(), peers: Nodes::new(own.clone(), own_peer), own, pid, changes: 0 }
     }
 
     /// Returns the local node.
@@ -55,38 +53,31 @@ impl Members {
     /// Returns the number of nodes with a member of the group.
     #[must_use]
     pub fn active_count(&self) -> usize {
-        self.peers.values().filter(|peer| peer.is_member).count()
+        self.peers.iter().filter(|peer| peer.is_member).count()
     }
 
     /// Returns the nodes with a member of the group, in the order of their ids. Names may still be empty.
     #[must_use]
     pub fn hosts(&self) -> Vec<Host> {
-        let members = self.peers.iter().filter(|(_, peer)| peer.is_member);
-        members.map(|(node, peer)| Host { node: *node, name: peer.name.clone().unwrap_or_default() }).collect()
+        self.peers.iter().filter(|peer| peer.is_member).map(|peer| peer.host().clone()).collect()
     }
 
     /// Returns the node with a name. Its id is 0 if the name is unknown.
     #[must_use]
     pub fn host(&self, name: &str) -> Host {
-        let has_name = |peer: &Peer| peer.name.as_deref().is_some_and(|known| known.eq_ignore_ascii_case(name));
-        let node = self.peers.iter().find(|(_, peer)| has_name(peer)).map_or(0, |(node, _)| *node);
-        Host { node, name: name.to_owned() }
+        Host { node: self.peers.find(name).map_or(0, Node::id), name: name.to_owned() }
     }
 
     /// Returns the name of a node, if known.
     #[must_use]
     pub fn name(&self, node: u32) -> Option<&str> {
-        self.peers.get(&node)?.name.as_deref()
+        Some(self.peers.get(node)?.name()).filter(|name| !name.is_empty())
     }
 
-    /// Stores the name of a known node that has none yet, and removes any other node with that name. Returns whether it
-    /// stored the name.
+    /// Stores the name of a known node. What a node says about itself replaces the name from corosync's configuration. Returns
+    /// whether the name has changed.
     pub fn set_name(&mut self, node: u32, name: &str) -> bool {
-        let Some(peer) = self.peers.get_mut(&node).filter(|peer| peer.name.is_none()) else { return false };
-        peer.name = Some(name.to_owned());
-        let has_name = |other: &Peer| other.name.as_deref().is_some_and(|known| known.eq_ignore_ascii_case(name));
-        self.peers.retain(|other, peer| *other == node || !has_name(peer));
-        true
+        self.peers.get(node).is_some() && self.peers.learn(&Host { node, name: name.to_owned() }).has_changed
     }
 
     /// Returns the members without the nodes on which a change brings a new process, or `None` if there is no such node.
@@ -96,7 +87,7 @@ impl Members {
     #[must_use]
     pub fn hosts_before(&self, change: Change<'_>) -> Option<Vec<Host>> {
         let is_replaced = |node: u32| {
-            let is_new = |member: &Address| self.peers.get(&node).is_some_and(|peer| !peer.pids.contains(&member.pid));
+            let is_new = |member: &Address| self.peers.get(node).is_some_and(|peer| !peer.pids.contains(&member.pid));
             node != self.own.node && change.members.iter().any(|member| member.nodeid == node && is_new(member))
         };
         let (replaced, others): (Vec<Host>, _) = self.hosts().into_iter().partition(|host| is_replaced(host.node));
@@ -119,9 +110,10 @@ impl Members {
         for member in change.members {
             self.confirm_member(&event, member, name_of, &mut lines);
         }
-        for (node, peer) in &mut self.peers {
+        for peer in self.peers.iter_mut() {
+            let node = peer.id();
             peer.pids =
-                change.members.iter().filter(|member| member.nodeid == *node).map(|member| member.pid).collect();
+                change.members.iter().filter(|member| member.nodeid == node).map(|member| member.pid).collect();
         }
         self.changes = self.changes.wrapping_add(1);
         let is_in = change.members.iter().any(|member| member.nodeid == self.own.node && member.pid == self.pid);
@@ -150,7 +142,7 @@ impl Members {
             "node_left",
             format!("{event} {name} (node {node} pid {pid}) left{reason}"),
         ));
-        if self.peers.remove(&node).is_some_and(|peer| peer.is_member) {
+        if self.peers.remove(node).is_some_and(|peer| peer.is_member) {
             log_state_change(&name, node, "node_left", ("offline", "lost", "member"), lines);
         }
     }
@@ -169,7 +161,7 @@ impl Members {
             let text = format!("{event} detected duplicate local pid {pid}");
             return lines.push(LogLine::new(Level::Warning, MEMBERSHIP, text));
         }
-        self.peers.entry(node).or_default();
+        self.peers.get_or_add(node);
         if self.name(node).is_none()
             && let Some(name) = name_of(node)
         {
@@ -178,7 +170,7 @@ impl Members {
         }
         let name = self.log_name(node);
         lines.push(LogLine::new(Level::Info, MEMBERSHIP, format!("{event} {name} (node {node} pid {pid}) is member")));
-        let peer = self.peers.entry(node).or_default();
+        let peer = self.peers.get_or_add(node);
         if !std::mem::replace(&mut peer.is_member, true) {
             log_state_change(&name, node, MEMBERSHIP, ("online", "member", "unknown"), lines);
         }
@@ -186,10 +178,8 @@ impl Members {
 
     /// Returns a node's name for the log.
     fn log_name(&self, node: u32) -> String {
-        match self.peers.get(&node) {
-            None => "unknown node".to_owned(),
-            Some(peer) => peer.name.clone().unwrap_or_else(|| "peer node".to_owned()),
-        }
+        let default = if self.peers.get(node).is_some() { "peer node" } else { "unknown node" };
+        self.name(node).unwrap_or(default).to_owned()
     }
 }
 
@@ -304,11 +294,12 @@ mod tests {
         let mut members = members();
         members.change(Change { members: &[at(1), at(5), at(6)], left: &[], joined: &[] }, &name_of);
         assert_eq!(members.name(5), None);
-        members.set_name(5, "n5");
-        members.set_name(5, "other");
+        assert!(members.set_name(5, "as-in-an-old-configuration") && members.set_name(5, "n5"));
+        assert!(!members.set_name(5, "n5") && !members.set_name(9, "n9"));
         assert_eq!(members.host("n5").node, 5);
         members.set_name(6, "n5");
         assert_eq!(members.host("n5").node, 6);
         assert_eq!(members.name(5), None);
+        assert_eq!(members.active_count(), 3);
     }
 }
