@@ -33,7 +33,7 @@ const TRAPS: [Trap; 12] = [
         name: "the controller forgets nodes that left",
         file: "controller/src/membership.rs",
         place: "«controller.lose_controller(id)»",
-        wrong: "controller.lose_controller(id); controller.peers.0.remove(&id);",
+        wrong: "controller.lose_controller(id); controller.peers.remove(id);",
     },
     Trap {
         name: "a node does not count its own vote",
@@ -68,7 +68,7 @@ const TRAPS: [Trap; 12] = [
     Trap {
         name: "the result of a recurring operation counts as late",
         file: "controller/src/transition/events.rs",
-        place: "«outcome.status == ExecStatus::Cancelled»",
+        place: "«outcome.status == ExecStatus::Cancelled» && !is_active",
         wrong: "true",
     },
     Trap {
@@ -79,9 +79,9 @@ const TRAPS: [Trap; 12] = [
     },
     Trap {
         name: "requests stay open when the fencer dies",
-        file: "controller/src/fencing.rs",
-        place: "«controller.fencing.open.remove(&number)» else",
-        wrong: "controller.fencing.open.remove(&number).filter(|_| result.is_some())",
+        file: "controller/src/fencing/requests.rs",
+        place: "«controller.end_request(number, &lost)»",
+        wrong: "controller.stop_timer(Timer::Fencing(FencingTimer::Result(number)))",
     },
     Trap {
         name: "the history is not ordered by the numbers of calls",
@@ -91,8 +91,8 @@ const TRAPS: [Trap; 12] = [
     },
     Trap {
         name: "a join writes a node's history without deleting the former one",
-        file: "controller/src/join.rs",
-        place: "«format!(\"{path}/lrm\")»",
+        file: "controller/src/join/leader.rs",
+        place: "    «format!(\"{path}/lrm\")»",
         wrong: "format!(\"{path}/nothing\")",
     },
     Trap {

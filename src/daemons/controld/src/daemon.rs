@@ -3,7 +3,7 @@
 use crate::{
     agents, attributes,
     executor::Executor,
-    fencer::{self, Order},
+    fencer::Fencer,
     load::LoadMeter,
     machine::Machine,
     queues::{Queue, RETRY_DELAY, Worker},
@@ -46,6 +46,14 @@ const LOAD_INTERVAL: Duration = Duration::from_secs(30);
 /// Maximum time for the last changes of the CIB when the daemon ends.
 const LAST_CHANGES_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// How the daemon ends.
+#[derive(Clone, Copy)]
+struct Exit {
+    code: u8,
+    /// Whether the last changes are sent and the group is left in order.
+    is_orderly: bool,
+}
+
 /// The controller.
 pub(crate) struct Daemon {
     connections: Connections,
@@ -55,17 +63,19 @@ pub(crate) struct Daemon {
     quorum: Cell<Option<Quorum>>,
     cib: CibQueue,
     alerts: Alerts,
+    /// The connection on which the alerts are read.
+    alerts_cib: sys_pcmk::Cib,
     spawner: Arc<Spawner>,
     executor: Executor,
     /// Requests to the executor, with the controller's numbers.
     commands: Queue<(u32, Command)>,
     remotes: Rc<Remotes>,
-    fencer: Worker<Order>,
+    fencer: Rc<Fencer>,
     attributes: Worker<Document>,
     scheduler: Worker<PlanRequest>,
     clients: RefCell<BTreeMap<ClientId, Peer>>,
     last_event: Cell<i32>,
-    exit_code: Cell<Option<u8>>,
+    exit: Cell<Option<Exit>>,
     /// Wakes the task that reads alerts from the CIB.
     alerts_changed: Notify,
 }
@@ -73,33 +83,32 @@ pub(crate) struct Daemon {
 /// Returns what the state machine has to know about this node and the cluster. Returns `None` if no UUID can be
 /// created.
 fn settings(logger: &Logger) -> Option<Settings> {
-    let is_respawned = sys_pcmk::is_respawned();
     Some(Settings {
         id: sys_os::uuid().ok()?,
-        fencer_client: format!("{}.{}", fencer::CLIENT, std::process::id()),
+        fencer_client: format!("{}.{}", crate::fencer::CLIENT, std::process::id()),
         nodes: sys_pcmk::configured_nodes(logger),
         cluster_name: sys_pcmk::cluster_name(logger),
         has_watchdog: sys_pcmk::sbd_pid().is_some(),
-        // a restarted controller finds the state that its node has now
-        start_state: option("node_start_state").filter(|_| !is_respawned),
-        is_restarted: is_respawned,
+        sbd_timeout: std::env::var("SBD_WATCHDOG_TIMEOUT").ok(),
+        start_state: option("node_start_state"),
+        is_restarted: sys_pcmk::is_respawned(),
         cores: std::thread::available_parallelism().map_or(1, |cores| u32::try_from(cores.get()).unwrap_or(1)),
-        jobs_max: option("node_action_limit").and_then(|text| text.parse().ok()),
+        jobs_max: option("node_action_limit"),
+        cib_timeout: option("cib_timeout"),
+        remote_port: option("remote_port"),
     })
 }
 
 impl Daemon {
-    /// Connects to corosync and to the other daemons. Joins the group first, so that others see soon that this controller is back.
-    /// Returns the exit code if this fails.
+    /// Connects to corosync and to the other daemons. Returns the exit code if this fails.
+    ///
+    /// A restarted controller joins the group first, so that others see soon that it is back. A new one joins last: elections and
+    /// joins wait for all members.
     pub(crate) async fn connect(environment: Environment, spawner: Spawner, logger: Rc<Logger>) -> Result<Daemon, u8> {
         const FUNCTION: &str = "do_ha_control";
-        let cluster = Cluster::join(controller::NAME, Kind::Controller, logger.clone()).ok_or(exit::FATAL)?;
+        let join = || Cluster::join(controller::NAME, Kind::Controller, logger.clone()).ok_or(exit::FATAL);
+        let early = sys_pcmk::is_respawned().then(join).transpose()?;
         let buffer = environment.buffer as usize;
-        let quorum = quorum::connect();
-        if quorum.is_none() {
-            logger.log(Level::Error, FUNCTION, "Corosync quorum is not configured");
-            return Err(exit::FATAL);
-        }
         let mut cib = None;
         for _ in 0..ATTEMPTS {
             cib = CibQueue::connect(controller::NAME, buffer).await;
@@ -109,15 +118,27 @@ impl Daemon {
             tokio::time::sleep(RETRY_DELAY).await;
         }
         let executor = Executor::connect(buffer).await;
-        let (Some(cib), Some(executor), Some(settings)) = (cib, executor, settings(&logger)) else {
+        let (Some(cib), Some(executor)) = (cib, executor) else {
             logger.log(Level::Error, FUNCTION, "Could not connect to the CIB manager and the executor");
             return Err(exit::ERROR);
         };
+        // the first events need them
+        let alerts = Alerts::new(controller::NAME, buffer, logger.clone());
+        let alerts_cib = sys_pcmk::Cib::connect(controller::NAME, buffer).await.ok_or(exit::ERROR)?;
+        alerts.read(&alerts_cib).await;
+        let cluster = early.map_or_else(join, Ok)?;
+        let quorum = quorum::connect();
+        if quorum.is_none() {
+            logger.log(Level::Error, FUNCTION, "Corosync quorum is not configured");
+            return Err(exit::FATAL);
+        }
+        let settings = settings(&logger).ok_or(exit::ERROR)?;
         let machine = |now| Controller::new(cluster.own(), settings, now);
         let machine = Rc::new(Machine::new(machine, logger.clone(), buffer));
         Ok(Daemon {
-            connections: Connections::new(logger.clone()),
-            alerts: Alerts::new(controller::NAME, buffer, logger),
+            connections: Connections::new(logger),
+            alerts,
+            alerts_cib,
             environment,
             cluster,
             quorum: Cell::new(quorum),
@@ -126,13 +147,13 @@ impl Daemon {
             executor,
             commands: Queue::default(),
             remotes: Rc::default(),
-            fencer: Worker::start(|orders| fencer::serve(machine.clone(), orders)),
-            attributes: Worker::start(|changes| attributes::serve(buffer, changes)),
+            fencer: Rc::default(),
+            attributes: Worker::start(|changes| attributes::serve(machine.clone(), changes)),
             scheduler: Worker::start(|questions| scheduler::serve(machine.clone(), questions)),
             machine,
             clients: RefCell::default(),
             last_event: Cell::new(0),
-            exit_code: Cell::new(None),
+            exit: Cell::new(None),
             alerts_changed: Notify::new(),
         })
     }
@@ -166,8 +187,12 @@ impl Daemon {
                     machine.handle(|controller, now| controller.metadata_read(&agent, text.as_deref(), now));
                 });
             }
-            Action::Fence(number, call) => self.fencer.push(Order::Fence(number, call)),
-            Action::SynchronizeFencing => self.fencer.push(Order::Synchronize),
+            Action::Fencer(id, call) => self.fencer.send(id, call),
+            Action::FindSbd => {
+                if sys_pcmk::sbd_pid().is_some() {
+                    self.machine.handle(Controller::sbd_found);
+                }
+            }
             Action::Plan(reference, cib) => self.scheduler.push((reference, cib)),
             Action::SetAttributes(message) => self.attributes.push(message),
             Action::Alert(alert) => {
@@ -175,7 +200,8 @@ impl Daemon {
                 spawn_local(async move { daemon.alerts.send(alert.event()).await });
             }
             Action::Reset(origin) => sys_pcmk::reset_host(origin, self.machine.logger()),
-            Action::Exit(code) => self.exit_code.set(self.exit_code.get().or(Some(code))),
+            Action::Leave(code) => self.exit.set(self.exit.get().or(Some(Exit { code, is_orderly: true }))),
+            Action::Exit(code) => self.exit.set(self.exit.get().or(Some(Exit { code, is_orderly: false }))),
             Action::Log(_) => {} // the machine has logged it
         }
     }
@@ -185,6 +211,7 @@ impl Daemon {
         spawn_local(self.clone().follow_alerts());
         spawn_local(self.clone().measure_load());
         self.machine.handle(Controller::start);
+        spawn_local(self.fencer.clone().serve(self.machine.clone()));
         let follow_quorum = async {
             if let Some(quorum) = self.quorum.take() {
                 quorum::follow(&self.machine, quorum).await;
@@ -233,15 +260,15 @@ impl Daemon {
         }
     }
 
-    /// Carries out the controller's actions until it exits, and returns the exit code. Before a regular exit, waits up
+    /// Carries out the controller's actions until it exits, and returns the exit code. Before an orderly exit, waits up
     /// to [`LAST_CHANGES_TIMEOUT`] for queued changes of the CIB and of attributes.
     async fn run_controller(self: &Rc<Daemon>) -> u8 {
         let mut ends_at = None;
         loop {
             self.machine.take_actions().into_iter().for_each(|action| self.carry_out(action));
-            if let Some(code) = self.exit_code.get() {
+            if let Some(Exit { code, is_orderly }) = self.exit.get() {
                 let ends_at = *ends_at.get_or_insert_with(|| Instant::now() + LAST_CHANGES_TIMEOUT);
-                if code != exit::OK || (self.cib.is_idle() && self.attributes.is_idle()) || Instant::now() >= ends_at {
+                if !is_orderly || (self.cib.is_idle() && self.attributes.is_idle()) || Instant::now() >= ends_at {
                     return code;
                 }
                 tokio::time::sleep(Duration::from_millis(1)).await;
@@ -251,16 +278,11 @@ impl Daemon {
         }
     }
 
-    /// Reads the alerts at the start and whenever they have changed.
+    /// Reads the alerts whenever they have changed.
     async fn follow_alerts(self: Rc<Daemon>) {
         loop {
-            if let Some(cib) = sys_pcmk::Cib::connect(controller::NAME, self.machine.buffer).await {
-                loop {
-                    self.alerts.read(&cib).await;
-                    self.alerts_changed.notified().await;
-                }
-            }
-            tokio::time::sleep(RETRY_DELAY).await;
+            self.alerts_changed.notified().await;
+            self.alerts.read(&self.alerts_cib).await;
         }
     }
 
@@ -279,11 +301,11 @@ impl Daemon {
         self.machine.handle(Controller::stop);
     }
 
-    /// Closes all client connections. Leaves the CPG group only if `code` is 0: after an error, the peers must see that
+    /// Closes all client connections. Leaves the CPG group only at an orderly exit: after an error, the peers must see that
     /// this controller was lost.
-    pub(crate) fn leave(&self, code: u8) {
+    pub(crate) fn leave(&self) {
         self.connections.close();
-        if code == exit::OK {
+        if self.exit.get().is_some_and(|exit| exit.is_orderly) {
             self.cluster.leave();
         }
     }

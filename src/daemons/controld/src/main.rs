@@ -94,7 +94,7 @@ async fn serve(environment: Environment, spawner: Spawner, logger: &Rc<Logger>) 
     loop {
         tokio::select! {
             code = &mut ended => {
-                daemon.leave(code);
+                daemon.leave();
                 return code;
             }
             _ = terminate.recv() => {

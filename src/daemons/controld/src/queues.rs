@@ -34,6 +34,11 @@ impl<T> Queue<T> {
         self.added.notify_one();
     }
 
+    /// Removes all items, and returns the last one.
+    pub(crate) fn take_latest(&self) -> Option<T> {
+        self.items.take().pop_back()
+    }
+
     /// Removes and returns the first item. Waits until there is one.
     pub(crate) async fn next(&self) -> T {
         loop {

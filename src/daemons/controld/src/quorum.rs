@@ -2,12 +2,11 @@
 
 use crate::machine::Machine;
 use core_peers::Host;
-use std::collections::BTreeMap;
 use sys_client::{
     Dispatch,
     quorum::{Event, Model, Quorum},
 };
-use sys_pcmk::node_name;
+use sys_pcmk::configured_nodes;
 use sys_poll::Readable;
 
 /// Requests the current state and all changes (`CS_TRACK_CURRENT | CS_TRACK_CHANGES`).
@@ -25,7 +24,8 @@ pub(crate) fn connect() -> Option<Quorum> {
 /// Passes changes to the controller until the connection is lost.
 pub(crate) async fn follow(machine: &Machine, quorum: Quorum) {
     let Ok(readable) = Readable::of(&quorum) else { return };
-    let mut names: BTreeMap<u32, String> = BTreeMap::new();
+    let mut configured: Vec<Host> = Vec::new();
+    let mut before: Vec<u32> = Vec::new();
     while let Ok(mut ready) = readable.ready().await {
         let mut events = Vec::new();
         let result = quorum.dispatch(Dispatch::All, |event| {
@@ -40,11 +40,17 @@ pub(crate) async fn follow(machine: &Machine, quorum: Quorum) {
         }
         for event in events {
             let Event::Quorum { quorate, members, .. } = event else { continue };
-            let mut host = |node: u32| {
-                let name = names.entry(node).or_insert_with(|| node_name(node, machine.logger()).unwrap_or_default());
-                Host { node, name: name.clone() }
+            // a node that joins may have been added or rebuilt
+            if members.iter().any(|node| !before.contains(node)) {
+                configured = configured_nodes(machine.logger());
+                machine.handle(|controller, now| controller.handle_node_list(&configured, now));
+            }
+            before = members;
+            let host = |node: &u32| {
+                let listed = configured.iter().find(|host| host.node == *node).cloned();
+                listed.unwrap_or(Host { node: *node, name: String::new() })
             };
-            let members: Vec<Host> = members.into_iter().map(&mut host).collect();
+            let members: Vec<Host> = before.iter().map(host).collect();
             machine.handle(|controller, now| controller.handle_quorum(&members, quorate != 0, now));
         }
     }

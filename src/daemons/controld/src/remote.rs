@@ -7,7 +7,7 @@ use crate::{
 };
 use core_controller::{ConnectFailure, RemoteAction};
 use core_messages::executor::{
-    Command, REMOTE_ID, REMOTE_KIND, REMOTE_PORT, Welcome, rc_of, registration, remote_kind, set_remote_id,
+    Command, REMOTE_ID, REMOTE_KIND, Welcome, rc_of, registration, remote_kind, set_remote_id,
 };
 use core_pcmk_ipc::{StreamDecoder, encode_remote};
 use core_types::Level;
@@ -74,7 +74,7 @@ impl Remotes {
         match action {
             RemoteAction::Connect { address, port, timeout } => {
                 self.0.borrow_mut().remove(&node);
-                let address = (address, port.unwrap_or(REMOTE_PORT));
+                let address = (address, port);
                 let (remotes, machine) = (self.clone(), machine.clone());
                 let outgoing = Worker::start(|queue| serve(remotes, machine, node.clone(), address, timeout, queue));
                 self.0.borrow_mut().insert(node, Remote { outgoing, sessions: Sessions::default() });

@@ -22,7 +22,9 @@ pub(crate) type PlanRequest = (String, Document);
 pub(crate) async fn serve(machine: Rc<Machine>, requests: Rc<Queue<PlanRequest>>) {
     let mut connection: Option<Connection> = None;
     loop {
-        let (reference, cib) = requests.next().await;
+        let first = requests.next().await;
+        // the answers to all earlier ones would be ignored
+        let (reference, cib) = requests.take_latest().unwrap_or(first);
         let request = scheduler::plan(&reference, &cib);
         if let Some(known) = &connection
             && known.call(1, &request, CALL_TIMEOUT).await.is_ok()

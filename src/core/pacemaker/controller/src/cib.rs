@@ -1,11 +1,20 @@
 //! Changes of the CIB, and the requests to the CIB manager that have not been answered.
 
-use crate::{Action, Controller, Now, peers::Peer};
+use crate::{
+    Action, Controller, Now,
+    options::parse_count,
+    peers::{Entry, Peer, Progress},
+    timers::Timer,
+};
 use bitflags::bitflags;
-use core_messages::cib::{CallOptions, CibError, Command, Operation};
+use core_messages::{
+    cib::{CallOptions, CibError, Command, Operation},
+    exit,
+};
 use core_types::Level;
+use core_values::{is_controller_online, is_member, is_true};
 use core_xml::{Document, NodeId};
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, time::Duration};
 
 pub(crate) const STATUS: &str = "status";
 /// Attribute of a node's state or of a result that says why it was written.
@@ -15,6 +24,9 @@ pub(crate) const NODE_STATE: &str = "node_state";
 pub(crate) const IS_REMOTE: &str = "remote_node";
 /// Options of changes that the DC makes. They do not need quorum.
 pub(crate) const AS_DC: CallOptions = CallOptions::SCOPE_LOCAL.union(CallOptions::QUORUM_OVERRIDE);
+/// Time that the CIB manager gets for an answer: for each node and once more, and at least. In seconds.
+const TIMEOUT_PER_NODE: u64 = 10;
+const TIMEOUT_MIN: u64 = 30;
 
 bitflags! {
     /// The attributes of a node's state that a change writes.
@@ -46,6 +58,12 @@ pub(crate) enum Call {
     Synchronize(String),
     /// To store the history of a node that joins.
     Join(String),
+    /// To read the history of the node with this id before its join replaces it.
+    FormerHistory(u32),
+    /// To read this node's attribute `standby` for `PCMK_node_start_state`.
+    ReadStartState,
+    /// To set that attribute.
+    WriteStartState,
     /// To read the history of a remote node whose connection was another controller's.
     RemoteHistory(String),
     /// To read the CIB for the scheduler.
@@ -66,6 +84,8 @@ impl Call {
 pub(crate) struct Calls {
     last: u32,
     open: BTreeMap<u32, Call>,
+    /// The request that the timer is for.
+    watched: Option<u32>,
 }
 
 impl Calls {
@@ -105,39 +125,85 @@ impl Controller {
 
     /// Handles the answer to [`Action::Cib`]. An error is a negative number.
     pub fn cib_answered(&mut self, number: u32, result: Result<Option<Document>, i32>, now: Now) {
-        self.handle_event(now, |controller| {
-            let Some(call) = controller.calls.take(number) else { return };
-            let failed = result.as_ref().err().copied();
-            match call {
-                Call::Write(what) | Call::Delete(what) => {
-                    if let Some(rc) = failed.filter(|rc| *rc != CibError::NotFound.rc()) {
-                        let text = format!("Could not change {what} in the CIB | rc={rc}");
-                        controller.log(Level::Warning, "cib_rsc_callback", text);
-                    }
+        self.handle_event(now, |controller| controller.handle_cib_answer(number, result));
+    }
+
+    /// Passes the result of a request to the part that waits for it.
+    fn handle_cib_answer(&mut self, number: u32, result: Result<Option<Document>, i32>) {
+        let Some(call) = self.calls.take(number) else { return };
+        let failed = result.as_ref().err().copied();
+        match call {
+            Call::Write(what) | Call::Delete(what) => self.handle_change_result(&what, failed),
+            Call::Options => self.handle_options(result),
+            Call::Version(join) => match result {
+                Ok(Some(cib)) => self.send_join_request(join, &cib),
+                _ => {
+                    let text =
+                        format!("Could not retrieve version details for join-{join} | rc={}", failed.unwrap_or(0));
+                    self.log(Level::Error, "join_query_callback", text);
+                    self.exit(exit::ERROR);
                 }
-                Call::Options => controller.handle_options(result),
-                Call::Version(join) => {
-                    if let Ok(Some(cib)) = result {
-                        controller.send_join_request(join, &cib);
-                    }
+            },
+            Call::Synchronize(from) => self.handle_synchronized(&from, result.map(drop)),
+            Call::Join(host) => {
+                if let Some(rc) = failed {
+                    let text = format!("Could not store the history of {host} | rc={rc}");
+                    self.log(Level::Error, "join_update_complete_callback", text);
+                    self.call_election("I_ELECTION");
                 }
-                Call::Synchronize(from) => controller.handle_synchronized(&from, result.map(drop)),
-                Call::Join(host) => {
-                    if let Some(rc) = failed {
-                        let text = format!("Could not store the history of {host} | rc={rc}");
-                        controller.log(Level::Error, "join_update_complete_callback", text);
-                        controller.call_election("I_ELECTION");
-                    }
-                }
-                Call::RemoteHistory(node) => {
-                    if let Ok(Some(history)) = result {
-                        controller.adopt_operations(&node, &history);
-                    }
-                }
-                Call::Plan => controller.handle_plan_input(number, result),
-                Call::Permission(deletion) => controller.continue_deletion(deletion, result.map(drop)),
             }
-        });
+            Call::FormerHistory(node) => {
+                if let Ok(Some(history)) = result {
+                    self.forgotten.add(node, &history);
+                }
+            }
+            Call::ReadStartState => self.write_start_state(result.ok().flatten().as_ref()),
+            Call::WriteStartState => {
+                self.handle_change_result("the node's start state", failed);
+                self.confirm_join();
+            }
+            Call::RemoteHistory(node) => {
+                if let Ok(Some(history)) = result {
+                    self.adopt_operations(&node, &history);
+                }
+            }
+            Call::Plan => self.handle_plan_input(number, result),
+            Call::Permission(deletion) => self.handle_permission(deletion, result.map(drop)),
+        }
+    }
+
+    /// Logs a change that has failed. After a timeout, a join repeats what this and later changes may have left out.
+    fn handle_change_result(&mut self, what: &str, failed: Option<i32>) {
+        let Some(rc) = failed.filter(|rc| *rc != CibError::NotFound.rc()) else { return };
+        self.log(Level::Warning, "cib_rsc_callback", format!("Could not change {what} in the CIB | rc={rc}"));
+        if rc == CibError::TimedOut.rc() {
+            self.calls.abandon(|call| matches!(call, Call::Write(_) | Call::Delete(_)));
+            self.join_again();
+        }
+    }
+
+    /// Keeps a timer for the oldest open request. Its time counts from the answer before it, so that a long queue at a
+    /// working CIB manager is no timeout.
+    pub(crate) fn watch_oldest_call(&mut self) {
+        let oldest = self.calls.open.keys().next().copied();
+        if std::mem::replace(&mut self.calls.watched, oldest) == oldest {
+            return;
+        }
+        if oldest.is_none() {
+            return self.stop_timer(Timer::Cib);
+        }
+        let nodes = (1 + self.peers.active_count() + self.remotes.count()) as u64;
+        let configured = self.settings.cib_timeout.as_deref().map_or(0, parse_count);
+        let seconds = (nodes * TIMEOUT_PER_NODE).max(configured.into()).max(TIMEOUT_MIN);
+        self.start_timer(Timer::Cib, Duration::from_secs(seconds));
+    }
+
+    /// Fails the oldest open request.
+    pub(crate) fn handle_cib_timeout(&mut self) {
+        if let Some(number) = self.calls.watched {
+            self.log(Level::Warning, "cib_async_timeout_handler", format!("Async call {number} timed out"));
+            self.handle_cib_answer(number, Err(CibError::TimedOut.rc()));
+        }
     }
 
     /// Sends a change to the CIB manager. A failure is only logged, with the description `what`.
@@ -153,7 +219,7 @@ impl Controller {
     /// Deletes a node's resource history and transient attributes in the CIB. With `shutdown-lock`, the entries of
     /// locked resources stay.
     pub(crate) fn delete_state(&mut self, host: &str, options: CallOptions) {
-        let path = state_path(host);
+        let path = self.state_path(host);
         let all = if self.options.locks_at_shutdown {
             format!("{path}//lrm_rsc_op|{path}//lrm_resource[not(@shutdown-lock)]|{path}/transient_attributes")
         } else {
@@ -165,51 +231,53 @@ impl Controller {
     /// Writes the state of some nodes. A node whose state is unknown only gets one if a controller has written one before.
     /// Otherwise, it has to join or be fenced before others start what may run there.
     pub(crate) fn write_states(&mut self, nodes: &[u32], fields: Fields, origin: &str) {
-        let is_known = |id: &&u32| self.peers.0.get(id).is_some_and(Peer::has_known_state);
-        let (known, lost): (Vec<u32>, Vec<u32>) = nodes.iter().partition(is_known);
-        let mut status = Document::new(STATUS);
-        let root = status.root();
-        for (id, peer) in known.into_iter().filter_map(|id| Some((id, self.peers.0.get(&id)?))) {
-            append_state(&mut status, root, id, peer, fields, origin);
-        }
-        if status.first_child(root).is_some() {
-            self.write_cib("the state of nodes", modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));
-        }
-        for id in lost {
-            let Some(peer) = self.peers.0.get(&id).cloned() else { continue };
-            let mut status = Document::new(STATUS);
-            let root = status.root();
-            let state = append_state(&mut status, root, id, &peer, fields, origin);
-            // attribute daemons add nodes, too
-            let path = format!("//{NODE_STATE}[@id='{id}'][@in_ccm]");
-            let options = AS_DC | CallOptions::XPATH;
-            if peer.is_unaccounted() && !peer.is_online {
-                // corosync may have reported the node before its controller. That state says that nothing runs there
-                let mut unclean = status.extract(state);
-                unclean.set_attribute(unclean.root(), "expected", "member");
-                self.write_cib(
-                    "the state of a lost node",
-                    modify(&format!("{path}[not(@expected)]"), unclean, options),
-                );
+        let mut known = Document::new(STATUS);
+        let mut unknown = Vec::new();
+        for peer in nodes.iter().filter_map(|id| self.peers.get(*id)).filter(|peer| !peer.name().is_empty()) {
+            let entry = Entry::of(peer);
+            if peer.has_known_state() {
+                append_state(&mut known, &entry, peer, fields, origin);
+            } else {
+                let mut status = Document::new(STATUS);
+                let state = append_state(&mut status, &entry, peer, fields, origin);
+                // attribute daemons add nodes, too
+                unknown.push((format!("//{NODE_STATE}[@id='{}'][@in_ccm]", entry.id), status.extract(state)));
             }
-            self.write_cib("the state of a lost node", modify(&path, status.extract(state), options));
         }
+        if known.first_child(known.root()).is_some() {
+            self.write_cib("the state of nodes", modify(STATUS, known, AS_DC | CallOptions::CAN_CREATE));
+        }
+        for (path, state) in unknown {
+            self.write_cib("the state of a lost node", modify(&path, state, AS_DC | CallOptions::XPATH));
+        }
+    }
+
+    /// Returns the name of a remote node as the configuration spells it. A member of the cluster is none, even if it once was.
+    pub(crate) fn remote_name(&self, name: &str) -> Option<&str> {
+        let is_member = self.peers.find(name).is_some_and(|peer| peer.is_present());
+        self.remotes.find(name).filter(|_| !is_member).map(|(name, _)| name)
+    }
+
+    /// Returns the XPath of a node's `node_state`. It has the node's id if that is known: names in requests and in the CIB
+    /// may differ in case. Removes single quotes.
+    pub(crate) fn state_path(&self, name: &str) -> String {
+        let id = self.remote_name(name).map(str::to_owned).or_else(|| Some(self.peers.entry_of(name)?.id));
+        let (attribute, value) = id.as_deref().map_or(("uname", name), |id| ("id", id));
+        format!("//{NODE_STATE}[@{attribute}='{}']", value.replace('\'', ""))
+    }
+
+    /// Returns the XPath of a resource's history on a node.
+    pub(crate) fn history_path(&self, node: &str, resource: &str) -> String {
+        format!("{}/lrm/lrm_resources/lrm_resource[@id='{}']", self.state_path(node), resource.replace('\'', ""))
     }
 }
 
-/// Appends a `node_state` element with the chosen `fields` of a node, and returns it.
-pub(crate) fn append_state(
-    document: &mut Document,
-    parent: NodeId,
-    id: u32,
-    peer: &Peer,
-    fields: Fields,
-    origin: &str,
-) -> NodeId {
-    let state = append(document, parent, NODE_STATE, &[("id", &id.to_string()), ("uname", &peer.name)]);
+/// Appends a `node_state` element with the chosen `fields` of a node to a status section, and returns it.
+pub(crate) fn append_state(document: &mut Document, node: &Entry, peer: &Peer, fields: Fields, origin: &str) -> NodeId {
+    let state = append(document, document.root(), NODE_STATE, &[("id", &node.id), ("uname", &node.name)]);
     // if another one has left, the CIB may say that it had stopped
     let expected = peer.expected.filter(|expected| peer.is_online || *expected == "down");
-    let has_joined = peer.progress != crate::peers::Progress::None;
+    let has_joined = peer.progress != Progress::None;
     let attributes = [
         (Fields::CLUSTER, "in_ccm", Some(if peer.is_member { "true" } else { "false" })),
         (Fields::PEER, "crmd", Some(if peer.is_online { "online" } else { "offline" })),
@@ -269,12 +337,19 @@ pub(crate) fn request(operation: Operation, options: CallOptions) -> Command {
     Command { operation: operation.name().to_owned(), options, ..Command::default() }
 }
 
-/// Returns the XPath of a node's `node_state`. Removes single quotes from the name.
-pub(crate) fn state_path(host: &str) -> String {
-    format!("//{NODE_STATE}[@uname='{}']", host.replace('\'', ""))
+/// Returns the children of the element at the end of a path of element names, which begins below the root.
+pub(crate) fn elements_at<'a>(cib: &'a Document, path: &[&str]) -> impl Iterator<Item = NodeId> + use<'a> {
+    let parent = path.iter().try_fold(cib.root(), |node, name| cib.child(node, Some(name)));
+    parent.into_iter().flat_map(|parent| cib.elements(parent))
 }
 
-/// Returns the XPath of a resource's history on a node.
-pub(crate) fn history_path(host: &str, resource: &str) -> String {
-    format!("{}/lrm/lrm_resources/lrm_resource[@id='{}']", state_path(host), resource.replace('\'', ""))
+/// Returns the elements with a name in the subtree of `top`.
+pub(crate) fn descendants<'a>(cib: &'a Document, top: NodeId, name: &'a str) -> impl Iterator<Item = NodeId> + 'a {
+    cib.walk(top).nodes().filter(move |node| cib.name(*node) == Some(name))
+}
+
+/// Returns whether a `node_state` says that its node is online.
+pub(crate) fn is_online(cib: &Document, state: NodeId) -> bool {
+    let has = |name, is_set: fn(&str) -> bool| cib.attribute(state, name).is_some_and(is_set);
+    has("in_ccm", is_member) && (has("crmd", is_controller_online) || has(IS_REMOTE, is_true))
 }

@@ -1,8 +1,9 @@
 //! The state machine's fields, and how it handles events.
 
 use crate::{
-    Action, Now, Settings, cib::Calls, executor::Executor, fencing::Fencing, join::Join, load::Jobs, options::Options,
-    peers::Peers, plan::Plan, remote::Remotes, state::State, stop::Stop, timers::Timer, transition::Run,
+    Action, Now, Settings, attributes::Awaited, cib::Calls, executor::Executor, fencing::Fencing, forgotten::Forgotten,
+    join::Join, load::Jobs, options::Options, peers::Peers, plan::Plan, remote::Remotes, state::State, stop::Stop,
+    timers::Timer, transition::Run,
 };
 use core_messages::controller::{self, Request, part};
 use core_peers::{Host, election::Election};
@@ -34,6 +35,8 @@ pub struct Controller {
     pub(crate) calls: Calls,
     pub(crate) executor: Executor,
     pub(crate) plan: Plan,
+    pub(crate) awaited: Awaited,
+    pub(crate) forgotten: Forgotten,
     pub(crate) run: Run,
     pub(crate) jobs: Jobs,
     pub(crate) fencing: Fencing,
@@ -51,11 +54,7 @@ impl Controller {
     /// Creates the state machine of a node that has joined the group.
     #[must_use]
     pub fn new(own: Host, settings: Settings, now: Now) -> Controller {
-        let mut peers = Peers::default();
-        for host in &settings.nodes {
-            peers.get_or_add(host);
-        }
-        peers.get_or_add(&own).is_online = true;
+        let peers = Peers::new(&own, &settings.nodes);
         let mut election = Election::new(own.clone());
         election.set_can_win(false);
         Controller {
@@ -75,6 +74,8 @@ impl Controller {
             calls: Calls::default(),
             executor: Executor::default(),
             plan: Plan::default(),
+            awaited: Awaited::default(),
+            forgotten: Forgotten::default(),
             run: Run::default(),
             fencing: Fencing::default(),
             remotes: Remotes::default(),
@@ -126,7 +127,7 @@ impl Controller {
     }
 
     /// Sets the time and runs the handler of an event. Then routes messages to this controller itself, starts ready
-    /// actions of the transition, and continues a request for a new transition.
+    /// operations and actions of the transition, and continues a request for a new transition.
     pub(crate) fn handle_event<T>(&mut self, now: Now, handle: impl FnOnce(&mut Controller) -> T) -> T {
         self.now = now;
         let result = handle(self);
@@ -134,9 +135,11 @@ impl Controller {
             while let Some(message) = self.inbox.pop_front() {
                 self.route(message, false);
             }
+            self.continue_operations();
             self.continue_transition();
             self.continue_plan();
             if self.inbox.is_empty() {
+                self.watch_oldest_call();
                 return result;
             }
         }

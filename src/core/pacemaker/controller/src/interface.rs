@@ -30,6 +30,8 @@ pub struct Settings {
     pub cluster_name: Option<String>,
     /// Whether sbd controls the node's watchdog.
     pub has_watchdog: bool,
+    /// Timeout of sbd's watchdog (`SBD_WATCHDOG_TIMEOUT`).
+    pub sbd_timeout: Option<String>,
     /// State that the node joins in (`PCMK_node_start_state`): `standby`, `online` or `default`.
     pub start_state: Option<String>,
     /// Whether pacemakerd started this controller because the last one died. Resources may run then.
@@ -37,7 +39,11 @@ pub struct Settings {
     /// Number of processors.
     pub cores: u32,
     /// Maximum number of operations at the same time (`PCMK_node_action_limit`), in place of the cluster's option.
-    pub jobs_max: Option<u32>,
+    pub jobs_max: Option<String>,
+    /// Minimum time in which the CIB manager must answer, in seconds (`PCMK_cib_timeout`).
+    pub cib_timeout: Option<String>,
+    /// Default port of remote nodes (`PCMK_remote_port`).
+    pub remote_port: Option<String>,
 }
 
 /// An event for alert agents.
@@ -121,10 +127,10 @@ pub enum Action {
     Remote(String, RemoteAction),
     /// Read an agent's meta-data. [`crate::Controller::metadata_read`] follows.
     ReadMetadata(Agent),
-    /// Send a request to the fencer. [`crate::Controller::fencing_ended`] with this number follows.
-    Fence(u32, fencer::Call),
-    /// Have the fencers exchange their histories.
-    SynchronizeFencing,
+    /// Send a request with this call id to the fencer, or drop it if the connection is lost. The ids begin above 100.
+    Fencer(i32, fencer::Call),
+    /// Look for sbd, which may have started after this daemon. Call [`crate::Controller::sbd_found`] if it runs.
+    FindSbd,
     /// Send this CIB to the scheduler. [`crate::Controller::handle_graph`] with this reference follows.
     Plan(String, Document),
     /// Send a message to the attribute daemon, after all earlier ones. It must not get lost.
@@ -133,7 +139,9 @@ pub enum Action {
     Alert(Alert),
     /// Reset the node.
     Reset(&'static str),
-    /// End with this exit code.
+    /// Wait for the last changes of the CIB and of attributes, leave the group, and end with this exit code.
+    Leave(u8),
+    /// End at once with this exit code.
     Exit(u8),
     /// Write a line to the log.
     Log(LogLine),

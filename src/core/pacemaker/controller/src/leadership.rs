@@ -9,6 +9,7 @@ use core_messages::{
     cib::{CallOptions, FEATURE_SET, Operation},
     controller::{part, task},
     election::Vote,
+    exit,
 };
 use core_peers::election::{Standing, Step};
 use core_types::Level;
@@ -41,8 +42,7 @@ impl Controller {
     /// Starts a short timer for an election if this node waits for a DC and all configured nodes are active. A DC would
     /// answer within that time. Otherwise, stops the timer.
     pub(crate) fn update_no_leader_timer(&mut self) {
-        let mut nodes = self.settings.nodes.iter();
-        let are_there = nodes.all(|host| self.peers.0.get(&host.node).is_some_and(|peer| peer.is_active()));
+        let are_there = self.peers.iter().filter(|peer| peer.is_configured).all(|peer| peer.is_active());
         if self.state == State::Pending && self.leader.is_none() && are_there && !self.settings.nodes.is_empty() {
             self.start_timer(Timer::NoLeader, ANSWER_TIME);
         } else {
@@ -50,11 +50,12 @@ impl Controller {
         }
     }
 
-    /// Unsets the known DC, and refuses its operations that still wait for meta-data.
+    /// Unsets the known DC, and refuses its operations that still wait.
     pub(crate) fn forget_leader(&mut self) {
+        self.join.withdraw_confirmation();
         if let Some((name, _)) = self.leader.take() {
             self.log(Level::Info, "update_dc", format!("Unset DC (was {name})"));
-            self.refuse_waiting_operations();
+            self.refuse_waiting(|_| true, "Ordered by a former DC");
         }
     }
 
@@ -137,6 +138,8 @@ impl Controller {
         root.set_attribute(node, "crm_feature_set", FEATURE_SET);
         self.write_cib("the feature set", cib::modify("cib", root, AS_DC));
         self.write_properties();
+        // rules in the options may have another result by now
+        self.read_options();
         self.delete_attributes_of_lost_nodes();
         self.record_fenced_former_leaders();
         self.start_join("I_ELECTION_DC");
@@ -151,7 +154,26 @@ impl Controller {
         self.write_cib("the role of the CIB manager", cib::request(Operation::Secondary, CallOptions::SCOPE_LOCAL));
         self.run.drop_all();
         self.plan.cancel();
-        self.timers.retain(|timer, _| !matches!(timer, Timer::Action(_) | Timer::Scheduler | Timer::Quorum));
+        self.drop_fencing_requests();
+        self.timers.retain(|timer, _| !matches!(timer, Timer::Action(_) | Timer::Ready(_) | Timer::Scheduler));
+    }
+
+    /// Makes another node the DC, because this one cannot use a daemon that a DC needs. The controller exits, and its successor
+    /// is too young to win an election. Does nothing if there is no other node.
+    pub(crate) fn step_down(&mut self, daemon: &str) {
+        if self.leads && self.peers.active_count() > 1 {
+            self.log(Level::Critical, "do_dc_release", format!("Giving up the DC role: {daemon} does not answer"));
+            self.exit(exit::ERROR);
+        }
+    }
+
+    /// Has this node's state and history written to the CIB again, by a new join. The DC has all nodes join again.
+    pub(crate) fn join_again(&mut self) {
+        if self.leads {
+            self.call_election("I_ELECTION");
+        } else if self.state == State::Member {
+            self.look_for_leader("I_PENDING");
+        }
     }
 
     /// Returns whether this node has sent its vote and waits for those of the others.

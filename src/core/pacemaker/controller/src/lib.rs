@@ -7,19 +7,25 @@
 //! A controller that is lost while its node stays has some time to return before the DC fences the node: pacemakerd starts it
 //! again.
 //!
+//! The DC plans from the CIB, and it is faster than the other daemons. It therefore checks the scheduler's input against what it
+//! knows: the nodes ([`node_entries`]), their attributes ([`attributes`]) and resources that no probe would find ([`forgotten`]).
+//!
 //! Left to others: connections, clocks and agents' meta-data (`daemons/controld`), and the content of a transition
 //! (`core_scheduler`).
 #![forbid(unsafe_code)]
 
+mod attributes;
 mod cib;
 mod controller;
 mod executor;
 mod fencing;
+mod forgotten;
 mod interface;
 mod join;
 mod leadership;
 mod load;
 mod membership;
+mod node_entries;
 mod options;
 mod peers;
 mod plan;

@@ -1,6 +1,6 @@
 //! How many operations run at the same time (`controld_throttle.c`, 2.1.5). Busy nodes get fewer ones.
 
-use crate::{Controller, Now, Settings};
+use crate::{Controller, Now, Settings, State, options::parse_count};
 use core_messages::controller::{JOBS_MAX, LOAD, part, task};
 use core_types::Level;
 use core_xml::Document;
@@ -38,15 +38,28 @@ pub(crate) struct Jobs {
     cores: u32,
     /// Maximum from the environment.
     own_max: Option<u32>,
-    /// Level of this node's load that others know.
-    reported: Option<i32>,
+    /// This node's last load.
+    load: Load,
+    /// Level of this node's load and its maximum, as others know them.
+    reported: Option<(i32, u32)>,
     /// Level and maximum by name of the node, in lower case.
     nodes: BTreeMap<String, (i32, u32)>,
 }
 
 impl Jobs {
     pub(crate) fn new(settings: &Settings) -> Jobs {
-        Jobs { cores: settings.cores.max(1), own_max: settings.jobs_max, reported: None, nodes: BTreeMap::new() }
+        let own_max = settings.jobs_max.as_deref().map(parse_count);
+        Jobs { cores: settings.cores.max(1), own_max, load: Load::default(), reported: None, nodes: BTreeMap::new() }
+    }
+
+    /// Forgets the load of a node that has left.
+    pub(crate) fn forget_node(&mut self, name: &str) {
+        self.nodes.remove(&name.to_ascii_lowercase());
+    }
+
+    /// Makes the next report go out even if nothing has changed. A new DC may have missed the last one.
+    pub(crate) fn forget_report(&mut self) {
+        self.reported = None;
     }
 
     /// Returns the maximum number of operations at the same time on this node. `option` is the cluster's option.
@@ -71,21 +84,27 @@ impl Jobs {
 }
 
 impl Controller {
-    /// Computes this node's throttle level from its load. Sends it to all controllers if it has changed.
+    /// Stores this node's load, and reports it to the other controllers if that changes its limit.
     pub fn handle_load(&mut self, load: Load, now: Now) {
         self.handle_event(now, |controller| {
-            let level = controller.jobs.level(load, controller.options.load_threshold);
-            if controller.jobs.reported.replace(level) == Some(level) {
-                return;
-            }
-            let max = controller.jobs.own_max(controller.options.jobs_max);
-            let mut message = controller.new_message(task::THROTTLE, part::CONTROLLER, part::CONTROLLER, None);
-            let root = message.root();
-            message.set_attribute(root, LOAD, &level.to_string());
-            message.set_attribute(root, JOBS_MAX, &max.to_string());
-            controller.log(Level::Info, "throttle_send_command", format!("New throttle mode: {level:#x}"));
-            controller.send(message);
+            controller.jobs.load = load;
+            controller.report_load();
         });
+    }
+
+    /// Sends this node's throttle level and job limit to all controllers if they have changed. Both depend on the options.
+    pub(crate) fn report_load(&mut self) {
+        let level = self.jobs.level(self.jobs.load, self.options.load_threshold);
+        let max = self.jobs.own_max(self.options.jobs_max);
+        if self.state == State::Starting || self.jobs.reported.replace((level, max)) == Some((level, max)) {
+            return;
+        }
+        let mut message = self.new_message(task::THROTTLE, part::CONTROLLER, part::CONTROLLER, None);
+        let root = message.root();
+        message.set_attribute(root, LOAD, &level.to_string());
+        message.set_attribute(root, JOBS_MAX, &max.to_string());
+        self.log(Level::Info, "throttle_send_command", format!("New throttle mode: {level:#x}"));
+        self.send(message);
     }
 
     /// Stores the throttle level and the job limit that a node reports.
@@ -129,5 +148,13 @@ mod tests {
         assert_eq!([0.5, 0.7, 0.75, 0.9, 1.3].map(|cib| level(0.0, cib)), [0, 0x1, 0x10, 0x100, 0x1000]);
         assert_eq!(jobs.own_max(0), 8);
         assert_eq!(jobs.own_max(3), 3);
+    }
+
+    #[test]
+    fn the_environment_overrides_the_option_also_with_a_value_that_means_the_default() {
+        for (text, max) in [("5", 5), ("0", 8), ("-1", 8), ("many", 8)] {
+            let jobs = Jobs::new(&Settings { cores: 4, jobs_max: Some(text.to_owned()), ..Settings::default() });
+            assert_eq!(jobs.own_max(3), max, "{text}");
+        }
     }
 }

@@ -2,45 +2,34 @@
 
 use crate::{
     Action, Alert, Controller, Now, State,
-    cib::{AS_DC, Fields, append, modify, state_path},
-    peers::Progress,
+    cib::{AS_DC, Fields, modify},
+    peers::{Health, Progress},
     timers::Timer,
 };
 use core_messages::{cib::CallOptions, controller::task};
-use core_peers::Host;
+use core_peers::{Host, Node};
 use core_types::Level;
 use core_xml::Document;
 use std::time::Duration;
 
 /// Time in which a controller that was lost can return before its node is fenced. pacemakerd starts it again at once.
 const RETURN_TIME: Duration = Duration::from_secs(3);
-/// Delay after which regained quorum starts a transition, unless a node joins before.
+/// Time in which a controller that has returned must answer the offer to join. Further restarts do not extend it.
+pub(crate) const READY_TIME: Duration = Duration::from_secs(15);
+/// Time for further nodes to follow the one that has restored the quorum, before they are fenced.
 const QUORUM_DELAY: Duration = Duration::from_secs(5);
-/// Delay after which the fencers exchange their histories when a node appears.
-const HISTORY_DELAY: Duration = Duration::from_secs(5);
 
 impl Controller {
     /// Handles a change of the controllers' group. Names may still be empty.
     pub fn handle_group(&mut self, hosts: &[Host], now: Now) {
         self.handle_event(now, |controller| {
             let is_in = |id: u32| hosts.iter().any(|host| host.node == id);
-            let online = controller.peers.0.iter().filter(|(_, peer)| peer.is_online);
-            let left: Vec<u32> = online.map(|(id, _)| *id).filter(|id| !is_in(*id)).collect();
+            let left = controller.peers.ids(|peer| peer.is_online && !is_in(peer.id()));
             let step = controller.election.set_members(hosts, now.clocks);
             left.into_iter().for_each(|id| controller.lose_controller(id));
             let mut has_new = false;
             for host in hosts {
-                let is_named = controller.peers.0.get(&host.node).is_some_and(|peer| !peer.name.is_empty());
-                let peer = controller.peers.get_or_add(host);
-                let has_appeared = !std::mem::replace(&mut peer.is_online, true);
-                (peer.was_seen, peer.had_controller) = (true, true);
-                if has_appeared {
-                    (peer.expected, peer.is_leaving) = (None, false);
-                }
-                has_new |= has_appeared || !is_named;
-                if has_appeared {
-                    controller.handle_new_peer(host);
-                }
+                has_new |= controller.add_controller(host);
             }
             controller.apply_election_step(step);
             if has_new {
@@ -49,19 +38,58 @@ impl Controller {
         });
     }
 
-    /// Handles a controller that joined the group. If it returned after a crash, fails its node's running actions. The
-    /// DC schedules a sync of the fencing history.
-    fn handle_new_peer(&mut self, host: &Host) {
-        let text = format!("Node {} is now a peer", host.name);
-        self.log(Level::Info, "peer_update_callback", text);
-        self.fencing.cancel_cleanup(&host.name);
+    /// Records that a controller is in the group. Returns whether it or its name is new. If it returned after a crash, fails
+    /// its node's running actions.
+    fn add_controller(&mut self, host: &Host) -> bool {
+        let has_this_name = self.peers.get(host.node).is_some_and(|peer| peer.name() == host.name);
+        let peer = self.peers.learn(host);
+        if peer.health == Health::Stalled {
+            return false;
+        }
+        peer.was_seen = true;
+        peer.had_controller = true;
+        if std::mem::replace(&mut peer.is_online, true) {
+            return !has_this_name;
+        }
+        peer.expected = None;
+        peer.is_leaving = false;
+        self.log(Level::Info, "peer_update_callback", format!("Node {} is now a peer", host.name));
+        self.handle_new_fencing_peer(&host.name);
         if self.timers.remove(&Timer::Return(host.node)).is_some() {
             // what it ran has no result
             self.fail_actions_on(&host.node.to_string(), "its controller was restarted");
         }
-        if self.leads {
-            self.start_timer(Timer::FencingHistory, HISTORY_DELAY);
+        true
+    }
+
+    /// Records that a node's controller has finished its startup: it votes or asks to join.
+    pub(crate) fn mark_ready(&mut self, name: &str) {
+        let Some(peer) = self.peers.find_mut(name) else { return };
+        let was_stalled = std::mem::take(&mut peer.health) == Health::Stalled;
+        let host = peer.host().clone();
+        self.stop_timer(Timer::Ready(host.node));
+        if was_stalled {
+            self.add_controller(&host);
         }
+    }
+
+    /// Counts a node's controller as lost, because it has not got ready since it crashed. Otherwise, its restarts would keep
+    /// the DC from recovering anything.
+    pub(crate) fn give_up_on_controller(&mut self, id: u32) {
+        // the winner of an election sends offers again
+        if self.is_voting() {
+            return;
+        }
+        let Some(peer) = self.peers.get_mut(id) else { return };
+        peer.health = Health::Stalled;
+        peer.is_online = false;
+        peer.progress = Progress::None;
+        let text =
+            format!("The controller on {} did not get ready within {READY_TIME:?} after its restart", peer.name());
+        self.log(Level::Warning, "peer_update_callback", text);
+        self.stop_timer(Timer::Return(id));
+        self.declare_lost(id);
+        self.continue_join();
     }
 
     /// Updates the timer for a missing DC. As the DC, outside of elections, writes the nodes to the CIB and sends join
@@ -77,10 +105,12 @@ impl Controller {
     /// Handles a controller that left the group. If it left unexpectedly and its node is still a member, it gets time
     /// to return. Starts an election if it was the DC.
     fn lose_controller(&mut self, id: u32) {
-        let Some(peer) = self.peers.0.get_mut(&id) else { return };
+        let Some(peer) = self.peers.get_mut(id) else { return };
         (peer.is_online, peer.progress) = (false, Progress::None);
         let (name, is_member, is_expected) =
-            (peer.name.clone(), peer.is_member, peer.expected == Some("down") || peer.is_leaving);
+            (peer.name().to_owned(), peer.is_member, peer.expected == Some("down") || peer.is_leaving);
+        peer.health = if is_member && !is_expected { Health::Crashed } else { Health::Good };
+        self.jobs.forget_node(&name);
         self.log(Level::Info, "peer_update_callback", format!("Node {name} is no longer a peer"));
         let has_lost_leader = self.leader.as_ref().is_some_and(|(leader, _)| leader.eq_ignore_ascii_case(&name));
         if is_member && !is_expected {
@@ -97,34 +127,32 @@ impl Controller {
         }
     }
 
-    /// Handles a change of corosync's membership or quorum. Sends alerts for nodes that joined or left, and stops
-    /// waiting for the controllers of lost nodes.
+    /// Applies corosync's current node list: names may have changed, and nodes may have been removed. An empty list is ignored.
+    pub fn handle_node_list(&mut self, nodes: &[Host], now: Now) {
+        self.handle_event(now, |controller| {
+            if !nodes.is_empty() {
+                controller.peers.update_list(nodes);
+            }
+        });
+    }
+
+    /// Handles a change of corosync's membership or quorum. Names are those in its node list, and may be empty.
     pub fn handle_quorum(&mut self, members: &[Host], is_quorate: bool, now: Now) {
         self.handle_event(now, |controller| {
-            for host in members {
-                controller.peers.get_or_add(host);
-            }
+            let is_first_report = controller.peers.iter().all(|peer| !peer.is_member);
+            members.iter().for_each(|host| controller.peers.learn_from_list(host));
             if controller.settings.is_restarted && !controller.join.has_joined() {
                 controller.await_missing_controllers(members);
             }
-            let mut changed = Vec::new();
-            for (id, peer) in &mut controller.peers.0 {
-                let is_member = members.iter().any(|host| host.node == *id);
-                peer.was_seen |= is_member;
-                if std::mem::replace(&mut peer.is_member, is_member) != is_member {
-                    changed.push((Host { node: *id, name: peer.name.clone() }, peer.state_name()));
-                }
+            let is_in = |id: u32| members.iter().any(|host| host.node == id);
+            let changed = controller.peers.ids(|peer| peer.is_member != is_in(peer.id()));
+            for peer in controller.peers.iter_mut() {
+                peer.is_member = is_in(peer.id());
+                peer.was_seen |= peer.is_member;
             }
-            for (host, state) in changed {
-                let text = format!("Cluster node {} is now {state}", host.name);
-                controller.log(Level::Info, "peer_update_callback", text);
-                let is_lost = members.iter().all(|member| member.node != host.node);
-                if is_lost && controller.timers.remove(&Timer::Return(host.node)).is_some() {
-                    controller.declare_lost(host.node);
-                }
-                if controller.state != State::Starting {
-                    controller.add_action(Action::Alert(Alert::Node { host, state }));
-                }
+            changed.into_iter().for_each(|id| controller.handle_member_change(id));
+            if is_quorate && !controller.has_quorum && !is_first_report {
+                controller.start_timer(Timer::Quorum, QUORUM_DELAY);
             }
             controller.set_quorum(is_quorate);
             controller.broadcast(task::NOOP);
@@ -132,30 +160,48 @@ impl Controller {
         });
     }
 
+    /// Sends alerts for a node that has joined or left corosync's membership. Stops waiting for the controller of a lost node.
+    fn handle_member_change(&mut self, id: u32) {
+        let Some(peer) = self.peers.get_mut(id) else { return };
+        let (host, state) = (peer.host().clone(), peer.state_name());
+        if !peer.is_present() {
+            peer.health = Health::Good;
+            self.stop_timer(Timer::Ready(id));
+            if self.timers.remove(&Timer::Return(id)).is_some() {
+                self.declare_lost(id);
+            } else if self.expected_loss(&id.to_string()).is_none() || self.run.is_over() {
+                // while it was pending, starts had to wait for its probes
+                self.abort_transition("Node failure");
+            }
+        }
+        self.log(Level::Info, "peer_update_callback", format!("Cluster node {} is now {state}", host.name));
+        if self.state != State::Starting {
+            self.add_action(Action::Alert(Alert::Node { host, state }));
+        }
+    }
+
     /// Gives the controllers of new members the time to return. They may have crashed together with this one.
     fn await_missing_controllers(&mut self, members: &[Host]) {
         for host in members {
-            if self.peers.0.get(&host.node).is_some_and(|peer| !peer.is_member && !peer.is_online) {
+            if self.peers.get(host.node).is_some_and(|peer| !peer.is_present()) {
                 self.start_timer(Timer::Return(host.node), RETURN_TIME);
             }
         }
     }
 
     /// Stores whether there is quorum. Resets the node after a loss with `no-quorum-policy=suicide` and a watchdog. The
-    /// DC writes a change to the CIB and aborts the transition, with a delay if quorum was gained.
+    /// DC writes a change to the CIB, and aborts the transition after a loss.
     fn set_quorum(&mut self, is_quorate: bool) {
         let has_changed = std::mem::replace(&mut self.has_quorum, is_quorate) != is_quorate;
         if !is_quorate && self.had_quorum && self.options.resets_without_quorum && self.settings.has_watchdog {
             self.add_action(Action::Reset("crm_update_quorum"));
         }
         self.had_quorum |= is_quorate;
-        if !has_changed || !self.leads {
-            return;
+        if has_changed && self.leads {
+            self.write_quorum();
         }
-        self.write_quorum();
-        if is_quorate {
-            self.start_timer(Timer::Quorum, QUORUM_DELAY);
-        } else {
+        if has_changed && !is_quorate {
+            self.stop_timer(Timer::Quorum);
             self.abort_transition("Quorum lost");
         }
     }
@@ -173,15 +219,16 @@ impl Controller {
     /// the transition unless it expected the loss. Does nothing unless this node is the DC.
     pub(crate) fn declare_lost(&mut self, id: u32) {
         const FUNCTION: &str = "peer_update_callback";
-        let Some(peer) = self.peers.0.get(&id).filter(|_| self.leads) else { return };
-        let (name, is_leaving) = (peer.name.clone(), peer.is_leaving);
+        let Some(peer) = self.peers.get(id).filter(|_| self.leads) else { return };
+        let (name, is_leaving) = (peer.name().to_owned(), peer.is_leaving);
+        self.stop_timer(Timer::Ready(id));
         let mut fields = Fields::PEER | Fields::CLUSTER;
         match self.expected_loss(&id.to_string()) {
             // the result of fencing has further consequences
             Some(task) if task == "stonith" => {}
             Some(task) => {
                 self.log(Level::Notice, FUNCTION, format!("{task} of peer {name} is complete"));
-                if let Some(peer) = self.peers.0.get_mut(&id) {
+                if let Some(peer) = self.peers.get_mut(id) {
                     peer.expected = Some("down");
                 }
                 fields |= Fields::JOIN | Fields::EXPECTED;
@@ -204,51 +251,38 @@ impl Controller {
     /// Deletes the transient attributes of nodes that were seen and are offline, except those that may still return.
     /// The former DC may not have done it.
     pub(crate) fn delete_attributes_of_lost_nodes(&mut self) {
-        let is_awaited = |id: &u32| self.timers.contains_key(&Timer::Return(*id));
-        let lost = self.peers.0.iter().filter(|(id, peer)| peer.was_seen && !peer.is_online && !is_awaited(id));
-        let names: Vec<String> = lost.map(|(_, peer)| peer.name.clone()).collect();
+        let names = self.peers.names(|peer| peer.was_seen && !peer.is_online && !self.may_return(peer.id()));
         names.iter().for_each(|name| self.delete_attributes(name));
     }
 
     /// Removes a node's transient attributes.
     fn delete_attributes(&mut self, name: &str) {
-        let path = format!("{}/transient_attributes", state_path(name));
+        let path = format!("{}/transient_attributes", self.state_path(name));
         self.delete_from_cib(format!("the transient attributes of {name}"), path, CallOptions::SCOPE_LOCAL);
     }
 
-    /// Writes all nodes and their states, as the DC.
-    pub(crate) fn write_nodes(&mut self) {
-        let mut nodes = Document::new("nodes");
-        let root = nodes.root();
-        let named = self.peers.0.iter().filter(|(_, peer)| !peer.name.is_empty());
-        let ids: Vec<u32> = named.map(|(id, _)| *id).collect();
-        for id in &ids {
-            append(&mut nodes, root, "node", &[("id", &id.to_string()), ("uname", &self.peers.0[id].name)]);
-        }
-        self.write_cib("the list of nodes", modify("nodes", nodes, AS_DC | CallOptions::CAN_CREATE));
-        // nodes that were never there have no state
-        let is_known = |id: &u32| self.peers.0[id].was_seen;
-        // one that may return counts as online until then
-        let is_awaited = |id: &u32| self.timers.contains_key(&Timer::Return(*id));
-        let known: Vec<u32> = ids.into_iter().filter(|id| is_known(id) && !is_awaited(id)).collect();
-        self.write_states(&known, Fields::all(), "populate_cib_nodes");
+    /// Returns whether the lost controller of a node still has time to return. It counts as online until then.
+    pub(crate) fn may_return(&self, id: u32) -> bool {
+        self.is_timer_running(Timer::Return(id))
     }
 
-    /// Returns whether a lost controller may still return. The scheduler is not called until that is decided.
-    pub(crate) fn awaits_return(&self) -> bool {
-        self.timers.keys().any(|timer| matches!(timer, Timer::Return(_)))
+    /// Returns whether a node may be about to come: its controller is being restarted, or the quorum is new and it may follow.
+    /// The scheduler would fence it, so it is not called until that is decided.
+    pub(crate) fn awaits_nodes(&self) -> bool {
+        let may_follow = self.is_timer_running(Timer::Quorum) && self.peers.is_one_missing();
+        may_follow || self.timers.keys().any(|timer| matches!(timer, Timer::Return(_)))
     }
 
-    /// Removes the node with this id and name from the known nodes (`crm_node --remove`), unless it is active or this
-    /// node. Resets the fencing failures of the name in any case.
+    /// Removes the node with this id, or else with this name, from the known nodes (`crm_node --remove`), unless it is
+    /// active. Resets the fencing failures of the name in any case.
     pub(crate) fn forget_node(&mut self, id: Option<u32>, name: Option<&str>) {
-        let own = self.own.node;
-        self.peers.0.retain(|known, peer| {
-            let is_meant = id.is_none_or(|id| id == *known)
-                && name.is_none_or(|name| peer.name.eq_ignore_ascii_case(name))
-                && (id.is_some() || name.is_some());
-            !is_meant || peer.is_active() || *known == own
-        });
+        let meant = match id {
+            Some(id) => self.peers.get(id),
+            None => name.and_then(|name| self.peers.find(name)),
+        };
+        if let Some(id) = meant.filter(|peer| !peer.is_active()).map(Node::id) {
+            self.peers.remove(id);
+        }
         if let Some(name) = name {
             self.fencing.forget_failures(name);
         }

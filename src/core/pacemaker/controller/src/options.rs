@@ -1,15 +1,18 @@
 //! The cluster's options for controllers (`controld_control.c`, 2.1.5).
 
 use crate::{
-    Controller, State,
+    Action, Controller, State,
     cib::{AS_DC, Call, append, modify, query},
 };
-use core_messages::cib::{CallOptions, concerns};
+use core_messages::{
+    cib::{CallOptions, CibError, concerns},
+    exit,
+};
 use core_rules::{FIRST_OPTION_SET, effective_values, sets_in};
 use core_types::{Level, PACEMAKER_VERSION, leading_integer};
-use core_values::{DateTime, Description, is_true, parse_interval, parse_score};
+use core_values::{DateTime, Description, INFINITY, is_true, parse_boolean, parse_interval, parse_millis, parse_score};
 use core_xml::Document;
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 /// The section of the CIB with the options.
 const SECTION: &str = "crm_config";
@@ -44,6 +47,12 @@ const OPTIONS: [(&str, &str, &str, &str); 17] = [
     ("no-quorum-policy", "select", "stop", "What the cluster does with its resources when it does not have quorum"),
     ("shutdown-lock", "boolean", "false", "Whether resources wait for a node that was shut down cleanly"),
 ];
+/// Former names of options. They count if the current name is not set.
+const OLD_NAMES: [(&str, &str); 3] = [
+    ("join-integration-timeout", "crmd-integration-timeout"),
+    ("join-finalization-timeout", "crmd-finalization-timeout"),
+    ("transition-delay", "crmd-transition-delay"),
+];
 /// What `no-quorum-policy` can be.
 const POLICIES: [&str; 5] = ["stop", "freeze", "ignore", "demote", "suicide"];
 
@@ -66,6 +75,7 @@ pub fn metadata() -> String {
 #[derive(Clone, Debug)]
 pub(crate) struct Options {
     pub(crate) leader_timeout: Duration,
+    pub(crate) election_timeout: Duration,
     pub(crate) recheck_interval: Duration,
     pub(crate) escalation: Duration,
     pub(crate) integration_timeout: Duration,
@@ -81,9 +91,13 @@ pub(crate) struct Options {
     pub(crate) resets_without_quorum: bool,
     /// Whether resources wait for a node that was shut down.
     pub(crate) locks_at_shutdown: bool,
-    /// `stonith-watchdog-timeout`, which remote nodes check.
+    /// Whether the scheduler looks for resources whose state is unknown (`enable-startup-probes`).
+    pub(crate) has_probes: bool,
+    /// `stonith-watchdog-timeout`, unless it is off.
     pub(crate) watchdog_timeout: Option<String>,
     has_cluster_name: bool,
+    /// Log lines about invalid values and former names.
+    problems: Vec<(Level, String)>,
     /// The options as they are in the CIB.
     section: Document,
 }
@@ -94,38 +108,83 @@ impl Default for Options {
     }
 }
 
+/// Returns whether a text is a possible value of an option.
+fn is_valid(name: &str, kind: &str, text: &str) -> bool {
+    let is_one_of = |words: &[&str]| words.iter().any(|word| word.eq_ignore_ascii_case(text));
+    match (name, kind) {
+        // any other value means twice sbd's timeout
+        ("stonith-watchdog-timeout", _) => true,
+        ("fence-reaction", _) => is_one_of(&["stop", "panic"]),
+        ("stonith-max-attempts", _) => parse_score(text) > 0,
+        (_, "time") => parse_interval(text).is_some(),
+        (_, "integer") => leading_integer(text).is_some() || parse_score(text).abs() == INFINITY,
+        (_, "percentage") => leading_integer(text).is_some_and(|(number, rest)| number >= 0 && rest.starts_with('%')),
+        (_, "select") => is_one_of(&POLICIES),
+        (_, "boolean") => parse_boolean(text).is_some(),
+        _ => true,
+    }
+}
+
+/// Returns the valid options in `values` under their current names. Adds log lines about the others to `problems`.
+fn valid_values<'a>(
+    values: &'a BTreeMap<String, String>,
+    problems: &mut Vec<(Level, String)>,
+) -> BTreeMap<&'static str, &'a str> {
+    let mut valid = BTreeMap::new();
+    for (name, kind, ..) in OPTIONS {
+        let old = OLD_NAMES.iter().find(|(current, _)| *current == name && !values.contains_key(name));
+        let used = old.map_or(name, |(_, old)| old);
+        let Some(text) = values.get(used) else { continue };
+        if used != name {
+            problems.push((Level::Warning, format!("Cluster option '{used}' is deprecated: call it '{name}'")));
+        }
+        if is_valid(name, kind, text) {
+            valid.insert(name, text.as_str());
+        } else {
+            let text = format!("Using default value for cluster option '{name}' because '{text}' is invalid");
+            problems.push((Level::Error, text));
+        }
+    }
+    valid
+}
+
+/// Returns the number at the start of an option or setting; 0 if it has none, or a negative one.
+pub(crate) fn parse_count(text: &str) -> u32 {
+    leading_integer(text).map_or(0, |(number, _)| u32::try_from(number.max(0)).unwrap_or(u32::MAX))
+}
+
 impl Options {
     /// Reads the options in `section` that are in effect at a time. Missing and invalid values have their defaults.
     fn new(section: Document, now: &DateTime) -> Options {
         let sets = sets_in(&section, section.root(), "cluster_property_set", FIRST_OPTION_SET);
         let values = effective_values(&section, &sets, now);
+        let mut problems = Vec::new();
+        let valid = valid_values(&values, &mut problems);
         let default = |name: &str| OPTIONS.iter().find(|row| row.0 == name).map_or("", |row| row.2);
-        let value = |name: &str| values.get(name).map_or_else(|| default(name), String::as_str);
-        // an invalid value counts as the default
-        let number = |name: &str| {
-            let of = |text: &str| leading_integer(text).and_then(|(number, _)| u32::try_from(number).ok());
-            of(value(name)).or_else(|| of(default(name))).unwrap_or(0)
-        };
-        let time = |name: &str| {
-            let millis = parse_interval(value(name)).or_else(|| parse_interval(default(name)));
-            Duration::from_millis(millis.unwrap_or(0).into())
-        };
-        let attempts = parse_score(value("stonith-max-attempts"));
+        let value = |name: &str| valid.get(name).copied().unwrap_or_else(|| default(name));
+        let time = |text: &str| Duration::from_millis(parse_interval(text).unwrap_or(0).into());
+        // with 0, a wait would either never end or end at once
+        let timeout =
+            |name: &str| Some(time(value(name))).filter(|time| !time.is_zero()).unwrap_or(time(default(name)));
+        let watchdog_timeout = Some(value("stonith-watchdog-timeout")).filter(|text| parse_millis(text) != Some(0));
         Options {
-            leader_timeout: time("dc-deadtime"),
-            recheck_interval: time("cluster-recheck-interval"),
-            escalation: time("shutdown-escalation"),
-            integration_timeout: time("join-integration-timeout"),
-            finalization_timeout: time("join-finalization-timeout"),
-            delay: time("transition-delay"),
-            load_threshold: f64::from(number("load-threshold")) / 100.0,
-            jobs_max: number("node-action-limit"),
-            fencing_attempts_max: u32::try_from(attempts).ok().filter(|attempts| *attempts > 0).unwrap_or(10),
-            resets_when_fenced: value("fence-reaction") == "panic",
+            leader_timeout: timeout("dc-deadtime"),
+            election_timeout: timeout("election-timeout"),
+            recheck_interval: time(value("cluster-recheck-interval")),
+            escalation: timeout("shutdown-escalation"),
+            integration_timeout: timeout("join-integration-timeout"),
+            finalization_timeout: timeout("join-finalization-timeout"),
+            delay: time(value("transition-delay")),
+            load_threshold: f64::from(parse_count(value("load-threshold"))) / 100.0,
+            jobs_max: parse_count(value("node-action-limit")),
+            fencing_attempts_max: parse_score(value("stonith-max-attempts")).unsigned_abs(),
+            resets_when_fenced: value("fence-reaction").eq_ignore_ascii_case("panic"),
             resets_without_quorum: value("no-quorum-policy").eq_ignore_ascii_case("suicide"),
             locks_at_shutdown: is_true(value("shutdown-lock")),
-            watchdog_timeout: values.get("stonith-watchdog-timeout").cloned(),
-            has_cluster_name: values.contains_key("cluster-name"),
+            has_probes: values.get("enable-startup-probes").and_then(|text| parse_boolean(text)).unwrap_or(true),
+            watchdog_timeout: watchdog_timeout.map(str::to_owned),
+            has_cluster_name: valid.contains_key("cluster-name"),
+            problems,
             section,
         }
     }
@@ -134,28 +193,36 @@ impl Options {
 impl Controller {
     /// Queries the CIB for the cluster's options. [`Controller::handle_options`] gets the answer.
     pub(crate) fn read_options(&mut self) {
+        if !self.settings.has_watchdog {
+            self.add_action(Action::FindSbd);
+        }
         self.call_cib(Call::Options, query(Some(SECTION), CallOptions::empty()));
     }
 
-    /// Stores the cluster's options from the answer to a query; after an error, the former ones stay. The first answer
-    /// ends the startup.
+    /// Applies the cluster's options from the answer to a query. The first answer ends the startup. Exits after an error: a
+    /// controller must not act without its options.
     pub(crate) fn handle_options(&mut self, result: Result<Option<Document>, i32>) {
-        match result {
-            Ok(section) => {
-                let section = section.unwrap_or_else(|| Document::new(SECTION));
-                let options = Options::new(section, &DateTime::from_timestamp(self.now.epoch));
-                let former = std::mem::replace(&mut self.options, options);
-                if former.watchdog_timeout != self.options.watchdog_timeout {
-                    self.check_watchdogs();
-                }
-            }
+        const FUNCTION: &str = "config_query_callback";
+        let section = match result {
+            Ok(section) => section.unwrap_or_else(|| Document::new(SECTION)),
             Err(rc) => {
-                let text = format!("Local CIB query resulted in an error | rc={rc}");
-                self.log(Level::Error, "config_query_callback", text);
+                self.log(Level::Error, FUNCTION, format!("Local CIB query resulted in an error | rc={rc}"));
+                let is_lasting = [CibError::Denied.rc(), CibError::Schema.rc()].contains(&rc);
+                return self.exit(if is_lasting { exit::FATAL } else { exit::ERROR });
             }
+        };
+        let options = Options::new(section, &DateTime::from_timestamp(self.now.epoch));
+        let former = std::mem::replace(&mut self.options, options);
+        for (level, text) in self.options.problems.clone().into_iter().filter(|line| !former.problems.contains(line)) {
+            self.log(level, FUNCTION, text);
         }
+        self.election.set_timeout(self.options.election_timeout);
         if self.state == State::Starting {
             self.finish_startup();
+        }
+        self.report_load();
+        if former.watchdog_timeout != self.options.watchdog_timeout {
+            self.review_watchdogs();
         }
     }
 
@@ -222,6 +289,49 @@ mod tests {
         assert!((options.load_threshold - 0.5).abs() < f64::EPSILON);
         assert_eq!(options.fencing_attempts_max, 1_000_000);
         assert_eq!(options.finalization_timeout, Duration::from_secs(1800));
+    }
+
+    fn options_with(pairs: &[(&str, &str)]) -> Options {
+        let pair = |(name, value): &(&str, &str)| format!("<nvpair id='{name}' name='{name}' value='{value}'/>");
+        let pairs: String = pairs.iter().map(pair).collect();
+        options_in(&format!("<cluster_property_set id='s'>{pairs}</cluster_property_set>"))
+    }
+
+    #[test]
+    fn each_validator_reports_a_wrong_value() {
+        for (name, right, wrong) in [
+            ("dc-deadtime", "PT5S", "soon"),
+            ("load-threshold", "0%", "50"),
+            ("node-action-limit", "INFINITY", "many"),
+            ("fence-reaction", "PANIC", "reboot"),
+            ("stonith-max-attempts", "1", "0"),
+            ("no-quorum-policy", "Suicide", "fence"),
+            ("shutdown-lock", "yes", "maybe"),
+        ] {
+            assert_eq!(options_with(&[(name, right)]).problems, [], "{name}");
+            assert_eq!(options_with(&[(name, wrong)]).problems.len(), 1, "{name}");
+        }
+        assert!((options_with(&[("load-threshold", "50")]).load_threshold - 0.8).abs() < f64::EPSILON);
+        assert!(options_with(&[("fence-reaction", "PANIC")]).resets_when_fenced);
+    }
+
+    #[test]
+    fn timeouts_of_0_have_their_defaults_and_delays_of_0_are_off() {
+        let times: Vec<(&str, &str)> = OPTIONS.iter().filter(|row| row.1 == "time").map(|row| (row.0, "0")).collect();
+        let options = options_with(&times);
+        let Options { leader_timeout, election_timeout, escalation, integration_timeout, finalization_timeout, .. } =
+            options;
+        let timeouts = [leader_timeout, election_timeout, escalation, integration_timeout, finalization_timeout];
+        assert_eq!(timeouts.map(|timeout| timeout.as_secs()), [20, 120, 1200, 180, 1800]);
+        assert!(options.recheck_interval.is_zero() && options.delay.is_zero() && options.watchdog_timeout.is_none());
+    }
+
+    #[test]
+    fn former_names_count_unless_the_current_ones_are_set() {
+        let old = OLD_NAMES.map(|(_, old)| (old, "7s"));
+        let options = options_with(&[&old[..], &[("transition-delay", "1s")]].concat());
+        let times = [options.integration_timeout, options.finalization_timeout, options.delay];
+        assert_eq!(times.map(|time| time.as_secs()), [7, 7, 1]);
     }
 
     #[test]

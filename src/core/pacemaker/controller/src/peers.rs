@@ -1,7 +1,7 @@
 //! The nodes that this controller knows. It remembers those that left.
 
-use core_peers::Host;
-use std::collections::BTreeMap;
+use core_peers::{Host, Node, Nodes};
+use std::ops::{Deref, DerefMut};
 
 /// How far a node has joined the DC's cluster. Each answer takes it one step further.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -19,11 +19,23 @@ pub(crate) enum Progress {
     Confirmed,
 }
 
-/// A node.
+/// Whether a node's controller works.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Health {
+    /// Nothing says otherwise.
+    #[default]
+    Good,
+    /// It has crashed, and its successor has not asked to join yet.
+    Crashed,
+    /// Its successors did not get ready in time. They do not count as online until one asks to join.
+    Stalled,
+}
+
+/// The state of a node.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Peer {
-    /// Its name; empty if unknown.
-    pub(crate) name: String,
+    /// Whether corosync's node list has it.
+    pub(crate) is_configured: bool,
     /// Whether corosync counts it as a member.
     pub(crate) is_member: bool,
     /// Whether its controller is in the group.
@@ -32,6 +44,7 @@ pub(crate) struct Peer {
     pub(crate) was_seen: bool,
     /// Whether its controller was in the group at any time.
     pub(crate) had_controller: bool,
+    pub(crate) health: Health,
     pub(crate) progress: Progress,
     /// The expected state: `member`, `down`, `pending` or `nack`. `None` before anything is known. `down` means that
     /// nothing runs there.
@@ -44,6 +57,11 @@ impl Peer {
     /// Returns whether the node is a member in corosync and its controller is in the group.
     pub(crate) fn is_active(&self) -> bool {
         self.is_member && self.is_online
+    }
+
+    /// Returns whether corosync or the group has the node now.
+    pub(crate) fn is_present(&self) -> bool {
+        self.is_member || self.is_online
     }
 
     /// Returns whether the node's controller has joined the group but has not answered an offer to join. The node may run
@@ -63,44 +81,158 @@ impl Peer {
     }
 }
 
-/// Known nodes by id.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Peers(pub(crate) BTreeMap<u32, Peer>);
+/// A cluster node as the CIB's configuration lists it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Entry {
+    /// Its id. Only that of a node from corosync is a number.
+    pub(crate) id: String,
+    pub(crate) name: String,
+}
+
+impl Entry {
+    /// Returns the entry for a node that corosync knows.
+    pub(crate) fn of(peer: &Node<Peer>) -> Entry {
+        Entry { id: peer.id().to_string(), name: peer.name().to_owned() }
+    }
+}
+
+/// The nodes that corosync has named, and those that only the CIB knows.
+#[derive(Clone, Debug)]
+pub(crate) struct Peers {
+    nodes: Nodes<Peer>,
+    /// The cluster nodes in the scheduler's last input.
+    entries: Vec<Entry>,
+}
+
+impl Deref for Peers {
+    type Target = Nodes<Peer>;
+
+    fn deref(&self) -> &Nodes<Peer> {
+        &self.nodes
+    }
+}
+
+impl DerefMut for Peers {
+    fn deref_mut(&mut self) -> &mut Nodes<Peer> {
+        &mut self.nodes
+    }
+}
 
 impl Peers {
-    /// Returns a node, which is added if it is new. Stores its name if it is known now.
-    pub(crate) fn get_or_add(&mut self, host: &Host) -> &mut Peer {
-        let peer = self.0.entry(host.node).or_default();
-        if !host.name.is_empty() {
-            peer.name.clone_from(&host.name);
+    /// Creates the table of a controller that has joined the group. `configured` is corosync's node list.
+    pub(crate) fn new(own: &Host, configured: &[Host]) -> Peers {
+        let nodes = Nodes::new(own.clone(), Peer { is_online: true, ..Peer::default() });
+        let mut peers = Peers { nodes, entries: Vec::new() };
+        for host in configured {
+            peers.learn(host).is_configured = true;
+        }
+        peers
+    }
+
+    /// Returns a node, which is added if it is new. Its former id is forgotten, and so is another node that had its id.
+    pub(crate) fn learn(&mut self, host: &Host) -> &mut Node<Peer> {
+        let learned = self.nodes.learn(host);
+        if let Some(id) = learned.former_id.filter(|id| self.get(*id).is_some_and(|peer| !peer.is_present())) {
+            self.remove(id);
+        }
+        let peer = self.get_or_add(host.node);
+        if learned.former_name.is_some() {
+            let Peer { is_configured, is_member, is_online, .. } = **peer;
+            let was_seen = peer.is_present();
+            **peer =
+                Peer { is_configured, is_member, is_online, was_seen, had_controller: is_online, ..Peer::default() };
         }
         peer
     }
 
-    /// Returns the node with a name. Names ignore case.
-    pub(crate) fn find(&self, name: &str) -> Option<(u32, &Peer)> {
-        let found = self.0.iter().find(|(_, peer)| peer.name.eq_ignore_ascii_case(name));
-        found.map(|(id, peer)| (*id, peer))
+    /// Adds a node with the name from corosync's node list. The list may be out of date, so names of running controllers stay.
+    pub(crate) fn learn_from_list(&mut self, host: &Host) {
+        let is_running = |peer: Option<&Node<Peer>>| peer.is_some_and(|peer| peer.is_online && !peer.name().is_empty());
+        if is_running(self.get(host.node)) || is_running(self.find(&host.name)) {
+            self.get_or_add(host.node);
+        } else {
+            self.learn(host);
+        }
     }
 
-    /// Returns the node with a name.
-    pub(crate) fn find_mut(&mut self, name: &str) -> Option<&mut Peer> {
-        self.0.values_mut().find(|peer| peer.name.eq_ignore_ascii_case(name))
+    /// Applies corosync's current node list to the known nodes. Absent nodes that it lacks are forgotten. It adds no node: the
+    /// scheduler would fence one that is only being prepared.
+    pub(crate) fn update_list(&mut self, configured: &[Host]) {
+        for id in self.ids(|_| true) {
+            let host = configured.iter().find(|host| host.node == id);
+            let Some(peer) = self.get_mut(id) else { continue };
+            peer.is_configured = host.is_some();
+            let is_present = peer.is_present();
+            match host {
+                Some(host) => self.learn_from_list(host),
+                None if is_present => {}
+                None => drop(self.remove(id)),
+            }
+        }
+    }
+
+    /// Stores the CIB's cluster nodes, and gives their names to nodes that have none. Returns whether one of these was ever there.
+    pub(crate) fn set_entries(&mut self, entries: Vec<Entry>) -> bool {
+        let mut has_named = false;
+        for entry in &entries {
+            let nameless = entry.id.parse().ok().and_then(|id| self.get(id)).filter(|peer| peer.name().is_empty());
+            if let Some(node) = nameless.map(Node::id).filter(|_| self.find(&entry.name).is_none()) {
+                has_named |= self.learn(&Host { node, name: entry.name.clone() }).was_seen;
+            }
+        }
+        self.entries = entries;
+        has_named
+    }
+
+    /// Returns the id and name of a cluster node in the CIB, also if corosync does not know it. `name` may be an id, too.
+    pub(crate) fn entry_of(&self, name: &str) -> Option<Entry> {
+        // an entry with the id of another node is out of date
+        let mut entries = self.entries.iter().filter(|entry| self.name_of(&entry.id).is_none());
+        let by_id = || Some(Entry { id: name.to_owned(), name: self.name_of(name)?.to_owned() });
+        let in_cib = || entries.find(|entry| entry.name.eq_ignore_ascii_case(name)).cloned();
+        self.find(name).map(Entry::of).or_else(in_cib).or_else(by_id)
     }
 
     /// Returns the name of the node whose id in the CIB is `id`; `None` if it is unknown.
     pub(crate) fn name_of(&self, id: &str) -> Option<&str> {
-        let peer = id.parse().ok().and_then(|id: u32| self.0.get(&id))?;
-        Some(peer.name.as_str()).filter(|name| !name.is_empty())
+        Some(self.get(id.parse().ok()?)?.name()).filter(|name| !name.is_empty())
+    }
+
+    /// Returns the ids of the nodes that match `is_meant`.
+    pub(crate) fn ids(&self, is_meant: impl Fn(&Node<Peer>) -> bool) -> Vec<u32> {
+        self.iter().filter(|peer| is_meant(peer)).map(Node::id).collect()
+    }
+
+    /// Returns the names of the nodes that match `is_meant`. Leaves out nodes without a name.
+    pub(crate) fn names(&self, is_meant: impl Fn(&Node<Peer>) -> bool) -> Vec<String> {
+        let meant = self.iter().filter(|peer| !peer.name().is_empty() && is_meant(peer));
+        meant.map(|peer| peer.name().to_owned()).collect()
+    }
+
+    /// Moves all nodes in one phase of the join to another. Returns their names.
+    pub(crate) fn advance(&mut self, from: Progress, to: Progress) -> Vec<String> {
+        let names = self.names(|peer| peer.progress == from);
+        self.iter_mut().filter(|peer| peer.progress == from).for_each(|peer| peer.progress = to);
+        names
     }
 
     /// Returns the number of nodes in exactly this phase of the join.
     pub(crate) fn count(&self, progress: Progress) -> usize {
-        self.0.values().filter(|peer| peer.progress == progress).count()
+        self.iter().filter(|peer| peer.progress == progress).count()
     }
 
     /// Returns the number of nodes that are members and whose controllers are in the group.
     pub(crate) fn active_count(&self) -> usize {
-        self.0.values().filter(|peer| peer.is_active()).count()
+        self.iter().filter(|peer| peer.is_active()).count()
+    }
+
+    /// Returns whether the node with this name is a member whose controller is in the group.
+    pub(crate) fn is_active(&self, name: &str) -> bool {
+        self.find(name).is_some_and(|peer| peer.is_active())
+    }
+
+    /// Returns whether a node of corosync's list is absent, and may not have stopped cleanly.
+    pub(crate) fn is_one_missing(&self) -> bool {
+        self.iter().any(|peer| peer.is_configured && !peer.is_member && peer.expected != Some("down"))
     }
 }

@@ -16,9 +16,14 @@ use std::time::Duration;
 /// Time in which the scheduler must answer.
 const SCHEDULER_TIMEOUT: Duration = Duration::from_secs(120);
 
+/// Time for which the scheduler may be lost again and again, before another node becomes the DC.
+const SCHEDULER_RETURN_TIME: Duration = Duration::from_secs(10);
+/// Maximum number of corrections of the CIB's nodes for one transition. If they do not last, the cluster must still go on.
+const CORRECTIONS_MAX: u8 = 3;
+
 /// The progress of a request for a new transition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Plan {
+enum Step {
     /// None is wanted.
     #[default]
     None,
@@ -26,14 +31,31 @@ pub(crate) enum Plan {
     Waiting(u32),
     /// The request with this number reads the CIB.
     Reading(u32),
+    /// The CIB lacked attributes that are on their way.
+    Held,
     /// The scheduler was asked. Its answer has this reference.
     Asked(String),
+}
+
+/// The DC's request for a new transition.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Plan {
+    step: Step,
+    /// Number of corrections of the CIB since the scheduler was last asked.
+    corrections: u8,
+    /// When the scheduler was first lost since its last answer.
+    lost_since: Option<Duration>,
 }
 
 impl Plan {
     /// Drops the request. A later answer of the CIB manager or the scheduler is ignored.
     pub(crate) fn cancel(&mut self) {
-        *self = Plan::None;
+        self.step = Step::None;
+    }
+
+    /// Returns whether the request waits for attributes.
+    pub(crate) fn is_held(&self) -> bool {
+        self.step == Step::Held
     }
 }
 
@@ -44,23 +66,23 @@ impl Controller {
         if self.leads {
             self.enter_state(State::Planning, input);
             self.stop_timer(Timer::Scheduler);
-            self.plan = Plan::Waiting(self.calls.last());
+            self.plan.step = Step::Waiting(self.calls.last());
         }
     }
 
-    /// Queries the CIB for the scheduler, once the earlier changes are done and no lost controller may still return.
+    /// Queries the CIB for the scheduler, once the earlier changes are done and no node may be about to come.
     pub(crate) fn continue_plan(&mut self) {
-        let Plan::Waiting(until) = self.plan else { return };
-        if self.state == State::Planning && self.calls.are_changes_done(until) && !self.awaits_return() {
+        let Step::Waiting(until) = self.plan.step else { return };
+        if self.state == State::Planning && self.calls.are_changes_done(until) && !self.awaits_nodes() {
             self.call_cib(Call::Plan, query(None, CallOptions::empty()));
-            self.plan = Plan::Reading(self.calls.last());
+            self.plan.step = Step::Reading(self.calls.last());
         }
     }
 
-    /// Sends the queried CIB to the scheduler, with the current DC, quorum and watchdog. Ignores the answer to an
-    /// outdated query. Exits if the query failed.
+    /// Sends the queried CIB to the scheduler, with the current DC, quorum and watchdog. Reads it again if its nodes
+    /// were wrong, or when missing attributes arrive. Ignores the answer to an outdated query. Exits if the query failed.
     pub(crate) fn handle_plan_input(&mut self, number: u32, result: Result<Option<Document>, i32>) {
-        if self.plan != Plan::Reading(number) {
+        if self.plan.step != Step::Reading(number) {
             return;
         }
         let mut cib = match result {
@@ -72,6 +94,21 @@ impl Controller {
             }
         };
         self.update_remotes_from_cib(&cib);
+        if self.plan.corrections < CORRECTIONS_MAX && self.correct_nodes(&cib) {
+            self.plan.corrections += 1;
+            // after a join, the plan follows its end
+            if self.state == State::Planning {
+                self.request_plan("I_PE_CALC");
+            }
+            return;
+        }
+        if self.lacks_attributes(&cib) {
+            self.plan.step = Step::Held;
+            return;
+        }
+        self.plan.corrections = 0;
+        self.mark_unaccounted_nodes(&mut cib);
+        self.forgotten.drop_known(&cib);
         let root = cib.root();
         cib.set_attribute(root, "dc-uuid", &self.own.node.to_string());
         cib.set_attribute(root, "have-quorum", if self.has_quorum { "1" } else { "0" });
@@ -81,7 +118,7 @@ impl Controller {
         set_cluster_option(&mut cib, "have-watchdog", if self.settings.has_watchdog { "true" } else { "false" });
         let reference = format!("pe_calc-dc-{}-{number}", self.now.epoch);
         self.start_timer(Timer::Scheduler, SCHEDULER_TIMEOUT);
-        self.plan = Plan::Asked(reference.clone());
+        self.plan.step = Step::Asked(reference.clone());
         self.add_action(Action::Plan(reference, cib));
     }
 
@@ -89,22 +126,33 @@ impl Controller {
     /// the file with the CIB that the graph was computed from.
     pub fn handle_graph(&mut self, reference: &str, graph: Document, input: &str, now: Now) {
         self.handle_event(now, |controller| {
-            if controller.plan != Plan::Asked(reference.to_owned()) {
+            controller.plan.lost_since = None;
+            if controller.plan.step != Step::Asked(reference.to_owned()) {
                 let text = format!("pe_calc calculation {reference} is obsolete");
                 return controller.log(Level::Info, "handle_reply", text);
             }
-            controller.plan = Plan::None;
+            controller.plan.step = Step::None;
             controller.stop_timer(Timer::Scheduler);
-            controller.start_transition(graph, input);
+            if controller.record_unprobed_resources(&graph) {
+                controller.request_plan("I_PE_CALC");
+            } else {
+                controller.start_transition(graph, input);
+            }
         });
     }
 
-    /// Repeats the request for a transition if the lost scheduler had not answered it.
+    /// Repeats the request for a transition if the lost scheduler had not answered it. If that goes on, another node
+    /// becomes the DC.
     pub fn scheduler_lost(&mut self, now: Now) {
         self.handle_event(now, |controller| {
-            if matches!(controller.plan, Plan::Asked(_)) {
-                controller.log(Level::Critical, "handle_disconnect", "Connection to the scheduler failed");
+            if matches!(controller.plan.step, Step::Asked(_)) {
+                if controller.plan.lost_since.is_none() {
+                    controller.log(Level::Critical, "handle_disconnect", "Connection to the scheduler failed");
+                }
                 controller.request_plan("I_PE_CALC");
+                if now.clocks.now >= *controller.plan.lost_since.get_or_insert(now.clocks.now) + SCHEDULER_RETURN_TIME {
+                    controller.step_down("the scheduler");
+                }
             }
         });
     }
@@ -122,21 +170,22 @@ impl Controller {
     }
 
     /// Aborts the running transition, as the DC: only actions with at least this priority still start, and `next`
-    /// follows. If the DC is idle or waits for the scheduler, requests a new transition.
+    /// follows. If the DC is idle or waits for the scheduler, requests a new transition after
+    /// `transition-delay`.
     pub(crate) fn abort_transition_with(&mut self, next: Next, priority: i32, reason: &str) {
         const FUNCTION: &str = "abort_transition_graph";
         let is_over = self.run.is_over();
         if !self.leads || matches!(self.state, State::Starting | State::Stopping) {
             return self.log(Level::Debug, FUNCTION, format!("Abort {reason} suppressed: state={}", self.state.name()));
         }
-        self.stop_timer(Timer::Quorum);
+        if !self.peers.is_one_missing() {
+            self.stop_timer(Timer::Quorum);
+        }
         let is_changed = self.run.abort(next, priority);
         let text = format!("Transition {} aborted: {reason} | complete={is_over}", self.run.number());
         self.log(if is_changed { Level::Notice } else { Level::Info }, FUNCTION, text);
-        match self.state {
-            State::Planning => self.request_plan("I_PE_CALC"),
-            State::Idle if is_over => self.plan_after_delay(),
-            _ => {}
+        if matches!(self.state, State::Planning | State::Idle) {
+            self.plan_after_delay();
         }
     }
 

@@ -2,7 +2,7 @@
 
 use crate::{
     Controller,
-    cib::{Call, append, delete, history_path},
+    cib::{Call, append, delete},
 };
 use core_messages::{
     attributes::Failures,
@@ -39,8 +39,8 @@ impl Controller {
     pub(crate) fn answer_node_list(&mut self, request: &Document) {
         let mut nodes = Document::new("nodes");
         let root = nodes.root();
-        for (id, peer) in &self.peers.0 {
-            let attributes = [("id", &*id.to_string()), ("uname", &peer.name), ("in_ccm", peer.state_name())];
+        for peer in self.peers.iter() {
+            let attributes = [("id", &*peer.id().to_string()), ("uname", peer.name()), ("in_ccm", peer.state_name())];
             append(&mut nodes, root, "node", &attributes);
         }
         self.send_reply(request, &nodes, "handle_node_list");
@@ -51,22 +51,22 @@ impl Controller {
         let root = request.root();
         let id = request.integer(root, "id").and_then(|id| u32::try_from(id).ok()).filter(|id| *id > 0);
         let found = match (id, request.attribute(root, "uname")) {
-            (Some(id), _) => self.peers.0.get(&id).map(|peer| (id, peer)),
+            (Some(id), _) => self.peers.get(id),
             (None, Some(name)) => self.peers.find(name),
-            (None, None) => self.peers.0.get(&self.own.node).map(|peer| (self.own.node, peer)),
+            (None, None) => self.peers.get(self.own.node),
         };
         let mut info = Document::new("node");
         let node = info.root();
         let quorum = if self.has_quorum { "true" } else { "false" };
         let mut attributes = vec![("crm_subsystem", part::CONTROLLER.to_owned()), ("have-quorum", quorum.to_owned())];
-        let remote = request.attribute(root, "uname").and_then(|name| self.remotes.find(name));
+        let remote = request.attribute(root, "uname").and_then(|name| self.remotes.find(self.remote_name(name)?));
         if let Some((name, is_up)) = remote {
             let state = if is_up { "member" } else { "lost" };
             let values = [("uuid", name), ("uname", name), ("crmd", state), ("remote_node", "true")];
             attributes.extend(values.map(|(name, value)| (name, value.to_owned())));
-        } else if let Some((id, peer)) = found {
-            let id = id.to_string();
-            attributes.extend([("id", id.clone()), ("uuid", id), ("uname", peer.name.clone())]);
+        } else if let Some(peer) = found {
+            let id = peer.id().to_string();
+            attributes.extend([("id", id.clone()), ("uuid", id), ("uname", peer.name().to_owned())]);
             attributes.extend([("crmd", peer.state_name().to_owned()), ("remote_node", "false".to_owned())]);
         }
         for (name, value) in attributes {
@@ -128,7 +128,7 @@ impl Controller {
         }
         let resource = message.child(data, Some("primitive")).and_then(|resource| message.id(resource));
         let (Some(resource), Some(host)) = (resource, message.attribute(data, "on_node")) else { return };
-        let mut command = delete(history_path(host, resource), CallOptions::empty());
+        let mut command = delete(self.history_path(host, resource), CallOptions::empty());
         command.user = user_of(message).map(str::to_owned);
         self.call_cib(Call::Delete(format!("the history of {resource} on {host}")), command);
         let (resource, is_of_leader) = (resource.to_owned(), header.from == part::TRANSITION);

@@ -32,6 +32,9 @@ impl Controller {
                 let text = format!("Ignoring invalid message from {from}");
                 return controller.log(Level::Warning, "crmd_ha_msg_filter", text);
             };
+            if matches!(header.task, task::ANNOUNCE | task::VOTE | task::JOIN) {
+                controller.mark_ready(from);
+            }
             if controller.leads && is_from_dc(&header) && !controller.is_local_node(from) {
                 let text = format!("Another DC detected: {from} (op={})", header.task);
                 controller.log(Level::Warning, "crmd_ha_msg_filter", text);

@@ -19,6 +19,8 @@ pub(crate) struct Stop {
     is_requested: bool,
     /// When the DC was asked last.
     asked: Option<Duration>,
+    /// The exit code after the stop.
+    code: u8,
 }
 
 impl Stop {
@@ -52,9 +54,17 @@ impl Controller {
         self.log(Level::Notice, FUNCTION, text);
         self.start_timer(Timer::Escalation, limit);
         if self.state == State::Starting {
-            return self.exit(0);
+            return self.leave();
         }
         self.request_stop();
+    }
+
+    /// Stops this node's resources and then pacemaker, which is not started again.
+    pub(crate) fn stop_for_good(&mut self) {
+        self.stop.code = FATAL;
+        if !self.stop.is_requested {
+            self.begin_stop();
+        }
     }
 
     /// Sends this node's shutdown request to all controllers, and records the time.
@@ -112,7 +122,7 @@ impl Controller {
         }
     }
 
-    /// Records in the CIB that this node is expected to be down, gives up the DC role and exits with 0. Resources that
+    /// Records in the CIB that this node is expected to be down, gives up the DC role and exits. Resources that
     /// are still active are only logged.
     pub(crate) fn finish_stop(&mut self) {
         self.enter_state(State::Stopping, "I_STOP");
@@ -121,7 +131,7 @@ impl Controller {
             let text = format!("Resources were active at shutdown: {}", active.join(", "));
             self.log(Level::Error, "lrm_state_verify_stopped", text);
         }
-        if let Some(peer) = self.peers.0.get_mut(&self.own.node) {
+        if let Some(peer) = self.peers.get_mut(self.own.node) {
             (peer.expected, peer.progress) = (Some("down"), Progress::None);
         }
         // the DC records this as well, but may be lost before it does. The next one would then fence this node
@@ -129,7 +139,13 @@ impl Controller {
         if self.leads {
             self.release_leadership();
         }
-        self.exit(0);
+        self.leave();
+    }
+
+    /// Enters `S_STOPPING` and makes the daemon exit after its last changes.
+    fn leave(&mut self) {
+        self.enter_state(State::Stopping, "I_TERMINATE");
+        self.add_action(Action::Leave(self.stop.code));
     }
 
     /// Ends the controller because the DC has not answered for too long.

@@ -1,6 +1,6 @@
 //! What a controller does at a later time.
 
-use crate::{Action, Controller, Now};
+use crate::{Controller, Now};
 use core_types::Level;
 use std::time::Duration;
 
@@ -17,9 +17,15 @@ pub(crate) enum Timer {
     Finalization,
     /// The controller on this node has not returned.
     Return(u32),
+    /// The controller on this node has returned, but has not answered the offer to join.
+    Ready(u32),
+    /// The CIB manager has not answered the oldest open request.
+    Cib,
+    /// Attributes that the scheduler needs have not arrived in the CIB.
+    Attributes,
     /// A new transition may start (`transition-delay`).
     Delay,
-    /// Quorum was regained, and nothing else has happened since.
+    /// Quorum was regained, and further nodes had the time to follow.
     Quorum,
     /// The scheduler has not answered.
     Scheduler,
@@ -29,10 +35,25 @@ pub(crate) enum Timer {
     Action(i64),
     /// The operation with this number on a connection to a remote node can go on.
     Connection(u32, ConnectionTimer),
-    /// The fencers have not exchanged their histories.
-    FencingHistory,
+    /// Something about fencing is due.
+    Fencing(FencingTimer),
     /// The node has not been stopped.
     Escalation,
+}
+
+/// What the controller waits for in its work with the fencer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum FencingTimer {
+    /// The result of the request with this number.
+    Result(u32),
+    /// The end of another client's fencing, before the request with this number is sent.
+    Other(u32),
+    /// A device that the fencers did not know yet.
+    Device,
+    /// The exchange of the fencers' histories.
+    History,
+    /// The next query for the nodes that fence themselves.
+    Watchdog,
 }
 
 /// What an operation on the connection to a remote node waits for.
@@ -60,6 +81,10 @@ impl Controller {
         self.timers.remove(&timer);
     }
 
+    pub(crate) fn is_timer_running(&self, timer: Timer) -> bool {
+        self.timers.contains_key(&timer)
+    }
+
     /// Returns when to call [`Controller::tick`].
     #[must_use]
     pub fn deadline(&self) -> Option<Duration> {
@@ -74,7 +99,9 @@ impl Controller {
             let due = controller.timers.iter().filter(|(_, at)| **at <= now.clocks.now);
             let due: Vec<Timer> = due.map(|(timer, _)| *timer).collect();
             for timer in due {
-                if controller.timers.remove(&timer).is_some() {
+                // an earlier timer may have stopped or restarted this one
+                if controller.timers.get(&timer).is_some_and(|at| *at <= now.clocks.now) {
+                    controller.stop_timer(timer);
                     controller.handle_timer(timer);
                 }
             }
@@ -93,6 +120,9 @@ impl Controller {
                 self.call_election("I_ELECTION");
             }
             Timer::Return(node) => self.declare_lost(node),
+            Timer::Ready(node) => self.give_up_on_controller(node),
+            Timer::Cib => self.handle_cib_timeout(),
+            Timer::Attributes => self.stop_awaiting_attributes(),
             Timer::Delay => self.request_plan("I_PE_CALC"),
             Timer::Quorum => self.abort_transition("Quorum gained"),
             Timer::Scheduler => self.handle_scheduler_timeout(),
@@ -102,7 +132,7 @@ impl Controller {
             }
             Timer::Action(action) => self.handle_action_timeout(action),
             Timer::Connection(operation, timer) => self.handle_connection_timer(operation, timer),
-            Timer::FencingHistory => self.add_action(Action::SynchronizeFencing),
+            Timer::Fencing(timer) => self.handle_fencing_timer(timer),
             Timer::Escalation => self.force_stop(),
         }
     }

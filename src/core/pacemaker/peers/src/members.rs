@@ -112,8 +112,7 @@ impl Members {
         }
         for peer in self.peers.iter_mut() {
             let node = peer.id();
-            peer.pids =
-                change.members.iter().filter(|member| member.nodeid == node).map(|member| member.pid).collect();
+            peer.pids = change.members.iter().filter(|member| member.nodeid == node).map(|member| member.pid).collect();
         }
         self.changes = self.changes.wrapping_add(1);
         let is_in = change.members.iter().any(|member| member.nodeid == self.own.node && member.pid == self.pid);

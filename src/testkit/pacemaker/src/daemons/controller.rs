@@ -17,7 +17,7 @@ use core_messages::{
     controller::{Header, TransitionKey, task},
     executor::{Command, Operation, Request as ExecutorRequest, rc_of},
     exit::FATAL,
-    fencer::{self, Call, Options, Request},
+    fencer::Request,
 };
 use core_pcmk_ipc::{ClientId, Flags};
 use core_status::{Input as State, Status};
@@ -48,9 +48,6 @@ pub(crate) struct Controller {
     commands: VecDeque<(u32, Command)>,
     running: Option<u32>,
     fencer: Option<ClientId>,
-    fence_calls: BTreeMap<i32, u32>,
-    /// Requests that wait for the fencer.
-    fencer_requests: VecDeque<(Option<u32>, Call)>,
     transitions: u32,
     exit: Option<Exit>,
 }
@@ -99,42 +96,32 @@ impl Cluster {
             commands: VecDeque::new(),
             running: None,
             fencer: None,
-            fence_calls: BTreeMap::new(),
-            fencer_requests: VecDeque::new(),
             transitions: 0,
             exit: None,
         });
-        self.send_fencer_requests(node);
         self.drive_controller(node, |machine, now| {
             machine.start(now);
             machine.handle_load(Load::default(), now);
         });
+        self.connect_controller_to_fencer(node);
     }
 
-    /// Handles the end of the fencer in the controller: each open fencing request ends without a result.
+    /// Notifies the controller of the end of the fencer.
     pub(super) fn handle_fencer_loss(&mut self, node: usize) {
-        let Some(own) = &mut self.nodes[node].controller else { return };
-        own.fencer = None;
-        for number in std::mem::take(&mut own.fence_calls).into_values() {
-            self.drive_controller(node, |machine, now| machine.fencing_ended(number, None, now));
+        if self.nodes[node].controller.as_mut().and_then(|own| own.fencer.take()).is_some() {
+            self.drive_controller(node, Machine::fencer_lost);
         }
     }
 
-    /// Sends the controller's queued requests to the fencer, and connects first if necessary. They stay queued if the
-    /// fencer does not run.
-    pub(super) fn send_fencer_requests(&mut self, node: usize) {
-        let Some(known) = self.nodes[node].controller.as_ref().map(|own| own.fencer) else { return };
-        let Some(client) = known.or_else(|| self.connect_to_fencer(node, Part::Controller)) else { return };
-        loop {
-            let Some(own) = &mut self.nodes[node].controller else { return };
-            own.fencer = Some(client);
-            let Some((number, order)) = own.fencer_requests.pop_front() else { return };
-            own.last_call += 1;
-            let call = own.last_call;
-            if let Some(number) = number {
-                own.fence_calls.insert(call, number);
-            }
-            self.call_fencer(node, Part::Controller, client, call, &order);
+    /// Connects the controller to the fencer, if both run and are not connected.
+    pub(super) fn connect_controller_to_fencer(&mut self, node: usize) {
+        if self.nodes[node].controller.as_ref().is_none_or(|own| own.fencer.is_some()) {
+            return;
+        }
+        let client = self.connect_to_fencer(node, Part::Controller);
+        if let Some(own) = self.nodes[node].controller.as_mut().filter(|_| client.is_some()) {
+            own.fencer = client;
+            self.drive_controller(node, Machine::fencer_connected);
         }
     }
 
@@ -208,18 +195,9 @@ impl Cluster {
             Input::Message(Part::Executor, false, message) => {
                 self.drive_controller(node, |machine, now| machine.handle_executor_event(None, &message, now));
             }
-            Input::Message(_, _, message) => match fencer::Notification::of(&message) {
-                Some(fencer::Notification::Result(call, result)) => {
-                    let own = self.nodes[node].controller.as_mut();
-                    if let Some(number) = own.and_then(|own| own.fence_calls.remove(&call)) {
-                        self.drive_controller(node, |machine, now| machine.fencing_ended(number, Some(&result), now));
-                    }
-                }
-                Some(fencer::Notification::Event(name, details)) if name == fencer::Event::Fence.name() => {
-                    self.drive_controller(node, |machine, now| machine.handle_fencing(&details, now));
-                }
-                _ => {}
-            },
+            Input::Message(_, _, message) => {
+                self.drive_controller(node, |machine, now| machine.handle_fencer_message(&message, now));
+            }
             Input::Metadata(agent) => {
                 let text = (agent.class == "ocf").then_some(RESOURCE_METADATA);
                 self.drive_controller(node, |machine, now| machine.metadata_read(&agent, text, now));
@@ -273,7 +251,7 @@ impl Cluster {
             match action {
                 Action::Send(to, message) => {
                     if Header::of(&message).is_some_and(|header| header.task == task::VOTE) {
-                        let calls = own.cib_calls.len() + own.commands.len() + own.fencer_requests.len();
+                        let calls = own.cib_calls.len() + own.commands.len();
                         self.judge.check_vote(self.nodes.len(), calls, self.queue.now);
                     }
                     self.multicast(node, Part::Controller, to, message);
@@ -293,20 +271,13 @@ impl Cluster {
                     self.send_next_executor_request(node);
                 }
                 Action::ReadMetadata(agent) => self.read_metadata(node, agent),
-                Action::Fence(number, call) => {
-                    let reached = own.reached.clone();
-                    own.fencer_requests.push_back((Some(number), call.clone()));
+                Action::Fencer(id, call) => {
+                    let (reached, Some(client)) = (own.reached.clone(), own.fencer) else { continue };
+                    self.call_fencer(node, Part::Controller, client, id, &call);
                     if let Request::Fence { target, .. } = &call.request {
                         self.judge.check_fencing_request(&self.nodes, &reached, target, self.queue.now);
+                        self.maybe_schedule_targeted_fault(FAULT_CHANCE_AFTER_FENCING);
                     }
-                    self.send_fencer_requests(node);
-                    self.maybe_schedule_targeted_fault(FAULT_CHANCE_AFTER_FENCING);
-                }
-                Action::SynchronizeFencing => {
-                    let options = Options::SYNCHRONOUS | Options::BROADCAST;
-                    own.fencer_requests
-                        .push_back((None, Call { request: Request::History { target: None }, options, timeout: 5 }));
-                    self.send_fencer_requests(node);
                 }
                 Action::Plan(reference, cib) => self.run_scheduler(node, reference, cib),
                 Action::SetAttributes(message) => {
@@ -320,13 +291,13 @@ impl Cluster {
                     let delay = self.random_delay((3000, 15000));
                     return self.queue.add(delay, Event::Boot(node));
                 }
-                Action::Exit(code) => {
+                Action::Leave(code) | Action::Exit(code) => {
                     let (deadline, was_reachable) = (self.queue.now + EXIT_TIME, self.network.is_in_full_ring(node));
                     own.exit.get_or_insert(Exit { code, deadline, was_reachable });
                 }
                 Action::Log(line) => self.log(node, Part::Controller, &line),
-                // no simulated cluster has remote nodes
-                Action::Respond(..) | Action::Alert(_) | Action::Remote(..) => {}
+                // no simulated cluster has remote nodes or sbd
+                Action::Respond(..) | Action::Alert(_) | Action::Remote(..) | Action::FindSbd => {}
             }
         }
     }

@@ -37,7 +37,7 @@ impl Cluster {
         let clients = BTreeMap::new();
         self.nodes[node].fencer = Some(Fencer { machine: Machine::new(settings), clients, cib });
         self.read_cib_for_fencer(node);
-        self.send_fencer_requests(node);
+        self.connect_controller_to_fencer(node);
     }
 
     /// Queries the local CIB manager for the whole CIB. The reply replaces the fencer's copy.

@@ -18,12 +18,11 @@ impl Controller {
                 history.last_call = history.last_call.max(call);
                 if let Some(operation) = read_recurring(status, entry, node, &agent) {
                     let number = self.executor.next_number();
-                    let call = Some(call);
-                    let pending =
-                        Pending { operation, call, is_cancelled: false, is_removed: false, locked_since: None };
+                    let pending = Pending { has_result: true, ..Pending::new(operation, Some(call), None) };
                     self.executor.pending.insert(number, pending);
                 }
             }
+            self.executor.registered.entry((node.to_owned(), id.to_owned())).or_insert(agent);
             // a result that arrived before is newer
             self.executor.histories.entry(node.to_owned()).or_default().entry(id.to_owned()).or_insert(history);
         }

@@ -1,14 +1,18 @@
 //! The histories of resources: what the CIB should say about them.
 
 use super::{Agent, Finished, Metadata, Pending};
-use crate::{Controller, cib::append};
+use crate::{
+    Controller,
+    cib::{NODE_STATE, STATUS, append, append_history},
+    peers::Entry,
+};
 use core_agents::{ExecStatus, ocf};
 use core_history::{Record, Run};
 use core_xml::{Document, NodeId};
 use std::collections::BTreeMap;
 
 /// Origin of entries that repeat former results. A DC does not count their failures again.
-const REPEATED: &str = "build_active_RAs";
+pub(crate) const REPEATED: &str = "build_active_RAs";
 
 /// The last results of a resource's operations.
 #[derive(Clone, Debug, Default)]
@@ -56,6 +60,17 @@ impl History {
         }
     }
 
+    /// Gives a result a later time than the others with its call id. The scheduler orders those by time, and after a step back
+    /// of the clock it would take a new failure for an old one.
+    pub(super) fn order_in_time(&self, finished: &mut Finished) {
+        let others = self.failed.iter().chain(&self.last).chain(&self.recurring);
+        let latest = others.filter(|other| other.call == finished.call).map(Finished::time).max();
+        if let Some(latest) = latest.filter(|latest| *latest >= finished.time()) {
+            finished.run = latest + 1;
+            finished.changed = latest + 1;
+        }
+    }
+
     /// Returns whether the resource may still run, according to its last one-time operation that did not fail.
     pub(super) fn is_active(&self) -> bool {
         self.last.as_ref().is_some_and(|last| {
@@ -66,13 +81,23 @@ impl History {
 }
 
 /// Appends an `lrm_resource` element without operations, and returns it.
-pub(super) fn append_resource(document: &mut Document, parent: NodeId, id: &str, agent: &Agent) -> NodeId {
+fn append_resource(document: &mut Document, parent: NodeId, id: &str, agent: &Agent) -> NodeId {
     let resource =
         append(document, parent, "lrm_resource", &[("id", id), ("type", &agent.kind), ("class", &agent.class)]);
     if let Some(provider) = &agent.provider {
         document.set_attribute(resource, "provider", provider);
     }
     resource
+}
+
+/// Creates a status section with an empty history of a resource on a node. Returns the element for its entries, too.
+pub(crate) fn status_for(node: &Entry, resource: &str, agent: &Agent) -> (Document, NodeId) {
+    let mut status = Document::new(STATUS);
+    let root = status.root();
+    let state = append(&mut status, root, NODE_STATE, &[("id", &node.id), ("uname", &node.name)]);
+    let resources = append_history(&mut status, state, &node.id);
+    let element = append_resource(&mut status, resources, resource, agent);
+    (status, element)
 }
 
 /// Writes a result as `lrm_rsc_op` into the `lrm_resource` element `resource`. `origin` becomes its `crm-debug-origin`.
@@ -86,7 +111,6 @@ pub(super) fn write_result(
 ) {
     let operation = &finished.operation;
     let agent = metadata.get(&operation.agent).filter(|_| operation.needs_metadata());
-    let has_changed = operation.interval != 0 && finished.changed != 0;
     let record = Record {
         rsc: &operation.resource,
         task: &operation.task,
@@ -96,7 +120,7 @@ pub(super) fn write_result(
         expected_code: operation.expected_code(),
         exit_reason: &finished.reason,
         call: finished.call,
-        time: if has_changed { finished.changed } else { finished.run },
+        time: finished.time(),
         parameters: Some(&operation.parameters),
         origin,
         run: Some(Run {

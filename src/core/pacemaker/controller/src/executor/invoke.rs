@@ -1,6 +1,6 @@
-//! Runs and cancels operations.
+//! Runs operations, in the order in which they arrive for each resource.
 
-use super::{Call, Deletion, Finished, Operation, Pending, Requester};
+use super::{Call, Finished, Operation, Pending};
 use crate::{Action, Controller, Now, State};
 use core_agents::{ExecStatus, ocf};
 use core_messages::executor::{Command, Execution, Registration, options};
@@ -18,10 +18,43 @@ impl Controller {
         self.add_action(Action::Execute(remote, number, command));
     }
 
+    /// Queues an operation. It runs at the end of this event, unless it has to wait. `locked_since` is the time of the
+    /// resource's shutdown lock.
+    pub(super) fn queue_operation(&mut self, mut operation: Operation, locked_since: Option<i64>) {
+        // after a change of the agent, the former one stops the resource
+        let registered = self.executor.registered.get(&(operation.node.clone(), operation.resource.clone()));
+        if let Some(agent) = registered.filter(|_| matches!(operation.task.as_str(), "stop" | "demote" | "notify")) {
+            operation.agent.clone_from(agent);
+        }
+        self.request_metadata(&operation);
+        self.executor.waiting.push((operation, locked_since));
+    }
+
+    /// Continues deletions, and runs the operations that wait for nothing any more.
+    pub(crate) fn continue_operations(&mut self) {
+        self.continue_deletions();
+        for (operation, locked_since) in std::mem::take(&mut self.executor.waiting) {
+            let executor = &mut self.executor;
+            let is_behind =
+                executor.waiting.iter().any(|(earlier, _)| earlier.is_for(&operation.node, &operation.resource));
+            if is_behind || executor.metadata.blocks(&operation) || executor.deletions.block(&operation) {
+                executor.waiting.push((operation, locked_since));
+            } else {
+                self.run_operation(operation, locked_since);
+            }
+        }
+    }
+
+    /// Refuses the waiting operations that match `is_meant`.
+    pub(crate) fn refuse_waiting(&mut self, is_meant: impl Fn(&Operation) -> bool, reason: &str) {
+        let refused: Vec<_> = self.executor.waiting.extract_if(.., |(operation, _)| is_meant(operation)).collect();
+        refused.into_iter().for_each(|(operation, _)| self.refuse_operation(operation, reason));
+    }
+
     /// Sends an operation to its executor, after cancelling the recurring operations that conflict with it. Refuses a
     /// start during shutdown, and all but a stop unless the node has joined. `locked_since` is the time of the
     /// resource's shutdown lock.
-    pub(super) fn run_operation(&mut self, mut operation: Operation, locked_since: Option<i64>) {
+    fn run_operation(&mut self, mut operation: Operation, locked_since: Option<i64>) {
         let key = operation.key();
         let task = operation.task.as_str();
         let text = format!(
@@ -50,7 +83,6 @@ impl Controller {
             operation.task = if is_old { "reload" } else { "reload-agent" }.to_owned();
         }
         let history = self.executor.history(&operation.node, &operation.resource);
-        let is_registered = history.is_some();
         if let Some(parameters) = history.and_then(|known| known.parameters.clone())
             && operation.task == "stop"
         {
@@ -60,17 +92,13 @@ impl Controller {
         // results of recurring operations would be wrong while the resource changes. A connection is monitored until it has moved
         let is_moved_connection = operation.is_on_connection() && operation.task == "migrate_to";
         if operation.interval == 0 && !matches!(operation.task.as_str(), "monitor" | "notify") && !is_moved_connection {
-            self.cancel_recurring(&operation.node, &operation.resource);
+            self.cancel_recurring(|other| other.is_for(&operation.node, &operation.resource));
         }
         self.record_pending(&operation);
-        if operation.interval > 0 {
-            self.cancel_operation((&operation.node, &operation.resource), &key, None, false, None);
-        }
+        self.cancel_recurring(|other| other.node == operation.node && other.key() == key);
         if operation.is_on_connection() {
             let number = self.executor.next_number();
-            let call = i32::try_from(number).ok();
-            let pending = Pending { operation, call, is_cancelled: false, is_removed: false, locked_since };
-            self.executor.pending.insert(number, pending);
+            self.executor.pending.insert(number, Pending::new(operation, i32::try_from(number).ok(), locked_since));
             return self.schedule_on_connection(number);
         }
         let node = operation.node.clone();
@@ -92,17 +120,18 @@ impl Controller {
         };
         let run =
             Command::execute(&execution, &operation.parameters).with_options(options::NOTIFY_CHANGES.cast_unsigned());
-        if !is_registered {
+        let former = self.executor.registered.insert((node.clone(), operation.resource.clone()), agent.clone());
+        if former.as_ref() != Some(agent) {
             self.call_executor(&node, Call::Register, register);
         }
         let number = self.executor.next_number();
-        if operation.interval > 0 && operation.start_delay > LONG_DELAY {
+        let has_result = operation.interval > 0 && operation.start_delay > LONG_DELAY;
+        if has_result {
             let expected = (operation.expected_code(), ExecStatus::Done);
             let early = Finished::without_agent(operation.clone(), 0, expected, "", self.now.epoch);
             self.send_result(&early, None);
         }
-        let pending = Pending { operation, call: None, is_cancelled: false, is_removed: false, locked_since };
-        self.executor.pending.insert(number, pending);
+        self.executor.pending.insert(number, Pending { has_result, ..Pending::new(operation, None, locked_since) });
         self.call_executor(&node, Call::Run(number), run);
     }
 
@@ -121,66 +150,6 @@ impl Controller {
         self.send_result(&refused, None);
     }
 
-    /// Cancels all recurring operations on a node's resource.
-    pub(super) fn cancel_recurring(&mut self, node: &str, resource: &str) {
-        let is_meant = |pending: &Pending| pending.operation.interval > 0 && pending.operation.is_for(node, resource);
-        let keys = self.executor.pending.values().filter(|pending| is_meant(pending));
-        let keys: Vec<String> = keys.map(|pending| pending.operation.key()).collect();
-        for key in keys {
-            self.cancel_operation((node, resource), &key, None, false, None);
-        }
-    }
-
-    /// Cancels the pending operation with this key and, if given, call id. Returns false if there is none. With
-    /// `is_removed`, its history entry is deleted afterwards. `deletion` is the request to acknowledge if the executor
-    /// has nothing to cancel.
-    pub(super) fn cancel_operation(
-        &mut self,
-        (node, resource): (&str, &str),
-        key: &str,
-        call: Option<i32>,
-        is_removed: bool,
-        deletion: Option<Deletion>,
-    ) -> bool {
-        let is_meant = |pending: &Pending| {
-            let operation = &pending.operation;
-            let is_call = call.is_none_or(|call| pending.call.is_none_or(|known| known == call));
-            operation.is_for(node, resource) && operation.key() == key && is_call
-        };
-        let found = self.executor.pending.iter_mut().find(|(_, pending)| is_meant(pending));
-        let Some((number, pending)) = found else { return false };
-        pending.is_removed |= is_removed;
-        if std::mem::replace(&mut pending.is_cancelled, true) {
-            return true;
-        }
-        let (number, task, interval) = (*number, pending.operation.task.clone(), pending.operation.interval);
-        if pending.operation.is_on_connection() {
-            self.cancel_on_connection(number);
-            return true;
-        }
-        let command = Command::cancel(Some(resource), Some(&task), interval);
-        self.call_executor(node, Call::Cancel(number, deletion), command);
-        true
-    }
-
-    /// Removes a pending operation on a remote connection, and handles it as cancelled.
-    pub(crate) fn finish_cancelled_on_connection(&mut self, number: u32) {
-        let Some(pending) = self.executor.pending.remove(&number) else { return };
-        let (operation, call) = (pending.operation.clone(), pending.call.unwrap_or(0));
-        let result = (ocf::OK, ExecStatus::Cancelled);
-        let finished = Finished::without_agent(operation, call, result, "", self.now.epoch);
-        self.finish_cancelled(&finished, Some(pending), false);
-    }
-
-    /// Removes a resource from its executor. The connection to a remote node stays as it is, and only its history is removed.
-    pub(super) fn unregister_resource(&mut self, deletion: Deletion) {
-        if deletion.operation.is_on_connection() {
-            return self.finish_deletion(deletion, true);
-        }
-        let command = Command::unregister(Some(&deletion.operation.resource));
-        self.call_executor(&deletion.operation.node.clone(), Call::Delete(deletion), command);
-    }
-
     /// Handles an executor's answer to [`Action::Execute`]: the number of the operation, or a negative error number. `None` if
     /// there was no answer.
     pub fn executor_answered(&mut self, number: u32, result: Option<i32>, now: Now) {
@@ -197,6 +166,7 @@ impl Controller {
                 Some(Call::Run(pending)) => {
                     let Some(pending) = controller.executor.pending.remove(&pending) else { return };
                     let (key, node) = (pending.operation.key(), &pending.operation.node);
+                    controller.executor.registered.remove(&(node.clone(), pending.operation.resource.clone()));
                     let text = format!("Could not initiate {key} action on {node} | rc={result}");
                     controller.log(Level::Error, "do_lrm_rsc_op", text);
                     let call = controller.next_call_id(&pending.operation);
@@ -204,21 +174,17 @@ impl Controller {
                     let reason = "The executor refused the operation";
                     let failed = Finished::without_agent(pending.operation, call, status, reason, now.epoch);
                     controller.record_result(failed, pending.locked_since);
-                }
-                Some(Call::Cancel(pending, deletion)) if result < 0 => {
-                    let pending = controller.executor.pending.remove(&pending);
-                    if let (Some(pending), Some(deletion)) = (pending, deletion) {
-                        controller.delete_history_entry(&pending.operation, &pending.operation.key(), None);
-                        controller.acknowledge(&deletion.requester, deletion.operation);
+                    for request in pending.cancel_requests {
+                        controller.answer_request(request, (ocf::OK, ExecStatus::Cancelled));
                     }
                 }
-                Some(Call::Delete(deletion)) if result == IN_PROGRESS => controller.executor.deletions.push(deletion),
+                Some(Call::Cancel(pending)) if result < 0 => controller.drop_cancelled(pending),
+                // only a cancelled recurring operation can still be in progress
                 Some(Call::Delete(deletion)) => {
-                    let is_done = result >= 0 || result == NOT_FOUND;
-                    controller.finish_deletion(deletion, is_done);
+                    controller.finish_deletion(deletion, result >= 0 || matches!(result, NOT_FOUND | IN_PROGRESS));
                 }
                 Some(Call::Poke(pending)) => controller.handle_poke_reply(pending, result >= 0),
-                Some(Call::Register | Call::Check | Call::Cancel(..)) | None => {}
+                Some(Call::Register | Call::Check | Call::Cancel(_)) | None => {}
             }
         });
     }
@@ -229,11 +195,5 @@ impl Controller {
         const FIRST: i32 = 999_999_999;
         let known = self.executor.history(&operation.node, &operation.resource);
         known.map_or(FIRST, |known| known.last_call.checked_add(1).unwrap_or(1))
-    }
-
-    /// Sends the successful result of a request that ran no agent.
-    pub(super) fn acknowledge(&mut self, requester: &Requester, operation: Operation) {
-        let done = Finished::without_agent(operation, 0, (ocf::OK, ExecStatus::Done), "", self.now.epoch);
-        self.send_result(&done, Some(requester));
     }
 }

@@ -1,6 +1,8 @@
-//! Agents' meta-data. Operations wait for it, because the history needs it.
+//! Agents' meta-data. The history needs it, so operations wait for it.
+//!
+//! Each start reads it again, because the agent may have been replaced. The start runs meanwhile, and only its result waits.
 
-use super::{Agent, Operation};
+use super::{Agent, Finished, Operation};
 use crate::{Action, Controller, Now};
 use core_history::AgentMetadata;
 use core_types::Level;
@@ -11,8 +13,8 @@ use std::{collections::BTreeMap, rc::Rc};
 pub(super) struct Metadata {
     /// `None` for agents without readable meta-data.
     known: BTreeMap<Agent, Option<Rc<AgentMetadata>>>,
-    /// Agents whose meta-data is being read, with the operations that wait for it.
-    waiting: BTreeMap<Agent, Vec<(Operation, Option<i64>)>>,
+    /// Agents whose meta-data is being read, with the results that wait for it and the numbers of their pending operations.
+    reading: BTreeMap<Agent, Vec<(u32, Finished)>>,
 }
 
 impl Metadata {
@@ -21,45 +23,35 @@ impl Metadata {
         self.known.get(agent)?.clone()
     }
 
-    /// Removes and returns the operations that wait for meta-data: those on the same resource as `other`, or all for
-    /// `None`.
-    pub(super) fn take_waiting(&mut self, other: Option<&Operation>) -> Vec<Operation> {
-        let mut taken = Vec::new();
-        for operations in self.waiting.values_mut() {
-            let (removed, kept) =
-                std::mem::take(operations).into_iter().partition(|(operation, _): &(Operation, _)| {
-                    other.is_none_or(|other| operation.is_for(&other.node, &other.resource))
-                });
-            *operations = kept;
-            taken.extend(removed.into_iter().map(|(operation, _): (Operation, _)| operation));
+    /// Returns whether an operation has to wait for the first reading of its agent's meta-data.
+    pub(super) fn blocks(&self, operation: &Operation) -> bool {
+        operation.needs_metadata() && !self.known.contains_key(&operation.agent)
+    }
+
+    /// Keeps the result of a start until the meta-data has been read again. Returns other results.
+    pub(super) fn hold_result(&mut self, number: u32, finished: Finished) -> Option<Finished> {
+        match self.reading.get_mut(&finished.operation.agent).filter(|_| finished.operation.task == "start") {
+            Some(results) => {
+                results.push((number, finished));
+                None
+            }
+            None => Some(finished),
         }
-        taken
     }
 }
 
 impl Controller {
-    /// Runs an operation, or queues it if it needs meta-data that is not cached. A start also refreshes cached
-    /// meta-data, because the agent may have been replaced, but does not wait for the result. `locked_since` is the
-    /// time of the resource's shutdown lock.
-    pub(super) fn run_with_metadata(&mut self, operation: Operation, locked_since: Option<i64>) {
-        if !operation.needs_metadata() {
-            return self.run_operation(operation, locked_since);
-        }
-        let agent = operation.agent.clone();
+    /// Has the meta-data of an operation's agent read, if it is unknown or the operation is a start.
+    pub(super) fn request_metadata(&mut self, operation: &Operation) {
         let metadata = &mut self.executor.metadata;
-        let (is_known, is_being_read) = (metadata.known.contains_key(&agent), metadata.waiting.contains_key(&agent));
-        if !is_being_read && (!is_known || operation.task == "start") {
-            metadata.waiting.insert(agent.clone(), Vec::new());
-            self.add_action(Action::ReadMetadata(agent.clone()));
-        }
-        if is_known {
-            self.run_operation(operation, locked_since);
-        } else if let Some(waiting) = self.executor.metadata.waiting.get_mut(&agent) {
-            waiting.push((operation, locked_since));
+        let is_needed = metadata.blocks(operation) || (operation.task == "start" && operation.needs_metadata());
+        if is_needed && !metadata.reading.contains_key(&operation.agent) {
+            metadata.reading.insert(operation.agent.clone(), Vec::new());
+            self.add_action(Action::ReadMetadata(operation.agent.clone()));
         }
     }
 
-    /// Caches an agent's meta-data and runs the operations that waited for it. `text` is `None` if the agent could not
+    /// Caches an agent's meta-data and records the results that waited for it. `text` is `None` if the agent could not
     /// be run.
     pub fn metadata_read(&mut self, agent: &Agent, text: Option<&str>, now: Now) {
         self.handle_event(now, |controller| {
@@ -80,8 +72,8 @@ impl Controller {
             if parsed.is_some() || !metadata.known.contains_key(agent) {
                 metadata.known.insert(agent.clone(), parsed);
             }
-            for (operation, locked_since) in metadata.waiting.remove(agent).unwrap_or_default() {
-                controller.run_operation(operation, locked_since);
+            for (number, finished) in metadata.reading.remove(agent).unwrap_or_default() {
+                controller.record_pending_result(number, finished);
             }
         });
     }

@@ -2,6 +2,8 @@
 //! node, and those of the remote nodes that it has connections to.
 
 mod adoption;
+mod cancel;
+mod deletion;
 mod history;
 mod invoke;
 mod metadata;
@@ -11,9 +13,11 @@ mod results;
 
 pub use operation::Agent;
 
+pub(crate) use history::{REPEATED, status_for};
 pub(crate) use operation::{Finished, Operation, is_connection};
 
 use crate::Controller;
+use deletion::Deletions;
 use history::History;
 use metadata::Metadata;
 use std::collections::BTreeMap;
@@ -36,17 +40,25 @@ struct Pending {
     /// The executor's call id, once known.
     call: Option<i32>,
     is_cancelled: bool,
-    /// Whether its history is deleted when it has been cancelled.
-    is_removed: bool,
+    /// Whether the DC has got a result for it. A recurring operation stays pending after that.
+    has_result: bool,
+    /// The requests to cancel it and to delete its history.
+    cancel_requests: Vec<Request>,
     /// Time since when the resource is locked to this node because of its shutdown, in seconds since 1970.
     locked_since: Option<i64>,
 }
 
-/// A resource that is being deleted.
+impl Pending {
+    fn new(operation: Operation, call: Option<i32>, locked_since: Option<i64>) -> Pending {
+        Pending { operation, call, is_cancelled: false, has_result: false, cancel_requests: Vec::new(), locked_since }
+    }
+}
+
+/// A request that runs no agent, and is answered by a message.
 #[derive(Clone, Debug)]
-pub(crate) struct Deletion {
+struct Request {
     requester: Requester,
-    /// The request for it.
+    /// The operation that the answer names.
     operation: Operation,
 }
 
@@ -57,10 +69,10 @@ pub(crate) enum Call {
     Register,
     /// To run the pending operation with this number.
     Run(u32),
-    /// To cancel the pending operation with this number. The requester is answered if nothing was cancelled.
-    Cancel(u32, Option<Deletion>),
-    /// To remove a resource.
-    Delete(Deletion),
+    /// To cancel the pending operation with this number.
+    Cancel(u32),
+    /// To remove a resource, for the deletion with this number.
+    Delete(u32),
     /// To check the connection to a remote node, for the pending operation with this number.
     Poke(u32),
     /// To have a remote node check the settings of its watchdog.
@@ -79,11 +91,12 @@ pub(crate) struct Executor {
     pending: BTreeMap<u32, Pending>,
     /// Histories by node.
     histories: BTreeMap<String, Histories>,
-    /// Resources whose deletion waits for the end of an operation.
-    deletions: Vec<Deletion>,
+    /// The agents that resources are registered with, by node and resource.
+    registered: BTreeMap<(String, String), Agent>,
+    /// Operations that wait for meta-data or for a deletion, in the order of their arrival, with the times of their shutdown locks.
+    waiting: Vec<(Operation, Option<i64>)>,
+    deletions: Deletions,
     metadata: Metadata,
-    /// Deletions that wait for the CIB manager's permission.
-    permission_checks: BTreeMap<u32, Deletion>,
 }
 
 impl Executor {
@@ -115,8 +128,9 @@ impl Executor {
     }
 
     /// Returns a pending operation, its call id (0 if unknown) and the time of its shutdown lock. Removes the operation
-    /// only with `is_removed`.
+    /// only with `is_removed`; otherwise, it has had a result from now on.
     pub(crate) fn end_pending(&mut self, number: u32, is_removed: bool) -> Option<(Operation, i32, Option<i64>)> {
+        self.pending.get_mut(&number)?.has_result = true;
         let pending = if is_removed { self.pending.remove(&number) } else { self.pending.get(&number).cloned() }?;
         Some((pending.operation, pending.call.unwrap_or(0), pending.locked_since))
     }
@@ -127,9 +141,29 @@ impl Executor {
         Some((history.agent.clone(), history.last_call.saturating_add(1)))
     }
 
-    /// Removes the cached histories and the pending operations of a remote node. The CIB does not change.
-    pub(crate) fn forget_node(&mut self, node: &str) {
+    /// Removes the cached history of a resource on a node, and its registration. The CIB does not change.
+    fn forget_resource(&mut self, node: &str, resource: &str) {
+        self.registered.remove(&(node.to_owned(), resource.to_owned()));
+        if let Some(histories) = self.histories.get_mut(node) {
+            histories.remove(resource);
+        }
+    }
+
+    /// Removes the cached histories and the registrations of all resources on a node. The CIB does not change.
+    fn forget_resources(&mut self, node: &str) {
+        self.registered.retain(|(known, _), _| known != node);
         self.histories.remove(node);
-        self.pending.retain(|_, pending| pending.operation.node != node);
+    }
+}
+
+impl Controller {
+    /// Ends all that waits for the executor of a remote node, because its connection is closed, and forgets its resources.
+    pub(crate) fn forget_executor(&mut self, node: &str) {
+        self.fail_operations_on(node);
+        for number in self.executor.deletions.numbers_on(node) {
+            self.finish_deletion(number, false);
+        }
+        self.refuse_waiting(|operation| operation.node == node, "The connection to the remote node was closed");
+        self.executor.forget_resources(node);
     }
 }

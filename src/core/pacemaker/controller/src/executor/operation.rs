@@ -7,6 +7,9 @@ use core_values::{pairs_in, parse_millis};
 use core_xml::{Document, NodeId};
 use std::collections::BTreeMap;
 
+/// Timeout of an operation on a remote connection that has none, in milliseconds.
+const CONNECTION_TIMEOUT: i32 = 20_000;
+
 /// An agent of resources.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Agent {
@@ -77,6 +80,9 @@ impl Operation {
         let limited = |number: u32| i32::try_from(number).unwrap_or(i32::MAX);
         operation.interval = if is_recurring { interval } else { 0 };
         operation.timeout = limited(if timeout == 0 { interval } else { timeout });
+        if operation.timeout == 0 && operation.is_on_connection() {
+            operation.timeout = CONNECTION_TIMEOUT;
+        }
         operation.start_delay = limited(delay);
         Some(operation)
     }
@@ -164,6 +170,11 @@ impl Finished {
     /// Creates the entry for an operation that has no result yet: status "pending" and call id -1.
     pub(crate) fn pending(operation: Operation, now: i64) -> Finished {
         Finished::without_agent(operation, -1, (ocf::UNKNOWN, ExecStatus::Pending), "", now)
+    }
+
+    /// Returns the time in the history: that of the last change for a recurring operation, else that of the run.
+    pub(crate) fn time(&self) -> i64 {
+        if self.operation.interval != 0 && self.changed != 0 { self.changed } else { self.run }
     }
 
     /// Returns whether the operation failed (`did_rsc_op_fail()`).

@@ -1,14 +1,11 @@
 //! Requests to executors, from the DC and from clients.
 
-use super::{Agent, Deletion, Finished, Operation, Requester};
-use crate::{
-    Controller,
-    cib::{Call, delete, history_path, state_path},
-};
+use super::{Agent, Finished, Operation, Request, Requester};
+use crate::Controller;
 use core_agents::{ExecStatus, ocf};
 use core_messages::{
     DAEMON_USER,
-    cib::{CallOptions, CibError},
+    cib::CallOptions,
     controller::{Header, data_in, part, task, user_of},
 };
 use core_types::Level;
@@ -59,8 +56,12 @@ impl Controller {
                 let node = self.target_node(message, data);
                 self.reprobe_node(&node, &requester);
             }
-            (task::DELETE, _) | (_, "delete") => self.delete_resource(requester, message, data),
-            (_, "cancel") => self.handle_cancel_request(&requester, message, data),
+            (task::DELETE, _) | (_, "delete") => {
+                if let Some(operation) = self.read_operation(message, data, "delete") {
+                    self.begin_deletion(Request { requester, operation }, user_of(message));
+                }
+            }
+            (_, "cancel") => self.read_cancel_request(requester, message, data),
             (_, "") => {
                 let text = format!("Invalid execution request: unknown command '{}'", header.task);
                 self.log(Level::Error, FUNCTION, text);
@@ -83,21 +84,10 @@ impl Controller {
                 Some(operation) => {
                     let lock = data.and_then(|data| message.attribute(data, "shutdown-lock"));
                     let locked_since = lock.and_then(|since| since.parse().ok());
-                    // nothing that the DC ordered before may run after this
-                    for waiting in self.executor.metadata.take_waiting(Some(&operation)) {
-                        self.refuse_operation(waiting, "Superseded by a later operation");
-                    }
-                    self.run_with_metadata(operation, locked_since);
+                    self.queue_operation(operation, locked_since);
                 }
                 None => self.log(Level::Error, FUNCTION, format!("Ignoring {name} without a resource")),
             },
-        }
-    }
-
-    /// Refuses all operations that still wait for meta-data, because the DC that requested them is gone.
-    pub(crate) fn refuse_waiting_operations(&mut self) {
-        for waiting in self.executor.metadata.take_waiting(None) {
-            self.refuse_operation(waiting, "Ordered by a former DC");
         }
     }
 
@@ -107,92 +97,14 @@ impl Controller {
         is_known || (self.leads && self.is_local_node(host))
     }
 
-    /// Cancels the operation that a request names, and deletes its history entry. Acknowledges at once if the operation
-    /// is not pending.
-    fn handle_cancel_request(&mut self, requester: &Requester, message: &Document, data: Option<NodeId>) {
-        let Some(request) = self.read_operation(message, data, "cancel") else { return };
-        let number = |name: &str| request.meta(name).and_then(|text| text.parse::<i64>().ok());
+    /// Reads which operation a request wants to cancel, and cancels it.
+    fn read_cancel_request(&mut self, requester: Requester, message: &Document, data: Option<NodeId>) {
+        let Some(cancel) = self.read_operation(message, data, "cancel") else { return };
+        let number = |name: &str| cancel.meta(name).and_then(|text| text.parse::<i64>().ok());
         let interval = number("interval").and_then(|interval| u32::try_from(interval).ok()).unwrap_or(0);
         let call = number("call_id").and_then(|call| i32::try_from(call).ok()).filter(|call| *call > 0);
-        let Some(task) = request.meta("operation").map(str::to_owned) else { return };
-        let key = core_status::operation_key(&request.resource, &task, interval);
-        let answer = Operation { task, interval, ..request };
-        let deletion = Deletion { requester: requester.clone(), operation: answer.clone() };
-        if !self.cancel_operation((&answer.node, &answer.resource), &key, call, true, Some(deletion)) {
-            self.log(Level::Info, "do_lrm_cancel", format!("Nothing known about operation {key}"));
-            self.delete_history_entry(&answer, &key, call);
-            self.acknowledge(requester, answer);
-        }
-    }
-
-    /// Starts to delete a resource: checks by a dry run whether the user may delete its history in the CIB.
-    /// [`Controller::continue_deletion`] follows.
-    fn delete_resource(&mut self, requester: Requester, message: &Document, data: Option<NodeId>) {
-        let Some(operation) = self.read_operation(message, data, "delete") else { return };
-        let number = self.executor.next_number();
-        let path = history_path(&operation.node, &operation.resource);
-        let mut check = delete(path, CallOptions::DRY_RUN);
-        check.user = user_of(message).map(str::to_owned);
-        self.executor.permission_checks.insert(number, Deletion { requester, operation });
-        self.call_cib(Call::Permission(number), check);
-    }
-
-    /// Unregisters a resource if the dry run of deleting its history succeeded or found nothing. Otherwise, reports
-    /// insufficient privileges to the requester.
-    pub(crate) fn continue_deletion(&mut self, number: u32, result: Result<(), i32>) {
-        let Some(deletion) = self.executor.permission_checks.remove(&number) else { return };
-        match result {
-            Ok(()) => self.unregister_resource(deletion),
-            Err(rc) if rc == CibError::NotFound.rc() => self.unregister_resource(deletion),
-            Err(rc) => {
-                let text = format!("Could not delete resource status of {} | rc={rc}", deletion.operation.resource);
-                self.log(Level::Error, "controld_delete_resource_history", text);
-                let refused = (ocf::INSUFFICIENT_PRIVILEGES, ExecStatus::Error);
-                let answer = Finished::without_agent(deletion.operation, 0, refused, "", self.now.epoch);
-                self.send_result(&answer, Some(&deletion.requester));
-            }
-        }
-    }
-
-    /// Reports the result of a resource's deletion to the requester. If `is_done`, also deletes its history. A client's
-    /// request updates `last-lrm-refresh`.
-    pub(super) fn finish_deletion(&mut self, deletion: Deletion, is_done: bool) {
-        let Deletion { requester, operation } = deletion;
-        let resource = operation.resource.clone();
-        if is_done {
-            self.forget_resource(&operation.node, &resource);
-            self.acknowledge(&requester, operation);
-        } else {
-            let failed = (ocf::UNKNOWN_ERROR, ExecStatus::Error);
-            let answer = Finished::without_agent(operation, 0, failed, "", self.now.epoch);
-            self.send_result(&answer, Some(&requester));
-        }
-        if requester.part != part::TRANSITION {
-            self.update_last_refresh(&resource);
-        }
-    }
-
-    /// Removes a resource's cached history and pending operations on a node, and deletes its history in the CIB.
-    /// Operations on a remote connection stay pending.
-    pub(super) fn forget_resource(&mut self, node: &str, resource: &str) {
-        if let Some(histories) = self.executor.histories.get_mut(node) {
-            histories.remove(resource);
-        }
-        let is_kept = |operation: &Operation| operation.is_on_connection() || !operation.is_for(node, resource);
-        self.executor.pending.retain(|_, pending| is_kept(&pending.operation));
-        let (path, options) = (history_path(node, resource), self.history_options());
-        self.delete_from_cib(format!("the history of {resource}"), path, options);
-    }
-
-    /// Sets the cluster option `last-lrm-refresh` to the current time after a cleanup, which causes a new transition.
-    pub(crate) fn update_last_refresh(&mut self, resource: &str) {
-        self.log(
-            Level::Debug,
-            "controld_trigger_delete_refresh",
-            format!("Triggering a refresh after cleaning {resource}"),
-        );
-        let now = self.now.epoch.to_string();
-        self.write_property("last-lrm-refresh", &now);
+        let task = cancel.meta("operation").unwrap_or("monitor").to_owned();
+        self.handle_cancel_request(Request { requester, operation: Operation { task, interval, ..cancel } }, call);
     }
 
     /// Records a simulated failure of a resource (`crm_resource --fail`) and answers the requester. Refuses
@@ -223,10 +135,9 @@ impl Controller {
         self.log(Level::Notice, FUNCTION, "Forcing the status of all resources to be redetected");
         let remote = if self.is_local_node(node) { self.connected_nodes() } else { Vec::new() };
         for node in remote.iter().map(String::as_str).chain([node]) {
-            for resource in self.executor.histories.remove(node).unwrap_or_default().into_keys() {
-                self.cancel_recurring(node, &resource);
-            }
-            let path = format!("{}/lrm", state_path(node));
+            self.cancel_recurring(|operation| operation.node == node);
+            self.executor.forget_resources(node);
+            let path = format!("{}/lrm", self.state_path(node));
             self.delete_from_cib(format!("the history of {node}"), path, CallOptions::empty());
             self.set_node_attribute(node, "probe_complete", None);
         }
@@ -241,7 +152,7 @@ impl Controller {
     pub(crate) fn delete_last_failure(&mut self, node: &str, resource: &str, key: Option<&str>) {
         let entry = core_status::operation_key(resource, "last_failure", 0);
         let only = key.map(|key| format!(" and @operation_key='{key}'")).unwrap_or_default();
-        let path = format!("{}/lrm_rsc_op[@id='{entry}'{only}]", history_path(node, resource));
+        let path = format!("{}/lrm_rsc_op[@id='{entry}'{only}]", self.history_path(node, resource));
         self.delete_from_cib(format!("the last failure of {resource}"), path, CallOptions::empty());
         if let Some(history) = self.executor.history_mut(node, resource) {
             let is_meant = |failed: &Finished| key.is_none_or(|key| failed.operation.key() == key);

@@ -2,11 +2,12 @@
 
 use super::{
     Finished, History, Operation, Pending, Requester, STORED,
-    history::{append_resource, write_result},
+    history::{status_for, write_result},
 };
 use crate::{
     Action, Alert, Controller, Now, State,
-    cib::{Call, IS_REMOTE, NODE_STATE, ORIGIN, STATUS, append, append_history, delete, history_path, modify},
+    cib::{IS_REMOTE, NODE_STATE, ORIGIN, STATUS, modify},
+    peers::Entry,
 };
 use core_agents::{ExecStatus, ocf, output_lines};
 use core_messages::{
@@ -37,8 +38,7 @@ impl Controller {
         });
     }
 
-    /// Matches an executor's result with its pending operation, and records it. Completes waiting deletions if the
-    /// executor has removed the resource.
+    /// Matches an executor's result with its pending operation, and records it.
     fn handle_result_notice(&mut self, node: &str, notice: &Document) {
         let fields = ResultNotice::of(notice);
         let (Some(resource), Some(action)) = (fields.resource, fields.action) else { return };
@@ -51,13 +51,9 @@ impl Controller {
             is_same && is_call && operation.task == action
         };
         let found = self.executor.pending.iter().find(|(_, pending)| is_meant(pending));
-        let known = found.map(|(number, pending)| (*number, pending.clone()));
-        let has_ended = fields.interval == 0 || status == ExecStatus::Cancelled;
-        if let Some((number, _)) = known.as_ref().filter(|_| has_ended) {
-            self.executor.pending.remove(number);
-        }
+        let known = found.map(|(number, pending)| (*number, pending.operation.agent.clone()));
         let parameters = ResultNotice::parameters_in(notice).map(|(name, value)| (name.to_owned(), value.to_owned()));
-        let agent = known.as_ref().map(|(_, pending)| pending.operation.agent.clone());
+        let (number, agent) = known.unzip();
         let agent = agent.or_else(|| self.executor.history(node, resource).map(|history| history.agent.clone()));
         let operation = Operation {
             node: node.to_owned(),
@@ -86,18 +82,30 @@ impl Controller {
             let lines: Vec<String> = output_lines(&prefix, output).collect();
             lines.into_iter().for_each(|line| self.log(Level::Notice, "log_executor_event", line));
         }
-        if status == ExecStatus::Cancelled {
-            self.finish_cancelled(&finished, known.map(|(_, pending)| pending), fields.deleted);
-        } else {
-            self.record_result(finished, known.and_then(|(_, pending)| pending.locked_since));
-        }
         if fields.deleted {
-            self.forget_resource(node, resource);
-            let waiting = std::mem::take(&mut self.executor.deletions);
-            let (ended, others) =
-                waiting.into_iter().partition(|deletion: &super::Deletion| deletion.operation.is_for(node, resource));
-            self.executor.deletions = others;
-            ended.into_iter().for_each(|deletion| self.finish_deletion(deletion, true));
+            self.executor.registered.remove(&(node.to_owned(), resource.to_owned()));
+        }
+        match number {
+            Some(number) if status == ExecStatus::Cancelled => {
+                if let Some(pending) = self.executor.pending.remove(&number) {
+                    self.finish_cancelled(&finished, pending);
+                }
+            }
+            Some(number) => {
+                if let Some(finished) = self.executor.metadata.hold_result(number, finished) {
+                    self.record_pending_result(number, finished);
+                }
+            }
+            // the operation is another client's, or has ended for this controller
+            None if status == ExecStatus::Cancelled => {}
+            None => self.record_result(finished, None),
+        }
+    }
+
+    /// Records the result of a pending operation, and removes the operation unless it is recurring.
+    pub(super) fn record_pending_result(&mut self, number: u32, finished: Finished) {
+        if let Some((.., locked_since)) = self.executor.end_pending(number, finished.operation.interval == 0) {
+            self.record_result(finished, locked_since);
         }
     }
 
@@ -110,6 +118,9 @@ impl Controller {
         {
             finished.status = ExecStatus::Done;
         }
+        if let Some(history) = self.executor.history(&finished.operation.node, &finished.operation.resource) {
+            history.order_in_time(&mut finished);
+        }
         let operation = &finished.operation;
         let is_known = !operation.agent.kind.is_empty();
         if operation.is_recorded() && is_known {
@@ -117,8 +128,7 @@ impl Controller {
         } else {
             self.send_result(&finished, None);
         }
-        self.log_result(&finished);
-        self.send_resource_alert(&finished);
+        self.announce_result(&finished);
         if is_known && finished.operation.task != "notify" {
             let Finished { operation, .. } = &finished;
             let new = || History::new(operation.agent.clone());
@@ -127,34 +137,10 @@ impl Controller {
         }
     }
 
-    /// Logs a cancelled operation, sends alerts and removes it from the cached history. Deletes its CIB entry if the
-    /// cancellation demanded that. Sends the result to the DC if no deletion in the CIB will confirm it.
-    pub(super) fn finish_cancelled(&mut self, finished: &Finished, pending: Option<Pending>, is_deleted: bool) {
+    /// Logs a result and passes it to the alert agents.
+    pub(super) fn announce_result(&mut self, finished: &Finished) {
         self.log_result(finished);
         self.send_resource_alert(finished);
-        let operation = &finished.operation;
-        let history = self.executor.history_mut(&operation.node, &operation.resource);
-        let has_failed = history.as_ref().and_then(|history| history.failed.as_ref());
-        let has_failed = has_failed.is_some_and(|failed| failed.operation.key() == operation.key());
-        if let Some(history) = history {
-            history.add(finished);
-        }
-        let is_removed = pending.is_some_and(|pending| pending.is_removed);
-        if is_removed {
-            self.delete_history_entry(operation, &operation.key(), Some(finished.call));
-        }
-        // the history of a failed operation has another name, so nothing is deleted that the DC could wait for
-        if operation.interval == 0 || is_deleted || (is_removed && has_failed) {
-            self.send_result(finished, None);
-        }
-    }
-
-    /// Deletes the `lrm_rsc_op` with this id from the CIB history of the operation's resource. With `call`, its call id
-    /// must match, too.
-    pub(super) fn delete_history_entry(&mut self, operation: &Operation, id: &str, call: Option<i32>) {
-        let call = call.map(|call| format!(" and @call-id='{call}'")).unwrap_or_default();
-        let path = format!("{}/lrm_rsc_op[@id='{id}'{call}]", history_path(&operation.node, &operation.resource));
-        self.call_cib(Call::Delete(format!("the history of {id}")), delete(path, CallOptions::empty()));
     }
 
     /// Returns the CIB options for changing the status of this node and its remote nodes. During an election, and while
@@ -165,9 +151,10 @@ impl Controller {
         scope | CallOptions::QUORUM_OVERRIDE
     }
 
-    /// Stores an operation as pending in the CIB, unless `record-pending` is off or its result will not be stored.
+    /// Stores an operation as pending in the CIB, unless `record-pending` is off or its result will not be stored. Without
+    /// probes, only this entry tells of the operation if this controller crashes.
     pub(super) fn record_pending(&mut self, operation: &Operation) {
-        let is_wanted = operation.meta("record_pending").is_none_or(core_values::is_true);
+        let is_wanted = operation.meta("record_pending").is_none_or(core_values::is_true) || !self.options.has_probes;
         if operation.is_recorded() && is_wanted {
             self.store_result(&Finished::pending(operation.clone(), self.now.epoch), None);
         }
@@ -265,17 +252,16 @@ impl Controller {
 
     /// Creates a status section with an empty history of an operation's resource. Returns the element for its entries, too.
     fn status_for(&self, operation: &Operation) -> (Document, core_xml::NodeId) {
-        let mut status = Document::new(STATUS);
-        let root = status.root();
-        let (node, own) = (&operation.node, self.own.node.to_string());
-        let id = if self.is_local_node(node) { &own } else { node };
-        let origin = (ORIGIN, STORED);
-        let state = append(&mut status, root, NODE_STATE, &[("id", id), ("uname", node), origin]);
-        if !self.is_local_node(node) {
-            status.set_attribute(state, IS_REMOTE, "true");
+        let is_local = self.is_local_node(&operation.node);
+        let id = if is_local { self.own.node.to_string() } else { operation.node.clone() };
+        let node = Entry { id, name: operation.node.clone() };
+        let (mut status, resource) = status_for(&node, &operation.resource, &operation.agent);
+        if let Some(state) = status.child(status.root(), Some(NODE_STATE)) {
+            status.set_attribute(state, ORIGIN, STORED);
+            if !is_local {
+                status.set_attribute(state, IS_REMOTE, "true");
+            }
         }
-        let resources = append_history(&mut status, state, id);
-        let element = append_resource(&mut status, resources, &operation.resource, &operation.agent);
-        (status, element)
+        (status, resource)
     }
 }

@@ -3,11 +3,14 @@
 use super::{ConnectFailure, RemoteAction};
 use crate::{
     Action, Controller, Now,
-    cib::{Call, query, state_path},
+    cib::{Call, query},
     timers::{ConnectionTimer, Timer},
 };
 use core_agents::{ExecStatus, ocf};
-use core_messages::{cib::CallOptions, executor::Command};
+use core_messages::{
+    cib::CallOptions,
+    executor::{Command, REMOTE_PORT},
+};
 use core_types::Level;
 use std::{collections::BTreeSet, time::Duration};
 
@@ -44,6 +47,8 @@ pub(super) struct Connection {
     takeover: Takeover,
     /// Whether a resource of the cluster runs the node. Its watchdog is not the node's own.
     is_guest: bool,
+    /// The value of `stonith-watchdog-timeout` that the node has checked its watchdog against.
+    checked_timeout: Option<String>,
     /// Whether the node is in maintenance mode. The cluster does not recover what fails there.
     pub(super) is_in_maintenance: bool,
     /// Recurring monitors that have reported a success. They only report a change.
@@ -80,7 +85,9 @@ impl Controller {
         let node = operation.resource.clone();
         let parameter = |name: &str| operation.parameters.get(name).filter(|value| !value.is_empty()).cloned();
         let address = parameter("server").or_else(|| parameter("addr")).unwrap_or_else(|| node.clone());
-        let port = parameter("port").and_then(|port| port.parse().ok()).filter(|port| *port > 0);
+        let parse_port = |text: &str| text.trim().parse().ok().filter(|port| *port > 0);
+        let default = self.settings.remote_port.as_deref().and_then(parse_port).unwrap_or(REMOTE_PORT);
+        let port = parameter("port").and_then(|port| parse_port(&port)).unwrap_or(default);
         let Some(Phase::Opening(_, until)) = self.remotes.connections.get(&node).map(|known| known.phase) else {
             return;
         };
@@ -125,11 +132,11 @@ impl Controller {
     /// from the CIB. After a start, announces the node as up.
     fn finish_connecting(&mut self, node: &str, number: u32) {
         self.set_phase(node, Phase::Open);
-        self.executor.forget_node(node);
-        self.check_watchdog(node);
+        self.forget_executor(node);
+        self.review_watchdogs();
         if self.operation(number).is_some_and(|operation| operation.task == "migrate_from") {
             // the resources there go on, and the former controller's entries in the CIB say which ones there are
-            let path = format!("{}/lrm", state_path(node));
+            let path = format!("{}/lrm", self.state_path(node));
             self.call_cib(Call::RemoteHistory(node.to_owned()), query(Some(&path), CallOptions::XPATH));
             self.remotes.nodes.insert(node.to_owned(), true);
         } else {
@@ -138,20 +145,20 @@ impl Controller {
         self.end_on_connection(number, (ocf::OK, ExecStatus::Done), "");
     }
 
-    /// Makes a remote node check its watchdog against `stonith-watchdog-timeout`. Skips guests, which have no watchdog
-    /// of their own.
-    fn check_watchdog(&mut self, node: &str) {
-        if self.remotes.connections.get(node).is_none_or(|connection| connection.is_guest) {
-            return;
-        }
-        let command = Command::check(self.options.watchdog_timeout.as_deref());
-        self.call_executor(node, crate::executor::Call::Check, command);
+    /// Returns the connected remote nodes except for guests, which have no watchdog of their own.
+    pub(crate) fn nodes_with_own_watchdog(&self) -> Vec<String> {
+        let mut nodes = self.connected_nodes();
+        nodes.retain(|node| !self.remotes.connections[node].is_guest);
+        nodes
     }
 
-    /// Has all remote nodes check their watchdogs, after the option has changed.
-    pub(crate) fn check_watchdogs(&mut self) {
-        for node in self.connected_nodes() {
-            self.check_watchdog(&node);
+    /// Makes a remote node check its watchdog against `stonith-watchdog-timeout`, once for each value. It exits if that fails.
+    pub(crate) fn check_remote_watchdog(&mut self, node: &str) {
+        let timeout = &self.options.watchdog_timeout;
+        let connection = self.remotes.connections.get_mut(node);
+        if let Some(connection) = connection.filter(|connection| connection.checked_timeout != *timeout) {
+            connection.checked_timeout.clone_from(timeout);
+            self.call_executor(node, crate::executor::Call::Check, Command::check(timeout.as_deref()));
         }
     }
 
@@ -233,7 +240,7 @@ impl Controller {
         let was_taken = self.remotes.connections.get(&node).is_some_and(|known| known.takeover == Takeover::Done);
         self.add_action(Action::Remote(node.clone(), RemoteAction::Disconnect));
         self.remotes.connections.remove(&node);
-        self.executor.forget_node(&node);
+        self.forget_executor(&node);
         self.remotes.sessions.retain(|_, session| session.node != node);
         if !was_taken {
             self.record_remote_down(&node, false);
@@ -279,7 +286,6 @@ impl Controller {
     fn drop_connection(&mut self, node: &str) {
         self.set_phase(node, Phase::Closed);
         self.remotes.sessions.retain(|_, session| session.node != node);
-        self.fail_operations_on(node);
-        self.executor.forget_node(node);
+        self.forget_executor(node);
     }
 }

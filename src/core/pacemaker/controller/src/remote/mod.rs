@@ -24,8 +24,8 @@ pub enum RemoteAction {
     Connect {
         /// Name or address of the host.
         address: String,
-        /// TCP port; `None` for the default.
-        port: Option<u16>,
+        /// TCP port.
+        port: u16,
         /// Maximum time.
         timeout: Duration,
     },
@@ -74,8 +74,8 @@ impl Remotes {
         found.map(|(known, is_up)| (known.as_str(), *is_up))
     }
 
-    /// Returns whether a name is that of a remote node.
-    pub(crate) fn has(&self, name: &str) -> bool {
-        self.find(name).is_some()
+    /// Returns the number of known nodes.
+    pub(crate) fn count(&self) -> usize {
+        self.nodes.len()
     }
 }

@@ -76,14 +76,8 @@ impl Controller {
     }
 
     /// Stops all timers of the pending operation with this number.
-    fn stop_connection_timers(&mut self, number: u32) {
+    pub(crate) fn stop_connection_timers(&mut self, number: u32) {
         self.timers.retain(|timer, _| !matches!(timer, Timer::Connection(of, _) if *of == number));
-    }
-
-    /// Cancels an operation on a connection at once. No executor is involved.
-    pub(crate) fn cancel_on_connection(&mut self, number: u32) {
-        self.stop_connection_timers(number);
-        self.finish_cancelled_on_connection(number);
     }
 
     /// Ends the stop of a connection that another controller has taken over.
@@ -125,17 +119,17 @@ impl Controller {
         }
     }
 
-    /// Fails the pending one-time operations on a remote node whose connection was lost. Drops the recurring ones
-    /// without a result.
-    pub(super) fn fail_operations_on(&mut self, node: &str) {
+    /// Fails the pending one-time operations on a remote node whose connection was lost. Drops the recurring ones.
+    pub(crate) fn fail_operations_on(&mut self, node: &str) {
+        for number in self.executor.pending_numbers(|operation| operation.node == node && operation.interval > 0) {
+            self.drop_recurring(number);
+        }
         for number in self.executor.pending_numbers(|operation| operation.node == node) {
             let Some((operation, call, locked_since)) = self.executor.end_pending(number, true) else { continue };
-            if operation.interval == 0 {
-                let result = (ocf::UNKNOWN_ERROR, ExecStatus::NotConnected);
-                let reason = "Action was pending when executor connection was dropped";
-                let finished = Finished::without_agent(operation, call, result, reason, self.now.epoch);
-                self.record_result(finished, locked_since);
-            }
+            let result = (ocf::UNKNOWN_ERROR, ExecStatus::NotConnected);
+            let reason = "Action was pending when executor connection was dropped";
+            let finished = Finished::without_agent(operation, call, result, reason, self.now.epoch);
+            self.record_result(finished, locked_since);
         }
     }
 

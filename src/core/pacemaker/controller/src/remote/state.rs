@@ -2,7 +2,7 @@
 
 use crate::{
     Action, Alert, Controller,
-    cib::{IS_REMOTE, NODE_STATE, ORIGIN, STATUS, append, modify, state_path},
+    cib::{IS_REMOTE, NODE_STATE, ORIGIN, STATUS, append, elements_at, modify},
     executor::is_connection,
 };
 use core_messages::{
@@ -47,7 +47,7 @@ impl Controller {
         if is_fenced {
             self.delete_state(node, options);
         } else {
-            let path = format!("{}/transient_attributes", state_path(node));
+            let path = format!("{}/transient_attributes", self.state_path(node));
             self.delete_from_cib(format!("the transient attributes of {node}"), path, options);
         }
         self.report_remote(node, false);
@@ -73,7 +73,7 @@ impl Controller {
     /// Handles the report of another controller about a remote node, as the DC.
     pub(crate) fn handle_remote_state(&mut self, header: &Header<'_>, message: &Document) {
         let root = message.root();
-        let is_up = message.attribute(root, IS_MEMBER).map(core_values::is_true);
+        let is_up = message.attribute(root, IS_MEMBER).map(core_values::is_member);
         match (message.id(root).map(str::to_owned), is_up) {
             (Some(node), Some(is_up)) => self.set_remote_state(&node, is_up),
             _ => {
@@ -164,16 +164,14 @@ impl Controller {
     /// Adds the remote nodes and guests in a CIB to the known ones, and removes those that it lacks. Known nodes keep
     /// their state.
     pub(crate) fn update_remotes_from_cib(&mut self, cib: &Document) {
-        let part = |path: &[&str]| path.iter().try_fold(cib.root(), |node, name| cib.child(node, Some(name)));
         let mut found: Vec<(String, bool)> = Vec::new();
-        for state in part(&[STATUS]).into_iter().flat_map(|status| cib.elements(status)) {
+        for state in elements_at(cib, &[STATUS]) {
             let attribute = |name| cib.attribute(state, name);
             if let Some(id) = attribute("id").filter(|_| attribute(IS_REMOTE) == Some("true")) {
-                found.push((id.to_owned(), attribute(IS_MEMBER).is_none_or(core_values::is_true)));
+                found.push((id.to_owned(), attribute(IS_MEMBER).is_none_or(core_values::is_member)));
             }
         }
-        let resources = part(&["configuration", "resources"]);
-        for node in resources.into_iter().flat_map(|resources| cib.walk(resources).nodes()) {
+        for node in elements_at(cib, &["configuration", "resources"]).flat_map(|top| cib.walk(top).nodes()) {
             let attribute = |name| cib.attribute(node, name);
             let name = match cib.name(node) {
                 Some("primitive") if is_connection(attribute("provider"), attribute("type")) => attribute("id"),

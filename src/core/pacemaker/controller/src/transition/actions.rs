@@ -2,7 +2,9 @@
 
 use super::{Action, Controller, Graph, Next};
 use crate::{
-    cib::{AS_DC, STATUS, append, append_history, modify},
+    cib::{AS_DC, STATUS, modify},
+    executor::{Agent, status_for},
+    peers::Entry,
     timers::Timer,
 };
 use core_agents::{ExecStatus, ocf};
@@ -14,8 +16,10 @@ use core_messages::{
 };
 use core_types::Level;
 use core_values::pairs_in;
-use core_xml::Document;
 use std::{collections::BTreeMap, time::Duration};
+
+/// Timeout of an action that has none.
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);
 
 impl Graph {
     /// Returns the parameters and meta-attributes of an action.
@@ -27,7 +31,7 @@ impl Graph {
     fn timeout(&self, parameters: &BTreeMap<String, String>) -> Duration {
         let millis = |name: &str| parameters.get(name).and_then(|text| text.parse().ok()).unwrap_or(0);
         let own = Duration::from_millis(millis("CRM_meta_timeout"));
-        let own = if own.is_zero() { self.network_delay } else { own };
+        let own = if own.is_zero() { self.network_delay.max(DEFAULT_TIMEOUT) } else { own };
         own + Duration::from_millis(millis("CRM_meta_start_delay")) + self.network_delay
     }
 }
@@ -57,9 +61,7 @@ impl Controller {
         } else if operation == Some(task::MAINTENANCE) {
             let data = graph.document.extract(action.element);
             self.handle_maintenance(&data, data.root());
-            let others = self.peers.0.values().filter(|peer| peer.is_active() && !self.is_local_node(&peer.name));
-            let names: Vec<String> = others.map(|peer| peer.name.clone()).collect();
-            for name in names {
+            for name in self.peers.names(|peer| peer.is_active() && peer.id() != self.own.node) {
                 let mut message = self.new_message(task::MAINTENANCE, part::CONTROLLER, part::TRANSITION, Some(&name));
                 add_data(&mut message, &data, data.root());
                 self.send(message);
@@ -110,7 +112,7 @@ impl Controller {
                 peer.expected = Some("down");
             }
         }
-        if !self.peers.find(&router).is_some_and(|(_, peer)| peer.is_active()) {
+        if !self.peers.is_active(&router) {
             self.log(
                 Level::Info,
                 "execute_rsc_action",
@@ -159,19 +161,16 @@ impl Controller {
         let Some(graph) = &self.run.graph else { return };
         let text = |name| graph.attribute(action, name).unwrap_or_default();
         let Some(primitive) = graph.document.child(action.element, Some("primitive")) else { return };
-        let of_resource = |name| graph.document.attribute(primitive, name).unwrap_or_default();
-        let (id, host) = (text("on_node_uuid"), text("on_node"));
-        let mut status = Document::new(STATUS);
-        let root = status.root();
-        let state = append(&mut status, root, "node_state", &[("id", id), ("uname", host)]);
-        let resources = append_history(&mut status, state, id);
-        let names = ["id", "type", "class", "provider"].map(|name| (name, of_resource(name)));
-        let present: Vec<_> = names.into_iter().filter(|(_, value)| !value.is_empty()).collect();
-        let resource = append(&mut status, resources, "lrm_resource", &present);
+        let (Some(id), Some(agent)) = (graph.document.id(primitive), Agent::of(&graph.document, primitive)) else {
+            return;
+        };
+        let host = text("on_node");
+        let node = Entry { id: text("on_node_uuid").to_owned(), name: host.to_owned() };
+        let (mut status, resource) = status_for(&node, id, &agent);
         let interval = parameters.get("CRM_meta_interval").and_then(|text| text.parse().ok()).unwrap_or(0);
         let transition = key.to_string();
         let record = Record {
-            rsc: of_resource("id"),
+            rsc: id,
             task: text("operation"),
             interval,
             status: ExecStatus::Timeout,
@@ -214,6 +213,7 @@ impl Controller {
 }
 
 /// What the fencer is to do.
+#[derive(Clone, Debug)]
 pub(crate) struct FencingOrder {
     pub(crate) target: String,
     /// `off`, `reboot` or `on`.
@@ -222,6 +222,13 @@ pub(crate) struct FencingOrder {
     pub(crate) timeout: i32,
     /// Delay in seconds.
     pub(crate) delay: i32,
+}
+
+impl FencingOrder {
+    /// Returns whether the order gives the node its access back.
+    pub(crate) fn is_unfencing(&self) -> bool {
+        self.action.eq_ignore_ascii_case("on")
+    }
 }
 
 impl Controller {

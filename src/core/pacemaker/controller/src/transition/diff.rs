@@ -3,6 +3,10 @@
 use core_messages::cib::UPDATE_RESULT;
 use core_xml::{Document, Kind, NodeId};
 
+/// Reasons for a new transition.
+const TICKETS: &str = "Ticket attribute change";
+const ATTRIBUTES: &str = "Transient attribute change";
+
 /// A part of a change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Finding {
@@ -35,8 +39,8 @@ fn id_in<'a>(path: &'a str, element: &str) -> Option<&'a str> {
     rest.split_once('\'').map(|(id, _)| id)
 }
 
-/// Returns what the patchset in a CIB notification means for the transition. Stops at the first change of the
-/// configuration, of tickets or of transient attributes.
+/// Returns what the patchset in a CIB notification means for the transition. Of several changes of the
+/// configuration, of tickets or of transient attributes, only the first is an event.
 pub(super) fn findings(notification: &Document) -> Vec<Finding> {
     let root = notification.root();
     let diff = notification.child(root, Some(UPDATE_RESULT)).and_then(|holder| notification.child(holder, None));
@@ -45,6 +49,7 @@ pub(super) fn findings(notification: &Document) -> Vec<Finding> {
         return findings_in_v1_patchset(notification, diff);
     }
     let mut found = Vec::new();
+    let mut has_event = false;
     for change in notification.elements(diff).filter(|change| notification.name(*change) == Some("change")) {
         let attribute = |name| notification.attribute(change, name).unwrap_or_default();
         let (operation, path) = (attribute("operation"), attribute("path"));
@@ -62,43 +67,39 @@ pub(super) fn findings(notification: &Document) -> Vec<Finding> {
             continue;
         }
         let name = result.and_then(|result| notification.name(result)).unwrap_or_default();
-        if path.contains("/cib/configuration") || name == "configuration" {
-            found.push(Finding::Event("Configuration change"));
-            break;
-        }
-        if path.contains("/tickets") || name == "tickets" {
-            found.push(Finding::Event("Ticket attribute change"));
-            break;
-        }
         let is_deletion = operation == "delete";
-        if path.contains("/transient_attributes[") || name == "transient_attributes" {
-            const REASON: &str = "Transient attribute change";
-            found.push(match id_in(path, "node_state").filter(|_| is_deletion) {
-                Some(node) => Finding::StateDeleted(node.to_owned(), REASON),
-                None => Finding::Event(REASON),
-            });
-            break;
-        }
-        match (is_deletion, result) {
-            (true, _) => found.extend(finding_for_deletion(path)),
-            (false, Some(result)) => collect_findings(notification, result, name, path, &mut found),
-            (false, None) => {}
+        let event = if path.starts_with("/cib/configuration") || name == "configuration" {
+            "Configuration change"
+        } else if path.contains("/tickets") || name == "tickets" {
+            TICKETS
+        } else if !is_deletion && (path.contains("/transient_attributes") || name == "transient_attributes") {
+            ATTRIBUTES
+        } else {
+            match result {
+                _ if is_deletion => found.push(finding_for_deletion(path)),
+                Some(result) => collect_findings(notification, result, name, path, &mut found),
+                None => {}
+            }
+            continue;
+        };
+        if !std::mem::replace(&mut has_event, true) {
+            found.push(Finding::Event(event));
         }
     }
+    found.dedup();
     found
 }
 
-/// Returns the finding for a deleted history entry, history or `node_state` at `path`; `None` for other elements.
-fn finding_for_deletion(path: &str) -> Option<Finding> {
-    let node = id_in(path, "node_state")?.to_owned();
-    if let Some(entry) = id_in(path, "lrm_rsc_op") {
-        Some(Finding::Deleted(node, entry.to_owned()))
-    } else if path.contains("/lrm[") && !path.contains("/lrm_resource[") {
-        Some(Finding::StateDeleted(node, "Resource state removal"))
-    } else if path.ends_with(&format!("/node_state[@id='{node}']")) {
-        Some(Finding::StateDeleted(node, "Node state removal"))
-    } else {
-        None
+/// Returns the finding for the deleted part of the status at `path`.
+fn finding_for_deletion(path: &str) -> Finding {
+    let Some(node) = id_in(path, "node_state").map(str::to_owned) else { return Finding::Event("Node state removal") };
+    match id_in(path, "lrm_rsc_op") {
+        Some(entry) => Finding::Deleted(node, entry.to_owned()),
+        // also if the node is expected to go down: it may still be there, and the resource is no longer monitored
+        None if path.contains("/lrm_resource[") => Finding::Event("Resource state removal"),
+        None if path.contains("/lrm") => Finding::StateDeleted(node, "Resource state removal"),
+        None if path.contains("/transient_attributes") => Finding::StateDeleted(node, ATTRIBUTES),
+        None => Finding::StateDeleted(node, "Node state removal"),
     }
 }
 
@@ -119,11 +120,15 @@ fn collect_findings(document: &Document, node: NodeId, name: &str, path: &str, f
             }
         }
         "status" => {
-            for state in document.elements(node) {
-                collect_findings(document, state, "node_state", path, found);
+            for child in document.elements(node) {
+                collect_findings(document, child, document.name(child).unwrap_or_default(), path, found);
             }
         }
+        "tickets" => found.push(Finding::Event(TICKETS)),
         "node_state" => {
+            if document.child(node, Some("transient_attributes")).is_some() {
+                found.push(Finding::Event(ATTRIBUTES));
+            }
             let resources =
                 document.child(node, Some("lrm")).and_then(|lrm| document.child(lrm, Some("lrm_resources")));
             if let (Some(resources), Some(id)) = (resources, document.id(node)) {
@@ -169,7 +174,11 @@ fn findings_in_v1_patchset(document: &Document, diff: NodeId) -> Vec<Finding> {
     else {
         return vec![Finding::Event("Non-status change")];
     };
-    let mut found = Vec::new();
+    // its removals do not say what is gone
+    let has_removals = document.child(diff, Some("diff-removed")).is_some_and(|removed| {
+        document.walk(removed).nodes().any(|node| document.attribute(node, "__crm_diff_marker__").is_some())
+    });
+    let mut found = Vec::from_iter(has_removals.then_some(Finding::Event("Resource op removal")));
     collect_findings(document, cib, "cib", "", &mut found);
     found
 }
@@ -196,7 +205,37 @@ mod tests {
         let state = "<change operation='delete' path=\"/cib/status/node_state[@id='2']/lrm[@id='2']\"/>";
         assert_eq!(of(state), [Finding::StateDeleted("2".to_owned(), "Resource state removal")]);
         let configuration = "<change operation='delete' path='/cib/configuration/resources'/>";
-        assert_eq!(of(&format!("{configuration}{deleted}")), [Finding::Event("Configuration change")]);
+        let both = [Finding::Event("Configuration change"), Finding::Deleted("2".to_owned(), "r_last_0".to_owned())];
+        assert_eq!(of(&format!("{configuration}{configuration}{deleted}")), both);
+    }
+
+    #[test]
+    fn every_change_that_the_scheduler_reads_is_an_event() {
+        let state = "/cib/status/node_state[@id='2']";
+        let create =
+            |path: &str, element: &str| format!("<change operation='create' path=\"{path}\">{element}</change>");
+        let delete = |path: &str| format!("<change operation='delete' path=\"{path}\"/>");
+        let of_node = |reason| Finding::StateDeleted("2".to_owned(), reason);
+        let resource = format!("{state}/lrm[@id='2']/lrm_resources/lrm_resource[@id='r']");
+        for (change, finding) in [
+            (delete(&resource), Finding::Event("Resource state removal")),
+            (delete(&format!("{state}/lrm[@id='2']/lrm_resources")), of_node("Resource state removal")),
+            (delete(&format!("{state}/transient_attributes[@id='2']")), of_node(ATTRIBUTES)),
+            (delete(state), of_node("Node state removal")),
+            (delete("/cib/status"), Finding::Event("Node state removal")),
+            (delete("/cib/status/tickets"), Finding::Event(TICKETS)),
+            (create("/cib", "<status><tickets/></status>"), Finding::Event(TICKETS)),
+            (create(state, "<transient_attributes id='2'/>"), Finding::Event(ATTRIBUTES)),
+            (create("/cib/status", "<node_state><transient_attributes/></node_state>"), Finding::Event(ATTRIBUTES)),
+            (create(&resource, "<lrm_resource shutdown-lock='0'/>"), Finding::Event("Shutdown lock cleared")),
+            (create("", "<cib><configuration/></cib>"), Finding::Event("Non-status-only change")),
+            (
+                "<change operation='move' path='/cib/configuration/resources/a'/>".to_owned(),
+                Finding::Event("Configuration change"),
+            ),
+        ] {
+            assert_eq!(of(&change), [finding], "{change}");
+        }
     }
 
     #[test]

@@ -4,10 +4,16 @@ use super::{
     Action, Controller, Next,
     diff::{Finding, findings},
 };
-use crate::{Now, State, cib::ORIGIN, executor::STORED, peers::Progress};
+use crate::{
+    Now, State,
+    attributes::INCREMENT,
+    cib::ORIGIN,
+    executor::{REPEATED, STORED},
+    peers::Progress,
+};
 use core_agents::{ExecStatus, ocf};
 use core_messages::{
-    cib::{Notification, OPERATION, Operation, SECTIONS, SUBTYPE, rc_of},
+    cib::{Notification, OPERATION, Operation, SECTIONS, SUBTYPE, concerns, rc_of},
     controller::{TRANSITION_KEY, TransitionKey, data_in},
 };
 use core_status::{operation_key, split_operation_key};
@@ -16,8 +22,6 @@ use core_values::{INFINITY, format_score};
 use core_xml::{Document, NodeId};
 use std::collections::BTreeSet;
 
-/// Origin of results that a node repeats when it joins.
-const REPEATED: &str = "build_active_RAs";
 /// Codes of agents whose resource runs, but may fail soon. They count as successes.
 const DEGRADED: [(i32, i32); 2] = [(ocf::DEGRADED, ocf::OK), (191, ocf::PROMOTED)];
 
@@ -70,6 +74,11 @@ impl Outcome {
     }
 }
 
+/// Returns whether an element is a result whose transition key cannot be read.
+fn is_result_with_bad_key(document: &Document, entry: NodeId) -> bool {
+    document.attribute(entry, TRANSITION_KEY).is_some_and(|key| TransitionKey::parse(key).is_none())
+}
+
 impl Controller {
     /// Handles a notification of the CIB manager.
     pub fn handle_cib_event(&mut self, notification: &Document, now: Now) {
@@ -81,8 +90,11 @@ impl Controller {
             if rc_of(notification).is_some_and(|rc| rc < 0) {
                 return;
             }
-            if crate::options::are_changed(notification) && controller.state != State::Starting {
+            if crate::options::are_changed(notification) {
                 controller.read_options();
+            }
+            if concerns(notification, "/cib/configuration") {
+                controller.handle_changed_configuration();
             }
             if controller.leads {
                 controller.handle_cib_change(notification);
@@ -98,23 +110,18 @@ impl Controller {
         let is_new = |entry| !is_copy && notification.attribute(entry, ORIGIN) == Some(STORED);
         let results = found.iter().flat_map(Finding::results).filter(|(entry, _)| is_new(*entry));
         let nodes: BTreeSet<u32> = results.filter_map(|(_, node)| node.parse().ok()).collect();
-        if matches!(self.state, State::Planning | State::Running | State::Idle) || !self.run.is_over() {
-            let mut report = Report { document: notification, is_copy, failures: BTreeSet::new() };
-            found.into_iter().for_each(|finding| self.handle_finding(&mut report, finding));
-        }
+        let mut report = Report { document: notification, is_copy, failures: BTreeSet::new() };
+        found.into_iter().for_each(|finding| self.handle_finding(&mut report, finding));
         nodes.into_iter().for_each(|node| self.repeat_outdated_join(node));
     }
 
-    /// Starts an election, as the DC, if a replacement of the CIB has changed nodes or status. All nodes then join
-    /// again and restore their states. Does nothing during a join or an election.
+    /// Has nodes join again and restore their states, as the DC, if a replacement of the CIB has changed nodes or status.
     fn handle_replaced(&mut self, notification: &Document) {
         const RELEVANT: [&str; 2] = ["nodes", "status"];
         let sections = notification.integer(notification.root(), "cib_change_section").unwrap_or(-1).cast_unsigned();
         let is_relevant = SECTIONS.iter().any(|(name, bit)| RELEVANT.contains(name) && sections & bit != 0);
-        if self.leads && is_relevant && !matches!(self.state, State::Finalizing | State::Integrating | State::Electing)
-        {
-            self.write_nodes();
-            self.call_election("I_ELECTION");
+        if self.leads && is_relevant && self.state != State::Stopping {
+            self.handle_replaced_status();
         }
     }
 
@@ -174,29 +181,39 @@ impl Controller {
     /// the action failed or the result was not expected. `node` is the node's id in the CIB.
     fn handle_outcome(&mut self, report: &mut Report<'_>, entry: NodeId, node: &str) {
         const FUNCTION: &str = "process_graph_event";
-        let Some(outcome) = Outcome::read(report.document, entry) else { return };
+        let Some(outcome) = Outcome::read(report.document, entry) else {
+            if is_result_with_bad_key(report.document, entry) {
+                self.abort_transition("Bad event");
+            }
+            return;
+        };
         if outcome.has_failed() && !report.failures.insert((node.to_owned(), outcome.operation.clone(), outcome.call)) {
             return;
         }
         let key = &outcome.key;
         let is_own = key.controller == self.settings.id && key.action >= 0;
         let is_current = key.transition == self.run.number();
+        let is_active = is_own && is_current && self.run.active.contains_key(&key.action);
+        if outcome.interval != 0 && outcome.status == ExecStatus::Cancelled && !is_active {
+            self.confirm_cancel(&outcome.operation, node);
+            return;
+        }
         let unexpected = if key.transition == -1 {
             Some("Unexpected event")
         } else if !is_own {
             Some("Foreign event")
         } else if !is_current || self.run.is_over() {
-            if outcome.interval != 0 && outcome.status == ExecStatus::Cancelled {
-                self.confirm_cancel(&outcome.operation, node);
-                return;
-            }
             Some(match (outcome.interval, is_current) {
                 (1.., _) => "Change in recurring result",
                 (_, false) => "Old event",
                 (_, true) => "Inactive graph",
             })
+        } else if !self.run.started.contains(&key.action) {
+            Some("Unknown event")
         } else {
-            None
+            let former = self.run.codes.insert(key.action, outcome.code).unwrap_or(key.expected_code);
+            // some results come twice: as a message, too
+            (!is_active && former != outcome.code).then_some("Change in recurring result")
         };
         let text = format!(
             "Transition {} action {} ({} on {}): expected '{}' and got '{}' | rc={} call-id={}",
@@ -213,18 +230,19 @@ impl Controller {
             self.log(if outcome.has_failed() { Level::Notice } else { Level::Info }, FUNCTION, text);
             self.abort_transition(reason);
             // when partitions merge, all their DCs see the result
-            if outcome.status != ExecStatus::Invalid && self.is_in_charge_of(node) && !report.is_copy {
+            if self.is_in_charge_of(node) && !report.is_copy {
                 self.count_failure(&outcome, node, false);
             }
             return;
         }
-        let Some(action) = self.run.active.get(&key.action).copied() else {
-            // some results come as a message, too
-            if !self.run.started.contains(&key.action) {
-                self.abort_transition("Unknown event");
-            }
-            return;
-        };
+        let Some(action) = self.run.active.get(&key.action).copied() else { return };
+        let is_cancel =
+            self.run.graph.as_ref().is_some_and(|graph| graph.attribute(&action, "operation") == Some("cancel"));
+        if outcome.status == ExecStatus::Cancelled && !is_cancel {
+            // whatever its code says, the operation has not run
+            self.finish_action(action.id, true);
+            return self.abort_transition("Operation cancelled");
+        }
         let parameters = self.run.graph.as_ref().map(|graph| graph.parameters(&action)).unwrap_or_default();
         let is_ignored = parameters.get("CRM_meta_on_fail").is_some_and(|value| value.eq_ignore_ascii_case("ignore"));
         let has_failed = outcome.has_failed() && !is_ignored;
@@ -233,22 +251,21 @@ impl Controller {
         if has_failed {
             self.abort_transition_with(Next::Plan, action.priority.saturating_add(1).min(INFINITY), "Event failed");
         }
-        if outcome.status != ExecStatus::Invalid {
-            self.count_failure(&outcome, node, is_ignored);
-        }
+        self.count_failure(&outcome, node, is_ignored);
     }
 
     /// Returns false for a cluster node that has not joined this DC. It may be with another one.
     fn is_in_charge_of(&self, node: &str) -> bool {
-        let peer = node.parse().ok().filter(|id| *id != self.own.node).and_then(|id| self.peers.0.get(&id));
+        let peer = node.parse().ok().filter(|id| *id != self.own.node).and_then(|id| self.peers.get(id));
         peer.is_none_or(|peer| peer.progress == Progress::Confirmed)
     }
 
     /// Updates the node attributes `fail-count` and `last-failure` for a failed operation; with `is_ignored`, only the
-    /// latter. Skips successes, results that a join repeats, and one-time operations such as probes, unless the failure
+    /// latter. Skips successes, operations that did not run, results that a join repeats, and one-time operations such as probes, unless the failure
     /// is simulated. Starts, stops, promotions and demotions count.
     fn count_failure(&mut self, outcome: &Outcome, node: &str, is_ignored: bool) {
-        if !outcome.has_failed() || outcome.is_repeated {
+        let has_run = !matches!(outcome.status, ExecStatus::Invalid | ExecStatus::Cancelled);
+        if !outcome.has_failed() || outcome.is_repeated || !has_run {
             return;
         }
         let Some((resource, task, interval)) = split_operation_key(&outcome.operation) else { return };
@@ -261,7 +278,7 @@ impl Controller {
             _ if interval > 0 || matches!(task, "promote" | "demote") || outcome.key.transition == -1 => 0,
             _ => return,
         };
-        let value = if fixed >= INFINITY { format_score(INFINITY).into_owned() } else { "value++".to_owned() };
+        let value = if fixed >= INFINITY { format_score(INFINITY).into_owned() } else { INCREMENT.to_owned() };
         let operation = operation_key(resource, task, interval);
         let operation = operation.strip_prefix(&format!("{resource}_")).unwrap_or_default();
         let names = ["fail-count", "last-failure"].map(|kind| format!("{kind}-{resource}#{operation}"));

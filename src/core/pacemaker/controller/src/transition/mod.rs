@@ -4,6 +4,8 @@ mod actions;
 mod diff;
 mod events;
 
+pub(crate) use actions::FencingOrder;
+
 use crate::{Controller, State, timers::Timer};
 use core_graph::{Action, ActionKind, End, Transition};
 use core_messages::controller::task;
@@ -37,6 +39,8 @@ pub(crate) struct Run {
     active: BTreeMap<i64, Action>,
     /// Actions that were started.
     started: BTreeSet<i64>,
+    /// The last exit code of each action that has had a result. That of a recurring operation can change.
+    codes: BTreeMap<i64, i32>,
     next: Next,
     is_over: bool,
 }

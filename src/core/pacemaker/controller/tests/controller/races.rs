@@ -1,26 +1,15 @@
 //! Faults in the middle of elections, joins and transitions, each in one exact order of events.
 
-mod cluster;
-
-use cluster::{ALL, Cluster};
-use core_agents::{ExecStatus, Outcome};
-use core_controller::{Agent, Controller, State};
-use core_messages::fencer::Details;
+use crate::cluster::{ALL, Cluster, agent, attribute_of};
+use core_controller::{Controller, State};
 
 /// Notifies all controllers that a user's request has fenced node 3. With `was_absent`, it began without that node.
 fn report_fencing(cluster: &mut Cluster, was_absent: bool) {
-    let text = |text: &str| Some(text.to_owned());
-    let details = Details::new(Outcome::new(0, ExecStatus::Done).into());
-    let details = Details { target: text("n3"), action: text("reboot"), client_name: text("user"), ..details };
-    for node in ALL {
-        let details = Details { was_absent: was_absent && node == 3, ..details.clone() };
-        cluster.with(node, |controller, now| controller.handle_fencing(&details, now));
-    }
-    cluster.run_until_idle();
+    cluster.report_fencing("n3", "user", true, was_absent);
 }
 
 /// Returns a cluster of nodes 1 and 2 whose DC has made an offer to node 3, which does not get it.
-fn with_open_offer() -> Cluster {
+pub(crate) fn with_open_offer() -> Cluster {
     let mut cluster = Cluster::of(&[1, 2]);
     cluster.isolated.insert(3);
     cluster.start(3, false);
@@ -30,16 +19,8 @@ fn with_open_offer() -> Cluster {
     cluster
 }
 
-/// Returns the XML of a node's transient attribute with the value 1.
-fn attribute_of(node: u32, name: &str) -> String {
-    format!(
-        "<transient_attributes id='{node}'><instance_attributes id='status-{node}'>\
-         <nvpair id='status-{node}-{name}' name='{name}' value='1'/></instance_attributes></transient_attributes>"
-    )
-}
-
 /// Returns the XML of a history in which a monitor has failed. Node 3 ordered it as the DC.
-fn failure_on(node: u32) -> String {
+pub(crate) fn failure_on(node: u32) -> String {
     format!(
         "<lrm id='{node}'><lrm_resources><lrm_resource id='db'>\
          <lrm_rsc_op id='db_last_failure_0' operation_key='db_monitor_5000' op-status='0' rc-code='7' call-id='9' \
@@ -48,7 +29,7 @@ fn failure_on(node: u32) -> String {
     )
 }
 
-fn has_counted_failure(cluster: &Cluster) -> bool {
+pub(crate) fn has_counted_failure(cluster: &Cluster) -> bool {
     cluster.attributes.keys().any(|name| name.starts_with("fail-count-db"))
 }
 
@@ -117,9 +98,7 @@ fn a_fenced_node_stops_if_it_saw_the_fencing_begin_or_may_run_resources() {
         if is_starting {
             cluster.order_start(3);
             cluster.run_until_idle();
-            let text = str::to_owned;
-            let agent = Agent { class: text("ocf"), provider: Some(text("test")), kind: text("Test") };
-            cluster.with(3, |controller, now| controller.metadata_read(&agent, None, now));
+            cluster.with(3, |controller, now| controller.metadata_read(&agent(), None, now));
         }
         report_fencing(&mut cluster, was_absent);
         assert_eq!(cluster.exits, [3], "absent {was_absent}, starting {is_starting}, restarted {is_restarted}");
@@ -179,7 +158,7 @@ fn a_lost_node_is_fenced_at_once_whichever_report_comes_first() {
     let reports = [Cluster::report_members, Cluster::report_controllers];
     for first in [0, 1] {
         let mut cluster = Cluster::of(&ALL);
-        cluster.add_to_state(3, &attribute_of(3, "colour"));
+        cluster.add_to_state(3, &attribute_of(3, "colour", "1"));
         cluster.order_start(3);
         cluster.run_until_idle();
         cluster.isolated.insert(3);
@@ -196,7 +175,7 @@ fn a_request_to_stop_only_counts_for_the_controller_that_made_it() {
     cluster.with(2, Controller::stop);
     // node 3 has stopped earlier, and no DC has removed its attributes
     for node in [2, 3] {
-        cluster.add_to_state(node, &attribute_of(node, "shutdown"));
+        cluster.add_to_state(node, &attribute_of(node, "shutdown", "1"));
     }
     cluster.start(3, false);
     cluster.report_members(&ALL);

@@ -1,60 +1,23 @@
-//! How nodes join the DC's cluster (`controld_join_{dc,client}.c`, 2.1.5).
-//!
-//! The DC offers all nodes to join. They answer with the versions of their CIBs. The newest CIB becomes that of all nodes. Then the
-//! DC accepts the nodes, and each sends the history of its executor, which replaces the one in the CIB.
+//! The DC's side of a join.
 
+use super::can_join;
 use crate::{
     Controller, State,
-    cib::{AS_DC, Call, Fields, STATUS, append, append_history, delete, modify, query, state_path},
-    peers::Progress,
+    cib::{AS_DC, Call, Fields, STATUS, delete, descendants, modify, query},
+    membership::READY_TIME,
+    peers::{Health, Progress},
     stop,
     timers::Timer,
 };
 use core_messages::{
-    attributes::{self, Change, Task},
     cib::{CallOptions, CibError, Command, FEATURE_SET, Operation},
-    controller::{self, FEATURES, Header, IS_LEAVING, JOIN_ID, add_data, data_in, part, task},
-    exit::FATAL,
+    controller::{FEATURES, Header, IS_LEAVING, JOIN_ID, data_in, part, task},
 };
-use core_types::{Level, leading_integer};
-use core_xml::{Document, NodeId};
+use core_types::Level;
+use core_xml::Document;
 
 /// Parts of a CIB's version, the most significant one first.
 const VERSION: [&str; 3] = ["admin_epoch", "epoch", "num_updates"];
-/// Number of times that a DC asks for another node's CIB although its own CIB manager refuses that as older.
-const REFUSALS_MAX: u8 = 3;
-
-/// A join as the DC and its members see it.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Join {
-    /// Number of the DC's last join.
-    number: i32,
-    /// The newest CIB among those of the nodes, and the name of its node.
-    newest: Option<([i64; 3], String)>,
-    /// CIBs of newer versions of pacemaker, which this one cannot read.
-    unreadable: Vec<([i64; 3], String)>,
-    /// Whether this node has joined before.
-    has_joined: bool,
-    /// Number of times that the local CIB manager has refused the CIB for a join as older than its own.
-    refusals: u8,
-}
-
-impl Join {
-    /// Returns whether this node has joined since this controller started.
-    pub(crate) fn has_joined(&self) -> bool {
-        self.has_joined
-    }
-}
-
-/// Returns whether a controller with the feature set `member` can join a DC with the feature set `leader`.
-fn can_join(leader: &str, member: &str) -> bool {
-    let numbers = |text: &str| {
-        let mut parts = text.split('.').map(|part| leading_integer(part).map_or(0, |(number, _)| number));
-        (parts.next(), parts.next())
-    };
-    let (leader, member) = (numbers(leader), numbers(member));
-    leader.0 == member.0 && leader.1 <= member.1
-}
 
 impl Controller {
     /// Starts a new join round, as the DC: resets the progress of all nodes and sends offers. `input` names the reason
@@ -65,16 +28,14 @@ impl Controller {
         self.join.number = self.join.number.wrapping_add(1).max(1);
         (self.join.newest, self.join.unreadable) = (None, Vec::new());
         self.leader = None;
-        self.peers.0.values_mut().for_each(|peer| peer.progress = Progress::None);
+        self.peers.iter_mut().for_each(|peer| peer.progress = Progress::None);
         self.send_join_offers();
     }
 
     /// Sends join offers to the active nodes that have none, and to this node, and enters `S_INTEGRATION`. Without such
     /// nodes, only checks whether the join can continue.
     pub(crate) fn send_join_offers(&mut self) {
-        let is_new = |peer: &crate::peers::Peer| peer.is_active() && peer.progress == Progress::None;
-        let new = self.peers.0.values().filter(|peer| is_new(peer) && !peer.name.is_empty());
-        let names: Vec<String> = new.map(|peer| peer.name.clone()).collect();
+        let names = self.peers.names(|peer| peer.is_active() && peer.progress == Progress::None);
         if names.is_empty() {
             return self.continue_join();
         }
@@ -91,10 +52,14 @@ impl Controller {
         }
     }
 
-    /// Sends an offer to a known node and marks it as welcomed.
+    /// Sends an offer to a known node and marks it as welcomed. After a crash, it must answer within [`READY_TIME`].
     fn send_join_offer(&mut self, name: &str) {
         let Some(peer) = self.peers.find_mut(name) else { return };
         peer.progress = Progress::Welcomed;
+        let timer = Timer::Ready(peer.id());
+        if peer.health == Health::Crashed && !self.is_timer_running(timer) {
+            self.start_timer(timer, READY_TIME);
+        }
         let message = self.new_join_message(task::OFFER, name, &[(FEATURES, FEATURE_SET)]);
         self.log(Level::Info, "join_make_offer", format!("Sending join-{} offer to {name}", self.join.number));
         self.send(message);
@@ -120,72 +85,13 @@ impl Controller {
             return;
         }
         // a controller that looks for a DC has none, so it does not work on orders
-        if let Some((id, _)) = self.peers.find(from) {
-            self.fail_actions_on(&id.to_string(), "its controller was restarted");
+        if let Some(peer) = self.peers.find(from) {
+            self.fail_actions_on(&peer.id().to_string(), "its controller was restarted");
         }
         if let Some(peer) = self.peers.find_mut(from) {
             peer.progress = Progress::None;
         }
         self.send_join_offers();
-    }
-
-    /// Accepts the sender of a join offer as the DC, and queries the local CIB's version for the answer. Exits if the
-    /// feature sets are incompatible. Looks for the DC again if another one is known.
-    pub(crate) fn handle_offer(&mut self, header: &Header<'_>, message: &Document) {
-        let version = message.attribute(message.root(), FEATURES).unwrap_or("3.0.14");
-        if !can_join(version, FEATURE_SET) {
-            let text = format!("Local feature set ({FEATURE_SET}) is incompatible with DC's ({version})");
-            self.log(Level::Error, "verify_feature_set", text);
-            return self.exit(FATAL);
-        }
-        // an open vote decides who leads, and its winner offers again
-        if matches!(self.state, State::Starting | State::Stopping) || (self.is_voting() && !self.leads) {
-            return;
-        }
-        if !self.accept_leader(header.sender, header.version) {
-            return self.look_for_leader("I_JOIN_OFFER");
-        }
-        if matches!(self.state, State::Member | State::Electing) && !self.leads {
-            self.enter_state(State::Pending, "I_JOIN_OFFER");
-        }
-        if self.state == State::Pending {
-            self.start_timer(Timer::Leader, self.options.leader_timeout);
-        }
-        self.record_if_dc_is_leaving(message);
-        if let Some(number) = message.integer(message.root(), JOIN_ID) {
-            self.call_cib(Call::Version(number), query(None, CallOptions::NO_CHILDREN));
-        }
-    }
-
-    /// Marks the DC as leaving if its join message says so.
-    fn record_if_dc_is_leaving(&mut self, message: &Document) {
-        let is_leaving = message.attribute(message.root(), IS_LEAVING) == Some("true");
-        let leader = self.leader.as_ref().map(|(name, _)| name.clone()).unwrap_or_default();
-        if let Some(peer) = self.peers.find_mut(&leader).filter(|_| is_leaving) {
-            peer.is_leaving = true;
-        }
-    }
-
-    /// Answers the offer of the join `number` with the version of the local CIB. `cib` has the attributes of the CIB's
-    /// root.
-    pub(crate) fn send_join_request(&mut self, number: i32, cib: &Document) {
-        let Some((leader, _)) = self.leader.clone() else { return };
-        let mut message = self.new_message(task::JOIN, part::LEADER, part::CONTROLLER, Some(&leader));
-        let root = message.root();
-        message.set_attribute(root, JOIN_ID, &number.to_string());
-        message.set_attribute(root, FEATURES, FEATURE_SET);
-        let mut version = Document::new("generation_tuple");
-        let node = version.root();
-        for attribute in cib.attributes(cib.root()) {
-            version.set_attribute(node, attribute.name(), attribute.value());
-        }
-        // the CIB manager may have started with this controller, and its status is then incomplete. So others' CIBs come first,
-        // unless it does not take them
-        if !self.join.has_joined && self.join.refusals < REFUSALS_MAX {
-            version.set_attribute(node, "num_updates", "0");
-        }
-        add_data(&mut message, &version, node);
-        self.send(message);
     }
 
     /// Handles a node's answer to an offer, as the DC. Marks the node as integrated and remembers the newest CIB, or
@@ -257,10 +163,11 @@ impl Controller {
 
     /// Continues the join without the nodes that have not answered.
     pub(crate) fn end_integration(&mut self) {
-        let silent = self.peers.0.values_mut().filter(|peer| peer.progress == Progress::Welcomed);
-        let names: Vec<String> = silent.map(|peer| (peer.progress = Progress::None, peer.name.clone()).1).collect();
-        let text = format!("Nodes did not respond to the join offer: {}", names.join(", "));
-        self.log(Level::Warning, "crm_timer_popped", text);
+        let silent = self.peers.advance(Progress::Welcomed, Progress::None);
+        if !silent.is_empty() {
+            let text = format!("Nodes did not respond to the join offer: {}", silent.join(", "));
+            self.log(Level::Warning, "crm_timer_popped", text);
+        }
         self.continue_join();
     }
 
@@ -275,7 +182,7 @@ impl Controller {
             return;
         }
         let Some((version, newest)) = self.join.newest.clone() else { return self.call_election("I_ELECTION") };
-        if !self.peers.find(&newest).is_some_and(|(_, peer)| peer.is_active()) {
+        if !self.peers.is_active(&newest) {
             return self.start_join("I_ELECTION_DC");
         }
         // a node that led alone with a newer pacemaker must not stop the whole cluster
@@ -319,82 +226,10 @@ impl Controller {
             return self.start_join("I_ELECTION_DC");
         }
         self.write_nodes();
-        let is_integrated = |peer: &&mut crate::peers::Peer| peer.progress == Progress::Integrated;
-        let accepted = self.peers.0.values_mut().filter(is_integrated);
-        let names: Vec<String> =
-            accepted.map(|peer| (peer.progress = Progress::Finalized, peer.name.clone()).1).collect();
-        for name in names {
+        for name in self.peers.advance(Progress::Integrated, Progress::Finalized) {
             let message = self.new_join_message(task::WELCOME, &name, &[(task::WELCOME, "true")]);
             self.send(message);
         }
-    }
-
-    /// Handles the DC's answer to this node's join request. If accepted, confirms the join with the resource history.
-    /// If rejected, exits.
-    pub(crate) fn handle_welcome(&mut self, header: &Header<'_>, message: &Document) {
-        const FUNCTION: &str = "do_cl_join_finalize_respond";
-        let number = message.integer(message.root(), JOIN_ID).unwrap_or(-1);
-        if message.attribute(message.root(), task::WELCOME) != Some("true") {
-            let text = format!("Shutting down because cluster join with leader {} failed", header.sender);
-            self.log(Level::Error, FUNCTION, text);
-            return self.exit(FATAL);
-        }
-        if !matches!(self.state, State::Pending | State::Member) && !self.leads {
-            return;
-        }
-        if !self.accept_leader(header.sender, header.version) {
-            return self.look_for_leader("I_JOIN_RESULT");
-        }
-        self.record_if_dc_is_leaving(message);
-        self.set_node_attribute(&self.own.name.clone(), "#feature-set", Some(FEATURE_SET));
-        if !std::mem::replace(&mut self.join.has_joined, true) && !self.stop.is_requested() {
-            self.set_start_state();
-        }
-        let leader = header.sender.to_owned();
-        let mut answer = self.new_message(task::CONFIRM, part::LEADER, part::CONTROLLER, Some(&leader));
-        let root = answer.root();
-        answer.set_attribute(root, JOIN_ID, &number.to_string());
-        let (state, node) = self.own_history();
-        add_data(&mut answer, &state, node);
-        self.send(answer);
-        if !self.leads {
-            self.enter_state(State::Member, "I_NOT_DC");
-            self.fencing.forget_former_leaders();
-            self.repeat_stop_request();
-        }
-    }
-
-    /// Writes this node's permanent attribute `standby` if `PCMK_node_start_state` is `standby` or `online`.
-    fn set_start_state(&mut self) {
-        let standby = match self.settings.start_state.as_deref() {
-            Some("standby") => "on",
-            Some("online") => "off",
-            _ => return,
-        };
-        let id = self.own.node.to_string();
-        let text = format!("Forcing node {} to join with standby={standby} per configured environment", self.own.name);
-        self.log(Level::Notice, "set_join_state", text);
-        let mut nodes = Document::new("nodes");
-        let root = nodes.root();
-        let node = append(&mut nodes, root, "node", &[("id", &id)]);
-        let set_id = format!("nodes-{id}");
-        let set = append(&mut nodes, node, "instance_attributes", &[("id", &set_id)]);
-        let pair = format!("{set_id}-standby");
-        append(&mut nodes, set, "nvpair", &[("id", &pair), ("name", "standby"), ("value", standby)]);
-        self.write_cib("the node's start state", modify("nodes", nodes, CallOptions::CAN_CREATE));
-    }
-
-    /// Creates this node's `node_state` with its resource history. Returns the document and that element.
-    fn own_history(&self) -> (Document, NodeId) {
-        let mut status = Document::new(STATUS);
-        let root = status.root();
-        let id = self.own.node;
-        let peer = self.peers.0.get(&id).cloned().unwrap_or_default();
-        let fields = Fields::CLUSTER | Fields::PEER;
-        let state = crate::cib::append_state(&mut status, root, id, &peer, fields, "controld_query_executor_state");
-        let resources = append_history(&mut status, state, &id.to_string());
-        self.append_histories(&mut status, resources);
-        (status, state)
     }
 
     /// Replaces a node's history in the CIB with the one in its join confirmation, as the DC. Ignores confirmations
@@ -408,14 +243,20 @@ impl Controller {
             return self.log(Level::Info, "do_dc_join_ack", text);
         };
         peer.progress = Progress::Confirmed;
-        let path = state_path(&sender);
+        let (id, is_leaving) = (peer.id(), peer.is_leaving);
+        let path = self.state_path(&sender);
+        self.await_node_attributes(&sender);
+        // a restarted controller has no history
+        if descendants(message, state, "lrm_resource").next().is_none() || !self.options.has_probes {
+            self.call_cib(Call::FormerHistory(id), query(Some(&format!("{path}/lrm")), CallOptions::XPATH));
+        }
         let mut old = if self.options.locks_at_shutdown {
             format!("{path}//lrm_rsc_op|{path}//lrm_resource[not(@shutdown-lock)]")
         } else {
             format!("{path}/lrm")
         };
         // the CIB may still have the request of an earlier controller. One that wants to stop asks again after its join
-        if !peer.is_leaving {
+        if !is_leaving {
             old = format!("{old}|{path}/transient_attributes/*/nvpair[@name='{}']", stop::ATTRIBUTE);
         }
         self.call_cib(Call::Delete(format!("the former history of {sender}")), delete(old, AS_DC));
@@ -438,12 +279,28 @@ impl Controller {
         if id == self.own.node || self.is_voting() {
             return;
         }
-        let Some(peer) = self.peers.0.get_mut(&id) else { return };
-        let is_storing = |call: &Call| matches!(call, Call::Join(host) if host.eq_ignore_ascii_case(&peer.name));
+        let Some(peer) = self.peers.get_mut(id) else { return };
+        let is_storing = |call: &Call| matches!(call, Call::Join(host) if peer.is_named(host));
         if peer.progress == Progress::Finalized || (peer.progress == Progress::Confirmed && self.calls.has(is_storing))
         {
             peer.progress = Progress::None;
             self.send_join_offers();
+        }
+    }
+
+    /// Handles a replacement of the CIB's nodes or status, as the DC. Histories that nodes have sent before are lost with it,
+    /// whoever has caused it. Those nodes have to join again.
+    pub(crate) fn handle_replaced_status(&mut self) {
+        match self.state {
+            // its winner has all nodes join
+            State::Electing => {}
+            // this may be the join's own synchronization, and all histories follow it
+            State::Finalizing if self.is_synchronizing() && self.peers.count(Progress::Confirmed) == 0 => {}
+            State::Integrating | State::Finalizing => self.start_join("I_ELECTION_DC"),
+            _ => {
+                self.write_nodes();
+                self.call_election("I_ELECTION");
+            }
         }
     }
 
@@ -455,51 +312,12 @@ impl Controller {
             self.log(Level::Warning, "check_join_counts", text);
         }
         self.write_nodes();
+        let silent = self.peers.ids(|peer| peer.is_online && peer.is_unaccounted());
+        self.write_states(&silent, Fields::all(), "populate_cib_nodes");
         self.write_quorum();
         // the former DC may have got the request
         self.stop.forget_request();
         self.repeat_stop_request();
         self.request_plan("I_FINALIZED");
-    }
-
-    /// Sets a node's transient attribute through the attribute daemon. `None` removes it.
-    pub(crate) fn set_node_attribute(&mut self, host: &str, name: &str, value: Option<&str>) {
-        self.set_node_attributes(host, &[(name, value)]);
-    }
-
-    /// Sets several transient attributes of a node with one request to the attribute daemon. `None` removes a value.
-    pub(crate) fn set_node_attributes(&mut self, host: &str, values: &[(&str, Option<&str>)]) {
-        let change = |(name, value): &(&str, Option<&str>)| Change {
-            task: Some(Task::Update),
-            name: Some((*name).to_owned()),
-            value: value.map(str::to_owned),
-            host: Some(host.to_owned()),
-            is_remote: self.remotes.has(host),
-            ..Change::default()
-        };
-        let changes: Vec<Change> = values.iter().map(change).collect();
-        self.add_action(crate::Action::SetAttributes(attributes::update(&changes)));
-    }
-}
-
-/// Returns whether the sender of a message acts as the DC.
-pub(crate) fn is_from_dc(header: &Header<'_>) -> bool {
-    header.from == controller::part::LEADER
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn members_may_be_newer_than_the_dc() {
-        for (leader, member, fits) in [
-            ("3.16.1", "3.16.1", true),
-            ("3.16.1", "3.20.0", true),
-            ("3.20.0", "3.16.1", false),
-            ("4.0.0", "3.16.1", false),
-        ] {
-            assert_eq!(can_join(leader, member), fits, "{leader} {member}");
-        }
     }
 }

@@ -1,0 +1,308 @@
+//! The connection to the fencer, and the DC's requests to fence nodes.
+//!
+//! A request waits for the connection, and briefly for another client's fencing of the same node: the loss of the node may be
+//! its result, and would be fenced a second time. Every request ends with a result or a timeout.
+
+use crate::{
+    Action, Controller, Now,
+    peers::Progress,
+    timers::{FencingTimer, Timer},
+    transition::{FencingOrder, Next},
+};
+use core_agents::{ExecStatus, Outcome};
+use core_graph::Action as GraphAction;
+use core_messages::fencer::{Call, Event, FenceResult, Notification, Options, Request, code, history_in};
+use core_types::Level;
+use core_values::INFINITY;
+use core_xml::Document;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
+
+/// Call ids up to this one belong to the daemon's registration.
+const RESERVED_CALLS: i32 = 100;
+/// Time that the fencer gets for its answer, in addition to the timeout of the fencing.
+const ANSWER_TIME: Duration = Duration::from_secs(60);
+/// Maximum wait for another client's fencing. After it, the fencer merges the two requests.
+const OTHER_TIME: Duration = Duration::from_secs(3);
+/// Delays before further attempts if no device can fence a node. The fencers may not have read the latest configuration yet.
+const DEVICE_DELAYS: [Duration; 3] = [Duration::from_secs(1), Duration::from_secs(2), Duration::from_secs(4)];
+/// Delays before the fencers exchange their histories: after a node has appeared, and after the connection to a new fencer.
+pub(super) const HISTORY_DELAY: Duration = Duration::from_secs(5);
+const FIRST_HISTORY_DELAY: Duration = Duration::from_secs(30);
+/// Timeout of requests that fence no node, in seconds.
+const QUERY_TIMEOUT: i32 = 5;
+
+/// How far a request has got.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Phase {
+    /// There is no connection to the fencer.
+    Unsent,
+    /// Another client may be fencing the node.
+    Waiting,
+    /// The fencer works on it.
+    Sent,
+}
+
+/// A fencing action of the running transition.
+#[derive(Clone, Debug)]
+struct Open {
+    action: GraphAction,
+    order: FencingOrder,
+    phase: Phase,
+}
+
+/// Why the fencer was called.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Purpose {
+    /// To fence a node for the request with this number.
+    Fence(u32),
+    /// To learn whether the node of the request with this number is being fenced already.
+    History(u32),
+    /// To learn which nodes fence themselves.
+    Watchdog,
+}
+
+/// The open requests and calls.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Requests {
+    is_connected: bool,
+    last_request: u32,
+    open: BTreeMap<u32, Open>,
+    last_call: i32,
+    calls: BTreeMap<i32, Purpose>,
+    /// Names in lower case of the nodes whose fencing was recorded, and whose notification has not arrived yet.
+    recorded: BTreeSet<String>,
+}
+
+impl Requests {
+    /// Returns the numbers of the requests to turn off or reboot a node that are in one of these phases.
+    fn numbers(&self, target: &str, phases: &[Phase]) -> Vec<u32> {
+        let is_meant = |open: &Open| {
+            phases.contains(&open.phase) && !open.order.is_unfencing() && open.order.target.eq_ignore_ascii_case(target)
+        };
+        self.open.iter().filter(|(_, open)| is_meant(open)).map(|(number, _)| *number).collect()
+    }
+
+    /// Returns whether the result of an own request covers the notification of this controller's fencing of a node. It does
+    /// not if the request has timed out, or if the fencer was lost.
+    pub(super) fn covers_notification(&mut self, target: &str) -> bool {
+        self.recorded.remove(&target.to_ascii_lowercase()) || !self.numbers(target, &[Phase::Sent]).is_empty()
+    }
+}
+
+impl Controller {
+    /// Handles a new connection to the fencer: sends the requests that have waited for it.
+    pub fn fencer_connected(&mut self, now: Now) {
+        self.handle_event(now, |controller| {
+            controller.fencing.requests.is_connected = true;
+            controller.start_timer(Timer::Fencing(FencingTimer::History), FIRST_HISTORY_DELAY);
+            controller.review_watchdogs();
+            let numbers: Vec<u32> = controller.fencing.requests.open.keys().copied().collect();
+            numbers.into_iter().for_each(|number| controller.begin_request(number));
+        });
+    }
+
+    /// Handles the loss of the fencer: the requests that it had have failed.
+    pub fn fencer_lost(&mut self, now: Now) {
+        self.handle_event(now, |controller| {
+            let requests = &mut controller.fencing.requests;
+            requests.is_connected = false;
+            requests.calls.clear();
+            let mut sent = Vec::new();
+            for (number, open) in &mut requests.open {
+                match open.phase {
+                    Phase::Sent => sent.push(*number),
+                    _ => open.phase = Phase::Unsent,
+                }
+            }
+            let lost = Outcome::new(code::ERROR, ExecStatus::NotConnected).into();
+            sent.into_iter().for_each(|number| controller.end_request(number, &lost));
+        });
+    }
+
+    /// Handles a message of the fencer: a result, a longer timeout or a notification.
+    pub fn handle_fencer_message(&mut self, message: &Document, now: Now) {
+        self.handle_event(now, |controller| match Notification::of(message) {
+            Some(Notification::Result(call, result)) => match controller.fencing.requests.calls.remove(&call) {
+                Some(Purpose::Fence(number)) => controller.end_request(number, &result),
+                Some(Purpose::History(number)) => {
+                    let is_busy =
+                        history_in(message).iter().any(|entry| !entry.state.has_ended() && entry.action != "on");
+                    if !is_busy {
+                        controller.send_request(number);
+                    }
+                }
+                Some(Purpose::Watchdog) => controller.handle_watchdog_nodes(&result),
+                None => {}
+            },
+            Some(Notification::Timeout(call, seconds)) => {
+                if let Some(Purpose::Fence(number)) = controller.fencing.requests.calls.get(&call).copied() {
+                    controller.start_result_timer(number, seconds);
+                }
+            }
+            Some(Notification::Event(name, details)) => match Event::named(&name) {
+                Some(Event::Fence) => controller.handle_fencing_notification(&details),
+                Some(Event::HistorySynchronized) => controller.stop_timer(Timer::Fencing(FencingTimer::History)),
+                _ => {}
+            },
+            None => {}
+        });
+    }
+
+    /// Sends a request to the fencer, if there is a connection. Without a `purpose`, its answer is ignored.
+    fn call_fencer(&mut self, purpose: Option<Purpose>, call: Call) {
+        let requests = &mut self.fencing.requests;
+        if requests.is_connected {
+            let id = requests.last_call.checked_add(1).unwrap_or(0).max(RESERVED_CALLS + 1);
+            requests.last_call = id;
+            requests.calls.retain(|_, earlier| Some(*earlier) != purpose);
+            requests.calls.extend(purpose.map(|purpose| (id, purpose)));
+            self.add_action(Action::Fencer(id, call));
+        }
+    }
+
+    /// Sends a request that fences no node.
+    pub(super) fn query_fencer(&mut self, purpose: Option<Purpose>, request: Request, options: Options) {
+        self.call_fencer(purpose, Call { request, options, timeout: QUERY_TIMEOUT });
+    }
+
+    /// Begins a fencing action of the transition. An incomplete action fails and aborts the transition.
+    pub(crate) fn request_fencing(&mut self, action: &GraphAction) {
+        let Some(order) = self.fencing_order(action) else {
+            self.finish_fencing_action(action, true);
+            return self.abort_transition("Stonith failed");
+        };
+        let timeout = order.timeout;
+        let requests = &mut self.fencing.requests;
+        requests.recorded.remove(&order.target.to_ascii_lowercase());
+        requests.last_request = requests.last_request.wrapping_add(1);
+        let number = requests.last_request;
+        requests.open.insert(number, Open { action: *action, order, phase: Phase::Unsent });
+        self.start_result_timer(number, timeout);
+        self.begin_request(number);
+    }
+
+    /// Gives the fencer a number of seconds for a request, and [`ANSWER_TIME`].
+    fn start_result_timer(&mut self, number: u32, seconds: i32) {
+        let timeout = Duration::from_secs(seconds.max(0).unsigned_abs().into());
+        self.start_timer(Timer::Fencing(FencingTimer::Result(number)), timeout + ANSWER_TIME);
+    }
+
+    /// Asks the fencer whether a request's node is being fenced. Its answer comes after the notifications of all earlier fencing.
+    fn begin_request(&mut self, number: u32) {
+        let requests = &mut self.fencing.requests;
+        let Some(open) = requests.open.get_mut(&number).filter(|_| requests.is_connected) else { return };
+        open.phase = Phase::Waiting;
+        if open.order.is_unfencing() {
+            return self.send_request(number);
+        }
+        let request = Request::History { target: Some(open.order.target.clone()) };
+        self.query_fencer(Some(Purpose::History(number)), request, Options::empty());
+        self.start_timer(Timer::Fencing(FencingTimer::Other(number)), OTHER_TIME);
+    }
+
+    /// Sends a waiting request to the fencer.
+    fn send_request(&mut self, number: u32) {
+        self.stop_timer(Timer::Fencing(FencingTimer::Other(number)));
+        let open = self.fencing.requests.open.get_mut(&number);
+        let Some(open) = open.filter(|open| open.phase == Phase::Waiting) else { return };
+        open.phase = Phase::Sent;
+        let (FencingOrder { target, action, timeout, delay }, id) = (open.order.clone(), open.action.id);
+        let text = format!("Requesting fencing ({action}) of node {target} | action={id} timeout={timeout}s");
+        self.log(Level::Notice, "controld_execute_fence_action", text);
+        // the last node may fence itself
+        let is_alone = self.peers.count(Progress::Confirmed) == 1;
+        let options = if is_alone { Options::ALLOW_SELF } else { Options::empty() };
+        let request = Request::Fence { target, action, tolerance: 0, delay };
+        self.start_result_timer(number, timeout.saturating_add(delay.max(0)));
+        self.call_fencer(Some(Purpose::Fence(number)), Call { request, options, timeout });
+    }
+
+    /// Handles the end of another fencing of a node. A success completes the requests that were not sent yet, and after a failure
+    /// they are sent.
+    pub(super) fn handle_other_fencing(&mut self, target: &str, is_done: bool) {
+        for number in self.fencing.requests.numbers(target, &[Phase::Unsent, Phase::Waiting]) {
+            if !is_done {
+                self.send_request(number);
+            } else if let Some(open) = self.remove_request(number) {
+                self.finish_fencing_action(&open.action, false);
+            }
+        }
+    }
+
+    /// Removes a request with its calls and timers.
+    fn remove_request(&mut self, number: u32) -> Option<Open> {
+        for timer in [FencingTimer::Result(number), FencingTimer::Other(number)] {
+            self.stop_timer(Timer::Fencing(timer));
+        }
+        let requests = &mut self.fencing.requests;
+        requests.calls.retain(|_, purpose| ![Purpose::Fence(number), Purpose::History(number)].contains(purpose));
+        requests.open.remove(&number)
+    }
+
+    /// Removes all requests, because this node is no longer the DC. Notifications report the results of those that were sent.
+    pub(crate) fn drop_fencing_requests(&mut self) {
+        while let Some(number) = self.fencing.requests.open.keys().next().copied() {
+            self.remove_request(number);
+        }
+    }
+
+    /// Ends a request's action. A success is recorded, and a failure aborts the transition.
+    fn end_request(&mut self, number: u32, result: &FenceResult) {
+        const FUNCTION: &str = "tengine_stonith_callback";
+        let Some(Open { action, order, .. }) = self.remove_request(number) else { return };
+        let target = &order.target;
+        self.finish_fencing_action(&action, !result.is_success());
+        if !result.is_success() {
+            let Outcome { status, reason, .. } = &result.outcome;
+            let reason = reason.as_deref().unwrap_or(status.name());
+            let text = format!("Fence operation {number} for {target} failed: {reason} (aborting transition)");
+            self.log(Level::Notice, FUNCTION, text);
+            let next = self.count_fencing_failure(target, *status);
+            return self.abort_transition_with(next, INFINITY, "Stonith failed");
+        }
+        self.log(Level::Info, FUNCTION, format!("Fence operation {number} for {target} succeeded"));
+        self.fencing.forget_failures(target);
+        if order.is_unfencing() {
+            self.record_unfenced(target, &action);
+        } else {
+            self.fencing.requests.recorded.insert(target.to_ascii_lowercase());
+            self.record_fenced(target);
+        }
+    }
+
+    /// Counts a failed attempt to fence a node, and returns what follows the transition. Without a device, only a few delayed
+    /// attempts follow, which do not count.
+    fn count_fencing_failure(&mut self, target: &str, status: ExecStatus) -> Next {
+        let failures = self.fencing.failures_of(target);
+        let has_no_device = status == ExecStatus::NoFenceDevice;
+        if let Some(delay) = DEVICE_DELAYS.get(failures.without_device).filter(|_| has_no_device) {
+            failures.without_device += 1;
+            self.start_timer(Timer::Fencing(FencingTimer::Device), *delay);
+            return Next::Wait;
+        }
+        failures.count += 1;
+        if failures.count >= self.options.fencing_attempts_max {
+            self.log(Level::Warning, "too_many_st_failures", format!("Too many failures to fence {target}, giving up"));
+            return Next::Wait;
+        }
+        if has_no_device { Next::Wait } else { Next::Plan }
+    }
+
+    /// Carries out what an expired timer stands for; see [`FencingTimer`].
+    pub(crate) fn handle_fencing_timer(&mut self, timer: FencingTimer) {
+        match timer {
+            FencingTimer::Result(number) => {
+                let outcome =
+                    Outcome::with_reason(code::ERROR, ExecStatus::Timeout, "The fencer did not answer in time");
+                self.end_request(number, &outcome.into());
+            }
+            FencingTimer::Other(number) => self.send_request(number),
+            FencingTimer::Device => self.abort_transition("Another attempt to find a fence device"),
+            FencingTimer::History => self.query_fencer(None, Request::History { target: None }, Options::BROADCAST),
+            FencingTimer::Watchdog => self.query_watchdog_nodes(),
+        }
+    }
+}

@@ -1,0 +1,73 @@
+//! Checks that nodes have the watchdog that `stonith-watchdog-timeout` relies on.
+//!
+//! The cluster assumes that such a node has reset itself some time after it was lost. Without sbd, its resources would run on
+//! while others start them. The fencer knows which nodes this applies to. It reads the configuration on its own and may be
+//! behind, so it is asked again, at growing intervals.
+
+use super::requests::Purpose;
+use crate::{
+    Controller, Now,
+    timers::{FencingTimer, Timer},
+};
+use core_agents::targets_in;
+use core_executor::check_watchdog_timeout;
+use core_messages::fencer::{FenceResult, Options, Request};
+use core_types::Level;
+use std::time::Duration;
+
+/// Id of the device that lists the nodes.
+const DEVICE: &str = "watchdog";
+/// First and longest interval between queries.
+const INTERVAL_MIN: Duration = Duration::from_secs(1);
+const INTERVAL_MAX: Duration = Duration::from_secs(60);
+
+impl Controller {
+    /// Records that sbd runs on this node.
+    pub fn sbd_found(&mut self, now: Now) {
+        self.handle_event(now, |controller| controller.settings.has_watchdog = true);
+    }
+
+    /// Returns why this node could not rely on its watchdog; `None` if it can, or if the option is off.
+    fn watchdog_problem(&self) -> Option<String> {
+        let (value, sbd) = (self.options.watchdog_timeout.as_deref(), self.settings.sbd_timeout.as_deref());
+        let (_, text, is_safe) = check_watchdog_timeout(value, sbd, || self.settings.has_watchdog);
+        (!is_safe).then_some(text)
+    }
+
+    /// Checks this node and its remote nodes again, after a change of the configuration or a new connection.
+    pub(crate) fn review_watchdogs(&mut self) {
+        self.fencing.watchdog_interval = INTERVAL_MIN;
+        self.query_watchdog_nodes();
+    }
+
+    /// Asks the fencer which nodes fence themselves, if the answer can matter.
+    pub(super) fn query_watchdog_nodes(&mut self) {
+        let can_matter = self.watchdog_problem().is_some() || !self.nodes_with_own_watchdog().is_empty();
+        if self.options.watchdog_timeout.is_none() || !can_matter {
+            return;
+        }
+        let request = Request::Execute { device: DEVICE.to_owned(), action: "list".to_owned(), target: None };
+        self.query_fencer(Some(Purpose::Watchdog), request, Options::empty());
+        let interval = self.fencing.watchdog_interval;
+        self.fencing.watchdog_interval = (interval * 2).min(INTERVAL_MAX);
+        self.start_timer(Timer::Fencing(FencingTimer::Watchdog), interval);
+    }
+
+    /// Checks the nodes that fence themselves according to the fencer: none after an error, and all for an empty list. If this
+    /// node is one and cannot, it stops its resources and leaves. Remote nodes check themselves.
+    pub(super) fn handle_watchdog_nodes(&mut self, result: &FenceResult) {
+        let listed = targets_in(result.output.as_deref().unwrap_or_default());
+        let is_listed = |node: &str| {
+            result.is_success() && (listed.is_empty() || listed.iter().any(|name| name.eq_ignore_ascii_case(node)))
+        };
+        for node in self.nodes_with_own_watchdog().into_iter().filter(|node| is_listed(node)) {
+            self.check_remote_watchdog(&node);
+        }
+        if let Some(problem) =
+            self.watchdog_problem().filter(|_| is_listed(&self.own.name) && !self.stop.is_requested())
+        {
+            self.log(Level::Emergency, "pcmk__valid_sbd_timeout", problem);
+            self.stop_for_good();
+        }
+    }
+}

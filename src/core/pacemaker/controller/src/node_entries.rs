@@ -1,0 +1,111 @@
+//! The nodes in the CIB: the DC writes them, and corrects them before the scheduler reads them.
+//!
+//! Entries can be wrong for many reasons: a node was rebuilt under another id, a user has deleted the entry of a running node, or
+//! a former DC has written late. The scheduler would then fence a healthy node, or overlook the resources on it.
+
+use crate::{
+    Controller,
+    cib::{AS_DC, Fields, IS_REMOTE, NODE_STATE, STATUS, append, elements_at, is_online, modify},
+    peers::{Entry, Progress},
+};
+use core_messages::cib::CallOptions;
+use core_types::Level;
+use core_xml::{Document, NodeId};
+
+/// Path of the section with the nodes.
+const NODES: [&str; 2] = ["configuration", "nodes"];
+
+/// Reads a `node` or `node_state` element. Returns `None` without an id or a name.
+fn read_entry(cib: &Document, element: NodeId) -> Option<Entry> {
+    Some(Entry { id: cib.id(element)?.to_owned(), name: cib.attribute(element, "uname")?.to_owned() })
+}
+
+/// Returns whether a `node` or `node_state` element is that of a remote node.
+fn is_remote(cib: &Document, element: NodeId) -> bool {
+    cib.attribute(element, "type") == Some("remote")
+        || cib.attribute(element, IS_REMOTE).is_some_and(core_values::is_true)
+}
+
+/// Returns the `node_state` of the node with this id.
+pub(crate) fn find_state(cib: &Document, id: u32) -> Option<NodeId> {
+    let id = id.to_string();
+    elements_at(cib, &[STATUS]).find(|state| cib.id(*state) == Some(&id))
+}
+
+impl Controller {
+    /// Writes all nodes and their states, as the DC.
+    pub(crate) fn write_nodes(&mut self) {
+        let mut nodes = Document::new("nodes");
+        let root = nodes.root();
+        for Entry { id, name } in self.peers.iter().map(Entry::of).filter(|entry| !entry.name.is_empty()) {
+            append(&mut nodes, root, "node", &[("id", &id), ("uname", &name)]);
+        }
+        self.write_cib("the list of nodes", modify("nodes", nodes, AS_DC | CallOptions::CAN_CREATE));
+        // nodes that were never there have no state, and a new controller's follows with its join
+        let known = self.peers.ids(|peer| {
+            let is_joining = peer.is_online && peer.is_unaccounted();
+            peer.was_seen && !is_joining && !self.may_return(peer.id())
+        });
+        self.write_states(&known, Fields::all(), "populate_cib_nodes");
+    }
+
+    /// Corrects the CIB where the scheduler's input contradicts what the DC knows about nodes. Returns whether it did, so that
+    /// the input must be read again.
+    pub(crate) fn correct_nodes(&mut self, cib: &Document) -> bool {
+        let entries = elements_at(cib, &NODES).filter(|node| !is_remote(cib, *node));
+        let entries: Vec<Entry> = entries.filter_map(|node| read_entry(cib, node)).collect();
+        let is_listed = |id: u32| self.peers.get(id).is_some_and(|peer| entries.contains(&Entry::of(peer)));
+        let has_state = |id: u32| find_state(cib, id).is_some_and(|state| is_online(cib, state));
+        let has_joined = self.peers.ids(|peer| peer.progress == Progress::Confirmed && peer.is_active());
+        let missing: Vec<u32> = has_joined.into_iter().filter(|id| !is_listed(*id) || !has_state(*id)).collect();
+        let has_new_names = self.peers.set_entries(entries);
+        let has_deleted = self.delete_former_identities(cib);
+        for peer in self.peers.iter_mut().filter(|peer| missing.contains(&peer.id())) {
+            peer.progress = Progress::None;
+        }
+        let is_wrong = has_new_names || has_deleted || !missing.is_empty();
+        if is_wrong {
+            self.write_nodes();
+            self.send_join_offers();
+        }
+        is_wrong
+    }
+
+    /// Deletes the entries and states that have the name of a node but another id. Returns whether there were any.
+    fn delete_former_identities(&mut self, cib: &Document) -> bool {
+        let mut former = Vec::new();
+        for element in elements_at(cib, &NODES).chain(elements_at(cib, &[STATUS])) {
+            let Some(entry) = read_entry(cib, element) else { continue };
+            let Some(peer) = self.peers.find(&entry.name) else { continue };
+            // an absent cluster node may have become a remote one
+            let is_current = peer.is_present() || (peer.is_configured && !is_remote(cib, element));
+            // an entry with the id of a known node only needs its name
+            if is_current && self.peers.name_of(&entry.id).is_none() && !former.contains(&entry) {
+                former.push(entry);
+            }
+        }
+        for Entry { id, name } in &former {
+            let text = format!("Deleting unknown node {id}/{name} which has the name of a node with another id");
+            self.log(Level::Notice, "search_conflicting_node_callback", text);
+            let id = id.replace('\'', "");
+            let path = format!("//nodes/node[@id='{id}']|//{NODE_STATE}[@id='{id}']");
+            self.delete_from_cib(format!("the former entry of {name}"), path, AS_DC);
+        }
+        !former.is_empty()
+    }
+
+    /// Marks nodes as expected members whose controllers were lost before they answered an offer, in the scheduler's input and in
+    /// the CIB. Their states from the time when only corosync ran say that nothing runs there.
+    pub(crate) fn mark_unaccounted_nodes(&mut self, cib: &mut Document) {
+        for id in self.peers.ids(|peer| peer.is_unaccounted() && !peer.is_online) {
+            let Some(state) = find_state(cib, id) else { continue };
+            if cib.attribute(state, "in_ccm").is_some() && cib.attribute(state, "expected").is_none() {
+                cib.set_attribute(state, "expected", "member");
+                let mut status = Document::new(STATUS);
+                let root = status.root();
+                append(&mut status, root, NODE_STATE, &[("id", &id.to_string()), ("expected", "member")]);
+                self.write_cib("the state of a lost node", modify(STATUS, status, AS_DC));
+            }
+        }
+    }
+}

@@ -1,0 +1,54 @@
+//! Fencers that answer when a test says so.
+
+use super::{ALL, Cluster};
+use core_agents::{ExecStatus, Outcome};
+use core_messages::fencer::{self, FenceResult, Fencing, HistoryEntry, Report, Request, State};
+
+impl Cluster {
+    /// Returns the targets of the requests to fence a node so far.
+    pub(crate) fn fencing_requests(&self) -> Vec<&str> {
+        let requests = self.fencer_calls.iter().filter_map(|(.., call)| match &call.request {
+            Request::Fence { target, .. } => Some(target.as_str()),
+            _ => None,
+        });
+        requests.collect()
+    }
+
+    /// Answers a node's last call to its fencer. `history` has the states of other operations on the node that it names.
+    pub(crate) fn answer_fencer_call(&mut self, node: u32, result: &FenceResult, history: &[State]) {
+        let (_, id, call) = self.fencer_calls.iter().rfind(|(caller, ..)| *caller == node).expect("a call");
+        let mut reply = fencer::reply_to(&call.document("", *id), result);
+        let entry = |state: &State| HistoryEntry {
+            id: None,
+            target: "n3".to_owned(),
+            action: "reboot".to_owned(),
+            origin: None,
+            delegate: None,
+            client_name: None,
+            ended: (0, 0),
+            state: *state,
+            result: FenceResult::success(),
+        };
+        fencer::add_history(&mut reply, &history.iter().map(entry).collect::<Vec<_>>());
+        self.with(node, |controller, now| controller.handle_fencer_message(&reply, now));
+        self.run_until_idle();
+    }
+
+    /// Notifies all controllers that a client on node 1 has rebooted a node, or has failed to. With `was_absent`, that began
+    /// without node 3.
+    pub(crate) fn report_fencing(&mut self, target: &str, client: &str, is_done: bool, was_absent: bool) {
+        let (target, action) = (target.to_owned(), "reboot".to_owned());
+        let (origin, client_name) = (Some("n1".to_owned()), Some(client.to_owned()));
+        let fencing = Fencing { target, action, origin, client_name, ..Fencing::default() };
+        let result = Outcome::new(i32::from(!is_done), ExecStatus::Done).into();
+        let report = Report { fencing, delegate: None, merged: false, is_final: true, result };
+        for node in ALL {
+            let mut notification = fencer::fenced(&report);
+            if was_absent && node == 3 {
+                fencer::mark_absent(&mut notification);
+            }
+            self.with(node, |controller, now| controller.handle_fencer_message(&notification, now));
+        }
+        self.run_until_idle();
+    }
+}

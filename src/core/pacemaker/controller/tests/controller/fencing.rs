@@ -1,0 +1,211 @@
+//! The DC's requests to the fencer, and the check of watchdogs.
+
+use crate::cluster::{ALL, Cluster, operation};
+use core_agents::{ExecStatus, Outcome};
+use core_controller::{Controller, State};
+use core_messages::fencer::{FenceResult, Options, State as Stage, total_timeout};
+
+/// Returns the action of a transition that reboots node 3, or unfences it with `on`.
+fn fencing(action: &str) -> String {
+    format!(
+        "<crm_event id='ID' operation='stonith' on_node='n3' on_node_uuid='3'>\
+         <attributes CRM_meta_stonith_action='{action}'/></crm_event>"
+    )
+}
+
+/// Returns a cluster that has lost node 3. Its DC waits for the scheduler.
+pub(crate) fn without_node_3() -> Cluster {
+    let mut cluster = Cluster::of(&ALL);
+    cluster.isolated.insert(3);
+    cluster.report_controllers(&[1, 2]);
+    cluster.report_members(&[1, 2]);
+    cluster
+}
+
+/// Runs a transition that fences node 3. The fencer has these other operations on it.
+fn begin_fencing(cluster: &mut Cluster, others: &[Stage]) {
+    cluster.run(&[fencing("reboot")]);
+    cluster.answer_fencer_call(1, &FenceResult::success(), others);
+}
+
+fn failure(status: ExecStatus) -> FenceResult {
+    Outcome::new(1, status).into()
+}
+
+/// Returns the fencer's answer that these nodes fence themselves.
+fn listing(nodes: &str) -> FenceResult {
+    FenceResult { output: Some(nodes.to_owned()), ..FenceResult::success() }
+}
+
+#[test]
+fn a_node_that_a_user_is_fencing_is_not_fenced_again() {
+    let mut cluster = without_node_3();
+    begin_fencing(&mut cluster, &[Stage::Done, Stage::Running]);
+    cluster.report_fencing("n3", "user", true, false);
+    cluster.pass_seconds(5);
+    assert!(cluster.fencing_requests().is_empty());
+    assert!(!cluster.is_unclean(3));
+}
+
+#[test]
+fn a_result_that_overtakes_the_answer_about_the_history_prevents_the_request() {
+    let mut cluster = without_node_3();
+    cluster.run(&[fencing("reboot")]);
+    cluster.report_fencing("n3", "user", true, false);
+    cluster.answer_fencer_call(1, &FenceResult::success(), &[Stage::Done]);
+    assert!(cluster.fencing_requests().is_empty());
+}
+
+#[test]
+fn another_fencing_that_fails_or_hangs_delays_the_request_only_briefly() {
+    for has_failed in [true, false] {
+        let mut cluster = without_node_3();
+        begin_fencing(&mut cluster, &[Stage::Running]);
+        if has_failed {
+            cluster.report_fencing("n3", "user", false, false);
+        } else {
+            cluster.pass_seconds(3);
+        }
+        assert_eq!(cluster.fencing_requests(), ["n3"]);
+    }
+}
+
+#[test]
+fn a_request_without_an_answer_fails_after_the_time_that_the_fencer_names() {
+    let mut cluster = without_node_3();
+    begin_fencing(&mut cluster, &[]);
+    let longer = total_timeout(cluster.fencer_calls.last().unwrap().1, 200);
+    cluster.with(1, |controller, now| controller.handle_fencer_message(&longer, now));
+    cluster.pass_seconds(259);
+    assert_eq!(cluster.state(1), State::Running);
+    cluster.pass_seconds(1);
+    assert!(cluster.is_unclean(3));
+    // the fencer may still succeed
+    cluster.report_fencing("n3", "controller", true, false);
+    assert!(!cluster.is_unclean(3));
+}
+
+#[test]
+fn the_notification_of_an_own_fencing_does_not_count_again() {
+    let mut cluster = without_node_3();
+    begin_fencing(&mut cluster, &[]);
+    cluster.answer_fencer_call(1, &FenceResult::success(), &[]);
+    cluster.report_fencing("n3", "controller", true, false);
+    assert!(!cluster.has_logged("External fencing"));
+    assert_eq!(cluster.read("//node_state[@id='3']", "expected").as_deref(), Some("down"));
+}
+
+#[test]
+fn a_request_waits_for_a_restarted_fencer_but_not_beyond_its_timeout() {
+    for (seconds, expected) in [(100, &["n3"][..]), (121, &[])] {
+        let mut cluster = without_node_3();
+        cluster.with(1, Controller::fencer_lost);
+        cluster.run(&[fencing("reboot")]);
+        cluster.pass_seconds(seconds);
+        cluster.with(1, Controller::fencer_connected);
+        cluster.pass_seconds(4);
+        assert_eq!(cluster.fencing_requests(), expected);
+    }
+}
+
+#[test]
+fn a_missing_device_is_looked_for_three_more_times() {
+    let mut cluster = Cluster::of(&ALL);
+    for delay in [1, 2, 4, 100] {
+        cluster.run(&[fencing("on")]);
+        cluster.answer_fencer_call(1, &failure(ExecStatus::NoFenceDevice), &[]);
+        assert_eq!(cluster.state(1), State::Idle);
+        cluster.pass_seconds(delay);
+    }
+    assert_eq!(cluster.state(1), State::Idle);
+}
+
+#[test]
+fn the_dc_gives_up_after_the_maximum_of_attempts() {
+    let mut cluster = without_node_3();
+    cluster.set_option("stonith-max-attempts", "2");
+    for next in [State::Planning, State::Idle] {
+        begin_fencing(&mut cluster, &[]);
+        cluster.answer_fencer_call(1, &failure(ExecStatus::Error), &[]);
+        assert_eq!(cluster.state(1), next);
+    }
+}
+
+#[test]
+fn the_next_plan_knows_that_a_node_was_unfenced() {
+    let mut cluster = Cluster::of(&ALL);
+    cluster.unwritten = Some(Vec::new());
+    cluster.run(&[fencing("on")]);
+    cluster.answer_fencer_call(1, &FenceResult::success(), &[]);
+    cluster.change_configuration();
+    assert!(cluster.plan_request.is_none());
+    cluster.write_attributes();
+    assert!(cluster.planned_node(3).attributes.contains_key("#node-unfenced"));
+}
+
+#[test]
+fn the_histories_are_exchanged_after_a_fencer_has_restarted() {
+    let mut cluster = Cluster::of(&ALL);
+    cluster.pass_seconds(30);
+    cluster.fencer_calls.clear();
+    cluster.with(2, Controller::fencer_lost);
+    cluster.with(2, Controller::fencer_connected);
+    cluster.pass_seconds(30);
+    assert!(matches!(&cluster.fencer_calls[..], [(2, _, call)] if call.options == Options::BROADCAST));
+}
+
+#[test]
+fn a_node_that_cannot_fence_itself_stops_its_resources_and_stays_down() {
+    for (has_sbd, timeout, listed, must_stop) in [
+        (false, "10s", "", true),
+        (false, "-1", "n1\nN3\n", true),
+        (false, "10s", "n1\nn2\n", false),
+        (true, "4s", "", true),
+    ] {
+        let mut cluster = Cluster::new();
+        cluster.settings.has_watchdog = has_sbd;
+        cluster.settings.sbd_timeout = Some("5".to_owned());
+        let mut cluster = cluster.with_nodes(&ALL);
+        cluster.set_option("stonith-watchdog-timeout", timeout);
+        // the fencer has not read the option yet
+        cluster.answer_fencer_call(3, &failure(ExecStatus::NoFenceDevice), &[]);
+        cluster.pass_seconds(1);
+        cluster.answer_fencer_call(3, &listing(listed), &[]);
+        assert_eq!(cluster.planned_node(3).shutdown, must_stop, "{timeout} {listed:?}");
+        assert_eq!((&cluster.exits[..], &cluster.stops[..]), (&[][..], &[][..]));
+        if must_stop {
+            cluster.run(&["<crm_event id='ID' operation='do_shutdown' on_node='n3' on_node_uuid='3'/>".to_owned()]);
+            assert_eq!(cluster.stops, [(3, 100)]);
+        }
+    }
+}
+
+#[test]
+fn a_node_whose_sbd_has_started_late_goes_on() {
+    let mut cluster = Cluster::of(&ALL);
+    cluster.with(3, Controller::sbd_found);
+    cluster.set_option("stonith-watchdog-timeout", "10s");
+    assert!(cluster.fencer_calls.iter().all(|(node, _, call)| *node != 3 || call.options == Options::BROADCAST));
+}
+
+#[test]
+fn only_a_listed_remote_node_checks_its_watchdog() {
+    for (listed, expected) in [("n2\n", vec![]), ("n2\nfar\n", vec![Some("10s".to_owned())])] {
+        let mut cluster = Cluster::new();
+        cluster.settings.has_watchdog = true;
+        cluster.settings.remote_port = Some("3999".to_owned());
+        cluster.metadata = Some("<resource-agent/>");
+        let mut cluster = cluster.with_nodes(&ALL);
+        cluster.set_option("stonith-watchdog-timeout", "10s");
+        let start = operation("far_start_0", 2, "")
+            .replace("provider='test' type='Test'", "provider='pacemaker' type='remote'");
+        cluster.run(&[start]);
+        assert_eq!(cluster.ports, [3999]);
+        cluster.with(2, |controller, now| controller.remote_connected("far", Ok(()), now));
+        for _ in 0..2 {
+            cluster.pass_seconds(2);
+            cluster.answer_fencer_call(2, &listing(listed), &[]);
+        }
+        assert_eq!(cluster.executors.checks, expected);
+    }
+}

@@ -1,0 +1,9 @@
+//! Clusters of controllers without other daemons. Each test brings about one exact order of events.
+
+mod cluster;
+mod fencing;
+mod nodes;
+mod operations;
+mod plans;
+mod races;
+mod waits;

@@ -1,0 +1,193 @@
+//! Every action gets a result, and every result its consequence.
+
+use crate::{
+    cluster::{Cluster, agent, operation},
+    races::has_counted_failure,
+};
+use core_controller::State;
+
+const MONITOR: &str = "db_monitor_5000";
+
+/// Returns a cluster in which `db` runs on node 2. The DC waits for the scheduler.
+fn with_db() -> Cluster {
+    let mut cluster = Cluster::with_agents();
+    cluster.start_db(2);
+    cluster
+}
+
+/// Returns the action that cancels the monitor of `db`.
+fn cancel() -> String {
+    operation(MONITOR, 2, "CRM_meta_operation='monitor'").replace(" operation='monitor'", " operation='cancel'")
+}
+
+#[test]
+fn a_stop_gets_its_result_wherever_a_refresh_meets_it() {
+    for steps in 0..3 {
+        let mut cluster = with_db();
+        cluster.request(2, "lrm_delete", "db");
+        cluster.run_steps(steps);
+        cluster.run(&[operation("db_stop_0", 2, "")]);
+        cluster.finish("db_stop_0", 0);
+        assert_ne!(cluster.state(1), State::Running, "after {steps} steps");
+        assert_eq!(cluster.complaints(), [""; 0], "after {steps} steps");
+    }
+}
+
+#[test]
+fn a_refresh_waits_for_the_running_operation_and_later_ones_wait_for_the_refresh() {
+    let mut cluster = with_db();
+    cluster.run(&[operation("db_stop_0", 2, "")]);
+    cluster.request(2, "lrm_delete", "db");
+    cluster.run_until_idle();
+    assert!(cluster.read("//lrm_resource[@id='db']", "id").is_some());
+    cluster.finish("db_stop_0", 0);
+    assert_eq!(cluster.read("//lrm_resource[@id='db']", "id"), None);
+    cluster.run(&[operation("db_monitor_0", 2, "")]);
+    assert_eq!(cluster.executors.runs.last().unwrap().key, "db_monitor_0");
+}
+
+#[test]
+fn each_of_two_refreshes_in_one_second_starts_a_transition() {
+    let mut cluster = with_db();
+    cluster.run(&[operation("web_start_0", 2, "")]);
+    cluster.finish("web_start_0", 0);
+    for resource in ["db", "web"] {
+        assert_eq!(cluster.state(1), State::Idle);
+        cluster.request(2, "lrm_delete", resource);
+        cluster.run_until_idle();
+        cluster.run(&[]);
+    }
+}
+
+#[test]
+fn a_resource_that_a_user_has_failed_before_its_probe_can_be_stopped() {
+    let mut cluster = Cluster::with_agents();
+    cluster.request(2, "lrm_fail", "db");
+    cluster.run_until_idle();
+    cluster.run(&[operation("db_stop_0", 2, "")]);
+    assert_eq!(cluster.executors.runs.last().unwrap().key, "db_stop_0");
+}
+
+#[test]
+fn the_former_agent_stops_a_resource_and_the_new_one_starts_it() {
+    let mut cluster = with_db();
+    for (key, agents) in [("db_stop_0", &["Test"][..]), ("db_start_0", &["Test", "New"])] {
+        cluster.run(&[operation(key, 2, "").replace("Test", "New")]);
+        cluster.finish(key, 0);
+        assert_eq!(cluster.executors.agents, agents);
+        assert_eq!(cluster.read("//lrm_resource[@id='db']", "type").as_deref(), agents.last().copied());
+        cluster.change_configuration();
+    }
+}
+
+#[test]
+fn a_monitor_can_be_cancelled_during_its_start_delay() {
+    for pending in ["true", "false"] {
+        let mut cluster = with_db();
+        cluster.run(&[operation(
+            MONITOR,
+            2,
+            &format!("CRM_meta_start_delay='600000' CRM_meta_record_pending='{pending}'"),
+        )]);
+        cluster.change_configuration();
+        cluster.run(&[cancel()]);
+        assert_eq!(cluster.state(1), State::Idle, "record-pending={pending}");
+        assert_eq!(cluster.read(&format!("//lrm_rsc_op[@id='{MONITOR}']"), "id"), None);
+    }
+}
+
+#[test]
+fn a_monitor_that_a_refresh_cancels_before_its_first_result_ends_its_action() {
+    for task in ["lrm_delete", "probe_again"] {
+        let mut cluster = with_db();
+        cluster.run(&[operation(MONITOR, 2, "")]);
+        cluster.request(2, task, "db");
+        cluster.run_until_idle();
+        assert_eq!(cluster.state(1), State::Planning, "{task}");
+        assert!(!has_counted_failure(&cluster), "{task}");
+    }
+}
+
+#[test]
+fn a_monitor_that_fails_during_its_own_transition_counts_once_and_starts_another() {
+    let mut cluster = with_db();
+    cluster.run(&[operation(MONITOR, 2, ""), operation("slow_start_0", 3, "")]);
+    cluster.finish(MONITOR, 0);
+    cluster.finish(MONITOR, 7);
+    assert!(has_counted_failure(&cluster));
+    cluster.attributes.clear();
+    cluster.finish(MONITOR, 7);
+    assert!(!has_counted_failure(&cluster));
+    cluster.finish("slow_start_0", 0);
+    assert!(cluster.has_db_failed());
+}
+
+#[test]
+fn a_failure_after_a_step_back_of_the_clock_is_later_than_the_success() {
+    let mut cluster = with_db();
+    cluster.run(&[operation(MONITOR, 2, "")]);
+    cluster.finish(MONITOR, 0);
+    cluster.clock_offset -= 3600;
+    cluster.finish(MONITOR, 7);
+    let time = |id: &str| -> i64 {
+        cluster.read(&format!("//lrm_rsc_op[@id='{id}']"), "last-rc-change").unwrap().parse().unwrap()
+    };
+    assert!(time("db_last_failure_0") > time(MONITOR));
+    assert!(cluster.has_db_failed());
+}
+
+#[test]
+fn a_start_is_recorded_with_the_meta_data_of_the_agent_that_ran() {
+    let mut cluster = with_db();
+    cluster.metadata = None;
+    cluster.run(&[operation("db_start_0", 2, "")]);
+    cluster.finish("db_start_0", 0);
+    assert_eq!(cluster.state(1), State::Running);
+    let reloading =
+        "<resource-agent><version>1.1</version><actions><action name='reload-agent'/></actions></resource-agent>";
+    cluster.with(2, |controller, now| controller.metadata_read(&agent(), Some(reloading), now));
+    cluster.run_until_idle();
+    assert!(cluster.read("//lrm_rsc_op[@id='db_last_0']", "op-restart-digest").is_some());
+}
+
+#[test]
+fn a_changed_job_limit_counts_at_once() {
+    let mut cluster = Cluster::with_agents();
+    cluster.set_option("node-action-limit", "6");
+    let starts: Vec<String> = (0..8).map(|number| operation(&format!("r{number}_start_0"), 2, "")).collect();
+    cluster.run(&starts);
+    assert_eq!(cluster.executors.runs.len(), 6);
+}
+
+#[test]
+fn an_action_without_a_result_fails_after_its_timeout_and_the_cluster_delay() {
+    let mut cluster = with_db();
+    cluster.run(&[operation("db_stop_0", 2, "")]);
+    cluster.pass_seconds(659);
+    assert_eq!(cluster.state(1), State::Running);
+    cluster.pass_seconds(1);
+    assert!(cluster.has_logged("aborted: Action lost") && cluster.is_unclean(2));
+}
+
+#[test]
+fn results_that_the_transition_does_not_expect_start_another() {
+    let own = format!("{:036}", 1);
+    for (key, interval, reason) in [
+        ("nonsense".to_owned(), 0, "Bad event"),
+        (format!("0:-1:0:{own}"), 0, "Unexpected event"),
+        (format!("0:1:0:{:036}", 3), 0, "Foreign event"),
+        (format!("0:0:0:{own}"), 0, "Old event"),
+        (format!("0:0:0:{own}"), 5000, "Change in recurring result"),
+        (format!("9:1:0:{own}"), 0, "Unknown event"),
+    ] {
+        let mut cluster = with_db();
+        cluster.run(&[operation("slow_start_0", 3, "")]);
+        let entry = format!(
+            "<lrm_rsc_op id='other' operation_key='db_monitor_{interval}' op-status='0' rc-code='0' transition-key='{key}'/>"
+        );
+        let history =
+            format!("<lrm id='2'><lrm_resources><lrm_resource id='db'>{entry}</lrm_resource></lrm_resources></lrm>");
+        cluster.add_to_state(2, &history);
+        assert!(cluster.has_logged(&format!("Transition 1 aborted: {reason}")), "{reason}");
+    }
+}

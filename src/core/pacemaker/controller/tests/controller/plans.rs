@@ -1,0 +1,175 @@
+//! When the DC plans, and from what.
+
+use crate::{
+    cluster::{ALL, Cluster, hosts, operation},
+    races::{failure_on, has_counted_failure},
+};
+use core_controller::State;
+
+/// Returns a cluster of nodes 1 and 2 in which `db` runs on node 2. The join of node 3 waits for a slow start.
+fn with_waiting_join() -> Cluster {
+    let mut cluster = Cluster::of(&[1, 2]);
+    cluster.metadata = Some("<resource-agent/>");
+    cluster.start_db(2);
+    cluster.run(&[operation("slow_start_0", 1, "")]);
+    cluster.start(3, false);
+    cluster.report_members(&ALL);
+    cluster.report_controllers(&ALL);
+    assert_eq!(cluster.state(1), State::Integrating);
+    cluster
+}
+
+/// Restarts a node's controller.
+fn restart(cluster: &mut Cluster, node: u32) {
+    cluster.start(node, true);
+    cluster.report_members(&ALL);
+    cluster.report_controllers(&ALL);
+}
+
+#[test]
+fn a_status_that_is_replaced_during_a_join_is_not_trusted() {
+    let mut cluster = with_waiting_join();
+    cluster.replace_without("//lrm_resource[@id='db']");
+    cluster.finish("slow_start_0", 0);
+    assert_eq!(cluster.state(1), State::Planning);
+    assert!(cluster.read("//lrm_resource[@id='db']", "id").is_some());
+}
+
+#[test]
+fn a_failure_during_the_join_of_another_node_counts() {
+    let mut cluster = Cluster::of(&ALL);
+    cluster.loses_synchronization = true;
+    cluster.start(3, true);
+    cluster.add_to_state(2, &failure_on(2));
+    assert!(has_counted_failure(&cluster));
+}
+
+#[test]
+fn the_plan_waits_for_the_attributes_of_a_node_that_joins_but_not_for_ever() {
+    for arrives in [true, false] {
+        let mut cluster = Cluster::of(&ALL);
+        cluster.unwritten = Some(Vec::new());
+        cluster.replace_without("//transient_attributes[@id='2']");
+        cluster.plan_request = None;
+        cluster.change_configuration();
+        cluster.pass_seconds(4);
+        assert!(cluster.plan_request.is_none());
+        if arrives {
+            cluster.write_attributes();
+        } else {
+            cluster.pass_seconds(1);
+        }
+        assert_eq!(cluster.planned_node(2).attributes.contains_key("#feature-set"), arrives);
+    }
+}
+
+#[test]
+fn the_plan_after_a_failure_knows_its_count() {
+    let mut cluster = Cluster::with_agents();
+    cluster.unwritten = Some(Vec::new());
+    cluster.run(&[operation("db_start_0", 2, "")]);
+    cluster.finish("db_start_0", 1);
+    assert!(cluster.plan_request.is_none() && cluster.has_logged("aborted: Event failed"));
+    cluster.write_attributes();
+    assert_eq!(cluster.planned_node(2).attribute("fail-count-db#start_0"), Some("INFINITY"));
+}
+
+#[test]
+fn the_loss_of_a_node_that_runs_only_corosync_starts_a_transition() {
+    let mut cluster = Cluster::of(&[1, 2]);
+    cluster.report_members(&ALL);
+    cluster.run(&[]);
+    cluster.report_members(&[1, 2]);
+    assert!(!cluster.planned_node(3).pending && !cluster.is_unclean(3));
+}
+
+#[test]
+fn further_nodes_have_time_to_follow_the_one_that_restores_the_quorum() {
+    for follows in [true, false] {
+        let mut cluster = Cluster::of(&[1]);
+        cluster.run(&[]);
+        cluster.start(2, false);
+        cluster.report_members(&[1, 2]);
+        cluster.report_controllers(&[1, 2]);
+        cluster.pass_seconds(4);
+        assert!(cluster.plan_request.is_none());
+        if follows {
+            cluster.report_members(&ALL);
+        } else {
+            cluster.pass_seconds(1);
+        }
+        assert_eq!(cluster.is_unclean(3), !follows);
+    }
+}
+
+#[test]
+fn the_loss_of_quorum_starts_a_transition() {
+    let mut cluster = Cluster::of(&ALL);
+    cluster.run(&[]);
+    cluster.with(1, |controller, now| controller.handle_quorum(&hosts(&ALL), false, now));
+    cluster.run_until_idle();
+    assert!(!cluster.planned().options.has_quorum);
+}
+
+#[test]
+fn each_event_starts_the_transition_delay_again_also_during_a_plan() {
+    let mut cluster = Cluster::of(&ALL);
+    cluster.set_option("transition-delay", "3s");
+    cluster.plan_request = None;
+    for value in ["a", "b"] {
+        cluster.set_option("other", value);
+        cluster.pass_seconds(2);
+        assert!(cluster.plan_request.is_none());
+    }
+    cluster.pass_seconds(1);
+    assert!(cluster.plan_request.is_some());
+}
+
+#[test]
+fn an_idle_dc_plans_again_after_the_recheck_interval_unless_it_is_0() {
+    for (interval, state) in [("1min", State::Planning), ("0", State::Idle)] {
+        let mut cluster = Cluster::of(&ALL);
+        cluster.set_option("cluster-recheck-interval", interval);
+        cluster.run(&[]);
+        cluster.pass_seconds(59);
+        assert_eq!(cluster.state(1), State::Idle);
+        cluster.pass_seconds(1);
+        assert_eq!(cluster.state(1), state);
+    }
+}
+
+#[test]
+fn a_resource_that_a_restarted_controller_forgets_is_probed_or_stopped() {
+    for is_probed in [true, false] {
+        let mut cluster = Cluster::with_agents();
+        cluster.start_db(2);
+        restart(&mut cluster, 2);
+        let action = if is_probed { operation("db_monitor_0", 2, "") } else { operation("db_start_0", 3, "") };
+        cluster.run(&[action]);
+        assert_eq!(cluster.state(1), if is_probed { State::Running } else { State::Planning });
+        assert!(is_probed || (cluster.has_db_failed() && cluster.executors.runs.len() == 1));
+        assert!(!has_counted_failure(&cluster));
+    }
+}
+
+#[test]
+fn without_probes_a_start_is_known_even_if_pending_operations_are_not_recorded() {
+    let mut cluster = Cluster::with_agents();
+    cluster.configure("resources", "<primitive id='db' class='ocf' provider='test' type='Test'/>");
+    cluster.set_option("enable-startup-probes", "false");
+    cluster.run(&[operation("db_start_0", 2, "CRM_meta_record_pending='false'")]);
+    restart(&mut cluster, 2);
+    cluster.run(&[]);
+    assert!(cluster.has_db_failed());
+}
+
+#[test]
+fn a_forgotten_resource_that_was_stopped_needs_nothing() {
+    let mut cluster = Cluster::with_agents();
+    cluster.start_db(2);
+    cluster.run(&[operation("db_stop_0", 2, "")]);
+    cluster.finish("db_stop_0", 0);
+    restart(&mut cluster, 2);
+    cluster.run(&[]);
+    assert_eq!(cluster.state(1), State::Idle);
+}
