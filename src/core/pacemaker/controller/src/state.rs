@@ -49,7 +49,7 @@ impl State {
 
 impl Controller {
     /// Changes the state and logs the change. Stops the timers of other states, and drops a request for a transition
-    /// unless the state is `Planning`. `input` is the reference's name of the reason.
+    /// unless the state is `Planning`. An election aborts the running transition. `input` is the reference's name of the reason.
     pub(crate) fn enter_state(&mut self, state: State, input: &str) {
         let before = std::mem::replace(&mut self.state, state);
         if state != State::Planning {
@@ -82,5 +82,9 @@ impl Controller {
             state.name()
         );
         self.log(level, "do_state_transition", text);
+        // the transition was planned for other members
+        if state == State::Electing && !self.run.is_over() {
+            self.abort_transition("Peer Cancelled");
+        }
     }
 }

@@ -239,6 +239,20 @@ mod tests {
     }
 
     #[test]
+    fn patchsets_of_the_old_format_have_events_too() {
+        let added = |status: &str| format!("<diff-added><cib><status>{status}</status></cib></diff-added>");
+        let removed = "<diff-removed><cib><lrm_rsc_op __crm_diff_marker__='removed:top'/></cib></diff-removed>";
+        for (diff, reason) in [
+            (String::new(), "Non-status change"),
+            (added("<tickets/>"), TICKETS),
+            (removed.to_owned() + &added(""), "Resource op removal"),
+        ] {
+            let text = format!("<notify><cib_update_result><diff>{diff}</diff></cib_update_result></notify>");
+            assert_eq!(findings(&Document::parse(&text, Limits::default()).unwrap()), [Finding::Event(reason)]);
+        }
+    }
+
+    #[test]
     fn histories_of_several_resources_belong_together() {
         let resource = |id: &str| format!("<lrm_resource id='{id}'><lrm_rsc_op id='{id}_last_0'/></lrm_resource>");
         let history = |resources: &str| {

@@ -1,6 +1,9 @@
 //! The DC's requests to the fencer, and the check of watchdogs.
 
-use crate::cluster::{ALL, Cluster, operation};
+use crate::{
+    cluster::{ALL, Cluster},
+    remote::on_connection,
+};
 use core_agents::{ExecStatus, Outcome};
 use core_controller::{Controller, State};
 use core_messages::fencer::{FenceResult, Options, State as Stage, total_timeout};
@@ -144,7 +147,7 @@ fn the_next_plan_knows_that_a_node_was_unfenced() {
 }
 
 #[test]
-fn the_histories_are_exchanged_after_a_fencer_has_restarted() {
+fn the_histories_are_exchanged_after_a_fencer_has_restarted_or_a_node_has_appeared() {
     let mut cluster = Cluster::of(&ALL);
     cluster.pass_seconds(30);
     cluster.fencer_calls.clear();
@@ -152,6 +155,23 @@ fn the_histories_are_exchanged_after_a_fencer_has_restarted() {
     cluster.with(2, Controller::fencer_connected);
     cluster.pass_seconds(30);
     assert!(matches!(&cluster.fencer_calls[..], [(2, _, call)] if call.options == Options::BROADCAST));
+    cluster.report_controllers(&[1, 2]);
+    cluster.report_controllers(&ALL);
+    cluster.pass_seconds(5);
+    assert!(matches!(&cluster.fencer_calls[1..], [(1, _, call)] if call.options == Options::BROADCAST));
+}
+
+#[test]
+fn a_node_is_reset_if_the_options_say_so() {
+    let mut cluster = Cluster::of(&ALL);
+    cluster.set_option("fence-reaction", "PANIC");
+    cluster.report_fencing("n3", "user", true, false);
+    assert_eq!(cluster.resets, [3]);
+    cluster.set_option("no-quorum-policy", "suicide");
+    cluster.with(2, Controller::sbd_found);
+    cluster.report_members(&[1]);
+    cluster.report_members(&[2]);
+    assert_eq!(cluster.resets, [3, 2]);
 }
 
 #[test]
@@ -197,9 +217,7 @@ fn only_a_listed_remote_node_checks_its_watchdog() {
         cluster.metadata = Some("<resource-agent/>");
         let mut cluster = cluster.with_nodes(&ALL);
         cluster.set_option("stonith-watchdog-timeout", "10s");
-        let start = operation("far_start_0", 2, "")
-            .replace("provider='test' type='Test'", "provider='pacemaker' type='remote'");
-        cluster.run(&[start]);
+        cluster.run(&[on_connection("far_start_0", "")]);
         assert_eq!(cluster.ports, [3999]);
         cluster.with(2, |controller, now| controller.remote_connected("far", Ok(()), now));
         for _ in 0..2 {

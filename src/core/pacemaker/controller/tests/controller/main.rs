@@ -6,4 +6,5 @@ mod nodes;
 mod operations;
 mod plans;
 mod races;
+mod remote;
 mod waits;

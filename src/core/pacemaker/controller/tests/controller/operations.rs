@@ -151,6 +151,18 @@ fn a_start_is_recorded_with_the_meta_data_of_the_agent_that_ran() {
 }
 
 #[test]
+fn a_shutdown_lock_is_recorded_and_survives_a_join_only_with_the_option() {
+    for (option, lock) in [("true", Some("77")), ("false", None)] {
+        let mut cluster = with_db();
+        cluster.set_option("shutdown-lock", option);
+        cluster.run(&[operation("db_stop_0", 2, "").replace("<rsc_op", "<rsc_op shutdown-lock='77'")]);
+        cluster.finish("db_stop_0", 0);
+        cluster.start(2, true);
+        assert_eq!(cluster.read("//lrm_resource[@id='db']", "shutdown-lock").as_deref(), lock);
+    }
+}
+
+#[test]
 fn a_changed_job_limit_counts_at_once() {
     let mut cluster = Cluster::with_agents();
     cluster.set_option("node-action-limit", "6");

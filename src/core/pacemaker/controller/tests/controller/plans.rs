@@ -15,7 +15,7 @@ fn with_waiting_join() -> Cluster {
     cluster.start(3, false);
     cluster.report_members(&ALL);
     cluster.report_controllers(&ALL);
-    assert_eq!(cluster.state(1), State::Integrating);
+    assert!(cluster.state(1) == State::Integrating && cluster.has_logged("aborted: Node join"));
     cluster
 }
 
@@ -33,6 +33,39 @@ fn a_status_that_is_replaced_during_a_join_is_not_trusted() {
     cluster.finish("slow_start_0", 0);
     assert_eq!(cluster.state(1), State::Planning);
     assert!(cluster.read("//lrm_resource[@id='db']", "id").is_some());
+}
+
+#[test]
+fn an_election_aborts_the_transition() {
+    let mut cluster = Cluster::with_agents();
+    cluster.set_option("node-action-limit", "1");
+    cluster.run(&[operation("db_stop_0", 1, ""), operation("web_stop_0", 1, "")]);
+    // only node 3 loses the DC for a moment, and votes
+    cluster.report_group_to(3, &[2, 3]);
+    cluster.report_group_to(3, &ALL);
+    cluster.run_until_idle();
+    cluster.finish("db_stop_0", 0);
+    assert_eq!(cluster.executors.runs.len(), 1);
+    assert_eq!(cluster.state(1), State::Planning);
+}
+
+#[test]
+fn results_without_a_running_transition_start_one() {
+    let key = format!("transition-key='0:0:0:{:036}'", 1);
+    let resource = |id: &str| {
+        format!(
+            "<lrm_resource id='{id}'><lrm_rsc_op id='{id}' operation_key='{id}_start_0' op-status='0' rc-code='0' {key}/></lrm_resource>"
+        )
+    };
+    for (resources, reason) in [(resource("a"), "Inactive graph"), (resource("a") + &resource("b"), "History refresh")]
+    {
+        let mut cluster = Cluster::of(&ALL);
+        cluster.delete("//lrm[@id='2']");
+        cluster.run(&[]);
+        cluster.add_to_state(2, &format!("<lrm id='2'><lrm_resources>{resources}</lrm_resources></lrm>"));
+        assert!(cluster.has_logged(&format!("Transition 0 aborted: {reason}")), "{reason}");
+        assert_eq!(cluster.state(1), State::Planning);
+    }
 }
 
 #[test]
@@ -103,12 +136,16 @@ fn further_nodes_have_time_to_follow_the_one_that_restores_the_quorum() {
 }
 
 #[test]
-fn the_loss_of_quorum_starts_a_transition() {
+fn the_loss_of_quorum_starts_a_transition_and_so_does_its_return() {
     let mut cluster = Cluster::of(&ALL);
     cluster.run(&[]);
     cluster.with(1, |controller, now| controller.handle_quorum(&hosts(&ALL), false, now));
     cluster.run_until_idle();
     assert!(!cluster.planned().options.has_quorum);
+    cluster.run(&[]);
+    cluster.report_members(&ALL);
+    cluster.pass_seconds(5);
+    assert!(cluster.planned().options.has_quorum);
 }
 
 #[test]

@@ -28,6 +28,9 @@ pub(crate) struct Executors {
     pub(crate) runs: Vec<Run>,
     /// The agents of all registrations so far.
     pub(crate) agents: Vec<String>,
+    /// The number of pokes of remote nodes so far, and whether they stay without an answer.
+    pub(crate) pokes: usize,
+    pub(crate) is_silent: bool,
     /// The values that remote nodes were asked to check their watchdogs against.
     pub(crate) checks: Vec<Option<String>>,
 }
@@ -55,6 +58,8 @@ impl Cluster {
             }
             Operation::Cancel => self.notify_result(&key, 0, ExecStatus::Cancelled),
             Operation::Check => executors.checks.push(request.watchdog().map(str::to_owned)),
+            Operation::Poke if executors.is_silent => return,
+            Operation::Poke => executors.pokes += 1,
             _ => {}
         }
         self.with(node, |controller, now| controller.executor_answered(number, Some(result), now));

@@ -61,6 +61,8 @@ pub(crate) struct Cluster {
     pub(crate) executors: Executors,
     /// All calls to the fencers: the node, the id and the call.
     pub(crate) fencer_calls: Vec<(u32, i32, Call)>,
+    /// The nodes that were reset, in this order.
+    pub(crate) resets: Vec<u32>,
     /// The ports of all attempts to connect to remote nodes.
     pub(crate) ports: Vec<u16>,
     /// The codes of all orderly exits, with their nodes.
@@ -143,6 +145,7 @@ impl Cluster {
             metadata: None,
             executors: Executors::default(),
             fencer_calls: Vec::new(),
+            resets: Vec::new(),
             ports: Vec::new(),
             stops: Vec::new(),
             refused_changes: Vec::new(),
@@ -243,6 +246,7 @@ impl Cluster {
                 Action::Fencer(id, call) => self.fencer_calls.push((node, id, call)),
                 Action::Remote(_, RemoteAction::Connect { port, .. }) => self.ports.push(port),
                 Action::Log(line) => self.log.push((line.level, line.text)),
+                Action::Reset(_) => self.resets.push(node),
                 Action::Leave(code) => self.stops.push((node, code)),
                 Action::Exit(_) => self.exits.push(node),
                 _ => {}

@@ -1,0 +1,60 @@
+//! The timers of a connection to a remote node. Node 2 connects to the node `far`.
+
+use crate::cluster::{Cluster, operation};
+use core_controller::{ConnectFailure, State};
+
+/// Returns the action for an operation on the connection. Its timeout is 0, which means 20 s.
+pub(crate) fn on_connection(key: &str, more: &str) -> String {
+    let action = operation(key, 2, more).replace("'600000'", "'0'");
+    action.replace("provider='test' type='Test'", "provider='pacemaker' type='remote'")
+}
+
+/// Returns a cluster with an open connection. Its DC waits for the scheduler.
+fn connected() -> Cluster {
+    let mut cluster = Cluster::with_agents();
+    cluster.run(&[on_connection("far_start_0", "")]);
+    cluster.with(2, |controller, now| controller.remote_connected("far", Ok(()), now));
+    cluster.run_until_idle();
+    assert!(cluster.has_logged("aborted: Pacemaker Remote node integrated"));
+    cluster
+}
+
+#[test]
+fn attempts_to_connect_repeat_each_second_within_the_timeout() {
+    let mut cluster = Cluster::with_agents();
+    cluster.run(&[on_connection("far_start_0", "CRM_meta_start_delay='2000'")]);
+    assert_eq!(cluster.ports, []);
+    cluster.pass_seconds(2);
+    while cluster.state(1) == State::Running {
+        let failure = ConnectFailure { reason: "refused".to_owned(), is_final: false };
+        cluster.with(2, |controller, now| controller.remote_connected("far", Err(failure), now));
+        cluster.pass_seconds(1);
+    }
+    assert_eq!(cluster.ports, [3121; 18]);
+}
+
+#[test]
+fn a_monitor_repeats_and_fails_without_an_answer() {
+    let mut cluster = connected();
+    cluster.run(&[on_connection("far_monitor_5000", "")]);
+    cluster.pass_seconds(10);
+    assert_eq!(cluster.executors.pokes, 3);
+    cluster.executors.is_silent = true;
+    // without a timeout of its own, it has its interval
+    cluster.pass_seconds(9);
+    assert_eq!(cluster.state(1), State::Idle);
+    cluster.pass_seconds(1);
+    assert!(cluster.has_logged("Remote executor did not respond") && cluster.state(1) == State::Planning);
+}
+
+#[test]
+fn a_stop_after_a_migration_waits_half_its_timeout_for_the_other_node() {
+    let mut cluster = connected();
+    cluster.run(&[on_connection("far_migrate_to_0", "")]);
+    cluster.change_configuration();
+    cluster.run(&[on_connection("far_stop_0", "")]);
+    cluster.pass_seconds(9);
+    assert_eq!(cluster.state(1), State::Running);
+    cluster.pass_seconds(1);
+    assert_ne!(cluster.state(1), State::Running);
+}
