@@ -1,22 +1,26 @@
-//! Runs pacemaker's own tests of its command-line tools (`cts/cts-cli`) with all of Systole's libraries and programs. The
-//! script compares each output with the one in pacemaker's sources.
+//! Runs pacemaker's own tests of its command-line tools (`cts/cts-cli`) with all of Systole's libraries and programs. Each
+//! test must pass, and print what pacemaker's sources expect.
 
 use crate::{Result, layout, pacemaker::DAEMONS, packages, stage::Stage};
 use std::{fs, io, path::Path};
 use testkit::{host::Host, pacemaker};
 
-/// Prepares the script of the sources in `$2` as pacemaker's build does, and runs it in the folder `$1`. The lowest priority
-/// leaves the processors to other tests. After a failure, prints the differences.
+/// Prepares the script of the sources in `$2` as pacemaker's build does, runs it in the folder `$1`, and prints the differences.
+/// The lowest priority leaves the processors to other tests. Two things are in Systole's own words and are not compared: the
+/// daemons' descriptions of their options, and what `crm_simulate` logs about the schemas that it tries.
 const SESSION: &str = r#"
 cp -r "$2/cts/cli" "$1" && cd "$1" || exit
 sed -e 's|@BASH_PATH@|/bin/bash|' -e 's|@CRM_DAEMON_DIR@|/usr/lib/pacemaker|g' -e 's|@CRM_SCHEMA_DIRECTORY@|/usr/share/pacemaker|' \
   "$2/cts/cts-cli.in" > cts-cli
-nice -n 19 timeout 1200 bash ./cts-cli > summary 2>&1 && exec tail -n 1 summary
-grep -v '^\* Passed' summary
-for output in /tmp/cts-cli.*.??????????; do
-  diff -wu "cli/regression.$(echo "$output" | cut -d . -f 2).exp" "$output" | head -n 40
-done
-exit 1"#;
+nice -n 19 timeout 1200 bash ./cts-cli -s > summary 2>&1 || { grep -v '^\* \(Passed\|Running\)' summary; exit 1; }
+comparable() {
+  sed -E -e '/Begin test: Get .* metadata/,/End test/{/<(long|short)desc/d;s/ default=""//}' \
+    -e '/Begin test: Run crm_simulate with .* CIB/,/End test/{/\t(trace|debug|info): |validity error|^Schema validation/d;s/^crm_simulate: //}' "$1"
+}
+for output in cli/regression.*.exp; do
+  diff -wu --label "$output" --label Systole <(comparable "$2/cts/$output") <(comparable "$output") | head -n 60
+done | grep . && exit 1
+tail -n 1 summary"#;
 
 /// Runs the tests on a virtual host. `source` is the folder with pacemaker's sources. Returns the script's last line.
 pub(crate) fn run_with(source: &Path, stage: &Stage) -> Result<String> {

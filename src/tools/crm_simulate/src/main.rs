@@ -10,7 +10,7 @@ use crm_simulate::{
 };
 use nix::errno::Errno;
 use std::{
-    fs, io,
+    env, fs, io,
     path::{Path, PathBuf},
     process::ExitCode,
 };
@@ -19,8 +19,8 @@ use std::{
 type Failure = (u8, String);
 
 fn main() -> ExitCode {
-    let request = quote(std::env::args_os());
-    let code = match parse(std::env::args_os().skip(1)) {
+    let request = quote(env::args_os());
+    let code = match parse(env::args_os().skip(1)) {
         Command::Print(text) => {
             sys_os::print(&text);
             exit::OK
@@ -61,6 +61,9 @@ fn run(options: &Options, request: &str) -> Result<u8, Failure> {
     let shadow = if options.source == Source::Live { active_shadow() } else { None };
     let shadow = shadow.map(|path| (path, cib_digest(&cib, cib.root())));
     let report = report(cib, options, &clock, request);
+    if options.verbosity == 0 && env::var("PCMK_stderr").is_ok_and(|value| core_values::is_true(&value)) {
+        print_log(&report.option_errors, 1);
+    }
     print_log(&report.log, options.verbosity);
     let result = &report.output.cib;
     let changed_shadow =
@@ -99,8 +102,10 @@ fn print_output(output: Output, code: u8, options: &Options) -> u8 {
 fn print_log(log: &[LogLine], verbosity: u8) {
     let least = (Level::Critical as u8).saturating_add(verbosity);
     let is_shown = |line: &&LogLine| line.level as u8 <= least;
+    // with tracing, readers of the reference's lines expect a place in its sources
+    let place = if env::var_os("PCMK_trace_functions").is_some() { "@crm_simulate.c:0" } else { "" };
     for LogLine { level, function, text } in log.iter().filter(is_shown) {
-        sys_os::print_error(format_args!("({function}) \t{}: {text}\n", level_name(*level)));
+        sys_os::print_error(format_args!("({function}{place}) \t{}: {text}\n", level_name(*level)));
     }
 }
 

@@ -5,7 +5,7 @@ use crate::{
     output::{Item, Output, Phase},
     plan_status, time_of,
 };
-use core_scheduler::{Plan, Settings, inject};
+use core_scheduler::{Plan, Settings, inject, option_errors};
 use core_status::{Input, Status};
 use core_types::LogLine;
 use core_values::DateTime;
@@ -21,6 +21,8 @@ pub struct Report {
     pub code: u8,
     /// Lines for the log, if the user wants them.
     pub log: Vec<LogLine>,
+    /// The errors in the cluster's options, for each state of the cluster that was read.
+    pub option_errors: Vec<LogLine>,
     /// The CIB with the events that the user wants, if it is to be saved.
     pub input: Option<Document>,
     /// The cluster after the transition, or else as before.
@@ -46,6 +48,7 @@ pub fn report(cib: Document, options: &Options, clock: &DateTime, request: &str)
         clock,
         output,
         log: Vec::new(),
+        option_errors: Vec::new(),
         code: exit::OK,
         input: None,
         graph: None,
@@ -53,8 +56,8 @@ pub fn report(cib: Document, options: &Options, clock: &DateTime, request: &str)
         plan: None,
     };
     let output = run.simulate_cluster(cib);
-    let Run { output: text, log, code, input, graph, dot, plan, .. } = run;
-    Report { text, code, log, input, output, graph, dot, plan }
+    let Run { output: text, log, option_errors, code, input, graph, dot, plan, .. } = run;
+    Report { text, code, log, option_errors, input, output, graph, dot, plan }
 }
 
 /// A run of the program.
@@ -63,6 +66,7 @@ struct Run<'a> {
     clock: &'a DateTime,
     output: Output,
     log: Vec<LogLine>,
+    option_errors: Vec<LogLine>,
     code: u8,
     input: Option<Document>,
     graph: Option<Document>,
@@ -177,6 +181,8 @@ impl Run<'_> {
         if self.options.verbosity > 0 {
             input.time_text = Some(sys_os::text_of_time);
         }
-        Status::read(input)
+        let status = Status::read(input);
+        self.option_errors.extend(option_errors(&status));
+        status
     }
 }

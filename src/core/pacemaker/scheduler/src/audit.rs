@@ -5,7 +5,7 @@
 
 use crate::Plan;
 use core_placement::{Target, resolve, sets_of};
-use core_status::{DefinitionId, Operation, Role, RscFlags, RscId};
+use core_status::{DefinitionId, Operation, Role, RscFlags, RscId, Status};
 use core_types::{Level, LogLine};
 use core_values::{parse_boolean, parse_score};
 use core_xml::NodeId as Element;
@@ -64,13 +64,61 @@ impl Audit {
     }
 }
 
+/// Returns the errors in a cluster's options as lines for the log. Unlike [`Plan::audit`], this needs no transition.
+#[must_use]
+pub fn option_errors(status: &Status) -> Vec<LogLine> {
+    let mut audit = Audit::default();
+    audit_options(status, &mut audit);
+    audit.remarks.into_iter().map(|remark| remark.line).filter(|line| line.level == Level::Error).collect()
+}
+
+/// Reports invalid and deprecated cluster options, disabled schema validation, and fencing without a device.
+fn audit_options(status: &Status, audit: &mut Audit) {
+    let options = &status.options;
+    let cib = &status.input.cib;
+    if cib.attribute(cib.root(), "validate-with") == Some("none") {
+        let text = "Schema validation of configuration is disabled (enabling is encouraged and prevents common \
+                        misconfigurations)";
+        audit.warn("cli_config_update", text.to_owned());
+    }
+    for (name, value) in &options.invalid {
+        let text = format!("Using default value for cluster option '{name}' because '{value}' is invalid");
+        audit.error("cluster_option_value", text);
+    }
+    if !options.startup_fencing {
+        let line = LogLine::new(Level::Warning, "unpack_config", "Blind faith: not fencing unseen nodes");
+        audit.remarks.push(Remark { line, once: Some("startup-fencing"), is_harmless: true });
+    }
+    let is = |name, value: &str| options.text(name).is_some_and(|text| text.eq_ignore_ascii_case(value));
+    if is("stonith-action", "poweroff") {
+        let subject = "stonith-action of 'poweroff'";
+        audit.deprecate_setting("poweroff", "unpack_config", subject, " (use 'off' instead)");
+    }
+    if options.remove_after_stop {
+        let subject = "the remove-after-stop cluster property";
+        audit.deprecate_setting("remove-after-stop", "unpack_config", subject, "");
+    }
+    if is("no-quorum-policy", "suicide") && !options.fencing_enabled {
+        audit.error("unpack_config", "Resetting no-quorum-policy to 'stop' because fencing is disabled".to_owned());
+    }
+    if options.fencing_enabled && !options.has_fence_device {
+        for text in [
+            "Resource start-up disabled since no STONITH resources have been defined",
+            "Either configure some or disable STONITH with the stonith-enabled option",
+            "NOTE: Clusters with shared data need STONITH to ensure data integrity",
+        ] {
+            audit.error("unpack_resources", text.to_owned());
+        }
+    }
+}
+
 impl Plan {
     /// Returns remarks about deprecated and invalid options, nodes, resources and constraints, and about active
     /// orphans.
     #[must_use]
     pub fn audit(&self) -> Vec<Remark> {
         let mut audit = Audit::default();
-        self.audit_options(&mut audit);
+        audit_options(&self.status, &mut audit);
         self.audit_nodes(&mut audit);
         let mut checked: HashSet<DefinitionId> = HashSet::new();
         for rsc in self.status.resources() {
@@ -91,46 +139,6 @@ impl Plan {
     pub fn has_config_problem(&self, level: Level) -> bool {
         let mut problems = self.status.problems.iter();
         problems.any(|line| line.level == level && !NOT_OF_CONFIGURATION.contains(&line.function))
-    }
-
-    /// Reports invalid and deprecated cluster options, disabled schema validation, and fencing without a device.
-    fn audit_options(&self, audit: &mut Audit) {
-        let options = &self.status.options;
-        let cib = &self.status.input.cib;
-        if cib.attribute(cib.root(), "validate-with") == Some("none") {
-            let text = "Schema validation of configuration is disabled (enabling is encouraged and prevents common \
-                        misconfigurations)";
-            audit.warn("cli_config_update", text.to_owned());
-        }
-        for (name, value) in &options.invalid {
-            let text = format!("Using default value for cluster option '{name}' because '{value}' is invalid");
-            audit.error("cluster_option_value", text);
-        }
-        if !options.startup_fencing {
-            let line = LogLine::new(Level::Warning, "unpack_config", "Blind faith: not fencing unseen nodes");
-            audit.remarks.push(Remark { line, once: Some("startup-fencing"), is_harmless: true });
-        }
-        let is = |name, value: &str| options.text(name).is_some_and(|text| text.eq_ignore_ascii_case(value));
-        if is("stonith-action", "poweroff") {
-            let subject = "stonith-action of 'poweroff'";
-            audit.deprecate_setting("poweroff", "unpack_config", subject, " (use 'off' instead)");
-        }
-        if options.remove_after_stop {
-            let subject = "the remove-after-stop cluster property";
-            audit.deprecate_setting("remove-after-stop", "unpack_config", subject, "");
-        }
-        if is("no-quorum-policy", "suicide") && !options.fencing_enabled {
-            audit.error("unpack_config", "Resetting no-quorum-policy to 'stop' because fencing is disabled".to_owned());
-        }
-        if options.fencing_enabled && !options.has_fence_device {
-            for text in [
-                "Resource start-up disabled since no STONITH resources have been defined",
-                "Either configure some or disable STONITH with the stonith-enabled option",
-                "NOTE: Clusters with shared data need STONITH to ensure data integrity",
-            ] {
-                audit.error("unpack_resources", text.to_owned());
-            }
-        }
     }
 
     /// Reports duplicate node names, unknown and deprecated node types, and states of nodes that are not configured.

@@ -28,7 +28,7 @@ mod summary;
 
 pub use action::{Action, ActionFlags, ActionId, Key, Reason};
 pub use assign::PlacementDetail;
-pub use audit::Remark;
+pub use audit::{Remark, option_errors};
 pub use explain::{
     Advice, ChangeKind, Contribution, ExplainedAction, ExplainedResource, ExplainedScore, Obstacle, ProposedChange,
 };

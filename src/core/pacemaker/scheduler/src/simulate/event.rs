@@ -157,13 +157,13 @@ impl Injector<'_> {
         let node = cib.append_element(nodes, "node");
         cib.set_attribute(node, "id", name);
         cib.set_attribute(node, "uname", name);
-        self.section.count_change();
+        self.section.count_configuration_change();
     }
 
     /// Sets a cluster option, and counts that as a change of the CIB.
     fn set_option(&mut self, name: &str, value: &str) {
         set_cluster_option(&mut self.section.cib, name, value);
-        self.section.count_change();
+        self.section.count_configuration_change();
     }
 
     /// Sets an attribute of a ticket's state. Creates the `ticket_state` if it is missing.

@@ -69,6 +69,15 @@ impl StatusSection {
         self.changes += 1;
     }
 
+    /// Counts a change of the configuration, which increases `epoch` and resets `num_updates`.
+    pub(super) fn count_configuration_change(&mut self) {
+        let root = self.cib.root();
+        let epoch = i64::from(self.cib.integer(root, "epoch").unwrap_or(0)) + 1;
+        self.cib.set_attribute(root, "epoch", &epoch.to_string());
+        self.cib.set_attribute(root, "num_updates", "0");
+        self.changes = 0;
+    }
+
     /// Returns the state of a node. Adds it if it is missing (`pcmk__inject_node()`).
     pub(super) fn ensure_node_state(&mut self, name: &str, id: &str) -> Element {
         if let Some(known) = self.nodes.get(name) {
