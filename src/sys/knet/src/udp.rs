@@ -212,8 +212,8 @@ impl Links for UdpLinks {
         self.network.lines.pop_front()
     }
 
-    fn set_access_lists(&mut self, on: bool) -> io::Result<()> {
-        self.machine.set_access_lists(on);
+    fn set_access_lists(&mut self, _on: bool) -> io::Result<()> {
+        // every link has a fixed address, which is always checked
         Ok(())
     }
 

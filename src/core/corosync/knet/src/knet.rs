@@ -55,8 +55,6 @@ pub struct Knet {
     pub(crate) nodes: BTreeMap<NodeId, Node>,
     pub(crate) crypto: PacketCrypto,
     pub(crate) compression: Option<Compression>,
-    /// Whether control packets from addresses other than their link's are dropped.
-    pub(crate) uses_access_lists: bool,
     mtu_interval: u32,
     fixed_mtu: Option<u32>,
     /// Maximum frame data in a packet that fits all usable links, in bytes.
@@ -88,7 +86,6 @@ impl Knet {
             nodes: BTreeMap::new(),
             crypto,
             compression: None,
-            uses_access_lists: false,
             mtu_interval: MTU_INTERVAL,
             fixed_mtu: None,
             payload,
@@ -97,12 +94,6 @@ impl Knet {
             next_error_log: 0,
             buffers: Buffers::default(),
         }
-    }
-
-    /// Selects whether pings, probes and their replies are dropped if they come from another IP address than their
-    /// link's.
-    pub fn set_access_lists(&mut self, on: bool) {
-        self.uses_access_lists = on;
     }
 
     /// Sets the interval between searches for the paths' MTU, in seconds.

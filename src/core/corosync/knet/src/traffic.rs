@@ -188,8 +188,8 @@ impl Knet {
         true
     }
 
-    /// Passes a ping, a probe or a reply to its link. Drops it if the link is unknown or disabled, or if the access
-    /// lists refuse its address.
+    /// Passes a ping, a probe or a reply to its link. Drops it if the link is unknown or disabled, or if it is not
+    /// from the link's IP address.
     fn handle_control(
         &mut self,
         from: SocketAddr,
@@ -199,12 +199,12 @@ impl Knet {
         now: Nanos,
         shell: &mut dyn Shell,
     ) {
-        let (number, uses_access_lists) = (link_number(control), self.uses_access_lists);
+        let number = link_number(control);
         let id = (NodeId(sender.into()), number);
         let (nodes, mut context) = self.split_send_context(shell);
         let Some(node) = nodes.get_mut(&id.0) else { return };
         let Some(link) = node.links.get_mut(&number).filter(|link| link.enabled) else { return };
-        if uses_access_lists && link.endpoints.remote.ip() != from.ip() {
+        if link.endpoints.remote.ip() != from.ip() {
             return self.log_packet_error(now, "rx", format_args!("Packet rejected from {from}"), shell);
         }
         match control {

@@ -4,7 +4,7 @@ use core_knet::compression::{Compressor, Model};
 use core_knet::crypto::Keys;
 use core_knet::{Pings, Policy};
 use core_types::{MILLIS, NodeId};
-use test_doubles::links::{ETHERNET, SimulatedNetwork};
+use test_doubles::links::{ETHERNET, SimulatedNetwork, address};
 
 const KEY: [u8; 128] = [7; 128];
 
@@ -83,6 +83,21 @@ fn a_link_that_is_cut_in_one_direction_is_down_for_both_nodes() {
     network.cut(0, 1, 0, false);
     network.run(2000 * MILLIS);
     assert!(network.reaches(0, 1) && network.reaches(1, 0));
+}
+
+#[test]
+fn a_ping_from_another_address_than_that_of_its_link_gets_no_reply() {
+    let mut network = SimulatedNetwork::new(2, 2, Policy::Passive);
+    // version 1, a ping, from node 2, for link 0
+    let mut ping = [0; 27];
+    ping[..4].copy_from_slice(&[1, 0x81, 0, 2]);
+    for (from, replies) in [(address(1, 1), 0), (address(5, 0), 0), (address(1, 0), 1)] {
+        let sent = network.with_node(0, |knet, shell| {
+            knet.receive(from, &ping, 0, &mut Vec::new(), shell);
+            knet.link_statistics(NodeId(2), 0).unwrap().tx_pong_packets
+        });
+        assert_eq!(sent, replies, "{from}");
+    }
 }
 
 #[test]
