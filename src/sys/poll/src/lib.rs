@@ -5,6 +5,7 @@ mod gate;
 pub use gate::{AdmissionGate, HandshakeSlot};
 use std::io;
 use std::os::fd::{AsFd, AsRawFd, OwnedFd, RawFd};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::Interest;
 use tokio::io::unix::{AsyncFd, AsyncFdReadyGuard};
@@ -17,28 +18,32 @@ pub async fn sleep_for(wait: Option<Duration>) {
     }
 }
 
-/// Reports when a descriptor becomes readable. It holds a duplicate, so the original may be closed.
+/// Reports when a descriptor becomes readable. It keeps the descriptor open.
 #[derive(Debug)]
-pub struct Readable(AsyncFd<OwnedFd>);
+pub struct Readable(AsyncFd<Arc<OwnedFd>>);
 
 impl Readable {
-    /// Registers a descriptor. Call this within the event loop.
+    /// Registers a duplicate of a descriptor. Call this within the event loop.
     pub fn of(fd: impl AsFd) -> io::Result<Readable> {
-        let duplicate = fd.as_fd().try_clone_to_owned()?;
+        Readable::shared(Arc::new(fd.as_fd().try_clone_to_owned()?))
+    }
+
+    /// Registers a descriptor without using another one. Fails while it is registered already.
+    pub fn shared(fd: Arc<OwnedFd>) -> io::Result<Readable> {
         // SAFETY: an owned descriptor stays open and the same as long as the AsyncFd has it
-        let registered = unsafe { AsyncFd::register_with_interest(duplicate, Interest::READABLE) };
+        let registered = unsafe { AsyncFd::register_with_interest(fd, Interest::READABLE) };
         Ok(Readable(registered.map_err(io::Error::from)?))
     }
 
     /// Waits until the descriptor is readable or its other end is closed. Call `clear_ready` on the result once all data are
     /// read.
-    pub async fn ready(&self) -> io::Result<AsyncFdReadyGuard<'_, OwnedFd>> {
+    pub async fn ready(&self) -> io::Result<AsyncFdReadyGuard<'_, Arc<OwnedFd>>> {
         self.0.readable().await
     }
 }
 
 impl AsRawFd for Readable {
-    /// Returns the duplicate.
+    /// Returns the registered descriptor.
     fn as_raw_fd(&self) -> RawFd {
         self.0.as_raw_fd()
     }

@@ -16,6 +16,7 @@ use std::io;
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
 use std::os::unix::fs::{PermissionsExt, chown};
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
@@ -82,7 +83,7 @@ enum Transport {
 /// A connected client. Dropping it ends the connection and removes its files.
 #[derive(Debug)]
 pub struct Connection {
-    socket: Option<OwnedFd>,
+    socket: Option<Arc<OwnedFd>>,
     transport: Transport,
     files: Files,
     max_message: usize,
@@ -186,20 +187,30 @@ impl Connection {
     }
 
     /// Gives the connection the socket of its completed handshake.
-    pub(crate) fn with_socket(mut self, socket: OwnedFd) -> Connection {
+    pub(crate) fn with_socket(mut self, socket: Arc<OwnedFd>) -> Connection {
         self.socket = Some(socket);
         self
     }
 
     /// Returns the socket of the handshake. Panics before [`Connection::with_socket`].
-    fn socket(&self) -> &OwnedFd {
+    fn socket(&self) -> &Arc<OwnedFd> {
         self.socket.as_ref().expect("set when the handshake ended")
     }
 
     /// Returns a descriptor that is readable when [`Connection::receive`] has work to do or the client has disconnected.
     pub fn fd(&self) -> BorrowedFd<'_> {
+        self.polled().as_fd()
+    }
+
+    /// Returns the same descriptor as [`Connection::fd`], for an event loop. Drop it before the connection, or together with
+    /// it: it keeps the client from noticing the end.
+    pub fn shared_fd(&self) -> Arc<OwnedFd> {
+        self.polled().clone()
+    }
+
+    fn polled(&self) -> &Arc<OwnedFd> {
         match &self.transport {
-            Transport::Rings(_) => self.socket().as_fd(),
+            Transport::Rings(_) => self.socket(),
             Transport::Datagrams(datagrams) => datagrams.fd(),
         }
     }

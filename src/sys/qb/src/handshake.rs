@@ -8,6 +8,7 @@ use nix::sys::socket::{
 };
 use std::io::{self, IoSliceMut};
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
+use std::sync::Arc;
 use zerocopy::IntoBytes;
 
 /// A connecting process and its request.
@@ -46,7 +47,7 @@ impl Default for Accept {
 pub struct Handshake {
     service: String,
     transport: TransportType,
-    socket: OwnedFd,
+    socket: Arc<OwnedFd>,
     request: [u8; size_of::<ConnectionRequest>()],
     received: usize,
     credentials: Option<UnixCredentials>,
@@ -60,7 +61,7 @@ impl Handshake {
         Ok(Handshake {
             service: service.to_owned(),
             transport,
-            socket,
+            socket: Arc::new(socket),
             request: Default::default(),
             received: 0,
             credentials: None,
@@ -71,6 +72,11 @@ impl Handshake {
     /// Returns a descriptor that is readable when [`Handshake::progress`] has work to do.
     pub fn fd(&self) -> BorrowedFd<'_> {
         self.socket.as_fd()
+    }
+
+    /// Returns the same descriptor as [`Handshake::fd`], for an event loop.
+    pub fn shared_fd(&self) -> Arc<OwnedFd> {
+        self.socket.clone()
     }
 
     /// Returns user and group of the connecting process. They are known before it sends anything.

@@ -147,7 +147,7 @@ async fn handle_connection<S: Service>(
 
 /// Waits for the end of the client's handshake. Returns `None` if the handshake fails.
 async fn await_hello(handshake: &mut Handshake) -> Option<Hello> {
-    let socket = Readable::of(handshake.fd()).ok()?;
+    let socket = Readable::shared(handshake.shared_fd()).ok()?;
     loop {
         let mut ready = socket.ready().await.ok()?;
         match handshake.progress() {
@@ -188,7 +188,7 @@ fn admit<S: Service>(
         owner: group.map(|group| (UNCHANGED, group, 0o660)),
     };
     let connection = handshake.accept(accept).ok()?;
-    let socket = Readable::of(connection.fd()).ok()?;
+    let socket = Readable::shared(connection.shared_fd()).ok()?;
     let peer = identify(service, hello)?;
     let (id, wake) = connections.insert(hello.pid, hello.uid, connection);
     service.connected(id, peer, index);
@@ -263,5 +263,55 @@ async fn serve_client<S: Service>(service: &Rc<S>, id: ClientId, socket: &Readab
             Remaining::More => yield_now().await,
             Remaining::Disconnected => return,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Logger;
+    use std::collections::BTreeSet;
+
+    struct Idle(Connections, Environment);
+
+    impl Service for Idle {
+        fn connections(&self) -> &Connections {
+            &self.0
+        }
+        fn environment(&self) -> &Environment {
+            &self.1
+        }
+        fn log(&self, _: Level, _: &str, _: &str) {}
+        fn accept_function(&self) -> &'static str {
+            ""
+        }
+        fn connected(self: &Rc<Self>, _: ClientId, _: Peer, _: usize) {}
+        fn client_disconnected(self: &Rc<Self>, _: ClientId) {}
+        fn handle_request(self: &Rc<Self>, _: ClientId, _: &[u8]) {}
+    }
+
+    /// Returns the number of this process's descriptors for a socket that has another one.
+    fn count_duplicates() -> usize {
+        let targets = std::fs::read_dir("/proc/self/fd").unwrap().filter_map(|fd| fd.ok()?.path().read_link().ok());
+        let sockets: Vec<_> = targets.filter(|target| target.to_string_lossy().starts_with("socket:")).collect();
+        sockets.len() - sockets.iter().collect::<BTreeSet<_>>().len()
+    }
+
+    #[tokio::test]
+    async fn a_client_costs_one_descriptor() {
+        const CLIENTS: usize = 20;
+        let environment = Environment { log_file: None, facility: None, ..Environment::read("test") };
+        let logger = Rc::new(Logger::open(c"test", &environment, &[], 0));
+        let name = format!("systole-descriptors-{}", std::process::id());
+        let sockets = bind(&[&name], &environment).unwrap();
+        let service = Rc::new(Idle(Connections::new(logger), environment));
+        let test = async {
+            serve(&service, sockets);
+            let connect = move || (0..CLIENTS).map(|_| sys_qb::Client::connect(&name, 1 << 16).unwrap()).collect();
+            let _clients: Vec<_> = tokio::task::spawn_blocking(connect).await.unwrap();
+            assert_eq!(service.0.count(), CLIENTS);
+            assert!(count_duplicates() < CLIENTS / 2);
+        };
+        tokio::task::LocalSet::new().run_until(test).await;
     }
 }

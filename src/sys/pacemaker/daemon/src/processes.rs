@@ -10,6 +10,7 @@ use std::hash::Hash;
 use std::io;
 use std::os::fd::OwnedFd;
 use std::rc::Rc;
+use std::sync::Arc;
 use sys_poll::Readable;
 use sys_process::{Child, Exit, Program, SpawnError, Spawner, Stream};
 use tokio::io::unix::AsyncFdReadyGuard;
@@ -91,7 +92,7 @@ impl Watch {
 }
 
 /// Marks a stream as readable until all available data was read.
-type Ready<'a> = AsyncFdReadyGuard<'a, OwnedFd>;
+type Ready<'a> = AsyncFdReadyGuard<'a, Arc<OwnedFd>>;
 
 /// Waits until a stream is readable. Never returns for a closed stream.
 async fn wait_for_output(stream: Option<&Readable>) -> Ready<'_> {

@@ -16,8 +16,9 @@ use nix::sys::socket::{
     ControlMessageOwned, MsgFlags, SockaddrLike, UnixAddr, UnixCredentials, bind, connect, recvmsg, setsockopt, sockopt,
 };
 use std::io::{self, IoSliceMut};
-use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
+use std::os::fd::{AsRawFd, OwnedFd};
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 /// Maximum number of foreign messages that are discarded in a row: more than a socket's queue holds.
@@ -27,7 +28,7 @@ const FOREIGN_MAX: usize = 4096;
 #[derive(Debug)]
 pub(super) struct Datagrams {
     /// Readable when a request waits or the connection's own socket has an event.
-    ready: Epoll,
+    ready: Arc<OwnedFd>,
     requests: ClientSocket,
     events: ClientSocket,
     control: Control,
@@ -106,12 +107,12 @@ impl Datagrams {
             ready.add(fd, EpollEvent::new(EpollFlags::EPOLLIN, 0))?;
         }
         let events = ClientSocket::new(base, (EVENT_TX, EVENT), max_message)?;
-        Ok(Datagrams { ready, requests, events, control, client, is_proven: false })
+        Ok(Datagrams { ready: Arc::new(ready.0), requests, events, control, client, is_proven: false })
     }
 
     /// Returns a descriptor that is readable when a request waits or the client has disconnected.
-    pub(super) fn fd(&self) -> BorrowedFd<'_> {
-        self.ready.0.as_fd()
+    pub(super) fn fd(&self) -> &Arc<OwnedFd> {
+        &self.ready
     }
 
     /// Receives the next request into `out` without waiting, and discards messages of other senders. `Empty` if there
