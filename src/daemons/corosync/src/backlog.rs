@@ -19,6 +19,8 @@ pub(crate) struct Backlog {
     front: usize,
     events: usize,
     bytes: usize,
+    /// The highest value of `bytes` since [`Backlog::reset_peak`].
+    peak: usize,
     /// Blocks of removed events, which are freed when the backlog is dropped.
     cleared: VecDeque<Vec<u8>>,
     /// The size of all backlogs that share this counter, in bytes.
@@ -40,6 +42,16 @@ impl Backlog {
     /// Returns the size of the allocated blocks in bytes.
     pub(crate) fn bytes(&self) -> usize {
         self.bytes
+    }
+
+    /// Returns the highest size of the allocated blocks in bytes.
+    pub(crate) fn peak(&self) -> usize {
+        self.peak
+    }
+
+    /// Sets the highest size to the current one.
+    pub(crate) fn reset_peak(&mut self) {
+        self.peak = self.bytes;
     }
 
     /// Appends one event that consists of `parts`. Allocates a block if the last one has no room.
@@ -86,6 +98,7 @@ impl Backlog {
     /// Adds `bytes`, which may be negative, to the size of this backlog and to that of all backlogs.
     fn add_to_size(&mut self, bytes: isize) {
         self.bytes = self.bytes.saturating_add_signed(bytes);
+        self.peak = self.peak.max(self.bytes);
         self.all.set(self.all.get().saturating_add_signed(bytes));
     }
 }

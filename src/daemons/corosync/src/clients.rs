@@ -11,6 +11,11 @@ use std::rc::Rc;
 use sys_qb::{Connection, SendError};
 use tokio::sync::Notify;
 
+/// Size of a backlog from which on its memory is returned to the system when its client has gone, in bytes.
+const LARGE_BACKLOG: usize = 1 << 20;
+/// Size of a backlog from which on its memory is returned to the system when its client has read it, in bytes.
+const HUGE_BACKLOG: usize = 16 << 20;
+
 /// The state of a client's connection.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum State {
@@ -73,6 +78,11 @@ impl Client {
         self.state == State::Closing
     }
 
+    /// Returns whether the client's backlog has needed memory that is worth returning to the system.
+    pub(crate) fn had_large_backlog(&self) -> bool {
+        self.backlog.peak() >= LARGE_BACKLOG
+    }
+
     /// Returns whether the client's next message must wait because the client has too many unread events.
     fn is_behind(&self) -> bool {
         self.queued() > 0 && self.pace.is_held(clock::tick(), self.backlog.bytes())
@@ -122,6 +132,10 @@ impl Client {
         }
         if before > 0 {
             self.connection.set_more_events(self.queued() > 0);
+            if self.queued() == 0 && self.backlog.peak() >= HUGE_BACKLOG {
+                self.backlog.reset_peak();
+                sys_os::trim_heap();
+            }
         }
         if self.unnotified && self.state == State::Open {
             match self.connection.flush() {
@@ -210,6 +224,8 @@ impl Clients {
 
     /// Sends a response, after as many waiting events as fit. Disconnects the client if the response cannot be sent.
     pub(crate) fn respond(&mut self, conn: ConnId, parts: &[&[u8]]) {
+        // the client may look for the request's events on another connection as soon as it has the response
+        self.notify();
         let Some(client) = self.clients.get_mut(&conn) else { return };
         if client.unnotified || client.queued() > 0 {
             // The client must find all earlier events when it receives this response, or as many as fit.
@@ -275,5 +291,35 @@ impl Clients {
             moved |= client.queued() < before;
         }
         moved
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
+    use std::os::fd::AsFd;
+    use sys_qb::{Accept, Server, TransportType};
+
+    /// Adds a client. Returns its id and its own end of the connection.
+    fn connect(clients: &mut Clients, name: &str) -> (ConnId, sys_qb::Client) {
+        let name = format!("systole-{name}-{}", std::process::id());
+        let server = Server::bind(&name, TransportType::Shm).unwrap();
+        let connecting = std::thread::spawn(move || sys_qb::Client::connect(&name, 1 << 16).unwrap());
+        let mut handshake = std::iter::repeat_with(|| server.accept().unwrap()).flatten().next().unwrap();
+        while handshake.progress().unwrap().is_none() {}
+        let connection = handshake.accept(Accept::default()).unwrap();
+        let client = Client::new(ServiceId::Cmap, Peer { pid: 0, uid: 0, gid: 0 }, String::new(), connection);
+        (clients.insert(client), connecting.join().unwrap())
+    }
+
+    #[test]
+    fn other_clients_are_notified_of_events_before_a_response_is_sent() {
+        let mut clients = Clients::default();
+        let (tracker, its_end) = connect(&mut clients, "tracker");
+        let (writer, _its_end) = connect(&mut clients, "writer");
+        clients.event(tracker, &[&[1; 24]]);
+        clients.respond(writer, &[&[1; 24]]);
+        assert_eq!(poll(&mut [PollFd::new(its_end.as_fd(), PollFlags::POLLIN)], PollTimeout::ZERO), Ok(1));
     }
 }

@@ -75,12 +75,11 @@ async fn finish_handshake(handshake: &mut Handshake, socket: Readable) -> Option
     }
 }
 
-/// Frees a client's connection and backlog. If the daemon disconnected it, also returns freed memory to the system.
+/// Frees a client's connection and backlog. If that was ever large, also returns freed memory to the system.
 fn drop_client(client: Option<Client>) {
-    let is_closing = client.as_ref().is_some_and(Client::is_closing);
+    let has_used_memory = client.as_ref().is_some_and(Client::had_large_backlog);
     drop(client);
-    if is_closing {
-        // its backlog may have been large
+    if has_used_memory {
         sys_os::trim_heap();
     }
 }
@@ -94,7 +93,7 @@ fn accept_client(
     handshake: Handshake,
 ) -> Option<(ConnId, Readable, Rc<Notify>)> {
     let connection = handshake.accept(Accept::default()).ok()?;
-    let socket = Readable::of(connection.fd()).ok()?;
+    let socket = Readable::shared(connection.shared_fd()).ok()?;
     let process = sys_os::process_name(peer.pid).unwrap_or_default();
     let client = Client::new(service, peer, process, connection);
     let end = client.end.clone();

@@ -225,6 +225,8 @@ impl Engine {
 
     /// Reports the result of a [`core_service::Request::Reload`]. If it is `Ok`, the map must contain the new configuration.
     pub fn reloaded(&mut self, shell: &mut dyn Shell, result: Result<(), CsError>) {
+        // the client that requested the reload expects its events when it gets the reply
+        self.deliver_notifications(shell);
         self.for_each_service(shell, |service, local| service.reloaded(local, result));
         self.run(shell);
     }

@@ -81,6 +81,31 @@ fn deaf(test: &str, transport: &str, conf: Conf) {
 }
 
 #[test]
+fn memory_is_returned_when_clients_that_never_read_have_gone() {
+    in_namespaces("hostile::deaf::memory_is_returned_when_clients_that_never_read_have_gone", || {
+        Conf::default().write();
+        let daemon = Daemon::start_serving();
+        let sender = join_group(b"deaf", 1);
+        let before = private_memory(daemon.pid());
+        let deaf: Vec<Client> = (0..DEAF).map(|index| join_group(b"deaf", 2 + index as u32)).collect();
+        let (start, mut event) = (Instant::now(), vec![0; MESSAGE]);
+        let mut await_memory = |is_sending: bool, is_reached: &dyn Fn(u64) -> bool| {
+            while !is_reached(private_memory(daemon.pid())) {
+                let _ignored = is_sending.then(|| send_message(&sender, &[7; 20_000])); // there may be no room
+                while sender.event(&mut event, 0).is_ok() {}
+                sender.drain_notifications().expect("the sender listens and stays");
+                assert!(start.elapsed() < Duration::from_secs(30), "{} KiB", private_memory(daemon.pid()));
+            }
+        };
+        await_memory(true, &|memory| memory > before + MARGIN);
+        // a connection that is newer than the backlogs keeps the allocator from returning them unasked
+        let _newer: Vec<Client> = (0..20).map(|index| join_group(b"other", 20 + index)).collect();
+        drop(deaf);
+        await_memory(false, &|memory| memory < before + MARGIN / 4);
+    });
+}
+
+#[test]
 fn clients_that_never_read_are_disconnected_over_rings() {
     deaf("hostile::deaf::clients_that_never_read_are_disconnected_over_rings", "rings", Conf::default());
 }
