@@ -1,7 +1,7 @@
 //! Target for the messages that the attribute daemon receives from clients, other nodes and the CIB manager.
 
 use crate::records::{self, Writer};
-use core_attributes::{Action, Attributes, Recovered, is_relevant, values_in};
+use core_attributes::{Action, Attributes, Recovered, values_in};
 use core_peers::{Host, election::Clocks};
 use core_xml::{Document, Form, Limits};
 use std::{collections::VecDeque, time::Duration};
@@ -28,7 +28,7 @@ fn host(node: u32) -> Host {
 /// of the daemon can be read.
 pub fn attributes(input: &[u8]) {
     let mut daemon = Attributes::new(host(1));
-    daemon.start(None);
+    daemon.start(None, Clocks::default());
     let mut members = 1;
     for (seconds, record) in (0..).zip(records::read(input)) {
         let Ok(text) = std::str::from_utf8(&record.bytes[..record.bytes.len().min(MESSAGE_MAX)]) else { continue };
@@ -41,16 +41,16 @@ pub fn attributes(input: &[u8]) {
         }
         match record.selector % source::COUNT {
             source::CLIENT => {
-                let reply = daemon.handle_request("alice", &message);
-                check(&reply);
+                let trial = daemon.access_check("alice", &message).map(|command| command.document(1, ""));
+                trial.iter().chain(&daemon.handle_request("alice", &message)).for_each(check);
             }
             source::PEER => daemon.handle_peer("n2", &message, clocks),
             source::STATUS => daemon.handle_status(Some(&message), Some(&message), clocks),
             _ => {
-                let is_relevant = is_relevant(&message) | core_alerts::is_relevant(&message);
+                daemon.handle_cib_notification(&message);
                 let recovered = values_in(&message, message.root(), "n1");
-                if is_relevant {
-                    daemon.start(Some(Recovered::Cib(recovered)));
+                if core_alerts::is_relevant(&message) {
+                    daemon.start(Some(Recovered::Cib(recovered)), clocks);
                 }
             }
         }
@@ -76,10 +76,11 @@ fn deliver(daemon: &mut Attributes, clocks: Clocks) {
                     daemon.handle_peer("n1", &message, clocks);
                 }
             }
-            Some(Action::Write(name, command)) => {
+            Some(Action::Write(command)) => {
                 check(&command.document(1, ""));
-                daemon.handle_write_result(&name, Ok(()), clocks);
+                daemon.handle_write_result(Ok(()), clocks);
             }
+            Some(Action::ReadStatus) => daemon.handle_status(None, None, clocks),
             Some(_) => {}
         }
         actions.extend(daemon.take_actions());
@@ -97,7 +98,7 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
         (source::CLIENT, 1, "<m task='query' attr_name='a' attr_host='localhost'/>".to_owned()),
         (source::CLIENT, 1, "<m task='refresh'/>".to_owned()),
         (source::CLIENT, 1, "<m task='peer-remove' attr_host_id='2'/>".to_owned()),
-        (source::PEER, 1, format!("<m task='sync-response' attr_writer='3'>{value}</m>")),
+        (source::PEER, 1, format!("<m task='sync-response' attr_writer='3' attr_revisions='r=2'>{value}</m>")),
         (source::PEER, 1, format!("<m task='sync-response' attr_is_recovered='1'>{}</m>", value.replace("n1", "n2"))),
         (source::PEER, 1, "<m task='sync'/>".to_owned()),
         (

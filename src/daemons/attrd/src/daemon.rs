@@ -1,16 +1,20 @@
 //! The daemon: passes messages, results and the time to the state machine, and carries out its actions.
 
-use crate::backup::{self, BackupFile};
+use crate::{
+    backlog::{Backlog, Request},
+    backup::{self, BackupFile},
+};
 use core_alerts::Event;
 use core_attributes::{
-    Action, Attributes, Backup, Recovered, delete_own_values, is_relevant, own_values_query, status_queries, values_in,
+    Action, Attributes, Backup, Recovered, delete_own_values, own_values_query, status_queries, values_in,
 };
 use core_messages::{
     attributes::{self, NACK},
     cib::{CibError, Notification},
+    is_privileged,
 };
 use core_pcmk_ipc::{ClientId, Flags, Message, TEXT_MAX, decode, encode};
-use core_peers::{Kind, election::Clocks};
+use core_peers::{Host, Kind, election::Clocks};
 use core_types::Level;
 use core_xml::{Document, Form, Limits};
 use std::{
@@ -30,19 +34,6 @@ const CIB_PAUSE: Duration = Duration::from_millis(50);
 const CIB_DOUBLINGS: u32 = 8;
 /// Pause after a failed query of the CIB.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
-/// Maximum number of requests that wait for the start.
-const EARLY_MAX: usize = 1000;
-
-/// A client's request.
-struct Request {
-    client: ClientId,
-    user: String,
-    id: i32,
-    /// Whether the client waits for a reply.
-    is_awaited: bool,
-    /// `None` if it is unreadable.
-    message: Option<Document>,
-}
 
 /// The state of a daemon that has joined the cluster.
 struct Joined {
@@ -68,7 +59,11 @@ pub(crate) struct Daemon {
     joined: OnceCell<Joined>,
     backup: RefCell<BackupFile>,
     /// Requests that arrived before the daemon joined the cluster.
-    early_requests: RefCell<Vec<Request>>,
+    early_requests: RefCell<Backlog>,
+    /// Requests that wait for the check of their user's access rules.
+    unchecked_requests: RefCell<Backlog>,
+    /// Wakes the task that checks them.
+    request_queued: Notify,
     /// Names of the clients' users.
     users: RefCell<BTreeMap<ClientId, String>>,
     alerts: Alerts,
@@ -91,6 +86,8 @@ impl Daemon {
             joined: OnceCell::new(),
             backup: RefCell::default(),
             early_requests: RefCell::default(),
+            unchecked_requests: RefCell::default(),
+            request_queued: Notify::new(),
             users: RefCell::default(),
             rescheduled: Notify::new(),
             status_changed: Notify::new(),
@@ -124,12 +121,12 @@ impl Daemon {
                 Action::Send(to, message) => {
                     joined.cluster.send(to.as_deref(), message.text(message.root(), Form::Compact).as_str());
                 }
-                Action::Write(name, command) => {
+                Action::Write(command) => {
                     let (daemon, cib) = (self.clone(), joined.cib());
                     spawn_local(async move {
                         let result = cib.call(command).await.map(drop);
                         daemon.with_attributes(|attributes, clocks| {
-                            attributes.handle_write_result(&name, result, clocks);
+                            attributes.handle_write_result(result, clocks);
                         });
                     });
                 }
@@ -184,7 +181,9 @@ impl Daemon {
         };
         log(Level::Info, "Cluster connection active");
         let recovered = loop {
-            if let Ok(recovered) = self.recover_or_erase_values(&cib, &cluster.own_name()).await {
+            if let Ok(recovered) = self.recover_or_erase_values(&cib, &cluster.own()).await
+                && self.alerts.read(&cib).await
+            {
                 break recovered;
             }
             // the CIB manager has probably died
@@ -194,9 +193,13 @@ impl Daemon {
         };
         let attributes = RefCell::new(Attributes::new(cluster.own()));
         let joined = self.joined.get_or_init(|| Joined { attributes, cluster, cib: RefCell::new(cib) });
-        self.with_attributes(|attributes, _| attributes.start(recovered));
+        self.with_attributes(|attributes, clocks| attributes.start(recovered, clocks));
         log(Level::Notice, "Pacemaker node attribute manager successfully started and accepting connections");
-        self.early_requests.take().iter().for_each(|request| self.process_request(request));
+        let mut early_requests = self.early_requests.take();
+        while let Some(request) = early_requests.pop() {
+            self.route_request(request);
+        }
+        spawn_local(self.clone().check_requests());
         spawn_local(self.clone().follow_status());
         spawn_local(self.clone().follow_alerts());
         spawn_local(self.clone().run_timers());
@@ -210,13 +213,13 @@ impl Daemon {
 
     /// Receives notifications of the CIB. If the CIB manager dies, connects to the next one, which gets all values
     /// again. Returns only if that fails.
-    async fn follow_cib(&self, joined: &Joined) {
+    async fn follow_cib(self: &Rc<Daemon>, joined: &Joined) {
         loop {
             joined.cib().listen(|event| self.handle_cib_event(&event)).await;
             self.logger.log(Level::Warning, "attrd_cib_destroy_cb", "Lost connection to the CIB manager, reconnecting");
             let Some(cib) = self.connect_to_cib().await else { return };
             joined.cib.replace(cib);
-            self.status_changed.notify_one();
+            self.with_attributes(|attributes, _| attributes.handle_cib_connection());
             self.alerts_changed.notify_one();
         }
     }
@@ -239,28 +242,25 @@ impl Daemon {
 
     /// Returns the local node's values after a respawn, from the backup or else from the CIB. After a regular start,
     /// erases them from the CIB and returns `None`. The error is the result of a failed query.
-    async fn recover_or_erase_values(&self, cib: &Cib, host: &str) -> Result<Option<Recovered>, i32> {
+    async fn recover_or_erase_values(&self, cib: &Cib, own: &Host) -> Result<Option<Recovered>, i32> {
         const FUNCTION: &str = "attrd_erase_attrs";
         if sys_pcmk::is_respawned() {
             if let Some(values) = backup::read() {
                 return Ok(Some(Recovered::Backup(values)));
             }
-            let Some(query) = own_values_query(host) else { return Ok(None) };
-            let found = match cib.call(query).await {
+            let found = match cib.call(own_values_query(own)).await {
                 Err(rc) if rc != CibError::NotFound.rc() => return Err(rc),
                 result => result.ok().flatten(),
             };
-            let values = found.map(|found| values_in(&found, found.root(), host));
+            let values = found.map(|found| values_in(&found, found.root(), &own.name));
             return Ok(Some(Recovered::Cib(values.unwrap_or_default())));
         }
-        if let Some(command) = delete_own_values(host) {
-            self.logger.log(Level::Info, FUNCTION, "Clearing transient attributes from CIB");
-            if let Err(rc) = cib.call(command).await
-                && rc != CibError::NotFound.rc()
-            {
-                let text = format!("Could not clear transient attributes | rc={rc}");
-                self.logger.log(Level::Notice, FUNCTION, &text);
-            }
+        self.logger.log(Level::Info, FUNCTION, "Clearing transient attributes from CIB");
+        if let Err(rc) = cib.call(delete_own_values(own)).await
+            && rc != CibError::NotFound.rc()
+        {
+            let text = format!("Could not clear transient attributes | rc={rc}");
+            self.logger.log(Level::Notice, FUNCTION, &text);
         }
         Ok(None)
     }
@@ -283,11 +283,9 @@ impl Daemon {
         }
     }
 
-    /// Wakes the tasks that read the status and the alerts, if a CIB notification concerns them.
-    fn handle_cib_event(&self, event: &Document) {
-        if is_relevant(event) {
-            self.status_changed.notify_one();
-        }
+    /// Passes a CIB notification to the state machine. Wakes the task that reads the alerts if it concerns them.
+    fn handle_cib_event(self: &Rc<Daemon>, event: &Document) {
+        self.with_attributes(|attributes, _| attributes.handle_cib_notification(event));
         if core_alerts::is_relevant(event) {
             self.alerts_changed.notify_one();
         }
@@ -298,12 +296,12 @@ impl Daemon {
         let Some(joined) = self.joined.get() else { return };
         loop {
             self.status_changed.notified().await;
-            self.with_attributes(|attributes, _| attributes.begin_status());
             let mut results = Vec::new();
             for query in status_queries() {
                 match joined.cib().call(query).await {
                     Ok(result) => results.push(result),
-                    Err(rc) if rc == CibError::NotFound.rc() => results.push(None),
+                    // if the values are too long to be read, all are written
+                    Err(rc) if rc == CibError::NotFound.rc() || rc == CibError::TooLong.rc() => results.push(None),
                     Err(rc) => {
                         let text = format!("Could not read nodes and attributes from the CIB | rc={rc}");
                         self.logger.log(Level::Warning, "attrd_cib_replaced_cb", &text);
@@ -320,12 +318,14 @@ impl Daemon {
         }
     }
 
-    /// Reads the alerts at the start and whenever they have changed.
+    /// Reads the alerts whenever they have changed.
     async fn follow_alerts(self: Rc<Daemon>) {
         let Some(joined) = self.joined.get() else { return };
         loop {
-            self.alerts.read(&joined.cib()).await;
             self.alerts_changed.notified().await;
+            while !self.alerts.read(&joined.cib()).await {
+                tokio::time::sleep(RETRY_DELAY).await;
+            }
         }
     }
 
@@ -352,21 +352,82 @@ impl Daemon {
         }
     }
 
-    /// Passes a request to the state machine, and sends the reply if the client waits for one. Refuses unreadable
-    /// requests, and all before the daemon has joined the cluster.
+    /// Handles a request now, unless it has to wait for the start or for the check of its user's access rules.
+    fn route_request(self: &Rc<Daemon>, request: Rc<Request>) {
+        let needs_check = |joined: &Joined| {
+            self.unchecked_requests.borrow().has(request.client)
+                || joined.attributes.borrow().access_check(&request.user, &request.message).is_some()
+        };
+        let backlog = match self.joined.get() {
+            None => &self.early_requests,
+            Some(joined) if needs_check(joined) => &self.unchecked_requests,
+            Some(_) => return self.process_request(&request),
+        };
+        if backlog.borrow_mut().push(request.clone()) {
+            self.request_queued.notify_one();
+        } else {
+            self.log(Level::Error, "attrd_ipc_dispatch", "Refusing a request: too many others are waiting");
+            self.connections.disconnect(request.client);
+        }
+    }
+
+    /// Tries the requests of users with access rules on the CIB, in order, and handles those that it allows.
+    async fn check_requests(self: Rc<Daemon>) {
+        let Some(joined) = self.joined.get() else { return };
+        loop {
+            let first = self.unchecked_requests.borrow().first();
+            let Some(request) = first else {
+                self.request_queued.notified().await;
+                continue;
+            };
+            let check = joined.attributes.borrow().access_check(&request.user, &request.message);
+            let result = match check {
+                Some(command) => joined.cib().call(command).await.map(drop),
+                None => Ok(()),
+            };
+            match result {
+                Ok(()) => self.process_request(&request),
+                Err(rc) => self.refuse_request(&request, rc),
+            }
+            self.unchecked_requests.borrow_mut().pop();
+        }
+    }
+
+    /// Refuses a request whose check has failed with `rc`.
+    fn refuse_request(&self, request: &Request, rc: i32) {
+        let text = format!("Refusing a request from {}: the CIB manager does not allow it | rc={rc}", request.user);
+        self.log(Level::Warning, "attrd_client_update", &text);
+        if is_privileged(&request.user) {
+            // it may be the reference's controller, acting for a user. It would end together with its connection
+            self.reply(request, &NACK.document());
+        } else {
+            self.connections.disconnect(request.client);
+        }
+    }
+
+    /// Passes a request to the state machine. Sends the reply, or ends the connection if the request is refused.
     fn process_request(self: &Rc<Daemon>, request: &Request) {
-        let handle = |message| self.with_attributes(|attributes, _| attributes.handle_request(&request.user, message));
-        let reply = request.message.as_ref().and_then(handle).unwrap_or_else(|| {
-            self.log(Level::Error, "attrd_ipc_dispatch", "Refusing a message that is unreadable or came too early");
-            NACK.document()
-        });
+        let reply = self.with_attributes(|attributes, _| attributes.handle_request(&request.user, &request.message));
+        match reply.flatten() {
+            Some(reply) => self.reply(request, &reply),
+            None => self.connections.disconnect(request.client),
+        }
+    }
+
+    /// Sends a reply if the client waits for one. Ends the connection if the reply is too long for it.
+    fn reply(&self, request: &Request, reply: &Document) {
         if !request.is_awaited {
             return;
         }
         let text = reply.text(reply.root(), Form::Compact);
         match encode(text, request.id, Flags::SERVER_FREE, self.connections.max_message(request.client)) {
             Ok(bytes) => self.connections.respond(request.client, &bytes),
-            Err(error) => self.log(Level::Error, "pcmk__ipc_prepare_iov", &error.to_string()),
+            // the client has gone
+            Err(_) if self.connections.max_message(request.client) == 0 => {}
+            Err(error) => {
+                self.log(Level::Error, "pcmk__ipc_prepare_iov", &error.to_string());
+                self.connections.disconnect(request.client);
+            }
         }
     }
 }
@@ -397,20 +458,21 @@ impl Service for Daemon {
     }
 
     fn handle_request(self: &Rc<Daemon>, from: ClientId, bytes: &[u8]) {
-        let (id, flags, message) = match decode(bytes, TEXT_MAX) {
-            Ok(Message { id, flags, text }) => (id, flags, Document::parse(&text, Limits::default()).ok()),
+        let (id, flags, text) = match decode(bytes, TEXT_MAX) {
+            Ok(Message { id, flags, text }) => (id, flags, text),
             Err((_, header)) => {
                 let (id, flags) = header.unwrap_or((0, Flags::CLIENT_RESPONSE));
-                (id, flags, None)
+                (id, flags, Default::default())
             }
         };
         let user = self.users.borrow().get(&from).cloned().unwrap_or_default();
         let is_awaited = flags.contains(Flags::CLIENT_RESPONSE);
-        let request = Request { client: from, user, id, is_awaited, message };
-        if self.joined.get().is_none() && self.early_requests.borrow().len() < EARLY_MAX {
-            self.early_requests.borrow_mut().push(request);
+        let request = |message| Request { client: from, user, id, is_awaited, message, size: text.len() };
+        if let Ok(message) = Document::parse(&text, Limits::default()) {
+            self.route_request(Rc::new(request(message)));
         } else {
-            self.process_request(&request);
+            self.log(Level::Error, "attrd_ipc_dispatch", "Refusing an unreadable message");
+            self.reply(&request(Document::new("unreadable")), &NACK.document());
         }
     }
 }

@@ -66,6 +66,14 @@ fn values_survive_the_death_of_daemons() {
     }
 }
 
+/// Debian's tools ignore the status in a reply. They must fail nevertheless.
+#[test]
+fn requests_are_carried_out_or_make_the_tool_fail() {
+    let Some(node) = start("attrd: refusals", SYSTOLE) else { return };
+    let outcome = shell(&node.host, include_str!("refusals.sh"));
+    assert!(outcome.success(), "{outcome:?}\n{}", node.log());
+}
+
 #[test]
 fn a_second_instance_ends_at_once() {
     let Some(node) = start("attrd: second instance", SYSTOLE) else { return };

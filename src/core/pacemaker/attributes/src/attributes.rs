@@ -2,7 +2,10 @@
 
 use crate::{
     Backup,
-    cib::Node,
+    nodes::Nodes,
+    outbox::{Need, Outbox},
+    remotes::Remotes,
+    strays::Strays,
     table::{Removed, Table, key},
 };
 use core_messages::{
@@ -15,10 +18,10 @@ use core_peers::{
 };
 use core_types::{Level, LogLine};
 use core_xml::Document;
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    time::Duration,
-};
+use std::{collections::BTreeMap, time::Duration};
+
+/// Time in which the values of a new member normally arrive.
+const VALUES_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// A changed value, for alerts.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,11 +50,11 @@ pub enum Recovered {
 pub enum Action {
     /// Send a message to a member, or to all members including this one.
     Send(Option<String>, Document),
-    /// Change the CIB. [`Attributes::written`] with the name of the attribute follows.
-    Write(String, Command),
+    /// Change the CIB. Then call [`Attributes::handle_write_result`], also if the connection is lost.
+    Write(Command),
     /// Change the CIB. The result does not matter.
     Delete(Command),
-    /// Call [`Attributes::begin_status`], perform [`crate::status_queries`] and call [`Attributes::handle_status`].
+    /// Perform [`crate::status_queries`] until they succeed. Then call [`Attributes::handle_status`].
     ReadStatus,
     /// Change the backup of the local node's values.
     Backup(Backup),
@@ -61,15 +64,25 @@ pub enum Action {
     Log(LogLine),
 }
 
-/// The state machine.
+/// A member that has left.
+#[derive(Debug)]
+pub(crate) struct Former {
+    pub(crate) id: u32,
+    /// Its last values. After a restart, it may not recover all of them.
+    pub(crate) values: Vec<Removed>,
+}
+
+/// The state machine. After each call, carry out [`Attributes::take_actions`] and wait until [`Attributes::deadline`].
 #[derive(Debug)]
 pub struct Attributes {
     pub(crate) own: Host,
     pub(crate) table: Table,
-    /// Members of the group. Names may still be empty.
-    pub(crate) members: Vec<Host>,
-    /// Last values of members that left, by [`key`]. A restarted member may not recover all of them.
-    pub(crate) former: BTreeMap<String, Vec<Removed>>,
+    pub(crate) nodes: Nodes,
+    pub(crate) remotes: Remotes,
+    /// Members that left, by [`key`].
+    pub(crate) former: BTreeMap<String, Former>,
+    /// Ids of new members whose values have not arrived yet, and until when to wait for them.
+    pub(crate) awaited: BTreeMap<u32, Duration>,
     /// Values that were sent but have not come back yet, by attribute and node, with the number of such messages. Increments
     /// start from them.
     pub(crate) sent: BTreeMap<(String, String), (usize, Option<String>)>,
@@ -78,12 +91,8 @@ pub struct Attributes {
     pub(crate) writer: Option<String>,
     /// When the writer must have sent its table.
     pub(crate) writer_due: Option<Duration>,
-    /// Names of attributes that were written since the last query of the CIB began.
-    pub(crate) written: BTreeSet<String>,
-    /// Nodes in the CIB, by [`key`].
-    pub(crate) nodes: BTreeMap<String, Node>,
-    /// Names of attributes that the local node has in the CIB but not in the table, and when to remove them.
-    pub(crate) strays: Option<(Duration, Vec<String>)>,
+    pub(crate) outbox: Outbox,
+    pub(crate) strays: Strays,
     /// Number of bytes that may be appended to the backup before it is written anew.
     pub(crate) backup_room: usize,
     actions: Vec<Action>,
@@ -93,18 +102,21 @@ impl Attributes {
     /// Creates the state machine of a node that has joined the group.
     #[must_use]
     pub fn new(own: Host) -> Attributes {
+        let mut nodes = Nodes::default();
+        nodes.set_members(std::slice::from_ref(&own));
         Attributes {
             election: Election::new(own.clone()),
-            members: vec![own.clone()],
+            nodes,
+            remotes: Remotes::default(),
+            awaited: BTreeMap::new(),
             own,
             table: Table::default(),
             former: BTreeMap::new(),
             sent: BTreeMap::new(),
             writer: None,
             writer_due: None,
-            written: BTreeSet::new(),
-            nodes: BTreeMap::new(),
-            strays: None,
+            outbox: Outbox::default(),
+            strays: Strays::default(),
             backup_room: 0,
             actions: Vec::new(),
         }
@@ -112,8 +124,19 @@ impl Attributes {
 
     /// Announces this daemon's protocol version, reads the CIB and writes the backup. After a crash, `recovered` has
     /// the local node's former values, which are sent to all members.
-    pub fn start(&mut self, recovered: Option<Recovered>) {
-        self.add_action(Action::ReadStatus);
+    pub fn start(&mut self, recovered: Option<Recovered>, clocks: Clocks) {
+        self.outbox.invalidate();
+        if let Some(recovered) = recovered {
+            let (message, values, source) = match &recovered {
+                Recovered::Backup(values) => (attributes::values_from_backup(values), values, "backup"),
+                Recovered::Cib(values) => (attributes::sync_response(values, true), values, "CIB"),
+            };
+            let text = format!("Continuing with {} attributes of the local node from the {source}", values.len());
+            self.log(Level::Notice, "attrd_cib_init", text);
+            self.use_recovered_values(values, clocks);
+            self.send(None, message);
+        }
+        // it comes last: a member that has it has all values of this node
         let protocol = Change {
             task: Some(Task::Update),
             name: Some(PROTOCOL_ATTRIBUTE.to_owned()),
@@ -124,21 +147,13 @@ impl Attributes {
             ..Change::default()
         };
         self.send(None, attributes::update(&[protocol]));
-        if let Some(recovered) = recovered {
-            let (message, values, source) = match &recovered {
-                Recovered::Backup(values) => (attributes::values_from_backup(values), values, "backup"),
-                Recovered::Cib(values) => (attributes::sync_response(values, true), values, "CIB"),
-            };
-            let text = format!("Continuing with {} attributes of the local node from the {source}", values.len());
-            self.log(Level::Notice, "attrd_cib_init", text);
-            self.use_recovered_values(values);
-            self.send(None, message);
-        }
         self.back_up_all();
     }
 
-    /// Removes and returns the actions that the daemon must carry out, in order.
+    /// Removes and returns the actions that the daemon must carry out, in order. The changes of all calls since the last
+    /// time share one request to the CIB manager.
     pub fn take_actions(&mut self) -> Vec<Action> {
+        self.send_cib_request();
         std::mem::take(&mut self.actions)
     }
 
@@ -171,16 +186,15 @@ impl Attributes {
 
     /// Returns the lowest version of the protocol among the members. An unknown version counts as 1.
     pub(crate) fn min_protocol_version(&self) -> u32 {
-        let version =
-            |member: &Host| self.table.value(PROTOCOL_ATTRIBUTE, &member.name)?.current.as_deref()?.parse().ok();
-        self.members.iter().map(|member| version(member).unwrap_or(1)).min().unwrap_or(1)
+        let version = |member: &Host| self.table.current(PROTOCOL_ATTRIBUTE, &member.name)?.parse().ok();
+        self.nodes.members().iter().map(|member| version(member).unwrap_or(1)).min().unwrap_or(1)
     }
 
     /// Returns when to call [`Attributes::tick`].
     #[must_use]
     pub fn deadline(&self) -> Option<Duration> {
-        let strays_due = self.strays.as_ref().map(|(due, _)| *due);
-        [self.table.deadline(), self.election.deadline(), self.writer_due, strays_due].into_iter().flatten().min()
+        let parts = [self.table.deadline(), self.election.deadline(), self.strays.deadline(), self.outbox.deadline()];
+        parts.into_iter().flatten().chain(self.writer_due).chain(self.awaited.values().copied()).min()
     }
 
     /// Carries out what is due: steps of an election, and changes of the CIB.
@@ -193,43 +207,73 @@ impl Attributes {
             self.writer_due = None;
             self.start_election_if_needed(clocks);
         }
-        if let Some((_, names)) = self.strays.take_if(|(due, _)| *due <= clocks.now) {
-            self.remove_strays(names);
+        self.outbox.tick(clocks.now);
+        self.update_awaited(clocks);
+        self.remove_strays(clocks);
+        for name in self.table.due_until(clocks.now) {
+            self.end_dampening(&name, clocks);
         }
-        let is_due = |due: Option<Duration>| due.is_some_and(|due| due <= clocks.now);
-        let due = self.table.0.iter_mut().filter(|(_, attribute)| is_due(attribute.due));
-        let names: Vec<String> = due.map(|(name, attribute)| (attribute.due = None, name.clone()).1).collect();
-        names.iter().for_each(|name| self.write_or_elect(name, clocks));
+    }
+
+    /// Stops waiting for members that have sent their values, have left or take too long. Then writes what had to wait.
+    ///
+    /// A node's `#attrd-protocol` never arrives before its other values, also from the reference's daemons.
+    pub(crate) fn update_awaited(&mut self, clocks: Clocks) {
+        if self.awaited.is_empty() {
+            return;
+        }
+        self.awaited.retain(|id, due| {
+            let member = self.nodes.members().iter().find(|member| member.node == *id);
+            *due > clocks.now
+                && member.is_some_and(|member| self.table.current(PROTOCOL_ATTRIBUTE, &member.name).is_none())
+        });
+        if self.awaited.is_empty() && self.is_writer() {
+            self.queue_all(Need::IfChanged);
+        }
     }
 
     /// Removes the values of members that left, and starts an election if the writer was among them. The writer sends
-    /// its table to new members.
+    /// its table to new members. A member with another name or id than before counts as a new one.
     pub fn handle_members(&mut self, members: &[Host], clocks: Clocks) {
-        let before = std::mem::replace(&mut self.members, members.to_vec());
-        let left = before.iter().filter(|host| members.iter().all(|member| member.node != host.node));
-        let has_lost_writer = left.clone().any(|host| self.writer.as_ref().is_some_and(|writer| *writer == host.name));
-        for host in left {
-            self.log(
-                Level::Notice,
-                "attrd_peer_remove",
-                format!("Removing all {} attributes for peer loss", host.name),
-            );
+        let is_same = |one: &Host, other: &Host| one.node == other.node && one.name.eq_ignore_ascii_case(&other.name);
+        let before = self.nodes.set_members(members);
+        let mut has_lost_writer = false;
+        let has_left = |host: &&Host| !host.name.is_empty() && members.iter().all(|member| !is_same(member, host));
+        for host in before.iter().filter(has_left) {
+            has_lost_writer |= self.writer.as_ref().is_some_and(|writer| writer.eq_ignore_ascii_case(&host.name));
+            let text = format!("Removing all {} attributes for peer loss", host.name);
+            self.log(Level::Notice, "attrd_peer_remove", text);
             let values = self.table.remove_host(&host.name);
-            self.former.insert(key(&host.name), values);
+            self.former.insert(key(&host.name), Former { id: host.node, values });
+        }
+        let new: Vec<&Host> = members.iter().filter(|host| before.iter().all(|known| !is_same(known, host))).collect();
+        for host in &new {
+            self.awaited.insert(host.node, clocks.now + VALUES_TIMEOUT);
+            self.remotes.remove(&host.name);
+            if self.former.get(&key(&host.name)).is_some_and(|former| former.id != host.node) {
+                self.former.remove(&key(&host.name));
+            }
         }
         let step = self.election.set_members(members, clocks);
         self.apply_election_step(step, clocks);
-        if has_lost_writer {
+        if has_lost_writer && !self.is_writer() {
             let writer = self.writer.take().unwrap_or_default();
             self.writer_due = None;
             self.log(Level::Notice, "attrd_remove_voter", format!("Lost attribute writer {writer}"));
             self.start_election_if_needed(clocks);
         }
         if self.is_writer() {
-            let is_new = |host: &&Host| !before.contains(host) && !host.name.is_empty();
-            for host in members.iter().filter(is_new) {
-                self.send(Some(&host.name), attributes::sync_response(&self.table.changes(None), false));
+            for host in new.iter().filter(|host| !host.name.is_empty()) {
+                self.send_table(Some(&host.name));
             }
         }
+        self.update_awaited(clocks);
+    }
+
+    /// Sends all values to a member, or to all for `None`.
+    pub(crate) fn send_table(&mut self, to: Option<&str>) {
+        let mut message = attributes::sync_response(&self.table.changes(|_| true), false);
+        attributes::add_revisions(&mut message, &self.remotes.revisions(|_| true));
+        self.send(to, message);
     }
 }

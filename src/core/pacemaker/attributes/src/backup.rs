@@ -42,7 +42,7 @@ fn backup_line(change: Change) -> Option<String> {
 impl Attributes {
     /// Writes the backup anew.
     pub(crate) fn back_up_all(&mut self) {
-        let text: String = self.table.changes(Some(&self.own.name)).into_iter().filter_map(backup_line).collect();
+        let text: String = self.table.changes_of(&self.own.name).into_iter().filter_map(backup_line).collect();
         self.backup_room = text.len() + GROWTH;
         self.add_action(Action::Backup(Backup::Replace(text)));
     }

@@ -1,10 +1,14 @@
 //! Transient attributes in the CIB: `status/node_state/transient_attributes/instance_attributes/nvpair`.
 
-use crate::table::{Attribute, key};
-use core_messages::{
-    attributes::{Change, Task},
-    cib::{CallOptions, Command, Operation, changes_in},
+use crate::{
+    nodes::{Node, Target},
+    table::Attribute,
 };
+use core_messages::{
+    attributes::{Change, NAME, Task},
+    cib::{CLIENT_NAME, CallOptions, Command, OPERATION, ORIGIN, Operation, UPDATE_RESULT, changes_in},
+};
+use core_peers::Host;
 use core_xml::{Document, NodeId, sanitize_id};
 use std::collections::BTreeMap;
 
@@ -13,16 +17,6 @@ const NODE_STATE: &str = "node_state";
 const ATTRIBUTES: &str = "transient_attributes";
 const SET: &str = "instance_attributes";
 const PAIR: &str = "nvpair";
-
-/// A node as the CIB describes it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Node {
-    pub(crate) id: String,
-    /// `None` if the CIB does not say it, as after a restart of the CIB manager.
-    pub(crate) is_online: Option<bool>,
-    /// Whether the node runs pacemaker_remote.
-    pub(crate) is_remote: bool,
-}
 
 /// Creates an XPath query of the local CIB.
 fn query(path: String, options: CallOptions) -> Command {
@@ -40,33 +34,42 @@ pub fn status_queries() -> [Command; 2] {
     ]
 }
 
-/// Returns the path of a node's attributes. `None` if the name cannot be part of a path.
-fn path_of(host: &str) -> Option<String> {
-    (!host.contains('\'')).then(|| format!("//{NODE_STATE}[@uname='{host}']/{ATTRIBUTES}"))
+/// Returns the path of the attributes of the node with an id.
+fn path_of(id: &str) -> String {
+    format!("/cib/{STATUS}/{NODE_STATE}[@id='{id}']/{ATTRIBUTES}")
 }
 
 /// Returns the query for the values of the local node, from which a daemon without a backup continues ([`values_in`]).
 #[must_use]
-pub fn own_values_query(host: &str) -> Option<Command> {
-    path_of(host).map(|path| query(path, CallOptions::empty()))
+pub fn own_values_query(own: &Host) -> Command {
+    query(path_of(&own.node.to_string()), CallOptions::empty())
 }
 
-/// Returns the command that removes the local node's values. A daemon starts with it, unless it was restarted after a crash.
+/// Returns the command that removes the local node's values, also those of a former node with its id or its name. A daemon
+/// starts with it, unless it was restarted after a crash.
 #[must_use]
-pub fn delete_own_values(host: &str) -> Option<Command> {
-    path_of(host).map(delete)
+pub fn delete_own_values(own: &Host) -> Command {
+    let mut path = path_of(&own.node.to_string());
+    if !own.name.contains('\'') {
+        path += &format!("|/cib/{STATUS}/{NODE_STATE}[@uname='{}']/{ATTRIBUTES}", own.name);
+    }
+    delete(path)
 }
 
-/// Creates the command that deletes the element at an XPath. It does not need quorum.
+/// Creates the command that deletes the elements at an XPath. It does not need quorum.
 fn delete(path: String) -> Command {
-    let options = CallOptions::XPATH | CallOptions::QUORUM_OVERRIDE;
+    let options = CallOptions::XPATH | CallOptions::MULTIPLE | CallOptions::QUORUM_OVERRIDE;
     Command { operation: Operation::Delete.name().to_owned(), section: Some(path), options, ..Command::default() }
 }
 
-/// Returns the command that removes one of a node's values. `None` if a name contains a single quote.
-pub(crate) fn delete_value(host: &str, name: &str) -> Option<Command> {
-    let path = path_of(host).filter(|_| !name.contains('\''))?;
-    Some(delete(format!("{path}/{SET}/{PAIR}[@name='{name}']")))
+/// Returns the command that removes one of a cluster node's values. `None` if the name contains a single quote.
+pub(crate) fn delete_value(id: u32, name: &str) -> Option<Command> {
+    (!name.contains('\'')).then(|| delete(format!("{}/{SET}/{PAIR}[@name='{name}']", path_of(&id.to_string()))))
+}
+
+/// Returns the command that removes all values of a node. `None` if the id contains a single quote.
+pub(crate) fn delete_values(id: &str) -> Option<Command> {
+    (!id.contains('\'')).then(|| delete(path_of(id)))
 }
 
 /// Returns the command that removes an offline node's values. It has no effect if the node has come back meanwhile.
@@ -75,7 +78,7 @@ pub(crate) fn delete_offline(id: &str) -> Option<Command> {
     (!id.contains('\'')).then(|| delete(format!("//{NODE_STATE}[@id='{id}'][{is_offline}]/{ATTRIBUTES}")))
 }
 
-/// Returns the nodes in the result of a query, by [`key`].
+/// Returns the nodes in the result of a query, by id.
 pub(crate) fn nodes_in(nodes: &Document) -> BTreeMap<String, Node> {
     let node = |node| {
         let attribute = |name| nodes.attribute(node, name);
@@ -85,8 +88,8 @@ pub(crate) fn nodes_in(nodes: &Document) -> BTreeMap<String, Node> {
         } else {
             attribute("crmd").map(core_values::is_controller_online)
         };
-        let id = attribute("id")?.to_owned();
-        Some((key(attribute("uname")?), Node { id, is_online, is_remote }))
+        let name = attribute("uname").map(str::to_owned);
+        Some((attribute("id")?.to_owned(), Node { name, is_online, is_remote }))
     };
     found_in(nodes, NODE_STATE).into_iter().filter_map(node).collect()
 }
@@ -114,9 +117,11 @@ pub fn values_in(document: &Document, attributes: NodeId, host: &str) -> Vec<Cha
     pairs.filter_map(change).collect()
 }
 
-/// Returns the elements with the attributes of nodes in the result of a query, with the ids of the nodes.
-pub(crate) fn attributes_in(values: &Document) -> Vec<(&str, NodeId)> {
-    found_in(values, ATTRIBUTES).into_iter().filter_map(|node| Some((values.id(node)?, node))).collect()
+/// Returns the values in the result of a query, by the id of the node and the name of the attribute.
+pub(crate) fn stored_in(values: &Document) -> BTreeMap<&str, BTreeMap<&str, &str>> {
+    let pair = |pair| Some((values.attribute(pair, "name")?, values.attribute(pair, "value")?));
+    let pairs = |node| values.elements(node).flat_map(|set| values.elements(set)).filter_map(pair).collect();
+    found_in(values, ATTRIBUTES).into_iter().filter_map(|node| Some((values.id(node)?, pairs(node)))).collect()
 }
 
 /// Returns the elements that a query found. A single one is the root of the result.
@@ -135,40 +140,46 @@ fn pair_id(set: &str, name: &str) -> String {
     sanitize_id(&format!("{set}-{name}"))
 }
 
-/// A node to which a value is written.
+/// A value in a change of the CIB.
 #[derive(Clone, Debug)]
-pub(crate) struct Target {
+pub(crate) struct Pair {
+    pub(crate) target: Target,
+    /// Id of the `instance_attributes`.
+    pub(crate) set: String,
+    /// Id of the `nvpair`.
     pub(crate) id: String,
-    /// Name of the node if the CIB does not have it.
-    pub(crate) new_name: Option<String>,
+    pub(crate) name: String,
+    /// `None` removes the value.
+    pub(crate) value: Option<String>,
+    /// The user whose access rules apply.
+    pub(crate) user: Option<String>,
+    /// An upper limit for its part of the request, in bytes.
+    pub(crate) size: usize,
 }
 
-impl Target {
-    /// Returns a node that the CIB has.
-    pub(crate) fn in_cib(id: &str) -> Target {
-        Target { id: id.to_owned(), new_name: None }
+impl Pair {
+    /// Returns an attribute's value on a node, to which no access rules apply.
+    pub(crate) fn new(target: Target, name: &str, attribute: &Attribute, value: Option<&str>) -> Pair {
+        let set = attribute.set.as_deref().map_or_else(|| set_id(&target.id), sanitize_id);
+        let id = attribute.key.as_deref().map_or_else(|| pair_id(&set, name), sanitize_id);
+        let size = attribute.size_of(name, &target.id, value) + set.len() + id.len();
+        Pair { target, set, id, name: name.to_owned(), value: value.map(str::to_owned), user: None, size }
     }
 }
 
-/// Returns the command that writes values of an attribute.
-pub(crate) fn write(name: &str, attribute: &Attribute, values: &[(&Target, Option<&str>)]) -> Command {
+/// Returns the command that writes values.
+pub(crate) fn write<'a>(pairs: impl Iterator<Item = &'a Pair>, user: Option<String>) -> Command {
     let mut data = Document::new(STATUS);
     let mut options = CallOptions::QUORUM_OVERRIDE;
-    for (Target { id, new_name }, value) in values {
-        let mut parent = data.root();
-        let set = attribute.set.as_deref().map_or_else(|| set_id(id), sanitize_id);
-        let pair = attribute.key.as_deref().map_or_else(|| pair_id(&set, name), sanitize_id);
-        for (element, id) in [(NODE_STATE, id.as_str()), (ATTRIBUTES, id), (SET, &set), (PAIR, &pair)] {
-            parent = data.append_element(parent, element);
-            data.set_attribute(parent, "id", id);
-            if let Some(host) = new_name.as_ref().filter(|_| element == NODE_STATE) {
-                data.set_attribute(parent, "uname", host);
-            }
-        }
-        data.set_attribute(parent, "name", name);
-        data.set_attribute(parent, "value", value.unwrap_or_default());
+    let mut sets = BTreeMap::new();
+    for Pair { target, set, id, name, value, .. } in pairs {
+        let set = *sets.entry((&target.id, set)).or_insert_with(|| append_set(&mut data, target, set));
+        let pair = data.append_element(set, PAIR);
+        data.set_attribute(pair, "id", id);
+        data.set_attribute(pair, "name", name);
+        data.set_attribute(pair, "value", value.as_deref().unwrap_or_default());
         if value.is_none() {
-            data.set_attribute(parent, "__delete__", "value");
+            data.set_attribute(pair, "__delete__", "value");
             options |= CallOptions::MIXED_UPDATE;
         }
     }
@@ -177,22 +188,83 @@ pub(crate) fn write(name: &str, attribute: &Attribute, values: &[(&Target, Optio
         section: Some(STATUS.to_owned()),
         data: Some(data),
         options,
-        user: attribute.user.clone(),
+        user,
         host: None,
     }
 }
 
-/// Returns whether a notification may report that nodes changed, or that attributes were removed.
-#[must_use]
-pub fn is_relevant(notification: &Document) -> bool {
+/// Appends a node with one empty set to the data of a change. Returns the set.
+fn append_set(data: &mut Document, Target { id, new_name }: &Target, set: &str) -> NodeId {
+    let mut parent = data.root();
+    for (element, id) in [(NODE_STATE, id.as_str()), (ATTRIBUTES, id), (SET, set)] {
+        parent = data.append_element(parent, element);
+        data.set_attribute(parent, "id", id);
+        if let Some(host) = new_name.as_ref().filter(|_| element == NODE_STATE) {
+            data.set_attribute(parent, "uname", host);
+        }
+    }
+    parent
+}
+
+/// Returns the command that fails unless a user may write these values. It does not change the CIB.
+pub(crate) fn try_write(mut pairs: Vec<Pair>, user: &str) -> Command {
+    // the CIB manager lets every user write a value that is there already, or remove one that is not
+    for pair in &mut pairs {
+        pair.value.get_or_insert_default();
+    }
+    let mut command = write(pairs.iter(), Some(user.to_owned()));
+    command.options |= CallOptions::DRY_RUN;
+    if let Some(data) = &mut command.data {
+        let elements: Vec<NodeId> =
+            data.walk(data.root()).nodes().filter(|node| data.name(*node) == Some(PAIR)).collect();
+        for element in elements {
+            data.set_attribute(element, "trial", "true");
+        }
+    }
+    command
+}
+
+/// Returns whether a notification is about a replacement, as when the DC spreads the newest CIB.
+fn is_replacement(notification: &Document) -> bool {
+    notification.attribute(notification.root(), OPERATION) == Some(Operation::Replace.name())
+}
+
+/// Returns the names of the attributes that a client other than an attribute daemon has written to the status.
+pub(crate) fn names_written_by_client(notification: &Document) -> Vec<&str> {
+    let field = |name| notification.attribute(notification.root(), name);
+    let result = notification.child(notification.root(), Some(UPDATE_RESULT));
+    let diff = result.and_then(|result| notification.child(result, None));
+    let Some(diff) = diff.filter(|_| !is_replacement(notification) && field(CLIENT_NAME) != Some(NAME)) else {
+        return Vec::new();
+    };
+    let is_in_status = |change: &NodeId| {
+        notification.attribute(*change, "path").is_some_and(|path| path.starts_with(&format!("/cib/{STATUS}")))
+    };
+    let elements =
+        notification.elements(diff).filter(is_in_status).flat_map(|change| notification.walk(change).nodes());
+    let pairs = elements.filter(|node| notification.name(*node) == Some(PAIR));
+    pairs.filter_map(|pair| notification.attribute(pair, "name")).collect()
+}
+
+/// Returns whether a notification reports a change by the attribute daemon of another node than `own`.
+pub(crate) fn is_written_by_peer(notification: &Document, own: &str) -> bool {
+    let field = |name| notification.attribute(notification.root(), name);
+    field(CLIENT_NAME) == Some(NAME) && field(ORIGIN).is_some_and(|origin| !origin.eq_ignore_ascii_case(own))
+}
+
+/// Returns whether a notification may report that nodes changed, or that attributes were removed or replaced.
+pub(crate) fn is_relevant(notification: &Document) -> bool {
     const NODE: [&str; 4] = ["crmd", "in_ccm", "uname", "remote_node"];
     let Some(changes) = changes_in(notification) else { return true };
+    let is_replacement = is_replacement(notification);
     changes.into_iter().any(|change| {
         let below_node = change.path.split_once(&format!("/{NODE_STATE}[")).and_then(|(_, node)| node.split_once(']'));
         match below_node {
             Some((_, "")) if change.operation == "modify" => change.attributes.iter().any(|name| NODE.contains(name)),
             Some((_, "")) => true,
-            Some((_, below)) => change.operation == "delete" && below.starts_with(&format!("/{ATTRIBUTES}")),
+            Some((_, below)) => {
+                (is_replacement || change.operation == "delete") && below.starts_with(&format!("/{ATTRIBUTES}"))
+            }
             None => change.concerns(&format!("/cib/{STATUS}")),
         }
     })

@@ -8,7 +8,7 @@
 //! DC or the CIB manager lost it. A restarted daemon takes its node's values from the [`Backup`] of its predecessor, or from the
 //! CIB if there is none. If other members know newer ones, they correct them.
 //!
-//! Values that are in the CIB only are from before the node's start. Its own daemon removes them.
+//! A request of a user with access rules is tried on the CIB first, so that the table never has a value that the user may not set.
 //!
 //! Left to others: sockets, connections and clocks (`daemons/attrd`), access rules (the CIB manager), and the selection of alert
 //! agents (`core_alerts`).
@@ -17,11 +17,16 @@
 mod attributes;
 mod backup;
 mod cib;
+mod nodes;
+mod outbox;
 mod peers;
+mod remotes;
 mod requests;
+mod store;
+mod strays;
 mod table;
 mod writer;
 
 pub use attributes::{Action, Attributes, Recovered, ValueChange};
 pub use backup::{Backup, values_in_backup};
-pub use cib::{delete_own_values, is_relevant, own_values_query, status_queries, values_in};
+pub use cib::{delete_own_values, own_values_query, status_queries, values_in};

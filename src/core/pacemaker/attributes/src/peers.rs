@@ -2,7 +2,8 @@
 
 use crate::{
     Attributes,
-    table::{ATTRIBUTES_MAX, Attribute, DAMPENING_MAX, Value, key},
+    remotes::Comparison,
+    table::{Setting, Source, Value, is_equal, key, parse_dampening},
 };
 use core_messages::{
     attributes::{self, Change, FAIL_COUNT, Failures, LAST_FAILURE, PROTOCOL_ATTRIBUTE, Task},
@@ -10,17 +11,12 @@ use core_messages::{
 };
 use core_peers::election::Clocks;
 use core_types::Level;
-use core_values::{format_millis, parse_interval, parse_millis};
+use core_values::{format_millis, parse_interval};
 use core_xml::Document;
-use std::{collections::BTreeMap, time::Duration};
-
-/// Returns whether two values are equal, ignoring case as the reference's daemons do.
-fn is_equal(one: Option<&str>, other: Option<&str>) -> bool {
-    match (one, other) {
-        (Some(one), Some(other)) => one.eq_ignore_ascii_case(other),
-        _ => one == other,
-    }
-}
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 /// Returns whether `name` is a `fail-count` or `last-failure` attribute of the resource and operation that `failures`
 /// selects.
@@ -75,29 +71,53 @@ impl Attributes {
             }
             Task::RemovePeer => {
                 if let Some(host) = attributes::host_of(message) {
-                    let text = format!("Removing all {host} attributes for peer {from}");
-                    self.log(Level::Notice, "attrd_peer_remove", text);
-                    self.table.remove_host(host);
-                    self.former.remove(&key(host));
-                    if self.is_local_node(host) {
-                        self.back_up_all();
-                    }
+                    self.remove_node(from, host, clocks);
                 }
             }
-            Task::Sync => self.send(Some(from), attributes::sync_response(&self.table.changes(None), false)),
-            Task::SyncResponse if attributes::is_after_restart(message) => self.handle_recovered(from, message),
+            Task::Sync => self.send_table(Some(from)),
+            Task::SyncResponse if attributes::is_after_restart(message) => self.handle_recovered(from, message, clocks),
             Task::SyncResponse => self.handle_sync(from, message, clocks),
             Task::Flush | Task::Query | Task::Refresh => {}
+        }
+        self.update_awaited(clocks);
+        self.table.drop_removed(self.is_writer());
+    }
+
+    /// Removes all values of a node. A member keeps its protocol version.
+    fn remove_node(&mut self, from: &str, host: &str, clocks: Clocks) {
+        self.log(Level::Notice, "attrd_peer_remove", format!("Removing all {host} attributes for peer {from}"));
+        let is_member = self.nodes.member(host).is_some();
+        let protocol = self.table.current(PROTOCOL_ATTRIBUTE, host).filter(|_| is_member).map(str::to_owned);
+        let removed = self.table.remove_host(host);
+        if protocol.is_some() {
+            self.table.set(PROTOCOL_ATTRIBUTE, host, protocol.as_deref(), Source::Table, clocks.now);
+        }
+        self.former.remove(&key(host));
+        self.remotes.count_request(host, false);
+        if self.is_local_node(host) {
+            self.back_up_all();
+        }
+        let has_values = removed.iter().any(|removed| removed.update.value.is_some());
+        if let Some(id) = self.nodes.id_of(host, self.remotes.has(host))
+            && has_values
+            && !is_member
+            && self.is_writer()
+        {
+            self.outbox.push_purge(id);
         }
     }
 
     /// Returns the changes that remove recorded failures.
     pub(crate) fn removals_of(&self, failures: &Failures) -> Vec<Change> {
-        let names = self.table.0.keys().filter(|name| matches_failures(failures, name));
+        let resource = failures.resource.as_deref().unwrap_or_default();
+        let prefixes = [FAIL_COUNT, LAST_FAILURE].map(|prefix| format!("{prefix}{resource}"));
+        let names = prefixes.iter().flat_map(|prefix| self.table.names(prefix));
+        let names = names.filter(|name| matches_failures(failures, name));
         let change = |name: &String| Change {
             task: Some(Task::Update),
             name: Some(name.clone()),
             host: failures.host.clone(),
+            user: failures.user.clone(),
             is_remote: failures.is_remote,
             ..Change::default()
         };
@@ -112,14 +132,10 @@ impl Attributes {
             let text = format!("Could not update attribute: peer {from} did not specify name");
             return self.log(Level::Warning, FUNCTION, text);
         };
-        if !self.table.0.contains_key(name) {
-            if change.task == Some(Task::UpdateDelay) {
-                return self.log(Level::Warning, FUNCTION, format!("Could not update {name}: attribute not found"));
-            }
-            let mut attribute = Attribute::new(change);
-            attribute.dampening = parse_dampening(change).unwrap_or_default();
-            self.table.0.insert(name.clone(), attribute);
+        if change.task == Some(Task::UpdateDelay) && self.table.attribute(name).is_none() {
+            return self.log(Level::Warning, FUNCTION, format!("Could not update {name}: attribute not found"));
         }
+        self.table.add(name, change);
         if change.task != Some(Task::Update) {
             let Some(dampening) = parse_dampening(change) else {
                 let text = format!("Could not update {name}: peer {from} did not specify a valid value for delay");
@@ -130,131 +146,180 @@ impl Attributes {
         if change.task == Some(Task::UpdateDelay) {
             return;
         }
-        let hosts = match (&change.host, self.table.0.get(name)) {
-            (Some(host), _) => vec![host.clone()],
-            (None, Some(attribute)) => attribute.values.values().map(|value| value.host.clone()).collect(),
-            (None, None) => Vec::new(),
-        };
-        for host in hosts {
+        for host in self.hosts_of(name, change) {
             self.set_value(from, name, &host, change, clocks);
+        }
+    }
+
+    /// Returns the nodes on which a change sets an attribute: the one that it names, or all that have an entry.
+    pub(crate) fn hosts_of(&self, name: &str, change: &Change) -> Vec<String> {
+        match (&change.host, self.table.attribute(name)) {
+            (Some(host), _) => vec![host.clone()],
+            (None, Some(attribute)) => attribute.values().map(|value| value.host.clone()).collect(),
+            (None, None) => Vec::new(),
         }
     }
 
     /// Changes the dampening. Values that wait are written at once, so that repeated changes cannot delay them for ever.
     fn set_dampening(&mut self, name: &str, dampening: Duration, clocks: Clocks) {
-        let Some(attribute) = self.table.0.get_mut(name).filter(|attribute| attribute.dampening != dampening) else {
-            return;
-        };
-        (attribute.dampening, attribute.due) = (dampening, None);
-        let text = format!("Update attribute {name} delay to {}ms", dampening.as_millis());
-        self.log(Level::Info, "attrd_update_dampening", text);
-        self.write_or_elect(name, clocks);
+        if self.table.set_dampening(name, dampening) {
+            let text = format!("Update attribute {name} delay to {}ms", dampening.as_millis());
+            self.log(Level::Info, "attrd_update_dampening", text);
+            self.end_dampening(name, clocks);
+        }
     }
 
     /// Sets a node's value in the table. Writes it to the CIB now or after the dampening.
     fn set_value(&mut self, from: &str, name: &str, host: &str, change: &Change, clocks: Clocks) {
-        let Some(attribute) = self.table.0.get_mut(name) else { return };
-        let new = || Value { host: host.to_owned(), ..Value::default() };
-        let value = attribute.values.entry(key(host)).or_insert_with(new);
-        value.is_remote |= change.is_remote;
-        if is_equal(value.current.as_deref(), change.value.as_deref()) {
-            return;
-        }
-        let old = std::mem::replace(&mut value.current, change.value.clone());
-        value.is_unconfirmed = false;
         // values in a table have no task, and do not say who has set them
-        value.is_foreign = change.task.is_some() && !from.eq_ignore_ascii_case(host);
-        let delay = match attribute.dampening {
-            Duration::ZERO => "no".to_owned(),
-            dampening => format_millis(dampening.as_millis() as u64),
-        };
-        if !attribute.dampening.is_zero() {
-            attribute.due.get_or_insert(clocks.now + attribute.dampening);
+        let source = if change.task.is_some() { Source::Client } else { Source::Table };
+        if source == Source::Client && self.nodes.member(host).is_none() {
+            self.remotes.count_request(host, change.is_remote);
         }
-        let is_waiting = attribute.due.is_some();
+        let setting = self.table.set(name, host, change.value.as_deref(), source, clocks.now);
+        let Some(value) = self.table.value_mut(name, host) else { return };
+        value.is_remote |= change.is_remote || self.remotes.has(host);
+        let Setting::Changed(old) = setting else {
+            if source == Source::Client && value.set_user(change.user.as_deref(), false) {
+                self.write_or_elect(name, host, clocks);
+            }
+            return;
+        };
+        value.set_user(change.user.as_deref(), true);
+        value.is_unconfirmed = false;
+        value.is_foreign = source == Source::Client && !from.eq_ignore_ascii_case(host);
+        let delay = match self.table.attribute(name).map(|attribute| attribute.dampening()) {
+            None | Some(Duration::ZERO) => "no".to_owned(),
+            Some(dampening) => format_millis(dampening.as_millis() as u64),
+        };
         let (old, new) = (old.as_deref().unwrap_or("(unset)"), change.value.as_deref().unwrap_or("(unset)"));
         let text = format!("Setting {name}[{host}]: {old} -> {new} | from {from} with {delay} write delay");
         self.log(Level::Notice, "update_attr_on_host", text);
         if self.is_local_node(host) {
             self.back_up(name);
         }
-        if !is_waiting {
-            self.write_or_elect(name, clocks);
-        }
+        self.write_or_elect(name, host, clocks);
     }
 
     /// Applies the values in another member's table. For the local node, its own values win, except for unconfirmed
-    /// ones from before a restart. Sends all members those that differ, and those that the writer lacks.
+    /// ones from before a restart. For a remote node, the newer ones win. Sends all members the local node's values that
+    /// differ, and what the writer lacks.
     fn handle_sync(&mut self, from: &str, message: &Document, clocks: Clocks) {
         let is_writer = self.check_writer(from, message, clocks);
         if self.is_local_node(from) {
             return;
         }
+        let changes = attributes::changes_in(message);
+        let newer = self.merge_remotes(from, message, &changes, clocks);
         let mut missing = if is_writer { self.own_values() } else { BTreeMap::new() };
-        let mut differing = Vec::new();
-        for change in attributes::changes_in(message) {
+        let mut answer = Vec::new();
+        for change in changes {
             let (Some(name), Some(host)) = (&change.name, &change.host) else { continue };
-            if !self.is_local_node(host) {
+            if self.is_local_node(host) {
+                missing.remove(name);
+                answer.extend(self.defend_own_value(from, name, &change, clocks));
+            } else if !newer.contains(&key(host)) {
                 self.apply_change(from, &change, clocks);
-                continue;
             }
-            missing.remove(name);
-            let value = self.table.value(name, host);
-            let current = value.and_then(|value| value.current.clone());
-            if is_equal(current.as_deref(), change.value.as_deref()) || value.is_some_and(|value| value.is_unconfirmed)
-            {
-                self.apply_change(from, &change, clocks);
-                continue;
-            }
-            let received = change.value.as_deref().unwrap_or("(unset)").to_owned();
-            let local = current.as_deref().unwrap_or("(unset)");
-            let text = format!("{name}[{host}]: local value '{local}' takes priority over '{received}' from {from}");
-            self.log(Level::Notice, "update_attr_on_host", text);
-            // the attribute's settings are those of the others
-            self.apply_change(from, &Change { value: current.clone(), ..change.clone() }, clocks);
-            differing.push(Change { value: current, ..change });
         }
         if is_writer {
             self.confirm_own_values();
         }
-        differing.extend(missing.into_values());
-        if !differing.is_empty() {
-            self.send(None, attributes::sync_response(&differing, false));
+        let is_sent = |host: &str| is_writer && newer.contains(host);
+        answer.extend(self.table.changes(is_sent));
+        // without this flag, the reference's writer would wait for the dampening
+        answer.extend(missing.into_values().map(|change| Change { is_forced: true, ..change }));
+        let revisions = self.remotes.revisions(is_sent);
+        if !answer.is_empty() || !revisions.is_empty() {
+            let mut message = attributes::sync_response(&answer, false);
+            attributes::add_revisions(&mut message, &revisions);
+            self.send(None, message);
         }
+    }
+
+    /// Removes the values of remote nodes that another member's newer table lacks. Returns the [`key`] of the remote nodes
+    /// for which the local table is newer.
+    fn merge_remotes(
+        &mut self,
+        from: &str,
+        message: &Document,
+        changes: &[Change],
+        clocks: Clocks,
+    ) -> BTreeSet<String> {
+        let Some(mut revisions) = attributes::revisions_in(message) else {
+            // each value has needed a request. Without a count, a new member's table would seem newer
+            let hosts = changes.iter().filter(|change| change.is_remote).filter_map(|change| change.host.as_deref());
+            let unknown: Vec<&str> = hosts.filter(|host| !self.remotes.has(host)).collect();
+            unknown.into_iter().for_each(|host| self.remotes.count_request(host, true));
+            return BTreeSet::new();
+        };
+        revisions.retain(|host, _| self.nodes.member(host).is_none());
+        let Comparison { theirs, ours } = self.remotes.merge(&revisions);
+        let place = |change: &Change| (change.name.clone(), change.host.as_deref().map(key));
+        let sent: BTreeSet<_> = changes.iter().map(place).collect();
+        for outdated in self.table.changes(|host| theirs.contains(host)) {
+            if !sent.contains(&place(&outdated)) {
+                self.apply_change(from, &Change { value: None, ..outdated }, clocks);
+            }
+        }
+        ours
+    }
+
+    /// Applies another table's value for the local node if it is equal, or if the local one is unconfirmed. Otherwise,
+    /// returns the local value for the other members.
+    fn defend_own_value(&mut self, from: &str, name: &str, change: &Change, clocks: Clocks) -> Option<Change> {
+        let host = self.own.name.clone();
+        let value = self.table.value(name, &host);
+        let current = value.and_then(Value::current).map(str::to_owned);
+        if is_equal(current.as_deref(), change.value.as_deref()) || value.is_some_and(|value| value.is_unconfirmed) {
+            self.apply_change(from, change, clocks);
+            return None;
+        }
+        let user = value.and_then(|value| value.user.clone());
+        let (local, received) = (current.as_deref().unwrap_or("(unset)"), change.value.as_deref().unwrap_or("(unset)"));
+        let text = format!("{name}[{host}]: local value '{local}' takes priority over '{received}' from {from}");
+        self.log(Level::Notice, "update_attr_on_host", text);
+        // the attribute's settings are those of the others
+        let own = Change { value: current, user, ..change.clone() };
+        self.apply_change(from, &own, clocks);
+        Some(own)
     }
 
     /// Returns the local node's values by name, except for those that others have just received after a restart.
     fn own_values(&self) -> BTreeMap<String, Change> {
         let host = &self.own.name;
         let is_unconfirmed = |name: &str| self.table.value(name, host).is_some_and(|value| value.is_unconfirmed);
-        let values = self.table.changes(Some(host)).into_iter();
+        let values = self.table.changes_of(host).into_iter();
         let named = values.filter_map(|change| Some((change.name.clone()?, change)));
         named.filter(|(name, _)| !is_unconfirmed(name)).collect()
     }
 
     /// Ends the phase after a restart in which a writer's values for the local node have precedence over the recovered ones.
     pub(crate) fn confirm_own_values(&mut self) {
-        let own = key(&self.own.name);
-        let values = self.table.0.values_mut().filter_map(|attribute| attribute.values.get_mut(&own));
-        values.for_each(|value| value.is_unconfirmed = false);
+        self.table.values_mut().for_each(|(_, value)| value.is_unconfirmed = false);
     }
 
-    /// Stores the values that a restarted daemon has read from its backup or from the CIB. They count as being in the
-    /// CIB, and those of the local node as unconfirmed.
-    pub(crate) fn use_recovered_values(&mut self, recovered: &[Change]) {
+    /// Stores the values that a restarted daemon has read from its backup or from the CIB. Those of the local node count as
+    /// unconfirmed.
+    pub(crate) fn use_recovered_values(&mut self, recovered: &[Change], clocks: Clocks) {
         for change in recovered {
             let (Some(name), Some(host)) = (&change.name, &change.host) else { continue };
             let is_unconfirmed = self.is_local_node(host);
-            let attribute = self.table.0.entry(name.clone()).or_insert_with(|| Attribute::new(change));
-            let (current, stored) = (change.value.clone(), change.value.clone());
-            let value = Value { host: host.clone(), current, stored, is_unconfirmed, ..Value::default() };
-            attribute.values.insert(key(host), value);
+            self.table.add(name, change);
+            self.table.set(name, host, change.value.as_deref(), Source::Table, clocks.now);
+            if let Some(value) = self.table.value_mut(name, host) {
+                value.set_user(change.user.as_deref(), true);
+                value.is_unconfirmed = is_unconfirmed;
+                value.is_foreign = false;
+            }
         }
+        // the CIB has most of them
+        self.outbox.invalidate();
     }
 
     /// Stores the values that another member has read from its backup or from the CIB after a restart. If this daemon
     /// knows newer ones, sends corrections to all, unless another member is the writer.
-    fn handle_recovered(&mut self, from: &str, message: &Document) {
+    fn handle_recovered(&mut self, from: &str, message: &Document, clocks: Clocks) {
         if self.is_local_node(from) {
             return;
         }
@@ -264,10 +329,10 @@ impl Attributes {
         self.log(Level::Notice, "attrd_peer_sync_response", text);
         let is_from_backup = attributes::is_from_backup(message);
         let mut known = self.take_known_values(from, is_from_backup);
-        self.use_recovered_values(&recovered);
+        self.use_recovered_values(&recovered, clocks);
         known.retain(|change| {
-            let value = change.name.as_deref().and_then(|name| self.table.value(name, from));
-            !is_equal(value.and_then(|value| value.current.as_deref()), change.value.as_deref())
+            let value = change.name.as_deref().and_then(|name| self.table.current(name, from));
+            !is_equal(value, change.value.as_deref())
         });
         if self.writer.is_none() || self.is_writer() {
             self.broadcast(known, attributes::correction);
@@ -278,8 +343,7 @@ impl Attributes {
     /// not replace such a value.
     fn mark_fresh(&mut self, change: &Change) {
         let is_own = change.host.as_deref().is_none_or(|host| self.is_local_node(host));
-        let attribute = change.name.as_ref().and_then(|name| self.table.0.get_mut(name));
-        if let Some(value) = attribute.and_then(|attribute| attribute.values.get_mut(&key(&self.own.name))) {
+        if let Some(value) = change.name.as_ref().and_then(|name| self.table.value_mut(name, &self.own.name)) {
             value.is_fresh |= is_own && change.task != Some(Task::UpdateDelay);
         }
     }
@@ -292,8 +356,12 @@ impl Attributes {
             return self.apply_change(from, &change, clocks);
         };
         let is_replaced = self.sent.contains_key(&(name.clone(), key(host)));
-        if !is_replaced && !is_equal(fresh.current.as_deref(), change.value.as_deref()) {
-            self.send_changes(vec![Change { value: fresh.current.clone(), ..change }]);
+        if !is_replaced && !is_equal(fresh.current(), change.value.as_deref()) {
+            self.send_changes(vec![Change {
+                value: fresh.current().map(str::to_owned),
+                user: fresh.user.clone(),
+                ..change
+            }]);
         }
     }
 
@@ -302,9 +370,9 @@ impl Attributes {
     ///
     /// A backup can only have missed changes by other nodes. The rest may be newer there, if this daemon was in another partition.
     fn take_known_values(&mut self, host: &str, has_backup: bool) -> Vec<Change> {
-        let former = self.former.remove(&key(host)).unwrap_or_default().into_iter();
+        let former = self.former.remove(&key(host)).into_iter().flat_map(|former| former.values);
         let former = former.filter(|value| value.is_foreign || !has_backup).map(|value| value.update);
-        let mut later = self.table.changes(Some(host));
+        let mut later = self.table.changes_of(host);
         later.retain(|change| change.name.as_deref() != Some(PROTOCOL_ATTRIBUTE));
         let later = later.into_iter().map(|change| Change { task: Some(Task::Update), ..change });
         let named = former.chain(later).filter_map(|change| Some((change.name.clone()?, change)));
@@ -321,15 +389,4 @@ impl Attributes {
             }
         }
     }
-
-    /// Returns whether clients may create another attribute.
-    pub(crate) fn has_room_for(&self, name: &str) -> bool {
-        name == PROTOCOL_ATTRIBUTE || self.table.0.len() < ATTRIBUTES_MAX || self.table.0.contains_key(name)
-    }
-}
-
-/// Returns the dampening in a message, or `None` if it has no valid one.
-fn parse_dampening(change: &Change) -> Option<Duration> {
-    let millis = parse_millis(change.dampening.as_deref()?)?;
-    Some(Duration::from_millis(u64::try_from(millis).ok()?).min(DAMPENING_MAX))
 }

@@ -1,17 +1,43 @@
 //! Requests of clients.
+//!
+//! The reference's tools take every reply for a success. A request that the reference would carry out and this daemon does not is
+//! therefore refused by ending the connection.
 
 use crate::{
     Attributes,
-    table::{NAME_MAX, VALUE_MAX, key},
+    cib::{self, Pair},
+    nodes::Target,
+    outbox::Need,
+    table::{Attribute, key},
 };
 use core_messages::{
     DAEMON_USER, acting_user,
-    attributes::{self, ACK, Change, Failures, NACK, Task},
+    attributes::{self, ACK, Change, Failures, NACK, Task, is_used_by_cluster},
+    cib::Command,
+    is_privileged,
 };
 use core_types::Level;
 use core_values::evaluate_increment;
 use core_xml::Document;
 use regex::Regex;
+use std::time::Duration;
+
+/// Size of all values in bytes up to which clients can add more. The table must fit into one message of 64 MiB, together with
+/// the cluster's own attributes and removed values.
+const TABLE_MAX: usize = 40 << 20;
+
+/// Why an update is not carried out.
+#[derive(Clone, Debug, thiserror::Error)]
+enum Mistake {
+    #[error("it names neither an attribute nor a regular expression")]
+    NoName,
+    #[error("attribute {0} does not exist")]
+    Unknown(String),
+    #[error("the regular expression '{0}' is invalid or not supported")]
+    Pattern(String),
+    #[error("there is no room for {0:.100}: all values together may have {TABLE_MAX} bytes")]
+    Full(String),
+}
 
 /// What an increment starts with, such as `value++` or `value+=5`.
 const INCREMENT: &str = "value";
@@ -24,17 +50,50 @@ fn changed_value(change: &Change) -> Option<(String, String)> {
 }
 
 impl Attributes {
-    /// Handles a request of a client that runs as `user`. Returns the reply. An acknowledgement means that the request was
-    /// received, not that it is done.
-    pub fn handle_request(&mut self, user: &str, message: &Document) -> Document {
-        match Task::of(message) {
-            Ok(Task::Update | Task::UpdateBoth | Task::UpdateDelay) => {
-                if let Err(reason) = self.request_update(user, message) {
-                    self.log(Level::Warning, "attrd_client_update", format!("Ignoring update request: {reason}"));
-                }
+    /// Returns the command that must succeed before a request of a client that runs as `user` is passed to
+    /// [`Attributes::handle_request`]. It tries the changes under the user's access rules. `None` if there is nothing to check.
+    #[must_use]
+    pub fn access_check(&self, user: &str, message: &Document) -> Option<Command> {
+        let user = acting_user(DAEMON_USER, user, attributes::user_of(message));
+        if is_privileged(user) {
+            return None;
+        }
+        let changes = match Task::of(message).ok()? {
+            Task::Update | Task::UpdateBoth | Task::UpdateDelay => self.changes_of_request(message).ok()?,
+            Task::ClearFailure => self.removals_of(&Failures::of(message)),
+            Task::RemovePeer => self.table.changes_of(&self.node_to_remove(message)?),
+            Task::Query | Task::Refresh | Task::Sync | Task::SyncResponse | Task::Flush => return None,
+        };
+        let mut pairs = Vec::new();
+        for change in &changes {
+            let Some(name) = &change.name else { continue };
+            let new = Attribute::new(change);
+            let attribute = self.table.attribute(name).unwrap_or(&new);
+            for host in self.hosts_of(name, change) {
+                let target = Target { id: self.nodes.id_of(&host, true).unwrap_or(host), new_name: None };
+                pairs.push(Pair::new(target, name, attribute, change.value.as_deref()));
             }
+        }
+        (!pairs.is_empty()).then(|| cib::try_write(pairs, user))
+    }
+
+    /// Handles a request of a client that runs as `user`, after its [`Attributes::access_check`]. Returns the reply. An
+    /// acknowledgement means that the request was received, not that it is done. `None` refuses it: end the connection.
+    pub fn handle_request(&mut self, user: &str, message: &Document) -> Option<Document> {
+        const FUNCTION: &str = "attrd_client_update";
+        match Task::of(message) {
+            Ok(Task::Update | Task::UpdateBoth | Task::UpdateDelay) => match self.request_update(user, message) {
+                Ok(()) => {}
+                Err(mistake @ (Mistake::NoName | Mistake::Unknown(_))) => {
+                    self.log(Level::Warning, FUNCTION, format!("Ignoring update request: {mistake}"));
+                }
+                Err(mistake @ (Mistake::Pattern(_) | Mistake::Full(_))) => {
+                    self.log(Level::Error, FUNCTION, format!("Refusing update request: {mistake}"));
+                    return None;
+                }
+            },
             Ok(Task::ClearFailure) => {
-                let failures = Failures::of(message);
+                let failures = Failures { user: None, ..Failures::of(message) };
                 if self.min_protocol_version() >= attributes::CLEARS_FAILURES {
                     self.send(None, failures.document());
                 } else {
@@ -45,37 +104,62 @@ impl Attributes {
             Ok(Task::RemovePeer) => self.request_removal(message),
             Ok(Task::Refresh) => {
                 self.log(Level::Info, "attrd_client_refresh", "Updating all attributes");
-                let names: Vec<String> = self.table.0.keys().cloned().collect();
-                names.iter().for_each(|name| self.write_attribute(name, true));
+                for name in self.table.due_until(Duration::MAX) {
+                    self.table.release(&name);
+                }
+                self.queue_all(Need::Always);
             }
-            Ok(Task::Query) => return self.answer_query(message),
+            Ok(Task::Query) => return Some(self.answer_query(message)),
             Ok(Task::Sync | Task::SyncResponse | Task::Flush) | Err(_) => {
                 let task = message.attribute(message.root(), "task").unwrap_or_default();
                 self.log(Level::Error, "handle_unknown_request", format!("Unknown IPC request '{task}'"));
-                return NACK.document();
+                return Some(NACK.document());
             }
         }
-        ACK.document()
+        Some(ACK.document())
     }
 
-    /// Sends the changes in a request to all members. If one of them is invalid, sends none.
-    fn request_update(&mut self, user: &str, message: &Document) -> Result<(), String> {
+    /// Returns the changes in an update: one for each attribute that a pattern matches, and with this node as the default.
+    fn changes_of_request(&self, message: &Document) -> Result<Vec<Change>, Mistake> {
         let mut changes = Vec::new();
         for mut change in attributes::changes_in(message) {
-            change.user = Some(acting_user(DAEMON_USER, user, change.user.as_deref()).to_owned());
-            if change.value.as_ref().is_some_and(|value| value.len() > VALUE_MAX) {
-                let name = change.name.or(change.pattern).unwrap_or_default();
-                return Err(format!("the value of {name:.NAME_MAX$} has more than {VALUE_MAX} bytes"));
-            }
+            // access rules were checked before
+            change.user = Some(DAEMON_USER.to_owned());
             match (&change.name, change.pattern.take()) {
-                (Some(_), _) => changes.push(self.validate_and_complete(change)?),
-                (None, Some(pattern)) => {
-                    let regex =
-                        Regex::new(&pattern).map_err(|_| format!("'{pattern}' is no valid regular expression"))?;
-                    let names = self.table.0.keys().filter(|name| regex.is_match(name));
-                    changes.extend(names.map(|name| Change { name: Some(name.clone()), ..change.clone() }));
+                (Some(name), _) if change.task == Some(Task::UpdateDelay) && self.table.attribute(name).is_none() => {
+                    return Err(Mistake::Unknown(name.clone()));
                 }
-                (None, None) => return Err("it names neither an attribute nor a regular expression".to_owned()),
+                (Some(_), _) => changes.push(self.complete(change)),
+                (None, Some(pattern)) => {
+                    let regex = Regex::new(&pattern).map_err(|_| Mistake::Pattern(pattern))?;
+                    let names = self.table.names("").filter(|name| regex.is_match(name));
+                    let mut size = 0;
+                    for name in names {
+                        size += change.value.as_ref().map_or(0, String::len);
+                        if size > TABLE_MAX {
+                            return Err(Mistake::Full(name.clone()));
+                        }
+                        changes.push(Change { name: Some(name.clone()), ..change.clone() });
+                    }
+                }
+                (None, None) => return Err(Mistake::NoName),
+            }
+        }
+        Ok(changes)
+    }
+
+    /// Sends the changes in a request to all members. If one of them is invalid or has no room, sends none. There is always
+    /// room for the cluster's own attributes, and for values that do not grow.
+    fn request_update(&mut self, user: &str, message: &Document) -> Result<(), Mistake> {
+        let changes = self.changes_of_request(message)?;
+        let mut size = self.table.size();
+        for change in changes.iter().filter(|change| change.task != Some(Task::UpdateDelay)) {
+            let Some(name) = &change.name else { continue };
+            let growth: usize =
+                self.hosts_of(name, change).iter().map(|host| self.table.growth(name, host, change)).sum();
+            size += growth;
+            if growth > 0 && size > TABLE_MAX && !(is_privileged(user) && is_used_by_cluster(name)) {
+                return Err(Mistake::Full(name.clone()));
             }
         }
         self.send_changes(changes);
@@ -93,32 +177,21 @@ impl Attributes {
         self.broadcast(changes, attributes::update);
     }
 
-    /// Returns a client's change with this node as the default, and with an increment such as `value++` evaluated. An
-    /// error is the reason to refuse it: a limit is exceeded, or the attribute is missing.
-    fn validate_and_complete(&mut self, mut change: Change) -> Result<Change, String> {
+    /// Returns a client's change with this node as the default, and with an increment such as `value++` evaluated.
+    fn complete(&self, mut change: Change) -> Change {
         let name = change.name.clone().unwrap_or_default();
-        if name.is_empty() || name.len() > NAME_MAX {
-            return Err(format!("the attribute's name has {} bytes, 1 to {NAME_MAX} are allowed", name.len()));
-        }
-        if change.task == Some(Task::UpdateDelay) && !self.table.0.contains_key(&name) {
-            return Err(format!("attribute {name} does not exist"));
-        }
-        if !self.has_room_for(&name) {
-            return Err(format!("there is no room for another attribute {name}"));
-        }
         if change.host.is_none() {
             (change.host, change.host_id) = (Some(self.own.name.clone()), Some(self.own.node));
         }
         let host = change.host.as_deref().unwrap_or_default();
-        let known = || self.table.value(&name, host).and_then(|value| value.current.as_deref());
         let old = match self.sent.get(&(name.clone(), key(host))) {
             Some((_, value)) => value.as_deref(),
-            None => known(),
+            None => self.table.current(&name, host),
         };
         if let Some(sum) = change.value.as_deref().and_then(|value| evaluate_increment(INCREMENT, old, value)) {
             change.value = Some(sum);
         }
-        Ok(change)
+        change
     }
 
     /// Stops tracking a change that this daemon sent, once the group has delivered it. Ignores changes of other
@@ -133,13 +206,15 @@ impl Attributes {
         }
     }
 
+    /// Returns the name of the node whose values a client wants to remove.
+    fn node_to_remove(&self, message: &Document) -> Option<String> {
+        let by_id = || self.nodes.name_of(attributes::host_id_of(message)?);
+        attributes::host_of(message).or_else(by_id).map(str::to_owned)
+    }
+
     /// Sends a client's request to remove all values of a node to all members.
     fn request_removal(&mut self, message: &Document) {
-        let by_id = || {
-            let id = attributes::host_id_of(message)?;
-            Some(self.members.iter().find(|member| member.node == id)?.name.clone())
-        };
-        match attributes::host_of(message).map(str::to_owned).or_else(by_id) {
+        match self.node_to_remove(message) {
             Some(host) => self.send(None, attributes::command(Task::RemovePeer, Some(&host))),
             None => {
                 let text = "Ignoring request to remove all peer values without specifying peer";
@@ -158,11 +233,9 @@ impl Attributes {
             host if host.eq_ignore_ascii_case("localhost") => self.own.name.as_str(),
             host => host,
         });
-        let values = self.table.0.get(name).map(|attribute| match host {
-            Some(host) => {
-                vec![(host.to_owned(), attribute.values.get(&key(host)).and_then(|value| value.current.clone()))]
-            }
-            None => attribute.values.values().map(|value| (value.host.clone(), value.current.clone())).collect(),
+        let values = self.table.attribute(name).map(|attribute| match host {
+            Some(host) => vec![(host.to_owned(), self.table.current(name, host).map(str::to_owned))],
+            None => attribute.values().map(|value| (value.host.clone(), value.current().map(str::to_owned))).collect(),
         });
         attributes::reply(name, values.as_ref())
     }

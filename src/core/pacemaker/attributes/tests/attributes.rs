@@ -2,7 +2,10 @@
 
 mod group;
 
-use core_messages::attributes::{Change, Failures, Task};
+use core_messages::{
+    attributes::{Change, Failures, Task},
+    cib::Operation,
+};
 use group::{Group, update};
 
 #[test]
@@ -42,43 +45,11 @@ fn an_increment_right_after_a_new_dampening_adds_to_the_value() {
 }
 
 #[test]
-fn a_pattern_cannot_set_a_value_beyond_the_limit() {
-    let mut group = Group::new(1);
-    group.request(0, &update("color", "red"));
-    for (length, expected) in [((64 << 10) + 1, "red".len()), (64 << 10, 64 << 10)] {
-        group.request(0, &Change { name: None, pattern: Some("^c".to_owned()), ..update("", &"x".repeat(length)) });
-        assert_eq!(group.values("color", "n1")[0].len(), expected);
-    }
-}
-
-#[test]
 fn private_values_stay_out_of_the_cib() {
     let mut group = Group::new(2);
     group.request(0, &Change { is_private: true, ..update("secret", "1") });
     assert_eq!(group.values("secret", "n1"), ["1", "1"]);
     assert_eq!(group.stored("n1", "secret"), None);
-}
-
-#[test]
-fn dampening_ends_although_the_value_changes_all_the_time() {
-    let mut group = Group::new(2);
-    let both = |value: &str| Change {
-        task: Some(Task::UpdateBoth),
-        dampening: Some("5s".to_owned()),
-        ..update("load", value)
-    };
-    group.request(0, &both("0"));
-    for second in 1..=5 {
-        assert_eq!(group.stored("n1", "load"), None);
-        group.pass_seconds(1);
-        group.request(0, &both(&second.to_string()));
-    }
-    group.pass_seconds(1);
-    assert!(group.stored("n1", "load").is_some_and(|value| value != "0"));
-    let delay = Change { task: Some(Task::UpdateDelay), dampening: Some("0".to_owned()), ..update("load", "") };
-    group.request(0, &both("9"));
-    group.request(0, &delay);
-    assert_eq!(group.stored("n1", "load"), Some("9"));
 }
 
 #[test]
@@ -118,6 +89,21 @@ fn a_new_writer_writes_what_the_old_one_has_not() {
         assert_eq!(group.stored(&name, "a"), Some("1"), "{dampening}");
         assert_eq!(group.writers().len(), 1);
     }
+}
+
+#[test]
+fn the_last_write_of_a_former_writer_does_not_stay_if_it_is_outdated() {
+    let mut group = Group::new(2);
+    let writer = group.writers()[0];
+    let other = 1 - writer;
+    group.post(other, &update("a", "old"));
+    group.deliver_messages();
+    group.kill(writer);
+    group.post(other, &update("a", "new"));
+    group.deliver_messages();
+    group.delay_first_write();
+    group.run_until_idle();
+    assert_eq!(group.stored(group.name(other), "a"), Some("new"));
 }
 
 /// The DC removes the attributes of a node whose controller ended.
@@ -287,17 +273,67 @@ fn a_crash_right_after_the_start_brings_no_old_values_back() {
 fn a_value_that_returns_from_before_the_start_is_removed() {
     let mut group = Group::new(2);
     group.request(0, &update("a", "1"));
-    let pair = "<nvpair id='status-1-old' name='old' value='2'/>";
+    let status = group.status().replacen("<nvpair", "<nvpair id='status-1-old' name='old' value='2'/><nvpair", 1);
+    group.administer(Operation::Replace, "status", &status);
+    group.run_until_idle();
+    assert_eq!(group.names_in_cib("n1"), ["old", "a"]);
+    group.pass_seconds(6);
+    assert_eq!(group.names_in_cib("n1"), ["a"]);
+}
+
+/// `crm_attribute` does so if the attribute daemon does not answer.
+#[test]
+fn a_value_that_a_client_has_written_to_the_cib_stays() {
+    let mut group = Group::new(2);
+    let pair = "<nvpair id='status-1-standby' name='standby' value='on'/>";
     group.modify_state(&format!(
         "<node_state id='1'><transient_attributes id='1'><instance_attributes id='status-1'>{pair}\
          </instance_attributes></transient_attributes></node_state>"
     ));
-    group.set_online("n1", false);
-    group.set_online("n1", true);
+    group.set_online("n2", false);
+    group.administer(Operation::Replace, "status", &group.status());
+    group.pass_seconds(10);
+    assert_eq!(group.names_in_cib("n1"), ["standby"]);
+}
+
+#[test]
+fn a_resource_id_is_no_pattern() {
+    let mut group = Group::new(1);
+    for name in ["fail-count-db.1#start_0", "fail-count-dbx1#start_0"] {
+        group.request(0, &update(name, "1"));
+    }
+    group.clear(0, &Failures { resource: Some("db.1".to_owned()), ..Failures::default() });
+    assert_eq!(group.names_in_cib("n1"), ["fail-count-dbx1#start_0"]);
+}
+
+#[test]
+fn each_change_sends_one_alert_also_if_the_writer_changes() {
+    let mut group = Group::new(3);
+    let writer = group.writers()[0];
+    let (one, other) = ((writer + 1) % 3, (writer + 2) % 3);
+    group.request(one, &update("a", "1"));
+    group.freeze(writer, true);
+    group.request(other, &update("a", "2"));
+    group.kill(writer);
     group.run_until_idle();
-    assert_eq!(group.names_in_cib("n1"), ["a", "old"]);
-    group.pass_seconds(6);
-    assert_eq!(group.names_in_cib("n1"), ["a"]);
+    group.ask(one, "<m task='refresh'/>");
+    group.run_until_idle();
+    let values: Vec<_> = group.take_alerts().into_iter().filter_map(|alert| alert.value).collect();
+    assert_eq!(values, ["1", "2"]);
+}
+
+#[test]
+fn an_election_ends_although_a_member_is_frozen() {
+    let mut group = Group::new(3);
+    let writer = group.writers()[0];
+    let (one, other) = ((writer + 1) % 3, (writer + 2) % 3);
+    group.freeze(other, true);
+    group.kill(writer);
+    group.request(one, &update("a", "1"));
+    group.pass_seconds(119);
+    assert_eq!(group.stored(group.name(one), "a"), None);
+    group.pass_seconds(2);
+    assert_eq!(group.stored(group.name(one), "a"), Some("1"));
 }
 
 /// A restarted CIB manager has no status.
@@ -361,8 +397,6 @@ fn invalid_requests_are_refused_and_answered() {
         Change { name: None, ..update("", "1") },
         Change { name: None, pattern: Some("(".to_owned()), ..update("", "1") },
         Change { task: Some(Task::UpdateDelay), dampening: Some("1".to_owned()), ..update("unknown", "") },
-        update(&"n".repeat(5000), "1"),
-        update("a", &"v".repeat(100_000)),
     ] {
         group.request(0, &change);
     }

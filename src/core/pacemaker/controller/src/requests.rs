@@ -113,6 +113,7 @@ impl Controller {
             resource: Some(resource.clone()),
             operation: operation.map(str::to_owned),
             interval: (interval > 0).then(|| format!("{interval}ms")),
+            user: None,
             is_remote: message.attribute(data, "router_node").is_some(),
         };
         let key = operation.map(|operation| operation_key(&resource, operation, interval));

@@ -2,6 +2,7 @@
 
 use crate::{cib::Acknowledgement, set_attributes, set_root_attributes};
 use core_xml::{Document, NodeId};
+use std::collections::BTreeMap;
 
 /// Name of the daemon's socket and CPG group, and type of its messages.
 pub const NAME: &str = "attrd";
@@ -17,6 +18,15 @@ pub const FAIL_COUNT: &str = "fail-count-";
 pub const LAST_FAILURE: &str = "last-failure-";
 /// Private attribute with which each daemon announces its [`PROTOCOL`].
 pub const PROTOCOL_ATTRIBUTE: &str = "#attrd-protocol";
+/// Attribute with the feature set of a node's controller. The writer writes it after the node's other values.
+pub const FEATURE_SET_ATTRIBUTE: &str = "#feature-set";
+
+/// Returns whether the controller or the scheduler gives an attribute a meaning.
+#[must_use]
+pub fn is_used_by_cluster(name: &str) -> bool {
+    ["#", FAIL_COUNT, LAST_FAILURE, "master-"].iter().any(|prefix| name.starts_with(prefix))
+        || matches!(name, "shutdown" | "terminate" | "standby" | "maintenance" | "probe_complete")
+}
 
 /// Acknowledges a request. The daemon has not handled it yet.
 pub const ACK: Acknowledgement = Acknowledgement {
@@ -55,6 +65,8 @@ const INTERVAL: &str = "attr_clear_interval";
 const IS_RECOVERED: &str = "attr_is_recovered";
 /// Marks recovered values that are from a backup.
 const IS_RESTORED: &str = "attr_is_restored";
+/// The [`Revisions`] of a table, as `name=count` with spaces between. Only Systole's daemons use it.
+const REVISIONS: &str = "attr_revisions";
 /// Element for one of several changes.
 const CHANGE: &str = "op";
 /// Element for the value of a node in the reply to a query.
@@ -233,6 +245,22 @@ pub fn sync_response(values: &[Change], is_recovered: bool) -> Document {
     message
 }
 
+/// The number of requests that a daemon has seen about each remote node, by its name in lower case.
+pub type Revisions = BTreeMap<String, u64>;
+
+/// Adds counts to a [`sync_response`]. It must have all values of these nodes.
+pub fn add_revisions(message: &mut Document, revisions: &Revisions) {
+    let words: Vec<String> = revisions.iter().map(|(host, count)| format!("{host}={count}")).collect();
+    set_root_attributes(message, &[(REVISIONS, Some(&words.join(" ")))]);
+}
+
+/// Returns the counts in a [`sync_response`]. `None` if it is from the reference's daemon.
+#[must_use]
+pub fn revisions_in(message: &Document) -> Option<Revisions> {
+    let words = message.attribute(message.root(), REVISIONS)?.split(' ').filter_map(|word| word.rsplit_once('='));
+    Some(words.filter_map(|(host, count)| Some((host.to_owned(), count.parse().ok()?))).collect())
+}
+
 /// Creates the message with the values of a restarted daemon that are from its backup, not from the CIB.
 #[must_use]
 pub fn values_from_backup(values: &[Change]) -> Document {
@@ -290,6 +318,12 @@ pub fn name_of(message: &Document) -> Option<&str> {
     message.attribute(message.root(), ATTRIBUTE)
 }
 
+/// Returns the user for whom a client sends a message.
+#[must_use]
+pub fn user_of(message: &Document) -> Option<&str> {
+    message.attribute(message.root(), USER)
+}
+
 /// Returns the node that a message names.
 #[must_use]
 pub fn host_of(message: &Document) -> Option<&str> {
@@ -324,6 +358,8 @@ pub struct Failures {
     pub operation: Option<String>,
     /// Interval of the operation, with a unit; `None` for operations that run once.
     pub interval: Option<String>,
+    /// The user whose access rules apply.
+    pub user: Option<String>,
     /// Whether the node runs pacemaker_remote.
     pub is_remote: bool,
 }
@@ -338,6 +374,7 @@ impl Failures {
             resource: attribute(RESOURCE),
             operation: attribute(OPERATION),
             interval: attribute(INTERVAL),
+            user: attribute(USER),
             is_remote: attribute(IS_REMOTE).is_some_and(|value| value != "0"),
         }
     }
@@ -350,6 +387,7 @@ impl Failures {
             (RESOURCE, self.resource.as_deref()),
             (OPERATION, self.operation.as_deref()),
             (INTERVAL, self.interval.as_deref()),
+            (USER, self.user.as_deref()),
             (IS_REMOTE, Some(if self.is_remote { "1" } else { "0" })),
         ];
         set_root_attributes(&mut message, &attributes);

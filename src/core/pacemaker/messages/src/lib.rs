@@ -21,7 +21,7 @@ pub mod launcher;
 pub mod scheduler;
 mod user;
 
-pub use user::{DAEMON_GROUP, DAEMON_USER, acting_user};
+pub use user::{DAEMON_GROUP, DAEMON_USER, acting_user, is_privileged};
 
 /// Sets those attributes of an element that have a value.
 fn set_attributes(message: &mut Document, node: NodeId, attributes: &[(&str, Option<&str>)]) {

@@ -5,11 +5,16 @@ pub const DAEMON_USER: &str = "hacluster";
 /// The group of this user.
 pub const DAEMON_GROUP: &str = "haclient";
 
+/// Returns whether a user is root or the cluster's. No access rules apply to them.
+#[must_use]
+pub fn is_privileged(user: &str) -> bool {
+    matches!(user, "root" | DAEMON_USER)
+}
+
 /// Returns the user whose access rules apply to a request (`pcmk__update_acl_user()`). Only root and the cluster's user may act
 /// for another user, and only if the daemon itself runs as one of them. `own` is the daemon's user, `peer` the client's.
 #[must_use]
 pub fn acting_user<'a>(own: &'a str, peer: &'a str, requested: Option<&'a str>) -> &'a str {
-    let is_privileged = |user: &str| matches!(user, "root" | DAEMON_USER);
     match requested {
         _ if !is_privileged(own) => own,
         Some(requested) if is_privileged(peer) => requested,

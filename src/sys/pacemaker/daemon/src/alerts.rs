@@ -3,21 +3,26 @@
 use crate::{CALL_TIMEOUT, Cib, Connection, Logger};
 use core_alerts::{Alert, Event, Moment, alerts_in};
 use core_messages::{
-    cib::{CallOptions, Command as CibCommand, Operation},
+    cib::{CallOptions, CibError, Command as CibCommand, Operation},
     executor::{self, Command, Welcome},
 };
 use core_types::Level;
 use std::{
-    cell::RefCell,
+    cell::{Cell, RefCell},
     rc::Rc,
     time::{SystemTime, UNIX_EPOCH},
 };
 use tokio::sync::Mutex;
 
+/// Maximum number of alerts that wait for the executor.
+const WAITING_MAX: usize = 10_000;
+
 /// The alerts in the CIB, and the connection to the executor. It is opened for the first alert.
 pub struct Alerts {
     alerts: RefCell<Vec<Alert>>,
     executor: Mutex<Option<(Connection, String)>>,
+    /// Number of alerts that wait for the executor.
+    waiting: Cell<usize>,
     /// Name of the daemon as a client of the executor.
     name: &'static str,
     /// Size of the IPC buffer, in bytes.
@@ -29,21 +34,24 @@ impl Alerts {
     /// Returns an empty list of alerts. `name` is the daemon's, and `buffer` the size of the IPC buffer in bytes.
     #[must_use]
     pub fn new(name: &'static str, buffer: usize, logger: Rc<Logger>) -> Alerts {
-        Alerts { alerts: RefCell::default(), executor: Mutex::default(), name, buffer, logger }
+        Alerts { alerts: RefCell::default(), executor: Mutex::default(), waiting: Cell::new(0), name, buffer, logger }
     }
 
-    /// Replaces the alerts by those in the local CIB. After a failed query there are none.
-    pub async fn read(&self, cib: &Cib) {
+    /// Replaces the alerts by those in the local CIB. Returns false and keeps them if the query fails.
+    pub async fn read(&self, cib: &Cib) -> bool {
         let query = CibCommand {
             operation: Operation::Query.name().to_owned(),
             section: Some(core_alerts::PATH.to_owned()),
             options: CallOptions::XPATH | CallOptions::SCOPE_LOCAL,
             ..CibCommand::default()
         };
-        // an error means that there are none
-        let found = cib.call(query).await.ok().flatten();
+        let found = match cib.call(query).await {
+            Err(rc) if rc != CibError::NotFound.rc() => return false,
+            result => result.ok().flatten(),
+        };
         let alerts = found.map(|found| alerts_in(&found, found.root(), &sys_cib::now()));
         self.alerts.replace(alerts.unwrap_or_default());
+        true
     }
 
     /// Makes the executor run each alert agent that is configured for an event. Logs failures.
@@ -59,7 +67,10 @@ impl Alerts {
             );
             let variables = alert.variables(event, at, |format| sys_os::format_time(format, at.seconds));
             let command = Command::alert(Some(&alert.id), Some(&alert.path), alert.timeout, variables);
-            if !self.call(&command).await {
+            let waiting = self.waiting.replace(self.waiting.get() + 1);
+            let is_accepted = waiting < WAITING_MAX && self.call(&command).await;
+            self.waiting.set(self.waiting.get() - 1);
+            if !is_accepted {
                 self.logger.log(Level::Error, "exec_alert_list", &format!("Could not execute alert {}", alert.id));
             }
         }

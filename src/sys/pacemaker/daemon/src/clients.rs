@@ -136,6 +136,11 @@ impl Connections {
         clients.len()
     }
 
+    /// Ends a client's connection. Its further requests are not handled.
+    pub fn disconnect(&self, id: ClientId) {
+        self.with_client(id, Client::end);
+    }
+
     /// Returns a new client id, also for clients that are not in this set.
     pub fn next_id(&self) -> ClientId {
         self.last.set(self.last.get() + 1);

@@ -132,6 +132,13 @@ mod tests {
     }
 
     #[test]
+    fn modes_are_octal_and_buffers_are_in_bytes() {
+        let set = with(&[("logfile_mode", "0640"), ("ipc_buffer", "1000000"), ("stderr", "yes"), ("blackbox", "yes")]);
+        assert_eq!((set.log_mode, set.buffer), (Some(0o640), 1_000_000));
+        assert!(set.stderr && set.blackbox);
+    }
+
+    #[test]
     fn the_transport_is_shared_memory_or_sockets() {
         assert_eq!(with(&[("ipc_type", "socket")]).transport, TransportType::Socket);
         let queue = with(&[("ipc_type", "sysv")]);

@@ -3,7 +3,7 @@
 use super::parse_cib_reply;
 use crate::{Cluster, corosync::Delivery, events::Input, mutation::Mutation, part::Part};
 use core_attributes::{
-    Action, Attributes as Machine, Backup, Recovered, delete_own_values, is_relevant, status_queries, values_in_backup,
+    Action, Attributes as Machine, Backup, Recovered, delete_own_values, status_queries, values_in_backup,
 };
 use core_messages::cib::{CallOptions, CibError, Command, Kind, Notification};
 use core_pcmk_ipc::ClientId;
@@ -15,8 +15,8 @@ use std::{collections::BTreeMap, time::Duration};
 enum Purpose {
     /// To remove the node's values before the start.
     Wipe,
-    /// To write this attribute.
-    Write(String),
+    /// To write values.
+    Write,
     /// To delete something.
     Delete,
     /// To read a part of the status.
@@ -35,9 +35,10 @@ pub(crate) struct Attributes {
     calls: BTreeMap<i32, Purpose>,
     /// Results of the queries for the status, while they run.
     status: Option<[Option<Option<Document>>; 2]>,
+    /// Whether the queries for the status wait for the CIB manager's return.
     must_read: bool,
-    /// Attributes that could not be written because the CIB manager is away.
-    unwritten: Vec<String>,
+    /// Whether values could not be written because the CIB manager is away.
+    has_lost_write: bool,
 }
 
 impl Cluster {
@@ -54,15 +55,11 @@ impl Cluster {
             calls: BTreeMap::new(),
             status: None,
             must_read: false,
-            unwritten: Vec::new(),
+            has_lost_write: false,
         });
         if !is_respawned {
             self.nodes[node].backup.clear();
-            self.send_attributes_cib_request(
-                node,
-                Purpose::Wipe,
-                delete_own_values(&self.nodes[node].name).expect("a simple name"),
-            );
+            self.send_attributes_cib_request(node, Purpose::Wipe, delete_own_values(&self.host(node)));
         }
     }
 
@@ -76,8 +73,8 @@ impl Cluster {
     fn send_attributes_cib_request(&mut self, node: usize, purpose: Purpose, mut command: Command) {
         let Some(own) = &mut self.nodes[node].attributes else { return };
         let Some(client) = own.cib else {
-            if let Purpose::Write(name) = purpose {
-                own.unwritten.push(name);
+            if matches!(purpose, Purpose::Write) {
+                own.has_lost_write = true;
                 self.queue_input(None, node, Part::Attributes, Duration::from_millis(10), Input::Retry);
             }
             return;
@@ -94,12 +91,11 @@ impl Cluster {
     pub(super) fn handle_cib_manager_loss(&mut self, node: usize) {
         let Some(own) = &mut self.nodes[node].attributes else { return };
         own.cib = None;
-        own.status = None;
-        own.must_read = true;
+        own.must_read |= own.status.take().is_some();
         let mut has_not_wiped = false;
         for purpose in std::mem::take(&mut own.calls).into_values() {
             match purpose {
-                Purpose::Write(name) => own.unwritten.push(name),
+                Purpose::Write => own.has_lost_write = true,
                 Purpose::Wipe => has_not_wiped = true,
                 _ => {}
             }
@@ -114,9 +110,9 @@ impl Cluster {
     /// status. Schedules another attempt if the CIB manager does not run yet.
     fn reconnect_attributes_to_cib(&mut self, node: usize) {
         let Some(own) = &mut self.nodes[node].attributes else { return };
-        for name in std::mem::take(&mut own.unwritten) {
+        if std::mem::take(&mut own.has_lost_write) {
             self.drive_attributes(node, |machine, clocks| {
-                machine.handle_write_result(&name, Err(CibError::NotConnected.rc()), clocks);
+                machine.handle_write_result(Err(CibError::NotConnected.rc()), clocks);
             });
         }
         let own = &self.nodes[node];
@@ -128,22 +124,22 @@ impl Cluster {
             return self.queue_input(None, node, Part::Attributes, delay, Input::Retry);
         }
         let cib = self.connect_to_cib(node, Part::Attributes, &[Notification::Diff, Notification::Replace]);
-        if let Some(own) = &mut self.nodes[node].attributes {
-            own.cib = Some(cib);
+        let Some(own) = &mut self.nodes[node].attributes else { return };
+        own.cib = Some(cib);
+        if own.must_read {
+            self.query_status_for_attributes(node);
         }
-        self.query_status_for_attributes(node);
+        self.drive_attributes(node, |machine, _| machine.handle_cib_connection());
     }
 
-    /// Queries the CIB for nodes and values for the attribute daemon. If such queries are open or there is no
-    /// connection, they are sent later.
+    /// Queries the CIB for nodes and values for the attribute daemon. If there is no connection, it is done later.
     fn query_status_for_attributes(&mut self, node: usize) {
         let Some(own) = &mut self.nodes[node].attributes else { return };
-        own.must_read = own.status.is_some() || own.cib.is_none();
+        own.must_read = own.cib.is_none();
         if own.must_read {
             return;
         }
         own.status = Some([None, None]);
-        self.drive_attributes(node, |machine, _| machine.begin_status());
         for (index, query) in status_queries().into_iter().enumerate() {
             self.send_attributes_cib_request(node, Purpose::Status(index), query);
         }
@@ -156,7 +152,7 @@ impl Cluster {
         let Some(own) = &mut self.nodes[node].attributes else { return };
         own.machine = Some(Machine::new(host));
         let backlog = std::mem::take(&mut own.backlog);
-        self.drive_attributes(node, |machine, _| machine.start(recovered));
+        self.drive_attributes(node, |machine, clocks| machine.start(recovered, clocks));
         backlog.into_iter().for_each(|input| self.handle_attributes_input(node, input));
         self.handle_attributes_input(node, Input::Outbox);
     }
@@ -192,7 +188,9 @@ impl Cluster {
             Input::Message(_, is_reply, message) if is_reply || Kind::of(&message) == Ok(Kind::Reply) => {
                 self.handle_attributes_cib_reply(node, &message);
             }
-            Input::Message(_, _, message) if is_relevant(&message) => self.query_status_for_attributes(node),
+            Input::Message(_, _, message) => {
+                self.drive_attributes(node, |machine, _| machine.handle_cib_notification(&message));
+            }
             _ => {}
         }
     }
@@ -203,9 +201,9 @@ impl Cluster {
         let Some(own) = &mut self.nodes[node].attributes else { return };
         match own.calls.remove(&call) {
             Some(Purpose::Wipe) => self.start_attributes_machine(node, None),
-            Some(Purpose::Write(name)) => {
+            Some(Purpose::Write) => {
                 self.drive_attributes(node, |machine, clocks| {
-                    machine.handle_write_result(&name, result.map(drop), clocks);
+                    machine.handle_write_result(result.map(drop), clocks);
                 });
             }
             Some(Purpose::Status(index)) => {
@@ -213,13 +211,9 @@ impl Cluster {
                 status[index] = Some(result.ok().flatten());
                 if let [Some(_), Some(_)] = status {
                     let [values, nodes] = own.status.take().unwrap_or_default().map(Option::flatten);
-                    let must_read = own.must_read;
                     self.drive_attributes(node, |machine, clocks| {
                         machine.handle_status(values.as_ref(), nodes.as_ref(), clocks);
                     });
-                    if must_read {
-                        self.query_status_for_attributes(node);
-                    }
                 }
             }
             Some(Purpose::Delete) | None => {}
@@ -251,7 +245,7 @@ impl Cluster {
         for action in actions {
             match action {
                 Action::Send(to, message) => self.multicast(node, Part::Attributes, to, message),
-                Action::Write(name, command) => self.send_attributes_cib_request(node, Purpose::Write(name), command),
+                Action::Write(command) => self.send_attributes_cib_request(node, Purpose::Write, command),
                 Action::Delete(command) => self.send_attributes_cib_request(node, Purpose::Delete, command),
                 Action::ReadStatus => self.query_status_for_attributes(node),
                 Action::Backup(Backup::Replace(text)) => self.nodes[node].backup = text,

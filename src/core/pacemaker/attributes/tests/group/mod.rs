@@ -1,30 +1,37 @@
 //! A group of attribute daemons, and the CIB that they share. The group delivers messages in one order. A partition has its own
 //! order.
+#![allow(dead_code, reason = "each test program uses a part")]
 
 use core_attributes::{
-    Action, Attributes, Backup, Recovered, delete_own_values, is_relevant, own_values_query, status_queries, values_in,
+    Action, Attributes, Backup, Recovered, ValueChange, delete_own_values, own_values_query, status_queries, values_in,
     values_in_backup,
 };
-use core_cib::Cib;
+use core_cib::{Access, Cib, Origin, Request, Versioning};
 use core_messages::{
     attributes::{self, Change, Failures, Task},
-    cib::{CallOptions, Command, Operation},
+    cib::{CLIENT_NAME, CallOptions, CibError, Command, ORIGIN, Operation},
 };
 use core_peers::{Host, election::Clocks};
 use core_xml::{Document, Form, Limits};
 use std::{collections::VecDeque, time::Duration};
-use test_doubles::cib;
+use test_doubles::{AnySchema, cib};
 
 /// Creates a request for a value of the local node.
 pub(crate) fn update(name: &str, value: &str) -> Change {
     Change { task: Some(Task::Update), name: Some(name.to_owned()), value: Some(value.to_owned()), ..Change::default() }
 }
 
+/// Creates a request for a value of the local node and for the attribute's dampening.
+pub(crate) fn dampened(name: &str, value: &str, dampening: &str) -> Change {
+    Change { task: Some(Task::UpdateBoth), dampening: Some(dampening.to_owned()), ..update(name, value) }
+}
+
 enum Event {
     Members(Vec<Host>),
     Message(String, Document),
-    Written(String, bool),
-    CibChanged,
+    Written(Result<(), i32>),
+    Notification(Document),
+    Status,
 }
 
 struct Member {
@@ -35,13 +42,16 @@ struct Member {
     partition: usize,
     backup: String,
     started: Duration,
+    /// Whether the daemon handles no events.
+    is_frozen: bool,
 }
 
 pub(crate) struct Group {
     members: Vec<Member>,
     cib: Cib,
-    /// Changes of the CIB that daemons have requested.
-    writes: VecDeque<(usize, Option<String>, Command)>,
+    /// Changes of the CIB that daemons have requested, and whether they wait for the result.
+    writes: VecDeque<(usize, bool, Command)>,
+    alerts: Vec<ValueChange>,
     now: Duration,
     failures: usize,
 }
@@ -53,6 +63,7 @@ impl Group {
             members: Vec::new(),
             cib: Cib::empty("pacemaker-3.9", 1),
             writes: VecDeque::new(),
+            alerts: Vec::new(),
             now: Duration::from_secs(100),
             failures: 0,
         };
@@ -67,6 +78,7 @@ impl Group {
                 partition: 0,
                 backup: String::new(),
                 started: group.now,
+                is_frozen: false,
             };
             group.members.push(member);
         }
@@ -75,15 +87,8 @@ impl Group {
         group
     }
 
-    fn create_state(&mut self, state: &str) {
-        let data = Document::parse(state, Limits::default()).unwrap();
-        let command = Command {
-            operation: Operation::Create.name().to_owned(),
-            section: Some("status".to_owned()),
-            data: Some(data),
-            ..Command::default()
-        };
-        self.change_cib(&command);
+    pub(crate) fn create_state(&mut self, state: &str) {
+        self.administer(Operation::Create, "status", state);
     }
 
     pub(crate) fn add_remote(&mut self, name: &str) {
@@ -100,11 +105,87 @@ impl Group {
 
     /// Makes a change of the CIB and notifies the daemons, as the CIB manager does.
     fn change_cib(&mut self, command: &Command) -> bool {
-        let Ok(notification) = cib::change(&mut self.cib, command) else { return false };
-        if notification.is_some_and(|notification| is_relevant(&notification)) {
-            self.members.iter_mut().for_each(|member| member.inbox.push_back(Event::CibChanged));
+        self.change_cib_as(command, "cibadmin", "n1").is_ok()
+    }
+
+    /// Makes a client's change of the CIB. Users with access rules have none that allow it.
+    fn change_cib_as(&mut self, command: &Command, client: &str, origin: &str) -> Result<(), i32> {
+        self.check_access(command)?;
+        if let Some(mut notification) = cib::change(&mut self.cib, command).map_err(CibError::rc)? {
+            notification.set_attribute(notification.root(), CLIENT_NAME, client);
+            notification.set_attribute(notification.root(), ORIGIN, origin);
+            self.members
+                .iter_mut()
+                .for_each(|member| member.inbox.push_back(Event::Notification(notification.clone())));
         }
-        true
+        Ok(())
+    }
+
+    /// Tries a change on a copy of the CIB, if its user has access rules.
+    fn check_access(&self, command: &Command) -> Result<(), i32> {
+        let Some(user) = command.user.as_deref().filter(|user| Access::is_needed_by(user)) else { return Ok(()) };
+        let access = Access::of(self.cib.document(), user, &|_| false);
+        let request = Request {
+            operation: Operation::Modify,
+            section: command.section.as_deref(),
+            options: command.options,
+            data: command.data.as_ref().map(|data| (data, data.root())),
+            digest: None,
+            origin: Origin::default(),
+            access: Some(&access),
+            newest_schema: None,
+        };
+        self.cib
+            .clone()
+            .change(&request, Versioning::Managed, &AnySchema)
+            .map(drop)
+            .map_err(|failure| failure.error.rc())
+    }
+
+    /// Performs an operation on a section, as `cibadmin` does.
+    pub(crate) fn administer(&mut self, operation: Operation, section: &str, text: &str) {
+        let command = Command {
+            operation: operation.name().to_owned(),
+            section: Some(section.to_owned()),
+            data: Some(Document::parse(text, Limits::default()).unwrap()),
+            ..Command::default()
+        };
+        assert!(self.change_cib(&command));
+    }
+
+    /// Returns the CIB's status section.
+    pub(crate) fn status(&self) -> String {
+        let cib = self.cib.document();
+        cib.text(cib.child(cib.root(), Some("status")).unwrap(), Form::Compact)
+    }
+
+    /// Gives a node whose daemon does not run another id and name.
+    pub(crate) fn rebuild(&mut self, index: usize, node: u32, name: &str) {
+        self.members[index].host = Host { node, name: name.to_owned() };
+    }
+
+    pub(crate) fn freeze(&mut self, index: usize, is_frozen: bool) {
+        self.members[index].is_frozen = is_frozen;
+    }
+
+    pub(crate) fn take_alerts(&mut self) -> Vec<ValueChange> {
+        std::mem::take(&mut self.alerts)
+    }
+
+    /// Delivers a message as if the reference's daemon on a node had sent it.
+    pub(crate) fn inject(&mut self, from: usize, change: &Change) {
+        self.send(from, None, &attributes::update(std::slice::from_ref(change)));
+        self.run_until_idle();
+    }
+
+    /// Sends a user's request without waiting for its effects. Returns whether it was accepted.
+    pub(crate) fn post_as(&mut self, index: usize, user: &str, message: &Document) -> bool {
+        let check = self.members[index].daemon.as_ref().and_then(|daemon| daemon.access_check(user, message));
+        let mut is_accepted = check.is_none_or(|check| self.check_access(&check).is_ok());
+        if is_accepted {
+            self.with(index, |daemon, _| is_accepted = daemon.handle_request(user, message).is_some());
+        }
+        is_accepted
     }
 
     /// Reports the members of each partition.
@@ -130,10 +211,10 @@ impl Group {
         let host = self.members[index].host.clone();
         let mut recovered = None;
         if is_respawned {
-            let found = cib::query(&self.cib, &own_values_query(&host.name).unwrap());
+            let found = cib::query(&self.cib, &own_values_query(&host));
             recovered = Some(found.map(|found| values_in(&found, found.root(), &host.name)).unwrap_or_default());
         } else {
-            self.change_cib(&delete_own_values(&host.name).unwrap());
+            self.change_cib(&delete_own_values(&host));
         }
         self.start(index, recovered.map(Recovered::Cib));
     }
@@ -151,7 +232,7 @@ impl Group {
         self.members[index].daemon = Some(Attributes::new(self.members[index].host.clone()));
         self.members[index].started = self.now;
         self.announce_members();
-        self.with(index, |daemon, _| daemon.start(recovered));
+        self.with(index, |daemon, clocks| daemon.start(recovered, clocks));
     }
 
     /// Separates members from the others.
@@ -172,12 +253,13 @@ impl Group {
         for action in daemon.take_actions() {
             match action {
                 Action::Send(to, message) => self.send(index, to.as_deref(), &message),
-                Action::Write(name, command) => self.writes.push_back((index, Some(name), command)),
-                Action::Delete(command) => self.writes.push_back((index, None, command)),
-                Action::ReadStatus => self.members[index].inbox.push_back(Event::CibChanged),
+                Action::Write(command) => self.writes.push_back((index, true, command)),
+                Action::Delete(command) => self.writes.push_back((index, false, command)),
+                Action::ReadStatus => self.members[index].inbox.push_back(Event::Status),
                 Action::Backup(Backup::Replace(text)) => self.members[index].backup = text,
                 Action::Backup(Backup::Append(text)) => self.members[index].backup += &text,
-                Action::Alert(_) | Action::Log(_) => {}
+                Action::Alert(change) => self.alerts.push(change),
+                Action::Log(_) => {}
             }
         }
     }
@@ -218,7 +300,7 @@ impl Group {
     pub(crate) fn ask(&mut self, index: usize, text: &str) -> String {
         let message = Document::parse(text, Limits::default()).unwrap();
         let mut reply = None;
-        self.with(index, |daemon, _| reply = Some(daemon.handle_request("root", &message)));
+        self.with(index, |daemon, _| reply = daemon.handle_request("root", &message));
         let reply = reply.expect("the daemon runs");
         reply.text(reply.root(), Form::Compact)
     }
@@ -230,6 +312,9 @@ impl Group {
             assert!(round < 10_000, "the daemons never stop talking");
             let mut is_idle = true;
             for index in 0..self.members.len() {
+                if self.members[index].is_frozen {
+                    continue;
+                }
                 let Some(event) = self.members[index].inbox.pop_front() else { continue };
                 is_idle = false;
                 match event {
@@ -237,14 +322,15 @@ impl Group {
                     Event::Message(from, message) => {
                         self.with(index, |daemon, clocks| daemon.handle_peer(&from, &message, clocks));
                     }
-                    Event::Written(name, is_done) => {
-                        let result = if is_done { Ok(()) } else { Err(-62) };
-                        self.with(index, |daemon, clocks| daemon.handle_write_result(&name, result, clocks));
+                    Event::Written(result) => {
+                        self.with(index, |daemon, clocks| daemon.handle_write_result(result, clocks))
                     }
-                    Event::CibChanged => {
+                    Event::Notification(message) => {
+                        self.with(index, |daemon, _| daemon.handle_cib_notification(&message))
+                    }
+                    Event::Status => {
                         let [values, nodes] = queries.each_ref().map(|command| cib::query(&self.cib, command));
                         self.with(index, |daemon, clocks| {
-                            daemon.begin_status();
                             daemon.handle_status(values.as_ref(), nodes.as_ref(), clocks);
                         });
                     }
@@ -258,17 +344,28 @@ impl Group {
 
     /// Delivers all messages and makes all changes of the CIB.
     pub(crate) fn run_until_idle(&mut self) {
+        self.run_and_check(|_| ());
+    }
+
+    /// Does the same, and calls `check` after each change of the CIB.
+    pub(crate) fn run_and_check(&mut self, check: impl Fn(&Group)) {
         self.deliver_messages();
         let mut changes = 0;
-        while let Some((index, name, command)) = self.writes.pop_front() {
+        while let Some((index, is_awaited, command)) = self.writes.pop_front() {
             changes += 1;
             assert!(changes < 1000, "the daemons never stop writing");
-            let fails = self.failures > 0 && name.is_some();
+            let fails = self.failures > 0 && is_awaited;
             self.failures -= usize::from(fails);
-            let is_done = !fails && self.change_cib(&command);
-            if let Some(name) = name {
-                self.members[index].inbox.push_back(Event::Written(name, is_done));
+            let origin = self.name(index).to_owned();
+            let result = if fails {
+                Err(CibError::TimedOut.rc())
+            } else {
+                self.change_cib_as(&command, attributes::NAME, &origin)
+            };
+            if is_awaited {
+                self.members[index].inbox.push_back(Event::Written(result));
             }
+            check(self);
             self.deliver_messages();
         }
     }
@@ -287,13 +384,18 @@ impl Group {
         }
     }
 
+    /// Lets the other requested changes of the CIB overtake the oldest one.
+    pub(crate) fn delay_first_write(&mut self) {
+        self.writes.rotate_left(1);
+    }
+
     pub(crate) fn fail_writes(&mut self, count: usize) {
         self.failures = count;
     }
 
     /// Removes a node's attributes from the CIB, as the DC does when the node's controller ends.
     pub(crate) fn remove_attributes(&mut self, host: &str) {
-        self.change_cib(&delete_own_values(host).unwrap());
+        self.change_cib(&delete_own_values(&Host { node: 0, name: host.to_owned() }));
     }
 
     /// Changes a node's state in the CIB, as the DC does.
@@ -314,14 +416,7 @@ impl Group {
     }
 
     pub(crate) fn modify_state(&mut self, state: &str) {
-        let data = Document::parse(state, Limits::default()).unwrap();
-        let command = Command {
-            operation: Operation::Modify.name().to_owned(),
-            section: Some("status".to_owned()),
-            data: Some(data),
-            ..Command::default()
-        };
-        assert!(self.change_cib(&command));
+        self.administer(Operation::Modify, "status", state);
     }
 
     /// Returns a value as each running daemon knows it, with `-` for none.

@@ -1,0 +1,103 @@
+//! The nodes in the CIB's status, and which of them gets the values of a name.
+//!
+//! The table knows nodes by name, the CIB by id. For a cluster node, only the group says which id belongs to a name: the CIB
+//! may still have the name under a former id, or the id with a former name.
+
+use crate::table::key;
+use core_peers::Host;
+use std::collections::BTreeMap;
+
+/// A `node_state`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Node {
+    /// `None` if only attributes were written so far.
+    pub(crate) name: Option<String>,
+    /// `None` if the CIB does not say it, as after a restart of the CIB manager.
+    pub(crate) is_online: Option<bool>,
+    /// Whether the node runs pacemaker_remote.
+    pub(crate) is_remote: bool,
+}
+
+/// A node to which a value is written.
+#[derive(Clone, Debug)]
+pub(crate) struct Target {
+    pub(crate) id: String,
+    /// Name of the node if the CIB does not have it.
+    pub(crate) new_name: Option<String>,
+}
+
+/// The members of the group, and the nodes in the CIB.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Nodes {
+    /// Names may still be empty.
+    members: Vec<Host>,
+    /// The CIB's nodes by id.
+    states: BTreeMap<String, Node>,
+    /// Ids of the CIB's remote nodes, by [`key`].
+    remote_ids: BTreeMap<String, String>,
+}
+
+impl Nodes {
+    /// Returns the members of the group.
+    pub(crate) fn members(&self) -> &[Host] {
+        &self.members
+    }
+
+    /// Sets the members of the group, and returns the former ones.
+    pub(crate) fn set_members(&mut self, members: &[Host]) -> Vec<Host> {
+        std::mem::replace(&mut self.members, members.to_vec())
+    }
+
+    /// Sets the CIB's nodes.
+    pub(crate) fn set_states(&mut self, states: BTreeMap<String, Node>) {
+        let remotes = states.iter().filter(|(_, node)| node.is_remote);
+        self.remote_ids = remotes.map(|(id, node)| (key(node.name.as_ref().unwrap_or(id)), id.clone())).collect();
+        self.states = states;
+    }
+
+    /// Returns the member with this name, ignoring case.
+    pub(crate) fn member(&self, host: &str) -> Option<&Host> {
+        self.members.iter().find(|member| !host.is_empty() && member.name.eq_ignore_ascii_case(host))
+    }
+
+    /// Returns the name of the cluster node with an id: that of the member, or else the one in the CIB.
+    pub(crate) fn name_of(&self, id: u32) -> Option<&str> {
+        match self.members.iter().find(|member| member.node == id) {
+            Some(member) => Some(member.name.as_str()).filter(|name| !name.is_empty()),
+            // a member may have the name now
+            None => self.states.get(&id.to_string())?.name.as_deref().filter(|name| self.member(name).is_none()),
+        }
+    }
+
+    /// Returns the id of the `node_state` for a node's values. `None` if it is neither a member nor a remote node.
+    pub(crate) fn id_of(&self, host: &str, is_remote: bool) -> Option<String> {
+        match self.member(host) {
+            Some(member) => Some(member.node.to_string()),
+            None => self.remote_ids.get(&key(host)).cloned().or_else(|| is_remote.then(|| host.to_owned())),
+        }
+    }
+
+    /// Returns where a node's values are written. `None` if it has no id, or is offline.
+    pub(crate) fn target(&self, host: &str, is_remote: bool) -> Option<Target> {
+        let id = self.id_of(host, is_remote)?;
+        if let Some(state) = self.states.get(&id) {
+            return (state.is_online != Some(false)).then_some(Target { id, new_name: None });
+        }
+        let new_name = self.member(host).map(|member| member.name.clone());
+        // the DC replaces the state with the former id. Until then, the name must not be there twice
+        let has_name = |node: &Node| node.name.as_ref().is_some_and(|name| name.eq_ignore_ascii_case(host));
+        (new_name.is_none() || !self.states.values().any(has_name)).then_some(Target { id, new_name })
+    }
+
+    /// Returns whether the CIB says that the node with an id is offline.
+    pub(crate) fn is_lost(&self, id: u32) -> bool {
+        self.states.get(&id.to_string()).is_some_and(|node| node.is_online == Some(false))
+    }
+
+    /// Returns whether an id is that of a cluster node that must have no values in the CIB.
+    pub(crate) fn is_offline(&self, id: &str) -> bool {
+        let is_member = || self.members.iter().any(|member| member.node.to_string() == id);
+        let is_cluster_node = |node: &&Node| !node.is_remote && node.name.is_some();
+        self.states.get(id).filter(is_cluster_node).is_some_and(|node| !node.is_online.unwrap_or_else(is_member))
+    }
+}

@@ -1,0 +1,63 @@
+//! Which table has the newer values of a remote node.
+//!
+//! A cluster node decides about its own values when partitions merge. A remote node has no daemon that could do so. Each daemon
+//! therefore counts the requests about it, and the table that has seen more of them wins. The reference's daemons send no counts.
+
+use crate::table::key;
+use core_messages::attributes::Revisions;
+use std::collections::BTreeSet;
+
+/// Maximum number of remote nodes. For further ones, the table that arrives last wins.
+const REMOTES_MAX: usize = 10_000;
+
+/// The number of requests about each remote node, by [`key`].
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Remotes(Revisions);
+
+/// The remote nodes about which two tables differ, by [`key`].
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Comparison {
+    /// The other table has newer values.
+    pub(crate) theirs: BTreeSet<String>,
+    /// The local table has newer values.
+    pub(crate) ours: BTreeSet<String>,
+}
+
+impl Remotes {
+    /// Returns whether a node is known as a remote one.
+    pub(crate) fn has(&self, host: &str) -> bool {
+        self.0.contains_key(&key(host))
+    }
+
+    /// Counts a request about a node if the request or an earlier one says that it is a remote node.
+    pub(crate) fn count_request(&mut self, host: &str, is_remote: bool) {
+        if self.has(host) || (is_remote && self.0.len() < REMOTES_MAX) {
+            let count = self.0.entry(key(host)).or_default();
+            *count = count.saturating_add(1);
+        }
+    }
+
+    /// Forgets a node that has become a cluster node.
+    pub(crate) fn remove(&mut self, host: &str) {
+        self.0.remove(&key(host));
+    }
+
+    /// Returns the counts of the chosen nodes.
+    pub(crate) fn revisions(&self, is_chosen: impl Fn(&str) -> bool) -> Revisions {
+        self.0.iter().filter(|(host, _)| is_chosen(host)).map(|(host, count)| (host.clone(), *count)).collect()
+    }
+
+    /// Compares the counts with those of another table, and takes over the higher ones.
+    pub(crate) fn merge(&mut self, other: &Revisions) -> Comparison {
+        let count_in = |revisions: &Revisions, host: &str| revisions.get(host).copied().unwrap_or(0);
+        let ours = self.0.iter().filter(|(host, count)| **count > count_in(other, host));
+        let mut comparison = Comparison { ours: ours.map(|(host, _)| host.clone()).collect(), ..Comparison::default() };
+        for (host, count) in other {
+            if *count > count_in(&self.0, host) && (self.has(host) || self.0.len() < REMOTES_MAX) {
+                self.0.insert(host.clone(), *count);
+                comparison.theirs.insert(host.clone());
+            }
+        }
+        comparison
+    }
+}

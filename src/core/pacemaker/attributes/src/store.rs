@@ -1,0 +1,274 @@
+//! Compares the CIB with the table, and writes the differences.
+//!
+//! The DC takes a node's `#feature-set` in the CIB as the sign that its values are there. It is therefore written last, together
+//! with all other values of the node, and only when the table has the values of all new members.
+
+use crate::{
+    Action, Attributes, ValueChange,
+    cib::{self, Pair},
+    outbox::{Need, Request, Slot},
+};
+use core_messages::{attributes::FEATURE_SET_ATTRIBUTE, cib::CibError};
+use core_peers::election::Clocks;
+use core_types::Level;
+use core_xml::Document;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Size of a change of the CIB from which on no further attribute is added, in bytes.
+const BATCH_SIZE: usize = 64 << 10;
+/// Maximum size of a change with several values, in bytes. It fits the smallest buffer of the CIB manager's clients.
+const BATCH_MAX: usize = 256 << 10;
+
+/// The values for one change of the CIB.
+#[derive(Default)]
+struct Batch {
+    pairs: Vec<(Slot, Pair)>,
+    /// The user whose access rules apply.
+    user: Option<String>,
+    size: usize,
+}
+
+impl Batch {
+    /// Returns whether a value can be added. The values of one attribute stay together if possible.
+    fn accepts(&self, pair: &Pair) -> bool {
+        let Some((last, _)) = self.pairs.last() else { return true };
+        // a refusal of one attribute must not hit the user's others
+        let limit = match &self.user {
+            _ if last.name == pair.name => BATCH_MAX,
+            Some(_) => 0,
+            None => BATCH_SIZE,
+        };
+        pair.user == self.user && self.size + pair.size <= limit
+    }
+
+    fn add(&mut self, slot: Slot, pair: Pair) {
+        self.user.clone_from(&pair.user);
+        self.size += pair.size;
+        self.pairs.push((slot, pair));
+    }
+}
+
+impl Attributes {
+    /// Handles a notification of the CIB manager.
+    pub fn handle_cib_notification(&mut self, notification: &Document) {
+        for name in cib::names_written_by_client(notification) {
+            self.strays.keep(name);
+        }
+        if cib::is_relevant(notification) {
+            self.outbox.invalidate();
+        } else if self.is_writer() && cib::is_written_by_peer(notification, &self.own.name) {
+            self.outbox.record_rival();
+        }
+    }
+
+    /// Handles a new connection to the CIB manager. Notifications may have been missed.
+    pub fn handle_cib_connection(&mut self) {
+        self.outbox.invalidate();
+    }
+
+    /// Handles the results of [`crate::status_queries`], in their order. `None` stands for an empty result. The writer then
+    /// writes the differences.
+    pub fn handle_status(&mut self, values: Option<&Document>, nodes: Option<&Document>, clocks: Clocks) {
+        self.outbox.end_read();
+        self.nodes.set_states(nodes.map(cib::nodes_in).unwrap_or_default());
+        // a node that was lost starts without values, also if its daemon crashes at once
+        self.former.retain(|_, former| !self.nodes.is_lost(former.id));
+        let stored = values.map(cib::stored_in).unwrap_or_default();
+        for (name, value) in self.table.values_mut() {
+            let pairs = self.nodes.id_of(&value.host, value.is_remote).and_then(|id| stored.get(id.as_str()));
+            value.stored = pairs.and_then(|pairs| pairs.get(name.as_str())).map(|text| (*text).to_owned());
+        }
+        let own = stored.get(self.own.node.to_string().as_str()).into_iter().flat_map(BTreeMap::keys);
+        let strays = own.filter(|name| self.table.value(name, &self.own.name).is_none());
+        self.strays.set(strays.map(|name| (*name).to_owned()).collect(), clocks.now);
+        if self.is_writer() {
+            let offline: Vec<&str> = stored.keys().copied().filter(|id| self.nodes.is_offline(id)).collect();
+            for command in offline.into_iter().filter_map(cib::delete_offline) {
+                self.add_action(Action::Delete(command));
+            }
+            self.queue_all(Need::IfChanged);
+        }
+    }
+
+    /// Queues the values of all attributes that are not private.
+    pub(crate) fn queue_all(&mut self, need: Need) {
+        for (name, value) in self.table.public_values() {
+            if need == Need::Always || value.is_unwritten() {
+                self.outbox.push(Slot::new(name, &value.host), need);
+            }
+        }
+    }
+
+    /// Queues a value if this daemon is the writer. Otherwise, starts an election if no writer is known.
+    pub(crate) fn write_or_elect(&mut self, name: &str, host: &str, clocks: Clocks) {
+        if !self.is_writer() {
+            self.start_election_if_needed(clocks);
+        } else if self.table.attribute(name).is_some_and(|attribute| !attribute.is_private) {
+            self.outbox.push(Slot::new(name, host), Need::IfChanged);
+        }
+    }
+
+    /// Ends an attribute's dampening, and writes the values that have waited for that.
+    pub(crate) fn end_dampening(&mut self, name: &str, clocks: Clocks) {
+        for host in self.table.release(name) {
+            self.write_or_elect(name, &host, clocks);
+        }
+    }
+
+    /// Sends the next request to the CIB manager, unless one is open.
+    pub(crate) fn send_cib_request(&mut self) {
+        if self.outbox.can_write() {
+            match self.outbox.pop_purge() {
+                Some(id) => self.send_purge(id),
+                None => self.send_batch(),
+            }
+        }
+        if self.outbox.must_read() {
+            self.outbox.begin(Request::Read);
+            self.add_action(Action::ReadStatus);
+        }
+    }
+
+    /// Removes a remote node's values from the CIB. They may have been written again since its controller removed them.
+    fn send_purge(&mut self, id: String) {
+        let Some(command) = cib::delete_values(&id) else { return self.send_batch() };
+        self.outbox.begin(Request::Purge(id));
+        self.add_action(Action::Write(command));
+    }
+
+    /// Returns what to write for a value. `None` if its node is offline, or if a new member may have a newer one.
+    fn pair(&self, slot: &Slot) -> Option<Pair> {
+        let attribute = self.table.attribute(&slot.name).filter(|attribute| !attribute.is_private)?;
+        let value = self.table.value(&slot.name, &slot.host)?;
+        let must_wait = slot.name == FEATURE_SET_ATTRIBUTE || self.nodes.member(&slot.host).is_none();
+        if must_wait && !self.awaited.is_empty() {
+            return None;
+        }
+        let target = self.nodes.target(&value.host, value.is_remote)?;
+        Some(Pair { user: value.user.clone(), ..Pair::new(target, &slot.name, attribute, value.wanted()) })
+    }
+
+    /// Takes the values for the next change from the queues.
+    fn take_batch(&mut self) -> Batch {
+        let mut batch = Batch::default();
+        while let Some((slot, need)) = self.outbox.peek() {
+            let value = self.table.value(&slot.name, &slot.host);
+            let is_needed = value.is_some_and(|value| need == Need::Always || value.is_unwritten());
+            if let Some(pair) = is_needed.then(|| self.pair(slot)).flatten() {
+                if !batch.accepts(&pair) {
+                    break;
+                }
+                batch.add(slot.clone(), pair);
+            }
+            self.outbox.pop();
+        }
+        batch
+    }
+
+    /// Adds the other values of the nodes whose `#feature-set` is in a batch, as far as there is room. They are in the CIB
+    /// already, but it may be replaced before the batch arrives.
+    fn complete_batch(&self, batch: &mut Batch) {
+        let marked = batch.pairs.iter().filter(|(slot, _)| slot.name == FEATURE_SET_ATTRIBUTE);
+        let hosts: BTreeSet<String> = marked.map(|(slot, _)| slot.host.clone()).collect();
+        if hosts.is_empty() {
+            return;
+        }
+        let included: BTreeSet<Slot> = batch.pairs.iter().map(|(slot, _)| slot.clone()).collect();
+        for (name, value) in self.table.public_values().filter(|(_, value)| value.wanted().is_some()) {
+            let slot = Slot::new(name, &value.host);
+            if hosts.contains(&slot.host)
+                && !included.contains(&slot)
+                && let Some(pair) = self.pair(&slot)
+                && pair.user == batch.user
+                && batch.size + pair.size <= BATCH_MAX
+            {
+                batch.add(slot, pair);
+            }
+        }
+    }
+
+    /// Writes the next values, if there are any, and sends alerts for those that change.
+    fn send_batch(&mut self) {
+        let mut batch = self.take_batch();
+        if batch.pairs.is_empty() {
+            return;
+        }
+        self.complete_batch(&mut batch);
+        let Batch { pairs, user, .. } = batch;
+        let names: BTreeSet<&str> = pairs.iter().map(|(slot, _)| slot.name.as_str()).collect();
+        let text = format!("Sent CIB request with {} changes for {}", pairs.len(), Vec::from_iter(names).join(", "));
+        self.log(Level::Info, "attrd_write_attribute", text);
+        self.add_action(Action::Write(cib::write(pairs.iter().map(|(_, pair)| pair), user.clone())));
+        let mut values = Vec::new();
+        for (slot, Pair { target, name, value, .. }) in pairs {
+            if let Some(known) = self.table.value(&name, &slot.host).filter(|known| known.stored != value) {
+                let change = ValueChange { host: known.host.clone(), id: target.id, name, value: value.clone() };
+                self.add_action(Action::Alert(change));
+            }
+            values.push((slot, value));
+        }
+        self.outbox.begin(Request::Write { values, user });
+    }
+
+    /// Handles the result of [`Action::Write`]. An error is a negative errno or code of pacemaker. A failed change is repeated
+    /// after a pause, unless it can never succeed.
+    pub fn handle_write_result(&mut self, result: Result<(), i32>, clocks: Clocks) {
+        match (self.outbox.end_change(), result) {
+            (None, _) => {}
+            (Some(Request::Write { values, .. }), Ok(())) => {
+                self.outbox.succeed();
+                for (slot, written) in values {
+                    self.record_stored(slot, written);
+                }
+            }
+            (Some(_), Ok(())) => self.outbox.invalidate(),
+            (Some(Request::Write { values, user }), Err(rc))
+                if rc == CibError::TooLong.rc() || (rc == CibError::Denied.rc() && user.is_some()) =>
+            {
+                for (slot, written) in values {
+                    self.record_refusal(&slot, written.as_deref(), user.as_deref(), rc);
+                }
+            }
+            (Some(request), Err(rc)) => {
+                if let Request::Purge(id) = request {
+                    self.outbox.push_purge(id);
+                }
+                self.outbox.fail(clocks.now);
+                let text = format!("CIB update failed and will be repeated | rc={rc}");
+                self.log(Level::Warning, "attrd_cib_callback", text);
+            }
+        }
+    }
+
+    /// Records a written value. Queues it again if it has changed meanwhile.
+    fn record_stored(&mut self, slot: Slot, written: Option<String>) {
+        let is_writer = self.is_writer();
+        let Some(value) = self.table.value_mut(&slot.name, &slot.host) else { return };
+        value.stored = written;
+        if is_writer && value.is_unwritten() {
+            self.outbox.push(slot, Need::IfChanged);
+        }
+    }
+
+    /// Records that a value will never be written, unless it or its user has changed meanwhile.
+    fn record_refusal(&mut self, slot: &Slot, written: Option<&str>, user: Option<&str>, rc: i32) {
+        let Some(value) = self.table.value_mut(&slot.name, &slot.host) else { return };
+        value.is_refused = value.wanted() == written && value.user.as_deref() == user;
+        let reason = if rc == CibError::TooLong.rc() { CibError::TooLong } else { CibError::Denied };
+        let text = format!("Could not write {}[{}] to the CIB: {reason} | rc={rc}", slot.name, value.host);
+        self.log(Level::Error, "attrd_cib_callback", text);
+    }
+
+    /// Removes the local node's values from before its start from the CIB, unless the table has got them meanwhile.
+    pub(crate) fn remove_strays(&mut self, clocks: Clocks) {
+        let mut names = self.strays.take_due(clocks.now);
+        names.retain(|name| self.table.value(name, &self.own.name).is_none());
+        for name in &names {
+            let text = format!("Removing {name} of the local node from the CIB: its value is from before the start");
+            self.log(Level::Notice, "attrd_erase_attrs", text);
+            if let Some(command) = cib::delete_value(self.own.node, name) {
+                self.add_action(Action::Delete(command));
+            }
+        }
+    }
+}
