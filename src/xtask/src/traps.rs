@@ -50,7 +50,7 @@ const TRAPS: [Trap; 12] = [
     Trap {
         name: "the DC does not wait for a controller that has crashed",
         file: "controller/src/membership.rs",
-        place: "if «is_member && !is_expected» {",
+        place: "if «has_crashed» {\n",
         wrong: "false",
     },
     Trap {

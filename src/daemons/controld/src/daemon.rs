@@ -222,7 +222,7 @@ impl Daemon {
             () = self.cluster.listen(|event| self.handle_cluster_event(event)) => ("cluster layer", exit::DISCONNECT),
             () = follow_quorum => ("quorum service", exit::DISCONNECT),
             () = self.cib.run(|event| self.handle_cib_event(event)) => ("CIB manager", exit::ERROR),
-            () = self.executor.serve(&self.machine, &self.commands) => ("executor", exit::ERROR),
+            code = self.executor.serve(&self.machine, &self.commands) => ("executor", code),
         };
         self.log(Level::Critical, "crmd_cs_destroy", &format!("Lost connection to {lost}, shutting down"));
         code

@@ -3,7 +3,7 @@
 use crate::{machine::Machine, queues::Queue};
 use core_messages::executor::{self, Command, Welcome, rc_of};
 use std::{cell::Cell, time::Duration};
-use sys_pcmk::{CALL_TIMEOUT, Connection};
+use sys_pcmk::{CALL_TIMEOUT, Connection, exit};
 
 /// Maximum number of attempts to connect.
 const ATTEMPTS: u32 = 300;
@@ -12,6 +12,8 @@ const ATTEMPTS: u32 = 300;
 pub(crate) struct Executor {
     connection: Connection,
     token: String,
+    /// Whether the executor's successor waits for the agents that it leaves running.
+    has_inheritance: bool,
     last_message: Cell<i32>,
 }
 
@@ -19,11 +21,17 @@ impl Executor {
     /// Connects and registers. Retries for about 30 seconds, because the executor may still be starting. Returns `None`
     /// if that fails.
     pub(crate) async fn connect(buffer: usize) -> Option<Executor> {
-        let hello = executor::registration(Some("crmd"), false);
+        let mut hello = executor::registration(Some("crmd"), false);
+        executor::mark_inheritance(&mut hello);
         for _ in 0..ATTEMPTS {
             if let Some((connection, reply)) = Connection::open(executor::NAME, buffer, &hello).await {
-                let token = Welcome::of(&reply).client?.to_owned();
-                return Some(Executor { connection, token, last_message: Cell::new(1) });
+                let Welcome { client, has_inheritance, .. } = Welcome::of(&reply);
+                return Some(Executor {
+                    connection,
+                    token: client?.to_owned(),
+                    has_inheritance,
+                    last_message: Cell::new(1),
+                });
             }
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
@@ -39,8 +47,8 @@ impl Executor {
         rc_of(&self.connection.call(id, &command.document(&self.token), limit).await.ok()?)
     }
 
-    /// Sends requests in order and receives results, until the connection is lost.
-    pub(crate) async fn serve(&self, machine: &Machine, commands: &Queue<(u32, Command)>) {
+    /// Sends requests in order and receives results, until the connection is lost. Returns the controller's exit code.
+    pub(crate) async fn serve(&self, machine: &Machine, commands: &Queue<(u32, Command)>) -> u8 {
         let send = async {
             loop {
                 let (number, command) = commands.next().await;
@@ -55,5 +63,8 @@ impl Executor {
             () = receive => {}
             () = send => {}
         }
+        let mut code = exit::ERROR;
+        machine.handle(|controller, _| code = controller.lose_executor(self.has_inheritance));
+        code
     }
 }

@@ -281,7 +281,7 @@ impl Connection {
 /// the reply is invalid.
 fn client_id(reply: &Document) -> Result<String, c_int> {
     const FUNCTION: &CStr = c"lrmd_handshake";
-    let Welcome { rc, operation, version, client } = Welcome::of(reply);
+    let Welcome { rc, operation, version, client, .. } = Welcome::of(reply);
     let log_reply = || log!(Error, FUNCTION, "Bad reply: {}", reply.text(reply.root(), Form::Compact));
     if rc == Some(EPROTO) {
         let version = version.unwrap_or("(null)");

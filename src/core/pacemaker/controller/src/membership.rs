@@ -107,13 +107,13 @@ impl Controller {
     fn lose_controller(&mut self, id: u32) {
         let Some(peer) = self.peers.get_mut(id) else { return };
         (peer.is_online, peer.progress) = (false, Progress::None);
-        let (name, is_member, is_expected) =
-            (peer.name().to_owned(), peer.is_member, peer.expected == Some("down") || peer.is_leaving);
-        peer.health = if is_member && !is_expected { Health::Crashed } else { Health::Good };
+        let name = peer.name().to_owned();
+        let has_crashed = peer.is_member && peer.expected != Some("down") && !peer.is_leaving;
+        peer.health = if has_crashed { Health::Crashed } else { Health::Good };
         self.jobs.forget_node(&name);
         self.log(Level::Info, "peer_update_callback", format!("Node {name} is no longer a peer"));
         let has_lost_leader = self.leader.as_ref().is_some_and(|(leader, _)| leader.eq_ignore_ascii_case(&name));
-        if is_member && !is_expected {
+        if has_crashed {
             self.start_timer(Timer::Return(id), RETURN_TIME);
         } else {
             self.declare_lost(id);

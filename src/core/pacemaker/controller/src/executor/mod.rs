@@ -17,6 +17,8 @@ pub(crate) use history::{REPEATED, status_for};
 pub(crate) use operation::{Finished, Operation, is_connection};
 
 use crate::Controller;
+use core_messages::exit;
+use core_types::Level;
 use deletion::Deletions;
 use history::History;
 use metadata::Metadata;
@@ -24,6 +26,8 @@ use std::collections::BTreeMap;
 
 /// Origin of a result that a node stores in the CIB when it gets it.
 pub(crate) const STORED: &str = "do_update_resource";
+/// The operations after which a resource is active, or promoted.
+const ACTIVATING: [&str; 4] = ["start", "promote", "migrate_to", "migrate_from"];
 
 /// The recipient of the answer to a request: a subsystem of a controller or a client, and the name of its node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -157,6 +161,23 @@ impl Executor {
 }
 
 impl Controller {
+    /// Handles the loss of the local executor, and returns the exit code. Its agents run on. Unless its successor waits for
+    /// them (`has_inheritance`), probes would miss a resource that is still starting. The controller then stays down, so
+    /// that its node is fenced.
+    pub fn lose_executor(&mut self, has_inheritance: bool) -> u8 {
+        let is_activating = |operation: &&Operation| {
+            self.is_local_node(&operation.node) && ACTIVATING.contains(&operation.task.as_str())
+        };
+        let mut operations = self.executor.pending.values().map(|pending| &pending.operation);
+        let Some(Operation { task, resource, .. }) = operations.find(is_activating).filter(|_| !has_inheritance) else {
+            return exit::ERROR;
+        };
+        let text =
+            format!("Staying down because the executor was lost while {task} of {resource} may still be running");
+        self.log(Level::Critical, "lrm_connection_destroy", text);
+        exit::FATAL
+    }
+
     /// Ends all that waits for the executor of a remote node, because its connection is closed, and forgets its resources.
     pub(crate) fn forget_executor(&mut self, node: &str) {
         self.fail_operations_on(node);

@@ -203,3 +203,14 @@ fn results_that_the_transition_does_not_expect_start_another() {
         assert!(cluster.has_logged(&format!("Transition 1 aborted: {reason}")), "{reason}");
     }
 }
+
+#[test]
+fn the_controller_stays_down_if_nobody_waits_for_the_start_of_a_lost_executor() {
+    for (key, has_inheritance, expected) in
+        [("db_start_0", false, 100), ("db_start_0", true, 1), ("db_stop_0", false, 1)]
+    {
+        let mut cluster = Cluster::with_agents();
+        cluster.run(&[operation(key, 2, "")]);
+        cluster.with(2, |controller, _| assert_eq!(controller.lose_executor(has_inheritance), expected, "{key}"));
+    }
+}

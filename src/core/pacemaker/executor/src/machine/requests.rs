@@ -125,7 +125,11 @@ impl Executor {
         if request.is_provider() {
             code = NO_PROXY;
         }
-        Handled { code, reply: Some(messages::signed_on(code, call, uuid)), notify: false }
+        let mut reply = messages::signed_on(code, call, uuid);
+        if request.asks_for_inheritance() {
+            messages::mark_inheritance(&mut reply);
+        }
+        Handled { code, reply: Some(reply), notify: false }
     }
 
     /// Registers a resource. Changes nothing if it is registered with the same agent; with another agent, replaces it

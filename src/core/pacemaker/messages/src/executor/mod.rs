@@ -55,6 +55,8 @@ const OPERATION: &str = "lrmd_op";
 const CLIENT_NAME: &str = "lrmd_clientname";
 const CLIENT_ID: &str = "lrmd_clientid";
 const IS_PROVIDER: &str = "lrmd_is_ipc_provider";
+/// Not in the reference, which ignores it.
+const INHERITANCE: &str = "systole_inheritance";
 const PROTOCOL_VERSION: &str = "lrmd_protocol_version";
 const CALL_ID: &str = "lrmd_callid";
 const CALL_OPTIONS: &str = "lrmd_callopt";
@@ -138,6 +140,12 @@ impl Operation {
     pub fn name(self) -> &'static str {
         OPERATIONS.iter().find(|row| row.0 == self).expect("every operation has a row").1
     }
+}
+
+/// Marks a registration or its reply. The client asks, and the executor confirms, that the executor's successor waits for the
+/// agents that it leaves running.
+pub fn mark_inheritance(message: &mut Document) {
+    set_root_attributes(message, &[(INHERITANCE, Some("true"))]);
 }
 
 /// Sets an attribute of the message's root element to a decimal number.

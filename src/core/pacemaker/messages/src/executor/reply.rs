@@ -1,8 +1,8 @@
 //! Replies to clients.
 
 use super::{
-    ACTION, CALL_ID, CLIENT_ID, CODE, INTERVAL, OPERATION, ORIGIN, Operation, PROTOCOL_VERSION, RESOURCE, RESOURCE_ID,
-    Registration, TIMEOUT, VERSION, set_number, set_root_attributes,
+    ACTION, CALL_ID, CLIENT_ID, CODE, INHERITANCE, INTERVAL, OPERATION, ORIGIN, Operation, PROTOCOL_VERSION, RESOURCE,
+    RESOURCE_ID, Registration, TIMEOUT, VERSION, set_number, set_root_attributes,
 };
 use core_xml::{Document, NodeId};
 
@@ -53,6 +53,8 @@ pub struct Welcome<'a> {
     pub version: Option<&'a str>,
     /// Id that the client uses in its requests.
     pub client: Option<&'a str>,
+    /// Whether it has the mark of [`super::mark_inheritance`].
+    pub has_inheritance: bool,
 }
 
 impl<'a> Welcome<'a> {
@@ -65,6 +67,7 @@ impl<'a> Welcome<'a> {
             operation: attribute(OPERATION),
             version: attribute(PROTOCOL_VERSION),
             client: attribute(CLIENT_ID),
+            has_inheritance: attribute(INHERITANCE).is_some(),
         }
     }
 }
@@ -123,7 +126,13 @@ mod tests {
 
     #[test]
     fn clients_read_what_the_executor_writes() {
-        let welcome = Welcome { rc: Some(0), operation: Some("register"), version: Some(VERSION), client: Some("id") };
+        let welcome = Welcome {
+            rc: Some(0),
+            operation: Some("register"),
+            version: Some(VERSION),
+            client: Some("id"),
+            has_inheritance: false,
+        };
         assert_eq!(Welcome::of(&signed_on(0, 1, "id")), welcome);
         let resource = Registration { id: Some("r"), class: Some("lsb"), provider: None, kind: Some("a") };
         let found = information(0, 1, Some(resource));

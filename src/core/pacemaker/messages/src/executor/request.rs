@@ -1,9 +1,9 @@
 //! Requests of clients.
 
 use super::{
-    ACTION, AGENT, CALL_DATA, CALL_OPTIONS, CLASS, CLIENT_NAME, INTERVAL, IS_PROVIDER, NAME, OPERATION, ORIGIN,
-    Operation, PROTOCOL_VERSION, PROVIDER, RESOURCE, RESOURCE_ID, START_DELAY, TIMEOUT, TYPE, USER_DATA, VERSION,
-    VERSION_MIN, options, set_root_attributes,
+    ACTION, AGENT, CALL_DATA, CALL_OPTIONS, CLASS, CLIENT_NAME, INHERITANCE, INTERVAL, IS_PROVIDER, NAME, OPERATION,
+    ORIGIN, Operation, PROTOCOL_VERSION, PROVIDER, RESOURCE, RESOURCE_ID, START_DELAY, TIMEOUT, TYPE, USER_DATA,
+    VERSION, VERSION_MIN, options, set_root_attributes,
 };
 use core_values::{append_pairs, pairs_in};
 use core_xml::{Document, NodeId};
@@ -295,6 +295,12 @@ impl<'a> Request<'a> {
     #[must_use]
     pub fn is_provider(&self) -> bool {
         self.attribute(IS_PROVIDER).is_some_and(|value| value.eq_ignore_ascii_case("true"))
+    }
+
+    /// Returns whether a registration has the mark of [`super::mark_inheritance`].
+    #[must_use]
+    pub fn asks_for_inheritance(&self) -> bool {
+        self.attribute(INHERITANCE).is_some()
     }
 
     /// Returns an attribute of the request's first resource; `None` if the attribute or the resource is missing.
