@@ -125,7 +125,10 @@ impl Daemon {
         // the first events need them
         let alerts = Alerts::new(controller::NAME, buffer, logger.clone());
         let alerts_cib = sys_pcmk::Cib::connect(controller::NAME, buffer).await.ok_or(exit::ERROR)?;
-        alerts.read(&alerts_cib).await;
+        if !alerts.read(&alerts_cib).await {
+            logger.log(Level::Error, FUNCTION, "Could not read the alerts from the CIB");
+            return Err(exit::ERROR);
+        }
         let cluster = early.map_or_else(join, Ok)?;
         let quorum = quorum::connect();
         if quorum.is_none() {
@@ -282,7 +285,9 @@ impl Daemon {
     async fn follow_alerts(self: Rc<Daemon>) {
         loop {
             self.alerts_changed.notified().await;
-            self.alerts.read(&self.alerts_cib).await;
+            while !self.alerts.read(&self.alerts_cib).await {
+                tokio::time::sleep(RETRY_DELAY).await;
+            }
         }
     }
 

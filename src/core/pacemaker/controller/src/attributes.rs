@@ -8,13 +8,11 @@ use crate::{
     cib::{STATUS, descendants, elements_at, is_online},
     timers::Timer,
 };
-use core_messages::attributes::{self, Change, Task};
+use core_messages::attributes::{self, Change, FEATURE_SET_ATTRIBUTE, Task};
 use core_types::Level;
 use core_xml::Document;
 use std::{collections::BTreeMap, time::Duration};
 
-/// The attribute that each controller sets when it joins. When it is in the CIB, so are the node's other values.
-pub(crate) const MARKER: &str = "#feature-set";
 /// The value that adds 1 to an attribute.
 pub(crate) const INCREMENT: &str = "value++";
 /// Maximum time for which the DC waits until an attribute is in the CIB.
@@ -89,7 +87,7 @@ impl Controller {
 
     /// Makes the next plan wait until the CIB has the attributes of a node that has joined.
     pub(crate) fn await_node_attributes(&mut self, node: &str) {
-        self.awaited.add(node, MARKER, None, self.now.clocks.now);
+        self.awaited.add(node, FEATURE_SET_ATTRIBUTE, None, self.now.clocks.now);
     }
 
     /// Returns whether the scheduler's input lacks attributes that are on their way. Their arrival aborts the plan. Values that

@@ -3,12 +3,12 @@
 use super::{REFUSALS_MAX, can_join};
 use crate::{
     Controller, State,
-    attributes::MARKER,
     cib::{Call, Fields, NODE_STATE, STATUS, append, append_history, append_state, descendants, modify, query},
     peers::Entry,
     timers::Timer,
 };
 use core_messages::{
+    attributes::FEATURE_SET_ATTRIBUTE,
     cib::{CallOptions, FEATURE_SET},
     controller::{FEATURES, Header, IS_LEAVING, JOIN_ID, add_data, part, task},
     exit::FATAL,
@@ -105,7 +105,8 @@ impl Controller {
             return self.confirm_join();
         }
         let id = self.own.node;
-        let path = format!("//nodes/node[@id='{id}']|//{NODE_STATE}[@id='{id}']//nvpair[@name='{MARKER}']");
+        let path =
+            format!("//nodes/node[@id='{id}']|//{NODE_STATE}[@id='{id}']//nvpair[@name='{FEATURE_SET_ATTRIBUTE}']");
         self.call_cib(Call::ReadStartState, query(Some(&path), CallOptions::XPATH));
     }
 
@@ -113,7 +114,7 @@ impl Controller {
     pub(crate) fn confirm_join(&mut self) {
         let (Some(number), Some((leader, _))) = (self.join.unconfirmed.take(), self.leader.clone()) else { return };
         self.join.has_joined = true;
-        self.set_node_attribute(&self.own.name.clone(), MARKER, Some(FEATURE_SET));
+        self.set_node_attribute(&self.own.name.clone(), FEATURE_SET_ATTRIBUTE, Some(FEATURE_SET));
         self.jobs.forget_report();
         self.report_load();
         let mut answer = self.new_message(task::CONFIRM, part::LEADER, part::CONTROLLER, Some(&leader));
@@ -145,7 +146,7 @@ impl Controller {
     }
 
     /// Sets `standby` in the pairs that this node has for it, or else in a new one. The join is confirmed afterwards, so that
-    /// nothing starts here before. `found` has the node's entry in the CIB, and [`MARKER`] if the node has joined since its start.
+    /// nothing starts here before. `found` has the node's entry in the CIB, and [`FEATURE_SET_ATTRIBUTE`] if the node has joined since its start.
     pub(crate) fn write_start_state(&mut self, found: Option<&Document>) {
         let empty = Document::new("nodes");
         let found = found.unwrap_or(&empty);
@@ -153,7 +154,7 @@ impl Controller {
             descendants(found, found.root(), "nvpair").filter(move |pair| found.attribute(*pair, "name") == Some(name))
         };
         // users may have changed the state before this controller's predecessor crashed
-        let is_set = self.settings.is_restarted && named(MARKER).next().is_some();
+        let is_set = self.settings.is_restarted && named(FEATURE_SET_ATTRIBUTE).next().is_some();
         let Some(standby) = self.start_standby().filter(|_| !is_set) else { return self.confirm_join() };
         let text = format!("Forcing node {} to join with standby={standby} per configured environment", self.own.name);
         self.log(Level::Notice, "set_join_state", text);
