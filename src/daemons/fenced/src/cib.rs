@@ -8,10 +8,12 @@ use std::time::Duration;
 use sys_pcmk::Cib;
 use sys_pcmk::Service;
 
-/// Delay before another attempt to connect or to read the CIB.
+/// Delay before another attempt to read the CIB.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
+/// Delay before another attempt to connect. The CIB manager starts together with the fencer, and requests wait meanwhile.
+const CONNECT_DELAY: Duration = Duration::from_millis(50);
 /// Number of failed connection attempts after which the log says so.
-const REPORTED_ATTEMPT: u32 = 5;
+const REPORTED_ATTEMPT: u64 = 200;
 
 /// Passes the CIB and its changes to the fencer until the connection is lost.
 pub(crate) async fn follow(daemon: Rc<Daemon>) {
@@ -28,7 +30,7 @@ pub(crate) async fn follow(daemon: Rc<Daemon>) {
         if attempt == REPORTED_ATTEMPT {
             daemon.log(Level::Error, FUNCTION, "Could not connect to the CIB manager yet, trying again");
         }
-        tokio::time::sleep(RETRY_DELAY).await;
+        tokio::time::sleep(if attempt < REPORTED_ATTEMPT { CONNECT_DELAY } else { RETRY_DELAY }).await;
     };
     daemon.log(Level::Info, FUNCTION, "Watching for fencing topology changes");
     let read = async {

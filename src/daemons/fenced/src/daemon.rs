@@ -57,6 +57,7 @@ impl Daemon {
         environment: Environment,
         spawner: Spawner,
         cluster: Option<Cluster>,
+        follows_cib: bool,
         logger: Rc<Logger>,
     ) -> Daemon {
         let exits = Rc::new(ProcessExits::default());
@@ -68,6 +69,7 @@ impl Daemon {
         let settings = Settings {
             node: cluster.as_ref().map_or_else(|| ALONE.to_owned(), Cluster::own_name),
             is_alone: cluster.is_none(),
+            follows_cib,
             sbd_timeout: std::env::var("SBD_WATCHDOG_TIMEOUT").ok(),
         };
         Daemon {

@@ -32,7 +32,7 @@ fn main() -> ExitCode {
 fn run(options: Options) -> u8 {
     let environment = Environment::read("pacemaker-fenced");
     // before any file is opened: agents do not inherit descriptors that are open now
-    let spawner = Spawner::new(Vec::new());
+    let spawner = Spawner::new(sys_pcmk::log_variables("pacemaker-fenced", &sys_pcmk::option));
     let logger = Rc::new(Logger::open(NAME, &environment, &options.log_files, options.verbose));
     sys_pcmk::enter_core_dump_dir(&logger);
     let code = match spawner {
@@ -79,7 +79,7 @@ fn serve(options: &Options, environment: Environment, spawner: Spawner, logger: 
             Ok(sockets) => sockets,
             Err(code) => return code,
         };
-        let daemon = Rc::new(Daemon::new(environment, spawner, cluster, logger.clone()));
+        let daemon = Rc::new(Daemon::new(environment, spawner, cluster, follows_cib, logger.clone()));
         spawn_local(daemon.clone().handle_exits());
         sys_pcmk::serve(&daemon, sockets);
         log(Level::Notice, "Pacemaker fencer successfully started and accepting connections");

@@ -35,7 +35,7 @@ type ForkCallback = unsafe extern "C-unwind" fn(c_int, *mut c_void);
 pub(crate) struct Action {
     agent: String,
     action: String,
-    parameters: BTreeMap<String, String>,
+    parameters: Vec<(String, String)>,
     timeout: Duration,
     /// The timeout of the next attempt.
     remaining: Duration,
@@ -66,7 +66,7 @@ impl Drop for Action {
 
 impl Action {
     /// Creates an action that has not run yet. `timeout` is in seconds, for all attempts together.
-    pub(crate) fn new(agent: &str, action: &str, parameters: BTreeMap<String, String>, timeout: c_int) -> Action {
+    pub(crate) fn new(agent: &str, action: &str, parameters: Vec<(String, String)>, timeout: c_int) -> Action {
         let none = null_mut();
         let timeout = Duration::from_secs(u64::try_from(timeout).unwrap_or(0));
         let (exit_status, execution_status) = (ocf::UNKNOWN, ExecStatus::Unknown as c_int);
@@ -317,7 +317,7 @@ functions! {
         if let (Some(id), Some(target)) = (fence.node_id, &target) {
             log!(Info, c"make_args", "Passing '{id}' as nodeid with fence action '{action}' targeting {target}");
         }
-        let mut new = Action::new(&agent, &action, fence.parameters(&device, &ports), timeout);
+        let mut new = Action::new(&agent, &action, fence.parameters(&device, &ports, &BTreeMap::new()), timeout);
         if let Some(attempts) = device.get(&format!("pcmk_{action}_retries")) {
             new.attempts_max = attempts.trim().parse().unwrap_or(0);
         }

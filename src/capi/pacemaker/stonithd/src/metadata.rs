@@ -15,7 +15,6 @@ use capi_ffi::pacemaker::{
 use core_agents::{ExecStatus, Outcome, complete_fence_metadata, has_fence_parameter};
 use core_messages::fencer::{FenceResult, Supports, code};
 use core_xml::Document;
-use std::collections::BTreeMap;
 use std::ffi::{CStr, c_char, c_int, c_void};
 use std::ptr::{null, null_mut};
 use sys_xml::node::{self, XmlNode};
@@ -36,7 +35,7 @@ const INVALID: c_int = -203;
 /// A negative errno or result code of pacemaker.
 pub(crate) fn program_metadata(agent: &str, timeout: c_int) -> Result<Document, c_int> {
     const FUNCTION: &CStr = c"stonith__rhcs_get_metadata";
-    let parameters = BTreeMap::from([("action".to_owned(), "metadata".to_owned())]);
+    let parameters = vec![("action".to_owned(), "metadata".to_owned())];
     let mut action = Action::new(agent, "metadata", parameters, timeout);
     action.run();
     let result = action.result();

@@ -52,7 +52,8 @@ fn run_validate_all(agent: &str, device: &BTreeMap<String, String>, timeout: c_i
         return (-libc::ETIME, [null_mut(); 2]);
     }
     let action = FenceAction { agent, action: "validate-all", target: Some(TARGET), node_id: None, host_argument };
-    let mut action = Action::new(agent, "validate-all", action.parameters(device, &BTreeMap::new()), timeout - passed);
+    let parameters = action.parameters(device, &BTreeMap::new(), &BTreeMap::new());
+    let mut action = Action::new(agent, "validate-all", parameters, timeout - passed);
     action.run();
     // SAFETY: the action's own result
     (unsafe { legacy_code_of_agent(action.result()) }, action.take_output())

@@ -24,6 +24,12 @@ const PACEMAKER_PARAMETERS: [&str; 9] = [
 /// Parameter of a device that names the agent's parameter for the target.
 pub const HOST_ARGUMENT: &str = "pcmk_host_argument";
 
+/// Two names that agents take for the same option: the machine to switch. `plug` is the newer one.
+const PORT: &str = "port";
+const PLUG: &str = "plug";
+/// Former name of the parameter `action`. `fence_virt` accepts it, but leaves it out of its metadata.
+const OLD_ACTION: &str = "option";
+
 /// Returns whether a parameter of a device is for pacemaker and not for the agent (`pcmk_stonith_param()`).
 #[must_use]
 pub fn is_pacemaker_parameter(name: &str) -> bool {
@@ -47,32 +53,48 @@ pub struct FenceAction<'a> {
 }
 
 impl FenceAction<'_> {
-    /// Returns the parameters that the agent reads from standard input: the action, the target, and those of `device`
-    /// that are not for pacemaker. `ports` maps node names to the device's names for them (`pcmk_host_map`).
+    /// Returns the names and values that the agent reads from standard input, in order. `device` has the configured
+    /// parameters, and `ports` maps node names to the device's names for them (`pcmk_host_map`). `old_names` has
+    /// the parameters that the agent's metadata replaces, with their new names.
+    ///
+    /// Agents have several names for one option, and the last line counts. So what is added for the target comes before
+    /// what is configured, and old names come before new ones.
     #[must_use]
     pub fn parameters(
         &self,
         device: &BTreeMap<String, String>,
         ports: &BTreeMap<String, String>,
-    ) -> BTreeMap<String, String> {
-        let setting = |name: &str| device.get(name).map(String::as_str);
-        let action = setting(&format!("pcmk_{}_action", self.action)).unwrap_or(self.action);
-        let mut parameters = BTreeMap::from([("action".to_owned(), action.to_owned())]);
-        if let Some(node_id) = self.node_id.filter(|_| self.target.is_some()) {
-            parameters.insert("nodeid".to_owned(), node_id.to_string());
+        old_names: &BTreeMap<String, String>,
+    ) -> Vec<(String, String)> {
+        let action = device.get(&format!("pcmk_{}_action", self.action)).map_or(self.action, String::as_str);
+        let mut configured: Vec<(&str, &str)> =
+            device.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
+        configured.retain(|(name, _)| is_for_agent(name));
+        let mut added = Vec::new();
+        if let Some(target) = self.target {
+            added.extend(self.node_id.map(|id| ("nodeid", id.to_string())));
+            added.push(("nodename", target.to_owned()));
+            if let Some(argument) = self.wanted_host_argument(device) {
+                let is_alias = |name: &str| name == argument || (argument, name) == (PORT, PLUG);
+                configured.retain(|(name, value)| !(is_alias(name) && value.eq_ignore_ascii_case("dynamic")));
+                if !configured.iter().any(|(name, _)| is_alias(name)) {
+                    added.retain(|(name, _)| *name != argument);
+                    added.push((argument, ports.get(target).map_or(target, String::as_str).to_owned()));
+                }
+            }
         }
-        parameters.extend(self.target.map(|target| ("nodename".to_owned(), target.to_owned())));
-        let for_agent = device.iter().filter(|(name, _)| is_for_agent(name));
-        parameters.extend(for_agent.map(|(name, value)| (name.clone(), value.clone())));
-        let host_argument = setting(HOST_ARGUMENT).unwrap_or(self.host_argument);
-        let is_wanted = self.agent != PLUGIN_AGENT && !host_argument.eq_ignore_ascii_case("none");
-        if let Some(target) = self.target.filter(|_| is_wanted)
-            && setting(host_argument).is_none_or(|value| value.eq_ignore_ascii_case("dynamic"))
-        {
-            let port = ports.get(target).map_or(target, String::as_str);
-            parameters.insert(host_argument.to_owned(), port.to_owned());
-        }
-        parameters
+        added.retain(|(name, _)| !configured.iter().any(|(other, _)| other == name));
+        let is_old = |name: &str| [PORT, OLD_ACTION].contains(&name) || old_names.contains_key(name);
+        configured.sort_by_key(|(name, _)| !is_old(name));
+        let added = added.iter().map(|(name, value)| (*name, value.as_str()));
+        let all = added.chain(configured).chain([("action", action)]);
+        all.map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
+    }
+
+    /// Returns the parameter that names the target or its port; `None` if the agent only gets `nodename`.
+    fn wanted_host_argument<'a>(&'a self, device: &'a BTreeMap<String, String>) -> Option<&'a str> {
+        let argument = device.get(HOST_ARGUMENT).map_or(self.host_argument, String::as_str);
+        (self.agent != PLUGIN_AGENT && !argument.eq_ignore_ascii_case("none")).then_some(argument)
     }
 }
 
@@ -110,19 +132,45 @@ mod tests {
 
     fn parameters(target: Option<&str>, device: &[(&str, &str)]) -> String {
         let action = FenceAction { agent: "fence_x", action: "off", target, node_id: Some(5), host_argument: "port" };
-        let parameters = action.parameters(&map(device), &map(&[("n2", "7")]));
+        let parameters = action.parameters(&map(device), &map(&[("n2", "7")]), &map(&[("ipaddr", "ip")]));
         parameters.iter().map(|(name, value)| format!("{name}={value};")).collect()
     }
 
     #[test]
     fn agents_get_the_target_in_several_ways() {
         assert_eq!(parameters(None, &[]), "action=off;");
-        assert_eq!(parameters(Some("n1"), &[]), "action=off;nodeid=5;nodename=n1;port=n1;");
-        assert_eq!(parameters(Some("n2"), &[("nodename", "x")]), "action=off;nodeid=5;nodename=x;port=7;");
-        assert_eq!(parameters(Some("n2"), &[("port", "3")]), "action=off;nodeid=5;nodename=n2;port=3;");
-        assert_eq!(parameters(Some("n2"), &[("port", "Dynamic")]), "action=off;nodeid=5;nodename=n2;port=7;");
-        assert_eq!(parameters(Some("n2"), &[(HOST_ARGUMENT, "a")]), "a=7;action=off;nodeid=5;nodename=n2;");
-        assert_eq!(parameters(Some("n2"), &[(HOST_ARGUMENT, "None")]), "action=off;nodeid=5;nodename=n2;");
+        for (target, device, expected) in [
+            ("n1", vec![], "nodeid=5;nodename=n1;port=n1;"),
+            ("n2", vec![("nodename", "x")], "nodeid=5;port=7;nodename=x;"),
+            ("n2", vec![("port", "3")], "nodeid=5;nodename=n2;port=3;"),
+            ("n2", vec![("port", "Dynamic")], "nodeid=5;nodename=n2;port=7;"),
+            ("n2", vec![(HOST_ARGUMENT, "a")], "nodeid=5;nodename=n2;a=7;"),
+            ("n2", vec![(HOST_ARGUMENT, "nodename")], "nodeid=5;nodename=7;"),
+            ("n2", vec![(HOST_ARGUMENT, "None")], "nodeid=5;nodename=n2;"),
+        ] {
+            assert_eq!(parameters(Some(target), &device), format!("{expected}action=off;"), "{device:?}");
+        }
+    }
+
+    #[test]
+    fn nothing_that_is_added_overrides_a_configured_parameter() {
+        for (device, expected) in [
+            (vec![("plug", "vm7")], "nodename=n1;plug=vm7;"),
+            (vec![("plug", "vm7"), (HOST_ARGUMENT, "port")], "nodename=n1;plug=vm7;"),
+            (vec![("plug", "dynamic")], "nodename=n1;port=n1;"),
+            (vec![("port", "vm7"), (HOST_ARGUMENT, "plug")], "nodename=n1;plug=n1;port=vm7;"),
+            // fence_virt's name for `port`, and fence_pve's for `nodename`
+            (vec![("domain", "vm7")], "nodename=n1;port=n1;domain=vm7;"),
+            (vec![("node_name", "host")], "nodename=n1;port=n1;node_name=host;"),
+        ] {
+            assert_eq!(parameters(Some("n1"), &device), format!("nodeid=5;{expected}action=off;"), "{device:?}");
+        }
+    }
+
+    #[test]
+    fn new_names_follow_old_ones() {
+        let device = [("ip", "2"), ("ipaddr", "1"), ("plug", "2"), ("port", "1"), ("option", "reboot")];
+        assert_eq!(parameters(None, &device), "ipaddr=1;option=reboot;port=1;ip=2;plug=2;action=off;");
     }
 
     #[test]
@@ -138,7 +186,7 @@ mod tests {
             ("CRM_meta_timeout", "1"),
             ("crm_feature_set", "3"),
         ];
-        assert_eq!(parameters(None, &device), "action=stop;ip=1;pcmk_unknown=kept;");
+        assert_eq!(parameters(None, &device), "ip=1;pcmk_unknown=kept;action=stop;");
     }
 
     #[test]

@@ -62,7 +62,7 @@ impl Follower {
         let Some(cib) = &mut self.cib else { return Update::Status };
         let before = configuration_version(cib);
         match cib.apply(patchset, true) {
-            Ok(()) if configuration_version(cib) != before => Update::Configuration,
+            Ok(()) if configuration_version(cib) != before || changes_configuration(patchset) => Update::Configuration,
             Ok(()) | Err(PatchError::Older { .. }) => Update::Status,
             Err(_) => {
                 self.cib = None;
@@ -70,6 +70,12 @@ impl Follower {
             }
         }
     }
+}
+
+/// Returns whether a patchset changes the configuration. A CIB from another partition can do so without another version.
+fn changes_configuration(patchset: &Document) -> bool {
+    let mut paths = patchset.elements(patchset.root()).filter_map(|change| patchset.attribute(change, "path"));
+    paths.any(|path| path.starts_with("/cib/configuration"))
 }
 
 /// Returns `admin_epoch` and `epoch`, which change with the configuration but not with the status.
@@ -87,6 +93,18 @@ mod tests {
     fn cib(epoch: i32, updates: i32) -> Document {
         let text = format!("<cib admin_epoch='0' epoch='{epoch}' num_updates='{updates}'/>");
         Document::parse(&text, Limits::default()).unwrap()
+    }
+
+    #[test]
+    fn the_configuration_can_change_without_its_version() {
+        let parse = |text: &str| Document::parse(text, Limits::default()).unwrap();
+        let mut follower = Follower::default();
+        follower.replace(parse("<cib admin_epoch='0' epoch='1' num_updates='0'><configuration/></cib>"));
+        let patchset = parse(
+            "<diff format='2'><version><source admin_epoch='0' epoch='1' num_updates='0'/><target admin_epoch='0' epoch='1' \
+             num_updates='1'/></version><change operation='create' path='/cib/configuration' position='0'><resources/></change></diff>",
+        );
+        assert_eq!(follower.apply(&patchset), Update::Configuration);
     }
 
     /// Returns the notification of a change from one version to another.

@@ -23,6 +23,12 @@ impl Agent {
         Agent { path: agent_path(name), device: String::new(), parameters }
     }
 
+    /// Returns the action that the agent runs.
+    #[must_use]
+    pub fn action(&self) -> &str {
+        self.parameters.iter().find(|(name, _)| name == "action").map_or("", |(_, value)| value)
+    }
+
     /// Returns the text for the agent's standard input. `read` returns the secret in a parameter.
     ///
     /// # Errors
@@ -73,15 +79,11 @@ pub(crate) fn agent_for(
     };
     let port = target.and_then(|target| Some((target.to_owned(), device.port(target)?.to_owned())));
     let run = FenceAction { agent: kind, action, target, node_id, host_argument };
-    let parameters = run.parameters(own.all(), &port.into_iter().collect());
+    let parameters = run.parameters(own.all(), &port.into_iter().collect(), &device.features.old_names);
     if let Some(name) = parameters.iter().find(|(name, value)| name.contains(['=', '\n']) || value.contains('\n')) {
         return Err(format!("Parameter '{}' contains a line break or '='", name.0.escape_debug()));
     }
-    Ok(Agent {
-        path: agent_path(kind),
-        device: device.definition.id.clone(),
-        parameters: parameters.into_iter().collect(),
-    })
+    Ok(Agent { path: agent_path(kind), device: device.definition.id.clone(), parameters })
 }
 
 #[cfg(test)]
@@ -105,19 +107,20 @@ mod tests {
             (vec![], plug, "nodename=n1\nplug=n1\n"),
             (vec![], Supports::empty(), "nodename=n1\nport=n1\n"),
             (vec![("pcmk_host_map", "N1:7")], plug, "nodename=n1\nplug=7\n"),
-            (vec![("pcmk_host_argument", "uuid"), ("ip", "1")], port, "ip=1\nnodename=n1\nuuid=n1\n"),
+            (vec![("pcmk_host_argument", "uuid"), ("ip", "1")], port, "nodename=n1\nuuid=n1\nip=1\n"),
             (vec![("pcmk_host_argument", "none")], port, "nodename=n1\n"),
             (vec![("port", "5")], port, "nodename=n1\nport=5\n"),
+            (vec![("plug", "vm7")], port, "nodename=n1\nplug=vm7\n"),
             (vec![("port", "Dynamic")], port, "nodename=n1\nport=n1\n"),
         ] {
-            assert_eq!(input(&parameters, supports, Some("n1")), format!("action=off\n{expected}"), "{parameters:?}");
+            assert_eq!(input(&parameters, supports, Some("n1")), format!("{expected}action=off\n"), "{parameters:?}");
         }
-        assert_eq!(input(&[("port", "5")], port, None), "action=off\nport=5\n");
+        assert_eq!(input(&[("port", "5")], port, None), "port=5\naction=off\n");
     }
 
     #[test]
     fn secrets_replace_their_placeholders() {
-        assert_eq!(input(&[("password", SECRET)], Supports::PORT, None), "action=off\npassword=se\u{fffd}cret\n");
+        assert_eq!(input(&[("password", SECRET)], Supports::PORT, None), "password=se\u{fffd}cret\naction=off\n");
         let agent = agent_for(&device("fence_x", &[("key", SECRET)]), "off", None, None, &mut Vec::new()).unwrap();
         assert_eq!(agent.input(|_| None), Err(StartError::NoSecrets));
     }

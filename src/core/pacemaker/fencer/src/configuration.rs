@@ -3,8 +3,10 @@
 //! Replaces `cib_devices_update()` and `update_stonith_watchdog_timeout_ms()` in `pacemaker-fenced.c` (2.1.5). Only the
 //! configuration counts, not the cluster's status: a device can be used where it may run, whether it runs there or not.
 
+use crate::WATCHDOG_DEVICE;
 use crate::levels::NodeAttributes;
 use core_messages::fencer::{Device, Level};
+use core_peers::Host;
 use core_placement::{Locations, apply_criteria, is_in_effect};
 use core_status::{Input, NodeId, Role, RscId, Status};
 use core_types::{Level as Priority, LogLine};
@@ -19,8 +21,8 @@ pub(crate) struct Configuration {
     pub(crate) devices: Vec<Device>,
     pub(crate) levels: Vec<Level>,
     pub(crate) attributes: NodeAttributes,
-    /// Names of nodes with their ids in corosync.
-    pub(crate) nodes: Vec<(u32, String)>,
+    /// Nodes that have an id in corosync.
+    pub(crate) nodes: Vec<Host>,
     /// Time after which a lost node has fenced itself by its watchdog; 0 if nodes do not do this.
     pub(crate) watchdog_timeout: Duration,
 }
@@ -82,7 +84,7 @@ impl Configuration {
                 .collect(),
             nodes: status
                 .nodes()
-                .filter_map(|node| Some((status[node].id.parse().ok()?, status[node].name.clone())))
+                .filter_map(|node| Some(Host { node: status[node].id.parse().ok()?, name: status[node].name.clone() }))
                 .collect(),
             watchdog_timeout: Duration::from_millis(u64::try_from(timeout).unwrap_or(0)),
         }
@@ -110,7 +112,8 @@ fn add_devices(status: &Status, rsc: RscId, node: NodeId, devices: &mut Vec<Devi
     let group = resource.parent.filter(|parent| status[*parent].is_group());
     let scores = [Some(rsc), group].into_iter().flatten().map(|rsc| status[rsc].allowed.get(node));
     let name = &status[node].name;
-    for entry in scores {
+    // the watchdog's list says which nodes fence themselves, and that is so wherever the resource may run
+    for entry in scores.filter(|_| id != WATCHDOG_DEVICE) {
         match entry {
             None => return log(format!("Device {id} has been disabled on {name}: unknown")),
             Some(entry) if entry.score < 0 => {
@@ -172,6 +175,12 @@ mod tests {
     }
 
     #[test]
+    fn the_watchdog_s_host_list_counts_where_the_resource_is_banned() {
+        let ban = "<rsc_location id='l' rsc='watchdog' node='n1' score='-INFINITY'/>";
+        assert_eq!(read("", &device("watchdog", ""), ban).1, ["watchdog"]);
+    }
+
+    #[test]
     fn stopped_devices_are_not_used() {
         let stopped = "<meta_attributes id='m'><nvpair id='t' name='target-role' value='Stopped'/></meta_attributes>";
         assert!(read("", &device("a", stopped), "").1.is_empty());
@@ -179,6 +188,29 @@ mod tests {
         assert!(read(opt_in, &device("a", ""), "").1.is_empty());
         let allowed = "<rsc_location id='l' rsc='a' node='n1' score='0'/>";
         assert_eq!(read(opt_in, &device("a", ""), allowed).1, ["a"]);
+    }
+
+    #[test]
+    fn the_health_of_this_node_counts() {
+        let count = |color: &str, options: &[(&str, &str)]| {
+            let pair = |(name, value): &(&str, &str)| {
+                format!("<nvpair id='{name}' name='node-health-{name}' value='{value}'/>")
+            };
+            let text = format!(
+                "<cib><configuration><crm_config><cluster_property_set id='s'>{}</cluster_property_set></crm_config><nodes>\
+                 <node id='1' uname='n1'><instance_attributes id='a'><nvpair id='h' name='#health' value='{color}'/>\
+                 </instance_attributes></node></nodes><resources>{}</resources></configuration></cib>",
+                options.iter().map(pair).collect::<String>(),
+                device("d", "")
+            );
+            let cib = Document::parse(&text, Limits::default()).unwrap();
+            Configuration::read(&cib, "n1", DateTime::EPOCH, None, &mut Vec::new()).devices.len()
+        };
+        assert_eq!([count("red", &[]), count("red", &[("strategy", "migrate-on-red")])], [1, 0]);
+        for (color, option) in [("red", "red"), ("yellow", "yellow"), ("green", "green"), ("green", "base")] {
+            let counts = ["0", "-1"].map(|score| count(color, &[("strategy", "progressive"), (option, score)]));
+            assert_eq!(counts, [1, 0], "{option}");
+        }
     }
 
     #[test]
@@ -197,7 +229,7 @@ mod tests {
         let (found, _) = read("<nvpair id='w' name='stonith-watchdog-timeout' value='-1'/>", "", "");
         assert_eq!(found.watchdog_timeout, Duration::from_secs(10));
         assert_eq!(found.levels.len(), 1);
-        assert_eq!(found.nodes, [(1, "n1".to_owned()), (2, "n2".to_owned())]);
+        assert_eq!(found.nodes, [(1, "n1"), (2, "n2")].map(|(node, name)| Host { node, name: name.to_owned() }));
         assert_eq!(found.attributes["n2"].get("rack").map(String::as_str), Some("2"));
         assert_eq!(read("", "", "").0.watchdog_timeout, Duration::ZERO);
     }

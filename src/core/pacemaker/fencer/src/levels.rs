@@ -109,12 +109,13 @@ impl Levels {
     }
 
     /// Returns whether a level's target selects a node by name, pattern or attribute. An invalid pattern is logged and
-    /// matches nothing.
+    /// matches nothing. The node's name in the CIB counts, too, if it differs in case.
     fn matches(&self, target: &Target, node: &str, output: &mut Output) -> bool {
+        let configured = || self.attributes.iter().find(|(name, _)| name.eq_ignore_ascii_case(node));
         match target {
             Target::Name(name) => name.eq_ignore_ascii_case(node),
             Target::Pattern(pattern) => match Regex::new(pattern) {
-                Ok(pattern) => pattern.is_match(node),
+                Ok(pattern) => pattern.is_match(node) || configured().is_some_and(|(name, _)| pattern.is_match(name)),
                 Err(_) => {
                     let text = format!("Bad regex '{pattern}' for fencing level");
                     output.log(Priority::Info, "topology_matches", text);
@@ -122,7 +123,7 @@ impl Levels {
                 }
             },
             Target::Attribute { name, value } => {
-                self.attributes.get(node).and_then(|attributes| attributes.get(name)).is_some_and(|own| own == value)
+                configured().and_then(|(_, attributes)| attributes.get(name)).is_some_and(|own| own == value)
             }
         }
     }
@@ -164,6 +165,10 @@ mod tests {
         assert_eq!(devices("n2"), [["pattern"]]);
         assert_eq!(devices("n3"), [["attribute"]]);
         assert!(devices("n4").is_empty());
+        assert_eq!(devices("N1"), devices("n1"));
+        assert_eq!(devices("N3"), [["attribute"]]);
+        levels.add(&level(Target::Pattern("^n3".into()), 1, &["pattern"]), &mut output);
+        assert_eq!(levels.of("N3", &mut output), [["pattern"]]);
     }
 
     #[test]

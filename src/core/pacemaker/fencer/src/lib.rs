@@ -13,9 +13,11 @@ mod clients;
 mod configuration;
 mod delegate;
 mod device;
+mod held;
 mod levels;
 mod machine;
 mod metadata;
+mod nodes;
 mod output;
 mod owner;
 #[cfg(test)]
@@ -30,3 +32,5 @@ use output::Output;
 
 /// Maximum length of a stored text in bytes. Requests and messages with longer names are refused; reasons are cut.
 const TEXT_MAX: usize = 1_024;
+/// Id of the device with which nodes fence themselves by their watchdog.
+const WATCHDOG_DEVICE: &str = "watchdog";

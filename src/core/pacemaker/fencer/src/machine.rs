@@ -5,10 +5,13 @@ use crate::action::{Action, AgentExit, Now, RunId};
 use crate::clients::{Address, ClientIdentity, Clients};
 use crate::configuration::Configuration;
 use crate::delegate::Delegate;
+use crate::held::{HeldRequest, HeldRequests};
+use crate::nodes::Nodes;
 use crate::owner::{Owner, Watchdog};
+use core_agents::{ExecStatus, Outcome};
 use core_cib::{Follower, Update};
 use core_messages::fencer::{
-    ACK, Event, FenceResult, NACK, Operation, Options, Report, call_in, client_name, code, device_change,
+    ACK, Event, FenceResult, NACK, Operation, Options, Report, call_in, client_name, client_of, code, device_change,
     identify_client, is_reply, node_to_forget, options_in, poke, reply_to, welcome,
 };
 use core_pcmk_ipc::{ClientId, Flags};
@@ -26,6 +29,8 @@ pub struct Settings {
     pub node: String,
     /// Whether there are no other fencers. Clients' requests are then carried out at once.
     pub is_alone: bool,
+    /// Whether there is a CIB. Requests then wait until the fencer has a current copy of it.
+    pub follows_cib: bool,
     /// Timeout of sbd (`SBD_WATCHDOG_TIMEOUT`).
     pub sbd_timeout: Option<String>,
 }
@@ -38,8 +43,10 @@ pub struct Fencer {
     clients: Clients,
     owner: Owner,
     delegate: Delegate,
-    /// Ids of the nodes in the group of fencers.
-    members: BTreeSet<u32>,
+    /// The nodes in the group of fencers; empty until corosync has reported them.
+    members: Vec<Host>,
+    nodes: Nodes,
+    held: HeldRequests,
     output: Output,
 }
 
@@ -63,7 +70,9 @@ impl Fencer {
             clients: Clients::default(),
             owner: Owner::new(&settings.node),
             delegate: Delegate::new(settings.node.clone(), settings.is_alone),
-            members: BTreeSet::new(),
+            members: Vec::new(),
+            nodes: Nodes::default(),
+            held: HeldRequests::default(),
             settings,
             output: Output::default(),
         }
@@ -94,13 +103,14 @@ impl Fencer {
             (Update::Lost, _) => self.output.push(Action::RequestCib),
             _ => {}
         }
+        self.release_requests(now);
         self.collect_actions();
     }
 
     /// Passes nodes, devices, levels and watchdog settings from the CIB to the owner and the delegate.
     fn configure(&mut self, found: Configuration, now: Now) {
         let Configuration { devices, levels, attributes, nodes, watchdog_timeout } = found;
-        nodes.iter().for_each(|(id, name)| self.add_node(*id, name));
+        self.change_nodes(|known| known.configure(nodes));
         self.delegate.configure(devices, !watchdog_timeout.is_zero(), now);
         self.owner.set_levels(levels);
         self.owner.set_node_attributes(attributes);
@@ -110,47 +120,108 @@ impl Fencer {
         self.owner.set_devices_staying_off(self.delegate.devices_staying_off());
     }
 
-    /// Stores the name of the node with this id in corosync, in both halves.
-    fn add_node(&mut self, id: u32, name: &str) {
-        self.owner.add_node(id, name);
-        self.delegate.add_node(id, name);
+    /// Changes the ids and names of nodes, in both halves.
+    fn change_nodes(&mut self, change: impl FnOnce(&mut Nodes)) {
+        change(&mut self.nodes);
+        self.owner.set_nodes(self.nodes.clone());
+        self.delegate.set_nodes(self.nodes.clone());
     }
 
     /// Handles a change of the group of fencers. The names of new members may still be empty.
     pub fn set_members(&mut self, members: &[Host], now: Now) {
-        let named: Vec<&Host> = members.iter().filter(|host| !host.name.is_empty()).collect();
-        named.iter().for_each(|host| self.add_node(host.node, &host.name));
-        let names: BTreeSet<String> = named.iter().map(|host| host.name.clone()).collect();
-        self.delegate.set_members(names.clone());
-        self.owner.set_members(names, now);
-        let nodes: BTreeSet<u32> = members.iter().map(|host| host.node).collect();
-        if !nodes.is_subset(&self.members) {
+        self.change_nodes(|nodes| nodes.set_members(members));
+        // a node that has a new id is another machine: the old one has left
+        let is_rebuilt = |host: &Host| self.members.iter().any(|old| old.name == host.name && old.node != host.node);
+        let names = |is_wanted: &dyn Fn(&Host) -> bool| -> BTreeSet<String> {
+            let named = members.iter().filter(|host| !host.name.is_empty() && is_wanted(host));
+            named.map(|host| host.name.clone()).collect()
+        };
+        for names in [names(&|host| !is_rebuilt(host)), names(&|_| true)] {
+            self.delegate.set_members(names.clone());
+            self.owner.set_members(names, now);
+        }
+        if members.iter().any(|host| !self.members.iter().any(|old| old.node == host.node)) {
             // new members learn this node's name from any message
             self.output.send(None, poke());
         }
-        self.members = nodes;
+        self.members = members.to_vec();
+        self.release_requests(now);
         self.collect_actions();
     }
 
     /// Handles a message of the fencer of a node, also of this one.
     pub fn receive_from_peer(&mut self, peer: &str, message: &Document, now: Now) {
+        // a node may write its own name in another case than this node's corosync.conf
+        let member = self.members.iter().find(|member| member.name.eq_ignore_ascii_case(peer));
+        let peer = member.map_or(peer, |member| &member.name).to_owned();
         if let Some((id, name)) = node_to_forget(message) {
-            self.owner.forget_node(id, name);
-            self.delegate.forget_node(id, name);
+            self.change_nodes(|nodes| nodes.forget(id, name));
         }
-        self.owner.receive_from_peer(peer, message, now);
-        match Operation::of(message) {
-            Some(Operation::Query | Operation::Fence) if !is_reply(message) => {
-                let devices = self.owner.level_devices(message);
-                self.delegate.receive_from(peer, message, devices, now);
+        let operation = Operation::of(message);
+        if operation != Some(Operation::Relay) {
+            self.owner.receive_from_peer(&peer, message, now);
+        }
+        match operation {
+            Some(Operation::Query | Operation::Fence | Operation::Relay) if !is_reply(message) => {
+                self.handle_or_hold(Some(&peer), message.clone(), now);
             }
             Some(Operation::Notify) => {
-                let failed = Report::of(message).filter(|report| report.is_final && !report.result.is_success());
-                failed.iter().for_each(|report| self.delegate.forget_operation(&report.fencing.id));
+                if let Some(report) =
+                    Report::of(message).filter(|report| report.is_final && !report.result.is_success())
+                {
+                    self.held.forget_operation(&report.fencing.id);
+                    self.delegate.forget_operation(&report.fencing.id);
+                }
             }
             _ => {}
         }
         self.collect_actions();
+    }
+
+    /// Returns whether the fencer knows its devices, levels and peers.
+    fn is_ready(&self) -> bool {
+        let has_cib = !self.settings.follows_cib || self.cib.cib().is_some();
+        has_cib && (self.settings.is_alone || !self.members.is_empty())
+    }
+
+    /// Handles the request of a peer, or of a client for `None`. Holds it back until the fencer is ready.
+    fn handle_or_hold(&mut self, peer: Option<&str>, request: Document, now: Now) {
+        match peer {
+            _ if !self.is_ready() => {
+                if let Some(refused) = self.held.add(peer, request, now.monotonic) {
+                    self.fail_held(&refused);
+                }
+            }
+            Some(peer) if Operation::of(&request) == Some(Operation::Relay) => {
+                self.owner.receive_from_peer(peer, &request, now);
+            }
+            Some(peer) => {
+                let devices = self.owner.level_devices(&request);
+                self.delegate.receive_from(peer, &request, devices, now);
+            }
+            None => self.handle_client_request(&request, now),
+        }
+    }
+
+    /// Handles the requests that were held back, if the fencer is ready now.
+    fn release_requests(&mut self, now: Now) {
+        if self.is_ready() {
+            for HeldRequest { peer, message, .. } in self.held.take_all() {
+                self.handle_or_hold(peer.as_deref(), message, now);
+            }
+        }
+    }
+
+    /// Gives up a request that was held back. A peer gets no answer, which it must not take for "no device", and has a
+    /// timer for that.
+    fn fail_held(&mut self, request: &HeldRequest) {
+        const REASON: &str = "The fencer has not read the cluster's configuration and membership yet";
+        let sender = request.peer.as_deref().or_else(|| client_name(&request.message)).unwrap_or("unknown");
+        self.output.log(Level::Warning, "stonith_command", format!("Could not handle request of {sender}: {REASON}"));
+        if request.peer.is_none() {
+            let result = Outcome::with_reason(code::ERROR, ExecStatus::Timeout, REASON).into();
+            self.reply_with_result(&request.message, &result);
+        }
     }
 
     /// Removes and returns the pending actions.
@@ -161,7 +232,7 @@ impl Fencer {
     /// Returns when [`Fencer::tick`] is due.
     #[must_use]
     pub fn next_timer(&self) -> Option<Duration> {
-        [self.delegate.next_timer(), self.owner.deadline()].into_iter().flatten().min()
+        [self.delegate.next_timer(), self.owner.deadline(), self.held.deadline()].into_iter().flatten().min()
     }
 
     /// Returns the number of connected clients.
@@ -225,23 +296,33 @@ impl Fencer {
                 self.send_response(&client, ACK.document());
             }
             Some(operation) if !is_privileged && privileged_task(operation).is_some() => {
-                self.refuse_unprivileged(&client, &name, operation, &request);
+                self.refuse_unprivileged(&name, operation, &request);
             }
-            Some(Operation::AddDevice | Operation::RemoveDevice) => {
-                self.delegate.receive(&request, now);
-                self.owner.set_devices_staying_off(self.delegate.devices_staying_off());
+            Some(Operation::History) if !options_in(&request).contains(Options::NODE_ID) => {
+                self.handle_client_request(&request, now);
             }
-            Some(Operation::Execute | Operation::Query) => self.delegate.receive(&request, now),
-            Some(Operation::Fence) if self.settings.is_alone => self.delegate.receive(&request, now),
-            _ if self.owner.receive_from_client(&request, now) => {}
-            _ => {
-                let text = format!("Unknown or incomplete request from client {name}");
-                self.output.log(Level::Error, "handle_unknown_request", text);
-                let result = FenceResult::refused(code::PROTOCOL, "Unknown or incomplete request");
-                self.reply_with_result(&client, &request, &result);
-            }
+            _ => self.handle_or_hold(None, request, now),
         }
         self.collect_actions();
+    }
+
+    /// Passes a client's request to the owner or the delegate.
+    fn handle_client_request(&mut self, request: &Document, now: Now) {
+        match Operation::of(request) {
+            Some(Operation::AddDevice | Operation::RemoveDevice) => {
+                self.delegate.receive(request, now);
+                self.owner.set_devices_staying_off(self.delegate.devices_staying_off());
+            }
+            Some(Operation::Execute | Operation::Query) => self.delegate.receive(request, now),
+            Some(Operation::Fence) if self.settings.is_alone => self.delegate.receive(request, now),
+            _ if self.owner.receive_from_client(request, now) => {}
+            _ => {
+                let text =
+                    format!("Unknown or incomplete request from client {}", client_name(request).unwrap_or("unknown"));
+                self.output.log(Level::Error, "handle_unknown_request", text);
+                self.reply_with_result(request, &FenceResult::refused(code::PROTOCOL, "Unknown or incomplete request"));
+            }
+        }
     }
 
     /// Sends a negative acknowledgement for a message that cannot be read, if the client waits for a response.
@@ -263,6 +344,9 @@ impl Fencer {
 
     /// Handles expired timers. Must be called at the time of [`Fencer::next_timer`].
     pub fn tick(&mut self, now: Now) {
+        for request in self.held.take_expired(now.monotonic) {
+            self.fail_held(&request);
+        }
         self.delegate.tick(now);
         self.owner.tick(now);
         self.collect_actions();
@@ -275,7 +359,7 @@ impl Fencer {
     }
 
     /// Refuses an operation that only privileged clients may do.
-    fn refuse_unprivileged(&mut self, client: &str, name: &str, operation: Operation, request: &Document) {
+    fn refuse_unprivileged(&mut self, name: &str, operation: Operation, request: &Document) {
         let text = format!("Rejecting IPC request '{}' from unprivileged client {name}", operation.name());
         self.output.log(Level::Warning, "is_privileged", text);
         let what = privileged_task(operation).unwrap_or_default();
@@ -284,11 +368,12 @@ impl Fencer {
             let change = device_change(event, &result, None, self.delegate.device_count());
             self.output.push(Action::Notify(event, change));
         }
-        self.reply_with_result(client, request, &result);
+        self.reply_with_result(request, &result);
     }
 
     /// Answers a client's call with a result, as a response or an event according to the call's options.
-    fn reply_with_result(&mut self, client: &str, request: &Document, result: &FenceResult) {
+    fn reply_with_result(&mut self, request: &Document, result: &FenceResult) {
+        let client = client_of(request).unwrap_or_default();
         let (options, message) = (options_in(request), reply_to(request, result));
         self.output.push(Action::Reply { client: client.to_owned(), options, message });
     }

@@ -86,6 +86,24 @@ impl Environment {
     }
 }
 
+/// Returns the variables that a daemon sets for its agents, so that they log where it does: its name, and the defaults of
+/// log settings that are not set. `variable` returns an option's value by its name without a prefix.
+#[must_use]
+pub fn log_variables(daemon: &str, variable: &dyn Fn(&str) -> Option<String>) -> Vec<(String, Option<String>)> {
+    let mut variables = vec![("PCMK_service".to_owned(), Some(daemon.to_owned()))];
+    for (name, default) in [("logfacility", "daemon"), ("logfile", LOG_FILE)] {
+        let value = variable(name).unwrap_or_else(|| {
+            variables.extend(["PCMK_", "HA_"].map(|prefix| (format!("{prefix}{name}"), Some(default.to_owned()))));
+            default.to_owned()
+        });
+        // the shell functions of agents read names in upper case
+        if !value.eq_ignore_ascii_case("none") && (name, value.as_str()) != ("logfacility", "/dev/null") {
+            variables.push((format!("HA_{}", name.to_ascii_uppercase()), Some(value)));
+        }
+    }
+    variables
+}
+
 /// Returns the level with this name, or notice for an unknown one (`crm_priority2int()`).
 fn parse_level(name: &str) -> Level {
     match name {
@@ -122,6 +140,19 @@ mod tests {
         assert_eq!(none.log_file, None);
         assert_eq!(none.facility, None);
         assert_eq!(none.priority, Level::Debug);
+    }
+
+    #[test]
+    fn agents_log_where_their_daemon_does() {
+        let names = |value: Option<&str>| -> Vec<String> {
+            log_variables("d", &|_| value.map(str::to_owned)).into_iter().map(|(name, _)| name).collect()
+        };
+        let defaults = "PCMK_service PCMK_logfacility HA_logfacility HA_LOGFACILITY PCMK_logfile HA_logfile HA_LOGFILE";
+        assert_eq!(names(None).join(" "), defaults);
+        assert_eq!(names(Some("x")), ["PCMK_service", "HA_LOGFACILITY", "HA_LOGFILE"]);
+        assert_eq!(names(Some("none")), ["PCMK_service"]);
+        assert_eq!(with(&[("logfile_mode", "0640")]).log_mode, Some(0o640));
+        assert!(with(&[("stderr", "yes")]).stderr);
     }
 
     #[test]

@@ -26,7 +26,7 @@ pub use clients::Connections;
 pub use cluster::{Cluster, ClusterEvent, cluster_name, configured_nodes, node_name};
 pub use connection::{CALL_TIMEOUT, CallError, Connection};
 pub use core_messages::{DAEMON_GROUP as GROUP, DAEMON_USER as USER, exit};
-pub use environment::{Environment, is_respawned, option};
+pub use environment::{Environment, is_respawned, log_variables, option};
 pub use features::feature_set;
 pub use ipc::{Peer, Service, bind, serve};
 pub use logger::Logger;

@@ -33,7 +33,7 @@ impl Cluster {
     /// requests.
     pub(super) fn start_fencer(&mut self, node: usize) {
         let cib = self.connect_to_cib(node, Part::Fencer, &[Notification::Diff]);
-        let settings = Settings { node: self.nodes[node].name.clone(), is_alone: false, sbd_timeout: None };
+        let settings = Settings { node: self.nodes[node].name.clone(), follows_cib: true, ..Settings::default() };
         let clients = BTreeMap::new();
         self.nodes[node].fencer = Some(Fencer { machine: Machine::new(settings), clients, cib });
         self.read_cib_for_fencer(node);

@@ -223,7 +223,7 @@ impl Cluster {
         if own.fencer.is_some() || !own.has_power {
             return;
         }
-        own.fencer = Some(Fencer::new(Settings { node: own.name.clone(), ..Settings::default() }));
+        own.fencer = Some(Fencer::new(Settings { node: own.name.clone(), follows_cib: true, ..Settings::default() }));
         self.changed = self.queue.now;
         let uuid = format!("{}-{}", own.name, own.life);
         self.drive_fencer(node, |fencer, now| {

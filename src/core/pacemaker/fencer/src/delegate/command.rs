@@ -33,6 +33,8 @@ pub(super) struct Command {
     /// Timeout in seconds.
     timeout: i32,
     pub(super) state: State,
+    /// Whether the target has joined since the agent started. The device may have acted before that.
+    pub(super) is_outdated: bool,
 }
 
 /// How far an action is.
@@ -85,6 +87,12 @@ impl Command {
             State::Running(attempt) => Some(attempt.limit),
             State::Pausing { until, .. } => Some(*until),
         }
+    }
+
+    /// Records that a node has joined, which matters if the action has started for it.
+    pub(super) fn handle_join(&mut self, node: &str) {
+        let is_target = self.target.as_ref().is_some_and(|target| target.eq_ignore_ascii_case(node));
+        self.is_outdated |= is_target && matches!(self.state, State::Running(_));
     }
 
     /// Returns ` targeting n1`, or nothing.
@@ -142,6 +150,7 @@ impl Delegate {
             device: device.to_owned(),
             timeout: own.filter(|own| *own > 0).unwrap_or(timeout),
             state: State::Queued { not_before: None },
+            is_outdated: false,
         };
         if requested >= 0 {
             let delay = self.compute_delay(&command, requested, now);
@@ -230,8 +239,8 @@ impl Delegate {
             lines.push(LogLine::new(Level::Notice, "stonith_device_execute", text));
         }
         let wants_id = device.features.takes_node_id && device.parameters.get("nodeid").is_none();
-        let node_id = target.filter(|_| wants_id).and_then(|target| self.node_ids.get(&target.to_ascii_lowercase()));
-        let agent = agent_for(device, action, target, node_id.copied(), &mut lines);
+        let node_id = target.filter(|_| wants_id).and_then(|target| self.nodes.id(target));
+        let agent = agent_for(device, action, target, node_id, &mut lines);
         command.state = State::Running(Attempt {
             number,
             count: device.parameters.attempts(action),

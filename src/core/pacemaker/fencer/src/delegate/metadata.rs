@@ -1,10 +1,11 @@
 //! Reads the metadata of agents. Each agent runs once for that, and again if it fails.
 
-use super::Delegate;
+use super::{Delegate, RequestContext};
 use crate::action::{Action, AgentExit, Now, RunId};
 use crate::agent::{Agent, base_name};
 use crate::device::{Device, Features};
 use core_types::Level;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// Time limit for an agent's answer.
@@ -20,8 +21,8 @@ pub(super) enum Metadata {
     /// It was asked.
     Running {
         run: RunId,
-        /// When it is killed, unless that has happened.
-        limit: Option<Duration>,
+        /// When it is killed.
+        limit: Duration,
         /// Delay before the next attempt if this one fails. `None` for the first attempt, on which requests wait.
         delay: Option<Duration>,
     },
@@ -35,7 +36,7 @@ impl Metadata {
     /// Returns when the running agent is killed, or when the failed one runs again.
     pub(super) fn next_timer(&self) -> Option<Duration> {
         match self {
-            Metadata::Running { limit, .. } => *limit,
+            Metadata::Running { limit, .. } => Some(*limit),
             Metadata::Failed { at, .. } => Some(*at),
             Metadata::Known(_) => None,
         }
@@ -57,9 +58,21 @@ impl Delegate {
     /// first attempt.
     fn request_metadata(&mut self, agent: &str, delay: Option<Duration>, now: Now) {
         let run = RunId(self.next_id());
-        let limit = Some(now.monotonic + TIMEOUT);
+        let limit = now.monotonic + TIMEOUT;
         self.agents.insert(agent.to_owned(), Metadata::Running { run, limit, delay });
         self.output.push(Action::Run(run, Agent::without_device(agent, "metadata")));
+    }
+
+    /// Asks the agents of all devices without metadata again at once. Requests wait for the answers.
+    pub(super) fn repeat_failed_metadata(&mut self, now: Now) {
+        let agents: BTreeSet<String> = self.devices.values().map(|device| device.definition.agent.clone()).collect();
+        for agent in agents {
+            match self.agents.get_mut(&agent) {
+                Some(Metadata::Failed { .. }) => self.request_metadata(&agent, None, now),
+                Some(Metadata::Running { delay, .. }) => *delay = None,
+                Some(Metadata::Known(_)) | None => {}
+            }
+        }
     }
 
     /// Returns the agent whose metadata a process prints.
@@ -68,8 +81,7 @@ impl Delegate {
         self.agents.iter().find(|(_, metadata)| is_it(metadata)).map(|(agent, _)| agent.clone())
     }
 
-    /// Stores an agent's metadata in its devices, or schedules another attempt. Then handles all requests again that
-    /// waited for metadata.
+    /// Handles the end of an agent that was asked for its metadata.
     pub(super) fn metadata_ended(&mut self, agent: &str, ending: AgentExit, now: Now) {
         let answer = match ending.exit {
             Ok(exit) if exit.code == Some(0) => Features::of(&exit.stdout),
@@ -81,10 +93,17 @@ impl Delegate {
             }),
             Err(error) => Err(error.reason().to_owned()),
         };
+        self.store_metadata(agent, answer, now);
+    }
+
+    /// Stores an agent's metadata in its devices, or schedules another attempt. Then handles all requests again that
+    /// waited for metadata.
+    fn store_metadata(&mut self, agent: &str, answer: Result<Features, String>, now: Now) {
         match answer {
             Ok(features) => {
                 for device in self.devices.values_mut().filter(|device| device.definition.agent == agent) {
                     device.features = features.clone();
+                    self.output.extend(device.conflicts());
                 }
                 self.agents.insert(agent.to_owned(), Metadata::Known(features));
                 self.log_requirements(agent);
@@ -100,7 +119,7 @@ impl Delegate {
             }
         }
         for context in std::mem::take(&mut self.held) {
-            self.handle_request(context, now);
+            self.handle_request(RequestContext { was_held: true, ..context }, now);
         }
     }
 
@@ -136,9 +155,10 @@ impl Delegate {
             self.agents.iter().filter(|(_, metadata)| is_due(metadata)).map(|(agent, _)| agent.clone()).collect();
         for agent in due {
             match self.agents.get_mut(&agent) {
-                Some(Metadata::Running { run, limit, .. }) => {
-                    *limit = None;
+                Some(Metadata::Running { run, .. }) => {
+                    // requests do not wait for its end, which may never come
                     self.output.push(Action::Kill(*run));
+                    self.store_metadata(&agent, Err("it did not answer in time".to_owned()), now);
                 }
                 Some(Metadata::Failed { delay, .. }) => {
                     let next = (*delay * 2).min(RETRY_DELAY_MAX);

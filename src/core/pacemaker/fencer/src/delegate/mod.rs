@@ -15,6 +15,7 @@ mod watchdog;
 use crate::Output;
 use crate::action::{Action, AgentExit, Now, RunId};
 use crate::device::Device;
+use crate::nodes::Nodes;
 use command::Command;
 use core_xml::Document;
 use metadata::Metadata;
@@ -30,6 +31,8 @@ struct RequestContext {
     peer: Option<String>,
     /// Ids of the devices in the target's levels.
     level_devices: Vec<String>,
+    /// Whether the request has waited for metadata before.
+    was_held: bool,
 }
 
 /// The devices of this node and everything that runs or waits there.
@@ -48,8 +51,7 @@ pub(crate) struct Delegate {
     held: Vec<RequestContext>,
     /// When nodes could last not be fenced, by their names in lower case.
     failures: BTreeMap<String, Duration>,
-    /// Ids of nodes that corosync knows, by their names in lower case.
-    node_ids: BTreeMap<String, u32>,
+    nodes: Nodes,
     /// Names of all nodes whose fencers can receive messages.
     members: BTreeSet<String>,
     /// Nodes that fence themselves by their watchdog. An empty list means all nodes, and `None` means no node.
@@ -70,7 +72,7 @@ impl Delegate {
             searches: BTreeMap::new(),
             held: Vec::new(),
             failures: BTreeMap::new(),
-            node_ids: BTreeMap::new(),
+            nodes: Nodes::default(),
             members: BTreeSet::new(),
             watchdog_nodes: None,
             last_id: 0,
@@ -83,20 +85,18 @@ impl Delegate {
         self.output.take()
     }
 
-    /// Sets the names of all nodes whose fencers can receive messages.
+    /// Sets the names of all nodes whose fencers can receive messages. The results of agents that already run for a node
+    /// that joins are not shared with later requests.
     pub(crate) fn set_members(&mut self, members: BTreeSet<String>) {
+        for joined in members.difference(&self.members) {
+            self.commands.values_mut().for_each(|command| command.handle_join(joined));
+        }
         self.members = members;
     }
 
-    /// Stores the id of a node in corosync, for agents that need it.
-    pub(crate) fn add_node(&mut self, id: u32, name: &str) {
-        self.node_ids.insert(name.to_ascii_lowercase(), id);
-    }
-
-    /// Removes a node that `crm_node --remove` names.
-    pub(crate) fn forget_node(&mut self, id: Option<u32>, name: Option<&str>) {
-        let is_name = |known: &str| name.is_some_and(|name| name.eq_ignore_ascii_case(known));
-        self.node_ids.retain(|known, own| id != Some(*own) && !is_name(known));
+    /// Sets the ids and names of the cluster's nodes, for agents that need the id.
+    pub(crate) fn set_nodes(&mut self, nodes: Nodes) {
+        self.nodes = nodes;
     }
 
     /// Returns the ids of devices that leave nodes off when they are to reboot them.

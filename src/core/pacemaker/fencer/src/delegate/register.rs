@@ -61,6 +61,11 @@ impl Delegate {
         lines.into_iter().for_each(|line| self.output.log(line.level, line.function, line.text));
         device.features = self.features_of(&device.definition.agent, now);
         let old = self.devices.remove(&id);
+        // the executor starts a device without its meta-attributes
+        if source == Source::Client && device.definition.provides.is_none() {
+            let configured = old.as_ref().filter(|old| old.is_in_cib);
+            device.definition.provides = configured.and_then(|old| old.definition.provides.clone());
+        }
         let device = match old {
             Some(old) if old.is_same(&device) => {
                 let text =
@@ -80,6 +85,7 @@ impl Delegate {
                 }
                 let text = format!("Added '{id}' to device list ({})", active_devices_text(self.devices.len() + 1));
                 self.output.log(Level::Notice, FUNCTION, text);
+                self.output.extend(device.conflicts());
                 device
             }
         };

@@ -21,13 +21,15 @@ const CONFIRMATION: &str = "manual_ack";
 impl Delegate {
     /// Handles a request of a client.
     pub(crate) fn receive(&mut self, request: &Document, now: Now) {
-        self.handle_request(RequestContext { request: request.clone(), peer: None, level_devices: Vec::new() }, now);
+        let context =
+            RequestContext { request: request.clone(), peer: None, level_devices: Vec::new(), was_held: false };
+        self.handle_request(context, now);
     }
 
     /// Handles a request of a node's fencer. `level_devices` has the devices in the target's levels.
     pub(crate) fn receive_from(&mut self, peer: &str, request: &Document, level_devices: Vec<String>, now: Now) {
         self.handle_request(
-            RequestContext { request: request.clone(), peer: Some(peer.to_owned()), level_devices },
+            RequestContext { request: request.clone(), peer: Some(peer.to_owned()), level_devices, was_held: false },
             now,
         );
     }
@@ -121,6 +123,10 @@ impl Delegate {
         let fencing = Fencing::of_execution(&context.request).unwrap_or_default();
         if fencing.device.as_deref() == Some(CONFIRMATION) {
             return Ok(());
+        }
+        // only its metadata tells whether a device unfences, and on which node
+        if fencing.action == "on" && !context.was_held {
+            self.repeat_failed_metadata(now);
         }
         let target = Some(fencing.target.as_str()).filter(|target| !target.is_empty());
         let allows_self = options_in(&context.request).contains(Options::ALLOW_SELF);

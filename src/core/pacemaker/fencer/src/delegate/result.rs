@@ -30,7 +30,7 @@ impl Delegate {
     /// Removes an action that has its final result. A check continues its search. An order continues with the next
     /// device or a wider search, or else its result is reported. `pid` is 0 if no agent ran.
     pub(super) fn complete_command(&mut self, id: RunId, result: &FenceResult, pid: u32, now: Now) {
-        let Some(Command { job, action, target, device, .. }) = self.commands.remove(&id) else { return };
+        let Some(Command { job, action, target, device, is_outdated, .. }) = self.commands.remove(&id) else { return };
         let (action, device) = (action.as_str(), device.as_str());
         let mut order = match job {
             Job::Check(search) => return self.check_ended(search, device, action, result, now),
@@ -60,7 +60,7 @@ impl Delegate {
             None => {
                 self.record_target_result(target.as_deref(), result, now);
                 self.report_result(&order, Some(device), result, false);
-                if result.is_success() {
+                if result.is_success() && !is_outdated {
                     self.share_result(&order, summary, result);
                 }
             }

@@ -2,15 +2,15 @@
 
 use super::Delegate;
 use super::command::Command;
+use crate::WATCHDOG_DEVICE as ID;
 use crate::action::{Action, Now, RunId};
+use crate::device::is_fencing;
 use core_agents::targets_in;
 use core_agents::{ExecStatus, Outcome};
 use core_messages::fencer::{Device as Definition, FenceResult, code};
 use core_types::Level;
 
-/// Id of the device.
-pub(super) const ID: &str = "watchdog";
-/// Its agents. The second one is for internal use in the reference.
+/// Agents of the device. The second one is for internal use in the reference.
 const AGENTS: [&str; 2] = ["fence_watchdog", "fence_watchdog_internal"];
 const HOST_LIST: &str = "pcmk_host_list";
 
@@ -91,10 +91,10 @@ impl Delegate {
         let Some(Command { action, target, .. }) = self.commands.get(&id) else { return };
         let is_own = target.as_ref().is_some_and(|target| target.eq_ignore_ascii_case(&self.local_node));
         let result = match action.as_str() {
-            "off" | "reboot" if is_own => return self.output.push(Action::Panic),
+            action if is_fencing(action) && is_own => return self.output.push(Action::Panic),
             // a node that answers is on
             "on" if is_own => FenceResult::success(),
-            "off" | "reboot" | "on" => {
+            action if is_fencing(action) || action == "on" => {
                 let reason = format!("The watchdog cannot run '{action}' for this target");
                 Outcome::with_reason(code::ERROR, ExecStatus::NotSupported, reason).into()
             }

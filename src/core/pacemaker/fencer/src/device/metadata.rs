@@ -3,6 +3,7 @@
 use core_messages::fencer::Supports;
 use core_values::is_true;
 use core_xml::{Document, Limits};
+use std::collections::BTreeMap;
 
 /// What an agent supports. Nothing, until its metadata is known.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -17,6 +18,8 @@ pub(crate) struct Features {
     pub(crate) on_target: Vec<String>,
     /// Whether the agent has a parameter for the target's node id.
     pub(crate) takes_node_id: bool,
+    /// Old names of parameters, with their new names.
+    pub(crate) old_names: BTreeMap<String, String>,
 }
 
 impl Features {
@@ -44,6 +47,9 @@ impl Features {
                 }
                 Some("parameter") => {
                     features.takes_node_id |= name == "nodeid";
+                    features
+                        .old_names
+                        .extend(metadata.attribute(node, "obsoletes").map(|old| (old.to_owned(), name.to_owned())));
                     features.supports |= match name.to_ascii_lowercase().as_str() {
                         "port" => Supports::PORT,
                         "plug" => Supports::PLUG,
@@ -63,7 +69,7 @@ mod tests {
 
     #[test]
     fn actions_and_parameters_are_recognized() {
-        let text = "<resource-agent><parameters><parameter name='Plug'/><parameter name='nodeid'/></parameters><actions>\
+        let text = "<resource-agent><parameters><parameter name='Plug' obsoletes='old'/><parameter name='nodeid'/></parameters><actions>\
                     <action name='on' automatic='1' on_target='1'/><action name='reboot'/><action name='monitor'/></actions>\
                     </resource-agent>";
         let expected = Features {
@@ -72,6 +78,7 @@ mod tests {
             unfences: true,
             on_target: vec!["on".to_owned()],
             takes_node_id: true,
+            old_names: [("old".to_owned(), "Plug".to_owned())].into(),
         };
         assert_eq!(Features::of(text), Ok(expected));
         assert!(Features::of("usage: fence_x").is_err());

@@ -8,8 +8,9 @@ use core_agents::targets_in;
 pub(crate) use metadata::Features;
 pub(crate) use parameters::{HostCheck, Parameters, is_fencing};
 
+use crate::Action;
 use core_messages::fencer::{ActionSettings, Device as Definition, Offer, Supports};
-use core_types::LogLine;
+use core_types::{Level, LogLine};
 use std::time::Duration;
 use targets::{has_name, parse_ports};
 
@@ -95,6 +96,18 @@ impl Device {
         one.agent == two.agent && one.provides == two.provides && relevant(self) == relevant(other)
     }
 
+    /// Returns a warning for each option that has different values under its old and its new name. In the reference,
+    /// either one may count.
+    pub(crate) fn conflicts(&self) -> impl Iterator<Item = Action> {
+        let differs = |(old, new): &(&String, &String)| {
+            self.parameters.get(old).zip(self.parameters.get(new)).is_some_and(|(old, new)| old != new)
+        };
+        self.features.old_names.iter().filter(differs).map(|(old, new)| {
+            let text = format!("Ignoring parameter '{old}' of {} because '{new}' is set, too", self.definition.id);
+            Action::Log(LogLine::new(Level::Warning, "build_device_from_xml", text))
+        })
+    }
+
     /// Returns the port of a node in `pcmk_host_map`. The last entry for the node counts.
     pub(crate) fn port(&self, target: &str) -> Option<&str> {
         let mut ports = self.ports.iter().rev();
@@ -145,7 +158,7 @@ impl Device {
             None if ["pcmk_host_list", "pcmk_host_map"].iter().any(|name| self.parameters.get(name).is_some()) => {
                 Ok(HostCheck::StaticList)
             }
-            None if !self.features.is_known => Err("Agent has no metadata".to_owned()),
+            None if !self.features.is_known => Ok(HostCheck::Status),
             None if supports.contains(Supports::LIST) => Ok(HostCheck::DynamicList),
             None if supports.contains(Supports::STATUS) => Ok(HostCheck::Status),
             None => Ok(HostCheck::None),
@@ -164,7 +177,7 @@ impl Device {
             Err(reason) => return Answer::No(reason),
             Ok(HostCheck::Status) => return Answer::Ask("status"),
             Ok(HostCheck::DynamicList) => match &self.listed {
-                Some((since, _)) if *since + LIST_AGE_MAX >= now => {
+                Some((since, names)) if *since + LIST_AGE_MAX >= now && !names.is_empty() => {
                     (HostCheck::DynamicList, self.is_listed_by_agent(task.target))
                 }
                 _ => return Answer::Ask("list"),

@@ -97,21 +97,23 @@ impl Parameters {
         self.of_action(action, "action").unwrap_or(action)
     }
 
-    /// Returns an action's own timeout in seconds, or `None` if it is missing or invalid.
+    /// Returns an action's own timeout in seconds, or `None` if it is missing or does not start with a number. An
+    /// unknown unit means seconds.
     pub(crate) fn timeout(&self, action: &str) -> Option<i32> {
-        self.of_action(action, "timeout").and_then(seconds)
+        let text = self.of_action(action, "timeout")?;
+        seconds(text).or_else(|| leading_number(text))
     }
 
     /// Returns how often an action may run (`pcmk_<action>_retries`): at least once, and twice by default.
     pub(crate) fn attempts(&self, action: &str) -> u32 {
-        let number = self.of_action(action, "retries").and_then(leading_integer).map(|(number, _)| number);
-        number.map_or(ATTEMPTS, |number| u32::try_from(number.max(1)).unwrap_or(u32::MAX))
+        let text = self.of_action(action, "retries");
+        text.map_or(ATTEMPTS, |text| leading_number(text).unwrap_or(0).max(1).unsigned_abs())
     }
 
     /// Returns how many actions may run at the same time (`pcmk_action_limit`), or `None` for any number. The default
     /// is 1.
     pub(crate) fn action_limit(&self) -> Option<usize> {
-        match self.get("pcmk_action_limit").and_then(|text| text.trim().parse::<i32>().ok()) {
+        match self.get("pcmk_action_limit").and_then(leading_number) {
             None | Some(0) => Some(1),
             Some(number) => usize::try_from(number).ok(),
         }
@@ -132,6 +134,12 @@ fn delay_for(text: &str, target: Option<&str>) -> i32 {
     let own = entries().filter_map(|entry| entry.split_once(':')).find(|(name, _)| is_own(name));
     let delay = own.map(|(_, delay)| delay).or_else(|| entries().find(|entry| !entry.contains(':')));
     delay.and_then(seconds).unwrap_or(0)
+}
+
+/// Parses the number at the start of a text, limited to the range of the result.
+fn leading_number(text: &str) -> Option<i32> {
+    let (number, _) = leading_integer(text)?;
+    Some(i32::try_from(number).unwrap_or(if number < 0 { i32::MIN } else { i32::MAX }))
 }
 
 /// Parses a time such as `2min` into whole seconds; `None` if it is invalid.
@@ -169,6 +177,16 @@ mod tests {
     }
 
     #[test]
+    fn each_action_has_its_own_name_timeout_and_retries() {
+        for action in ["reboot", "off", "on", "list", "monitor", "status"] {
+            let names = ["action", "timeout", "retries"].map(|what| format!("pcmk_{action}_{what}"));
+            let all = parameters(&[(&names[0], "other"), (&names[1], "7s"), (&names[2], "3")]);
+            assert_eq!((all.action(action), all.timeout(action), all.attempts(action)), ("other", Some(7), 3));
+            assert_eq!((all.action("diag"), all.timeout("diag"), all.attempts("diag")), ("diag", None, ATTEMPTS));
+        }
+    }
+
+    #[test]
     fn delays_belong_to_whole_names() {
         let base = |text: &str, target: &str| parameters(&[("pcmk_delay_base", text)]).delays(Some(target)).0;
         assert_eq!(base("5", "n1"), 5);
@@ -186,6 +204,9 @@ mod tests {
         let all = parameters(&[("pcmk_off_timeout", "2min"), ("pcmk_off_retries", "5"), ("pcmk_on_retries", "0")]);
         assert_eq!(all.timeout("off"), Some(120));
         assert_eq!(all.timeout("on"), None);
+        assert_eq!(parameters(&[("pcmk_on_timeout", "90x")]).timeout("on"), Some(90));
+        assert_eq!(parameters(&[("pcmk_on_retries", "x")]).attempts("on"), 1);
+        assert_eq!(limit("3 "), Some(3));
         assert_eq!([all.attempts("off"), all.attempts("on"), all.attempts("list")], [5, 1, 2]);
     }
 }

@@ -35,6 +35,8 @@ fn agents_are_asked_if_nothing_is_configured() {
     }
     let later = NOW + LIST_AGE_MAX + Duration::from_secs(1);
     assert_eq!(device.can_fence(task("off", "n1"), later), Answer::Ask("list"));
+    device.store_list("", NOW);
+    assert_eq!(device.can_fence(task("off", "n1"), NOW), Answer::Ask("list"), "an empty list is not kept");
     assert!(!device.fall_back_to_status(), "the configuration wants the list");
 }
 
@@ -50,7 +52,7 @@ fn the_check_follows_from_what_the_agent_supports() {
     assert_eq!(device.can_fence(task("off", "n1"), NOW), Answer::Ask("status"));
     device = super::testing::device("fence_x", &[]);
     device.features.is_known = false;
-    assert_eq!(can_fence(&device, task("off", "n1")), Some(false), "no metadata");
+    assert_eq!(device.can_fence(task("off", "n1"), NOW), Answer::Ask("status"), "no metadata");
     let unknown = super::testing::device("fence_x", &[("pcmk_host_check", "maybe")]);
     assert_eq!(can_fence(&unknown, task("off", "n1")), Some(false));
 }

@@ -1,6 +1,7 @@
 //! What an owner knows about its cluster.
 
-use std::collections::{BTreeMap, BTreeSet};
+use crate::nodes::Nodes;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// Nodes that fence themselves by their watchdog when they must, or when they lose the cluster.
@@ -19,8 +20,7 @@ pub(super) struct Cluster {
     pub(super) node: String,
     /// Names of all nodes with a fencer that this one can reach, itself included.
     pub(super) members: BTreeSet<String>,
-    /// Names of nodes by their ids in corosync.
-    pub(super) names: BTreeMap<u32, String>,
+    pub(super) nodes: Nodes,
     pub(super) watchdog: Watchdog,
     /// Local devices that are configured to leave nodes off.
     pub(super) devices_staying_off: BTreeSet<String>,

@@ -1,12 +1,12 @@
 //! The end of operations: the owner sends the result to all fencers, and each of them handles it when it arrives.
 
-use super::op::{Operation, Stage, for_history};
+use super::op::{EndTime, Operation, Stage, for_history};
 use super::work::Conclusion;
 use super::{Owner, is_presumed};
 use crate::{Action, Now};
+use core_agents::ExecStatus;
 use core_messages::fencer::{self as messages, Event, Fencing, Report, code, fenced};
 use core_types::Level;
-use std::time::Duration;
 
 /// Returns an exit code's text in the log (`crm_exit_str()`).
 fn describe_exit_code(exit: i32) -> &'static str {
@@ -41,9 +41,11 @@ impl Owner {
     pub(super) fn handle_final_report(&mut self, peer: &str, report: Report, now: Now) {
         let Report { fencing, delegate, merged, result, .. } = report;
         let id = fencing.id.clone();
-        // a delegate that reports for the owner does not name itself or the action
+        // a delegate that reports for the owner does not name the action
         let is_from_delegate = fencing.action == messages::Operation::Fence.name();
-        let delegate = delegate.or_else(|| is_from_delegate.then(|| peer.to_owned()));
+        // as in the reference, the sender stands for a missing delegate, unless nothing was tried
+        let was_tried = result.outcome.status != ExecStatus::NoFenceDevice && !is_presumed(&result);
+        let delegate = delegate.or_else(|| was_tried.then(|| peer.to_owned()));
         match self.history.get(&id) {
             Some(known) if known.has_ended() && (!is_presumed(&known.result) || is_presumed(&result)) => {
                 let Fencing { target, action, .. } = &known.fencing;
@@ -62,12 +64,12 @@ impl Owner {
                 return self.output.log(Level::Info, "fenced_process_fencing_reply", text);
             }
         }
-        self.finalize_operation(&id, &Conclusion { delegate, result, is_old: false }, now.epoch, merged);
+        self.finalize_operation(&id, &Conclusion { delegate, result, is_old: false }, EndTime::witnessed(now), merged);
     }
 
     /// Records the result of an operation, answers its client and notifies others. Then does the same for requests that
-    /// share the result. `time` is the end since 1970.
-    pub(super) fn finalize_operation(&mut self, id: &str, end: &Conclusion, time: Duration, merged: bool) {
+    /// share the result.
+    pub(super) fn finalize_operation(&mut self, id: &str, end: &Conclusion, time: EndTime, merged: bool) {
         let Some(operation) = self.history.get_mut(id) else { return };
         operation.stage = Stage::Ended;
         operation.delegate.clone_from(&end.delegate);
@@ -79,7 +81,7 @@ impl Owner {
         operation.result = for_history(&end.result);
         operation.ended = time;
         let caller = operation.caller.take();
-        let is_own = operation.fencing.origin.as_deref() == Some(&*self.cluster.node);
+        let is_own = operation.has_owner(&self.cluster.node);
         let level = if end.result.is_success() || merged || !is_own { Level::Notice } else { Level::Error };
         let outcome = &end.result.outcome;
         let reason = outcome.reason.as_ref().map(|reason| format!(": {reason}")).unwrap_or_default();
@@ -108,7 +110,7 @@ impl Owner {
 
     /// Ends a request with the result of the operation that it waited for. A forwarded request is answered and removed
     /// from the history.
-    fn share_result(&mut self, id: &str, end: &Conclusion, time: Duration) {
+    fn share_result(&mut self, id: &str, end: &Conclusion, time: EndTime) {
         let is_forwarded = |operation: &Operation| matches!(operation.stage, Stage::Forwarded { .. });
         if self.history.get(id).is_some_and(is_forwarded) {
             // the new owner's operation is in the history in its place

@@ -30,6 +30,10 @@ impl History {
         self.operations.values()
     }
 
+    pub(crate) fn iter_mut(&mut self) -> impl Iterator<Item = &mut Operation> {
+        self.operations.values_mut()
+    }
+
     /// Returns the ids of the operations that match `is_wanted`, in the order in which this fencer learned of them.
     pub(crate) fn ids(&self, is_wanted: impl Fn(&Operation) -> bool) -> Vec<String> {
         let mut found: Vec<&Operation> = self.iter().filter(|operation| is_wanted(operation)).collect();
@@ -67,14 +71,14 @@ impl History {
 
     /// Removes the ended operations with this target, or all ended ones for `None`.
     pub(crate) fn remove_ended(&mut self, target: Option<&str>) {
-        let is_meant = |operation: &Operation| target.is_none_or(|target| operation.fencing.target == target);
+        let is_meant = |operation: &Operation| target.is_none_or(|target| operation.has_target(target));
         self.operations.retain(|_, operation| !(operation.has_ended() && is_meant(operation)));
     }
 
     /// Removes the oldest ended operations until half of [`OPERATIONS_MAX`] is left, or no ended one.
     fn trim(&mut self) {
         let mut ended: Vec<&Operation> = self.iter().filter(|operation| operation.has_ended()).collect();
-        ended.sort_by_key(|operation| (operation.ended, operation.number));
+        ended.sort_by_key(|operation| (operation.ended.order(), operation.number));
         let excess = (self.operations.len() - OPERATIONS_MAX / 2).min(ended.len());
         let oldest: Vec<String> = ended[..excess].iter().map(|operation| operation.fencing.id.clone()).collect();
         for id in oldest {

@@ -1,13 +1,20 @@
 //! Decides who carries out a request: another operation that does the same, another fencer, or this one.
 
 use super::context::Context;
-use super::op::{Operation, Stage};
+use super::op::{EndTime, Operation, Stage};
 use super::timeouts::{duration, with_margin};
-use super::work::ActiveOperation;
+use super::work::{ActiveOperation, Conclusion};
 use super::{Owner, presumed_failure};
 use crate::{Action, Now};
+use core_agents::ExecStatus;
 use core_messages::fencer::{Event, FenceResult, Fencing, Options, notification, timeout_update, total_timeout};
 use core_types::Level;
+use std::time::Duration;
+
+/// Time after a merged request's own timeout in which another fencer's operation must end. Clients wait twice as long.
+const MERGE_GRACE: Duration = Duration::from_secs(30);
+/// Maximum time that unfencing waits for the target's fencer to join.
+const TARGET_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl Owner {
     /// Merges a request with an identical operation, or else becomes its owner. With `can_forward`, a local client's
@@ -46,25 +53,18 @@ impl Owner {
         self.notify_history();
     }
 
-    /// Finds the operation whose result a request can share: the oldest one that does the same for a client of another name. The
-    /// target's own operations are left out, since it may die before it reports a result.
+    /// Finds the operation whose result a request can share: the oldest one that does the same for a client of another name.
     fn find_original(&self, request: &Operation) -> Option<String> {
         let Fencing { id, target, action, client_name, replaces, .. } = &request.fencing;
         if replaces.is_some() {
             return None; // the target waits until this operation is announced
         }
         let is_same = |other: &&Operation| {
-            let fencing = &other.fencing;
-            let can_be_shared = match &other.stage {
-                Stage::Active(work) => work.can_be_shared(),
-                stage => matches!(stage, Stage::Remote),
-            };
-            can_be_shared
-                && fencing.id != *id
-                && fencing.target.eq_ignore_ascii_case(target)
-                && fencing.action == *action
-                && fencing.client_name != *client_name
-                && !fencing.origin.as_ref().is_some_and(|origin| origin.eq_ignore_ascii_case(target))
+            other.can_be_shared()
+                && other.fencing.id != *id
+                && other.has_target(target)
+                && other.fencing.action == *action
+                && other.fencing.client_name != *client_name
         };
         let oldest = self.history.iter().filter(is_same).min_by_key(|operation| operation.number);
         oldest.map(|operation| operation.fencing.id.clone())
@@ -79,6 +79,8 @@ impl Owner {
         };
         let Fencing { target, action, client_name, timeout, .. } = &request.fencing;
         let seconds = known.unwrap_or_else(|| with_margin((*timeout).into()));
+        let is_remote = matches!(other.stage, Stage::Remote);
+        let until = is_remote.then(|| now.monotonic + duration(seconds) + MERGE_GRACE);
         // the reference calls the new request the original, and tools search for its line
         let text = format!(
             "Merging fencing action '{action}' targeting {target} originating from client {} with identical request from {} | \
@@ -88,7 +90,7 @@ impl Owner {
         );
         self.output.log(Level::Notice, "merge_duplicates", text);
         if let Some(operation) = self.history.get_mut(id) {
-            operation.stage = Stage::Duplicate(original.to_owned());
+            operation.stage = Stage::Duplicate { original: original.to_owned(), until };
         }
         self.report_total(id, seconds);
     }
@@ -102,11 +104,51 @@ impl Owner {
         operation.stage = Stage::Forwarded { peer, successor: None, until };
     }
 
-    /// Carries out a forwarded request if the new owner did not announce it in time.
-    pub(super) fn check_forwarded(&mut self, id: &str, now: Now) {
-        let Some(operation) = self.history.get(id) else { return };
-        if matches!(&operation.stage, Stage::Forwarded { successor: None, until, .. } if *until <= now.monotonic) {
-            self.start_request(id, false, now);
+    /// Carries out a request that has waited too long for another fencer.
+    pub(super) fn check_waiting(&mut self, id: &str, now: Now) {
+        let is_due = |operation: &&Operation| operation.deadline().is_some_and(|due| due <= now.monotonic);
+        match self.history.get(id).filter(is_due).map(|operation| &operation.stage) {
+            Some(Stage::Forwarded { .. }) => self.start_request(id, false, now),
+            Some(Stage::AwaitingTarget { .. }) => self.become_owner(id, now),
+            Some(Stage::Duplicate { original, .. }) => {
+                let original = original.clone();
+                let text = format!("No longer waiting for overdue operation {original:.8} | id={id:.8}");
+                self.output.log(Level::Notice, "merge_duplicates", text);
+                if let Some(original) = self.history.get_mut(&original) {
+                    original.is_outdated = true;
+                }
+                self.start_request(id, true, now);
+            }
+            _ => {}
+        }
+    }
+
+    /// Postpones the result "no device" of an unfencing while the target's fencer is missing, but only once. Only that
+    /// fencer may have the device, and the controller gives up after this result. Returns whether the operation waits.
+    pub(super) fn await_target(&mut self, id: &str, end: &Conclusion, now: Now) -> bool {
+        let Some(operation) = self.history.get_mut(id) else { return false };
+        let Fencing { target, action, timeout, .. } = &operation.fencing;
+        let is_missing = self.cluster.nodes.id(target).is_some() && !self.cluster.is_member(target);
+        let lacks_device = action == "on" && end.result.outcome.status == ExecStatus::NoFenceDevice;
+        if !is_missing || !lacks_device || operation.has_awaited_target {
+            return false;
+        }
+        let text = format!("Waiting for the fencer of {target} to join | id={id:.8}");
+        self.output.log(Level::Info, "request_peer_fencing", text);
+        operation.stage = Stage::AwaitingTarget { until: now.monotonic + TARGET_TIMEOUT.min(duration(*timeout)) };
+        operation.has_awaited_target = true;
+        true
+    }
+
+    /// Handles that a node's fencer joined. Unfencing that waited for it starts again. Open fencing of the node proves
+    /// nothing for later requests: the device may have acted before the node returned.
+    pub(super) fn target_joined(&mut self, node: &str, now: Now) {
+        for operation in self.history.iter_mut().filter(|operation| operation.has_target(node)) {
+            operation.is_outdated |= operation.fencing.action != "on";
+        }
+        let is_waiting = |operation: &Operation| matches!(operation.stage, Stage::AwaitingTarget { .. });
+        for id in self.history.ids(|operation| is_waiting(operation) && operation.has_target(node)) {
+            self.become_owner(&id, now);
         }
     }
 
@@ -114,7 +156,7 @@ impl Owner {
     /// and not announced yet.
     pub(super) fn owner_left(&mut self, peer: &str, now: Now) {
         let is_its = |operation: &Operation| match &operation.stage {
-            Stage::Remote => operation.fencing.origin.as_deref() == Some(peer),
+            Stage::Remote => operation.has_owner(peer),
             _ => false,
         };
         for id in self.history.ids(is_its) {
@@ -134,7 +176,7 @@ impl Owner {
         let Some(operation) = self.history.get_mut(id) else { return };
         operation.stage = Stage::Ended;
         operation.result = presumed_failure();
-        operation.ended = now.epoch;
+        operation.ended = EndTime::witnessed(now);
         let Fencing { target, action, .. } = &operation.fencing;
         let text = format!(
             "Failing action '{action}' targeting {target} originating from client {}: Originator is dead | id={id:.8}",

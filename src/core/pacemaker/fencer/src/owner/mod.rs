@@ -27,6 +27,7 @@ mod work;
 pub(crate) use cluster::Watchdog;
 
 use crate::levels::{Levels, NodeAttributes};
+use crate::nodes::Nodes;
 use crate::{Action, Now, Output};
 use cluster::Cluster;
 use context::Context;
@@ -65,12 +66,7 @@ impl Owner {
     /// Returns the monotonic time at which [`Owner::tick`] is due.
     #[must_use]
     pub(crate) fn deadline(&self) -> Option<Duration> {
-        let of_stage = |operation: &Operation| match &operation.stage {
-            Stage::Active(work) => Some(work.deadline()),
-            Stage::Forwarded { successor: None, until, .. } => Some(*until),
-            _ => None,
-        };
-        self.history.iter().filter_map(of_stage).min()
+        self.history.iter().filter_map(Operation::deadline).min()
     }
 
     /// Handles expired timers.
@@ -79,7 +75,7 @@ impl Owner {
             self.run_step(&id, now, |work, context| {
                 (work.deadline() <= context.now).then(|| work.tick(context)).flatten()
             });
-            self.check_forwarded(&id, now);
+            self.check_waiting(&id, now);
         }
     }
 
@@ -94,16 +90,15 @@ impl Owner {
             }
             self.owner_left(&peer, now);
         }
+        let joined: Vec<String> = self.cluster.members.difference(&old).cloned().collect();
+        for peer in joined {
+            self.target_joined(&peer, now);
+        }
     }
 
-    /// Stores the name of a node with an id in corosync, for requests that only have the id.
-    pub(crate) fn add_node(&mut self, id: u32, name: &str) {
-        self.cluster.names.insert(id, name.to_owned());
-    }
-
-    /// Removes a node that `crm_node --remove` names.
-    pub(crate) fn forget_node(&mut self, id: Option<u32>, name: Option<&str>) {
-        self.cluster.names.retain(|known, own| id != Some(*known) && name != Some(own.as_str()));
+    /// Sets the ids and names of the cluster's nodes, for requests that only have the id.
+    pub(crate) fn set_nodes(&mut self, nodes: Nodes) {
+        self.cluster.nodes = nodes;
     }
 
     /// Sets the levels in the CIB. If they changed, they replace all levels, including those of clients.
@@ -146,7 +141,7 @@ impl Owner {
         if let Some(seconds) = work.take_new_total() {
             self.report_total(id, seconds);
         }
-        if let Some(end) = end {
+        if let Some(end) = end.filter(|end| !self.await_target(id, end, now)) {
             self.send_end(id, end);
         }
     }

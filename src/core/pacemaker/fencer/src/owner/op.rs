@@ -1,11 +1,14 @@
 //! An operation as a fencer knows it: its own, another fencer's, or a request that waits for another operation.
 
 use super::work::ActiveOperation;
-use crate::TEXT_MAX;
+use crate::{Now, TEXT_MAX};
 use core_agents::{ExecStatus, Outcome};
 use core_messages::fencer::{FenceResult, Fencing, HistoryEntry, Options, State, code};
 use core_xml::Document;
 use std::time::Duration;
+
+/// Difference between clocks up to which dates in the history stay as they are.
+const CLOCK_JITTER: Duration = Duration::from_secs(1);
 
 /// The client of this node that gets the result.
 #[derive(Debug)]
@@ -24,7 +27,14 @@ pub(super) enum Stage {
     /// This fencer is the owner, and the message with the result is on its way to all fencers.
     Ending,
     /// The request gets the result of the operation with this id.
-    Duplicate(String),
+    Duplicate {
+        original: String,
+        /// Time until which another fencer's operation must end. An own operation has timers of its own.
+        until: Option<Duration>,
+    },
+    /// The target is to be turned on, no device was offered, and the target's own fencer is missing. The operation starts
+    /// again when that one joins, or at this time.
+    AwaitingTarget { until: Duration },
     /// The target, which is this node, forwarded the request. The history does not show it.
     Forwarded {
         /// Name of the node whose fencer is to be the owner.
@@ -40,6 +50,46 @@ pub(super) enum Stage {
     Ended,
 }
 
+/// When an operation ended. Clocks are stepped and differ between nodes, so only the monotonic time proves anything.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct EndTime {
+    /// Time since 1970 by the clock of some node, for the history.
+    date: Duration,
+    /// Monotonic time at which this fencer learned of the end.
+    learned: Duration,
+    /// Whether this fencer learned of the end when it happened, and not from a peer's history.
+    is_witnessed: bool,
+}
+
+impl EndTime {
+    /// Returns the time of an end that happens now.
+    pub(super) fn witnessed(now: Now) -> EndTime {
+        EndTime { date: now.epoch, learned: now.monotonic, is_witnessed: true }
+    }
+
+    /// Returns the time of an end to which a peer's history gives this date.
+    pub(super) fn from_history(date: Duration, now: Now) -> EndTime {
+        EndTime { date, learned: now.monotonic, is_witnessed: false }
+    }
+
+    /// Returns the time since the end; `None` if only a peer's history tells it.
+    pub(super) fn age(self, now: Now) -> Option<Duration> {
+        self.is_witnessed.then(|| now.monotonic.saturating_sub(self.learned))
+    }
+
+    /// Returns a key that sorts older ends first.
+    pub(super) fn order(self) -> (bool, Duration) {
+        (self.is_witnessed, if self.is_witnessed { self.learned } else { self.date })
+    }
+
+    /// Returns the date for the history. By today's clock, it is not after the moment when this fencer learned of the end:
+    /// dlm skips fencing if the date is later than the node's failure.
+    fn date(self, now: Now) -> Duration {
+        let latest = now.epoch.saturating_sub(now.monotonic.saturating_sub(self.learned));
+        if self.date > latest + CLOCK_JITTER { latest } else { self.date }
+    }
+}
+
 /// A request to fence a node, from its start until it leaves the history.
 #[derive(Debug)]
 pub(crate) struct Operation {
@@ -51,11 +101,15 @@ pub(crate) struct Operation {
     /// Name of the node that ran the device.
     pub(crate) delegate: Option<String>,
     pub(crate) result: FenceResult,
-    /// Time of the end since 1970; 0 before.
-    pub(crate) ended: Duration,
+    /// Time of the end; 0 before.
+    pub(crate) ended: EndTime,
     pub(super) caller: Option<Caller>,
     /// Whether this fencer missed the operation's query, and only knows it from its result or from a peer's history.
     pub(super) missed_start: bool,
+    /// Whether new requests must not wait for the result: the target has returned since the start, or the owner is overdue.
+    pub(super) is_outdated: bool,
+    /// Whether the operation has been in the stage [`Stage::AwaitingTarget`].
+    pub(super) has_awaited_target: bool,
 }
 
 /// Returns the result of an operation that its owner can no longer end. A result that a fencer reports later replaces it.
@@ -88,9 +142,11 @@ impl Operation {
             stage: Stage::Remote,
             delegate: None,
             result,
-            ended: Duration::ZERO,
+            ended: EndTime::default(),
             caller: None,
             missed_start: false,
+            is_outdated: false,
+            has_awaited_target: false,
         }
     }
 
@@ -99,8 +155,8 @@ impl Operation {
         match &self.stage {
             Stage::Active(work) if !work.is_running() => State::Query,
             Stage::Active(_) | Stage::Ending => State::Running,
-            Stage::Duplicate(_) => State::Duplicate,
-            Stage::Forwarded { .. } | Stage::Remote => State::Query,
+            Stage::Duplicate { .. } => State::Duplicate,
+            Stage::AwaitingTarget { .. } | Stage::Forwarded { .. } | Stage::Remote => State::Query,
             Stage::Ended if self.result.is_success() => State::Done,
             Stage::Ended => State::Failed,
         }
@@ -114,8 +170,40 @@ impl Operation {
     /// not announced yet.
     pub(crate) fn awaited_id(&self) -> Option<&str> {
         match &self.stage {
-            Stage::Duplicate(id) => Some(id),
+            Stage::Duplicate { original, .. } => Some(original),
             Stage::Forwarded { successor, .. } => successor.as_deref(),
+            _ => None,
+        }
+    }
+
+    /// Returns whether this is an operation on a node. Names ignore case.
+    pub(super) fn has_target(&self, node: &str) -> bool {
+        self.fencing.target.eq_ignore_ascii_case(node)
+    }
+
+    /// Returns whether the fencer of a node is the owner. Names ignore case.
+    pub(super) fn has_owner(&self, node: &str) -> bool {
+        self.fencing.origin.as_ref().is_some_and(|origin| origin.eq_ignore_ascii_case(node))
+    }
+
+    /// Returns whether a new request for the same action can get this operation's result. That is so until the result is
+    /// reported, also while a reboot turns the target back on. The target's own operations are left out, since it may die
+    /// before it reports a result.
+    pub(super) fn can_be_shared(&self) -> bool {
+        let is_open = match self.stage {
+            Stage::Active(_) | Stage::AwaitingTarget { .. } | Stage::Remote => true,
+            Stage::Ending => self.result.is_success() && !self.fencing.options.contains(Options::CONFIRMED),
+            Stage::Duplicate { .. } | Stage::Forwarded { .. } | Stage::Ended => false,
+        };
+        is_open && !self.is_outdated && !self.has_owner(&self.fencing.target)
+    }
+
+    /// Returns when the operation's next timer expires.
+    pub(super) fn deadline(&self) -> Option<Duration> {
+        match &self.stage {
+            Stage::Active(work) => Some(work.deadline()),
+            Stage::Forwarded { successor: None, until, .. } | Stage::AwaitingTarget { until } => Some(*until),
+            Stage::Duplicate { until, .. } => *until,
             _ => None,
         }
     }
@@ -127,7 +215,8 @@ impl Operation {
     }
 
     /// Returns the operation in the form for history messages.
-    pub(crate) fn entry(&self) -> HistoryEntry {
+    pub(crate) fn entry(&self, now: Now) -> HistoryEntry {
+        let date = self.ended.date(now);
         let Fencing { id, target, action, origin, client_name, .. } = &self.fencing;
         HistoryEntry {
             id: Some(id.clone()),
@@ -136,7 +225,7 @@ impl Operation {
             origin: origin.clone(),
             delegate: self.delegate.clone(),
             client_name: client_name.clone(),
-            ended: (i64::try_from(self.ended.as_secs()).unwrap_or(i64::MAX), self.ended.subsec_nanos().into()),
+            ended: (i64::try_from(date.as_secs()).unwrap_or(i64::MAX), date.subsec_nanos().into()),
             state: self.state(),
             result: self.result.clone(),
         }

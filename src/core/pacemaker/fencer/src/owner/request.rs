@@ -2,12 +2,13 @@
 
 use super::Owner;
 use super::op::{Caller, Operation, Stage};
+use super::timeouts::duration;
 use super::work::Conclusion;
 use crate::{Action, Now, TEXT_MAX};
+use core_agents::{ExecStatus, Outcome};
 use core_messages::fencer::{self as messages, FenceResult, Fencing, Options, Request, State, code, reply_to};
 use core_types::Level;
 use core_xml::Document;
-use std::time::Duration;
 
 /// Delegate of an operation that a person confirms.
 const PERSON: &str = "a human";
@@ -28,7 +29,7 @@ impl Owner {
         }
         match Request::of(request) {
             Some(Request::Fence { tolerance, .. }) => self.handle_fence_request(request, tolerance, now),
-            Some(Request::History { target }) => self.handle_history_request(request, target),
+            Some(Request::History { target }) => self.handle_history_request(request, target, now),
             Some(Request::AddLevel(level)) => {
                 let result = self.levels.add(&level, &mut self.output);
                 self.reply(request, &result);
@@ -65,7 +66,13 @@ impl Owner {
         let mut fencing = Fencing { id: self.history.new_id(now), origin, device: None, replaces: None, ..fencing };
         if fencing.options.contains(Options::NODE_ID) {
             fencing.options.remove(Options::NODE_ID);
-            fencing.target = self.node_name(fencing.target);
+            // a device would take the number for one of its plugs
+            let Some(name) = self.node_name(&fencing.target) else {
+                let reason = format!("No node with id {:.20} is known", fencing.target);
+                let outcome = Outcome::with_reason(code::ERROR, ExecStatus::NoFenceDevice, reason);
+                return self.reply(request, &outcome.into());
+            };
+            fencing.target = name;
         }
         let Fencing { target, action, .. } = &fencing;
         if !has_valid_names(&fencing) {
@@ -103,23 +110,23 @@ impl Owner {
         operation.fencing.id.clone()
     }
 
-    /// Returns the name of the node with this id in corosync, or the id if the node is unknown.
-    pub(super) fn node_name(&mut self, id: String) -> String {
-        let name = id.parse().ok().and_then(|number: u32| self.cluster.names.get(&number));
+    /// Returns the name of the node with this id in corosync. Logs and returns `None` if the node is unknown.
+    pub(super) fn node_name(&mut self, id: &str) -> Option<String> {
+        let name = id.parse().ok().and_then(|number| self.cluster.nodes.name(number)).map(str::to_owned);
         if name.is_none() {
             let text = format!("Could not expand nodeid '{id}' into a host name");
             self.output.log(Level::Warning, "create_remote_stonith_op", text);
         }
-        name.cloned().unwrap_or(id)
+        name
     }
 
-    /// Returns whether this action on the target succeeded less than `tolerance` seconds ago, and logs it if so.
+    /// Returns whether this fencer saw this action on the target succeed less than `tolerance` seconds ago, and logs it if so.
     fn was_fenced_recently(&mut self, target: &str, action: &str, tolerance: i32, now: Now) -> bool {
-        let Ok(tolerance) = u64::try_from(tolerance) else { return false };
         let is_recent = |operation: &&Operation| {
-            (operation.fencing.target.as_str(), operation.fencing.action.as_str()) == (target, action)
+            operation.has_target(target)
+                && operation.fencing.action == action
                 && operation.state() == State::Done
-                && operation.ended + Duration::from_secs(tolerance) > now.epoch
+                && operation.ended.age(now).is_some_and(|age| age < duration(tolerance))
         };
         let Some(found) = self.history.iter().find(is_recent) else { return false };
         let delegate = found.delegate.as_deref().unwrap_or("unknown node");

@@ -3,7 +3,7 @@
 //! A fencer sends its whole history. The others add what they lacked, and send what the first one lacks. So all of them have the same
 //! operations in the end.
 
-use super::op::{Operation, Stage, for_history};
+use super::op::{EndTime, Operation, Stage, for_history};
 use super::request::has_valid_names;
 use super::work::Conclusion;
 use super::{Owner, is_presumed, presumed_failure};
@@ -20,7 +20,7 @@ use std::time::Duration;
 /// Returns whether an operation is sent to other fencers. Merged and forwarded requests are not, because peers would
 /// never learn their end.
 fn is_synchronized(operation: &Operation) -> bool {
-    !matches!(operation.stage, Stage::Duplicate(_) | Stage::Forwarded { .. })
+    !matches!(operation.stage, Stage::Duplicate { .. } | Stage::Forwarded { .. })
 }
 
 /// Returns whether a result is known, not only presumed.
@@ -38,38 +38,42 @@ fn certainty(entry: &HistoryEntry) -> u8 {
     }
 }
 
-/// Returns when an entry's operation ended, since 1970. Invalid seconds or nanoseconds count as 0.
-fn end_time(entry: &HistoryEntry) -> Duration {
+/// Returns when an entry's operation ended. Invalid seconds or nanoseconds count as 0.
+fn end_time(entry: &HistoryEntry, now: Now) -> EndTime {
     let nanoseconds = u32::try_from(entry.ended.1).ok().filter(|nanoseconds| *nanoseconds < 1_000_000_000);
-    Duration::new(u64::try_from(entry.ended.0).unwrap_or(0), nanoseconds.unwrap_or(0))
+    EndTime::from_history(Duration::new(u64::try_from(entry.ended.0).unwrap_or(0), nanoseconds.unwrap_or(0)), now)
 }
 
 impl Owner {
     /// Returns the history entries of the operations that match `is_wanted`, in the order in which this fencer learned
     /// of them.
-    fn entries(&self, is_wanted: impl Fn(&Operation) -> bool) -> Vec<HistoryEntry> {
+    fn entries(&self, is_wanted: impl Fn(&Operation) -> bool, now: Now) -> Vec<HistoryEntry> {
         let ids = self.history.ids(is_wanted);
-        ids.iter().filter_map(|id| self.history.get(id)).map(Operation::entry).collect()
+        ids.iter().filter_map(|id| self.history.get(id)).map(|operation| operation.entry(now)).collect()
     }
 
     /// Handles a client's request to list, delete or synchronize the history.
-    pub(super) fn handle_history_request(&mut self, request: &Document, target: Option<String>) {
+    pub(super) fn handle_history_request(&mut self, request: &Document, target: Option<String>, now: Now) {
         let options = messages::options_in(request);
-        let target = if options.contains(Options::NODE_ID) { target.map(|id| self.node_name(id)) } else { target };
+        let target = if options.contains(Options::NODE_ID) {
+            target.map(|id| self.node_name(&id).unwrap_or(id))
+        } else {
+            target
+        };
         let mut reply = reply_to(request, &FenceResult::success());
         if options.contains(Options::CLEANUP) {
             self.output.send(None, history_broadcast(Options::CLEANUP, target.as_deref(), &[], false));
         } else if options.contains(Options::BROADCAST) {
             self.notify_synchronized();
-            let entries = self.entries(is_synchronized);
+            let entries = self.entries(is_synchronized, now);
             self.output.send(None, history_broadcast(Options::BROADCAST, None, &entries, false));
         } else {
             let is_meant = |operation: &Operation| {
                 !matches!(operation.stage, Stage::Forwarded { .. })
-                    && target.as_ref().is_none_or(|target| *target == operation.fencing.target)
+                    && target.as_ref().is_none_or(|target| operation.has_target(target))
             };
             let entries: Vec<_> =
-                self.entries(is_meant).into_iter().map(|entry| HistoryEntry { id: None, ..entry }).collect();
+                self.entries(is_meant, now).into_iter().map(|entry| HistoryEntry { id: None, ..entry }).collect();
             if !entries.is_empty() {
                 add_history(&mut reply, &entries);
             }
@@ -97,7 +101,7 @@ impl Owner {
             self.notify_synchronized();
             let entries = history_in(message);
             if !is_differential(message) {
-                self.send_difference(&entries);
+                self.send_difference(&entries, now);
                 self.fail_unlisted(peer, &entries, now);
             }
             for entry in entries {
@@ -108,9 +112,9 @@ impl Owner {
     }
 
     /// Sends the operations that another fencer's history lacks, or has without their results.
-    fn send_difference(&mut self, peer_entries: &[HistoryEntry]) {
+    fn send_difference(&mut self, peer_entries: &[HistoryEntry], now: Now) {
         let peer_entries: BTreeMap<_, _> = peer_entries.iter().map(|entry| (entry.id.as_deref(), entry)).collect();
-        let mut difference = self.entries(is_synchronized);
+        let mut difference = self.entries(is_synchronized, now);
         difference.retain(|own| match peer_entries.get(&own.id.as_deref()) {
             None => true,
             Some(entry) => certainty(own) > certainty(entry),
@@ -124,7 +128,7 @@ impl Owner {
     fn fail_unlisted(&mut self, owner: &str, listed: &[HistoryEntry], now: Now) {
         let is_unlisted = |operation: &Operation| {
             matches!(operation.stage, Stage::Remote)
-                && operation.fencing.origin.as_deref() == Some(owner)
+                && operation.has_owner(owner)
                 && !listed.iter().any(|entry| entry.id.as_ref() == Some(&operation.fencing.id))
         };
         for id in self.history.ids(is_unlisted) {
@@ -135,19 +139,18 @@ impl Owner {
     /// Adds an operation of another fencer's history, or the result that this fencer lacks.
     fn add_entry(&mut self, entry: HistoryEntry, now: Now) {
         let Some(id) = entry.id.clone().filter(|id| !id.is_empty()) else { return };
-        let is_old = self.cluster.is_member(&entry.target);
-        let end = Conclusion { delegate: entry.delegate.clone(), result: entry.result.clone(), is_old };
+        let end = Conclusion { delegate: entry.delegate.clone(), result: entry.result.clone(), is_old: true };
         match self.history.get(&id) {
             None => self.add_unknown(&id, entry, end, now),
             Some(_) if !is_certain(&entry) => {}
             Some(known) => match &known.stage {
-                Stage::Remote => self.finalize_operation(&id, &end, end_time(&entry), false),
+                Stage::Remote => self.finalize_operation(&id, &end, end_time(&entry, now), false),
                 Stage::Ended if is_presumed(&known.result) => {
-                    self.finalize_operation(&id, &end, end_time(&entry), false);
+                    self.finalize_operation(&id, &end, end_time(&entry, now), false);
                 }
                 // clients have got the failure
                 Stage::Ended if end.result.is_success() && !known.result.is_success() => {
-                    self.finalize_operation(&id, &Conclusion { is_old: true, ..end }, end_time(&entry), false);
+                    self.finalize_operation(&id, &end, end_time(&entry, now), false);
                 }
                 // a delegate that lost contact to this owner has told others that it succeeded
                 Stage::Active(_) if end.result.is_success() => self.send_end(&id, end),
@@ -160,7 +163,7 @@ impl Owner {
     /// owner is this node or is gone. Skips invalid entries and other nodes' duplicates, and all if the history is
     /// full.
     fn add_unknown(&mut self, id: &str, entry: HistoryEntry, end: Conclusion, now: Now) {
-        let ended = end_time(&entry);
+        let ended = end_time(&entry, now);
         let HistoryEntry { target, action, origin, client_name, state, .. } = entry;
         let origin_name = origin.clone().unwrap_or_default();
         let fencing = Fencing { id: id.to_owned(), target, action, origin, client_name, ..Fencing::default() };

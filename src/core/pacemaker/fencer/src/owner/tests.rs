@@ -1,6 +1,7 @@
 //! Tests with the owners of several nodes, simulated delegates and a virtual clock.
 
 mod attempts;
+mod clocks;
 mod histories;
 mod random;
 mod requests;
@@ -91,6 +92,8 @@ type Message = (String, Option<String>, Document);
 struct Cluster {
     nodes: BTreeMap<String, Node>,
     seconds: f64,
+    /// The time of day, in seconds since 1970, at which `seconds` was 0.
+    clock: u64,
     random: u128,
     call: i32,
     messages: VecDeque<Message>,
@@ -120,6 +123,7 @@ impl Cluster {
         let mut cluster = Cluster {
             nodes: nodes.into_iter().map(node).collect(),
             seconds: 10.0,
+            clock: 1_000_000,
             random: 0,
             call: 0,
             messages: VecDeque::new(),
@@ -140,7 +144,7 @@ impl Cluster {
     fn now(&mut self) -> Now {
         self.random += 1 << 64;
         let monotonic = Duration::from_secs_f64(self.seconds);
-        Now { monotonic, epoch: monotonic + Duration::from_secs(1_000_000), random: self.random }
+        Now { monotonic, epoch: monotonic + Duration::from_secs(self.clock), random: self.random }
     }
 
     fn owner(&mut self, node: &str) -> &mut Owner {
@@ -155,6 +159,13 @@ impl Cluster {
             self.carry_out(&name);
         }
         self.deliver();
+    }
+
+    /// Tells a node's fencer that the CIB has the node `n3` with the id 3.
+    fn add_n3_to_cib(&mut self, node: &str) {
+        let mut nodes = crate::nodes::Nodes::default();
+        nodes.configure(vec![core_peers::Host { node: 3, name: "n3".to_owned() }]);
+        self.owner(node).set_nodes(nodes);
     }
 
     /// Removes a node without any message.

@@ -1,10 +1,8 @@
 //! How long devices, attempts and operations may take.
 
+use crate::WATCHDOG_DEVICE;
 use core_messages::fencer::ActionSettings;
 use std::time::Duration;
-
-/// Id of the device with which nodes fence themselves by their watchdog.
-pub(super) const WATCHDOG_DEVICE: &str = "watchdog";
 
 /// Adds a fifth to a number of seconds, for the messages between fencers.
 pub(super) fn with_margin(seconds: i64) -> i32 {

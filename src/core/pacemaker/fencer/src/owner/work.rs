@@ -5,7 +5,8 @@
 use super::choose::{Offers, Requirement};
 use super::context::Context;
 use super::phase::{Phase, Plan};
-use super::timeouts::{Times, WATCHDOG_DEVICE, duration, with_margin};
+use super::timeouts::{Times, duration, with_margin};
+use crate::WATCHDOG_DEVICE;
 use core_agents::{ExecStatus, Outcome};
 use core_messages::fencer::{FenceResult, Fencing, Offer, Report, code};
 use core_types::Level;
@@ -18,7 +19,8 @@ pub(super) struct Conclusion {
     /// Name of the node that ran the device.
     pub(super) delegate: Option<String>,
     pub(super) result: FenceResult,
-    /// Whether the target has returned since. Its controller must not take this for new fencing.
+    /// Whether the result comes from a peer's history. The target may have returned since, also in another partition, so
+    /// controllers must not take this for new fencing.
     pub(super) is_old: bool,
 }
 
@@ -52,7 +54,7 @@ pub(super) struct ActiveOperation {
     attempt: Option<Attempt>,
     /// Requested delay in seconds. It only applies to the first device.
     delay: i32,
-    /// The node that answered last.
+    /// The node that got the last order for a device, or answered one.
     delegate: Option<String>,
     /// Result of the last attempt that failed.
     failure: Option<FenceResult>,
@@ -80,11 +82,6 @@ impl ActiveOperation {
     /// Returns whether a device was ordered, or the watchdog's time runs.
     pub(super) fn is_running(&self) -> bool {
         self.attempt.is_some()
-    }
-
-    /// Returns whether another request can share the result: not once the target is turned back on.
-    pub(super) fn can_be_shared(&self) -> bool {
-        self.phase() != Phase::On
     }
 
     /// Returns the total timeout in seconds if it changed since the last call.
@@ -240,7 +237,7 @@ impl ActiveOperation {
         self.conclude(result, context)
     }
 
-    /// Returns the conclusion with this result and the delegate that answered last. Undoes the split of a reboot.
+    /// Returns the conclusion with this result and the last delegate. Undoes the split of a reboot.
     fn conclude(&mut self, result: FenceResult, context: &mut Context) -> Conclusion {
         if let Some(plan) = &mut self.plan {
             plan.undo_remap(context);
@@ -424,6 +421,7 @@ impl ActiveOperation {
         let is_self_fencing = peer.eq_ignore_ascii_case(wanted.target) || wanted.device == Some(WATCHDOG_DEVICE);
         if !(is_self_fencing && self.wait_for_watchdog(Some(peer), context)) {
             let until = context.now + duration(seconds);
+            self.delegate = Some(peer.to_owned());
             self.attempt = Some(Attempt::Ordered { peer: peer.to_owned(), device: order.device, until });
         }
     }
@@ -474,6 +472,7 @@ impl ActiveOperation {
             context.client()
         );
         context.output.log(Level::Notice, "check_watchdog_fencing_and_wait", text);
+        self.delegate = None;
         self.attempt = Some(Attempt::Watchdog { peer: peer.map(str::to_owned), until });
         true
     }

@@ -37,6 +37,22 @@ fn devices_in_the_cib_fence_but_are_not_started() {
 }
 
 #[test]
+fn a_start_and_a_stop_do_not_change_a_device_that_unfences() {
+    let mut sim = Simulation::new();
+    let meta = "<meta_attributes id='m'><nvpair id='p' name='provides' value='unfencing'/></meta_attributes>";
+    let unfencing = device("b", "fence_x", &[]).replace("</primitive>", &format!("{meta}</primitive>"));
+    sim.configure("", &(device("a", "fence_x", &[]) + &unfencing));
+    sim.add("b", &[]);
+    for _ in ["started", "stopped"] {
+        sim.fence(ONE, "n1", "on");
+        sim.end("a", 0);
+        assert_eq!(sim.running(), [("b", "on")]);
+        sim.end("b", 0);
+        sim.send(ONE, Request::RemoveDevice("b".to_owned()), Options::SYNCHRONOUS, 0);
+    }
+}
+
+#[test]
 fn the_cib_takes_over_started_devices() {
     let mut sim = Simulation::new();
     sim.add("a", &[("ip", "1")]);
@@ -56,9 +72,13 @@ fn nodes_with_a_watchdog_reset_themselves_only() {
     sim.configure(WATCHDOG, "");
     assert!(sim.execute("watchdog", "monitor").is_success());
     assert_eq!(sim.execute("watchdog", "list").output.as_deref(), Some(""), "all nodes");
-    for (target, action, device, panics) in
-        [("n1", "off", None, 0), ("me", "on", None, 0), ("me", "off", None, 1), ("me", "reboot", Some("watchdog"), 2)]
-    {
+    for (target, action, device, panics) in [
+        ("n1", "off", None, 0),
+        ("me", "on", None, 0),
+        ("me", "off", None, 1),
+        ("me", "reboot", Some("watchdog"), 2),
+        ("me", "poweroff", None, 3),
+    ] {
         let request = Request::Fence { target: target.to_owned(), action: action.to_owned(), tolerance: 0, delay: 0 };
         let mut message = Call { request, options: Options::empty(), timeout: 20 }.document("token", 900 + panics);
         if let Some(device) = device {

@@ -48,6 +48,10 @@ struct Cluster {
 
 impl Cluster {
     fn new(names: &[&str]) -> Cluster {
+        Cluster::with_settings(names, &Settings::default())
+    }
+
+    fn with_settings(names: &[&str], settings: &Settings) -> Cluster {
         let mut cluster = Cluster {
             fencers: BTreeMap::new(),
             now: Duration::from_secs(100),
@@ -61,7 +65,7 @@ impl Cluster {
             call: 0,
         };
         for name in names {
-            let mut fencer = Fencer::new(Settings { node: (*name).to_owned(), ..Settings::default() });
+            let mut fencer = Fencer::new(Settings { node: (*name).to_owned(), ..settings.clone() });
             let uuid = format!("client-{name}");
             fencer.connect(CLIENT, ClientIdentity { uuid, pid: 7, is_privileged: true });
             cluster.fencers.insert((*name).to_owned(), fencer);
@@ -100,7 +104,7 @@ impl Cluster {
                     other => assert!(other.is_none(), "{other:?}"),
                 },
                 Action::Send { node, message } => self.messages.push_back((name.to_owned(), node, message)),
-                Action::Run(run, agent) if agent.parameters[0].1 == "metadata" && !self.metadata.is_empty() => {
+                Action::Run(run, agent) if agent.action() == "metadata" && !self.metadata.is_empty() => {
                     let exit =
                         ProcessExit { code: Some(0), stdout: self.metadata.to_owned(), ..ProcessExit::default() };
                     self.with(name, |fencer, now| {
@@ -130,8 +134,12 @@ impl Cluster {
     /// Delivers all messages.
     fn deliver(&mut self) {
         while let Some((from, to, message)) = self.messages.pop_front() {
-            let receivers: Vec<String> =
-                self.fencers.keys().filter(|name| to.as_ref().is_none_or(|to| to == *name)).cloned().collect();
+            let receivers: Vec<String> = self
+                .fencers
+                .keys()
+                .filter(|name| to.as_ref().is_none_or(|to| to.eq_ignore_ascii_case(name)))
+                .cloned()
+                .collect();
             for name in receivers {
                 self.with(&name, |fencer, now| fencer.receive_from_peer(&from, &message, now));
             }
@@ -216,6 +224,114 @@ fn another_node_fences_for_the_one_that_was_asked() {
     assert_eq!(cluster.running(), [("n2", "d")], "{:?}", cluster.log);
     cluster.end(0, Some(0));
     assert!(cluster.result(call).is_some_and(FenceResult::is_success), "{:?}", cluster.log);
+}
+
+/// A CIB in which only n2 may use the device `d`.
+const CIB: &str = "<cib><configuration><nodes><node id='1' uname='n1'/><node id='2' uname='n2'/></nodes><resources>\
+                   <primitive id='d' class='stonith' type='fence_x'/></resources><constraints>\
+                   <rsc_location id='l' rsc='d' node='n1' score='-INFINITY'/></constraints></configuration></cib>";
+
+impl Cluster {
+    /// Creates the fencers of n1 and n2, which have not read the CIB yet.
+    fn starting() -> Cluster {
+        Cluster::with_settings(&["n1", "n2"], &Settings { follows_cib: true, ..Settings::default() })
+    }
+
+    fn read_cib(&mut self, node: &str) {
+        let cib = Document::parse(CIB, core_xml::Limits::default()).unwrap();
+        self.with(node, |fencer, now| fencer.replace_cib(cib, core_values::DateTime::EPOCH, now));
+        self.deliver();
+    }
+}
+
+#[test]
+fn requests_and_queries_wait_for_the_cib() {
+    // n1 forwards the request to fence itself
+    for (target, order) in [("n3", ["n1", "n2"]), ("n3", ["n2", "n1"]), ("n1", ["n1", "n2"])] {
+        let mut cluster = Cluster::starting();
+        let call = cluster.fence("n1", target, "off");
+        for node in order {
+            cluster.advance(5);
+            assert!(cluster.result(call).is_none() && cluster.running().is_empty(), "{:?}", cluster.log);
+            cluster.read_cib(node);
+        }
+        assert_eq!(cluster.running(), [("n2", "d")], "{:?}", cluster.log);
+        cluster.end(0, Some(0));
+        assert!(cluster.result(call).is_some_and(FenceResult::is_success));
+    }
+}
+
+#[test]
+fn a_missing_cib_is_a_timeout_and_not_a_missing_device() {
+    for has_read in [false, true] {
+        let mut cluster = Cluster::starting();
+        if has_read {
+            cluster.read_cib("n1");
+        }
+        let call = cluster.fence("n1", "n3", "off");
+        cluster.advance(24);
+        assert_eq!(cluster.result(call).map(|result| result.outcome.status), Some(ExecStatus::Timeout));
+        ["n1", "n2"].into_iter().for_each(|node| cluster.read_cib(node));
+        assert!(cluster.running().is_empty(), "the request is over");
+    }
+}
+
+#[test]
+fn too_many_requests_before_the_cib_are_refused() {
+    let mut cluster = Cluster::starting();
+    let calls: Vec<i32> = (0..=1000).map(|_| cluster.fence("n1", "n3", "off")).collect();
+    assert!(cluster.result(calls[999]).is_none() && cluster.result(calls[1000]).is_some());
+}
+
+#[test]
+fn unfencing_asks_again_for_missing_metadata() {
+    let mut cluster = Cluster::new(&["n1"]);
+    cluster.metadata = "not XML";
+    cluster.add("n1", "d");
+    let call = cluster.fence("n1", "n1", "on");
+    assert_eq!(cluster.result(call).map(|result| result.outcome.status), Some(ExecStatus::NoFenceDevice));
+    cluster.metadata = METADATA;
+    cluster.fence("n1", "n1", "on");
+    assert_eq!(cluster.running(), [("n1", "d")], "{:?}", cluster.log);
+}
+
+#[test]
+fn a_delegate_does_not_share_a_run_from_before_the_target_s_return() {
+    let mut cluster = Cluster::new(&["n1", "n2", "n3"]);
+    cluster.add("n1", "d");
+    let target = cluster.fencers.remove_entry("n3");
+    cluster.change_members();
+    cluster.fence("n1", "n3", "reboot");
+    cluster.fencers.extend(target);
+    cluster.change_members();
+    cluster.fencers.remove("n3");
+    cluster.change_members();
+    let call = cluster.fence("n2", "n3", "reboot");
+    cluster.end(0, Some(0));
+    assert!(cluster.result(call).is_none());
+    assert_eq!(cluster.running(), [("n1", "d")]);
+}
+
+#[test]
+fn a_peer_may_write_its_name_in_another_case() {
+    let mut cluster = Cluster::new(&["n1", "N2"]);
+    cluster.add("N2", "d");
+    let hosts = [(1, "n2"), (2, "n1")].map(|(node, name)| Host { node, name: name.to_owned() });
+    cluster.with("n1", |fencer, now| fencer.set_members(&hosts, now));
+    let call = cluster.fence("n1", "n3", "off");
+    cluster.end(0, Some(0));
+    assert!(cluster.result(call).is_some_and(FenceResult::is_success), "{:?}", cluster.log);
+}
+
+#[test]
+fn a_delegate_that_returns_with_another_id_has_lost_its_orders() {
+    let mut cluster = Cluster::new(&["n1", "n2"]);
+    cluster.add("n2", "d");
+    let call = cluster.fence("n1", "n3", "off");
+    let hosts = [(1, "n1"), (7, "n2")].map(|(node, name)| Host { node, name: name.to_owned() });
+    cluster.with("n1", |fencer, now| fencer.set_members(&hosts, now));
+    cluster.deliver();
+    assert!(cluster.result(call).is_some_and(|result| !result.is_success()), "{:?}", cluster.log);
 }
 
 #[test]

@@ -81,7 +81,7 @@ fn plugins_are_run_by_their_agent() {
     let agent = sim.agents.values().next().unwrap();
     assert_eq!(agent.path, "/usr/sbin/fence_legacy");
     let parameters: Vec<String> = agent.parameters.iter().map(|(name, value)| format!("{name}={value}")).collect();
-    assert_eq!(parameters, ["action=off", "nodename=n1", "plugin=external/ssh"]);
+    assert_eq!(parameters, ["nodename=n1", "plugin=external/ssh", "action=off"]);
 }
 
 #[test]
@@ -90,4 +90,17 @@ fn clients_cannot_add_devices_without_limit() {
     (0..1000).for_each(|number| assert!(sim.add(&format!("d{number}"), &[]).is_success()));
     assert!(!sim.add("d1000", &[]).is_success());
     assert!(sim.add("d999", &[("ip", "1")]).is_success());
+}
+
+#[test]
+fn the_new_name_of_a_parameter_counts_and_the_log_says_so() {
+    let mut sim = Simulation::new();
+    sim.metadata = Some("<a><parameter name='ip' obsoletes='ipaddr'/></a>");
+    for (id, old) in [("a", "1"), ("b", "1"), ("same", "2")] {
+        sim.add(id, &[("ip", "2"), ("ipaddr", old)]);
+    }
+    assert_eq!(sim.log.iter().filter(|line| line.starts_with("Ignoring parameter 'ipaddr'")).count(), 2);
+    sim.monitor("a");
+    let input = sim.agents.values().next().unwrap().input(|_| None).unwrap();
+    assert_eq!(input, b"ipaddr=1\nip=2\naction=monitor\n");
 }

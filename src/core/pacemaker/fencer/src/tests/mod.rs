@@ -59,7 +59,7 @@ struct Simulation {
 impl Simulation {
     fn new() -> Simulation {
         let mut sim = Simulation {
-            fencer: Fencer::new(Settings { node: "me".to_owned(), is_alone: true, sbd_timeout: None }),
+            fencer: Fencer::new(Settings { node: "me".to_owned(), is_alone: true, ..Settings::default() }),
             panics: 0,
             now: Duration::from_secs(100),
             random: 0,
@@ -127,7 +127,7 @@ impl Simulation {
     }
 
     fn begin(&mut self, run: RunId, agent: Agent) {
-        if agent.parameters[0].1 != "metadata" {
+        if agent.action() != "metadata" {
             assert!(self.agents.insert(run, agent).is_none(), "one process for each id");
         } else if let Some(text) = self.metadata {
             let exit = ProcessExit { code: Some(0), stdout: text.to_owned(), ..ProcessExit::default() };
@@ -200,7 +200,7 @@ impl Simulation {
 
     /// Returns the devices and actions of running agents.
     fn running(&self) -> Vec<(&str, &str)> {
-        self.agents.values().map(|agent| (&*agent.device, &*agent.parameters[0].1)).collect()
+        self.agents.values().map(|agent| (&*agent.device, agent.action())).collect()
     }
 
     /// Ends the first running agent of a device.

@@ -205,6 +205,12 @@ pub fn options_in(message: &Document) -> Options {
     Options::from_bits_retain(message.integer(message.root(), CALL_OPTIONS).unwrap_or(0))
 }
 
+/// Returns the timeout of the call in a message in seconds; 0 if it has none.
+#[must_use]
+pub fn timeout_in(message: &Document) -> i32 {
+    message.integer(message.root(), TIMEOUT).unwrap_or(0)
+}
+
 /// Returns the number of the call that a message belongs to.
 #[must_use]
 pub fn call_in(message: &Document) -> Option<i32> {

@@ -150,12 +150,70 @@ fn unusable_requests_are_refused() {
 #[test]
 fn node_ids_are_converted_to_names() {
     let mut cluster = Cluster::new([("n1", vec![working("a")])]);
-    cluster.owner("n1").add_node(3, "n3");
-    let mut call = request("off", "3", 10);
-    call.options |= Options::NODE_ID;
-    cluster.call("n1", "c", &call);
-    assert_eq!(cluster.used, ["n1: off n3 a"]);
-    cluster.owner("n1").forget_node(Some(3), None);
-    cluster.call("n1", "d", &call);
-    assert_eq!(cluster.used[1], "n1: off 3 a");
+    cluster.add_n3_to_cib("n1");
+    for (client, id) in [("c", "3"), ("d", "4")] {
+        let mut call = request("off", id, 10);
+        call.options |= Options::NODE_ID;
+        cluster.call("n1", client, &call);
+    }
+    assert_eq!(cluster.used, ["n1: off n3 a"], "an unknown id is not the number of a plug");
+    assert_eq!(cluster.status("d"), Some(ExecStatus::NoFenceDevice));
+}
+
+#[test]
+fn a_request_shares_a_success_that_is_on_its_way() {
+    let mut cluster = Cluster::new([("n1", vec![working("a")])]);
+    cluster.fence("n1", "c", "reboot", "n3");
+    let (_, report) = cluster.runs.remove(0);
+    cluster.messages.push_back(report);
+    cluster.deliver_next();
+    cluster.fence("n1", "d", "reboot", "n3");
+    assert_eq!((cluster.is_success("d"), cluster.used.len()), (Some(true), 1));
+}
+
+#[test]
+fn a_request_does_not_wait_for_an_overdue_owner() {
+    let hanging = Device::new("a", Behaviour::Hangs).timeout(3600);
+    let mut cluster = Cluster::new([("n1", vec![hanging]), ("n2", vec![])]);
+    cluster.fence("n1", "c", "off", "n3");
+    cluster.nodes.get_mut("n1").unwrap().devices = vec![working("a")];
+    cluster.fence("n2", "d", "off", "n3");
+    cluster.advance(41.0);
+    assert_eq!(cluster.used.len(), 1);
+    cluster.advance(3.0);
+    assert_eq!(cluster.is_success("d"), Some(true));
+}
+
+#[test]
+fn operations_that_time_out_name_a_delegate() {
+    // the device hangs, or its fencer does not even answer the query
+    for (answers, expected) in [(true, "n2"), (false, "n1")] {
+        let mut cluster = Cluster::new([("n1", vec![]), ("n2", vec![Device::new("a", Behaviour::Hangs)])]);
+        cluster.nodes.get_mut("n2").unwrap().answers = answers;
+        cluster.fence("n1", "c", "off", "n3");
+        cluster.advance(20.0);
+        assert_eq!(cluster.status("c"), Some(ExecStatus::Timeout));
+        for node in ["n1", "n2"] {
+            assert_eq!(cluster.list(node)[0].delegate.as_deref(), Some(expected));
+        }
+    }
+    let mut cluster = Cluster::new([("n1", vec![])]);
+    cluster.fence("n1", "c", "off", "n3");
+    assert_eq!(cluster.list("n1")[0].delegate, None, "there is no device");
+}
+
+#[test]
+fn unfencing_waits_a_moment_for_the_target_s_fencer() {
+    for (joins, expected) in [(true, ExecStatus::Done), (false, ExecStatus::NoFenceDevice)] {
+        let mut cluster = Cluster::new([("n1", vec![])]);
+        cluster.add_n3_to_cib("n1");
+        cluster.fence("n1", "c", "on", "n3");
+        cluster.advance(9.0);
+        assert_eq!(cluster.status("c"), None);
+        if joins {
+            cluster.join("n3", vec![working("a")]);
+        }
+        cluster.advance(2.0);
+        assert_eq!(cluster.status("c"), Some(expected));
+    }
 }

@@ -135,15 +135,32 @@ fn a_timeout_while_the_target_is_turned_on_is_a_success() {
 }
 
 #[test]
-fn requests_do_not_share_a_reboot_that_turns_the_target_on() {
-    let mut cluster = Cluster::new([("n1", vec![working("a"), working("b")])]);
-    cluster.add_level("n1", "n3", 1, &["a", "b"]);
-    cluster.fence("n1", "c", "reboot", "n3");
-    cluster.advance(2.5);
-    cluster.fence("n1", "d", "reboot", "n3");
-    cluster.advance(10.0);
-    assert_eq!(cluster.is_success("d"), Some(true));
-    assert_eq!(cluster.used.len(), 8);
+fn requests_share_a_reboot_in_each_phase() {
+    for (node, seconds) in ["n1", "n2"].into_iter().flat_map(|node| [0.5, 1.5, 2.5, 3.5].map(|seconds| (node, seconds)))
+    {
+        let mut cluster = Cluster::new([("n1", vec![working("a"), working("b")]), ("n2", vec![])]);
+        cluster.add_level("n1", "n3", 1, &["a", "b"]);
+        cluster.fence("n1", "c", "reboot", "n3");
+        cluster.advance(seconds);
+        cluster.fence(node, "d", "reboot", "N3");
+        cluster.advance(10.0);
+        assert_eq!((cluster.is_success("d"), cluster.used.len()), (Some(true), 4), "{node} after {seconds} s");
+    }
+}
+
+#[test]
+fn requests_do_not_share_a_reboot_whose_target_has_returned() {
+    for node in ["n1", "n2"] {
+        let mut cluster = Cluster::new([("n1", vec![working("a"), working("b")]), ("n2", vec![])]);
+        ["n1", "n2"].into_iter().for_each(|node| cluster.add_level(node, "n3", 1, &["a", "b"]));
+        cluster.fence("n1", "c", "reboot", "n3");
+        cluster.advance(3.5);
+        cluster.join("n3", vec![]);
+        cluster.kill("n3");
+        cluster.fence(node, "d", "reboot", "n3");
+        cluster.advance(10.0);
+        assert_eq!((cluster.is_success("d"), cluster.used.len()), (Some(true), 8), "{node}");
+    }
 }
 
 #[test]
