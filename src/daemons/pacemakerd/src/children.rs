@@ -1,8 +1,9 @@
 //! The daemons' processes and sockets.
 
-use core_launcher::{Daemon, Liveness, ProcessExit, Signal};
+use core_launcher::{CHECK_TIMEOUT, Daemon, Liveness, ProcessExit, Signal};
 use core_pcmk_ipc::BUFFER_DEFAULT;
 use core_values::is_true;
+use std::time::Instant;
 use sys_pcmk::USER;
 use sys_process::{Exit, Watched};
 use sys_qb::Client;
@@ -62,10 +63,11 @@ pub(crate) fn send_signal(process: &Watched, signal: Signal) {
 }
 
 /// Connects to a daemon's socket, which shows that it handles its clients. `pid` is the expected process. Returns the
-/// result and the process that serves the socket. Waits for a busy daemon.
+/// result and the process that serves the socket. Waits up to [`CHECK_TIMEOUT`].
 pub(crate) async fn check_liveness(daemon: Daemon, pid: Option<u32>) -> (Liveness, Option<u32>) {
     let definition = daemon.definition();
-    let dial = move || Client::connect(definition.socket, BUFFER_DEFAULT as usize);
+    let dial =
+        move || Client::connect_until(definition.socket, BUFFER_DEFAULT as usize, Some(Instant::now() + CHECK_TIMEOUT));
     let Ok(Ok(client)) = spawn_blocking(dial).await else { return (Liveness::Silent, None) };
     let (server, user) = (client.server_pid(), client.server_user().map(|(user, _)| user));
     let cluster_user = sys_os::user_id(USER).ok().flatten();

@@ -7,10 +7,17 @@ use std::{rc::Rc, sync::Arc, time::Duration};
 use sys_client::{Dispatch, cfg::Cfg, cmap::Cmap, cpg::Cpg};
 use sys_pcmk::{GROUP, Logger};
 use sys_poll::Readable;
-use tokio::{task::spawn_blocking, time::sleep};
+use tokio::{
+    task::spawn_blocking,
+    time::{sleep, timeout},
+};
 
 /// Number of attempts to reach corosync. The pause after the nth attempt is n seconds.
 const ATTEMPTS: u64 = 5;
+/// The same while corosync runs but is busy.
+const BUSY_ATTEMPTS: u64 = 30;
+/// Time in which corosync must answer a call that others wait for.
+const TIMEOUT: Duration = Duration::from_secs(5);
 /// Pause between attempts after the connection was lost.
 const PAUSE: Duration = Duration::from_secs(1);
 /// `CMAP_VALUETYPE_UINT8`
@@ -20,15 +27,19 @@ const SETTING_MAX: usize = 64;
 /// The reply that refuses a shutdown request.
 const NO: u32 = 0;
 
-/// Runs a blocking call on another thread, up to [`ATTEMPTS`] times until it succeeds. Repeats it after any error, and
-/// returns the last one.
+/// Returns how many attempts are made in all if the last one ended with this error.
+fn attempts_after(error: CsError) -> u64 {
+    if matches!(error, CsError::TryAgain | CsError::QueueFull) { BUSY_ATTEMPTS } else { ATTEMPTS }
+}
+
+/// Runs a blocking call on another thread until it succeeds or [`attempts_after`] its error are used up.
 async fn retry<T: Send + 'static>(
     call: impl Fn() -> Result<T, CsError> + Clone + Send + 'static,
 ) -> Result<T, CsError> {
     let mut attempt = 1;
     loop {
         let result = spawn_blocking(call.clone()).await.unwrap_or(Err(CsError::Library));
-        if result.is_ok() || attempt == ATTEMPTS {
+        if !result.as_ref().is_err_and(|error| attempt < attempts_after(*error)) {
             return result;
         }
         sleep(Duration::from_secs(attempt)).await;
@@ -141,17 +152,42 @@ pub(crate) async fn stay_connected(mut cfg: Arc<Cfg>, logger: Rc<Logger>, return
     }
 }
 
-/// Returns whether a connection to corosync's CPG service succeeds.
-pub(crate) async fn is_running() -> bool {
+/// Returns whether a connection to corosync's CPG service succeeds. Waits for a corosync that hangs.
+async fn accepts_connections() -> bool {
     matches!(spawn_blocking(|| Cpg::connect(0).is_ok()).await, Ok(true))
+}
+
+/// Returns whether corosync accepts a connection within [`TIMEOUT`].
+pub(crate) async fn is_running() -> bool {
+    timeout(TIMEOUT, accepts_connections()).await == Ok(true)
+}
+
+/// Waits until corosync accepts connections, also those of the daemons.
+pub(crate) async fn wait_until_usable(logger: &Logger) {
+    loop {
+        sleep(PAUSE).await;
+        if accepts_connections().await && read_settings(logger).await.is_some() {
+            return;
+        }
+    }
 }
 
 /// Requests corosync's immediate shutdown. A failure is only logged.
 pub(crate) async fn stop(logger: &Logger) {
     const FUNCTION: &str = "pcmkd_shutdown_corosync";
     logger.log(Level::Info, FUNCTION, "Asking Corosync to shut down");
-    let asked = spawn_blocking(|| Cfg::connect()?.try_shutdown(shutdown::IMMEDIATE)).await;
-    if !matches!(asked, Ok(Ok(()))) {
+    let asked = timeout(TIMEOUT, spawn_blocking(|| Cfg::connect()?.try_shutdown(shutdown::IMMEDIATE))).await;
+    if !matches!(asked, Ok(Ok(Ok(())))) {
         logger.log(Level::Warning, FUNCTION, "Corosync shutdown failed");
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_busy_corosync_gets_more_time_than_a_missing_one() {
+        assert_eq!([CsError::TryAgain, CsError::Library].map(attempts_after), [30, 5]);
     }
 }

@@ -29,8 +29,6 @@ pub(crate) struct Daemon {
     launcher: RefCell<Launcher>,
     started: Instant,
     processes: RefCell<BTreeMap<Child, Rc<Watched>>>,
-    /// Daemons that are being checked.
-    checking: RefCell<Vec<Child>>,
     /// Variables of the daemons.
     variables: Vec<(String, String)>,
     clients: RefCell<BTreeMap<ClientId, Peer>>,
@@ -64,14 +62,15 @@ fn child_environment(is_standby: bool, debug: bool, has_sbd: bool) -> Vec<(Strin
     variables
 }
 
+/// Returns the launcher's settings. `variable` returns the value of an environment variable.
+fn read_settings(has_sbd: bool, variable: impl Fn(&str) -> Option<String>) -> Settings {
+    let is_set = |name| variable(name).is_some_and(|text| is_true(&text));
+    Settings { has_sbd, waits_for_sbd: is_set("SBD_SYNC_RESOURCE_STARTUP"), fail_fast: is_set("PCMK_fail_fast") }
+}
+
 impl Daemon {
     pub(crate) fn new(environment: Environment, logger: Rc<Logger>, is_standby: bool, debug: bool) -> Daemon {
-        let is_set = |name: &str| std::env::var(name).is_ok_and(|text| is_true(&text));
-        let settings = Settings {
-            has_sbd: sbd_pid().is_some(),
-            waits_for_sbd: is_set("SBD_SYNC_RESOURCE_STARTUP"),
-            fail_fast: is_set("PCMK_fail_fast"),
-        };
+        let settings = read_settings(sbd_pid().is_some(), |name| std::env::var(name).ok());
         let started = Instant::now();
         Daemon {
             connections: Connections::new(logger.clone()),
@@ -80,7 +79,6 @@ impl Daemon {
             launcher: RefCell::new(Launcher::new(settings, now_since(started))),
             started,
             processes: RefCell::default(),
-            checking: RefCell::default(),
             variables: child_environment(is_standby, debug, settings.has_sbd),
             clients: RefCell::default(),
             last_event: Cell::new(0),
@@ -153,6 +151,11 @@ impl Daemon {
                 daemon.processes.borrow_mut().remove(&child);
                 let has_cluster = !child.definition().needs_cluster || corosync::is_running().await;
                 daemon.with_launcher(|launcher, now| launcher.handle_exit(child, &ending, has_cluster, now));
+                if !has_cluster {
+                    // corosync may only be busy: no reconnection would then report its return
+                    corosync::wait_until_usable(&daemon.logger).await;
+                    daemon.cluster_returned();
+                }
             }
         });
         pid
@@ -163,18 +166,12 @@ impl Daemon {
         Watched::attach(pid).map(|process| self.watch(child, process)).is_ok()
     }
 
-    /// Starts a task that checks whether a daemon handles its clients, and reports the result to the launcher. Does
-    /// nothing while an earlier check of this daemon runs.
+    /// Starts a task that checks whether a daemon handles its clients, and reports the result to the launcher.
     fn check(self: &Rc<Daemon>, child: Child) {
-        if self.checking.borrow().contains(&child) {
-            return;
-        }
-        self.checking.borrow_mut().push(child);
         let daemon = self.clone();
         spawn_local(async move {
             let pid = daemon.processes.borrow().get(&child).map(|process| process.pid());
             let (liveness, _) = children::check_liveness(child, pid).await;
-            daemon.checking.borrow_mut().retain(|checked| *checked != child);
             // the result is about a process that may have ended meanwhile
             if daemon.processes.borrow().get(&child).map(|process| process.pid()) == pid {
                 daemon.with_launcher(|launcher, now| launcher.handle_check(child, liveness, now));
@@ -315,7 +312,7 @@ impl Service for Daemon {
             Request::Ping(name) => {
                 self.acknowledge(from, id, &ACK_PENDING);
                 let mut answer = None;
-                self.with_launcher(|launcher, _| answer = Some(launcher.ping(name, client.pid)));
+                self.with_launcher(|launcher, now| answer = Some(launcher.ping(name, client.pid, now)));
                 if let Some((state, last_success)) = answer {
                     self.send(from, None, &pong(&message, state.name(), last_success));
                 }
@@ -338,5 +335,23 @@ impl Service for Daemon {
                 self.acknowledge(from, id, &ACK_INVALID);
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_environment_is_read_and_passed_on() {
+        let read = |set: &str| read_settings(true, |name| Some(if name == set { "Yes" } else { "maybe" }.to_owned()));
+        let flags =
+            ["SBD_SYNC_RESOURCE_STARTUP", "PCMK_fail_fast"].map(read).map(|read| (read.waits_for_sbd, read.fail_fast));
+        assert_eq!(flags, [(true, false), (false, true)]);
+        let variables: Vec<String> =
+            child_environment(true, false, true).iter().map(|(name, value)| format!("{name}={value}")).collect();
+        let expected = "HA_mcp=true PCMK_cluster_type=corosync PCMK_quorum_type=corosync PCMK_node_start_state=standby \
+                        PCMK_watchdog=true LC_ALL=C";
+        assert!(expected.split(' ').all(|variable| variables.iter().any(|set| set == variable)), "{variables:?}");
     }
 }

@@ -37,13 +37,17 @@ fn run(options: Options) -> u8 {
             return exit::FATAL;
         }
     };
-    if options.stops {
-        return runtime.block_on(other::stop());
-    }
-    let environment = Environment::read("pacemakerd");
-    let logger = Rc::new(Logger::open(NAME, &environment, &[], options.verbose));
-    let code = tokio::task::LocalSet::new().block_on(&runtime, serve(environment, &logger, &options));
-    logger.log(Level::Info, "crm_exit", &format!("Exiting pacemakerd | with status {code}"));
+    let code = if options.stops {
+        runtime.block_on(other::stop())
+    } else {
+        let environment = Environment::read("pacemakerd");
+        let logger = Rc::new(Logger::open(NAME, &environment, &[], options.verbose));
+        let code = tokio::task::LocalSet::new().block_on(&runtime, serve(environment, &logger, &options));
+        logger.log(Level::Info, "crm_exit", &format!("Exiting pacemakerd | with status {code}"));
+        code
+    };
+    // a call of a process that hangs is abandoned
+    runtime.shutdown_background();
     code
 }
 
@@ -59,7 +63,7 @@ async fn serve(environment: Environment, logger: &Rc<Logger>, options: &Options)
     log(Level::Notice, &format!("Starting Pacemaker {PACEMAKER_VERSION}"));
     if let Err(error) = folders::create(logger) {
         log(Level::Error, &error);
-        return exit::FATAL;
+        return exit::NO_USER;
     }
     let sockets = match sys_pcmk::bind(&[launcher::NAME], &environment) {
         Ok(sockets) => sockets,

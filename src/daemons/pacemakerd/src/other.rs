@@ -3,7 +3,16 @@
 use core_messages::launcher;
 use core_pcmk_ipc::BUFFER_DEFAULT;
 use core_xml::Document;
+use std::time::Duration;
 use sys_pcmk::{Connection, exit};
+use tokio::{sync::Notify, time::timeout};
+
+/// Time in which the running instance must acknowledge a request.
+const REPLY_TIMEOUT: Duration = Duration::from_secs(10);
+/// Time that `--shutdown` waits for the end. The controller has 20 minutes to stop resources, unless configured otherwise.
+const STOP_TIMEOUT: Duration = Duration::from_secs(30 * 60);
+/// Exit code for users who may not stop the cluster.
+const DENIED: u8 = 4;
 
 /// Creates a request as the reference's library does.
 fn request(task: &str) -> Document {
@@ -24,27 +33,43 @@ fn request(task: &str) -> Document {
     request
 }
 
+/// Sends a request to the running instance. Returns the connection, or the exit code and the reason of the failure.
+async fn send(task: &str) -> Result<Connection, (u8, &'static str)> {
+    match timeout(REPLY_TIMEOUT, Connection::open(launcher::NAME, BUFFER_DEFAULT as usize, &request(task))).await {
+        Ok(Some((connection, _))) => Ok(connection),
+        Ok(None) => Err((exit::DISCONNECT, "Connection refused")),
+        Err(_) => Err((exit::TIMEOUT, "Connection timed out")),
+    }
+}
+
 /// Returns whether another instance answers.
 pub(crate) async fn is_running() -> bool {
-    Connection::open(launcher::NAME, BUFFER_DEFAULT as usize, &request("ping")).await.is_some()
+    send("ping").await.is_ok()
 }
 
 /// Requests the running instance's shutdown, and waits until it closes the connection. Returns the exit code, which is
-/// not 0 if there is no instance or it refuses.
+/// not 0 if there is no instance, it refuses, or it takes too long.
 pub(crate) async fn stop() -> u8 {
-    let Some((connection, _)) = Connection::open(launcher::NAME, BUFFER_DEFAULT as usize, &request("quit")).await
-    else {
-        sys_os::print_error("Could not request shutdown of existing Pacemaker instance: Connection refused\n");
-        return exit::DISCONNECT;
+    let fail = |code, reason| {
+        sys_os::print_error(format_args!("Could not request shutdown of existing Pacemaker instance: {reason}\n"));
+        code
     };
-    let mut is_refused = false;
-    connection.listen(|answer| is_refused |= !launcher::accepts_stop(&answer)).await;
-    if is_refused {
-        sys_os::print_error("Could not request shutdown of existing Pacemaker instance: Permission denied\n");
-        return DENIED;
+    let connection = match send("quit").await {
+        Ok(connection) => connection,
+        Err((code, reason)) => return fail(code, reason),
+    };
+    let refused = Notify::new();
+    let ended = connection.listen(|answer| {
+        if !launcher::accepts_stop(&answer) {
+            refused.notify_one();
+        }
+    });
+    tokio::select! {
+        () = refused.notified() => fail(DENIED, "Permission denied"),
+        () = ended => exit::OK,
+        () = tokio::time::sleep(STOP_TIMEOUT) => {
+            sys_os::print_error("Pacemaker is still shutting down after 30 minutes\n");
+            exit::TIMEOUT
+        }
     }
-    exit::OK
 }
-
-/// Exit code for users who may not stop the cluster.
-const DENIED: u8 = 4;

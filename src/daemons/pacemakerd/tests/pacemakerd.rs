@@ -69,6 +69,11 @@ fn daemons_are_started_again_adopted_and_stopped() {
         pid(&host, "schedulerd").is_some_and(|new| Some(new) != old)
     });
 
+    // the program's own folder may be closed to other users
+    let member = "setpriv --reuid nobody --regid nogroup --groups haclient";
+    let refused = shell(&host, &format!("exec 3<{SYSTOLE}; timeout 10 {member} /proc/self/fd/3 --shutdown"));
+    assert_eq!(refused.status, "exit 4", "{refused:?}");
+
     // a new pacemakerd uses the daemons of the killed one
     let before = pids(&host);
     assert!(shell(&host, "pkill -9 -x pacemakerd").success());
@@ -147,4 +152,15 @@ fn corosync_does_not_stop_below_running_daemons() {
     wait_until(&host, "all daemons run", TIMEOUT, || all_run(&host));
     let refused = shell(&host, "exec 2>&1; corosync-cfgtool -H");
     assert!(refused.stdout.contains("Could not shutdown") && corosync.is_running(), "{refused:?}");
+}
+
+#[test]
+fn the_check_of_a_frozen_daemon_fails() {
+    let Some((host, _corosync)) = host("a frozen daemon") else { return };
+    let _pacemakerd = start(&host);
+    wait_until(&host, "the scheduler serves", TIMEOUT, || shell(&host, "grep -q @pengine /proc/net/unix").success());
+    let scheduler = pid(&host, "schedulerd").expect("a process");
+    assert!(shell(&host, &format!("kill -STOP {scheduler}")).success());
+    let line = format!("pacemaker-schedulerd[{scheduler}] is unresponsive to ipc");
+    wait_until(&host, "a failed check", TIMEOUT, || shell(&host, &format!("grep -qF '{line}' /run/log")).success());
 }

@@ -20,7 +20,7 @@ use setup_socket::SetupSocket;
 use std::io::IoSliceMut;
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd, RawFd};
 use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use zerocopy::{FromBytes, IntoBytes};
 
 /// Maximum time until a client that waits for a reply notices the server's death. libqb's clients need 2 seconds
@@ -67,13 +67,18 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 impl Client {
     /// Connects to a service, for messages of up to `max_message` bytes.
     pub fn connect(service: &str, max_message: usize) -> Result<Client, Errno> {
+        Client::connect_until(service, max_message, None)
+    }
+
+    /// Connects as [`Client::connect`] does. `ETIMEDOUT` if the server has not accepted the connection by `deadline`.
+    pub fn connect_until(service: &str, max_message: usize, deadline: Option<Instant>) -> Result<Client, Errno> {
         let flags = SockFlag::SOCK_NONBLOCK | SockFlag::SOCK_CLOEXEC;
         let socket = socket(AddressFamily::Unix, SockType::Stream, flags, None)?;
         connect(socket.as_raw_fd(), &address::of_service(service)?)?;
         setsockopt(&socket, sockopt::PassCred, &true)?;
         let max_message = u32::try_from(max_message.max(size_of::<ConnectionResponse>())).map_err(|_| Errno::EINVAL)?;
         send_all(&socket, ConnectionRequest::new(max_message).as_bytes())?;
-        let (response, credentials) = receive_response(&socket)?;
+        let (response, credentials) = receive_response(&socket, deadline)?;
         setsockopt(&socket, sockopt::PassCred, &false)?;
         if response.header.error != 0 {
             return Err(Errno::from_raw(response.header.error.wrapping_neg()));
@@ -268,9 +273,12 @@ fn send_all(socket: &OwnedFd, mut bytes: &[u8]) -> Result<(), Errno> {
     Ok(())
 }
 
-/// Waits, without a time limit, for the response to the handshake. Returns the server's credentials, too. `ENOTCONN` if
+/// Waits until `deadline` for the response to the handshake. Returns the server's credentials, too. `ENOTCONN` if
 /// the server closes the connection.
-fn receive_response(socket: &OwnedFd) -> Result<(Box<ConnectionResponse>, Option<UnixCredentials>), Errno> {
+fn receive_response(
+    socket: &OwnedFd,
+    deadline: Option<Instant>,
+) -> Result<(Box<ConnectionResponse>, Option<UnixCredentials>), Errno> {
     let (mut bytes, mut received, mut server) = (vec![0; size_of::<ConnectionResponse>()], 0, None);
     while received < bytes.len() {
         let mut parts = [IoSliceMut::new(&mut bytes[received..])];
@@ -288,7 +296,13 @@ fn receive_response(socket: &OwnedFd) -> Result<(Box<ConnectionResponse>, Option
             Err(Errno::EINTR) => {}
             Err(Errno::EAGAIN) => {
                 let mut polled = [PollFd::new(socket.as_fd(), PollFlags::POLLIN)];
-                poll(&mut polled, PollTimeout::NONE)?;
+                let left = deadline.map(|deadline| deadline.saturating_duration_since(Instant::now()));
+                let left = left.map_or(PollTimeout::NONE, |left| left.try_into().unwrap_or(PollTimeout::MAX));
+                match poll(&mut polled, left) {
+                    Ok(0) => return Err(Errno::ETIMEDOUT),
+                    Err(Errno::EINTR) if deadline.is_some() => {}
+                    polled => drop(polled?),
+                }
             }
             Err(errno) => return Err(errno),
         }

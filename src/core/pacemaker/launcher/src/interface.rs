@@ -98,7 +98,7 @@ pub enum Action {
     Start(Daemon),
     /// Send a signal to a daemon.
     Signal(Daemon, Signal),
-    /// Check a daemon. [`crate::Launcher::handle_check`] follows.
+    /// Check a daemon. [`crate::Launcher::handle_check`] follows within [`crate::CHECK_TIMEOUT`].
     Check(Daemon),
     /// Watch another process instead of the daemon's last one.
     Adopt(Daemon, u32),

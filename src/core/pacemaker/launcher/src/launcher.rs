@@ -8,7 +8,10 @@ use core_messages::exit;
 use core_types::{Level, LogLine};
 use std::time::Duration;
 
-/// Interval between checks. Each check is for one daemon, in rotation.
+/// Time in which a daemon must accept the connection of a check.
+pub const CHECK_TIMEOUT: Duration = Duration::from_secs(2);
+/// Time from the result of a check to the next check. Each check is for one daemon, in rotation. So a daemon that hangs is
+/// killed after 34 to 40 s, and later if others are slow, too.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Number of failed checks after which a daemon is killed.
 const MISSES_MAX: u32 = 5;
@@ -27,6 +30,8 @@ struct Process {
     ends: u32,
     /// Number of failed checks in a row.
     misses: u32,
+    /// Whether it was killed because of its checks, and has not ended yet.
+    is_stuck: bool,
     /// Whether it is started once corosync is back.
     waits_for_cluster: bool,
 }
@@ -40,8 +45,8 @@ pub struct Launcher {
     stop: Option<Stop>,
     /// Whether the node must stay down.
     is_fatal: bool,
-    /// Time of the last successful check, in seconds since 1970.
-    last_success: u64,
+    /// Monotonic time of the last check that counts as a sign of life for sbd.
+    last_success: Duration,
     next_check: Duration,
     /// Index of the next daemon to check.
     next_to_check: usize,
@@ -54,14 +59,15 @@ impl Launcher {
     /// Creates the state machine. No daemon runs yet.
     #[must_use]
     pub fn new(settings: Settings, now: Now) -> Launcher {
-        let process = Process { pid: None, restarts: true, ends: 0, misses: 0, waits_for_cluster: false };
+        let process =
+            Process { pid: None, restarts: true, ends: 0, misses: 0, is_stuck: false, waits_for_cluster: false };
         Launcher {
             settings,
             state: State::Init,
             processes: [process; DAEMONS.len()],
             stop: None,
             is_fatal: false,
-            last_success: now.epoch,
+            last_success: now.monotonic,
             next_check: now.monotonic + CHECK_INTERVAL,
             next_to_check: 0,
             notified_sbd: None,
@@ -152,8 +158,10 @@ impl Launcher {
 
     /// Returns the state for a client, and the time of the last successful check in seconds since 1970. `from` is the client's
     /// name for itself; sbd triggers the start and learns about the end.
-    pub fn ping(&mut self, from: &str, pid: u32) -> (State, u64) {
-        let answer = (self.state, self.last_success);
+    pub fn ping(&mut self, from: &str, pid: u32, now: Now) -> (State, u64) {
+        // sbd compares the time with its own clock, which may have been stepped since the check
+        let age = now.monotonic.saturating_sub(self.last_success);
+        let answer = (self.state, now.epoch.saturating_sub(age.as_secs()));
         if from.contains("sbd") {
             match self.state {
                 State::Stopped => self.notified_sbd = Some(pid),
@@ -173,6 +181,7 @@ impl Launcher {
         const FUNCTION: &str = "pcmk_child_exit";
         let name = daemon.definition().name;
         let pid = self.process(daemon).pid.take().unwrap_or_default();
+        self.process(daemon).is_stuck = false;
         match ending {
             ProcessExit::Code(0) => {
                 self.log(Level::Info, FUNCTION, format!("{name}[{pid}] exited with status 0 (OK)"));
@@ -252,17 +261,18 @@ impl Launcher {
     pub fn handle_check(&mut self, daemon: Daemon, liveness: Liveness, now: Now) {
         const FUNCTION: &str = "check_next_subdaemon";
         let name = daemon.definition().name;
+        self.next_check = now.monotonic + CHECK_INTERVAL;
         let Some(pid) = self.process(daemon).pid else {
             // not a problem during the stop, or while it waits for corosync
             if self.stop.is_some() {
-                self.last_success = now.epoch;
+                self.record_success(now);
             }
             return;
         };
         match liveness {
             Liveness::Serves => {
                 self.process(daemon).misses = 0;
-                self.last_success = now.epoch;
+                self.record_success(now);
             }
             Liveness::Silent => {
                 let process = self.process(daemon);
@@ -270,6 +280,7 @@ impl Launcher {
                 let (misses, restarts) = (process.misses, process.restarts);
                 if misses >= MISSES_MAX {
                     process.misses = 0;
+                    process.is_stuck = true;
                     let text = format!(
                         "{name}[{pid}] is unresponsive to ipc after {misses} tries but we found the pid so have it killed \
                          that we can restart"
@@ -280,7 +291,7 @@ impl Launcher {
                     let text = format!("{name}[{pid}] is unresponsive to ipc after {misses} tries");
                     self.log(Level::Notice, FUNCTION, text);
                     if restarts {
-                        self.last_success = now.epoch;
+                        self.record_success(now);
                     }
                 }
             }
@@ -288,6 +299,7 @@ impl Launcher {
                 // the tracked process does not serve the socket
                 self.add_action(Action::Signal(daemon, Signal::Kill));
                 self.process(daemon).pid = Some(other);
+                self.process(daemon).is_stuck = false;
                 self.add_action(Action::Adopt(daemon, other));
             }
             Liveness::Foreign => {
@@ -295,6 +307,13 @@ impl Launcher {
                 self.log(Level::Critical, FUNCTION, text);
                 self.add_action(Action::Exit(exit::FATAL));
             }
+        }
+    }
+
+    /// Records a sign of life for sbd. There is none while a killed daemon does not end: only a reset helps then.
+    fn record_success(&mut self, now: Now) {
+        if !self.processes.iter().any(|process| process.is_stuck) {
+            self.last_success = now.monotonic;
         }
     }
 
@@ -369,7 +388,8 @@ impl Launcher {
     /// Checks the next daemon if that is due, and escalates a stop that takes too long.
     pub fn tick(&mut self, now: Now) {
         if now.monotonic >= self.next_check {
-            self.next_check = now.monotonic + CHECK_INTERVAL;
+            // the result sets the time again, unless it is about a process that has ended meanwhile
+            self.next_check = now.monotonic + CHECK_TIMEOUT + CHECK_INTERVAL;
             self.add_action(Action::Check(DAEMONS[self.next_to_check]));
             self.next_to_check = (self.next_to_check + 1) % DAEMONS.len();
         }

@@ -4,7 +4,7 @@
 //! results of checks and the time, and returns [`Action`]s.
 //!
 //! - A daemon that ends is started again at once, up to a limit, unless it says that a restart cannot help.
-//! - A daemon that runs but does not serve its socket is killed.
+//! - A daemon that runs but does not serve its socket is killed. Until it has ended, sbd gets no sign of life.
 //! - One daemon at a time is asked to stop. The others keep running until it has ended.
 //!
 //! Left to others: processes, sockets, corosync and the clock.
@@ -17,4 +17,4 @@ mod stop;
 
 pub use daemons::{DAEMONS, Daemon, Definition};
 pub use interface::{Action, Liveness, Now, ProcessExit, Settings, Signal, State};
-pub use launcher::Launcher;
+pub use launcher::{CHECK_TIMEOUT, Launcher};

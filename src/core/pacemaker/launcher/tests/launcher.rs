@@ -1,6 +1,8 @@
 //! Tests of pacemakerd's decisions with simulated processes and a virtual clock.
 
-use core_launcher::{Action, DAEMONS, Daemon, Launcher, Liveness, Now, ProcessExit, Settings, Signal, State};
+use core_launcher::{
+    Action, CHECK_TIMEOUT, DAEMONS, Daemon, Launcher, Liveness, Now, ProcessExit, Settings, Signal, State,
+};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -16,6 +18,12 @@ struct Node {
     has_cluster: bool,
     /// Daemons that were told that they ran before.
     restarted: Vec<Daemon>,
+    /// Daemons whose checks time out.
+    frozen: Vec<Daemon>,
+    /// Checks that will time out, with the time.
+    open_checks: Vec<(Duration, Daemon)>,
+    /// Seconds that the time of day is ahead of `seconds`.
+    clock: u64,
 }
 
 impl Node {
@@ -30,6 +38,9 @@ impl Node {
             signals: Vec::new(),
             has_cluster: true,
             restarted: Vec::new(),
+            frozen: Vec::new(),
+            open_checks: Vec::new(),
+            clock: 0,
         }
     }
 
@@ -41,7 +52,11 @@ impl Node {
     }
 
     fn now(&self) -> Now {
-        Now { monotonic: Duration::from_secs(self.seconds), epoch: self.seconds }
+        Now { monotonic: Duration::from_secs(self.seconds), epoch: self.seconds + self.clock }
+    }
+
+    fn ping(&mut self, from: &str, pid: u32) -> (State, u64) {
+        self.launcher.ping(from, pid, self.now())
     }
 
     fn run(&mut self) {
@@ -60,10 +75,14 @@ impl Node {
                         self.launcher.handle_start(daemon, Some(self.next_pid), now);
                     }
                     Action::Signal(daemon, signal) => self.signals.push((daemon, signal)),
+                    Action::Check(daemon) if self.frozen.contains(&daemon) => {
+                        self.open_checks.push((now.monotonic + CHECK_TIMEOUT, daemon));
+                    }
                     Action::Check(daemon) if self.running.contains_key(&daemon) => {
                         self.launcher.handle_check(daemon, Liveness::Serves, now);
                     }
-                    Action::Check(_) | Action::Log(_) => {}
+                    Action::Check(daemon) => self.launcher.handle_check(daemon, Liveness::Silent, now),
+                    Action::Log(_) => {}
                     other => self.others.push(other),
                 }
             }
@@ -86,7 +105,11 @@ impl Node {
         for _ in 0..seconds {
             self.seconds += 1;
             assert!(self.launcher.deadline() > Duration::from_secs(self.seconds - 1));
-            self.launcher.tick(self.now());
+            let now = self.now();
+            for (_, daemon) in self.open_checks.extract_if(.., |(until, _)| *until <= now.monotonic) {
+                self.launcher.handle_check(daemon, Liveness::Silent, now);
+            }
+            self.launcher.tick(now);
             self.run();
         }
     }
@@ -101,7 +124,7 @@ fn daemons_that_run_already_are_not_started() {
     node.run();
     assert_eq!(node.running.keys().copied().collect::<Vec<_>>(), DAEMONS);
     assert_eq!(node.running[&Daemon::Execd], 7);
-    assert_eq!(node.launcher.ping("crmadmin", 1).0, State::Running);
+    assert_eq!(node.ping("crmadmin", 1).0, State::Running);
 }
 
 #[test]
@@ -113,7 +136,7 @@ fn a_new_pacemakerd_needs_to_start_nothing() {
     }
     node.launcher.start();
     node.run();
-    assert_eq!(node.launcher.ping("crmadmin", 1).0, State::Running);
+    assert_eq!(node.ping("crmadmin", 1).0, State::Running);
     node.end(Daemon::Attrd, &ProcessExit::Unknown);
     assert_eq!(node.restarted, [Daemon::Attrd]);
 }
@@ -215,19 +238,60 @@ fn a_daemon_that_serves_nobody_is_killed() {
 }
 
 #[test]
+fn a_frozen_daemon_is_killed_but_no_sooner_than_by_the_reference() {
+    // the reference needs at least 30 s for one daemon, and 50 s if the whole host is slow
+    for (frozen, spared, killed) in [(vec![Daemon::Controld], 30, 40), (DAEMONS.to_vec(), 50, 80)] {
+        for phase in 0..6 {
+            let mut node = Node::running(Settings::default());
+            node.wait(phase);
+            node.frozen.clone_from(&frozen);
+            for _ in 0..spared {
+                node.wait(1);
+                assert!(node.ping("sbd", 1).1 + 2 >= node.seconds, "a busy daemon does not reset the host");
+            }
+            assert_eq!(node.signals, []);
+            node.wait(killed - spared);
+            assert!(
+                node.signals.first().is_some_and(|(daemon, signal)| frozen.contains(daemon) && *signal == Signal::Kill)
+            );
+        }
+    }
+}
+
+#[test]
+fn sbd_gets_no_sign_of_life_until_a_killed_daemon_has_ended() {
+    let mut node = Node::running(Settings::default());
+    node.frozen.push(Daemon::Based);
+    node.wait(100);
+    assert!(node.ping("sbd", 1).1 <= 40);
+    node.frozen.clear();
+    node.end(Daemon::Based, &ProcessExit::Signal(9, "Killed".to_owned()));
+    node.wait(4);
+    assert_eq!(node.ping("sbd", 1).1, 104);
+}
+
+#[test]
+fn a_step_of_the_clock_does_not_age_the_sign_of_life() {
+    let mut node = Node::running(Settings::default());
+    node.wait(5);
+    node.clock = 3600;
+    assert_eq!(node.ping("sbd", 1).1, 3605);
+}
+
+#[test]
 fn clients_learn_when_a_check_last_succeeded() {
     let mut node = Node::running(Settings::default());
     node.wait(20);
-    assert_eq!(node.launcher.ping("crm_mon", 1), (State::Running, 20));
+    assert_eq!(node.ping("crm_mon", 1), (State::Running, 20));
 }
 
 #[test]
 fn start_and_end_wait_for_sbd() {
     let mut node = Node::running(Settings { has_sbd: true, waits_for_sbd: true, fail_fast: false });
-    node.launcher.ping("crmadmin", 1);
+    node.ping("crmadmin", 1);
     node.run();
     assert!(node.running.is_empty());
-    assert_eq!(node.launcher.ping("sbd:pcmk", 2).0, State::WaitsForSbd);
+    assert_eq!(node.ping("sbd:pcmk", 2).0, State::WaitsForSbd);
     node.run();
     assert_eq!(node.running.len(), DAEMONS.len());
     assert_eq!(node.restarted, [], "they start for the first time");
@@ -238,7 +302,7 @@ fn start_and_end_wait_for_sbd() {
     node.launcher.client_left(2);
     node.run();
     assert_eq!(node.others, [], "sbd has not asked again");
-    assert_eq!(node.launcher.ping("sbd:pcmk", 2).0, State::Stopped);
+    assert_eq!(node.ping("sbd:pcmk", 2).0, State::Stopped);
     node.launcher.client_left(2);
     node.run();
     assert_eq!(node.others, [Action::Exit(0)]);

@@ -10,6 +10,8 @@ pub const USAGE: u8 = 64;
 pub const DATA: u8 = 65;
 /// There is no input.
 pub const NO_INPUT: u8 = 66;
+/// A user does not exist.
+pub const NO_USER: u8 = 67;
 /// Another daemon does not answer.
 pub const UNAVAILABLE: u8 = 69;
 /// A socket is served by a process that may not do so.
@@ -28,3 +30,5 @@ pub const RESET: u8 = 101;
 pub const DISCONNECT: u8 = 102;
 /// Something that the user names does not exist, such as a node or a folder.
 pub const NO_SUCH_OBJECT: u8 = 105;
+/// Something did not end in time.
+pub const TIMEOUT: u8 = 124;

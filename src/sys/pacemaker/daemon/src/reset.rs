@@ -40,11 +40,31 @@ pub fn find_process(name: &str) -> Option<u32> {
     pids.find(|pid| sys_os::process_name(*pid).is_some_and(|found| found.eq_ignore_ascii_case(name)))
 }
 
+/// Returns whether the settings trace the reference's function for resets, or its file. That turns a reset into an exit.
+fn is_traced(setting: &dyn Fn(&str) -> Option<String>) -> bool {
+    let names = |name, wanted: &str| setting(name).is_some_and(|list| list.split(',').any(|item| item == wanted));
+    names("trace_functions", "pcmk__panic") || names("trace_files", "watchdog.c")
+}
+
+/// Returns whether to sync the file systems before a reset, and the request to the kernel, for a `PCMK_panic_action`.
+fn parse_panic_action(action: &str) -> (bool, &'static str) {
+    match action.to_ascii_lowercase().as_str() {
+        "crash" => (false, "c"),
+        "sync-crash" => (true, "c"),
+        "sync-reboot" => (true, "b"),
+        _ => (false, "b"),
+    }
+}
+
 /// Resets the host at once. If sbd runs, kills it so that its watchdog resets the host. A process that is not root
 /// exits and leaves the reset to pacemakerd. `origin` is the name of the reference's function.
 pub fn reset_host(origin: &str, logger: &Logger) -> ! {
     const FUNCTION: &str = "pcmk__panic";
     let log = |text: &str| logger.log(Level::Emergency, FUNCTION, text);
+    if is_traced(&option) {
+        log(&format!("Shutting down instead of panicking the node | origin={origin}"));
+        std::process::exit(exit::FATAL.into());
+    }
     if let Some(pid) = sbd_pid() {
         log(&format!("Signaling sbd[{pid}] to panic the system: {origin}"));
         if kill(Pid::from_raw(pid.cast_signed()), Signal::SIGKILL).is_ok() {
@@ -61,11 +81,10 @@ pub fn reset_host(origin: &str, logger: &Logger) -> ! {
         }
         std::process::exit(exit::RESET.into());
     }
-    let action = option("panic_action").unwrap_or_default().to_ascii_lowercase();
-    if action.starts_with("sync-") {
+    let (syncs, request) = parse_panic_action(&option("panic_action").unwrap_or_default());
+    if syncs {
         sync();
     }
-    let request = if action.ends_with("crash") { "c" } else { "b" };
     if let Err(error) = fs::write(TRIGGER, request) {
         log(&format!("Opening sysrq-trigger failed: {error}"));
     }
@@ -78,4 +97,17 @@ pub fn reset_host(origin: &str, logger: &Logger) -> ! {
 fn exit_for_reset() -> ! {
     let code = if getppid().as_raw() > 1 { exit::RESET } else { exit::FATAL };
     std::process::exit(code.into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn settings_choose_the_kind_of_reset() {
+        let actions = ["", "Crash", "sync-crash", "sync-reboot", "sync-other"].map(parse_panic_action);
+        assert_eq!(actions, [(false, "b"), (false, "c"), (true, "c"), (true, "b"), (false, "b")]);
+        assert!(is_traced(&|name| (name == "trace_functions").then(|| "main,pcmk__panic".to_owned())));
+        assert!(!is_traced(&|_| Some("main".to_owned())));
+    }
 }
