@@ -3,8 +3,9 @@
 use crate::events::{Event, Events};
 use crate::fencer::{self, Fencer};
 use crate::processes;
+use crate::records::{self, Records};
 use crate::units::{self, Systemd};
-use core_agents::StartError;
+use core_agents::Invocation;
 use core_executor::{Action, ClientIdentity, Executor, Now, OperationId, check_watchdog_timeout};
 use core_messages::executor::without_output;
 use core_pcmk_ipc::{ClientId, Flags, Message, TEXT_MAX, decode, encode};
@@ -30,6 +31,7 @@ pub(crate) struct Daemon {
     processes: Rc<Processes<OperationId>>,
     fencer: Rc<Fencer>,
     systemd: Rc<Systemd>,
+    records: Records,
     /// Events that the executor has not handled yet.
     events: Rc<Events>,
     /// Notified when the executor's next timer may have changed.
@@ -51,6 +53,7 @@ impl Daemon {
             processes: Rc::new(Processes::new(spawner, logger.clone(), on_end)),
             fencer: Rc::new(fencer),
             systemd: Rc::new(Systemd::new(events.clone(), logger.clone())),
+            records: Records::new(events.clone(), logger.clone()),
             events,
             logger,
             timer: Notify::new(),
@@ -62,6 +65,11 @@ impl Daemon {
     fn now(&self) -> Now {
         let epoch = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         Now { monotonic: self.connections.age(), epoch: epoch.as_secs().try_into().unwrap_or(i64::MAX) }
+    }
+
+    /// Takes over what earlier executors left running. Must be called before clients are served.
+    pub(crate) fn inherit_work(&self) {
+        self.with_executor(|executor, now| self.records.inherit(executor, now));
     }
 
     /// Calls the executor when its timers expire.
@@ -101,7 +109,10 @@ impl Daemon {
             Event::Ended(id, exit) => executor.ended(id, exit, now),
             Event::Fenced(id, answer) => executor.handle_fencer_result(id, answer, now),
             Event::FencerLost => executor.fencer_lost(now),
-            Event::Answered(id, answer) => executor.handle_systemd_reply(id, answer, now),
+            Event::Answered(id, answer) => {
+                executor.handle_systemd_reply(id, answer, now);
+                drop(executor.work(id).and_then(|work| self.records.write(id, &work)));
+            }
             Event::JobRemoved(job) => executor.job_removed(&job, now),
             Event::Found(id, class) => executor.handle_service_class(id, class, now),
         }
@@ -120,10 +131,11 @@ impl Daemon {
                 match action {
                     Action::Reply(to, message, reply) => self.reply(to, message, &reply),
                     Action::Notify(to, notice) => to.into_iter().for_each(|to| self.notify(to, &notice)),
-                    Action::Start(id, invocation) => {
-                        self.report_start(id, processes::start(&self.processes, &self.logger, id, &invocation));
+                    Action::Start(id, invocation) => self.start_agent(id, &invocation),
+                    Action::Kill(id, group) => {
+                        self.processes.kill(id, group);
+                        self.records.kill(id, group);
                     }
-                    Action::Kill(id, group) => self.processes.kill(id, group),
                     Action::Fence(id, request) => {
                         drop(spawn_local(fencer::send_request(self.fencer.clone(), id, request)));
                     }
@@ -135,6 +147,7 @@ impl Daemon {
                 }
             }
         }
+        self.records.remove_ended(&self.executor.borrow());
         self.timer.notify_one();
     }
 
@@ -151,9 +164,14 @@ impl Daemon {
         }
     }
 
-    /// Reports to the executor an agent's process id, or why it did not start. The caller carries out the resulting
-    /// actions.
-    fn report_start(&self, id: OperationId, started: Result<u32, StartError>) {
+    /// Records and starts an agent. Reports to the executor its process id, or why it did not start. The caller carries
+    /// out the resulting actions.
+    fn start_agent(&self, id: OperationId, invocation: &Invocation) {
+        let record = self.executor.borrow().work(id).and_then(|work| self.records.write(id, &work));
+        let started = processes::start(&self.processes, &self.logger, id, invocation);
+        if let (Some(record), Ok(pid)) = (record, &started) {
+            records::add_process(record, *pid);
+        }
         let now = self.now();
         let mut executor = self.executor.borrow_mut();
         match started {

@@ -10,6 +10,7 @@ mod daemon;
 mod events;
 mod fencer;
 mod processes;
+mod records;
 mod units;
 
 use arguments::Options;
@@ -56,20 +57,11 @@ fn run(options: Options) -> u8 {
 /// Returns the changes to the environment for all agents. They set the log for agents' shell functions, and remove what makes a
 /// server believe that systemd started it.
 fn agent_environment(environment: &Environment) -> Vec<(String, Option<String>)> {
-    let mut changed = vec![("NOTIFY_SOCKET".to_owned(), None)];
-    let mut set = |name: &str, value: &str| changed.push((name.to_owned(), Some(value.to_owned())));
-    set("PCMK_service", "pacemaker-execd");
-    match sys_pcmk::option("logfacility") {
-        None => ["PCMK_logfacility", "HA_logfacility", "HA_LOGFACILITY"].iter().for_each(|name| set(name, "daemon")),
-        Some(name) if name.eq_ignore_ascii_case("none") || name == "/dev/null" => {}
-        Some(name) => set("HA_LOGFACILITY", &name),
-    }
-    if let Some(file) = sys_pcmk::option("logfile").filter(|file| !file.eq_ignore_ascii_case("none")) {
-        set("HA_LOGFILE", &file);
-        if environment.debug {
-            set("HA_DEBUGLOG", &file);
-        }
-    }
+    let mut changed = sys_pcmk::log_variables("pacemaker-execd", &sys_pcmk::option);
+    let file = changed.iter().find(|(name, _)| name == "HA_LOGFILE").filter(|_| environment.debug);
+    let debug_log = file.map(|(_, file)| ("HA_DEBUGLOG".to_owned(), file.clone()));
+    changed.extend(debug_log);
+    changed.push(("NOTIFY_SOCKET".to_owned(), None));
     changed
 }
 
@@ -99,6 +91,7 @@ fn serve(environment: Environment, spawner: Spawner, logger: &Rc<Logger>) -> u8 
             }
         };
         let daemon = Rc::new(Daemon::new(environment, spawner, logger.clone()));
+        daemon.inherit_work();
         spawn_local(daemon.clone().run_events());
         sys_pcmk::serve(&daemon, sockets);
         daemon.log(Level::Notice, "main", "Pacemaker local executor successfully started and accepting connections");

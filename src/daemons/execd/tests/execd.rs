@@ -87,6 +87,8 @@ fn the_client() {
         Ok("units") => units::run(),
         Ok("queued") => units::start_queued(),
         Ok("fencing") => stop_fence_device(&mut TestClient::sign_on("one")),
+        Ok("orphans") => start_orphans(&mut TestClient::sign_on("one")),
+        Ok("probes") => probe_orphans(&mut TestClient::sign_on("one")),
         Ok("greeting") => drop(TestClient::sign_on("one")),
         Ok("watchdog") => TestClient::sign_on("one").check_watchdog(&std::env::var(WATCHDOG).expect("a value")),
         Ok(_) => crowd::run(),
@@ -218,6 +220,43 @@ fn stop_fence_device(client: &mut TestClient) {
     client.print_events(1);
     client.exec("device", "stop", 0);
     client.print_events(1);
+}
+
+/// An agent whose start takes as many seconds as its resource's name says behind the first letter.
+const SLOW_AGENT: &str = "#!/bin/sh\nmark=/run/state/$OCF_RESOURCE_INSTANCE\ncase $1 in\n\
+                          start) sleep ${OCF_RESOURCE_INSTANCE#r}; : >$mark;;\nmonitor) [ -e $mark ] || exit 7;;\nesac\n";
+
+fn start_orphans(client: &mut TestClient) {
+    for (resource, timeout) in [("r2", 60_000), ("r999", 3_000)] {
+        client.register(resource, "Slow");
+        client.exec_with(resource, "start", 0, "", &format!("lrmd_timeout=\"{timeout}\""), "");
+    }
+    client.register("last", "Slow");
+}
+
+fn probe_orphans(client: &mut TestClient) {
+    for resource in ["r2", "r999"] {
+        client.register(resource, "Slow");
+        client.exec(resource, "monitor", 0);
+        client.print_events(1);
+    }
+}
+
+#[test]
+fn probes_wait_for_the_agents_of_a_killed_executor() {
+    let Some(host) = host("orphans") else { return };
+    host.write(&format!("{AGENTS}/test/Slow"), SLOW_AGENT).expect("a file of the host");
+    assert!(shell(&host, &format!("chmod 755 {AGENTS}/test/Slow")).success());
+    let killed = start(&host, SYSTOLE);
+    client_on(&host, "orphans");
+    assert!(shell(&host, "kill -9 $(pidof pacemaker-execd)").success());
+    let _ignored = killed.end(); // it was killed
+    let _executor = start(&host, SYSTOLE);
+    let output = client_on(&host, "probes");
+    let results: Vec<&str> = output.lines().filter(|line| line.contains("lrmd_rsc_action=\"monitor\"")).collect();
+    assert!(results[0].contains("lrmd_exec_rc=\"0\"") && results[1].contains("lrmd_exec_rc=\"7\""), "{output}");
+    let left = shell(&host, "pgrep -f '^sleep 999'; ls /run/pacemaker-execd").stdout;
+    assert_eq!(left, "", "the agent was killed at its timeout, and no record is left");
 }
 
 #[test]

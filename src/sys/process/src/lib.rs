@@ -10,9 +10,11 @@ mod daemon;
 mod direct;
 mod executable;
 mod guest;
+mod orphan;
 mod program;
 
 pub use capture::OUTPUT_MAX;
 pub use child::{Child, SpawnError, Spawner, Stream};
 pub use daemon::Watched;
+pub use orphan::{Orphan, ProcessIdentity};
 pub use program::{Exit, Input, Program};

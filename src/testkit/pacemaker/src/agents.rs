@@ -7,7 +7,7 @@ use crate::{
     part::Part,
 };
 use core_agents::{Invocation, ProcessExit, ocf};
-use core_executor::OperationId;
+use core_executor::{OperationId, Work};
 use core_fencer::{Agent, AgentExit, RunId};
 use std::time::Duration;
 
@@ -20,17 +20,23 @@ pub(crate) const RESOURCE_METADATA: &str = "<resource-agent name='Sim'><version>
 
 impl Cluster {
     /// Records a running agent of the daemon `part`, and schedules its end after `duration`.
-    fn start_process(&mut self, node: usize, part: Part, work: AgentAction, duration: Duration) {
+    fn start_process(&mut self, node: usize, part: Part, work: AgentAction, record: Option<Work>, duration: Duration) {
         self.last_process += 1;
         let (life, since) = (self.nodes[node].life(part), self.queue.now);
-        let process = Process { number: self.last_process, life, since, work };
+        let process = Process { number: self.last_process, life, since, work, record };
         self.processes.insert((node, process.number), process.clone());
         self.queue.add(duration, Event::End(node, self.nodes[node].boots, process));
     }
 
     /// Starts a simulated resource agent, which acts when it ends. Starts and stops take up to 1.5 s, others up to 50
     /// ms.
-    pub(crate) fn start_agent(&mut self, node: usize, operation: OperationId, invocation: &Invocation) {
+    pub(crate) fn start_agent(
+        &mut self,
+        node: usize,
+        operation: OperationId,
+        invocation: &Invocation,
+        record: Option<Work>,
+    ) {
         let variable = |wanted: &str| {
             let found = invocation.environment.iter().find(|(name, _)| name == wanted);
             found.map(|(_, value)| value.clone()).unwrap_or_default()
@@ -47,6 +53,7 @@ impl Cluster {
             node,
             Part::Executor,
             AgentAction::Resource(operation, resource, action, is_recurring),
+            record,
             duration,
         );
     }
@@ -75,7 +82,7 @@ impl Cluster {
         let action = parameter("action").unwrap_or_default();
         let duration = if action == "metadata" { (1, 50) } else { (20, 3000) };
         let duration = self.random_delay(duration);
-        self.start_process(node, Part::Fencer, AgentAction::Fence(run, action, parameter("port")), duration);
+        self.start_process(node, Part::Fencer, AgentAction::Fence(run, action, parameter("port")), None, duration);
     }
 
     /// Kills a fence agent before it has an effect, and reports signal 9 to the fencer.
@@ -90,14 +97,14 @@ impl Cluster {
     }
 
     /// Applies an agent's action and reports its exit to the daemon that started it. Does nothing if the agent was
-    /// killed. If that daemon has died, only a fence agent still has an effect.
+    /// killed. If that daemon has died, the agent still has its effect.
     pub(crate) fn end_process(&mut self, node: usize, process: Process) {
-        if self.processes.remove(&(node, process.number)).is_none() {
-            return;
-        }
+        // a new executor may have inherited it
+        let Some(process) = self.processes.remove(&(node, process.number)) else { return };
         match process.work {
-            // one whose executor has died has no effect here; in reality, the next probe may come too early to see it
-            AgentAction::Resource(..) if self.nodes[node].life(Part::Executor) != process.life => {}
+            AgentAction::Resource(_, resource, action, _) if self.nodes[node].life(Part::Executor) != process.life => {
+                self.apply_resource_action(node, &resource, &action);
+            }
             AgentAction::Resource(operation, resource, action, is_recurring) => {
                 let code = self.apply_resource_action(node, &resource, &action);
                 if is_recurring {

@@ -2,7 +2,7 @@
 
 use crate::{corosync::Delivery, part::Part, queue::Queue};
 use core_controller::Agent;
-use core_executor::OperationId;
+use core_executor::{OperationId, Work};
 use core_fencer::RunId;
 use core_messages::fencer::Call;
 use core_pcmk_ipc::{ClientId, Flags};
@@ -71,7 +71,7 @@ pub(crate) enum AgentAction {
     Fence(RunId, String, Option<String>),
 }
 
-/// A process of an agent. That of a fence agent runs on if its daemon dies.
+/// A process of an agent. It runs on if its daemon dies.
 #[derive(Clone, Debug)]
 pub(crate) struct Process {
     pub(crate) number: u64,
@@ -80,6 +80,8 @@ pub(crate) struct Process {
     /// When it was started.
     pub(crate) since: Duration,
     pub(crate) work: AgentAction,
+    /// What the executor has recorded about it for its successor.
+    pub(crate) record: Option<Work>,
 }
 
 impl Events {

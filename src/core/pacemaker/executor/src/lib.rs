@@ -9,6 +9,7 @@
 //! - The result of every accepted operation is reported when it ends. A recurring operation reports each result until it is
 //!   cancelled.
 //! - An agent that exceeds its timeout is killed with its process group.
+//! - What an earlier executor left running on a resource ends before the next operation on it.
 //!
 //! - Fence devices have no processes here. The fencer registers, removes and monitors them.
 //! - Units have no processes here either. systemd starts and stops them, and is queried until it has finished.
@@ -21,5 +22,7 @@ mod machine;
 mod watchdog;
 
 pub use fencer::{decode_result, decode_sync_reply};
-pub use machine::{Action, ClientIdentity, Executor, Now, OperationId, UnitRequest, lost_reply, no_connection};
+pub use machine::{
+    Action, ClientIdentity, Executor, Now, OperationId, UnitRequest, Work, Worker, lost_reply, no_connection,
+};
 pub use watchdog::check_watchdog_timeout;

@@ -1,6 +1,10 @@
 //! The executor.
 
-use crate::{Cluster, events::Input, part::Part};
+use crate::{
+    Cluster,
+    events::{AgentAction, Input},
+    part::Part,
+};
 use core_executor::{
     Action, ClientIdentity, Executor as Machine, Now, OperationId, decode_result, decode_sync_reply, no_connection,
 };
@@ -23,11 +27,19 @@ pub(crate) struct Executor {
 }
 
 impl Cluster {
-    /// Starts a node's executor, without resources and connections.
+    /// Starts a node's executor, without resources and connections. It inherits the agents of earlier ones.
     pub(super) fn start_executor(&mut self, node: usize) {
-        let machine = Machine::new();
+        let mut machine = Machine::new();
+        let now = Now { monotonic: self.queue.now, epoch: self.epoch().cast_signed() };
+        for (_, process) in self.processes.iter_mut().filter(|((owner, _), _)| *owner == node) {
+            if let (AgentAction::Resource(operation, ..), Some(record)) = (&mut process.work, &process.record) {
+                *operation = machine.inherit(record.clone(), now);
+                process.life = self.nodes[node].life(Part::Executor);
+            }
+        }
         let executor = Executor { machine, controller: None, fencer: None, last_call: 1, fencings: BTreeMap::new() };
         self.nodes[node].executor = Some(executor);
+        self.carry_out_for_executor(node);
     }
 
     /// Registers the controller as a client of the executor. Returns its client id. Panics if no executor runs.
@@ -90,7 +102,8 @@ impl Cluster {
                         (false, message)
                     }
                     Action::Start(operation, invocation) => {
-                        self.start_agent(node, operation, &invocation);
+                        let record = self.nodes[node].executor.as_ref().and_then(|own| own.machine.work(operation));
+                        self.start_agent(node, operation, &invocation, record);
                         self.drive_executor(node, |executor, now| executor.started(operation, 1, now));
                         continue;
                     }

@@ -1,6 +1,6 @@
 //! Runs operations on fence devices by requests to the fencer (`execute_stonith_action()`).
 
-use super::operation::State;
+use super::operation::{State, unsigned_millis};
 use super::{Action, Executor, Now, OperationId};
 use core_agents::{Class, ExecStatus, Outcome, ocf};
 use core_messages::fencer::{self, Call, Options, Request, code, provider_namespace};
@@ -20,6 +20,8 @@ pub(super) enum Device {
 }
 
 const LOST: &str = "Lost connection to fencer";
+/// Time after an operation's timeout in which the fencer must answer. The device may be busy with other actions.
+const REPLY_GRACE: Duration = Duration::from_secs(60);
 
 /// Returns a result with the fencer's generic error code.
 fn failed(status: ExecStatus, reason: &str) -> Outcome {
@@ -103,7 +105,14 @@ impl Executor {
             }
         };
         operation.state = State::Fencing { registering: matches!(request.request, Request::AddDevice(_)) };
+        let deadline = now.monotonic + unsigned_millis(operation.timeout) + REPLY_GRACE;
+        self.set_timer(id, Some(deadline));
         self.actions.push(Action::Fence(id, request));
+    }
+
+    /// Fails an operation that the fencer has not answered in time.
+    pub(super) fn time_out_device_operation(&mut self, id: OperationId, now: Now) {
+        self.complete_device_operation(id, failed(ExecStatus::Timeout, "The fencer did not answer in time"), now);
     }
 
     /// Handles the fencer's result for an operation on a fence device. A successful registration is followed by a

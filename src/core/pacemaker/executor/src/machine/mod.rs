@@ -2,6 +2,7 @@
 
 mod alert;
 pub(crate) mod fence;
+mod inherited;
 mod notify;
 mod operation;
 mod requests;
@@ -20,6 +21,7 @@ use core_types::{Level, LogLine};
 use core_xml::Document;
 use fence::Device;
 pub use fence::{lost_reply, no_connection};
+pub use inherited::{Work, Worker};
 use operation::Operation;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
@@ -127,6 +129,8 @@ pub struct Executor {
     /// Operations with a process or a call to systemd. Their resources may have been removed.
     run_queues: ActionQueues<OperationId>,
     alerts: BTreeMap<OperationId, Alert>,
+    /// Work of earlier executors.
+    inherited: BTreeMap<OperationId, Work>,
     /// Timers, at most one per operation: for a start delay, a timeout, or the interval until the next run.
     timers: BTreeSet<(Duration, OperationId)>,
     /// Resources whose next operation may be ready to start.

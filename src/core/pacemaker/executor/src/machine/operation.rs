@@ -142,6 +142,11 @@ impl Operation {
         self.action.eq_ignore_ascii_case("monitor")
     }
 
+    /// Returns whether the client requested a probe.
+    pub(super) fn is_probe(&self) -> bool {
+        !self.is_recurring() && self.requested_action().eq_ignore_ascii_case("monitor")
+    }
+
     /// Returns whether its process exists or is being created, or the fencer or systemd is working on it.
     pub(super) fn is_in_flight(&self) -> bool {
         matches!(

@@ -167,6 +167,9 @@ impl Executor {
     /// Handles the end of an operation's or alert's process. For an operation, logs the output, reports the result and
     /// starts the next operations.
     pub fn ended(&mut self, id: OperationId, exit: ProcessExit, now: Now) {
+        if self.end_inherited(id, now) {
+            return;
+        }
         let Some(operation) = self.operations.get(&id) else { return self.alert_ended(id, &exit) };
         let (key, pid) = (operation.key(), operation.pid.unwrap_or(0));
         let ProcessExit { code, signal, stdout, stderr } = exit;
@@ -342,6 +345,7 @@ impl Executor {
             self.timers.remove(&(time, id));
             let Some(operation) = self.operations.get_mut(&id) else {
                 self.time_out_alert(id);
+                self.time_out_inherited(id);
                 continue;
             };
             operation.timer = None;
@@ -360,7 +364,8 @@ impl Executor {
                     self.log(Level::Warning, "child_timeout_callback", text);
                 }
                 State::CallingSystemd => self.retry_systemd(id, now),
-                State::Blocked | State::Starting | State::Fencing { .. } | State::FindingClass | State::Dormant => {}
+                State::Fencing { .. } => self.time_out_device_operation(id, now),
+                State::Blocked | State::Starting | State::FindingClass | State::Dormant => {}
             }
         }
         self.start_ready_operations(now);

@@ -2,12 +2,13 @@
 
 mod alerts;
 mod fencing;
+mod inherited;
 mod plugins;
 mod random;
 mod sessions;
 mod units;
 
-use super::{Action, ClientIdentity, Executor, Now, OperationId, UnitRequest};
+use super::{Action, ClientIdentity, Executor, Now, OperationId, UnitRequest, Work, Worker};
 use core_agents::{Invocation, ProcessExit, StartError};
 use core_messages::fencer::Call;
 use core_pcmk_ipc::ClientId;

@@ -68,14 +68,18 @@ impl Executor {
 
     /// Sends the first call to systemd for an operation on a unit. Sets the deadline to the timeout plus [`GRACE`].
     pub(super) fn begin_unit(&mut self, id: OperationId, now: Now) {
+        let Some(name) = self.operations.get(&id).map(|operation| operation.resource.clone()) else { return };
+        let inherited = self.take_inherited_job(&name);
         let Some(operation) = self.operations.get_mut(&id) else { return };
+        if operation.is_probe() && inherited.is_some() {
+            operation.job = inherited;
+        }
         let Some(unit) = operation.unit.clone() else { return };
         let action = operation.class.action(&operation.action).to_owned();
         let (unit_action, call) = UnitAction::begin(&unit, &action, false);
         (operation.state, operation.unit_action) =
             (State::CallingSystemd, Some(unit_action.after_job(operation.job.clone())));
         operation.deadline = now.monotonic + unsigned_millis(operation.timeout) + GRACE;
-        let name = &operation.resource;
         let text = format!("Performing asynchronous {action} op on systemd unit {unit} for resource {name}");
         self.log(Level::Debug, "services__execute_systemd", text);
         self.call_systemd(id, None, call, now);
@@ -198,6 +202,14 @@ impl Executor {
         operation.job = operation.unit_action.as_ref().and_then(UnitAction::job).map(str::to_owned);
         if operation.is_recurring() || !self.resources.contains_key(&operation.resource) {
             return Some(outcome);
+        }
+        if operation.is_probe() {
+            if operation.job.is_none() || outcome.status != ExecStatus::Pending {
+                return Some(outcome);
+            }
+            // the job of an earlier executor is still open
+            operation.record_first_attempt();
+            return self.schedule_retry(id, &outcome, now);
         }
         let is_same = |action: &str, other: &str| action.eq_ignore_ascii_case(other);
         let has_begun =

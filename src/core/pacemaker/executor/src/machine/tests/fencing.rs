@@ -141,3 +141,14 @@ fn without_a_fencer_all_operations_but_stops_fail_until_the_next_start() {
     answer(&mut sim, 0, 0);
     assert!(sim.executor.operations.is_empty());
 }
+
+#[test]
+fn a_fencer_that_does_not_answer_is_a_timeout() {
+    let mut sim = device();
+    let call = sim.exec("f", "start", 0, "lrmd_timeout=\"20000\"");
+    sim.received.clear();
+    sim.advance(79_000);
+    assert!(sim.notices(ONE).is_empty());
+    sim.advance(1_000);
+    assert_eq!(sim.notices(ONE), [format!("start {call} 1 2")]);
+}

@@ -97,6 +97,41 @@ fn a_start_ends_with_its_job_regardless_of_the_earlier_state() {
 }
 
 #[test]
+fn another_client_s_probe_does_not_overtake_a_start() {
+    let mut sim = simulation("systemd");
+    sim.exec("u", "start", 0, TIME);
+    answer_begin(&mut sim, start());
+    sim.connect(OTHER, true);
+    sim.exec_as(OTHER, "", "u", "monitor", 0, TIME);
+    sim.advance(1000);
+    answer_state_during_job(&mut sim);
+    assert!(sim.unit_questions.is_empty());
+    end_job(&mut sim, "/job");
+    answer_state_after_job(&mut sim, "active");
+    answer_state(&mut sim, "active");
+    assert!(sim.notices(ONE).ends_with(&["start 3 0 0".to_owned(), "monitor 5 0 0".to_owned()]));
+}
+
+#[test]
+fn a_probe_waits_for_the_job_of_an_earlier_executor() {
+    let mut old = simulation("systemd");
+    old.exec("u", "start", 0, TIME);
+    let id = old.unit_questions[0].0;
+    answer_begin(&mut old, start());
+    let work = Work { resource: "u".to_owned(), worker: Worker::Job("/job".to_owned()) };
+    assert_eq!(old.executor.work(id), Some(work.clone()));
+    for (state, expected) in [("active", "monitor 3 0 0"), ("failed", "monitor 3 7 0")] {
+        let mut sim = simulation("systemd");
+        sim.executor.inherit(work.clone(), sim.now());
+        sim.exec("u", "monitor", 0, TIME);
+        answer_state_during_job(&mut sim);
+        end_job(&mut sim, "/job");
+        answer_state_after_job(&mut sim, state);
+        assert_eq!(sim.notices(ONE), ["reply 3", expected]);
+    }
+}
+
+#[test]
 fn a_start_is_monitored_until_the_unit_is_active() {
     let mut sim = simulation("systemd");
     sim.exec("u", "start", 0, TIME);
