@@ -1,64 +1,75 @@
 //! The ids and names of cluster nodes, for requests that give a target by its id and for agents that want the id.
 //!
 //! Replaces the known-node cache in `lib/cluster/membership.c` (2.1.5). Corosync only tells about members, and the CIB can be
-//! older or newer than that. Members count first, then what was learned last.
+//! older or newer than that. Members count first, then what was learned last, by the rules of [`core_peers::Nodes`].
 
-use core_peers::Host;
+use core_peers::{Host, Node};
 
 /// The nodes that a fencer knows.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub(crate) struct Nodes {
-    /// Members of the group of fencers that have a name.
+    known: core_peers::Nodes<()>,
+    /// Members of the group of fencers.
     members: Vec<Host>,
-    /// Former members that nothing has contradicted since.
-    former: Vec<Host>,
     /// Nodes in the CIB.
     configured: Vec<Host>,
 }
 
-/// Returns whether two nodes have the same id or name.
-fn overlaps(one: &Host, other: &Host) -> bool {
-    one.node == other.node || one.name.eq_ignore_ascii_case(&other.name)
+impl Default for Nodes {
+    fn default() -> Nodes {
+        // the local node is learned as a member; no node has the id 0
+        let known = core_peers::Nodes::new(Host { node: 0, name: String::new() }, ());
+        Nodes { known, members: Vec::new(), configured: Vec::new() }
+    }
 }
 
 impl Nodes {
     /// Replaces the members of the group of fencers.
     pub(crate) fn set_members(&mut self, members: &[Host]) {
-        self.former.append(&mut self.members);
-        self.members = members.iter().filter(|host| !host.name.is_empty()).cloned().collect();
-        self.former.retain(|former| !self.members.iter().any(|member| overlaps(member, former)));
+        self.members = members.to_vec();
+        self.learn_members();
     }
 
-    /// Replaces the nodes in the CIB. Entries that were added or removed replace what is known about former members.
+    /// Lets the members override all other reports.
+    fn learn_members(&mut self) {
+        for member in &self.members {
+            self.known.learn(member);
+        }
+    }
+
+    /// Replaces the nodes in the CIB. Only new entries override what is known: the others may be out of date.
     pub(crate) fn configure(&mut self, nodes: Vec<Host>) {
-        let old = std::mem::replace(&mut self.configured, nodes);
-        let added: Vec<&Host> = self.configured.iter().filter(|node| !old.contains(node)).collect();
-        let is_removed = |former: &Host| old.contains(former) && !self.configured.contains(former);
-        self.former.retain(|former| !is_removed(former) && !added.iter().any(|node| overlaps(node, former)));
+        let old = std::mem::take(&mut self.configured);
+        for removed in old.iter().filter(|node| !nodes.contains(node)) {
+            if self.id(&removed.name) == Some(removed.node) {
+                self.known.remove(removed.node);
+            }
+        }
+        for node in &nodes {
+            if !old.contains(node) || (self.name(node.node).is_none() && self.id(&node.name).is_none()) {
+                self.known.learn(node);
+            }
+        }
+        self.configured = nodes;
+        self.learn_members();
     }
 
     /// Removes a node that `crm_node --remove` names, unless it is a member.
     pub(crate) fn forget(&mut self, id: Option<u32>, name: Option<&str>) {
-        let is_meant =
-            |host: &Host| id == Some(host.node) || name.is_some_and(|name| name.eq_ignore_ascii_case(&host.name));
-        self.former.retain(|host| !is_meant(host));
-        self.configured.retain(|host| !is_meant(host));
-    }
-
-    /// Returns all nodes. Entries of the CIB are left out if corosync has told otherwise about their id or name.
-    fn iter(&self) -> impl Iterator<Item = &Host> {
-        let seen = || self.members.iter().chain(&self.former);
-        seen().chain(self.configured.iter().filter(move |node| !seen().any(|host| overlaps(host, node))))
+        for id in [id, name.and_then(|name| self.id(name))].into_iter().flatten() {
+            self.known.remove(id);
+        }
+        self.learn_members();
     }
 
     /// Returns the name of the node with this id.
     pub(crate) fn name(&self, id: u32) -> Option<&str> {
-        self.iter().find(|host| host.node == id).map(|host| host.name.as_str())
+        self.known.get(id).map(Node::name).filter(|name| !name.is_empty())
     }
 
     /// Returns the id of the node with this name, ignoring case.
     pub(crate) fn id(&self, name: &str) -> Option<u32> {
-        self.iter().find(|host| host.name.eq_ignore_ascii_case(name)).map(|host| host.node)
+        self.known.find(name).map(Node::id)
     }
 }
 
