@@ -14,7 +14,7 @@ sed -e 's|@BASH_PATH@|/bin/bash|' -e 's|@CRM_DAEMON_DIR@|/usr/lib/pacemaker|g' -
   "$2/cts/cts-cli.in" > cts-cli
 nice -n 19 timeout 1200 bash ./cts-cli -s > summary 2>&1 || { grep -v '^\* \(Passed\|Running\)' summary; exit 1; }
 comparable() {
-  sed -E -e '/Begin test: Get .* metadata/,/End test/{/<(long|short)desc/d;s/ default=""//}' \
+  sed -E -e '/Begin test: Get .* metadata/,/End test/{/<(long|short)desc/d}' \
     -e '/Begin test: Run crm_simulate with .* CIB/,/End test/{/\t(trace|debug|info): |validity error|^Schema validation/d;s/^crm_simulate: //}' "$1"
 }
 for output in cli/regression.*.exp; do

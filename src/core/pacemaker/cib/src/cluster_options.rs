@@ -57,7 +57,7 @@ pub fn metadata() -> String {
     let options = options.map(|(ClusterOption { name, kind, short, long, .. }, default)| Description {
         name,
         kind,
-        default,
+        default: Some(default),
         short,
         long,
         words: &[],

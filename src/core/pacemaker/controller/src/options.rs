@@ -62,7 +62,7 @@ pub fn metadata() -> String {
     let options = OPTIONS.map(|(name, kind, default, text)| Description {
         name,
         kind,
-        default,
+        default: Some(default).filter(|default| !default.is_empty()),
         short: text,
         long: text,
         words: if kind == "select" { &POLICIES } else { &[] },

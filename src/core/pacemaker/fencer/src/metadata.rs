@@ -91,7 +91,7 @@ pub fn metadata() -> String {
     let options = rows.iter().map(|(name, kind, default, short, long)| Description {
         name,
         kind,
-        default,
+        default: Some(default),
         short,
         long: if long.is_empty() { short } else { long },
         words: &[],

@@ -87,7 +87,14 @@ pub fn metadata() -> String {
             Kind::Number => ("integer", &[]),
             Kind::Word(words) => ("select", words),
         };
-        Description { name, kind, default, short, long: if long.is_empty() { short } else { long }, words }
+        Description {
+            name,
+            kind,
+            default: Some(default),
+            short,
+            long: if long.is_empty() { short } else { long },
+            words,
+        }
     });
     let purpose = "Cluster options used by Pacemaker&apos;s scheduler";
     core_values::metadata("pacemaker-schedulerd", "Pacemaker scheduler options", purpose, options)

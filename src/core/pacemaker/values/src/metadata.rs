@@ -9,8 +9,8 @@ pub struct Description<'a> {
     pub name: &'a str,
     /// Type of its value, such as `boolean`, `integer`, `time` or `select`.
     pub kind: &'a str,
-    /// The value if it is not set.
-    pub default: &'a str,
+    /// The value if it is not set; `None` if there is none.
+    pub default: Option<&'a str>,
     /// What it does, in a few words of XML text.
     pub short: &'a str,
     /// What it does, as XML text.
@@ -42,8 +42,9 @@ pub fn metadata<'a>(
             let words = words.iter().map(|word| format!("        <option value=\"{word}\" />\n"));
             content = format!(">\n{}      </content>", words.collect::<String>());
         }
+        let default = default.map(|default| format!(" default=\"{default}\"")).unwrap_or_default();
         text += &format!(
-            "    <parameter name=\"{name}\">\n{}      <content type=\"{kind}\" default=\"{default}\"{content}\n    \
+            "    <parameter name=\"{name}\">\n{}      <content type=\"{kind}\"{default}{content}\n    \
              </parameter>\n",
             describe("      ", &long, short)
         );
