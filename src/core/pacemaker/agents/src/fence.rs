@@ -75,7 +75,7 @@ impl FenceAction<'_> {
             added.extend(self.node_id.map(|id| ("nodeid", id.to_string())));
             added.push(("nodename", target.to_owned()));
             if let Some(argument) = self.wanted_host_argument(device) {
-                let is_alias = |name: &str| name == argument || (argument, name) == (PORT, PLUG);
+                let is_alias = |name: &str| name == argument || (argument == PORT && name == PLUG);
                 configured.retain(|(name, value)| !(is_alias(name) && value.eq_ignore_ascii_case("dynamic")));
                 if !configured.iter().any(|(name, _)| is_alias(name)) {
                     added.retain(|(name, _)| *name != argument);

@@ -323,10 +323,10 @@ impl Group {
                         self.with(index, |daemon, clocks| daemon.handle_peer(&from, &message, clocks));
                     }
                     Event::Written(result) => {
-                        self.with(index, |daemon, clocks| daemon.handle_write_result(result, clocks))
+                        self.with(index, |daemon, clocks| daemon.handle_write_result(result, clocks));
                     }
                     Event::Notification(message) => {
-                        self.with(index, |daemon, _| daemon.handle_cib_notification(&message))
+                        self.with(index, |daemon, _| daemon.handle_cib_notification(&message));
                     }
                     Event::Status => {
                         let [values, nodes] = queries.each_ref().map(|command| cib::query(&self.cib, command));
