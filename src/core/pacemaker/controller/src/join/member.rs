@@ -146,7 +146,8 @@ impl Controller {
     }
 
     /// Sets `standby` in the pairs that this node has for it, or else in a new one. The join is confirmed afterwards, so that
-    /// nothing starts here before. `found` has the node's entry in the CIB, and [`FEATURE_SET_ATTRIBUTE`] if the node has joined since its start.
+    /// nothing starts here before. `found` has the node's entry in the CIB, and [`FEATURE_SET_ATTRIBUTE`] if the node
+    /// has joined since its start.
     pub(crate) fn write_start_state(&mut self, found: Option<&Document>) {
         let empty = Document::new("nodes");
         let found = found.unwrap_or(&empty);

@@ -261,8 +261,8 @@ impl Controller {
     }
 
     /// Updates the node attributes `fail-count` and `last-failure` for a failed operation; with `is_ignored`, only the
-    /// latter. Skips successes, operations that did not run, results that a join repeats, and one-time operations such as probes, unless the failure
-    /// is simulated. Starts, stops, promotions and demotions count.
+    /// latter. Skips successes, operations that did not run, results that a join repeats, and one-time operations such as
+    /// probes, unless the failure is simulated. Starts, stops, promotions and demotions count.
     fn count_failure(&mut self, outcome: &Outcome, node: &str, is_ignored: bool) {
         let has_run = !matches!(outcome.status, ExecStatus::Invalid | ExecStatus::Cancelled);
         if !outcome.has_failed() || outcome.is_repeated || !has_run {
