@@ -2,6 +2,20 @@
 
 use crate::{Result, combinations::REFERENCE_DAEMON, debian_13, stage::Stage};
 use testkit::cluster::ring::{Build, DEBIAN_13, REFERENCE, SYSTOLE};
+use testkit::stack::trials::{
+    ATTRIBUTE_DAEMON_PATH, CIB_MANAGER_PATH, CONTROLLER_PATH, EXECUTOR_PATH, FENCER_PATH, LAUNCHER_PATH, SCHEDULER_PATH,
+};
+
+/// Systole's daemons of pacemaker: the letter of hosts that run it, its name, and the path of Debian's.
+pub(crate) const DAEMONS: [(char, &str, &str); 7] = [
+    ('p', "pacemakerd", LAUNCHER_PATH),
+    ('b', "pacemaker-based", CIB_MANAGER_PATH),
+    ('e', "pacemaker-execd", EXECUTOR_PATH),
+    ('f', "pacemaker-fenced", FENCER_PATH),
+    ('n', "pacemaker-attrd", ATTRIBUTE_DAEMON_PATH),
+    ('s', "pacemaker-schedulerd", SCHEDULER_PATH),
+    ('c', "pacemaker-controld", CONTROLLER_PATH),
+];
 
 /// The letters of hosts that run Debian 13: with its own parts only, or with Systole's CIB manager.
 const DEBIAN_13_HOSTS: [char; 2] = ['t', 'm'];

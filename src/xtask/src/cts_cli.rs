@@ -1,7 +1,7 @@
 //! Runs pacemaker's own tests of its command-line tools (`cts/cts-cli`) with all of Systole's libraries and programs. Each
 //! test must pass, and print what pacemaker's sources expect.
 
-use crate::{Result, layout, pacemaker::DAEMONS, packages, stage::Stage};
+use crate::{Result, builds::DAEMONS, layout, packages, stage::Stage};
 use std::{fs, io, path::Path};
 use testkit::{host::Host, pacemaker};
 

@@ -1,7 +1,9 @@
 //! `make pacemaker`: runs Debian's pacemaker and quorum device on clusters of Systole's corosync and mixed ones, with faults.
 
 use crate::{
-    Result, builds, cts_cli,
+    Result,
+    builds::{self, DAEMONS},
+    cts_cli,
     deb::migration,
     layout, packages, run,
     stage::{self, Stage},
@@ -13,9 +15,8 @@ use testkit::{
     stack::{
         Stack,
         trials::{
-            ATTRIBUTE_DAEMON_PATH, ATTRIBUTES, CIB_MANAGER, CIB_MANAGER_PATH, CONTROLLER_PATH, DEVICE, EXECUTOR,
-            EXECUTOR_PATH, FENCER_PATH, FENCING, LAST_UPGRADE, LAUNCHER_PATH, PACEMAKER, QDEVICE, RELEASES, REMOTES,
-            SCHEDULER, SCHEDULER_PATH, Step, TWO_NODES, WHOLE,
+            ATTRIBUTES, CIB_MANAGER, DEVICE, EXECUTOR, FENCING, LAST_UPGRADE, PACEMAKER, QDEVICE, RELEASES, REMOTES,
+            SCHEDULER, Step, TWO_NODES, WHOLE,
         },
     },
 };
@@ -154,17 +155,6 @@ pub(crate) fn start_hosts_in(
     }
     Ok(stack)
 }
-
-/// Systole's daemons of pacemaker: the letter of hosts that run it, its name, and the path of Debian's.
-pub(crate) const DAEMONS: [(char, &str, &str); 7] = [
-    ('p', "pacemakerd", LAUNCHER_PATH),
-    ('b', "pacemaker-based", CIB_MANAGER_PATH),
-    ('e', "pacemaker-execd", EXECUTOR_PATH),
-    ('f', "pacemaker-fenced", FENCER_PATH),
-    ('n', "pacemaker-attrd", ATTRIBUTE_DAEMON_PATH),
-    ('s', "pacemaker-schedulerd", SCHEDULER_PATH),
-    ('c', "pacemaker-controld", CONTROLLER_PATH),
-];
 
 /// Replaces Debian's pacemaker daemons on a host by the staged ones that its letter selects in [`DAEMONS`]. `a` selects
 /// all of them, `m` the CIB manager.

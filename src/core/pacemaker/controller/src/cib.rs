@@ -2,7 +2,7 @@
 
 use crate::{
     Action, Controller, Now,
-    options::parse_count,
+    interface::parse_count,
     peers::{Entry, Peer, Progress},
     timers::Timer,
 };

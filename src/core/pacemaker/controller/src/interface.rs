@@ -5,7 +5,7 @@ use core_agents::ExecStatus;
 use core_alerts::Event;
 use core_messages::{cib::Command, executor, fencer};
 use core_peers::{Host, election::Clocks};
-use core_types::LogLine;
+use core_types::{LogLine, leading_integer};
 use core_xml::Document;
 
 /// The readings of all clocks.
@@ -44,6 +44,11 @@ pub struct Settings {
     pub cib_timeout: Option<String>,
     /// Default port of remote nodes (`PCMK_remote_port`).
     pub remote_port: Option<String>,
+}
+
+/// Returns the number at the start of an option or setting; 0 if it has none, or a negative one.
+pub(crate) fn parse_count(text: &str) -> u32 {
+    leading_integer(text).map_or(0, |(number, _)| u32::try_from(number.max(0)).unwrap_or(u32::MAX))
 }
 
 /// An event for alert agents.

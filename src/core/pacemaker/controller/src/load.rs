@@ -1,6 +1,6 @@
 //! How many operations run at the same time (`controld_throttle.c`, 2.1.5). Busy nodes get fewer ones.
 
-use crate::{Controller, Now, Settings, State, options::parse_count};
+use crate::{Controller, Now, Settings, State, interface::parse_count};
 use core_messages::controller::{JOBS_MAX, LOAD, part, task};
 use core_types::Level;
 use core_xml::Document;

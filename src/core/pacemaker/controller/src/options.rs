@@ -3,6 +3,7 @@
 use crate::{
     Action, Controller, State,
     cib::{AS_DC, Call, append, modify, query},
+    interface::parse_count,
 };
 use core_messages::{
     cib::{CallOptions, CibError, concerns},
@@ -146,11 +147,6 @@ fn valid_values<'a>(
         }
     }
     valid
-}
-
-/// Returns the number at the start of an option or setting; 0 if it has none, or a negative one.
-pub(crate) fn parse_count(text: &str) -> u32 {
-    leading_integer(text).map_or(0, |(number, _)| u32::try_from(number.max(0)).unwrap_or(u32::MAX))
 }
 
 impl Options {
