@@ -3,7 +3,7 @@
 use crate::{
     Attributes,
     remotes::Comparison,
-    table::{Setting, Source, Value, is_equal, key, parse_dampening},
+    table::{SetResult, Source, Value, is_equal, key, parse_dampening},
 };
 use core_messages::{
     attributes::{self, Change, FAIL_COUNT, Failures, LAST_FAILURE, PROTOCOL_ATTRIBUTE, Task},
@@ -176,10 +176,10 @@ impl Attributes {
         if source == Source::Client && self.nodes.member(host).is_none() {
             self.remotes.count_request(host, change.is_remote);
         }
-        let setting = self.table.set(name, host, change.value.as_deref(), source, clocks.now);
+        let result = self.table.set(name, host, change.value.as_deref(), source, clocks.now);
         let Some(value) = self.table.value_mut(name, host) else { return };
         value.is_remote |= change.is_remote || self.remotes.has(host);
-        let Setting::Changed(old) = setting else {
+        let SetResult::Changed(old) = result else {
             if source == Source::Client && value.set_user(change.user.as_deref(), false) {
                 self.write_or_elect(name, host, clocks);
             }

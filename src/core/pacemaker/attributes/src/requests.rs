@@ -28,7 +28,7 @@ const TABLE_MAX: usize = 40 << 20;
 
 /// Why an update is not carried out.
 #[derive(Clone, Debug, thiserror::Error)]
-enum Mistake {
+enum UpdateError {
     #[error("it names neither an attribute nor a regular expression")]
     NoName,
     #[error("attribute {0} does not exist")]
@@ -84,11 +84,11 @@ impl Attributes {
         match Task::of(message) {
             Ok(Task::Update | Task::UpdateBoth | Task::UpdateDelay) => match self.request_update(user, message) {
                 Ok(()) => {}
-                Err(mistake @ (Mistake::NoName | Mistake::Unknown(_))) => {
-                    self.log(Level::Warning, FUNCTION, format!("Ignoring update request: {mistake}"));
+                Err(error @ (UpdateError::NoName | UpdateError::Unknown(_))) => {
+                    self.log(Level::Warning, FUNCTION, format!("Ignoring update request: {error}"));
                 }
-                Err(mistake @ (Mistake::Pattern(_) | Mistake::Full(_))) => {
-                    self.log(Level::Error, FUNCTION, format!("Refusing update request: {mistake}"));
+                Err(error @ (UpdateError::Pattern(_) | UpdateError::Full(_))) => {
+                    self.log(Level::Error, FUNCTION, format!("Refusing update request: {error}"));
                     return None;
                 }
             },
@@ -120,29 +120,29 @@ impl Attributes {
     }
 
     /// Returns the changes in an update: one for each attribute that a pattern matches, and with this node as the default.
-    fn changes_of_request(&self, message: &Document) -> Result<Vec<Change>, Mistake> {
+    fn changes_of_request(&self, message: &Document) -> Result<Vec<Change>, UpdateError> {
         let mut changes = Vec::new();
         for mut change in attributes::changes_in(message) {
             // access rules were checked before
             change.user = Some(DAEMON_USER.to_owned());
             match (&change.name, change.pattern.take()) {
                 (Some(name), _) if change.task == Some(Task::UpdateDelay) && self.table.attribute(name).is_none() => {
-                    return Err(Mistake::Unknown(name.clone()));
+                    return Err(UpdateError::Unknown(name.clone()));
                 }
-                (Some(_), _) => changes.push(self.complete(change)),
+                (Some(_), _) => changes.push(self.complete_change(change)),
                 (None, Some(pattern)) => {
-                    let regex = Regex::new(&pattern).map_err(|_| Mistake::Pattern(pattern))?;
+                    let regex = Regex::new(&pattern).map_err(|_| UpdateError::Pattern(pattern))?;
                     let names = self.table.names("").filter(|name| regex.is_match(name));
                     let mut size = 0;
                     for name in names {
                         size += change.value.as_ref().map_or(0, String::len);
                         if size > TABLE_MAX {
-                            return Err(Mistake::Full(name.clone()));
+                            return Err(UpdateError::Full(name.clone()));
                         }
                         changes.push(Change { name: Some(name.clone()), ..change.clone() });
                     }
                 }
-                (None, None) => return Err(Mistake::NoName),
+                (None, None) => return Err(UpdateError::NoName),
             }
         }
         Ok(changes)
@@ -150,7 +150,7 @@ impl Attributes {
 
     /// Sends the changes in a request to all members. If one of them is invalid or has no room, sends none. There is always
     /// room for the cluster's own attributes, and for values that do not grow.
-    fn request_update(&mut self, user: &str, message: &Document) -> Result<(), Mistake> {
+    fn request_update(&mut self, user: &str, message: &Document) -> Result<(), UpdateError> {
         let changes = self.changes_of_request(message)?;
         let mut size = self.table.size();
         for change in changes.iter().filter(|change| change.task != Some(Task::UpdateDelay)) {
@@ -159,7 +159,7 @@ impl Attributes {
                 self.hosts_of(name, change).iter().map(|host| self.table.growth(name, host, change)).sum();
             size += growth;
             if growth > 0 && size > TABLE_MAX && !(is_privileged(user) && is_used_by_cluster(name)) {
-                return Err(Mistake::Full(name.clone()));
+                return Err(UpdateError::Full(name.clone()));
             }
         }
         self.send_changes(changes);
@@ -178,7 +178,7 @@ impl Attributes {
     }
 
     /// Returns a client's change with this node as the default, and with an increment such as `value++` evaluated.
-    fn complete(&self, mut change: Change) -> Change {
+    fn complete_change(&self, mut change: Change) -> Change {
         let name = change.name.clone().unwrap_or_default();
         if change.host.is_none() {
             (change.host, change.host_id) = (Some(self.own.name.clone()), Some(self.own.node));

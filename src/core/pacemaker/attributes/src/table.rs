@@ -267,14 +267,21 @@ impl Table {
     }
 
     /// Sets or removes the value of an existing attribute. If it changes, restarts the dampening and returns the old value.
-    pub(crate) fn set(&mut self, name: &str, host: &str, new: Option<&str>, source: Source, now: Duration) -> Setting {
-        let Some(attribute) = self.attributes.get_mut(name) else { return Setting::Unchanged };
+    pub(crate) fn set(
+        &mut self,
+        name: &str,
+        host: &str,
+        new: Option<&str>,
+        source: Source,
+        now: Duration,
+    ) -> SetResult {
+        let Some(attribute) = self.attributes.get_mut(name) else { return SetResult::Unchanged };
         let (size, is_new) = (attribute.size_of(name, host, new), !attribute.values.contains_key(&key(host)));
         let value =
             attribute.values.entry(key(host)).or_insert_with(|| Value { host: host.to_owned(), ..Value::default() });
         if is_equal(value.current(), new) {
             self.removed += if is_new { size } else { 0 };
-            return Setting::Unchanged;
+            return SetResult::Unchanged;
         }
         let old = std::mem::replace(&mut value.current, new.map(str::to_owned));
         self.size -= value.size;
@@ -297,7 +304,7 @@ impl Table {
             self.set_timer(name, due);
         }
         self.removed += if new.is_none() { size } else { 0 };
-        Setting::Changed(old)
+        SetResult::Changed(old)
     }
 
     /// Sets or clears the end of an attribute's dampening.
@@ -395,7 +402,7 @@ impl Table {
 
 /// The result of [`Table::set`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Setting {
+pub(crate) enum SetResult {
     /// The node had this value already.
     Unchanged,
     /// The node had another value, or none.

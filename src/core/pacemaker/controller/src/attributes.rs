@@ -16,7 +16,7 @@ use std::{collections::BTreeMap, time::Duration};
 /// The value that adds 1 to an attribute.
 pub(crate) const INCREMENT: &str = "value++";
 /// Maximum time for which the DC waits until an attribute is in the CIB.
-const WRITE_TIME: Duration = Duration::from_secs(5);
+const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A value that should appear in the CIB.
 #[derive(Clone, Debug)]
@@ -32,7 +32,7 @@ pub(crate) struct Awaited(BTreeMap<String, BTreeMap<String, Value>>);
 
 impl Awaited {
     fn add(&mut self, node: &str, name: &str, text: Option<&str>, now: Duration) {
-        let value = Value { text: text.map(str::to_owned), until: now + WRITE_TIME };
+        let value = Value { text: text.map(str::to_owned), until: now + WRITE_TIMEOUT };
         self.0.entry(node.to_ascii_lowercase()).or_default().insert(name.to_owned(), value);
     }
 

@@ -24,8 +24,9 @@ pub(crate) const NODE_STATE: &str = "node_state";
 pub(crate) const IS_REMOTE: &str = "remote_node";
 /// Options of changes that the DC makes. They do not need quorum.
 pub(crate) const AS_DC: CallOptions = CallOptions::SCOPE_LOCAL.union(CallOptions::QUORUM_OVERRIDE);
-/// Time that the CIB manager gets for an answer: for each node and once more, and at least. In seconds.
+/// Seconds that the CIB manager gets for an answer, for each node and once more.
 const TIMEOUT_PER_NODE: u64 = 10;
+/// Minimum number of seconds that the CIB manager gets for an answer.
 const TIMEOUT_MIN: u64 = 30;
 
 bitflags! {

@@ -6,7 +6,7 @@
 
 use crate::{
     Controller,
-    cib::{AS_DC, descendants, elements_at, modify},
+    cib::{AS_DC, STATUS, descendants, elements_at, modify},
     executor::{Agent, REPEATED, status_for},
     node_entries::find_state,
     peers::Entry,
@@ -127,9 +127,6 @@ impl Controller {
             run: None,
         };
         record.write(&mut status, resource);
-        self.write_cib(
-            format!("the result of {key}"),
-            modify(crate::cib::STATUS, status, AS_DC | CallOptions::CAN_CREATE),
-        );
+        self.write_cib(format!("the result of {key}"), modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));
     }
 }

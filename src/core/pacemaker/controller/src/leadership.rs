@@ -17,7 +17,7 @@ use core_xml::Document;
 use std::time::Duration;
 
 /// Time in which a DC answers a node that announces itself. Without an answer, and if all nodes are there, there is no DC.
-const ANSWER_TIME: Duration = Duration::from_millis(500);
+const ANSWER_GRACE: Duration = Duration::from_millis(500);
 
 impl Controller {
     /// Allows this node to win elections and starts to look for a DC. Called when the first query for the options is
@@ -44,7 +44,7 @@ impl Controller {
     pub(crate) fn update_no_leader_timer(&mut self) {
         let are_there = self.peers.iter().filter(|peer| peer.is_configured).all(|peer| peer.is_active());
         if self.state == State::Pending && self.leader.is_none() && are_there && !self.settings.nodes.is_empty() {
-            self.start_timer(Timer::NoLeader, ANSWER_TIME);
+            self.start_timer(Timer::NoLeader, ANSWER_GRACE);
         } else {
             self.stop_timer(Timer::NoLeader);
         }
@@ -167,7 +167,7 @@ impl Controller {
         }
     }
 
-    /// Has this node's state and history written to the CIB again, by a new join. The DC has all nodes join again.
+    /// Starts a new join, which writes this node's state and history to the CIB again. On the DC, all nodes join again.
     pub(crate) fn join_again(&mut self) {
         if self.leads {
             self.call_election("I_ELECTION");

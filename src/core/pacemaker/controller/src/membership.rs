@@ -15,7 +15,7 @@ use std::time::Duration;
 /// Time in which a controller that was lost can return before its node is fenced. pacemakerd starts it again at once.
 const RETURN_TIME: Duration = Duration::from_secs(3);
 /// Time in which a controller that has returned must answer the offer to join. Further restarts do not extend it.
-pub(crate) const READY_TIME: Duration = Duration::from_secs(15);
+pub(crate) const READY_TIMEOUT: Duration = Duration::from_secs(15);
 /// Time for further nodes to follow the one that has restored the quorum, before they are fenced.
 const QUORUM_DELAY: Duration = Duration::from_secs(5);
 
@@ -75,7 +75,7 @@ impl Controller {
 
     /// Counts a node's controller as lost, because it has not got ready since it crashed. Otherwise, its restarts would keep
     /// the DC from recovering anything.
-    pub(crate) fn give_up_on_controller(&mut self, id: u32) {
+    pub(crate) fn time_out_controller(&mut self, id: u32) {
         // the winner of an election sends offers again
         if self.is_voting() {
             return;
@@ -85,7 +85,7 @@ impl Controller {
         peer.is_online = false;
         peer.progress = Progress::None;
         let text =
-            format!("The controller on {} did not get ready within {READY_TIME:?} after its restart", peer.name());
+            format!("The controller on {} did not get ready within {READY_TIMEOUT:?} after its restart", peer.name());
         self.log(Level::Warning, "peer_update_callback", text);
         self.stop_timer(Timer::Return(id));
         self.declare_lost(id);
@@ -266,10 +266,10 @@ impl Controller {
         self.is_timer_running(Timer::Return(id))
     }
 
-    /// Returns whether a node may be about to come: its controller is being restarted, or the quorum is new and it may follow.
+    /// Returns whether a node may join soon: its controller is being restarted, or the quorum was just restored.
     /// The scheduler would fence it, so it is not called until that is decided.
     pub(crate) fn awaits_nodes(&self) -> bool {
-        let may_follow = self.is_timer_running(Timer::Quorum) && self.peers.is_one_missing();
+        let may_follow = self.is_timer_running(Timer::Quorum) && self.peers.is_any_missing();
         may_follow || self.timers.keys().any(|timer| matches!(timer, Timer::Return(_)))
     }
 

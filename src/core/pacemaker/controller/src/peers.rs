@@ -232,7 +232,7 @@ impl Peers {
     }
 
     /// Returns whether a node of corosync's list is absent, and may not have stopped cleanly.
-    pub(crate) fn is_one_missing(&self) -> bool {
+    pub(crate) fn is_any_missing(&self) -> bool {
         self.iter().any(|peer| peer.is_configured && !peer.is_member && peer.expected != Some("down"))
     }
 }

@@ -17,7 +17,7 @@ use std::time::Duration;
 const SCHEDULER_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Time for which the scheduler may be lost again and again, before another node becomes the DC.
-const SCHEDULER_RETURN_TIME: Duration = Duration::from_secs(10);
+const SCHEDULER_LOSS_TIMEOUT: Duration = Duration::from_secs(10);
 /// Maximum number of corrections of the CIB's nodes for one transition. If they do not last, the cluster must still go on.
 const CORRECTIONS_MAX: u8 = 3;
 
@@ -70,7 +70,7 @@ impl Controller {
         }
     }
 
-    /// Queries the CIB for the scheduler, once the earlier changes are done and no node may be about to come.
+    /// Queries the CIB for the scheduler, once the earlier changes are done and no node is expected to join.
     pub(crate) fn continue_plan(&mut self) {
         let Step::Waiting(until) = self.plan.step else { return };
         if self.state == State::Planning && self.calls.are_changes_done(until) && !self.awaits_nodes() {
@@ -150,7 +150,8 @@ impl Controller {
                     controller.log(Level::Critical, "handle_disconnect", "Connection to the scheduler failed");
                 }
                 controller.request_plan("I_PE_CALC");
-                if now.clocks.now >= *controller.plan.lost_since.get_or_insert(now.clocks.now) + SCHEDULER_RETURN_TIME {
+                if now.clocks.now >= *controller.plan.lost_since.get_or_insert(now.clocks.now) + SCHEDULER_LOSS_TIMEOUT
+                {
                     controller.step_down("the scheduler");
                 }
             }
@@ -178,7 +179,7 @@ impl Controller {
         if !self.leads || matches!(self.state, State::Starting | State::Stopping) {
             return self.log(Level::Debug, FUNCTION, format!("Abort {reason} suppressed: state={}", self.state.name()));
         }
-        if !self.peers.is_one_missing() {
+        if !self.peers.is_any_missing() {
             self.stop_timer(Timer::Quorum);
         }
         let is_changed = self.run.abort(next, priority);

@@ -60,7 +60,7 @@ impl Controller {
     }
 
     /// Stops this node's resources and then pacemaker, which is not started again.
-    pub(crate) fn stop_for_good(&mut self) {
+    pub(crate) fn stop_permanently(&mut self) {
         self.stop.code = FATAL;
         if !self.stop.is_requested {
             self.begin_stop();

@@ -35,7 +35,7 @@ pub(crate) enum Timer {
     Action(i64),
     /// The operation with this number on a connection to a remote node can go on.
     Connection(u32, ConnectionTimer),
-    /// Something about fencing is due.
+    /// A timer of the fencing has expired.
     Fencing(FencingTimer),
     /// The node has not been stopped.
     Escalation,
@@ -120,7 +120,7 @@ impl Controller {
                 self.call_election("I_ELECTION");
             }
             Timer::Return(node) => self.declare_lost(node),
-            Timer::Ready(node) => self.give_up_on_controller(node),
+            Timer::Ready(node) => self.time_out_controller(node),
             Timer::Cib => self.handle_cib_timeout(),
             Timer::Attributes => self.stop_awaiting_attributes(),
             Timer::Delay => self.request_plan("I_PE_CALC"),

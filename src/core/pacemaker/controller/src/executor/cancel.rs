@@ -38,7 +38,7 @@ impl Controller {
         }
     }
 
-    /// Has the executor cancel a pending operation, unless it does so already.
+    /// Requests the cancellation of a pending operation, unless that was done before.
     fn cancel_pending(&mut self, number: u32) {
         let Some(pending) = self.executor.pending.get_mut(&number) else { return };
         if std::mem::replace(&mut pending.is_cancelled, true) {
@@ -69,7 +69,7 @@ impl Controller {
         }
     }
 
-    /// Logs a cancelled operation, sends alerts and removes it from the cached history. Answers all who wait for it.
+    /// Logs a cancelled operation, sends alerts and removes it from the cached history. Answers its open requests.
     pub(super) fn finish_cancelled(&mut self, finished: &Finished, pending: Pending) {
         self.announce_result(finished);
         if let Some(history) = self.executor.history_mut(&pending.operation.node, &pending.operation.resource) {

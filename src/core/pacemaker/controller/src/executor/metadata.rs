@@ -41,7 +41,7 @@ impl Metadata {
 }
 
 impl Controller {
-    /// Has the meta-data of an operation's agent read, if it is unknown or the operation is a start.
+    /// Requests the meta-data of an operation's agent, if it is unknown or the operation is a start.
     pub(super) fn request_metadata(&mut self, operation: &Operation) {
         let metadata = &mut self.executor.metadata;
         let is_needed = metadata.blocks(operation) || (operation.task == "start" && operation.needs_metadata());

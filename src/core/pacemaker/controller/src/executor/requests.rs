@@ -4,7 +4,6 @@ use super::{Agent, Finished, Operation, Request, Requester};
 use crate::Controller;
 use core_agents::{ExecStatus, ocf};
 use core_messages::{
-    DAEMON_USER,
     cib::CallOptions,
     controller::{Header, data_in, part, task, user_of},
 };
@@ -13,7 +12,7 @@ use core_xml::{Document, NodeId};
 
 /// Returns whether a user is root or the cluster's user. A missing or empty name counts as privileged.
 fn is_privileged(user: Option<&str>) -> bool {
-    user.is_none_or(|user| matches!(user, "" | "root" | DAEMON_USER))
+    user.is_none_or(|user| user.is_empty() || core_messages::is_privileged(user))
 }
 
 impl Controller {

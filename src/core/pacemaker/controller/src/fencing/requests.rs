@@ -23,9 +23,9 @@ use std::{
 /// Call ids up to this one belong to the daemon's registration.
 const RESERVED_CALLS: i32 = 100;
 /// Time that the fencer gets for its answer, in addition to the timeout of the fencing.
-const ANSWER_TIME: Duration = Duration::from_secs(60);
+const ANSWER_GRACE: Duration = Duration::from_secs(60);
 /// Maximum wait for another client's fencing. After it, the fencer merges the two requests.
-const OTHER_TIME: Duration = Duration::from_secs(3);
+const OTHER_FENCING_TIMEOUT: Duration = Duration::from_secs(3);
 /// Delays before further attempts if no device can fence a node. The fencers may not have read the latest configuration yet.
 const DEVICE_DELAYS: [Duration; 3] = [Duration::from_secs(1), Duration::from_secs(2), Duration::from_secs(4)];
 /// Delays before the fencers exchange their histories: after a node has appeared, and after the connection to a new fencer.
@@ -184,10 +184,10 @@ impl Controller {
         self.begin_request(number);
     }
 
-    /// Gives the fencer a number of seconds for a request, and [`ANSWER_TIME`].
+    /// Gives the fencer a number of seconds for a request, and [`ANSWER_GRACE`].
     fn start_result_timer(&mut self, number: u32, seconds: i32) {
         let timeout = Duration::from_secs(seconds.max(0).unsigned_abs().into());
-        self.start_timer(Timer::Fencing(FencingTimer::Result(number)), timeout + ANSWER_TIME);
+        self.start_timer(Timer::Fencing(FencingTimer::Result(number)), timeout + ANSWER_GRACE);
     }
 
     /// Asks the fencer whether a request's node is being fenced. Its answer comes after the notifications of all earlier fencing.
@@ -200,7 +200,7 @@ impl Controller {
         }
         let request = Request::History { target: Some(open.order.target.clone()) };
         self.query_fencer(Some(Purpose::History(number)), request, Options::empty());
-        self.start_timer(Timer::Fencing(FencingTimer::Other(number)), OTHER_TIME);
+        self.start_timer(Timer::Fencing(FencingTimer::Other(number)), OTHER_FENCING_TIMEOUT);
     }
 
     /// Sends a waiting request to the fencer.

@@ -67,7 +67,7 @@ impl Controller {
             self.watchdog_problem().filter(|_| is_listed(&self.own.name) && !self.stop.is_requested())
         {
             self.log(Level::Emergency, "pcmk__valid_sbd_timeout", problem);
-            self.stop_for_good();
+            self.stop_permanently();
         }
     }
 }

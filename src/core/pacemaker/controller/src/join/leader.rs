@@ -4,7 +4,7 @@ use super::can_join;
 use crate::{
     Controller, State,
     cib::{AS_DC, Call, Fields, STATUS, delete, descendants, modify, query},
-    membership::READY_TIME,
+    membership::READY_TIMEOUT,
     peers::{Health, Progress},
     stop,
     timers::Timer,
@@ -52,13 +52,13 @@ impl Controller {
         }
     }
 
-    /// Sends an offer to a known node and marks it as welcomed. After a crash, it must answer within [`READY_TIME`].
+    /// Sends an offer to a known node and marks it as welcomed. After a crash, it must answer within [`READY_TIMEOUT`].
     fn send_join_offer(&mut self, name: &str) {
         let Some(peer) = self.peers.find_mut(name) else { return };
         peer.progress = Progress::Welcomed;
         let timer = Timer::Ready(peer.id());
         if peer.health == Health::Crashed && !self.is_timer_running(timer) {
-            self.start_timer(timer, READY_TIME);
+            self.start_timer(timer, READY_TIMEOUT);
         }
         let message = self.new_join_message(task::OFFER, name, &[(FEATURES, FEATURE_SET)]);
         self.log(Level::Info, "join_make_offer", format!("Sending join-{} offer to {name}", self.join.number));
