@@ -35,6 +35,11 @@ impl Random {
         self.draw() % bound
     }
 
+    /// Returns one of the items, of which there must be at least one.
+    pub fn choose<T: Copy>(&mut self, items: &[T]) -> T {
+        items[usize::try_from(self.below(items.len() as u64)).expect("an index")]
+    }
+
     /// Returns true with a probability of `chance` per mille.
     pub fn permille(&mut self, chance: u32) -> bool {
         self.below(1000) < u64::from(chance)

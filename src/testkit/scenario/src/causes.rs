@@ -1,0 +1,123 @@
+//! What the steps since the last calm allow a cluster to do.
+
+use crate::{
+    agent::Action,
+    configuration::Configuration,
+    names::{Daemon, Host, Resource},
+    step::{Command, Step},
+};
+use std::collections::BTreeSet;
+
+/// Causes to fence hosts and to stop resources.
+#[derive(Debug, Default)]
+pub(crate) struct Causes {
+    /// Hosts that may be fenced.
+    hosts: BTreeSet<Host>,
+    /// Members that were asked to stop.
+    stopped: BTreeSet<Host>,
+    /// Resources that may stop, with those related to them.
+    resources: BTreeSet<Resource>,
+    /// Whether any resource may stop.
+    is_general: bool,
+    /// Resources that have ever failed. They may move when their failures are forgotten.
+    failed: BTreeSet<Resource>,
+    /// Whether a daemon's death is a cause, as it is with the reference.
+    are_kills_causes: bool,
+}
+
+impl Causes {
+    /// Returns the causes in a cluster that starts: resources are balanced while the nodes join.
+    pub(crate) fn at_start() -> Causes {
+        Causes { is_general: true, ..Causes::default() }
+    }
+
+    /// Makes the death of a daemon a cause to fence its host.
+    pub(crate) fn accept_kills(&mut self) {
+        self.are_kills_causes = true;
+    }
+
+    /// Records what a step allows.
+    pub(crate) fn record_step(&mut self, step: Step, configuration: &Configuration) {
+        match step {
+            Step::Run(_, command) => self.record_command(command),
+            Step::Crash(resource) => self.record_failure(resource),
+            Step::Kill(host, daemon) if daemon == Daemon::Corosync || host == Host::REMOTE || self.are_kills_causes => {
+                self.record_loss(host);
+            }
+            // without probes, only a stop tells a new controller the state of a resource
+            Step::Kill(..) => self.is_general |= configuration.has_option("enable-startup-probes", "false"),
+            Step::Freeze(host, _) | Step::PowerOff(host) | Step::Split(host) | Step::Remove(host) => {
+                self.record_loss(host)
+            }
+            Step::Stop(host) => {
+                self.stopped.insert(host);
+                self.is_general = true;
+            }
+            _ => {}
+        }
+    }
+
+    /// Records what a command allows.
+    fn record_command(&mut self, command: Command) {
+        match command {
+            Command::Move(resource, _)
+            | Command::Ban(resource, _)
+            | Command::Clear(resource)
+            | Command::Restart(resource)
+            | Command::Enable(resource)
+            | Command::SetGeneration(resource, _) => drop(self.resources.insert(resource)),
+            Command::Cleanup(_) | Command::Refresh(_) => self.resources.extend(&self.failed),
+            Command::Standby(..) | Command::RestoreCib(_) => self.is_general = true,
+            Command::Fence(host) | Command::Confirm(host) => self.record_loss(host),
+            Command::Maintenance(_) | Command::SetNote(..) | Command::SaveCib => {}
+        }
+    }
+
+    /// Records that a host may be fenced.
+    pub(crate) fn record_loss(&mut self, host: Host) {
+        self.hosts.insert(host);
+        self.is_general = true;
+    }
+
+    /// Records that a resource has failed.
+    fn record_failure(&mut self, resource: Resource) {
+        self.resources.insert(resource);
+        self.failed.insert(resource);
+    }
+
+    /// Records that an action fails or hangs. Only fencing ends a resource that does not stop.
+    pub(crate) fn record_failed_action(&mut self, host: Host, resource: Resource, action: Action) {
+        self.record_failure(resource);
+        if action == Action::Stop {
+            self.record_loss(host);
+        }
+    }
+
+    /// Forgets the causes when the cluster is calm, except for hosts that are still `absent`.
+    pub(crate) fn reset(&mut self, absent: impl Iterator<Item = Host>) {
+        *self = Causes {
+            failed: std::mem::take(&mut self.failed),
+            are_kills_causes: self.are_kills_causes,
+            ..Causes::default()
+        };
+        absent.for_each(|host| self.record_loss(host));
+    }
+
+    /// Returns whether a host may be fenced.
+    pub(crate) fn may_fence(&self, host: Host, configuration: &Configuration) -> bool {
+        let missing = self.hosts.union(&self.stopped).filter(|host| **host != Host::REMOTE).count();
+        let is_suicide = missing >= 2 && configuration.has_option("no-quorum-policy", "suicide");
+        // the remote node is fenced if its connection fails, or if no member can take it over
+        let may_lose_connection = host == Host::REMOTE && missing > 0;
+        self.hosts.contains(&host) || is_suicide || may_lose_connection
+    }
+
+    /// Returns whether a resource may be stopped or demoted.
+    pub(crate) fn may_stop(&self, resource: Resource, configuration: &Configuration) -> bool {
+        let expiring = self.failed.iter().filter(|_| configuration.has_option("failure-timeout", "20s"));
+        // without stickiness, any move can change the balance
+        let is_loose = configuration.has_option("resource-stickiness", "0");
+        let mut affected = self.resources.iter().chain(expiring);
+        self.is_general || affected.any(|other| is_loose || configuration.are_related(*other, resource))
+    }
+}

@@ -1,0 +1,284 @@
+//! The configuration of a cluster, chosen by a seed.
+
+use crate::{
+    agent::{ACTION_TIMEOUT, Role},
+    names::{Host, Resource},
+};
+use testkit::random::Random;
+
+/// Options of the cluster, with values to choose from.
+const OPTIONS: [(&str, &[&str]); 17] = [
+    ("batch-limit", &["0", "1", "2"]),
+    ("cluster-delay", &["20s"]),
+    ("cluster-recheck-interval", &["0", "30s"]),
+    ("concurrent-fencing", &["true", "false"]),
+    ("dc-deadtime", &["0", "5s"]),
+    ("election-timeout", &["0", "20s"]),
+    ("enable-startup-probes", &["true", "false"]),
+    ("fence-reaction", &["PANIC"]),
+    ("join-finalization-timeout", &["0", "60s"]),
+    ("join-integration-timeout", &["0", "30s"]),
+    ("no-quorum-policy", &["freeze", "demote", "suicide"]),
+    ("node-action-limit", &["0", "1"]),
+    ("shutdown-escalation", &["0"]),
+    ("shutdown-lock", &["true"]),
+    ("start-failure-is-fatal", &["false"]),
+    ("stonith-action", &["off"]),
+    ("transition-delay", &["0", "1s"]),
+];
+/// Defaults of resources.
+const RESOURCE_DEFAULTS: [(&str, &[&str]); 2] =
+    [("failure-timeout", &["0", "20s"]), ("migration-threshold", &["0", "1", "2"])];
+/// Defaults of operations.
+const OPERATION_DEFAULTS: [(&str, &[&str]); 1] = [("record-pending", &["false"])];
+/// Probability that one of these is set, per mille.
+const OPTION_CHANCE: u32 = 300;
+
+/// Names and values.
+type Pairs = Vec<(&'static str, &'static str)>;
+
+/// What differs between real hosts and simulated ones.
+#[derive(Clone, Copy, Debug)]
+pub struct Site<'a> {
+    /// The address of the remote node.
+    pub remote_address: &'a str,
+    /// Parameters of each fence device, such as the address of the power switch.
+    pub device_parameters: &'a [(&'a str, &'a str)],
+}
+
+/// The fence devices.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Devices {
+    /// One device with a map of all hosts.
+    Shared,
+    /// One device for each host, with the parameter `plug`.
+    PerHost,
+    /// A first level whose device always fails, and a second one with the power switch.
+    Fallback,
+    /// One level with two devices: the access to the storage, which needs unfencing, and the power switch.
+    Unfencing,
+}
+
+/// Resources, fence devices and options.
+///
+/// Resources have the agent `ocf:drill:Mark`. Devices have the agent `fence_drill`. Its parameter `plug`, also called `port`, is an
+/// outlet. Its parameter `kind` is `power`, `broken` (cannot turn anything off) or `storage` (only `on` has an effect: it unfences).
+#[derive(Clone, Debug)]
+pub struct Configuration {
+    resources: Vec<Resource>,
+    /// Pairs of a resource and one that it needs on its host.
+    dependencies: Vec<(Resource, Resource)>,
+    hosts: &'static [Host],
+    devices: Devices,
+    options: Pairs,
+    resource_defaults: Pairs,
+    operation_defaults: Pairs,
+    /// Value of the clones' option `notify`.
+    notify: &'static str,
+    /// Value of the monitors' `start-delay`.
+    start_delay: &'static str,
+}
+
+/// Returns some of the options, each with one of its values.
+fn choose_pairs(random: &mut Random, choices: &[(&'static str, &[&'static str])]) -> Pairs {
+    let choose = |(name, values): &(&'static str, &[&'static str])| {
+        random.permille(OPTION_CHANCE).then(|| (*name, random.choose(values)))
+    };
+    choices.iter().filter_map(choose).collect()
+}
+
+/// Returns a set of name-value pairs. Their ids begin with that of the set.
+fn write_set(element: &str, id: &str, pairs: &[(&str, &str)]) -> String {
+    let pairs = pairs.iter().map(|(name, value)| format!("<nvpair id='{id}-{name}' name='{name}' value='{value}'/>"));
+    format!("<{element} id='{id}'>{}</{element}>", pairs.collect::<Vec<_>>().concat())
+}
+
+impl Configuration {
+    /// Chooses a configuration.
+    pub(crate) fn choose(random: &mut Random) -> Configuration {
+        let mut resources = vec![Resource::Address, Resource::Database, Resource::Alone, Resource::Spare];
+        let mut dependencies = Vec::new();
+        for (dependent, clone) in [(Resource::Alone, Resource::Each), (Resource::Address, Resource::Store)] {
+            if random.permille(700) {
+                resources.push(clone);
+                dependencies.extend(random.permille(500).then_some((dependent, clone)));
+            }
+        }
+        let mut resource_defaults = choose_pairs(random, &RESOURCE_DEFAULTS);
+        resource_defaults.push(("resource-stickiness", random.choose(&["0", "100", "100", "1000"])));
+        Configuration {
+            resources,
+            dependencies,
+            hosts: if random.permille(300) { &Host::ALL } else { &Host::MEMBERS },
+            devices: random.choose(&[Devices::Shared, Devices::PerHost, Devices::Fallback, Devices::Unfencing]),
+            options: choose_pairs(random, &OPTIONS),
+            resource_defaults,
+            operation_defaults: choose_pairs(random, &OPERATION_DEFAULTS),
+            notify: random.choose(&["true", "false"]),
+            start_delay: random.choose(&["0", "0", "2s"]),
+        }
+    }
+
+    /// Returns the resources.
+    #[must_use]
+    pub fn resources(&self) -> &[Resource] {
+        &self.resources
+    }
+
+    /// Returns the members, and the remote node if there is one.
+    #[must_use]
+    pub fn hosts(&self) -> &'static [Host] {
+        self.hosts
+    }
+
+    /// Returns whether a host must be unfenced before resources start there.
+    pub(crate) fn has_unfencing(&self) -> bool {
+        self.devices == Devices::Unfencing
+    }
+
+    /// Returns whether an option of the cluster or a default of resources has this value.
+    pub(crate) fn has_option(&self, name: &str, value: &str) -> bool {
+        self.options.iter().chain(&self.resource_defaults).any(|pair| *pair == (name, value))
+    }
+
+    /// Returns whether a group or constraints connect two resources, or they are the same.
+    pub(crate) fn are_related(&self, one: Resource, other: Resource) -> bool {
+        let root = |resource: Resource| {
+            let needed = self.dependencies.iter().find(|(dependent, _)| dependent.top_id() == resource.top_id());
+            needed.map_or(resource, |(_, needed)| *needed).top_id()
+        };
+        root(one) == root(other)
+    }
+
+    /// Returns the CIB with which each member starts.
+    #[must_use]
+    pub fn cib(&self, site: Site<'_>) -> String {
+        // tests share the processors, and their load must not slow the cluster down
+        let options = [&[("load-threshold", "0%")], &self.options[..]].concat();
+        let timeout = format!("{}s", ACTION_TIMEOUT.as_secs());
+        let operation_defaults = [&[("timeout", timeout.as_str())], &self.operation_defaults[..]].concat();
+        format!(
+            "<cib crm_feature_set='3.16.1' validate-with='pacemaker-3.9' admin_epoch='1' epoch='1' num_updates='0'>\
+             <configuration><crm_config>{}</crm_config><nodes/><resources>{}{}</resources><constraints>{}</constraints>{}\
+             <rsc_defaults>{}</rsc_defaults><op_defaults>{}</op_defaults></configuration><status/></cib>",
+            write_set("cluster_property_set", "cib-bootstrap-options", &options),
+            self.write_devices(site),
+            self.write_resources(site),
+            self.write_constraints(),
+            self.write_levels(),
+            write_set("meta_attributes", "rsc-options", &self.resource_defaults),
+            write_set("meta_attributes", "op-options", &operation_defaults),
+        )
+    }
+
+    /// Returns the primitives of the fence devices.
+    fn write_devices(&self, site: Site<'_>) -> String {
+        let device = |id: &str, kind: &str, hosts: &[(&str, &str)]| {
+            let parameters = [&[("kind", kind)], hosts, site.device_parameters].concat();
+            let provides: &[_] = if kind == "storage" { &[("provides", "unfencing")] } else { &[] };
+            format!(
+                "<primitive id='{id}' class='stonith' type='fence_drill'>{}{}\
+                 <operations><op id='{id}-monitor' name='monitor' interval='60s'/></operations></primitive>",
+                write_set("instance_attributes", &format!("{id}-instance_attributes"), &parameters),
+                write_set("meta_attributes", &format!("{id}-meta_attributes"), provides),
+            )
+        };
+        let map: Vec<String> = self.hosts.iter().map(|host| format!("{}:{}", host.name(), host.outlet())).collect();
+        let shared = |kind: &str| device(kind, kind, &[("pcmk_host_map", &map.join(";"))]);
+        let own = |host: &Host| {
+            device(
+                &format!("power-{}", host.name()),
+                "power",
+                &[("pcmk_host_list", host.name()), ("plug", host.outlet())],
+            )
+        };
+        match self.devices {
+            Devices::Shared => shared("power"),
+            Devices::PerHost => self.hosts.iter().map(own).collect(),
+            Devices::Fallback => shared("broken") + &shared("power"),
+            Devices::Unfencing => shared("storage") + &shared("power"),
+        }
+    }
+
+    /// Returns the fencing levels, if there are any.
+    fn write_levels(&self) -> String {
+        let levels: &[&str] = match self.devices {
+            Devices::Shared | Devices::PerHost => return String::new(),
+            Devices::Fallback => &["broken", "power"],
+            Devices::Unfencing => &["storage,power"],
+        };
+        let levels = (1..).zip(levels).map(|(index, devices)| {
+            format!("<fencing-level id='level-{index}' target-pattern='.*' index='{index}' devices='{devices}'/>")
+        });
+        format!("<fencing-topology>{}</fencing-topology>", levels.collect::<Vec<_>>().concat())
+    }
+
+    /// Returns the primitive of a resource, with a monitor for each role.
+    fn write_primitive(&self, resource: Resource) -> String {
+        let id = resource.id();
+        let monitor = |role: Role, attribute: &str| {
+            let (interval, delay) = (role.monitor_interval().as_secs(), self.start_delay);
+            format!(
+                "<op id='{id}-monitor-{interval}' name='monitor' interval='{interval}s' start-delay='{delay}' {attribute}/>"
+            )
+        };
+        let mut monitors = monitor(Role::Started, "");
+        if resource == Resource::Store {
+            monitors += &monitor(Role::Promoted, "role='Promoted'");
+        }
+        let parameters = write_set(
+            "instance_attributes",
+            &format!("{id}-instance_attributes"),
+            &[("generation", "0"), ("note", "0")],
+        );
+        format!(
+            "<primitive id='{id}' class='ocf' provider='drill' type='Mark'>{parameters}<operations>{monitors}</operations>\
+             </primitive>"
+        )
+    }
+
+    /// Returns the resources and the remote node's connection.
+    fn write_resources(&self, site: Site<'_>) -> String {
+        let [address, database, alone, spare, ..] = Resource::ALL.map(|resource| self.write_primitive(resource));
+        let mut parts = vec![format!("<group id='service'>{address}{database}</group>{alone}{spare}")];
+        for resource in self.resources.iter().filter(|resource| resource.is_cloned()) {
+            let id = resource.top_id();
+            let promotable = (*resource == Resource::Store).to_string();
+            let options = [("interleave", "true"), ("notify", self.notify), ("promotable", &promotable)];
+            let options = write_set("meta_attributes", &format!("{id}-meta_attributes"), &options);
+            parts.push(format!("<clone id='{id}'>{options}{}</clone>", self.write_primitive(*resource)));
+        }
+        if self.hosts.contains(&Host::REMOTE) {
+            parts.push(format!(
+                "<primitive id='remote' class='ocf' provider='pacemaker' type='remote'>{}\
+                 <operations><op id='remote-monitor' name='monitor' interval='10s'/></operations></primitive>",
+                write_set("instance_attributes", "remote-instance_attributes", &[("server", site.remote_address)])
+            ));
+        }
+        parts.concat()
+    }
+
+    /// Returns the constraints.
+    fn write_constraints(&self) -> String {
+        let mut parts = Vec::new();
+        for (dependent, needed) in &self.dependencies {
+            let (role, action) =
+                if *needed == Resource::Store { ("Promoted", "promote") } else { ("Started", "start") };
+            let (dependent, needed) = (dependent.top_id(), needed.top_id());
+            parts.push(format!(
+                "<rsc_colocation id='{dependent}-with' rsc='{dependent}' with-rsc='{needed}' with-rsc-role='{role}' \
+                 score='INFINITY'/><rsc_order id='{dependent}-after' first='{needed}' first-action='{action}' \
+                 then='{dependent}' then-action='start'/>"
+            ));
+        }
+        if self.hosts.contains(&Host::REMOTE) {
+            parts.push("<rsc_location id='spare-on-remote' rsc='spare' node='remote' score='50'/>".to_owned());
+            if self.resources.contains(&Resource::Store) {
+                parts.push(
+                    "<rsc_location id='stores-on-members' rsc='stores' node='remote' score='-INFINITY'/>".to_owned(),
+                );
+            }
+        }
+        parts.concat()
+    }
+}

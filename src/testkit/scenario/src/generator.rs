@@ -1,0 +1,324 @@
+//! Chooses the steps of a scenario.
+//!
+//! They come in rounds, after each of which the cluster must become calm. A round has only a few kinds of steps. So these
+//! meet each other often, and many rounds give no cause to fence a node or to stop a resource.
+
+use crate::{
+    agent::{Action, Misbehaviour},
+    configuration::Configuration,
+    names::{Daemon, Host, Resource},
+    step::{Command, Step},
+};
+use std::{collections::BTreeSet, time::Duration};
+use testkit::random::Random;
+
+/// Number of chosen steps in each round. Steps that prepare, undo and check them are added.
+const ROUNDS: [usize; 4] = [7, 8, 7, 8];
+/// Upper limits of the pause before a step, in milliseconds.
+const PAUSES: [u64; 6] = [0, 0, 300, 1500, 4000, 8000];
+/// Steps of the clock in seconds.
+const CLOCK_STEPS: [i32; 6] = [-86_400, -3600, -20, 20, 3600, 86_400];
+
+/// A kind of step.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Kind {
+    Refresh,
+    Cleanup,
+    Kill,
+    Clock,
+    Note,
+    Maintenance,
+    Save,
+    Move,
+    Restart,
+    Generation,
+    Standby,
+    Restore,
+    Stop,
+    Misbehave,
+    Crash,
+    Freeze,
+    Fence,
+    PowerOff,
+    Split,
+    KillCorosync,
+}
+
+/// The kinds by their harm: they stop nothing, they move resources, they make resources fail, they make hosts fail.
+const KINDS: [&[Kind]; 4] = [
+    &[Kind::Refresh, Kind::Cleanup, Kind::Kill, Kind::Clock, Kind::Note, Kind::Maintenance, Kind::Save],
+    &[Kind::Move, Kind::Restart, Kind::Generation, Kind::Standby, Kind::Restore, Kind::Stop],
+    &[Kind::Misbehave, Kind::Crash],
+    &[Kind::Freeze, Kind::Fence, Kind::PowerOff, Kind::Split, Kind::KillCorosync],
+];
+
+/// What a seed does to a cluster.
+#[derive(Clone, Debug)]
+pub struct Scenario {
+    /// The configuration at the start.
+    pub configuration: Configuration,
+    /// The steps, each with the pause before it. They begin when all hosts have been booted.
+    pub steps: Vec<(Duration, Step)>,
+}
+
+impl Scenario {
+    /// Returns the scenario of a seed.
+    #[must_use]
+    pub fn new(seed: u64) -> Scenario {
+        let mut random = Random::new(seed);
+        let configuration = Configuration::choose(&mut random);
+        let mut generator = Generator {
+            random,
+            configuration: &configuration,
+            steps: vec![(Duration::ZERO, Step::Check(true))],
+            undo: Vec::new(),
+            off: BTreeSet::new(),
+            removed: None,
+            last_id: 3,
+        };
+        for count in ROUNDS {
+            generator.add_round(count);
+        }
+        generator.add_end();
+        let steps = generator.steps;
+        Scenario { configuration, steps }
+    }
+}
+
+/// The steps so far, and what they have left.
+struct Generator<'a> {
+    random: Random,
+    configuration: &'a Configuration,
+    steps: Vec<(Duration, Step)>,
+    /// Steps that end a fault of this round.
+    undo: Vec<Step>,
+    /// Hosts that stay without power.
+    off: BTreeSet<Host>,
+    /// The member that has been removed.
+    removed: Option<Host>,
+    /// The highest node id so far.
+    last_id: u32,
+}
+
+impl Generator<'_> {
+    /// Adds a step without a pause.
+    fn add_at_once(&mut self, step: Step) {
+        match step {
+            Step::PowerOff(host) | Step::Remove(host) => drop(self.off.insert(host)),
+            Step::Boot(host) | Step::Add(host, _) => drop(self.off.remove(&host)),
+            _ => {}
+        }
+        self.steps.push((Duration::ZERO, step));
+    }
+
+    /// Adds a step after a random pause.
+    fn add(&mut self, step: Step) {
+        self.add_at_once(step);
+        let longest = self.random.choose(&PAUSES);
+        let last = self.steps.len() - 1;
+        self.steps[last].0 = Duration::from_millis(self.random.below(longest + 1));
+    }
+
+    /// Adds a fault, and remembers the step that ends it.
+    fn add_fault(&mut self, fault: Step, end: Step) {
+        self.add(fault);
+        self.undo.push(end);
+    }
+
+    /// Returns a step that runs a command on a random member, which has power if any has.
+    fn run(&mut self, command: Command) -> Step {
+        let on: Vec<Host> = Host::MEMBERS.into_iter().filter(|host| !self.off.contains(host)).collect();
+        Step::Run(self.random.choose(if on.is_empty() { &Host::MEMBERS } else { &on }), command)
+    }
+
+    /// Adds a command after a random pause.
+    fn add_command(&mut self, command: Command) {
+        let step = self.run(command);
+        self.add(step);
+    }
+
+    /// Returns a number that no earlier step has used.
+    fn new_number(&self) -> u32 {
+        u32::try_from(self.steps.len()).expect("few steps")
+    }
+
+    /// Returns whether the cluster looks for active resources. If not, whoever deletes their history starts them twice.
+    fn has_probes(&self) -> bool {
+        !self.configuration.has_option("enable-startup-probes", "false")
+    }
+
+    /// Chooses the kinds of steps for a round: one of a random harm, and up to three that do no more.
+    fn choose_kinds(&mut self) -> Vec<Kind> {
+        let harm = self.random.choose(&[0, 1, 2, 3, 3]);
+        let mut kinds = vec![self.random.choose(KINDS[harm])];
+        for _ in 0..=self.random.below(3) {
+            kinds.push(self.random.choose(&KINDS[..=harm].concat()));
+        }
+        // A node that stops in maintenance leaves its resources running, and a saved CIB would bring maintenance back.
+        if kinds.contains(&Kind::Maintenance) {
+            kinds.retain(|kind| !matches!(kind, Kind::Stop | Kind::Save | Kind::Restore));
+        }
+        // Failures could not be cleaned up.
+        if !self.has_probes() {
+            let needs_probes = |kind: &&mut Kind| matches!(kind, Kind::Refresh | Kind::Cleanup | Kind::Misbehave);
+            kinds.iter_mut().filter(needs_probes).for_each(|kind| *kind = Kind::Kill);
+        }
+        kinds
+    }
+
+    /// Adds a round with `count` chosen steps.
+    fn add_round(&mut self, count: usize) {
+        self.change_members();
+        let kinds = self.choose_kinds();
+        let first = self.steps.len();
+        for _ in 0..count {
+            let kind = self.random.choose(&kinds);
+            self.add_step(kind, first);
+            if !self.undo.is_empty() && self.random.permille(400) {
+                let step = self.undo.remove(0);
+                self.add(step);
+            }
+        }
+        // recovery must not depend on the return of a host
+        let stays_off = self.off.first().copied().filter(|_| self.removed.is_none() && self.random.permille(500));
+        for step in std::mem::take(&mut self.undo) {
+            if Some(step) != stays_off.map(Step::Boot) {
+                self.add(step);
+            }
+        }
+        self.add(Step::Repair);
+        if kinds.contains(&Kind::Maintenance) {
+            self.add_command(Command::Maintenance(false));
+        }
+        self.add_at_once(Step::Check(false));
+        self.undo.extend(self.off.iter().filter(|host| Some(**host) != self.removed).map(|host| Step::Boot(*host)));
+    }
+
+    /// Sometimes adds, removes or rebuilds a member of the calm cluster, or confirms that one is off.
+    fn change_members(&mut self) {
+        let host = self.random.choose(&Host::MEMBERS);
+        if let Some(removed) = self.removed.take() {
+            return self.add_member(removed);
+        }
+        match self.random.below(if self.off.is_empty() { 16 } else { 1 }) {
+            1 => {
+                self.add(Step::Remove(host));
+                self.removed = Some(host);
+            }
+            2 => {
+                self.add(Step::PowerOff(host));
+                self.add_member(host);
+            }
+            3 => {
+                self.add(Step::BreakSwitch(true));
+                self.add_fault(Step::PowerOff(host), Step::Boot(host));
+                self.add_command(Command::Confirm(host));
+                self.add_at_once(Step::AwaitCommands);
+                self.add(Step::BreakSwitch(false));
+            }
+            _ => {}
+        }
+    }
+
+    /// Adds the return of a member with an empty disk, under its first id or a new one.
+    fn add_member(&mut self, host: Host) {
+        self.last_id += 1;
+        let first_id = u32::try_from(host.0 + 1).expect("few hosts");
+        let id = self.random.choose(&[first_id, self.last_id]);
+        self.add(Step::Add(host, id));
+    }
+
+    /// Adds a step of a kind, to the round that began with the step `first`.
+    fn add_step(&mut self, kind: Kind, first: usize) {
+        let resource = self.random.choose(self.configuration.resources());
+        let (host, member) = (self.random.choose(self.configuration.hosts()), self.random.choose(&Host::MEMBERS));
+        let one_or_all = self.random.permille(800).then_some(resource);
+        let is_on = self.random.permille(500);
+        match kind {
+            Kind::Refresh => self.add_command(Command::Refresh(one_or_all)),
+            Kind::Cleanup => self.add_command(Command::Cleanup(one_or_all)),
+            Kind::Note => self.add_command(Command::SetNote(resource, self.new_number())),
+            Kind::Generation => self.add_command(Command::SetGeneration(resource, self.new_number())),
+            Kind::Maintenance => self.add_command(Command::Maintenance(is_on)),
+            Kind::Standby => self.add_command(Command::Standby(host, is_on)),
+            Kind::Restart => self.add_command(Command::Restart(resource)),
+            Kind::Restore if self.has_command(0, Command::SaveCib) => {
+                self.add_command(Command::RestoreCib(self.new_number() + 1));
+            }
+            Kind::Save | Kind::Restore => self.add_command(Command::SaveCib),
+            Kind::Move => {
+                let ban = Command::Ban(resource, host);
+                let prefer = if resource.is_cloned() { ban } else { Command::Move(resource, host) };
+                let command = self.random.choose(&[prefer, ban, Command::Clear(resource)]);
+                self.add_command(command);
+            }
+            Kind::Fence if !self.has_command(first, Command::Fence(host)) => self.add_command(Command::Fence(host)),
+            Kind::Fence | Kind::Clock => {
+                let seconds = self.random.choose(&CLOCK_STEPS);
+                self.add(Step::StepClock(host, seconds));
+            }
+            Kind::Kill => {
+                let daemon =
+                    if self.random.permille(100) { Daemon::Launcher } else { self.random.choose(&Daemon::CHILDREN) };
+                self.add(Step::Kill(host, if host == Host::REMOTE { Daemon::Executor } else { daemon }));
+            }
+            Kind::KillCorosync => self.add(Step::Kill(member, Daemon::Corosync)),
+            Kind::Freeze if self.random.permille(200) => {
+                self.add_fault(Step::Freeze(member, Daemon::Corosync), Step::Thaw(member));
+            }
+            Kind::Freeze => {
+                let daemon = self.random.choose(&Daemon::CHILDREN);
+                self.add(Step::Freeze(member, daemon));
+                self.undo.extend(is_on.then_some(Step::Thaw(member)));
+            }
+            Kind::Stop => self.add_fault(Step::Stop(member), Step::Start(member)),
+            Kind::Split => self.add_fault(Step::Split(host), Step::Heal),
+            Kind::PowerOff if !self.off.contains(&host) => self.add_fault(Step::PowerOff(host), Step::Boot(host)),
+            Kind::Crash | Kind::PowerOff => self.add(Step::Crash(resource)),
+            Kind::Misbehave => self.add_misbehaviour(resource),
+        }
+    }
+
+    /// Returns whether a step from `first` on runs this command.
+    fn has_command(&self, first: usize, command: Command) -> bool {
+        self.steps[first..].iter().any(|(_, step)| matches!(step, Step::Run(_, own) if *own == command))
+    }
+
+    /// Makes an action of a resource misbehave. Adds a step that calls the action, unless it recurs.
+    fn add_misbehaviour(&mut self, resource: Resource) {
+        let action = self.random.choose(if resource == Resource::Store { &Action::ALL } else { &Action::ALL[..3] });
+        let how = self.random.choose(&[Misbehaviour::Fails, Misbehaviour::Hangs, Misbehaviour::IsSlow]);
+        self.add(Step::Misbehave(resource, action, how));
+        if action != Action::Monitor {
+            let change = self.run(Command::SetGeneration(resource, self.new_number()));
+            let trigger = self.random.choose(&[change, Step::Crash(resource)]);
+            self.add_at_once(trigger);
+        }
+    }
+
+    /// Brings all hosts back, and takes back each command that can keep a resource from running. Then all must run.
+    fn add_end(&mut self) {
+        if let Some(removed) = self.removed.take() {
+            self.add_member(removed);
+        }
+        for step in std::mem::take(&mut self.undo).into_iter().chain([Step::Repair]) {
+            self.add_at_once(step);
+        }
+        let mut commands = Vec::new();
+        for (_, step) in &self.steps {
+            let command = match *step {
+                Step::Run(_, Command::Move(resource, _) | Command::Ban(resource, _)) => Command::Clear(resource),
+                Step::Run(_, Command::Restart(resource)) => Command::Enable(resource),
+                Step::Run(_, Command::Standby(host, true)) => Command::Standby(host, false),
+                _ => continue,
+            };
+            commands.extend((!commands.contains(&command)).then_some(command));
+        }
+        commands.extend(self.has_probes().then_some(Command::Cleanup(None)));
+        for command in commands {
+            let step = self.run(command);
+            self.add_at_once(step);
+        }
+        self.add_at_once(Step::Check(self.has_probes()));
+    }
+}

@@ -1,0 +1,120 @@
+//! The hosts, resources and daemons that steps name.
+
+use std::fmt;
+
+/// A host. The first three are members of the cluster.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Host(pub usize);
+
+impl Host {
+    /// The members.
+    pub const MEMBERS: [Host; 3] = [Host(0), Host(1), Host(2)];
+    /// The remote node.
+    pub const REMOTE: Host = Host(3);
+    /// All hosts.
+    pub const ALL: [Host; 4] = [Host(0), Host(1), Host(2), Host::REMOTE];
+
+    /// Returns the node's name.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        ["n1", "n2", "n3", "remote"][self.0]
+    }
+
+    /// Returns the host with a node's name.
+    #[must_use]
+    pub fn named(name: &str) -> Option<Host> {
+        Host::ALL.into_iter().find(|host| host.name() == name)
+    }
+
+    /// Returns the host's outlet at the power switch. Fence devices know no names of nodes.
+    #[must_use]
+    pub fn outlet(self) -> &'static str {
+        ["outlet1", "outlet2", "outlet3", "outlet4"][self.0]
+    }
+
+    /// Returns the host at an outlet.
+    #[must_use]
+    pub fn at_outlet(outlet: &str) -> Option<Host> {
+        Host::ALL.into_iter().find(|host| host.outlet() == outlet)
+    }
+}
+
+impl fmt::Debug for Host {
+    fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
+        to.write_str(self.name())
+    }
+}
+
+/// A primitive resource with the test's agent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Resource {
+    /// The first member of the group `service`.
+    Address,
+    /// The second member of that group.
+    Database,
+    /// A resource that may depend on the clone.
+    Alone,
+    /// A resource without constraints.
+    Spare,
+    /// The child of the clone `everywhere`.
+    Each,
+    /// The child of the promotable clone `stores`, which runs on members only.
+    Store,
+}
+
+impl Resource {
+    /// All resources.
+    pub const ALL: [Resource; 6] =
+        [Resource::Address, Resource::Database, Resource::Alone, Resource::Spare, Resource::Each, Resource::Store];
+
+    /// Returns its id.
+    #[must_use]
+    pub fn id(self) -> &'static str {
+        ["address", "database", "alone", "spare", "each", "store"][self as usize]
+    }
+
+    /// Returns the resource with an id.
+    #[must_use]
+    pub fn named(id: &str) -> Option<Resource> {
+        Resource::ALL.into_iter().find(|resource| resource.id() == id)
+    }
+
+    /// Returns the id of its group or clone, or else its own. Commands name this one, except for changes of parameters.
+    #[must_use]
+    pub fn top_id(self) -> &'static str {
+        ["service", "service", "alone", "spare", "everywhere", "stores"][self as usize]
+    }
+
+    /// Returns whether it may run on several hosts.
+    #[must_use]
+    pub fn is_cloned(self) -> bool {
+        matches!(self, Resource::Each | Resource::Store)
+    }
+}
+
+/// A daemon. The remote node has only an executor.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Daemon {
+    /// `corosync`
+    Corosync,
+    /// `pacemakerd`
+    Launcher,
+    /// `pacemaker-based`
+    Cib,
+    /// `pacemaker-fenced`
+    Fencer,
+    /// `pacemaker-execd`, or `pacemaker-remoted`
+    Executor,
+    /// `pacemaker-attrd`
+    Attributes,
+    /// `pacemaker-schedulerd`
+    Scheduler,
+    /// `pacemaker-controld`
+    Controller,
+}
+
+impl Daemon {
+    /// The daemons that `pacemakerd` starts.
+    pub const CHILDREN: [Daemon; 6] =
+        [Daemon::Cib, Daemon::Fencer, Daemon::Executor, Daemon::Attributes, Daemon::Scheduler, Daemon::Controller];
+}

@@ -1,0 +1,90 @@
+//! What an administrator does to a cluster, and what happens to it.
+
+use crate::{
+    agent::{Action, Misbehaviour},
+    names::{Daemon, Host, Resource},
+};
+
+/// A call of a tool. It may fail, for example because its host has been fenced.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Command {
+    /// `crm_resource --move`, for a resource that is no clone.
+    Move(Resource, Host),
+    /// `crm_resource --ban`
+    Ban(Resource, Host),
+    /// `crm_resource --clear`
+    Clear(Resource),
+    /// `crm_resource --cleanup`, for one resource or all.
+    Cleanup(Option<Resource>),
+    /// `crm_resource --refresh`, for one resource or all.
+    Refresh(Option<Resource>),
+    /// `crm_resource --restart`
+    Restart(Resource),
+    /// Deletes the `target-role` that an interrupted restart has left.
+    Enable(Resource),
+    /// Sets the node attribute `standby` for ever.
+    Standby(Host, bool),
+    /// Sets the option `maintenance-mode`.
+    Maintenance(bool),
+    /// Sets the parameter `generation`, which restarts the resource.
+    SetGeneration(Resource, u32),
+    /// Sets the parameter `note`, which reloads the resource.
+    SetNote(Resource, u32),
+    /// Saves the whole CIB, with its status, in a place that all hosts share.
+    SaveCib,
+    /// Replaces the CIB by the saved one, with this `admin_epoch`. Fails if none was saved.
+    RestoreCib(u32),
+    /// `stonith_admin --reboot`
+    Fence(Host),
+    /// `stonith_admin --confirm`, for a host without power.
+    Confirm(Host),
+}
+
+/// A step. The next one does not wait for its end, unless that is stated.
+///
+/// Independently of the steps, a host that was fenced or has reset itself boots after some seconds and starts its daemons.
+/// `pacemakerd` and `pacemaker-remoted` start again a second after they were killed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Step {
+    /// Runs a command on a member.
+    Run(Host, Command),
+    /// Makes the next call of this action of a resource misbehave, on whichever host.
+    Misbehave(Resource, Action, Misbehaviour),
+    /// Ends a resource on the first host where it runs, without its agent.
+    Crash(Resource),
+    /// Sends SIGKILL to a daemon.
+    Kill(Host, Daemon),
+    /// Sends SIGSTOP to a daemon.
+    Freeze(Host, Daemon),
+    /// Sends SIGCONT to all daemons of a host. Without this step, `pacemakerd` must kill a frozen child.
+    Thaw(Host),
+    /// Moves a host's time of day by this many seconds. The change outlasts a reboot.
+    StepClock(Host, i32),
+    /// Asks a member's `pacemakerd` to stop. Corosync goes on.
+    Stop(Host),
+    /// Starts pacemaker on a member, if it has stopped there as requested.
+    Start(Host),
+    /// Cuts a host's power. It stays off until [`Step::Boot`] or [`Step::Add`], whatever fence devices do.
+    PowerOff(Host),
+    /// Boots a host that [`Step::PowerOff`] has turned off, and starts its daemons.
+    Boot(Host),
+    /// Cuts a host off from all others. All still reach the power switch.
+    Split(Host),
+    /// Ends all splits.
+    Heal,
+    /// Makes all fence devices fail to turn hosts off (true), or repairs them.
+    BreakSwitch(bool),
+    /// Stops a member, turns it off, removes it from `corosync.conf` and runs `crm_node --remove`. Waits for all of that.
+    Remove(Host),
+    /// Boots a member without power with an empty disk and this node id, which replaces its entry in `corosync.conf`, if any.
+    Add(Host, u32),
+    /// Waits until all commands have ended.
+    AwaitCommands,
+    /// Repairs agents, and waits until all commands have ended, all members with power are online and the DC is idle.
+    /// Meanwhile, starts pacemaker where it has stopped as requested, and reboots hosts on which it or corosync has ended
+    /// otherwise.
+    Repair,
+    /// Waits until all commands have ended and [`crate::Judge::check_calm`] finds nothing. The flag says that all resources
+    /// must run, on all hosts.
+    Check(bool),
+}
