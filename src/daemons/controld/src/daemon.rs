@@ -14,6 +14,7 @@ use crate::{
 use core_controller::{Action, Controller, Settings};
 use core_messages::{
     acting_user,
+    cib::socket,
     controller::{self, ACK, NACK, user_of},
     executor::Command,
 };
@@ -220,14 +221,20 @@ impl Daemon {
                 quorum::follow(&self.machine, quorum).await;
             }
         };
-        let (lost, code) = tokio::select! {
+        let lost_cluster = ("crmd_cs_destroy", "Lost connection to cluster layer, shutting down", exit::DISCONNECT);
+        let (function, text, code) = tokio::select! {
             code = self.run_controller() => return code,
-            () = self.cluster.listen(|event| self.handle_cluster_event(event)) => ("cluster layer", exit::DISCONNECT),
-            () = follow_quorum => ("quorum service", exit::DISCONNECT),
-            () = self.cib.run(|event| self.handle_cib_event(event)) => ("CIB manager", exit::ERROR),
-            code = self.executor.serve(&self.machine, &self.commands) => ("executor", code),
+            () = self.cluster.listen(|event| self.handle_cluster_event(event)) => lost_cluster,
+            () = follow_quorum => lost_cluster,
+            () = self.cib.run(|event| self.handle_cib_event(event)) => {
+                self.machine.logger().log_closed(socket::ASYNCHRONOUS);
+                ("crmd_cib_connection_destroy", "Lost connection to the CIB manager, shutting down", exit::ERROR)
+            }
+            code = self.executor.serve(&self.machine, &self.commands) => {
+                ("lrm_connection_destroy", "Connection to executor failed", code)
+            }
         };
-        self.log(Level::Critical, "crmd_cs_destroy", &format!("Lost connection to {lost}, shutting down"));
+        self.log(Level::Critical, function, text);
         code
     }
 

@@ -59,6 +59,7 @@ impl Fencer {
                 () = send => {}
                 () = receive => {}
             }
+            machine.logger().log_closed(fencer::NAME);
             machine.log(Level::Critical, "tengine_stonith_connection_destroy", "Fencing daemon connection failed");
             machine.handle(Controller::fencer_lost);
         }

@@ -1,7 +1,10 @@
 //! Follows the CIB. The fencer keeps a copy of it, from which it learns its devices.
 
 use crate::daemon::Daemon;
-use core_messages::{cib::Notification, fencer};
+use core_messages::{
+    cib::{Notification, socket},
+    fencer,
+};
 use core_types::Level;
 use std::rc::Rc;
 use std::time::Duration;
@@ -50,5 +53,6 @@ pub(crate) async fn follow(daemon: Rc<Daemon>) {
         () = cib.listen(|event| daemon.with_fencer(|fencer, now| fencer.follow_cib(&event, sys_cib::now(), now))) => {}
         () = read => {}
     }
+    daemon.logger.log_closed(socket::COMMANDS);
     daemon.log(Level::Critical, "cib_connection_destroy", "Lost connection to the CIB manager, shutting down");
 }

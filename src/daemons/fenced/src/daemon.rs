@@ -39,7 +39,7 @@ pub(crate) struct Daemon {
     fencer: RefCell<Fencer>,
     connections: Connections,
     environment: Environment,
-    logger: Rc<Logger>,
+    pub(crate) logger: Rc<Logger>,
     processes: Rc<Processes<RunId>>,
     exits: Rc<ProcessExits>,
     /// Connection to the fencers of other nodes; `None` with `--stand-alone`.

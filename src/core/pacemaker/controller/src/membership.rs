@@ -197,6 +197,11 @@ impl Controller {
             self.add_action(Action::Reset("crm_update_quorum"));
         }
         self.had_quorum |= is_quorate;
+        if has_changed {
+            let (level, change) = if is_quorate { (Level::Notice, "acquired") } else { (Level::Warning, "lost") };
+            let members = self.peers.iter().filter(|peer| peer.is_member).count();
+            self.log(level, "quorum_notification_cb", format!("Quorum {change} | members={members}"));
+        }
         if has_changed && self.leads {
             self.write_quorum();
         }
@@ -208,6 +213,7 @@ impl Controller {
 
     /// Writes `have-quorum`, and this node's id as `dc-uuid`, to the CIB.
     pub(crate) fn write_quorum(&mut self) {
+        self.log(Level::Debug, "crm_update_quorum", format!("Updating quorum status to {}", self.has_quorum));
         let mut root = Document::new("cib");
         let node = root.root();
         root.set_attribute(node, "have-quorum", if self.has_quorum { "1" } else { "0" });

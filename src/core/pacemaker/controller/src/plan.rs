@@ -154,6 +154,9 @@ impl Controller {
                 {
                     controller.step_down("the scheduler");
                 }
+            } else {
+                let text = "Connection to the scheduler failed, connecting again for the next transition";
+                controller.log(Level::Warning, "handle_disconnect", text);
             }
         });
     }

@@ -128,7 +128,8 @@ impl Controller {
         self.enter_state(State::Stopping, "I_STOP");
         let active: Vec<String> = self.active_resources().into_iter().map(str::to_owned).collect();
         if !active.is_empty() {
-            let text = format!("Resources were active at shutdown: {}", active.join(", "));
+            let subject = if active.len() == 1 { "resource was" } else { "resources were" };
+            let text = format!("{} {subject} active at shutdown: {}", active.len(), active.join(", "));
             self.log(Level::Error, "lrm_state_verify_stopped", text);
         }
         if let Some(peer) = self.peers.get_mut(self.own.node) {

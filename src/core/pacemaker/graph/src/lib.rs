@@ -72,6 +72,17 @@ pub enum End {
     Terminated,
 }
 
+/// Numbers of a transition's synapses, for the log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Counts {
+    /// Synapses that have started.
+    pub started: usize,
+    /// Synapses that were ready, but did not start because of an abort.
+    pub skipped: usize,
+    /// Synapses that have not started, including the skipped ones.
+    pub left: usize,
+}
+
 /// Actions that start together.
 #[derive(Clone, Debug)]
 struct Synapse {
@@ -97,6 +108,7 @@ pub struct Transition {
     /// The rest of its actions.
     starting: VecDeque<Action>,
     started: usize,
+    skipped: usize,
     /// Only synapses with at least this priority still start.
     abort_priority: i32,
 }
@@ -112,6 +124,7 @@ impl Transition {
             place: (0, 0),
             starting: VecDeque::new(),
             started: 0,
+            skipped: 0,
             abort_priority: 0,
         };
         let named = |parent: Element, name: &'static str| {
@@ -156,7 +169,9 @@ impl Transition {
             })?;
             self.ready.remove(&place);
             let synapse = &self.synapses[place.1];
-            if !is_aborted(synapse) {
+            if is_aborted(synapse) {
+                self.skipped += 1;
+            } else {
                 self.place = place;
                 self.started += 1;
                 self.starting.extend(&synapse.actions);
@@ -193,6 +208,12 @@ impl Transition {
                 self.ready.insert((if index > current { pass } else { pass + 1 }, index));
             }
         }
+    }
+
+    /// Returns how many synapses have started so far, and how many have not.
+    #[must_use]
+    pub fn counts(&self) -> Counts {
+        Counts { started: self.started, skipped: self.skipped, left: self.synapses.len() - self.started }
     }
 
     /// Returns how the transition ended, once no action runs and none can start.

@@ -20,6 +20,17 @@ const RESTARTS_MAX: u32 = 100;
 /// Number of SIGKILL.
 const KILL: i32 = 9;
 
+/// Returns the log's text for the exit code of a daemon that is started again (`crm_exit_str()`).
+fn describe_failure(code: i32) -> &'static str {
+    match u8::try_from(code) {
+        Ok(exit::ERROR) => "Error occurred",
+        Ok(exit::UNAVAILABLE) => "Necessary service unavailable",
+        Ok(exit::PROTOCOL) => "Protocol violated",
+        Ok(exit::DISCONNECT) => "Not connected",
+        _ => "Unknown exit status",
+    }
+}
+
 /// The state of one daemon.
 #[derive(Clone, Copy, Debug)]
 struct Process {
@@ -197,7 +208,8 @@ impl Launcher {
                 self.stop_after_fatal_error(daemon, now);
             }
             ProcessExit::Code(code) => {
-                self.log(Level::Error, FUNCTION, format!("{name}[{pid}] exited with status {code}"));
+                let text = format!("{name}[{pid}] exited with status {code} ({})", describe_failure(*code));
+                self.log(Level::Error, FUNCTION, text);
             }
             ProcessExit::Signal(number, text) => {
                 let level = if *number == KILL { Level::Warning } else { Level::Error };

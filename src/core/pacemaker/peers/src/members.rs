@@ -44,6 +44,15 @@ impl Members {
         Members { group: group.to_owned(), peers: Nodes::new(own.clone(), own_peer), own, pid, changes: 0 }
     }
 
+    /// Returns the log lines which say that the local node is a member.
+    #[must_use]
+    pub fn describe_own_join(&self) -> Vec<LogLine> {
+        let mut lines = Vec::new();
+        let states = ("online", "member", "unknown");
+        log_state_change(&self.own.name, self.own.node, "cluster_connect_cpg", states, &mut lines);
+        lines
+    }
+
     /// Returns the local node.
     #[must_use]
     pub fn own(&self) -> &Host {

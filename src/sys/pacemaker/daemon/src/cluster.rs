@@ -104,6 +104,7 @@ impl Cluster {
             sys_os::node_name()
         })?;
         let members = Members::new(group, Host { node, name }, std::process::id());
+        logger.log_all(&members.describe_own_join());
         Some(Cluster {
             cpg,
             group: joined,
@@ -225,8 +226,8 @@ impl Cluster {
                     return ReadResult::Lost;
                 }
                 Ok(()) if alive => {}
-                Ok(()) => {
-                    self.logger.log(Level::Error, FUNCTION, "Connection to the CPG API failed: it is closed");
+                Ok(()) | Err(CsError::Library) => {
+                    self.logger.log(Level::Error, FUNCTION, "Connection to the CPG API failed: Library error (2)");
                     return ReadResult::Lost;
                 }
                 Err(error) => {

@@ -32,6 +32,9 @@ const STORE_INTERVAL: Duration = Duration::from_secs(1);
 /// The mode of log files if `PCMK_logfile_mode` is not set.
 const MODE: u32 = 0o660;
 
+/// The functions whose lines quote the output of agents.
+const AGENT_OUTPUT: [&str; 2] = ["log_op_output", "log_action"];
+
 impl Logger {
     /// Opens the log, with additional files from the command line. Errors are logged to the other targets.
     pub fn open(daemon: &'static CStr, environment: &Environment, more: &[PathBuf], verbose: u8) -> Logger {
@@ -66,6 +69,11 @@ impl Logger {
     /// Logs a line to the targets whose level allows it. `function` is the name of the reference's function.
     pub fn log(&self, level: Level, function: &str, text: &str) {
         self.write(std::iter::once((level, function, text)));
+    }
+
+    /// Logs that another daemon has closed the connection to its socket.
+    pub fn log_closed(&self, socket: &str) {
+        self.log(Level::Error, "mainloop_gio_callback", &format!("Connection to {socket} closed"));
     }
 
     /// Logs several lines at once.
@@ -109,8 +117,9 @@ impl Logger {
             if let Some((syslog, priority)) = &self.syslog
                 && level <= *priority
             {
+                let line = format!(" {}: {}", level_name(level), remove_details(function, text));
                 // syslog has no level below debug
-                syslog.write((level as u8).min(Level::Debug as u8), &format!(" {}: {text}", level_name(level)));
+                syslog.write((level as u8).min(Level::Debug as u8), &line);
             }
             if blackbox::is_enabled() {
                 blackbox::record(function, level, text);
@@ -162,6 +171,11 @@ impl Logger {
     }
 }
 
+/// Returns a line's text for syslog, without the details after its last vertical bar. An agent's output stays whole.
+fn remove_details<'a>(function: &str, text: &'a str) -> &'a str {
+    if AGENT_OUTPUT.contains(&function) { text } else { text.rsplit_once(" | ").map_or(text, |(summary, _)| summary) }
+}
+
 /// Opens or creates a log file for appending. Tries to set its `mode`, and to give it to the cluster's user and group
 /// unless that group can already read and write it.
 fn open_log_file(path: &Path, mode: Option<u32>) -> std::io::Result<File> {
@@ -175,4 +189,15 @@ fn open_log_file(path: &Path, mode: Option<u32>) -> std::io::Result<File> {
     }
     let _ignored = file.set_permissions(Permissions::from_mode(mode.unwrap_or(MODE))); // likewise
     Ok(file)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::remove_details;
+
+    #[test]
+    fn syslog_gets_no_details_but_all_output_of_agents() {
+        assert_eq!(remove_details("log_executor_event", "error (a | b) | rc=1"), "error (a | b)");
+        assert_eq!(remove_details("log_op_output", "error output [ a | b ]"), "error output [ a | b ]");
+    }
 }

@@ -216,7 +216,7 @@ impl Controller {
             (!is_active && former != outcome.code).then_some("Change in recurring result")
         };
         let text = format!(
-            "Transition {} action {} ({} on {}): expected '{}' and got '{}' | rc={} call-id={}",
+            "Transition {} action {} ({} on {}): expected '{}' but got '{}' | rc={} call-id={}",
             key.transition,
             key.action,
             outcome.operation,

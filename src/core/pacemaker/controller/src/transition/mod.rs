@@ -7,7 +7,7 @@ mod events;
 pub(crate) use actions::FencingOrder;
 
 use crate::{Controller, State, timers::Timer};
-use core_graph::{Action, ActionKind, End, Transition};
+use core_graph::{Action, ActionKind, Counts, End, Transition};
 use core_messages::controller::task;
 use core_types::{Level, leading_integer};
 use core_values::{parse_interval, parse_score};
@@ -43,6 +43,8 @@ pub(crate) struct Run {
     codes: BTreeMap<i64, i32>,
     next: Next,
     is_over: bool,
+    /// The scheduler's input file, for the log.
+    input: String,
 }
 
 #[derive(Clone, Debug)]
@@ -147,7 +149,7 @@ impl Controller {
         let graph = Graph::read(document);
         let text = format!("Processing graph {} derived from {input}", graph.number);
         self.log(Level::Info, "do_te_invoke", text);
-        self.run = Run { graph: Some(graph), ..Run::default() };
+        self.run = Run { graph: Some(graph), input: input.to_owned(), ..Run::default() };
         self.enter_state(State::Running, "I_PE_SUCCESS");
     }
 
@@ -203,12 +205,16 @@ impl Controller {
     /// `S_TRANSITION_ENGINE`, continues the join instead.
     fn end_transition(&mut self) {
         let Some(graph) = &self.run.graph else { return };
-        let (number, end) = (graph.number, graph.transition.end());
+        let Counts { started, skipped, left } = graph.transition.counts();
+        let (level, result) = match graph.transition.end() {
+            End::Terminated => (Level::Warning, "Terminated"),
+            End::Complete if skipped > 0 => (Level::Notice, "Stopped"),
+            End::Complete => (Level::Notice, "Complete"),
+        };
+        let counts = format!("Complete={started}, Pending=0, Fired=0, Skipped={skipped}, Incomplete={left}");
+        let text = format!("Transition {} ({counts}, Source={}): {result}", graph.number, self.run.input);
+        self.log(level, "run_graph", text);
         self.run.is_over = true;
-        let is_complete = end == End::Complete;
-        let level = if is_complete { Level::Notice } else { Level::Warning };
-        let result = if is_complete { "Complete" } else { "Terminated" };
-        self.log(level, "run_graph", format!("Transition {number} (Complete={}): {result}", self.run.started.len()));
         let next = std::mem::take(&mut self.run.next);
         match self.state {
             State::Running => match next {
