@@ -18,6 +18,7 @@
 #   make machines        runs the Debian packages on emulated machines with systemd, a watchdog and DRBD (as root)
 #                        ONLY=watchdog: only this trial; others are systemd and disks
 #   make fencing         runs pacemaker's own tests of its fencer on Systole's (as root); ONLY=topology: only some of them
+#   make lab             runs pacemaker's own CTS lab on clusters of Systole (as root); ONLY=Remote: tests whose names begin so
 #   make repeats         repeats a fault on clusters of two nodes (as root); ROUNDS=50
 #                        ONLY=split: they lose contact, and one must survive; ONLY=failover: the one with the address loses power
 #   make browser         opens the page of cluster-status in Chromium during a failover (as root)
@@ -73,7 +74,7 @@ soak:
 compare:
 	$(XTASK) compare $(if $(ONLY),--only "$(ONLY)")
 
-fencing machines pacemaker traps:
+fencing lab machines pacemaker traps:
 	$(XTASK) $@ --only "$(ONLY)"
 
 bench:
@@ -97,4 +98,4 @@ install uninstall:
 clean:
 	$(CARGO) clean
 
-.PHONY: all deb tarball demo check compare clusters soak pacemaker machines fencing fuzz browser repeats sim traps bench install uninstall clean
+.PHONY: all deb tarball demo check compare clusters soak pacemaker machines fencing lab fuzz browser repeats sim traps bench install uninstall clean

@@ -38,6 +38,7 @@ mod former;
 mod fuzz;
 mod headers;
 mod install;
+mod lab;
 mod layout;
 mod machines;
 mod manual;
@@ -137,6 +138,8 @@ enum Task {
         #[arg(long, default_value = "")]
         only: String,
     },
+    /// Runs pacemaker's own CTS lab on clusters of virtual hosts.
+    Lab(lab::Choice),
     /// Measures the reference and Systole side by side and writes docs/benchmarks.md.
     Bench(bench::Choice),
     /// Opens the page of cluster-status in Chromium while a node loses its power.
@@ -178,6 +181,7 @@ fn main() -> ExitCode {
         Task::Pacemaker { only, staged } => pacemaker::pacemaker(&only, staged),
         Task::Machines { only } => machines::machines(&only),
         Task::Fencing { only } => fencing::fencing(&only),
+        Task::Lab(choice) => lab::lab(&choice),
         Task::Bench(choice) => bench::bench(&choice),
         Task::Sim(seeds) => sim::sim(&seeds),
         Task::Traps { only } => traps::traps(&only),

@@ -1,7 +1,7 @@
 //! Installs the Debian packages that building and testing need.
 
 use crate::requirements::{
-    APT, ARM64, BUILD, CHECK, CLUSTER_SOFTWARE, DEB, DEBOOTSTRAP, FENCING, MACHINES, Requirement, STACK, UNPACKED,
+    APT, ARM64, BUILD, CHECK, CLUSTER_SOFTWARE, DEB, DEBOOTSTRAP, FENCING, LAB, MACHINES, Requirement, STACK, UNPACKED,
     missing_packages,
 };
 use crate::{Result, layout, run};
@@ -36,6 +36,13 @@ pub(crate) fn for_pacemaker() -> Result<()> {
 pub(crate) fn for_fencing() -> Result<()> {
     for_build()?;
     ensure_installed(&FENCING)
+}
+
+/// Installs the missing packages for pacemaker's lab; see [`ensure_installed`]. Also unpacks `pacemaker-remoted`.
+pub(crate) fn for_lab() -> Result<()> {
+    for_demo()?;
+    ensure_installed(&LAB)?;
+    unpack(&UNPACKED)
 }
 
 /// Installs the missing packages for making a Debian system; see [`ensure_installed`].

@@ -101,6 +101,14 @@ pub(crate) const FENCING: [Requirement; 8] = [
     require("/usr/lib/python3/dist-packages/psutil/__init__.py", "python3-psutil"),
 ];
 
+/// What pacemaker's lab needs, beside [`BUILD`] and [`STACK`].
+pub(crate) const LAB: [Requirement; 4] = [
+    require("dpkg-source", "dpkg-dev"),
+    require("/usr/bin/python3", "python3"),
+    require("iptables", "iptables"),
+    require("killall", "psmisc"),
+];
+
 /// What makes a Debian system.
 pub(crate) const DEBOOTSTRAP: [Requirement; 1] = [require("debootstrap", "debootstrap")];
 
@@ -126,6 +134,7 @@ pub(crate) fn find_package(program: &str) -> Option<&'static str> {
         .chain(&STACK)
         .chain(&CLUSTER_SOFTWARE)
         .chain(&FENCING)
+        .chain(&LAB)
         .chain(&DEBOOTSTRAP)
         .chain(&ARM64)
         .chain(&MACHINES)

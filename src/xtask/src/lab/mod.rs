@@ -1,0 +1,267 @@
+//! `make lab`: runs pacemaker's own CTS lab (`cts/lab` in Debian's sources) on virtual hosts, each test on a new cluster.
+//!
+//! This module starts the hosts and boots those that were fenced. `driver.py` runs and judges one test. The lab reaches the hosts
+//! through `enter`, and starts their daemons with `service`.
+
+use crate::{
+    Result, layout, pacemaker, packages, pool, run,
+    stage::{self, Stage},
+};
+use clap::Args;
+use std::{
+    fmt::Write,
+    fs::{self, File},
+    io,
+    path::{Path, PathBuf},
+    process::{Child, Command, ExitStatus, Stdio},
+    thread,
+    time::{Duration, Instant, SystemTime},
+};
+use testkit::{
+    cluster::{conf::NetworkSettings, ring::Build},
+    lan,
+    stack::Stack,
+};
+
+/// The lab's tests, the slow ones first. `ComponentFail` runs once for each daemon.
+const TESTS: [&str; 27] = [
+    "RemoteStonithd",
+    "ComponentFail-corosync",
+    "ComponentFail-pacemaker-based",
+    "ComponentFail-pacemaker-controld",
+    "ComponentFail-pacemaker-execd",
+    "ComponentFail-pacemaker-fenced",
+    "ComponentFail-pacemaker-attrd",
+    "ComponentFail-pacemaker-schedulerd",
+    "NearQuorumPoint",
+    "SplitBrain",
+    "RemoteRscFailure",
+    "RemoteMigrate",
+    "RemoteBasic",
+    "Flip",
+    "RestartOnebyOne",
+    "Reattach",
+    "SpecialTest1",
+    "Stonithd",
+    "StartOnebyOne",
+    "SimulStart",
+    "Restart",
+    "Standby",
+    "MaintenanceMode",
+    "ResourceRecover",
+    "PartialStart",
+    "StopOnebyOne",
+    "SimulStop",
+];
+
+/// The token is long, because several clusters share the processors.
+const NETWORK: NetworkSettings = NetworkSettings { token: 5000, ..NetworkSettings::KNET };
+
+/// Time limit for one test, including the start and stop of its cluster.
+const TIMEOUT: Duration = Duration::from_secs(20 * 60);
+
+/// Time for which a fenced host stays off.
+const BOOT_TIME: Duration = Duration::from_secs(5);
+
+/// Time between two checks of the driver and the hosts' power.
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+
+/// Time limit for `boot.sh`, in seconds.
+const BOOT_TIMEOUT: u32 = 60;
+
+/// The driver's exit code if the lab has skipped the test.
+const SKIPPED: i32 = 77;
+
+/// Runs the driver (`$@`) with the names of the file `$0`.
+const WITH_HOST_NAMES: &str = "mount --bind \"$0\" /etc/hosts && exec \"$@\"";
+
+/// The tests, and on which clusters they run.
+#[derive(Args)]
+pub(crate) struct Choice {
+    /// Run only the tests whose names begin with one of these texts, such as `Remote,Flip`.
+    #[arg(long, default_value = "")]
+    only: String,
+    /// The three nodes: `a` with all of Systole's daemons, `r` with the reference.
+    #[arg(long, default_value = "aaa")]
+    members: String,
+    /// Determines the lab's random choices: nodes, resources and fencing levels. By default, each run has another seed.
+    #[arg(long)]
+    seed: Option<u64>,
+    /// Number of clusters that run at the same time; by default, three for two processors.
+    #[arg(long)]
+    clusters: Option<usize>,
+    /// Use the staged files without building them again.
+    #[arg(long)]
+    staged: bool,
+}
+
+/// The result of a test.
+enum Verdict {
+    /// The test and all audits passed. The names are those of the nodes that were fenced.
+    Passed(Vec<String>),
+    Skipped,
+    /// The text lists the problems.
+    Failed(String),
+}
+
+/// What all tests of a run share.
+struct Lab<'a> {
+    stage: Stage,
+    members: &'a str,
+    builds: Vec<Build>,
+    seed: u64,
+    /// The folder with the lab's modules and programs, and with a folder of logs for each test.
+    folder: PathBuf,
+}
+
+/// Runs the chosen tests. Fails if one of them fails, or if this machine can't run them.
+pub(crate) fn lab(choice: &Choice) -> Result<()> {
+    let is_chosen = |test: &&str| choice.only.split(',').any(|start| test.starts_with(start));
+    let tests: Vec<&str> = TESTS.into_iter().filter(is_chosen).collect();
+    if tests.is_empty() {
+        return Err(format!("no test's name begins with `{}`; there are {}", choice.only, TESTS.join(", ")));
+    }
+    let lab = Lab::prepare(choice)?;
+    println!("{}: seed {}, logs in {}", lab.members, lab.seed, lab.folder.display());
+    let (mut passed, mut failed, mut skipped) = (0, 0, 0);
+    let clusters = choice.clusters.unwrap_or(pool::processors() * 3 / 2).max(1);
+    let run_timed = |test| {
+        let begin = Instant::now();
+        let verdict = lab.run_test(test).unwrap_or_else(Verdict::Failed);
+        (format!("{test} ({} s)", begin.elapsed().as_secs()), verdict)
+    };
+    pool::run(tests, clusters, run_timed, |(name, verdict)| match verdict {
+        Verdict::Passed(fenced) => {
+            passed += 1;
+            println!("ok: {name}{}{}", if fenced.is_empty() { "" } else { ", fenced: " }, fenced.join(" "));
+        }
+        Verdict::Skipped => {
+            skipped += 1;
+            println!("skipped: {name}: the lab found nothing to do");
+        }
+        Verdict::Failed(problems) => {
+            failed += 1;
+            println!("FAILED: {name}:\n{}", problems.trim_end());
+        }
+    });
+    println!("{passed} passed, {failed} failed, {skipped} skipped");
+    if failed == 0 { Ok(()) } else { Err(format!("the lab's tests failed with --seed {}", lab.seed)) }
+}
+
+/// Returns the folder of this module's scripts.
+fn scripts() -> PathBuf {
+    layout::root().join("src/xtask/src/lab")
+}
+
+/// Returns the lab's name of a member. With shorter names, the lab does not wait until the cluster is stable.
+fn node_name(host: usize) -> String {
+    format!("node{}", host + 1)
+}
+
+/// Returns the folder of a host's first process in `/proc`.
+fn process_folder(stack: &Stack, host: usize) -> io::Result<PathBuf> {
+    Ok(stack.lan().host(host)?.path("").with_file_name(""))
+}
+
+impl Lab<'_> {
+    /// Installs the packages, builds Systole, and makes the lab from pacemaker's sources.
+    fn prepare(choice: &Choice) -> Result<Lab<'_>> {
+        let members = choice.members.as_str();
+        if members.len() != 3 || members.contains(|letter| !"ar".contains(letter)) {
+            return Err(format!("--members {members}: expected three letters, each `a` or `r`"));
+        }
+        packages::for_lab()?;
+        if let Some(reason) = lan::skip_reason() {
+            return Err(reason);
+        }
+        let stage = if choice.staged { Stage::for_release()? } else { stage::build_and_stage()? };
+        let builds = crate::builds::for_hosts(members, &stage)?;
+        let target = layout::target()?;
+        let folder = target.join("lab").join(members);
+        let mut prepare = Command::new("sh");
+        prepare.arg(scripts().join("prepare.sh")).arg(packages::pacemaker_source()?);
+        run::run(prepare.arg(target.join("debian")).arg(folder.join("tools")))?;
+        let seed = choice.seed.unwrap_or_else(|| SystemTime::UNIX_EPOCH.elapsed().map_or(0, |time| time.as_secs()));
+        Ok(Lab { stage, members, builds, seed, folder })
+    }
+
+    /// Runs a test on a new cluster. Fails if the cluster can't be set up.
+    fn run_test(&self, test: &str) -> Result<Verdict> {
+        let folder = self.folder.join(test);
+        let mut stack = pacemaker::start_hosts_in(&folder, self.members, NETWORK, "", &self.stage)?;
+        self.install(&mut stack, &folder).map_err(|error| format!("can't install the lab: {error}"))?;
+        (0..stack.size()).try_for_each(|host| self.boot(&mut stack, host, &folder))?;
+        let mut driver = self.start_driver(&stack, test, &folder).map_err(|error| format!("driver.py: {error}"))?;
+        let status = self.supervise(&mut stack, &mut driver, &folder);
+        let _ignored = driver.kill(); // it has usually ended
+        let _ignored = driver.wait(); // its status is known, or of no use
+        let problems = fs::read_to_string(folder.join("problems")).unwrap_or_default();
+        let cuts = stack.power.power_cuts().into_iter().filter(|cut| cut.was_on);
+        Ok(match status.map(|status| status.code()) {
+            Ok(Some(0)) => Verdict::Passed(cuts.map(|cut| cut.host.replace('n', "node")).collect()),
+            Ok(Some(SKIPPED)) => Verdict::Skipped,
+            Ok(_) => Verdict::Failed(problems),
+            Err(reason) => Verdict::Failed(problems + &reason),
+        })
+    }
+
+    /// Writes a cluster's `hosts` file, and adds the lab's programs to the members' `/usr/sbin`. Leaves the members off.
+    fn install(&self, stack: &mut Stack, folder: &Path) -> io::Result<()> {
+        let client = stack.client();
+        let mut names = format!("127.0.0.1 localhost\n{} {}\n", lan::address(client, 0), lan::host_name(client));
+        for host in 0..stack.size() {
+            stack.power_off(host);
+            let _ignored = writeln!(names, "{} {}", lan::address(host, 0), node_name(host)); // can't fail
+        }
+        for program in fs::read_dir(self.folder.join("tools/sbin"))? {
+            let program = program?;
+            fs::copy(program.path(), folder.join("agents").join(program.file_name()))?;
+        }
+        fs::write(folder.join("hosts"), names)
+    }
+
+    /// Boots a member without starting its cluster software, and makes it known to `enter`.
+    fn boot(&self, stack: &mut Stack, host: usize, folder: &Path) -> Result<()> {
+        let name = node_name(host);
+        let describe = |error: io::Error| format!("can't boot {name}: {error}");
+        stack.restore_power(host).map_err(describe)?;
+        let paths = [&scripts().join("boot.sh"), folder, &self.folder.join("tools"), &self.builds[host].daemon];
+        let [script, cluster, tools, corosync] = paths.map(|path| path.display().to_string());
+        stack.run_checked(host, BOOT_TIMEOUT, &["sh", &script, &name, &cluster, &tools, &corosync])?;
+        let process = process_folder(stack, host).map_err(describe)?;
+        fs::write(folder.join(format!("{name}.process")), format!("{}\n", process.display())).map_err(describe)
+    }
+
+    /// Starts the driver in the client's network. It keeps this machine's processes, through which it enters the members.
+    fn start_driver(&self, stack: &Stack, test: &str, folder: &Path) -> io::Result<Child> {
+        let client = process_folder(stack, stack.client())?;
+        let problems = File::create(folder.join("problems"))?;
+        let mut command = Command::new("nsenter");
+        command.args(["net", "uts"].map(|kind| format!("--{kind}={}", client.join("ns").join(kind).display())));
+        command.args(["unshare", "--mount", "sh", "-c", WITH_HOST_NAMES]).arg(folder.join("hosts"));
+        command.args(["/usr/bin/python3", "-B"]).arg(scripts().join("driver.py"));
+        command.args([test, self.members, &self.seed.to_string(), &stack.power.address.to_string()]);
+        command.env("PYTHONPATH", self.folder.join("tools")).env("TZ", "UTC").current_dir(folder);
+        command.stdin(Stdio::null()).stdout(problems.try_clone()?).stderr(problems).spawn()
+    }
+
+    /// Waits for the driver's end, and boots fenced members meanwhile. Fails after [`TIMEOUT`].
+    fn supervise(&self, stack: &mut Stack, driver: &mut Child, folder: &Path) -> Result<ExitStatus> {
+        let until = Instant::now() + TIMEOUT;
+        while Instant::now() < until {
+            if let Some(status) = driver.try_wait().map_err(|error| error.to_string())? {
+                return Ok(status);
+            }
+            if let Some(host) = (0..stack.size()).find(|host| !stack.has_power(*host)) {
+                thread::sleep(BOOT_TIME);
+                let booted = self.boot(stack, host, folder);
+                // it may have been fenced again while it booted
+                if stack.has_power(host) {
+                    booted?;
+                }
+            }
+            thread::sleep(POLL_INTERVAL);
+        }
+        Err(format!("no result within {} s", TIMEOUT.as_secs()))
+    }
+}
