@@ -55,6 +55,7 @@ pub struct Cluster {
     queue: RefCell<VecDeque<Vec<u8>>>,
     queued: Cell<usize>,
     sent: Cell<u32>,
+    has_left: Cell<bool>,
     wake: Notify,
     logger: Rc<Logger>,
 }
@@ -113,6 +114,7 @@ impl Cluster {
             queue: RefCell::default(),
             queued: Cell::new(0),
             sent: Cell::new(0),
+            has_left: Cell::new(false),
             wake: Notify::new(),
             logger,
         })
@@ -193,6 +195,10 @@ impl Cluster {
     /// and returns [`ReadResult::Lost`] if the connection is lost or this process was removed from the group.
     fn dispatch_events(&self, on_event: &mut impl FnMut(ClusterEvent)) -> ReadResult {
         const FUNCTION: &str = "pcmk_cpg_dispatch";
+        // the event of this process's own leave would look like an eviction
+        if self.has_left.get() {
+            return ReadResult::Lost;
+        }
         for _ in 0..EVENTS_MAX {
             // a lost connection delivers no event, and shows in no other way
             let (mut alive, mut evicted) = (false, false);
@@ -276,6 +282,7 @@ impl Cluster {
 
     /// Leaves the group and notifies corosync.
     pub fn leave(&self) {
+        self.has_left.set(true);
         let text = "Disconnecting from corosync cluster infrastructure";
         self.logger.log(Level::Info, "crm_cluster_disconnect", text);
         let _ignored = self.cpg.leave(self.group).and_then(|()| self.cpg.finalize()); // the connection ends anyway
