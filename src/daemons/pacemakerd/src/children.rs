@@ -12,6 +12,9 @@ use tokio::task::spawn_blocking;
 /// Folder with the daemons' programs.
 const FOLDER: &str = "/usr/lib/pacemaker";
 
+/// Folder in which servers make a folder for each client, called `qb-SERVER-CLIENT-...` after their process ids.
+const IPC_FOLDER: &str = "/dev/shm";
+
 const VALGRIND: &str = "/usr/bin/valgrind";
 /// Options for measuring where a daemon spends its time.
 const CALLGRIND: [&str; 2] = ["--tool=callgrind", "--callgrind-out-file=/run/crm/callgrind.out.%p"];
@@ -50,6 +53,16 @@ pub(crate) fn exit_status(process: &Watched) -> ProcessExit {
         Some(Exit::Code(code)) => ProcessExit::Code(code),
         Some(Exit::Signal(signal)) => ProcessExit::Signal(signal, Exit::describe_signal(signal)),
         None => ProcessExit::Unknown,
+    }
+}
+
+/// Removes the IPC files of a server that has ended. They use memory, and clients may not remove a folder of root.
+pub(crate) fn remove_ipc_files(pid: u32) {
+    let prefix = format!("qb-{pid}-");
+    for entry in std::fs::read_dir(IPC_FOLDER).into_iter().flatten().flatten() {
+        if entry.file_name().to_string_lossy().starts_with(&prefix) {
+            let _ignored = std::fs::remove_dir_all(entry.path()); // its client may have removed it
+        }
     }
 }
 

@@ -146,6 +146,7 @@ impl Daemon {
                 let _ignored = ended.ready().await; // readable or broken: it has ended
             }
             let ending = children::exit_status(&process);
+            children::remove_ipc_files(pid);
             let is_current = daemon.processes.borrow().get(&child).is_some_and(|current| current.pid() == pid);
             if is_current {
                 daemon.processes.borrow_mut().remove(&child);

@@ -64,10 +64,13 @@ fn daemons_are_started_again_adopted_and_stopped() {
     assert_eq!(shell(&host, "exec 2>&1; pacemakerd").status, "exit 100", "a second instance");
 
     let old = pid(&host, "schedulerd");
+    let ipc_folder = host.path(&format!("/dev/shm/qb-{}-1-9-client", old.expect("a process")));
+    std::fs::create_dir(&ipc_folder).expect("a folder");
     assert!(shell(&host, "pkill -9 -f '^/usr/lib/pacemaker/pacemaker-schedulerd'").success());
     wait_until(&host, "the scheduler runs again", TIMEOUT, || {
         pid(&host, "schedulerd").is_some_and(|new| Some(new) != old)
     });
+    assert!(!ipc_folder.exists(), "the IPC files of the dead daemon are removed");
 
     // the program's own folder may be closed to other users
     let member = "setpriv --reuid nobody --regid nogroup --groups haclient";
