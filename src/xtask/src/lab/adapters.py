@@ -10,7 +10,7 @@ from typing import Any, Optional
 # cts.CIB and cts.cib_xml import each other, which only works in this order.
 import cts.CIB
 import cts.cib_xml
-from cts import CTS, CTSaudits, watcher
+from cts import CTS, CTSaudits, CTStests, watcher
 from cts.CM_corosync import crm_corosync
 from cts.remote import RemoteExec, RemoteFactory
 
@@ -22,6 +22,11 @@ BOOT_INTERVAL = 2
 
 # Maximum seconds for which the dummy fence devices sleep in each action. With the lab's 30, each audit takes minutes.
 DEVICE_SLEEP = "5"
+
+# Attributes of the CIB that each node sets for itself. Pacemaker's digests leave them out, and so must the audit without `-f`.
+LOCAL_ATTRIBUTES = re.compile(r' (cib-last-written|update-origin|update-client|update-user)="[^"]*"')
+
+FREEZE_REMOTE = CTStests.RemoteDriver.freeze_pcmk_remote
 
 
 class Shell(RemoteExec):
@@ -75,8 +80,7 @@ class CibAudit(CTSaudits.CIBAudit):
     def store_remote_cib(self, node: str, target: Optional[str]) -> Optional[str]:
         status, lines = self.CM.rsh(node, self.CM["CibQuery"], None)
         path = Path(f"{node}.cib.xml").absolute()
-        # each node writes its own time, which `crm_diff -f` has ignored
-        path.write_text(re.sub(r' cib-last-written="[^"]*"', "", "".join(lines), count=1), encoding="utf-8")
+        path.write_text(LOCAL_ATTRIBUTES.sub("", "".join(lines)), encoding="utf-8")
         return str(path) if status == 0 else None
 
 
@@ -91,6 +95,12 @@ class PrimitiveAudit(CTSaudits.PrimitiveAudit):
         return super().doResourceAudit(resource, quorum)
 
 
+def freeze_stable_remote(test: CTStests.RemoteDriver, node: str) -> None:
+    """Freezes a remote node after the starts that follow its dampened attribute. The lab only expects its monitors to fail."""
+    test.CM.cluster_stable(double_check=True)
+    FREEZE_REMOTE(test, node)
+
+
 def install() -> None:
     """Makes the lab use the adapters. Must be called before it reads its options."""
     RemoteFactory.instance = Shell(f"'{SCRIPTS}/enter'", f"'{SCRIPTS}/copy'")
@@ -98,6 +108,7 @@ def install() -> None:
     watcher.time = SimpleNamespace(time=time.time, sleep=lambda _: time.sleep(LOG_INTERVAL))
     CTS.time = SimpleNamespace(sleep=lambda _: time.sleep(BOOT_INTERVAL))
     cts.CIB.Resource = Resource
+    CTStests.RemoteDriver.freeze_pcmk_remote = freeze_stable_remote
 
 
 def create_audits(manager: Manager) -> list[CTSaudits.ClusterAudit]:
