@@ -15,6 +15,8 @@
 #   make soak            runs only the soak test, which finds leaks of descriptors and memory; MINUTES=30
 #   make pacemaker       runs Debian's pacemaker and quorum device on Systole's and mixed clusters (as root)
 #                        ONLY=ffa: only the cluster with these members
+#   make drill           runs random administration and faults on clusters of real daemons (as root); SEEDS=12; FROM=0
+#                        MEMBERS=rrr: on the reference; SCRIPT=steps.sh: the steps that a failed seed has left
 #   make machines        runs the Debian packages on emulated machines with systemd, a watchdog and DRBD (as root)
 #                        ONLY=watchdog: only this trial; others are systemd and disks
 #   make fencing         runs pacemaker's own tests of its fencer on Systole's (as root); ONLY=topology: only some of them
@@ -44,7 +46,7 @@ mandir ?=
 unitdir ?=
 TARGET ?=
 SECONDS ?= 20
-SEEDS ?= 1000
+SEEDS ?=
 FROM ?= 0
 TRACE ?=
 ONLY ?=
@@ -89,8 +91,12 @@ browser:
 repeats:
 	$(XTASK) repeats $(if $(ONLY),--only "$(ONLY)") $(if $(ROUNDS),--rounds "$(ROUNDS)")
 
+drill:
+	$(XTASK) drill --from "$(FROM)" $(if $(SEEDS),--seeds "$(SEEDS)") $(if $(MEMBERS),--members "$(MEMBERS)") \
+		$(if $(SCRIPT),--script "$(SCRIPT)")
+
 sim:
-	$(XTASK) sim --from "$(FROM)" --seeds "$(SEEDS)" $(if $(TRACE),--trace) $(if $(FIGURES),--figures)
+	$(XTASK) sim --from "$(FROM)" $(if $(SEEDS),--seeds "$(SEEDS)") $(if $(TRACE),--trace) $(if $(FIGURES),--figures)
 
 install uninstall:
 	$(XTASK) $@ $(LAYOUT)
@@ -98,4 +104,4 @@ install uninstall:
 clean:
 	$(CARGO) clean
 
-.PHONY: all deb tarball demo check compare clusters soak pacemaker machines fencing lab fuzz browser repeats sim traps bench install uninstall clean
+.PHONY: all deb tarball demo check compare clusters soak pacemaker machines fencing lab fuzz browser repeats drill sim traps bench install uninstall clean

@@ -143,6 +143,12 @@ impl Host {
         self.pid
     }
 
+    /// Returns whether the host runs. It ends when one of its processes resets it.
+    #[must_use]
+    pub fn is_alive(&self) -> bool {
+        self.path("/").exists()
+    }
+
     /// Opens the host's network namespace, and returns its descriptor.
     pub fn network(&self) -> io::Result<OwnedFd> {
         fs::File::open(format!("/proc/{}/ns/net", self.pid)).map(OwnedFd::from)

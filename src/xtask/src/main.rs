@@ -33,6 +33,7 @@ mod debian_13;
 mod debootstrap;
 mod declarations;
 mod demo;
+mod drill;
 mod fencing;
 mod former;
 mod fuzz;
@@ -126,6 +127,8 @@ enum Task {
         #[arg(long)]
         staged: bool,
     },
+    /// Runs random administration and faults on clusters of real daemons.
+    Drill(drill::Choice),
     /// Runs the Debian packages on emulated machines with systemd, a watchdog and DRBD.
     Machines {
         /// Run only the trials whose names contain this text: systemd, watchdog, disks.
@@ -179,6 +182,7 @@ fn main() -> ExitCode {
         }
         Task::Clusters(choice) => clusters::clusters(&choice),
         Task::Pacemaker { only, staged } => pacemaker::pacemaker(&only, staged),
+        Task::Drill(choice) => drill::drill(&choice),
         Task::Machines { only } => machines::machines(&only),
         Task::Fencing { only } => fencing::fencing(&only),
         Task::Lab(choice) => lab::lab(&choice),

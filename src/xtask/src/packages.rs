@@ -1,8 +1,8 @@
 //! Installs the Debian packages that building and testing need.
 
 use crate::requirements::{
-    APT, ARM64, BUILD, CHECK, CLUSTER_SOFTWARE, DEB, DEBOOTSTRAP, FENCING, LAB, MACHINES, Requirement, STACK, UNPACKED,
-    missing_packages,
+    APT, ARM64, BUILD, CHECK, CLUSTER_SOFTWARE, DEB, DEBOOTSTRAP, DRILL, FENCING, LAB, MACHINES, Requirement, STACK,
+    UNPACKED, missing_packages,
 };
 use crate::{Result, layout, run};
 use std::{path::PathBuf, process::Command};
@@ -29,6 +29,13 @@ pub(crate) fn for_demo() -> Result<()> {
 pub(crate) fn for_pacemaker() -> Result<()> {
     for_demo()?;
     ensure_installed(&CLUSTER_SOFTWARE)?;
+    unpack(&UNPACKED)
+}
+
+/// Installs the missing packages for the drill; see [`ensure_installed`]. Also unpacks `pacemaker-remoted`.
+pub(crate) fn for_drill() -> Result<()> {
+    for_demo()?;
+    ensure_installed(&DRILL)?;
     unpack(&UNPACKED)
 }
 

@@ -109,6 +109,9 @@ pub(crate) const LAB: [Requirement; 4] = [
     require("killall", "psmisc"),
 ];
 
+/// What the drill needs, beside [`STACK`]. The path of libfaketime itself depends on the processor.
+pub(crate) const DRILL: [Requirement; 2] = [require("pkill", "procps"), require("faketime", "faketime")];
+
 /// What makes a Debian system.
 pub(crate) const DEBOOTSTRAP: [Requirement; 1] = [require("debootstrap", "debootstrap")];
 
@@ -133,6 +136,7 @@ pub(crate) fn find_package(program: &str) -> Option<&'static str> {
         .chain(&CHECK)
         .chain(&STACK)
         .chain(&CLUSTER_SOFTWARE)
+        .chain(&DRILL)
         .chain(&FENCING)
         .chain(&LAB)
         .chain(&DEBOOTSTRAP)

@@ -44,6 +44,12 @@ impl NetworkSettings {
     /// `allow_downscale`.
     #[must_use]
     pub fn configuration_with(self, hosts: usize, quorum: &str) -> String {
+        self.configuration_of((0..hosts).zip(1..), quorum)
+    }
+
+    /// Returns the same as [`NetworkSettings::configuration_with`], for these hosts with these node ids.
+    #[must_use]
+    pub fn configuration_of(self, nodes: impl IntoIterator<Item = (usize, u32)>, quorum: &str) -> String {
         let (cipher, hash) = if self.crypto { ("aes256", "sha256") } else { ("none", "none") };
         let mut text = format!(
             "totem {{\n\tversion: 2\n\tcluster_name: clusters\n\ttransport: {}\n\ttoken: {}\n",
@@ -57,8 +63,8 @@ impl NetworkSettings {
             let _ignored = write!(text, "\tknet_compression_model: {model}\n\tknet_compression_threshold: 100\n");
         }
         text.push_str("}\nnodelist {\n");
-        for host in 0..hosts {
-            let _ignored = write!(text, "\tnode {{\n\t\tname: {}\n\t\tnodeid: {}\n", lan::host_name(host), host + 1);
+        for (host, id) in nodes {
+            let _ignored = write!(text, "\tnode {{\n\t\tname: {}\n\t\tnodeid: {id}\n", lan::host_name(host));
             for link in 0..self.links {
                 let address: std::net::IpAddr =
                     if self.ipv6 { lan::address6(host, link).into() } else { lan::address(host, link).into() };

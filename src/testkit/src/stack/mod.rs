@@ -119,6 +119,14 @@ impl Stack {
         &self.configuration
     }
 
+    /// Replaces corosync.conf on all hosts with power, and on those that boot later. Daemons do not reload it.
+    pub fn set_configuration(&mut self, configuration: String) -> io::Result<()> {
+        self.configuration = configuration;
+        let lan = self.lan();
+        let mut hosts = (0..lan.hosts()).filter_map(|host| lan.host(host).ok());
+        hosts.try_for_each(|host| self.settings.install(host, &self.configuration))
+    }
+
     /// Locks the hosts and their networks. The power switch waits until the lock is released.
     pub fn lan(&self) -> MutexGuard<'_, Lan> {
         locked(&self.lan)
@@ -144,6 +152,11 @@ impl Stack {
         let new = new.to_string_lossy();
         let outcome = self.run(host, 10, &["mount", "--bind", &new, old])?;
         if outcome.success() { Ok(()) } else { Err(io::Error::other(outcome.stderr)) }
+    }
+
+    /// Adds a script to `/usr/sbin` of the hosts that boot from now on.
+    pub fn add_script(&self, name: &str, script: &str) -> io::Result<()> {
+        power::install_script(&self.folder.join("agents"), name, script)
     }
 
     /// Replaces one of Debian's programs on a host. A running program stays until its next start.
@@ -189,7 +202,7 @@ impl Stack {
     }
 
     /// Opens the log for the output of a host's program.
-    fn open_log(&self, host: usize, program: &str) -> io::Result<File> {
+    pub fn open_log(&self, host: usize, program: &str) -> io::Result<File> {
         File::options().create(true).append(true).open(self.log_path(host, program))
     }
 
@@ -291,7 +304,12 @@ impl Stack {
 
     /// Boots a host again, with the files on its disk. No daemon runs yet.
     pub fn restore_power(&mut self, host: usize) -> io::Result<()> {
-        self.lan().power_on(host, Disk::Kept)?;
+        self.boot(host, Disk::Kept)
+    }
+
+    /// Boots a host again, with or without the files on its disk. No daemon runs yet.
+    pub fn boot(&mut self, host: usize, disk: Disk) -> io::Result<()> {
+        self.lan().power_on(host, disk)?;
         self.prepare(host)
     }
 

@@ -7,7 +7,8 @@
 use super::locked;
 use crate::lan::{Lan, host_name};
 use std::{
-    fs, io,
+    fs::{self, File},
+    io::{self, Write},
     net::{SocketAddr, UdpSocket},
     os::unix::fs::PermissionsExt,
     path::Path,
@@ -54,6 +55,8 @@ pub struct PowerSwitch {
 #[derive(Debug, Default)]
 struct Shared {
     cuts: Mutex<Vec<PowerCut>>,
+    /// A file that gets a line for each power cut.
+    journal: Mutex<Option<File>>,
     broken: AtomicBool,
     ended: AtomicBool,
 }
@@ -86,6 +89,11 @@ impl PowerSwitch {
     /// Breaks or repairs the switch. A broken switch receives requests but does nothing.
     pub fn set_broken(&self, broken: bool) {
         self.shared.broken.store(broken, Ordering::Relaxed);
+    }
+
+    /// Writes `cut HOST` to a file for each power cut, when the host's processes have ended and before the switch answers.
+    pub fn report_to(&self, journal: File) {
+        *locked(&self.shared.journal) = Some(journal);
     }
 
     /// Returns all power cuts that the switch has confirmed, oldest first.
@@ -137,6 +145,9 @@ fn handle_request(request: &str, shared: &Shared, lan: &Mutex<Lan>, outlets: usi
             // This returns when the last of the host's processes has ended.
             lan.power_off(host);
             locked(&shared.cuts).push(PowerCut { at: SystemTime::now(), host: names[host].clone(), was_on });
+            if let Some(journal) = &mut *locked(&shared.journal) {
+                journal.write_all(format!("cut {name}\n").as_bytes()).ok()?;
+            }
             Some("off".to_owned())
         }
         _ => None,
