@@ -278,7 +278,7 @@ impl Drill {
         let mut idle = Vec::new();
         for host in self.members() {
             let text =
-                format!("pgrep --list-name --runstates T || crmadmin --timeout 5000 --quiet --status {host:?} 2>&1");
+                format!("pgrep --list-name --runstates T || crmadmin --timeout 5s --quiet --status {host:?} 2>&1");
             match self.watch.query(host, &text)?.as_deref().map_or("no answer", str::trim) {
                 "S_IDLE" => idle.push(host),
                 "S_NOT_DC" => {}
