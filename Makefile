@@ -14,7 +14,7 @@
 #                        two hours
 #   make soak            runs only the soak test, which finds leaks of descriptors and memory; MINUTES=30
 #   make pacemaker       runs Debian's pacemaker and quorum device on Systole's and mixed clusters (as root)
-#                        ONLY=ffa: only the cluster with these members
+#                        ONLY=ffa: only the cluster with these members; ONLY=paf or booth: only PostgreSQL with PAF, or booth
 #   make drill           runs random administration and faults on clusters of real daemons (as root); SEEDS=12; FROM=0
 #                        MEMBERS=rrr: on the reference; SCRIPT=steps.sh: the steps that a failed seed has left
 #   make machines        runs the Debian packages on emulated machines with systemd, a watchdog and DRBD (as root)

@@ -7,6 +7,7 @@ use crate::{
     deb::migration,
     layout, packages, run,
     stage::{self, Stage},
+    tally::Tally,
 };
 use std::{path::Path, time::Instant};
 use testkit::{
@@ -16,7 +17,7 @@ use testkit::{
         Stack,
         trials::{
             ATTRIBUTES, CIB_MANAGER, DEVICE, EXECUTOR, FENCING, LAST_UPGRADE, PACEMAKER, QDEVICE, RELEASES, REMOTES,
-            SCHEDULER, Step, TWO_NODES, WHOLE,
+            REPLICATION, SCHEDULER, SITES, Step, TWO_NODES, WHOLE,
         },
     },
 };
@@ -77,66 +78,87 @@ const TOOLS: &str = "tools";
 /// The name of the part that migrates a cluster to Systole's packages and back.
 const MIGRATION: &str = "migration";
 
-/// Runs the trials whose members or name equal `only`, or all if it is empty. A failed step skips the rest of its
-/// trial. Skips trials with a message if this machine can't run them.
+/// Trials of real services: the name, the members unless others are asked for, and the steps.
+const SERVICES: [(&str, &str, &[Step]); 2] = [("paf", "aaa", &REPLICATION), ("booth", "aaaa", &SITES)];
+
+/// The token timeout of clusters with real services, in milliseconds. The services keep the machine busy.
+const SERVICE_TOKEN: u32 = 5000;
+
+/// A cluster and its steps.
+struct Trial<'a> {
+    /// The name in the output, and of the folder with the logs.
+    name: String,
+    members: &'a str,
+    settings: NetworkSettings,
+    quorum: &'a str,
+    steps: &'a [Step],
+}
+
+/// Returns the trials that `only` selects: all if it is empty, those with these members, or a service. `paf-rra` selects
+/// a service with other members, which must be as many as its own.
+fn select_trials(only: &str) -> Vec<Trial<'_>> {
+    let settings = NetworkSettings { crypto: true, ..NetworkSettings::KNET };
+    let mut trials = Vec::new();
+    for (members, quorum, steps) in TRIALS {
+        if only.is_empty() || members == only {
+            trials.push(Trial { name: members.to_owned(), members, settings, quorum, steps });
+        }
+    }
+    for (service, usual, steps) in SERVICES {
+        let (wanted, members) = only.split_once('-').unwrap_or((only, usual));
+        if only.is_empty() || (wanted == service && members.len() == usual.len()) {
+            let settings = NetworkSettings { token: SERVICE_TOKEN, ..settings };
+            trials.push(Trial { name: format!("{service}-{members}"), members, settings, quorum: "", steps });
+        }
+    }
+    trials
+}
+
+/// Runs the parts and trials that `only` selects; see [`select_trials`]. Skips trials with a message if this machine can't
+/// run them.
 pub(crate) fn pacemaker(only: &str, staged: bool) -> Result<()> {
     let stage = if staged { Stage::for_release()? } else { stage::build_and_stage()? };
     if let Some(reason) = packages::for_pacemaker().err().or_else(lan::skip_reason) {
         println!("skipped: all trials: {reason}");
         return Ok(());
     }
-    let (mut passed, mut failed, mut skipped) = (0, 0, 0);
+    let mut tally = Tally::default();
     let alone: [(&str, &dyn Fn() -> Result<()>); 3] =
         [(SHELLS, &test_shells), (TOOLS, &|| cts_cli::run(&stage)), (MIGRATION, &migration::migrate)];
     for (name, run) in alone.into_iter().filter(|(name, _)| only.is_empty() || *name == only) {
-        match run() {
-            Ok(()) => passed += 1,
-            Err(reason) => {
-                failed += 1;
-                println!("FAILED: {name}: {reason}");
-            }
-        }
+        tally.record(name, run());
     }
-    for (members, quorum, steps) in TRIALS.iter().filter(|(members, ..)| only.is_empty() || *members == only) {
-        if let Some(reason) = builds::skip_reason(members) {
-            skipped += steps.len();
-            println!("skipped: {members}: {reason}");
-            continue;
-        }
-        let mut stack = start_hosts(members, quorum, &stage)?;
-        let mut has_passed = true;
-        for step in *steps {
-            let name = format!("{members}: {}", step.name);
-            if !has_passed {
-                skipped += 1;
-                println!("skipped: {name}: the previous step failed");
-                continue;
-            }
-            let begin = Instant::now();
-            match (step.act)(&mut stack) {
-                Ok(()) => {
-                    passed += 1;
-                    println!("ok: {name} ({} s)", begin.elapsed().as_secs());
-                }
-                Err(reason) => {
-                    (has_passed, failed) = (false, failed + 1);
-                    println!("FAILED: {name} ({} s): {reason}", begin.elapsed().as_secs());
-                }
-            }
-        }
+    for trial in select_trials(only) {
+        run_trial(&trial, &stage, &mut tally)?;
     }
-    if passed + failed + skipped == 0 {
+    if tally.passed + tally.failed + tally.skipped == 0 {
         return Err(format!("no trial has the members or the name `{only}`"));
     }
-    println!("{passed} passed, {failed} failed, {skipped} skipped");
-    if failed == 0 { Ok(()) } else { Err("pacemaker's trials failed".to_owned()) }
+    tally.print_summary()
 }
 
-/// Starts the hosts of a cluster with encrypted knet, and prints the folder of its logs. No daemon runs yet.
-fn start_hosts(members: &str, quorum: &str, stage: &Stage) -> Result<Stack> {
-    let folder = layout::target()?.join("pacemaker").join(members);
-    println!("{members}: logs in {}", folder.display());
-    start_hosts_in(&folder, members, NetworkSettings { crypto: true, ..NetworkSettings::KNET }, quorum, stage)
+/// Starts a trial's hosts, and runs and counts its steps. A failed step skips the rest.
+fn run_trial(trial: &Trial, stage: &Stage, tally: &mut Tally) -> Result<()> {
+    if let Some(reason) = builds::skip_reason(trial.members) {
+        tally.skipped += trial.steps.len();
+        println!("skipped: {}: {reason}", trial.name);
+        return Ok(());
+    }
+    let folder = layout::target()?.join("pacemaker").join(&trial.name);
+    println!("{}: logs in {}", trial.name, folder.display());
+    let mut stack = start_hosts_in(&folder, trial.members, trial.settings, trial.quorum, stage)?;
+    let mut steps = trial.steps.iter();
+    for step in steps.by_ref() {
+        let begin = Instant::now();
+        let outcome = (step.act)(&mut stack);
+        let has_failed = outcome.is_err();
+        tally.record(&format!("{}: {} ({} s)", trial.name, step.name, begin.elapsed().as_secs()), outcome);
+        if has_failed {
+            break;
+        }
+    }
+    steps.for_each(|step| tally.skip(&format!("{}: {}: an earlier step failed", trial.name, step.name)));
+    Ok(())
 }
 
 /// Starts a host for each letter of `members` (see [`TRIALS`]), with logs in `folder`. `quorum` has additional lines

@@ -78,7 +78,7 @@ pub(crate) const STACK: [Requirement; 9] = [
 ];
 
 /// Other software that runs on clusters.
-pub(crate) const CLUSTER_SOFTWARE: [Requirement; 8] = [
+pub(crate) const CLUSTER_SOFTWARE: [Requirement; 10] = [
     require("xmllint", "libxml2-utils"),
     require("dpkg-source", "dpkg-dev"),
     require("corosync-notifyd", "corosync-notifyd"),
@@ -87,6 +87,8 @@ pub(crate) const CLUSTER_SOFTWARE: [Requirement; 8] = [
     require("pcs", "pcs"),
     require("nginx", "nginx-light"),
     require("/usr/lib/postgresql/15/bin/postgres", "postgresql-15"),
+    require("/usr/lib/ocf/resource.d/heartbeat/pgsqlms", "resource-agents-paf"),
+    require("/usr/lib/ocf/resource.d/pacemaker/booth-site", "booth-pacemaker"),
 ];
 
 /// What pacemaker's tests of its fencer need, beside [`BUILD`].

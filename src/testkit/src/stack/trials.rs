@@ -8,7 +8,12 @@ mod kills;
 mod quorum_device;
 mod releases;
 mod remotes;
+mod replication;
 mod servers;
+mod sites;
+
+pub use replication::REPLICATION;
+pub use sites::SITES;
 
 use super::{Stack, power::AGENT};
 use crate::lan::host_name;
@@ -226,20 +231,20 @@ fn members(stack: &Stack) -> Vec<usize> {
 /// Starts the cluster and configures the fence device `power` and the address `vip`. Both must start.
 fn set_up(stack: &mut Stack) -> Result<(), String> {
     stack.start_all()?;
-    let (ip, port) = (format!("ip={}", stack.power.address.ip()), format!("ipport={}", stack.power.address.port()));
-    let names: Vec<String> = members(stack).into_iter().map(host_name).collect();
-    let hosts = format!("pcmk_host_list={}", names.join(" "));
-    let agent = format!("stonith:{AGENT}");
-    stack.run_checked(
-        0,
-        SHORT_TIMEOUT,
-        &["crm", "configure", "primitive", "power", &agent, "params", &ip, &port, &hosts],
-    )?;
+    add_power_switch(stack, &members(stack))?;
     let address = format!("ip={ADDRESS}");
     let vip = ["crm", "configure", "primitive", "vip", "ocf:heartbeat:IPaddr2", "params", &address, "cidr_netmask=24"];
     stack.run_checked(0, SHORT_TIMEOUT, &vip)?;
-    await_power_switch(stack, 0)?;
     await_address_holder(stack).map(drop)
+}
+
+/// Configures the fence device `power` in the cluster of these hosts, and waits until it has started.
+fn add_power_switch(stack: &Stack, hosts: &[usize]) -> Result<(), String> {
+    let (ip, port) = (stack.power.address.ip(), stack.power.address.port());
+    let names: Vec<String> = hosts.iter().copied().map(host_name).collect();
+    let parameters = format!("ip={ip} ipport={port} pcmk_host_list=\"{}\"", names.join(" "));
+    configure_on(stack, hosts[0], &format!("primitive power stonith:{AGENT} params {parameters}\n"))?;
+    await_power_switch(stack, hosts[0])
 }
 
 /// Waits until `crm_mon` on a host shows the power switch's fence device as started.
@@ -521,9 +526,13 @@ fn place_address(stack: &Stack, host: usize) -> Result<(), String> {
 
 /// Adds to the configuration, which is in crmsh's syntax.
 fn configure(stack: &Stack, configuration: &str) -> Result<(), String> {
-    stack
-        .run_checked(0, LONG_TIMEOUT, &["sh", "-c", "printf %s \"$0\" | crm configure load update -", configuration])
-        .map(drop)
+    configure_on(stack, 0, configuration)
+}
+
+/// Adds to the configuration of a host's cluster; see [`configure`].
+fn configure_on(stack: &Stack, host: usize, configuration: &str) -> Result<(), String> {
+    let load = "printf %s \"$0\" | crm configure load update -";
+    stack.run_checked(host, LONG_TIMEOUT, &["sh", "-c", load, configuration]).map(drop)
 }
 
 /// Stops resources, waits for the cluster, and deletes them and `parts` from the configuration. `parts` are the ids of
