@@ -7,6 +7,7 @@
 
 use crate::{
     host::{Host, Outcome, System},
+    needs,
     network_conditions::NetworkConditions,
     switch::Switch,
 };
@@ -58,30 +59,23 @@ fn octet(number: usize) -> u8 {
     u8::try_from(number).unwrap_or(u8::MAX)
 }
 
-/// Returns why virtual hosts can't run here, or `None` if they can.
+/// Returns which rights or packages virtual hosts lack here, or `None` if they lack none.
 #[must_use]
 pub fn skip_reason() -> Option<String> {
-    if !nix::unistd::geteuid().is_root() {
-        return Some("virtual hosts on a network need root".to_owned());
-    }
-    if let Err(error) = File::options().read(true).write(true).open(sys_tap::DEVICE) {
-        return Some(format!("{}: {error} (modprobe tun; in a container, pass the device in)", sys_tap::DEVICE));
-    }
-    Lan::start(1, 1, 0, &probe_folder()).err().map(|error| error.to_string())
+    needs::missing_for_namespaces().or_else(|| {
+        let error = File::options().read(true).write(true).open(sys_tap::DEVICE).err()?;
+        Some(format!("{}: {error} (modprobe tun; in a container, pass the device in)", sys_tap::DEVICE))
+    })
 }
 
-/// Returns why virtual hosts on bridges can't run here, or `None` if they can.
+/// Returns which rights, packages or kernel modules virtual hosts on bridges lack here, or `None` if they lack none.
 #[must_use]
 pub fn missing_bridges() -> Option<String> {
-    if !nix::unistd::geteuid().is_root() {
-        return Some("virtual hosts on a network need root".to_owned());
-    }
-    Lan::bridged(1, 1, &probe_folder()).err().map(|error| error.to_string())
-}
-
-/// Returns a temporary path for the disks of a LAN that only tests whether virtual hosts work.
-fn probe_folder() -> PathBuf {
-    std::env::temp_dir().join(format!("lan-probe-{}", std::process::id()))
+    needs::missing_for_namespaces().or_else(|| {
+        let probe = "ip link add b0 type bridge && ip link add e0 type veth peer name e1";
+        let outcome = Outcome::of(&Command::new("unshare").args(["--net", "sh", "-c", probe]).output().ok()?);
+        (!outcome.success()).then(|| format!("{} (modprobe -a bridge veth)", outcome.stderr.trim()))
+    })
 }
 
 /// The state of a host's disk when the host starts again.

@@ -9,6 +9,7 @@ pub mod host;
 pub mod lan;
 pub mod library;
 pub mod machine;
+pub mod needs;
 pub mod network_conditions;
 pub mod node;
 pub mod pacemaker;

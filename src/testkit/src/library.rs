@@ -9,9 +9,22 @@ use std::{
     sync::atomic::{AtomicU32, Ordering},
 };
 
-/// Prints why a test is skipped.
+/// Prints why a test is skipped. `make check` finds the line in the test's captured output, and counts the test as skipped. Without
+/// it, the line bypasses the capture, because `cargo test` hides the output of tests that pass.
 pub fn skipped(reason: &str) {
-    let _ignored = writeln!(stderr(), "skipped: {reason}"); // closed pipe
+    if env::var_os(BUILT).is_some() {
+        eprintln!("skipped: {reason}");
+    } else {
+        let test = std::thread::current();
+        let _ignored = writeln!(stderr(), "skipped: {reason} ({})", test.name().unwrap_or("a thread")); // closed pipe
+    }
+}
+
+/// Returns the arguments with which a test program runs one of its functions as a child program. The function has the attributes
+/// `#[test]` and `#[ignore = "child program"]`, so that `make check` neither runs nor counts it.
+#[must_use]
+pub fn child_arguments(function: &str) -> [&str; 4] {
+    ["--exact", function, "--ignored", "--nocapture"]
 }
 
 /// A temporary folder, removed when this is dropped.

@@ -3,10 +3,10 @@
 use crate::{
     daemon::Transport,
     host::{Host, Outcome},
+    needs,
 };
 use std::{
-    fs,
-    io::{self, Write, stderr},
+    io,
     path::Path,
     process::{Child, Stdio},
     thread,
@@ -55,28 +55,15 @@ pub const TIMEOUT: Duration = Duration::from_secs(60);
 /// Interval between checks of a condition.
 pub const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Prints why a test is skipped.
-fn skip(test: &str, reason: &str) {
-    // standard output of a test is shown only if it fails
-    let _ignored = writeln!(stderr(), "skipped: {test}: {reason}"); // closed pipe
-}
-
-/// Starts a host with pacemaker's folders and `more` empty ones. Prints the reason and returns `None` if this is not possible
-/// or `needed` files are missing.
+/// Starts a host with pacemaker's folders and `more` empty ones. Reports the test as skipped and returns `None` without the
+/// rights or the `needed` files.
+///
+/// # Panics
+/// The host does not start.
 #[must_use]
 pub fn host(test: &str, needed: &[&str], more: &[&str]) -> Option<Host> {
-    let needed = ["/var/lib/pacemaker"].iter().chain(needed).chain(more);
-    let missing: Vec<&str> = needed.copied().filter(|path| !Path::new(path).exists()).collect();
-    let root = fs::metadata("/proc/self").is_ok_and(|process| std::os::unix::fs::MetadataExt::uid(&process) == 0);
-    if !root {
-        skip(test, "needs root");
-        return None;
-    }
-    if !missing.is_empty() {
-        skip(test, &format!("{} is missing: apt-get install pacemaker crmsh", missing.join(", ")));
-        return None;
-    }
-    boot(more).inspect_err(|error| skip(test, &error.to_string())).ok()
+    let can_run = needs::has_namespaces_and(&[&VOLATILE, needed, more].concat(), "pacemaker crmsh");
+    can_run.then(|| boot(more).unwrap_or_else(|error| panic!("{test}: {error}")))
 }
 
 /// Starts a host called `n1` with pacemaker's folders and `more` empty ones.

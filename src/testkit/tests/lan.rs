@@ -1,24 +1,15 @@
 //! Tests of virtual hosts and their networks: cuts, network faults and power loss.
 
 use core_types::MILLIS;
-use std::{
-    io::{Write, stderr},
-    path::PathBuf,
-    time::Duration,
-};
+use std::{path::PathBuf, time::Duration};
 use testkit::{
     lan::{self, Disk, Lan},
     network_conditions::NetworkConditions,
 };
 
-/// Returns whether a test must be skipped, and prints why. It writes to stderr itself, because libtest hides the output of a
-/// passing test.
-fn should_skip(test: &str) -> bool {
-    let reason = lan::skip_reason();
-    if let Some(reason) = &reason {
-        writeln!(stderr(), "skipped: {test}: {reason}").expect("stderr is open");
-    }
-    reason.is_some()
+/// Returns whether a test must be skipped, and prints why.
+fn should_skip() -> bool {
+    lan::skip_reason().inspect(|reason| testkit::library::skipped(reason)).is_some()
 }
 
 /// Starts virtual hosts and networks with seed 1. Their disks are in a temporary folder named `test`.
@@ -50,7 +41,7 @@ const NEXT_TIMEOUT: Duration = Duration::from_secs(1);
 
 #[test]
 fn cuts_block_only_the_named_connections() {
-    if should_skip("cuts_block_only_the_named_connections") {
+    if should_skip() {
         return;
     }
     let lan = start_lan("cuts", 3, 2);
@@ -77,7 +68,7 @@ fn cuts_block_only_the_named_connections() {
 
 #[test]
 fn network_faults_lose_copy_and_reorder_frames() {
-    if should_skip("network_faults_lose_copy_and_reorder_frames") {
+    if should_skip() {
         return;
     }
     let lan = start_lan("faults", 2, 1);
@@ -93,7 +84,7 @@ fn network_faults_lose_copy_and_reorder_frames() {
 
 #[test]
 fn hosts_without_power_keep_disk_and_addresses() {
-    if should_skip("hosts_without_power_keep_disk_and_addresses") {
+    if should_skip() {
         return;
     }
     let mut lan = start_lan("power", 2, 1);

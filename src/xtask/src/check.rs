@@ -3,9 +3,10 @@
 use crate::{
     Result, clusters,
     combinations::{self, Suite},
-    cts_cli, deb, drill, headers, layout, packages, pages, prototypes, run,
+    cts_cli, deb, drill, headers, layout, packages, pages, prototypes, requirements, run,
     stage::{self, Stage},
     tally::{Parts, Tally},
+    test_counts::Counts,
     test_programs,
 };
 use std::{
@@ -135,31 +136,29 @@ fn run_tests(tally: &mut Tally) -> Result<Vec<(String, Duration)>> {
     Ok([build].into_iter().chain(times.into_iter().take(SLOWEST_SHOWN)).collect())
 }
 
-/// Counts a test program's results and what its tests skipped. Prints the whole output of a failed program.
+/// Counts a test program's results and prints why tests were skipped. Prints the whole output of a failed program.
 fn count_results(tally: &mut Tally, outcome: &test_programs::Outcome) {
-    let counts =
-        outcome.output.lines().rev().find_map(|line| line.strip_prefix("test result: ")).unwrap_or("no result");
-    println!("{}: {counts}", outcome.name);
-    tally.passed += count_before(counts, "passed");
-    tally.skipped += count_before(counts, "ignored");
-    let skipped = outcome.output.lines().filter(|line| line.starts_with("skipped: "));
-    tally.skipped += skipped.inspect(|line| println!("{line}")).count();
+    let Counts { passed, failed, skipped } = Counts::read(&outcome.output);
+    println!("{}: {passed} passed, {failed} failed, {} skipped", outcome.name, skipped.len());
+    tally.passed += passed;
+    skipped.iter().for_each(|reason| tally.skip(reason));
     if let Some(status) = &outcome.failure {
         println!("{}", outcome.output);
-        tally.failed += count_before(counts, "failed").saturating_sub(1);
+        tally.failed += failed.saturating_sub(1);
         tally.fail(&format!("{}: {status}", outcome.name));
     }
 }
 
-/// Returns the number before a word, as in `ok. 12 passed; 0 failed; ...`. Returns 0 if there is none.
-fn count_before(line: &str, word: &str) -> usize {
-    let fields: Vec<&str> = line.split([' ', ';']).filter(|word| !word.is_empty()).collect();
-    let at = fields.iter().position(|found| *found == word);
-    at.and_then(|at| fields.get(at.checked_sub(1)?)?.parse().ok()).unwrap_or(0)
+/// Counts a test that could not run: as skipped if one of the packages for tests is missing, otherwise as failed.
+fn count_not_run(tally: &mut Tally, reason: &str) {
+    if requirements::missing_packages(&requirements::CHECK).is_empty() {
+        tally.fail(reason)
+    } else {
+        tally.skip(reason)
+    }
 }
 
-/// Checks that each of Systole's headers declares the same as the reference's. Counts one test per header, or one
-/// skipped test if the reference's headers can't be read.
+/// Checks that each of Systole's headers declares the same as the reference's. Counts one test per header.
 fn check_headers(tally: &mut Tally) {
     match headers::find_differences() {
         Ok((count, differences)) => {
@@ -167,7 +166,7 @@ fn check_headers(tally: &mut Tally) {
             println!("{} of {count} headers have the same declarations as the reference's", count - differences.len());
             differences.iter().for_each(|reason| tally.fail(reason));
         }
-        Err(reason) => tally.skip(&format!("header parity: {reason}")),
+        Err(reason) => count_not_run(tally, &format!("header parity: {reason}")),
     }
 }
 
@@ -192,12 +191,12 @@ fn check_manual_pages(tally: &mut Tally) {
     match pages::groff_warnings(&root) {
         Ok((count, faults)) if faults.is_empty() => tally.pass(&format!("{count} manual pages")),
         Ok((_, faults)) => faults.iter().for_each(|reason| tally.fail(reason)),
-        Err(reason) => tally.skip(&format!("manual pages: {reason}")),
+        Err(reason) => count_not_run(tally, &format!("manual pages: {reason}")),
     }
     match pages::missing(&root) {
         Ok(missing) if missing.is_empty() => tally.pass("a manual page for each of the reference's"),
         Ok(missing) => tally.fail(&format!("missing manual pages of the reference: {}", missing.join(" "))),
-        Err(reason) => tally.skip(&format!("the reference's manual pages: {reason}")),
+        Err(reason) => count_not_run(tally, &format!("the reference's manual pages: {reason}")),
     }
 }
 
@@ -293,18 +292,5 @@ fn count_comparisons(tally: &mut Tally, suite: &Suite, lines: &[Line]) {
             println!("skipped: {count} tests under {}: {reason}", combination.name);
             tally.skipped += count;
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::count_before;
-
-    #[test]
-    fn counts_are_read_from_cargos_last_line() {
-        let line = "FAILED. 12 passed; 3 failed; 1 ignored; 0 measured; 0 filtered out; finished in 0.01s";
-        assert_eq!(count_before(line, "passed"), 12);
-        assert_eq!(count_before(line, "failed"), 3);
-        assert_eq!(count_before(line, "ignored"), 1);
     }
 }

@@ -55,6 +55,7 @@ mod sim;
 mod stage;
 mod tally;
 mod tarball;
+mod test_counts;
 mod test_programs;
 mod traps;
 mod version;
@@ -120,7 +121,8 @@ enum Task {
         /// Run only the cluster with these members, such as `roo`: r for a node with the reference, o for Systole's corosync, e
         /// for Systole's executor, b for Systole's CIB manager, s for Systole's scheduler, a for all of Systole's daemons, t for Debian 13, m for Debian 13
         /// with Systole's CIB manager. Or `shells`: crm, pcs and access rules on one node. Or `tools`: pacemaker's own tests of its
-        /// tools. Or `migration`: to Systole's Debian packages and back.
+        /// tools. Or `migration`: to Systole's Debian packages and back. Or a service: `paf` or `booth`, also with other
+        /// members, as in `paf-rra`.
         #[arg(long, default_value = "")]
         only: String,
         /// Use the staged files without building them again.

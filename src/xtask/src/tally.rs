@@ -37,7 +37,7 @@ impl Tally {
     /// Prints the three counts. Returns an error if a test failed.
     pub(crate) fn print_summary(&self) -> Result<()> {
         println!("{} passed, {} failed, {} skipped", self.passed, self.failed, self.skipped);
-        if self.failed == 0 { Ok(()) } else { Err("the check failed".to_owned()) }
+        if self.failed == 0 { Ok(()) } else { Err("tests failed".to_owned()) }
     }
     /// Prints and counts a test as passed, or as failed with the error's text.
     pub(crate) fn record(&mut self, name: &str, outcome: Result<()>) {

@@ -97,7 +97,7 @@ impl TestProgram {
         let to_text = |error: std::io::Error| error.to_string();
         let output = File::create(log).map_err(to_text)?;
         let mut command = Command::new(&self.executable);
-        // also shows the output of passed tests, which may report skipped ones
+        // also shows the output of passed tests, in which they report that they were skipped
         command.arg("--show-output").env(BUILT, "1").current_dir(&self.folder).stdin(Stdio::null());
         command.stdout(output.try_clone().map_err(to_text)?).stderr(output);
         let status = command.status().map_err(to_text)?;

@@ -5,8 +5,9 @@ mod peer;
 
 use peer::{TestClient, crowd, session, units};
 use std::fs;
-use std::path::Path;
 use testkit::host::{Host, Outcome};
+use testkit::library::child_arguments;
+use testkit::needs::has_files;
 use testkit::pacemaker::{Running, shell};
 
 const SYSTOLE: &str = env!("CARGO_BIN_EXE_pacemaker-execd");
@@ -73,7 +74,7 @@ fn start(host: &Host, program: &str) -> Running {
 fn client_on(host: &Host, part: &str) -> String {
     let this = std::env::current_exe().expect("this program");
     let mut client = host.command("timeout");
-    client.arg("300").arg(this).args(["--exact", "the_client", "--nocapture"]).env(CLIENT, part);
+    client.arg("300").arg(this).args(child_arguments("the_client")).env(CLIENT, part);
     let outcome = Outcome::of(&client.output().expect("nsenter runs"));
     assert!(outcome.success(), "{}\n{}", outcome.stdout, outcome.stderr);
     outcome.stdout
@@ -81,18 +82,18 @@ fn client_on(host: &Host, part: &str) -> String {
 
 /// The client, which runs on the virtual host.
 #[test]
+#[ignore = "child program"]
 fn the_client() {
-    match std::env::var(CLIENT).as_deref() {
-        Ok("session") => session::run(),
-        Ok("units") => units::run(),
-        Ok("queued") => units::start_queued(),
-        Ok("fencing") => stop_fence_device(&mut TestClient::sign_on("one")),
-        Ok("orphans") => start_orphans(&mut TestClient::sign_on("one")),
-        Ok("probes") => probe_orphans(&mut TestClient::sign_on("one")),
-        Ok("greeting") => drop(TestClient::sign_on("one")),
-        Ok("watchdog") => TestClient::sign_on("one").check_watchdog(&std::env::var(WATCHDOG).expect("a value")),
-        Ok(_) => crowd::run(),
-        Err(_) => {}
+    match std::env::var(CLIENT).expect("a test starts this program").as_str() {
+        "session" => session::run(),
+        "units" => units::run(),
+        "queued" => units::start_queued(),
+        "fencing" => stop_fence_device(&mut TestClient::sign_on("one")),
+        "orphans" => start_orphans(&mut TestClient::sign_on("one")),
+        "probes" => probe_orphans(&mut TestClient::sign_on("one")),
+        "greeting" => drop(TestClient::sign_on("one")),
+        "watchdog" => TestClient::sign_on("one").check_watchdog(&std::env::var(WATCHDOG).expect("a value")),
+        _ => crowd::run(),
     }
 }
 
@@ -154,16 +155,14 @@ fn invalid_messages_many_resources_and_lost_clients_do_no_harm() {
 
 /// The simulated systemd, which runs on the virtual host.
 #[test]
+#[ignore = "child program"]
 fn the_systemd() {
-    if let Ok(calls) = std::env::var(SYSTEMD) {
-        test_systemd::serve(&calls);
-    }
+    test_systemd::serve(&std::env::var(SYSTEMD).expect("a test starts this program"));
 }
 
 /// Creates a virtual host with a bus and a simulated systemd.
 fn host_with_units(test: &str) -> Option<(Host, [Running; 2])> {
-    if !Path::new(BUS).exists() {
-        testkit::library::skipped(&format!("{test}: {BUS} is missing: apt-get install dbus-daemon"));
+    if !has_files(&[BUS], "dbus-daemon") {
         return None;
     }
     let host = host(test)?;
@@ -178,7 +177,7 @@ fn host_with_units(test: &str) -> Option<(Host, [Running; 2])> {
     wait_for_file("/run/dbus/system_bus_socket");
     let this = std::env::current_exe().expect("this program").display().to_string();
     let calls = format!("{SYSTEMD}={CALLS}");
-    let systemd = Running::start(&host, "env", &[&calls, &this, "--exact", "the_systemd", "--nocapture"]);
+    let systemd = Running::start(&host, "env", &[&[&*calls, &*this][..], &child_arguments("the_systemd")].concat());
     wait_for_file(test_systemd::IS_UP);
     Some((host, [bus, systemd]))
 }
@@ -279,7 +278,7 @@ fn a_stopped_fence_device_has_the_exit_reason_ok() {
 fn selected_functions_are_traced_and_recorded_in_a_blackbox() {
     const READER: &str = "/usr/sbin/qb-blackbox";
     const FOLDER: &str = "/var/lib/pacemaker/blackbox";
-    let Some(host) = host("the trace").filter(|_| Path::new(READER).exists()) else { return };
+    let Some(host) = host("the trace").filter(|_| has_files(&[READER], "libqb-tools")) else { return };
     for (number, program) in [SYSTOLE, REFERENCE].into_iter().enumerate() {
         let log = format!("PCMK_logfile=/run/log{number}");
         let trace = ["PCMK_logfacility=none", &log, "PCMK_trace_functions=pcmk__ipc_send_iov", program];
@@ -323,12 +322,7 @@ fn end_with_watchdog(host: &Host, program: &str, value: &str, sbd: &str, runs: b
     assert!(other.as_mut().is_none_or(Running::is_running));
     let this = std::env::current_exe().expect("this program");
     let mut client = host.command("timeout");
-    client
-        .arg("300")
-        .arg(this)
-        .args(["--exact", "the_client", "--nocapture"])
-        .env(CLIENT, "watchdog")
-        .env(WATCHDOG, value);
+    client.arg("300").arg(this).args(child_arguments("the_client")).env(CLIENT, "watchdog").env(WATCHDOG, value);
     let outcome = Outcome::of(&client.output().expect("nsenter runs"));
     assert!(outcome.success(), "{}\n{}", outcome.stdout, outcome.stderr);
     // the client waits until the daemon replies or ends

@@ -48,7 +48,7 @@ fn replies_of(program: &str, folder: &Path) -> Option<Vec<String>> {
 fn client_on(host: &Host, folder: &Path) -> String {
     let this = std::env::current_exe().expect("this program");
     let mut client = host.command("timeout");
-    client.arg("300").arg(this).args(["--exact", "the_client", "--nocapture"]).env(CLIENT, folder);
+    client.arg("300").arg(this).args(testkit::library::child_arguments("the_client")).env(CLIENT, folder);
     let outcome = Outcome::of(&client.output().expect("nsenter runs"));
     assert!(outcome.success(), "{}\n{}", outcome.stdout, outcome.stderr);
     outcome.stdout
@@ -64,8 +64,9 @@ fn cibs_in(folder: &Path) -> Vec<PathBuf> {
 
 /// The client, which runs on the virtual host.
 #[test]
+#[ignore = "child program"]
 fn the_client() {
-    let Some(folder) = std::env::var_os(CLIENT) else { return };
+    let folder = std::env::var_os(CLIENT).expect("a test starts this program");
     let files = cibs_in(Path::new(&folder));
     let mut cibs: Vec<String> = files.iter().map(|file| fs::read_to_string(file).expect("a file")).collect();
     // the same again, which is not saved, and one that no schema accepts
@@ -130,9 +131,6 @@ fn assert_same_replies(folder: &Path) {
 /// No scheduler can follow all paths through colocations between all resources.
 #[test]
 fn a_too_complex_cib_is_refused_and_the_next_one_planned() {
-    if std::env::var_os(CLIENT).is_some() {
-        return;
-    }
     let resources: Vec<String> = (0..30).map(|index| format!("r{index}")).collect();
     let primitive = |id: &String| format!("<primitive id='{id}' class='ocf' provider='pacemaker' type='Dummy'/>");
     let pairs = resources.iter().flat_map(|one| resources.iter().map(move |other| (one, other)));
@@ -164,7 +162,7 @@ fn a_too_complex_cib_is_refused_and_the_next_one_planned() {
 /// Tools read the names, types and defaults of cluster options.
 #[test]
 fn metadata_equals_the_references_except_for_descriptions() {
-    if !Path::new(REFERENCE).exists() {
+    if !testkit::needs::has_files(&[REFERENCE], "pacemaker") {
         return;
     }
     let of = |program: &str| {
@@ -172,5 +170,7 @@ fn metadata_equals_the_references_except_for_descriptions() {
         let text = String::from_utf8(output).expect("metadata is text");
         text.lines().filter(|line| !line.contains("desc")).map(str::to_owned).collect::<Vec<_>>()
     };
-    assert_eq!(of(SYSTOLE), of(REFERENCE));
+    let expected = of(REFERENCE);
+    assert!(expected.iter().any(|line| line.contains("no-quorum-policy")), "{expected:?}");
+    assert_eq!(of(SYSTOLE), expected);
 }

@@ -451,7 +451,8 @@ mod tests {
     fn in_namespace(test: fn(local: &str, to: SocketAddr)) {
         let run = move || {
             if let Err(errno) = unshare(CloneFlags::CLONE_NEWNET) {
-                return eprintln!("skipped: no network namespace: {errno}");
+                assert_eq!(errno, nix::errno::Errno::EPERM);
+                return eprintln!("skipped: no right to create a network namespace");
             }
             let set_up = "ip link add one type veth peer two && ip link set one up && ip link set two up &&
                 ip address add 10.0.0.1/24 dev one && ip address add fd00::1/64 dev one nodad";

@@ -17,16 +17,17 @@ fn lock() -> std::sync::MutexGuard<'static, ()> {
     ONE_TEST.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
 }
 
-/// Builds a C program with libqb. Prints the reason and returns `None` if this is not possible.
+/// Builds a C program with libqb. Prints the reason and returns `None` if a package is missing.
 fn build(source: &str) -> Option<PathBuf> {
+    if !testkit::needs::has_files(&["/usr/bin/cc", "/usr/include/qb/qbipcc.h"], "gcc libqb-dev") {
+        return None;
+    }
     let program = std::env::temp_dir().join(format!("systole-{source}-{}", std::process::id()));
     let path = format!("{}/tests/c/{source}.c", env!("CARGO_MANIFEST_DIR"));
     let built = Command::new("cc").args(["-O1", "-Wall", "-o"]).arg(&program).args([&path, "-lqb"]).output();
-    if built.is_ok_and(|output| output.status.success()) {
-        return Some(program);
-    }
-    println!("skipped: no cc or libqb-dev here (apt-get install gcc libqb-dev)");
-    None
+    let built = built.expect("cc runs");
+    assert!(built.status.success(), "{}", String::from_utf8_lossy(&built.stderr));
+    Some(program)
 }
 
 #[test]

@@ -89,6 +89,7 @@ fn devices_of_sbd_are_reported(host: &Host) {
         let text = until(host, metrics, "type=\"watchdog\"} 7");
         assert!(text.contains("device=\"/dev/missing\",status=\"unhealthy\""), "{text}");
     } else {
+        assert!(!shell(host, "command -v sbd && losetup --find").success(), "{made:?}");
         println!("skipped: metrics of sbd, because there is no sbd or no loop device: {}", made.stderr);
     }
     drop(shell(host, "umount /etc/default/sbd; losetup -d $(cat /run/device)"));

@@ -10,7 +10,6 @@ use crate::{
     tally::Tally,
     version::Version,
 };
-use nix::unistd::geteuid;
 use std::{
     fs, io,
     os::unix::fs::MetadataExt,
@@ -134,16 +133,16 @@ fn pack_again(stage: &Stage, folder: &Path, packages: &[PathBuf]) -> Result<()> 
     Ok(())
 }
 
-/// Boots a host whose file changes stay in memory and runs [`check_installed`] on it. Skips the test without root or if
-/// the host can't be set up.
+/// Boots a host whose file changes stay in memory and runs [`check_installed`] on it. Skips the test without the
+/// rights for that.
 fn check_on_new_host(tally: &mut Tally, packages: &[PathBuf]) {
-    if !geteuid().is_root() {
-        return tally.skip("installed packages: a host for them needs root");
+    if let Some(reason) = testkit::needs::missing_for_namespaces() {
+        return tally.skip(&format!("installed packages: {reason}"));
     }
     let host = Host::boot("packages", None, &["/dev/shm", "/run"], None).map_err(|error| error.to_string());
     let host = match host.and_then(|host| run_on(&host, OVERLAY, &[]).map(|_| host)) {
         Ok(host) => host,
-        Err(reason) => return tally.skip(&format!("installed packages: {reason}")),
+        Err(reason) => return tally.fail(&format!("installed packages: {reason}")),
     };
     if let Err(reason) = check_installed(tally, &host, packages) {
         tally.fail(&reason);

@@ -3,9 +3,10 @@
 
 mod common;
 
-use common::{Folder, skipped, systole_library};
+use common::{Folder, systole_library};
 use std::{path::Path, process::Command};
 use testkit::library::assert_same_lines;
+use testkit::library::skipped;
 
 const SESSION: &str = concat!(include_str!("session_tools.sh"), include_str!("session.sh"));
 /// Creates the same CIB in several encodings and with a document type.

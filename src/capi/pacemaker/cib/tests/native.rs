@@ -7,7 +7,7 @@ mod common;
 use common::{
     Folder,
     cluster::{CALLS, COROSYNC, MANAGER, cluster, compile, shell},
-    skipped, systole_library,
+    systole_library,
 };
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
@@ -72,16 +72,8 @@ fn compare(name: &str, script: &str, lines: usize) {
 
 /// Returns whether the test can run on this machine. Prints the reason if not.
 fn can_run(needed: &[&str]) -> bool {
-    if let Some(missing) = needed.iter().chain(&[MANAGER, COROSYNC]).find(|path| !Path::new(path).exists()) {
-        let packages = "pacemaker pacemaker-cli-utils pacemaker-dev crmsh pcs";
-        skipped(&format!("{missing} is missing: apt-get install {packages}"));
-        return false;
-    }
-    if !nix::unistd::geteuid().is_root() {
-        skipped("needs root");
-        return false;
-    }
-    true
+    let needed = [needed, &[MANAGER, COROSYNC]].concat();
+    testkit::needs::has_namespaces_and(&needed, "pacemaker pacemaker-cli-utils pacemaker-dev crmsh pcs")
 }
 
 #[test]

@@ -8,9 +8,10 @@ mod common;
 use common::{
     Folder,
     cluster::{CALLS, COROSYNC, MANAGER, cluster, compile, shell},
-    skipped, systole_library,
+    systole_library,
 };
 use std::path::Path;
+use testkit::library::skipped;
 use testkit::{
     host::Host,
     library::{assert_same_lines, daemon},

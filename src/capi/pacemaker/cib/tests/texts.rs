@@ -7,11 +7,12 @@ mod common;
 use common::{
     Folder,
     cluster::{MANAGER, cluster, shell},
-    skipped, systole_library,
+    systole_library,
 };
 use core_types::text::{from_bytes, to_bytes};
 use core_xml::{Document, Limits};
 use std::{fs, path::Path};
+use testkit::library::skipped;
 use testkit::{
     library::daemon,
     random::Random,

@@ -11,12 +11,11 @@ const SESSION: &str = include_str!("session_systemd.sh");
 /// The environment variable that makes this program act as systemd. Its value is the file for the received calls.
 const SYSTEMD: &str = "SYSTOLE_TEST_SYSTEMD";
 
-/// Acts as systemd if the session script starts this program.
+/// Acts as systemd for the session script.
 #[test]
+#[ignore = "child program"]
 fn serve_as_systemd() {
-    if let Ok(calls) = std::env::var(SYSTEMD) {
-        test_systemd::serve(&calls);
-    }
+    test_systemd::serve(&std::env::var(SYSTEMD).expect("a test starts this program"));
 }
 
 #[test]

@@ -131,15 +131,11 @@ fn each_configuration_is_judged_like_by_the_reference() {
 
 #[test]
 fn expected_txt_matches_the_installed_reference() {
-    if !Path::new("/usr/sbin/corosync").exists() {
-        eprintln!("skipped: needs corosync (apt-get install corosync)");
+    if !testkit::needs::has_namespaces_and(&["/usr/sbin/corosync"], "corosync") {
         return;
     }
     let output = Command::new(test_folder().join("reference")).output().unwrap();
-    if !output.status.success() || output.stdout.is_empty() {
-        eprintln!("skipped: no namespaces to run corosync in: {}", String::from_utf8_lossy(&output.stderr));
-        return;
-    }
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let kept = std::fs::read(test_folder().join("expected.txt")).unwrap();
     assert!(
         kept == output.stdout,

@@ -218,31 +218,29 @@ impl Scenario {
     }
 
     /// Returns the simulator's state at the start and after each step, or `None` if it cannot run.
-    fn reference(&self) -> Option<Vec<Vec<String>>> {
+    fn reference(&self) -> Vec<Vec<String>> {
         let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("vqsim-{}.conf", self.name));
         std::fs::write(&path, self.corosync_conf()).unwrap();
-        let mut simulator = Simulator::start(&path).ok()?;
-        if !simulator.wait_for_prompts(1) {
-            return None;
-        }
+        let mut simulator = Simulator::start(&path).expect("unshare runs");
+        assert!(simulator.wait_for_prompts(1), "{}: the simulator does not start", self.name);
         simulator.run_command("timeout 1");
         simulator.run_command("show");
         for step in self.steps {
             simulator.run_command(&step.command());
             simulator.run_command("show");
         }
-        Some(parse_states(&simulator.end()))
+        parse_states(&simulator.end())
     }
 
-    /// Compares the simulator's states with Systole's. Returns the differences, or `None` if the simulator cannot run.
+    /// Compares the simulator's states with Systole's. Returns the differences.
     ///
     /// The simulator's nodes use a new ring without waiting for each other's messages, so its state after a step may
     /// differ from run to run. It runs again until every step has matched once.
-    fn differences(&self) -> Option<Vec<String>> {
+    fn differences(&self) -> Vec<String> {
         let systole = self.systole();
         let mut differing: Vec<(usize, Vec<String>)> = systole.iter().map(|_| Vec::new()).enumerate().collect();
         for _ in 0..TRIES {
-            let mut reference = self.reference()?;
+            let mut reference = self.reference();
             assert_eq!(reference.len(), systole.len(), "{}: a show for each step", self.name);
             differing.retain(|(at, _)| reference[*at] != systole[*at]);
             differing.iter_mut().for_each(|(at, last)| *last = std::mem::take(&mut reference[*at]));
@@ -254,7 +252,7 @@ impl Scenario {
             let step = at.checked_sub(1).map(|at| self.steps[at]);
             format!("{} after {step:?}:\n  Systole {:#?}\n  reference {reference:#?}", self.name, systole[at])
         };
-        Some(differing.into_iter().map(describe).collect())
+        differing.into_iter().map(describe).collect()
     }
 
     fn systole(&self) -> Vec<Vec<String>> {
@@ -361,16 +359,14 @@ fn sorted(mut lines: Vec<String>) -> Vec<String> {
 
 /// Runs scenarios in parallel and panics if any state differs.
 fn compare(scenarios: &'static [Scenario]) {
+    if !testkit::needs::has_namespaces_and(&["/usr/bin/corosync-vqsim"], "corosync-vqsim") {
+        return;
+    }
     let mut differences = Vec::new();
-    let run = |scenario: &'static Scenario| (scenario, std::thread::spawn(|| scenario.differences()));
+    let run = |scenario: &'static Scenario| std::thread::spawn(|| scenario.differences());
     for some in scenarios.chunks(AT_ONCE) {
         let runs: Vec<_> = some.iter().map(run).collect();
-        for (scenario, run) in runs {
-            match run.join().unwrap() {
-                Some(found) => differences.extend(found),
-                None => println!("skipped {}: corosync-vqsim can't be run here", scenario.name),
-            }
-        }
+        differences.extend(runs.into_iter().flat_map(|run| run.join().unwrap()));
     }
     assert!(differences.is_empty(), "{}", differences.join("\n"));
 }
@@ -387,7 +383,7 @@ fn quorum_after_random_steps_matches_the_reference() {
         config,
         steps: random_steps(config.nodes, seed),
     };
-    println!("skipped {UNLIKE_DAEMONS:?}: the simulator differs from the daemon, see docs/quirks.md");
+    println!("left out {UNLIKE_DAEMONS:?}: the simulator differs from the daemon, see docs/quirks.md");
     let all = RANDOM.into_iter().flat_map(|one| SEEDS.map(|seed| (one, seed)));
     let all = all.filter(|((name, _), seed)| (*name, *seed) != UNLIKE_DAEMONS).map(|(one, seed)| scenario(one, seed));
     compare(all.collect::<Vec<_>>().leak());

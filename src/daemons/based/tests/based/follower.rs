@@ -19,17 +19,16 @@ fn daemons_read_the_cib_and_learn_about_changes() {
     let _daemon = start_systole(&host);
     let this = std::env::current_exe().expect("this program");
     let mut client = host.command("timeout");
-    client.arg("60").arg(this).args(["--exact", "follower::the_client", "--nocapture"]).env(CLIENT, "1");
+    client.arg("60").arg(this).args(testkit::library::child_arguments("follower::the_client")).env(CLIENT, "1");
     let outcome = Outcome::of(&client.output().expect("nsenter runs"));
     assert!(outcome.success() && outcome.stdout.contains("followed"), "{}\n{}", outcome.stdout, outcome.stderr);
 }
 
 /// The client, which runs on the virtual host.
 #[test]
+#[ignore = "child program"]
 fn the_client() {
-    if std::env::var_os(CLIENT).is_none() {
-        return;
-    }
+    assert!(std::env::var_os(CLIENT).is_some(), "a test starts this program");
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("an event loop");
     runtime.block_on(async {
         let cib = Cib::connect("follower", BUFFER).await.expect("a CIB manager");

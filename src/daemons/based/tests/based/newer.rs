@@ -49,10 +49,9 @@ fn reply(client: &Client) -> String {
 
 /// The client, which runs on the virtual host.
 #[test]
+#[ignore = "child program"]
 fn the_newer_client() {
-    if std::env::var_os(CLIENT).is_none() {
-        return;
-    }
+    assert!(std::env::var_os(CLIENT).is_some(), "a test starts this program");
     let client = Client::connect("cib_rw", BUFFER).expect("a connection");
     let mut format = Format::default();
     for recorded in RECORDED {
@@ -82,7 +81,7 @@ fn recorded_messages_of_pacemaker_3_get_replies() {
     daemon.await_socket(&host, "cib_shm");
     let this = std::env::current_exe().expect("this program");
     let mut client = host.command("timeout");
-    client.arg("60").arg(this).args(["--exact", "newer::the_newer_client", "--nocapture"]).env(CLIENT, "1");
+    client.arg("60").arg(this).args(testkit::library::child_arguments("newer::the_newer_client")).env(CLIENT, "1");
     let outcome = Outcome::of(&client.output().expect("nsenter runs"));
     assert!(outcome.success() && daemon.is_running(), "{}\n{}", outcome.stdout, outcome.stderr);
     let lines: Vec<&str> = outcome.stdout.lines().filter(|line| line.starts_with(['<', 'c'])).collect();

@@ -1,7 +1,7 @@
 //! Runs a test in its own namespaces: the test binary runs the test again as their first process.
 
-use std::io::{Write, stderr};
 use std::process::Command;
+use testkit::{library::skipped, needs::missing_for_namespaces};
 
 /// Set in the inner run.
 const INSIDE: &str = "SYSTOLE_TEST_OWN_NAMESPACES";
@@ -16,7 +16,7 @@ pub(crate) fn in_namespaces(test: &str, body: impl FnOnce()) {
         prepare();
         return body();
     }
-    if let Some(reason) = reason_to_skip() {
+    if let Some(reason) = missing_for_namespaces() {
         return report_skipped(test, &reason);
     }
     let binary = std::env::current_exe().expect("the path of this test");
@@ -25,32 +25,13 @@ pub(crate) fn in_namespaces(test: &str, body: impl FnOnce()) {
     let output = command.output().expect("unshare runs");
     let (out, err) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
     assert!(output.status.success() && out.contains("test result: ok. 1 passed"), "{test}:\n{out}\n{err}");
-    for line in err.lines().filter(|line| line.starts_with("skipped: ")) {
-        print_line(line);
-    }
+    err.lines().filter_map(|line| line.strip_prefix("skipped: ")).for_each(skipped);
     print!("{out}");
 }
 
 /// Reports that a test, or a part of it, is skipped.
 pub(crate) fn report_skipped(what: &str, reason: &str) {
-    print_line(&format!("skipped: {what}: {reason}"));
-}
-
-/// Prints to stderr without libtest's capture, which hides the output of passing tests.
-fn print_line(line: &str) {
-    writeln!(stderr(), "{line}").expect("stderr is open");
-}
-
-/// Returns why namespaces are unavailable, or `None` if they are available.
-fn reason_to_skip() -> Option<String> {
-    if !nix::unistd::geteuid().is_root() {
-        return Some("needs root".to_owned());
-    }
-    match Command::new("unshare").args(UNSHARE).arg("true").output() {
-        Err(error) => Some(format!("unshare: {error}")),
-        Ok(output) if output.status.success() => None,
-        Ok(output) => Some(String::from_utf8_lossy(&output.stderr).trim().to_owned()),
-    }
+    skipped(&format!("{what}: {reason}"));
 }
 
 fn prepare() {

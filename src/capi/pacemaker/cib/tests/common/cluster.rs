@@ -1,6 +1,5 @@
 //! Starts a cluster of one virtual host with a CIB manager.
 
-use crate::common::skipped;
 use std::{
     fs, io,
     path::{Path, PathBuf},
@@ -23,9 +22,9 @@ pub(crate) fn shell(host: &Host, script: &str) -> Command {
 }
 
 /// Starts a host with a CIB manager, which is the primary: Debian's, or the one in `manager`. Calls `prepare` before the daemons
-/// start. Returns `None` if this machine cannot run such a host.
+/// start. Returns `None` without the rights or the packages for such a host.
 pub(crate) fn cluster(prepare: fn(&Host) -> io::Result<()>, manager: Option<&Path>) -> Option<Host> {
-    let host = pacemaker::boot(&[]).inspect_err(|error| skipped(&error.to_string())).ok()?;
+    let host = pacemaker::host("libcib", &[MANAGER, COROSYNC], &[])?;
     prepare(&host).expect("the host is prepared");
     if let Some(manager) = manager {
         pacemaker::replace(&host, MANAGER, manager).expect("another manager");

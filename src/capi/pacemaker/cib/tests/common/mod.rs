@@ -4,7 +4,7 @@
 #[allow(dead_code)]
 pub(crate) mod cluster;
 
-pub(crate) use testkit::library::{Folder, skipped};
+pub(crate) use testkit::library::Folder;
 
 /// Builds Systole's library. Returns a folder with it under the name that programs load.
 pub(crate) fn systole_library() -> Folder {

@@ -1,22 +1,18 @@
 //! Shared parts of the tests.
 
 use std::{path::Path, process::Command};
-use testkit::library::{Folder, build_library, skipped};
+use testkit::{
+    library::{Folder, build_library},
+    needs::has_namespaces_and,
+};
 
 const REFERENCE: &str = "/usr/lib/x86_64-linux-gnu/libcrmservice.so.28";
 
 /// Returns Systole's library, or `None` with a message if the tests cannot run on this host.
 pub(crate) fn library(needed: &[&str]) -> Option<Folder> {
     let all = [REFERENCE, "/usr/lib/ocf/resource.d", "/etc/init.d"];
-    if let Some(missing) = all.iter().chain(needed).find(|path| !Path::new(path).exists()) {
-        skipped(&format!("{missing} is missing: apt-get install pacemaker pacemaker-cli-utils pacemaker-dev"));
-        return None;
-    }
-    if !nix::unistd::geteuid().is_root() {
-        skipped("needs root");
-        return None;
-    }
-    Some(build_library("crmservice", 28))
+    let can_run = has_namespaces_and(&[&all, needed].concat(), "pacemaker pacemaker-cli-utils pacemaker-dev");
+    can_run.then(|| build_library("crmservice", 28))
 }
 
 /// Runs a script in its own namespaces, with Debian's library or the libraries of a folder. Returns its output.

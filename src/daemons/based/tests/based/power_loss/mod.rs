@@ -6,14 +6,7 @@ mod trace;
 
 use super::{CIB, START, await_text, host, normalize, put, start_systole};
 use disk::{Content, Disk, FileOperation};
-use std::{
-    collections::BTreeSet,
-    fs,
-    path::PathBuf,
-    process::{Command, Stdio},
-    thread,
-    time::Duration,
-};
+use std::{collections::BTreeSet, fs, path::PathBuf, process::Command, thread, time::Duration};
 use testkit::{
     host::Host,
     pacemaker::{Running, shell},
@@ -42,10 +35,11 @@ fn content(host: &Host) -> Content {
     (0..).zip(paths).filter_map(named).collect()
 }
 
-/// Runs a daemon under strace. Returns the original files and its operations, if strace works.
+/// Runs a daemon under strace. Returns the original files and its operations, if it may trace them.
 fn record(host: &Host) -> Option<(Content, Vec<FileOperation>)> {
-    if !Command::new(STRACE).arg("true").stderr(Stdio::null()).status().is_ok_and(|status| status.success()) {
-        testkit::library::skipped("strace does not work");
+    let probe = Command::new(STRACE).arg("true").env("LC_ALL", "C").output().expect("strace runs");
+    if !probe.status.success() && String::from_utf8_lossy(&probe.stderr).contains("Operation not permitted") {
+        testkit::library::skipped("no right to trace processes");
         return None;
     }
     put(host, "cib.xml", START);

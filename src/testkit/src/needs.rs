@@ -1,0 +1,39 @@
+//! What tests need of this machine. Only missing rights and missing packages are reasons to skip a test. With both, a set-up that
+//! does not work fails the test.
+
+use crate::library::skipped;
+use std::{path::Path, process::Command};
+
+/// The programs that set up namespaces, and their packages.
+const PROGRAMS: [(&str, &str); 3] = [("unshare", "util-linux"), ("nsenter", "util-linux"), ("ip", "iproute2")];
+
+/// Returns why this process may not create namespaces, or `None` if it may.
+#[must_use]
+pub fn missing_for_namespaces() -> Option<String> {
+    if !nix::unistd::geteuid().is_root() {
+        return Some("needs root".to_owned());
+    }
+    let is_missing = |program: &str| Command::new(program).arg("-V").output().is_err();
+    if let Some((program, package)) = PROGRAMS.into_iter().find(|(program, _)| is_missing(program)) {
+        return Some(format!("{program} is missing: apt-get install {package}"));
+    }
+    let mut probe = Command::new("unshare");
+    probe.args(["--net", "--mount", "--pid", "--ipc", "--uts", "--fork", "--mount-proc", "true"]).env("LC_ALL", "C");
+    let errors = String::from_utf8_lossy(&probe.output().ok()?.stderr).trim().to_owned();
+    // Root in a container may lack the rights.
+    ["Operation not permitted", "Permission denied"].iter().any(|refusal| errors.contains(refusal)).then_some(errors)
+}
+
+/// Returns whether a test can create namespaces and has these files. Otherwise reports it as skipped. `packages` are those
+/// with the files.
+#[must_use]
+pub fn has_namespaces_and(files: &[&str], packages: &str) -> bool {
+    has_files(files, packages) && missing_for_namespaces().inspect(|reason| skipped(reason)).is_none()
+}
+
+/// Returns whether these files exist. Otherwise reports the test as skipped. `packages` are those with the files.
+#[must_use]
+pub fn has_files(files: &[&str], packages: &str) -> bool {
+    let missing = files.iter().find(|file| !Path::new(file).exists());
+    missing.inspect(|file| skipped(&format!("{file} is missing: apt-get install {packages}"))).is_none()
+}
