@@ -42,7 +42,8 @@ impl Drill {
         Drill { watch, folder: folder.to_owned() }
     }
 
-    /// Boots the hosts with their first CIB. Pacemaker starts when the ring is complete, or it would fence late members.
+    /// Boots the hosts with their first CIB. Members start pacemaker when the ring is complete and the remote node listens.
+    /// Otherwise, it would fence late hosts.
     pub(super) fn start(&mut self, configuration: &Configuration) -> Result<()> {
         let remote_address = lan::address(index_of(Host::REMOTE), 0).to_string();
         let cib = configuration.cib(Site { remote_address: &remote_address, device_parameters: &[] });
@@ -54,9 +55,12 @@ impl Drill {
         }
         configuration.hosts().iter().try_for_each(|host| hosts.start_corosync(*host)).map_err(describe_error)?;
         hosts.await_ring().map_err(describe_error)?;
-        for host in configuration.hosts() {
+        for host in configuration.hosts().iter().rev() {
             self.watch.hosts.start_pacemaker(*host).map_err(describe_error)?;
             self.watch.set_state(*host, State::Running);
+            if *host == Host::REMOTE {
+                self.retry(Drill::check_remote)?;
+            }
         }
         Ok(())
     }
@@ -255,6 +259,13 @@ impl Drill {
         })
     }
 
+    /// Checks that the remote node listens, if it has power. Its daemon first computes a prime, which can take a minute.
+    fn check_remote(&mut self) -> Result<Attempt> {
+        let is_ready = !self.watch.state(Host::REMOTE).has_power()
+            || self.watch.query(Host::REMOTE, "ss --listening --tcp --numeric | grep :3121")?.is_some();
+        Ok(if is_ready { Ok(()) } else { unrest("the remote node does not listen".to_owned()) })
+    }
+
     /// Checks that all commands have ended.
     fn check_commands(&self) -> Attempt {
         self.watch.running_command().map_or(Ok(()), |text| unrest(format!("{text} does not end")))
@@ -272,7 +283,7 @@ impl Drill {
 
     /// Returns the DC if it is idle, all other members with power follow it, and no daemon is frozen.
     fn find_idle_dc(&mut self) -> Result<Attempt<Host>> {
-        if let Err(flaw) = self.check_hosts() {
+        if let Err(flaw) = self.check_hosts().and(self.check_remote()?) {
             return Ok(Err(flaw));
         }
         let mut idle = Vec::new();
