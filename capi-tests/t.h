@@ -26,10 +26,8 @@
 #include <time.h>
 #include <unistd.h>
 
-/* Maximum run time of a program in seconds. */
-#ifndef T_SECONDS
-#define T_SECONDS 20
-#endif
+/* Maximum run time of a program in seconds. It is generous, because ten programs run at once. */
+#define T_SECONDS 90
 
 #define T_UNUSED __attribute__((unused))
 

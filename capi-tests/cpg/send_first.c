@@ -3,7 +3,6 @@
  * needs most of its time to send, so that large and small messages are sent by different ones.
  * T_VARIANTS large small
  */
-#define T_SECONDS 28
 #include "common.h"
 
 static char state[1000000];

@@ -19,7 +19,10 @@ use std::{
 };
 
 /// Time limit of one program, in seconds. Its own alarm (t.h) comes first.
-const PROGRAM_SECONDS: u32 = 30;
+const PROGRAM_SECONDS: u32 = 100;
+
+/// The status of a program that its alarm has ended.
+const ALARM: &str = "signal 14";
 
 /// A source that contains this word gets a new daemon, which no other program uses.
 const FRESH: &str = "T_FRESH";
@@ -266,7 +269,13 @@ fn run_program(service: &Service, combination: &Combination, program: &Program) 
     let command: Vec<&OsStr> =
         [binary.as_os_str()].into_iter().chain(program.argument.as_deref().map(OsStr::new)).collect();
     let outcome = service.host().run(combination.libraries.as_deref(), PROGRAM_SECONDS, &command);
-    outcome.map_err(|error| error.to_string())
+    match outcome.map_err(|error| error.to_string())? {
+        // a part of the output is no result, even if all combinations print the same part
+        Outcome { status, stdout, .. } if status == ALARM => {
+            Err(format!("it did not end in time; its last line: {}", stdout.lines().last().unwrap_or_default()))
+        }
+        outcome => Ok(outcome),
+    }
 }
 
 /// Starts a corosync and runs each of Debian's tools against it. Adds their outcomes to `results`, without what differs
