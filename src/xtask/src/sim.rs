@@ -1,5 +1,5 @@
-//! `make sim`: runs the simulations, optimised and with all checks: corosync alone, whole clusters, pacemaker on a model of
-//! corosync, and fencers alone.
+//! `make sim`: runs the simulations, optimised and with all checks: corosync alone, whole clusters, administered ones, pacemaker
+//! on a model of corosync, and fencers alone.
 
 use crate::{Result, run};
 use clap::Args;
@@ -37,7 +37,7 @@ pub(crate) fn sim(seeds: &Seeds) -> Result<()> {
     }
     let arguments: &[&str] = if seeds.trace { &["trace", &from] } else { &["seeds", &from, &count] };
     let corosync = if seeds.pacemaker { Ok(()) } else { run("testkit", "sim", arguments) };
-    let kinds: [&[&str]; 3] = [&[], &["model"], &["fencing"]];
+    let kinds: [&[&str]; 4] = [&[], &["administration"], &["model"], &["fencing"]];
     let others = kinds.map(|kind| run("pacemaker-sim", "pacemaker-sim", &[kind, arguments].concat()));
     others.into_iter().fold(corosync, Result::and)
 }

@@ -2,60 +2,74 @@
 
 use crate::{
     Cluster,
-    events::{AgentAction, Event, Input, Process},
+    events::{AgentAction, Event, Input, Process, ResourceAction},
     mutation::Mutation,
     part::Part,
 };
 use core_agents::{Invocation, ProcessExit, ocf};
 use core_executor::{OperationId, Work};
-use core_fencer::{Agent, AgentExit, RunId};
-use std::time::Duration;
+use core_fencer::{Agent, RunId};
+use core_messages::attributes::{Change, Task, update};
+use scenario::{Action, Misbehaviour, Resource, Role, SLOW_ACTION};
+use std::{collections::BTreeMap, time::Duration};
 
 /// What fence agents print about themselves.
 const METADATA: &str = "<resource-agent name='fence_sim'><parameters><parameter name='port'/></parameters><actions>\
                         <action name='on'/><action name='off'/><action name='reboot'/><action name='monitor'/></actions></resource-agent>";
 /// What resource agents print about themselves.
-pub(crate) const RESOURCE_METADATA: &str = "<resource-agent name='Sim'><version>1.1</version><parameters/><actions>\
-                                            <action name='start' timeout='20s'/></actions></resource-agent>";
+pub(crate) const RESOURCE_METADATA: &str = "<resource-agent name='Sim'><version>1.1</version><parameters>\
+                                            <parameter name='generation'/><parameter name='note' reloadable='1'/></parameters>\
+                                            <actions><action name='reload-agent' timeout='20s'/></actions></resource-agent>";
+/// The duration of an action that hangs.
+const FOR_EVER: Duration = Duration::from_secs(86_400);
+
+/// What is wrong with agents.
+#[derive(Default)]
+pub(crate) struct AgentFaults {
+    /// What the next call of an action does.
+    pub(crate) misbehaviours: BTreeMap<(Resource, Action), Misbehaviour>,
+    /// Whether no fence device can turn a node off.
+    pub(crate) is_switch_broken: bool,
+}
+
+/// Returns the end of a process by SIGKILL.
+fn killed() -> ProcessExit {
+    ProcessExit { signal: Some((9, "Killed".to_owned())), ..ProcessExit::default() }
+}
+
+/// Returns the value of the last of the pairs that has one of these names.
+fn last_value<'a>(pairs: &'a [(String, String)], names: &[&str]) -> &'a str {
+    pairs.iter().rfind(|(name, _)| names.contains(&name.as_str())).map_or("", |(_, value)| value)
+}
 
 impl Cluster {
     /// Records a running agent of the daemon `part`, and schedules its end after `duration`.
     fn start_process(&mut self, node: usize, part: Part, work: AgentAction, record: Option<Work>, duration: Duration) {
         self.last_process += 1;
-        let (life, since) = (self.nodes[node].life(part), self.queue.now);
-        let process = Process { number: self.last_process, life, since, work, record };
-        self.processes.insert((node, process.number), process.clone());
-        self.queue.add(duration, Event::End(node, self.nodes[node].boots, process));
+        let process = Process { life: self.nodes[node].life(part), since: self.queue.now, work, record };
+        self.processes.insert((node, self.last_process), process);
+        self.queue.add(duration, Event::End(node, self.last_process));
     }
 
-    /// Starts a simulated resource agent, which acts when it ends. Starts and stops take up to 1.5 s, others up to 50
-    /// ms.
-    pub(crate) fn start_agent(
-        &mut self,
-        node: usize,
-        operation: OperationId,
-        invocation: &Invocation,
-        record: Option<Work>,
-    ) {
-        let variable = |wanted: &str| {
-            let found = invocation.environment.iter().find(|(name, _)| name == wanted);
-            found.map(|(_, value)| value.clone()).unwrap_or_default()
+    /// Starts a simulated resource agent, which acts when it ends. Monitors take up to 50 ms, other actions up to 1.5 s.
+    pub(crate) fn start_agent(&mut self, node: usize, operation: OperationId, call: &Invocation, record: Option<Work>) {
+        let resource = Resource::named(last_value(&call.environment, &["OCF_RESOURCE_INSTANCE"])).expect("a resource");
+        let interval = last_value(&call.environment, &["OCF_RESKEY_CRM_meta_interval"]).parse().unwrap_or(0);
+        let action = call.arguments.first().and_then(|name| Action::named(name));
+        let misbehaviour = action.and_then(|action| self.agent_faults.misbehaviours.remove(&(resource, action)));
+        let duration = match (misbehaviour, action) {
+            (Some(Misbehaviour::Hangs), _) => FOR_EVER,
+            (Some(Misbehaviour::IsSlow), _) => SLOW_ACTION,
+            (_, None | Some(Action::Monitor)) => self.random_delay((5, 50)),
+            _ => self.random_delay((20, 1500)),
         };
-        let resource = variable("OCF_RESOURCE_INSTANCE");
-        let is_recurring = !matches!(variable("OCF_RESKEY_CRM_meta_interval").as_str(), "" | "0");
-        let action = invocation.arguments.first().cloned().unwrap_or_default();
-        let duration = match action.as_str() {
-            "start" | "stop" => (20, 1500),
-            _ => (5, 50),
-        };
-        let duration = self.random_delay(duration);
-        self.start_process(
-            node,
-            Part::Executor,
-            AgentAction::Resource(operation, resource, action, is_recurring),
-            record,
-            duration,
-        );
+        if let (Some(how @ (Misbehaviour::Fails | Misbehaviour::Hangs)), Some(action)) = (misbehaviour, action) {
+            self.trace(&format!("{}: {action:?} of {resource:?} {how:?}", self.nodes[node].name));
+            self.judge.record_failed_action(node, resource, action);
+        }
+        let fails = misbehaviour == Some(Misbehaviour::Fails);
+        let work = ResourceAction { resource, action, interval: Duration::from_millis(interval), fails };
+        self.start_process(node, Part::Executor, AgentAction::Resource(operation, work), record, duration);
     }
 
     /// Kills an operation's resource agent before it has an effect, and reports signal 9 to the executor. Does nothing
@@ -65,24 +79,18 @@ impl Cluster {
         let is_meant = |process: &Process| {
             process.life == life && matches!(&process.work, AgentAction::Resource(own, ..) if *own == operation)
         };
-        let killed = self.processes.iter().find(|((owner, _), process)| *owner == node && is_meant(process));
-        if let Some(key) = killed.map(|(key, _)| *key) {
+        let found = self.processes.iter().find(|((owner, _), process)| *owner == node && is_meant(process));
+        if let Some(key) = found.map(|(key, _)| *key) {
             self.processes.remove(&key);
-            let exit = ProcessExit { signal: Some((9, "Killed".to_owned())), ..ProcessExit::default() };
-            self.drive_executor(node, |executor, now| executor.ended(operation, exit, now));
+            self.dispatch_input(node, Part::Executor, Input::AgentExit(operation, killed()));
         }
     }
 
     /// Starts a simulated fence agent, which acts when it ends. Metadata takes up to 50 ms, other actions up to 3 s.
     pub(crate) fn start_fence_agent(&mut self, node: usize, run: RunId, agent: &Agent) {
-        let parameter = |wanted: &str| {
-            let found = agent.parameters.iter().find(|(name, _)| name == wanted);
-            found.map(|(_, value)| value.clone())
-        };
-        let action = parameter("action").unwrap_or_default();
-        let duration = if action == "metadata" { (1, 50) } else { (20, 3000) };
-        let duration = self.random_delay(duration);
-        self.start_process(node, Part::Fencer, AgentAction::Fence(run, action, parameter("port")), None, duration);
+        let is_metadata = last_value(&agent.parameters, &["action"]) == "metadata";
+        let duration = self.random_delay(if is_metadata { (1, 50) } else { (20, 3000) });
+        self.start_process(node, Part::Fencer, AgentAction::Fence(run, agent.parameters.clone()), None, duration);
     }
 
     /// Kills a fence agent before it has an effect, and reports signal 9 to the fencer.
@@ -92,79 +100,84 @@ impl Cluster {
             process.life == life && matches!(&process.work, AgentAction::Fence(own, ..) if *own == run)
         };
         self.processes.retain(|(owner, _), process| *owner != node || !is_meant(process));
-        let exit = ProcessExit { signal: Some((9, "Killed".to_owned())), ..ProcessExit::default() };
-        self.drive_fencer(node, |fencer, now| fencer.handle_agent_exit(run, AgentExit { pid: 1, exit: Ok(exit) }, now));
+        self.dispatch_input(node, Part::Fencer, Input::FenceAgentExit(run, killed()));
     }
 
     /// Applies an agent's action and reports its exit to the daemon that started it. Does nothing if the agent was
     /// killed. If that daemon has died, the agent still has its effect.
-    pub(crate) fn end_process(&mut self, node: usize, process: Process) {
-        // a new executor may have inherited it
-        let Some(process) = self.processes.remove(&(node, process.number)) else { return };
-        match process.work {
-            AgentAction::Resource(_, resource, action, _) if self.nodes[node].life(Part::Executor) != process.life => {
-                self.apply_resource_action(node, &resource, &action);
-            }
-            AgentAction::Resource(operation, resource, action, is_recurring) => {
-                let code = self.apply_resource_action(node, &resource, &action);
-                if is_recurring {
-                    let (name, run) = (&self.nodes[node].name, (node, process.life, operation));
-                    self.judge.record_monitor_result(name, &resource, run, code != ocf::OK);
+    pub(crate) fn end_process(&mut self, node: usize, number: u64) {
+        let Some(process) = self.processes.remove(&(node, number)) else { return };
+        let exit =
+            |code, stdout: &str| ProcessExit { code: Some(code), stdout: stdout.to_owned(), ..ProcessExit::default() };
+        let (part, input) = match process.work {
+            AgentAction::Resource(operation, work) => {
+                let code = self.apply_resource_action(node, work);
+                if !work.interval.is_zero() && self.nodes[node].life(Part::Executor) == process.life {
+                    let run = (node, process.life, operation);
+                    self.judge.record_monitor_result(&self.nodes[node].name, work, run, code != ocf::OK);
                 }
-                let exit = ProcessExit { code: Some(code), ..ProcessExit::default() };
-                self.drive_executor(node, |executor, now| executor.ended(operation, exit, now));
+                (Part::Executor, Input::AgentExit(operation, exit(code, "")))
             }
-            AgentAction::Fence(run, action, target) => {
-                let stdout = if action == "metadata" { METADATA.to_owned() } else { String::new() };
-                let code = self.apply_fence_action(node, &action, target.as_deref(), process.since);
-                if self.nodes[node].life(Part::Fencer) == process.life && self.nodes[node].fencer.is_some() {
-                    let exit = ProcessExit { code: Some(code), stdout, ..ProcessExit::default() };
-                    self.drive_fencer(node, |fencer, now| {
-                        fencer.handle_agent_exit(run, AgentExit { pid: 1, exit: Ok(exit) }, now);
-                    });
-                }
+            AgentAction::Fence(run, parameters) => {
+                let code = self.apply_fence_action(node, &parameters, process.since);
+                let stdout = if last_value(&parameters, &["action"]) == "metadata" { METADATA } else { "" };
+                (Part::Fencer, Input::FenceAgentExit(run, exit(code, stdout)))
             }
+        };
+        if self.nodes[node].life(part) == process.life {
+            self.dispatch_input(node, part, input);
         }
     }
 
-    /// Starts, stops or monitors a resource on a node, and reports a change to the judge. Returns the OCF exit code,
-    /// which is success except for the monitor of a stopped resource.
-    fn apply_resource_action(&mut self, node: usize, resource: &str, action: &str) -> i32 {
-        let lies = self.has_mutation(Mutation::LyingAgent);
-        let resources = &mut self.nodes[node].resources;
-        let is_change = match action {
-            "start" => resources.insert(resource.to_owned()),
-            "stop" if !lies => resources.remove(resource),
-            _ => false,
-        };
-        let code = match action {
-            "monitor" if !resources.contains(resource) => ocf::NOT_RUNNING,
-            _ => ocf::OK,
-        };
-        if is_change {
-            self.trace(&format!("{}: {action} of {resource}", self.nodes[node].name));
-            self.judge.check_resource_change(&self.nodes, node, resource, action == "start");
+    /// Carries out the action of a resource agent, and returns its exit code.
+    fn apply_resource_action(&mut self, node: usize, work: ResourceAction) -> i32 {
+        let lies = work.action == Some(Action::Stop) && self.has_mutation(Mutation::LyingAgent);
+        let Some(action) = work.action.filter(|_| !lies) else { return ocf::OK };
+        let before = self.nodes[node].resources.get(&work.resource).copied().unwrap_or_default();
+        let (role, code) = action.apply(before, work.fails);
+        if role != before {
+            self.set_role(node, work.resource, role);
+            self.judge.check_resource_change(&self.nodes, node, work.resource, role);
+        }
+        let is_probe = action == Action::Monitor && work.interval.is_zero();
+        if work.resource == Resource::Store && !is_probe {
+            let (name, value) =
+                (Some("master-store".to_owned()), role.promotion_score().map(|score| score.to_string()));
+            self.send_attribute_request(
+                node,
+                &update(&[Change { task: Some(Task::Update), name, value, ..Change::default() }]),
+            );
         }
         code
     }
 
-    /// Applies the action of a fence agent that began on `node` at `since`: `off` and `reboot` cut the target's power.
-    /// Returns the exit code: 1 for an unknown action or for fencing an unknown target, else 0.
-    fn apply_fence_action(&mut self, node: usize, action: &str, target: Option<&str>, since: Duration) -> i32 {
-        let target = target.and_then(|name| self.nodes.iter().position(|node| node.name == name));
-        match (action, target) {
-            ("off" | "reboot", Some(target)) => {
-                let text = format!("{} fences {} ({action})", self.nodes[node].name, self.nodes[target].name);
-                self.trace(&text);
-                self.judge.check_fencing(&self.nodes, node, target, since);
-                if self.has_mutation(Mutation::LyingDevice) {
-                    return 0;
+    /// Changes the state of a resource on a node.
+    pub(crate) fn set_role(&mut self, node: usize, resource: Resource, role: Role) {
+        self.trace(&format!("{}: {resource:?} is {role:?}", self.nodes[node].name));
+        match role {
+            Role::Stopped => self.nodes[node].resources.remove(&resource),
+            _ => self.nodes[node].resources.insert(resource, role),
+        };
+    }
+
+    /// Carries out the action of a fence agent that began on `node` at `since`, and returns its exit code. A fenced node
+    /// boots after some seconds.
+    fn apply_fence_action(&mut self, node: usize, parameters: &[(String, String)], since: Duration) -> i32 {
+        let [action, kind] = ["action", "kind"].map(|name| last_value(parameters, &[name]));
+        let port = last_value(parameters, &["port", "plug"]);
+        match (action, kind) {
+            ("off" | "reboot", _) if kind == "broken" || self.agent_faults.is_switch_broken => 1,
+            ("off" | "reboot", _) => {
+                self.trace(&format!("{} fences {port} ({kind} {action})", self.nodes[node].name));
+                let Some(target) = self.judge.check_fencing(&self.nodes, node, port, since) else { return 1 };
+                if kind != "storage" && !self.has_mutation(Mutation::LyingDevice) {
+                    self.reboot(target);
                 }
-                self.cut_power(target);
-                if action == "reboot" {
-                    let delay = self.random_delay((3000, 15000));
-                    self.queue.add(delay, Event::Boot(target));
-                }
+                0
+            }
+            ("on", "storage") => {
+                self.trace(&format!("{} unfences {port}", self.nodes[node].name));
+                self.judge.record_unfencing(port);
                 0
             }
             ("metadata" | "monitor" | "status" | "on", _) => 0,

@@ -1,9 +1,10 @@
 //! The cluster: hands events to the daemons, and their messages to corosync.
 
 use crate::{
+    agents::AgentFaults,
     corosync::{Corosync, Deliveries, Delivery, Engines, Message, Model, Network},
     events::{Event, Events, Input, Process},
-    judge::{Judge, Rule},
+    judge::{Flaw, Judge, Rule},
     mutation::Mutation,
     node::Node,
     part::Part,
@@ -11,15 +12,12 @@ use crate::{
 use core_controller::Now;
 use core_peers::{Host, election::Clocks};
 use core_types::LogLine;
-use core_xml::{Document, Limits};
+use core_xml::Document;
 use std::{collections::BTreeMap, rc::Rc, time::Duration};
 use testkit::random::Random;
 
 /// Seconds since 1970 at the start of a run.
-pub(crate) const EPOCH: u64 = 1_800_000_000;
-/// Time until corosync notices that a node is lost, and time until one can join.
-const LOSS: (u64, u64) = (1000, 2500);
-const JOIN: (u64, u64) = (100, 500);
+const EPOCH: u64 = 1_800_000_000;
 
 /// Everything in a run.
 pub(crate) struct Cluster {
@@ -32,6 +30,9 @@ pub(crate) struct Cluster {
     /// Processes of agents that run, by node and number.
     pub(crate) processes: BTreeMap<(usize, u64), Process>,
     pub(crate) last_process: u64,
+    pub(crate) agent_faults: AgentFaults,
+    /// What waits for the end of a split on the connections to the remote node.
+    pub(crate) held_segments: Vec<Event>,
     /// Number of faults that may still be aimed at a protocol step.
     pub(crate) targeted_faults_left: usize,
     pub(crate) is_traced: bool,
@@ -41,30 +42,30 @@ pub(crate) struct Cluster {
 }
 
 impl Cluster {
-    /// Creates a cluster of nodes without power, each with the initial CIB on its disk. `is_traced` prints all events.
+    /// Creates a cluster of nodes without power. A remote node comes last. `is_traced` prints all events.
     pub(crate) fn new(
         seed: u64,
-        nodes: usize,
+        nodes: Vec<Node>,
         corosync: Corosync,
         mutation: Option<Mutation>,
         is_traced: bool,
     ) -> Cluster {
-        let names: Vec<String> = (1..=nodes).map(|number| format!("n{number}")).collect();
-        let text = include_str!("cib.xml").replace("NODES", &names.join(" "));
-        let cib = Document::parse(&text, Limits::default()).expect("valid XML");
+        let members = nodes.iter().filter(|node| !node.is_remote()).count();
         Cluster {
             queue: Events::default(),
             random: Random::new(seed),
             corosync,
             network: match corosync {
-                Corosync::Real => Box::new(Engines::new(seed, nodes)),
-                Corosync::Model => Box::new(Model::new(nodes)),
+                Corosync::Real => Box::new(Engines::new(seed, members)),
+                Corosync::Model => Box::new(Model::new(members)),
             },
             mutation,
-            nodes: (0..nodes).map(|index| Node::new(index, cib.clone())).collect(),
+            nodes,
             judge: Judge::default(),
             processes: BTreeMap::new(),
             last_process: 0,
+            agent_faults: AgentFaults::default(),
+            held_segments: Vec::new(),
             targeted_faults_left: 0,
             is_traced,
             digest: 0,
@@ -94,9 +95,19 @@ impl Cluster {
         }
     }
 
-    /// Returns the virtual wall clock in seconds since 1970.
-    pub(crate) fn epoch(&self) -> u64 {
-        EPOCH + self.queue.now.as_secs()
+    /// Returns the nodes except for a remote one.
+    pub(crate) fn members(&self) -> &[Node] {
+        &self.nodes[..self.nodes.partition_point(|node| !node.is_remote())]
+    }
+
+    /// Returns a node's time of day since 1970.
+    pub(crate) fn time_of_day(&self, node: usize) -> Duration {
+        Duration::from_secs(EPOCH.saturating_add_signed(self.nodes[node].clock_offset)) + self.queue.now
+    }
+
+    /// Returns a node's time of day in seconds since 1970.
+    pub(crate) fn epoch(&self, node: usize) -> i64 {
+        self.time_of_day(node).as_secs().cast_signed()
     }
 
     /// Returns the election clocks of a daemon that began at `started`. Its CPU time is a thousandth of its uptime.
@@ -105,8 +116,8 @@ impl Cluster {
     }
 
     /// Returns the election clocks and the wall clock for a controller that began at `started`.
-    pub(crate) fn controller_now(&self, started: Duration) -> Now {
-        Now { clocks: self.clocks(started), epoch: self.epoch().cast_signed() }
+    pub(crate) fn controller_now(&self, node: usize, started: Duration) -> Now {
+        Now { clocks: self.clocks(started), epoch: self.epoch(node) }
     }
 
     /// Returns the node id and name of the node with this index.
@@ -114,8 +125,8 @@ impl Cluster {
         Host { node: self.nodes[node].id, name: self.nodes[node].name.clone() }
     }
 
-    /// Runs corosync and all events up to the virtual time `until`. Stops early at the first violation of a rule.
-    pub(crate) fn run_until(&mut self, until: Duration) {
+    /// Runs corosync and all events up to the virtual time `until`. Fails at the first violation of a rule.
+    pub(crate) fn run_until(&mut self, until: Duration) -> Result<(), Flaw> {
         while self.judge.violation().is_none() {
             if let Some((now, deliveries)) = self.network.advance(self.queue.next_time(until)) {
                 self.queue.now = now;
@@ -128,9 +139,10 @@ impl Cluster {
             } else if let Some(event) = self.queue.next(until) {
                 self.handle_event(event);
             } else {
-                return;
+                break;
             }
         }
+        self.judge.violation().cloned().map_or(Ok(()), Err)
     }
 
     /// Carries out an event, unless it is for an earlier life of its daemon or an earlier boot of its node. All but
@@ -140,36 +152,19 @@ impl Cluster {
             self.judge.record_disturbance(self.queue.now);
         }
         match event {
-            Event::Input(node, part, life, input) => {
-                if self.nodes[node].is_running(part) && self.nodes[node].life(part) == life {
-                    self.dispatch_input(node, part, input);
-                }
-            }
-            Event::Start(node, part, boots) => {
-                let is_same_boot = self.network.is_up(node) && self.nodes[node].boots == boots;
-                if is_same_boot && !self.nodes[node].is_stopped && !self.nodes[node].is_running(part) {
-                    self.start_daemon(node, part);
-                }
-            }
-            Event::End(node, boots, process) => {
-                if self.nodes[node].has_power && self.nodes[node].boots == boots {
-                    self.end_process(node, process);
-                }
-            }
+            Event::Input(node, part, life, _) | Event::Start { node, part, life, .. }
+                if self.nodes[node].life(part) != life => {}
+            Event::Input(node, part, _, input) => self.dispatch_input(node, part, input),
+            Event::Start { node, part, is_respawned, .. } => self.start_daemon(node, part, is_respawned),
+            Event::End(node, number) => self.end_process(node, number),
             Event::Boot(node) => self.boot(node),
-            Event::Resume(node, boots) => {
-                if self.nodes[node].boots == boots && self.nodes[node].has_power {
-                    self.resume_pacemaker(node);
-                }
-            }
+            Event::Resume(node, boots) if self.nodes[node].boots == boots => self.resume_pacemaker(node),
+            Event::Resume(..) => {}
             Event::Rings => {
                 let deliveries = self.network.form_rings();
                 self.queue_deliveries(deliveries);
             }
-            Event::Heal => {
-                self.network.heal();
-                self.schedule_rings_after_join();
-            }
+            Event::Heal => self.heal(),
             Event::Fault => self.next_fault(),
             Event::TargetedFault => self.inject_fault(),
             Event::Change => self.change_attribute(),
@@ -207,81 +202,5 @@ impl Cluster {
     pub(crate) fn send(&mut self, node: usize, message: Message) {
         let deliveries = self.network.send(node, message);
         self.queue_deliveries(deliveries);
-    }
-
-    /// Schedules new rings for the time that nodes need to join. Only the model of corosync acts on the event.
-    pub(crate) fn schedule_rings_after_join(&mut self) {
-        let delay = self.random_delay(JOIN);
-        self.queue.add(delay, Event::Rings);
-    }
-
-    /// Schedules new rings for the time at which corosync notices a lost node. Only the model acts on the event.
-    pub(crate) fn schedule_rings_after_loss(&mut self) {
-        let delay = self.random_delay(LOSS);
-        self.queue.add(delay, Event::Rings);
-    }
-
-    /// Powers a node on, starts its corosync and schedules the start of its daemons. Does nothing if the node has power
-    /// or is permanently broken.
-    pub(crate) fn boot(&mut self, node: usize) {
-        if self.nodes[node].has_power || self.nodes[node].is_broken {
-            return;
-        }
-        let own = &mut self.nodes[node];
-        own.has_power = true;
-        (own.is_stopped, own.is_stopping) = (false, false);
-        own.started.clear();
-        self.trace(&format!("{} boots", self.nodes[node].name));
-        self.network.start(node);
-        self.schedule_rings_after_join();
-        self.schedule_daemon_starts(node);
-    }
-
-    /// Schedules the start of each of a node's daemons within 200 ms, as `pacemakerd` starts them.
-    pub(crate) fn schedule_daemon_starts(&mut self, node: usize) {
-        let boots = self.nodes[node].boots;
-        for part in Part::ALL {
-            let delay = self.random_delay((50, 200));
-            self.queue.add(delay, Event::Start(node, part, boots));
-        }
-    }
-
-    /// Starts pacemaker again on a node where it has stopped. Does nothing on other nodes.
-    fn resume_pacemaker(&mut self, node: usize) {
-        if self.nodes[node].is_stopped {
-            self.trace(&format!("pacemaker starts on {}", self.nodes[node].name));
-            (self.nodes[node].is_stopped, self.nodes[node].is_stopping) = (false, false);
-            self.nodes[node].started.clear();
-            self.judge.record_restart(node);
-            self.schedule_daemon_starts(node);
-        }
-    }
-
-    /// Ends a node's daemons, agents, resources and corosync at once. Does nothing if the node has no power.
-    pub(crate) fn cut_power(&mut self, node: usize) {
-        if !self.nodes[node].has_power {
-            return;
-        }
-        self.trace(&format!("{} loses its power", self.nodes[node].name));
-        Part::ALL.into_iter().for_each(|part| self.nodes[node].end(part));
-        let own = &mut self.nodes[node];
-        own.has_power = false;
-        own.boots += 1;
-        own.resources.clear();
-        own.expected.record_node_left();
-        self.processes.retain(|(owner, _), _| *owner != node);
-        self.network.stop(node);
-        self.judge.record_power_loss(node);
-        self.schedule_rings_after_loss();
-    }
-
-    /// Kills corosync. Pacemaker's daemons end, but resources still run.
-    pub(crate) fn kill_corosync(&mut self, node: usize) {
-        self.trace(&format!("corosync dies on {}", self.nodes[node].name));
-        self.nodes[node].expected.record_node_left();
-        Part::ALL.into_iter().for_each(|part| self.nodes[node].end(part));
-        self.network.stop(node);
-        self.judge.record_corosync_loss(node);
-        self.schedule_rings_after_loss();
     }
 }

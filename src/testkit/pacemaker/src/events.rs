@@ -1,12 +1,14 @@
 //! What happens in a cluster.
 
 use crate::{corosync::Delivery, part::Part, queue::Queue};
+use core_agents::ProcessExit;
 use core_controller::Agent;
 use core_executor::{OperationId, Work};
 use core_fencer::RunId;
 use core_messages::fencer::Call;
 use core_pcmk_ipc::{ClientId, Flags};
 use core_xml::Document;
+use scenario::{Action, Resource};
 use std::{rc::Rc, time::Duration};
 
 /// The events to come. A channel leads from a daemon or corosync (`None`) to a daemon on the same node.
@@ -17,10 +19,10 @@ pub(crate) type Events = Queue<Event, (usize, Option<Part>, Part)>;
 pub(crate) enum Event {
     /// A daemon receives something. It counts only in this life of the daemon.
     Input(usize, Part, u64, Input),
-    /// `pacemakerd` starts a daemon, in this life of the node.
-    Start(usize, Part, u64),
-    /// A process of an agent ends, in this life of the node.
-    End(usize, u64, Process),
+    /// The process of a daemon begins to work.
+    Start { node: usize, part: Part, life: u64, is_respawned: bool },
+    /// The process of an agent with this number ends.
+    End(usize, u64),
     /// A node gets power, if it has none.
     Boot(usize),
     /// Pacemaker is started again on a node where it was stopped.
@@ -56,25 +58,67 @@ pub(crate) enum Input {
     AskFencer(OperationId, Rc<Call>, u32),
     /// An agent's metadata.
     Metadata(Agent),
+    /// A request for a transition: its reference, its number and the CIB.
+    Plan(String, u32, Rc<Document>),
     /// A transition graph.
     Planned(String, Rc<Document>),
     /// The daemon is to end.
     Stop,
+    /// Its connection to this daemon is lost.
+    Lost(Part),
+    /// Corosync has ended.
+    CorosyncLost,
+    /// A resource agent has ended.
+    AgentExit(OperationId, ProcessExit),
+    /// A fence agent has ended.
+    FenceAgentExit(RunId, ProcessExit),
+    /// One of the launcher's daemons has ended.
+    Exited(Part, core_launcher::ProcessExit),
+    /// The launcher's check of this life of a daemon has had its time.
+    Unanswered(Part, u64),
+    /// A controller connects to the remote node's executor.
+    Connect(ClientId),
+    /// A controller closes that connection.
+    Disconnect(ClientId),
+    /// Something on a controller's connection to the remote node.
+    Remote(ClientId, Segment),
+}
+
+/// What a controller receives on its connection to the remote node.
+#[derive(Clone, Debug)]
+pub(crate) enum Segment {
+    /// The reply to the request with this id.
+    Reply(i32, Rc<Document>),
+    /// A notification.
+    Event(Rc<Document>),
+    /// The connection is closed or refused.
+    Closed,
+    /// The time to connect is up.
+    Timeout,
+}
+
+/// A call of a resource agent.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ResourceAction {
+    pub(crate) resource: Resource,
+    /// `None` for an action without an effect.
+    pub(crate) action: Option<Action>,
+    pub(crate) interval: Duration,
+    pub(crate) fails: bool,
 }
 
 /// What a process does.
 #[derive(Clone, Debug)]
 pub(crate) enum AgentAction {
-    /// An action on a resource, for an operation. The flag says whether it repeats.
-    Resource(OperationId, String, String, bool),
-    /// An action of a fence agent, with its target.
-    Fence(RunId, String, Option<String>),
+    /// An action on a resource, for an operation.
+    Resource(OperationId, ResourceAction),
+    /// An action of a fence agent, with its parameters.
+    Fence(RunId, Vec<(String, String)>),
 }
 
 /// A process of an agent. It runs on if its daemon dies.
 #[derive(Clone, Debug)]
 pub(crate) struct Process {
-    pub(crate) number: u64,
     /// Life of the daemon that has started it.
     pub(crate) life: u64,
     /// When it was started.

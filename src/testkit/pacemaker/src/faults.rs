@@ -1,12 +1,8 @@
 //! Faults, chosen by the seed.
 
-use crate::{
-    Cluster, Corosync,
-    events::{Event, Input},
-    mutation::Mutation,
-    part::Part,
-};
+use crate::{Cluster, Corosync, events::Event, part::Part};
 use core_types::Nanos;
+use scenario::{Resource, Role};
 use std::time::Duration;
 use testkit::sim::faults::Fault;
 
@@ -16,30 +12,6 @@ const INTERVAL: (u64, u64) = (100, 20_000);
 const OUTAGE: (u64, u64) = (50, 20_000);
 
 impl Cluster {
-    /// Kills a daemon, if it runs, and schedules its restart. If it is the controller of a node that is stopping,
-    /// pacemaker stops there instead.
-    pub(crate) fn kill_daemon(&mut self, node: usize, part: Part) {
-        if !self.nodes[node].is_running(part) {
-            return;
-        }
-        self.trace(&format!("{part:?} dies on {}", self.nodes[node].name));
-        self.end_daemon(node, part);
-        if self.nodes[node].is_stopping && part == Part::Controller {
-            self.stop_pacemaker(node);
-        } else {
-            self.respawn(node, part);
-        }
-    }
-
-    /// Schedules a daemon's restart within 60 ms, as `pacemakerd` does, unless the injected bug prevents it.
-    pub(crate) fn respawn(&mut self, node: usize, part: Part) {
-        if self.has_mutation(Mutation::NoRestart) {
-            return;
-        }
-        let delay = self.random_delay((5, 60));
-        self.queue.add(delay, Event::Start(node, part, self.nodes[node].boots));
-    }
-
     /// Injects a fault, and schedules the next one.
     pub(crate) fn next_fault(&mut self) {
         self.inject_fault();
@@ -66,8 +38,8 @@ impl Cluster {
         let fault = if self.judge.only_daemons { 0 } else { self.random.below(kinds) };
         match fault {
             0..=3 => {
-                let index = usize::try_from(self.random.below(Part::ALL.len() as u64)).expect("few daemons");
-                self.kill_daemon(node, Part::ALL[index]);
+                let part = self.random.choose(&Part::CHILDREN);
+                self.kill_daemon(node, part);
             }
             4 => {
                 self.cut_power(node);
@@ -75,22 +47,17 @@ impl Cluster {
                 self.queue.add(delay, Event::Boot(node));
             }
             5 | 6 => {
-                self.trace(&format!("{} is cut off", self.nodes[node].name));
-                self.network.cut(node, node + 1);
-                self.schedule_rings_after_loss();
+                self.cut_off(node);
                 let delay = self.random_delay(OUTAGE);
                 self.queue.add(delay, Event::Heal);
             }
             7 => {
-                let resource = self.nodes[node].resources.pop_first().unwrap_or_default();
-                self.trace(&format!("{resource} dies on {}", self.nodes[node].name));
+                if let Some(resource) = self.nodes[node].resources.keys().next().copied() {
+                    self.set_role(node, resource, Role::Stopped);
+                }
             }
-            8 if self.nodes[node].controller.is_some() && !self.nodes[node].is_stopping => {
-                self.nodes[node].is_stopping = true;
-                self.trace(&format!("a user stops pacemaker on {}", self.nodes[node].name));
-                self.queue_input(None, node, Part::Controller, Duration::ZERO, Input::Stop);
-            }
-            9 if self.network.is_up(node) => self.kill_corosync(node),
+            8 => self.request_stop(node),
+            9 => self.kill_corosync(node),
             10 => self.inject_temporary_fault(|_| Fault::Conditions),
             11 => self.inject_temporary_fault(|_| Fault::Cut(node, 0)),
             12 => self.inject_temporary_fault(|end| Fault::Pause(node, end)),
@@ -109,11 +76,14 @@ impl Cluster {
 
     /// Permanently cuts the power of the node that runs the resource `address`. Panics if no node does.
     pub(crate) fn power_off_address_node(&mut self) {
-        let node = self.nodes.iter().position(|node| node.resources.contains("address")).expect("a healthy cluster");
-        self.nodes[node].is_broken = true;
+        let node = self
+            .nodes
+            .iter()
+            .position(|node| node.resources.contains_key(&Resource::Address))
+            .expect("a healthy cluster");
         self.judge.only_daemons = false;
         self.judge.record_disturbance(self.queue.now);
-        self.cut_power(node);
+        self.keep_off(node);
     }
 
     /// Ends the faults and schedules their repair: heals the network, boots nodes without power or corosync, and starts

@@ -1,10 +1,10 @@
 //! Checks what users rely on ([`Rule`]).
 
-use crate::{Cluster, node::Node, part::Part};
+use crate::{Cluster, events::ResourceAction, node::Node, part::Part};
 use core_controller::State;
 use core_executor::OperationId;
-use core_status::{Input, Status};
 use core_xml::{Document, cib_digest};
+use scenario::{Action, Host, Resource, Role, Snapshot, Step};
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
@@ -39,17 +39,24 @@ pub enum Rule {
     Panic,
     /// The same seed gives the same run.
     Determinism,
+    /// A rule for the steps of a scenario.
+    Scenario(scenario::Rule),
 }
+
+/// A rule that does not hold, and what happened instead.
+pub(crate) type Flaw = (Rule, String);
 
 /// The resource of the fence device.
 const DEVICE: &str = "power";
 /// Resources that may run once.
-const SINGLE: [&str; 3] = ["address", "database", "alone"];
+const SINGLE: [Resource; 3] = [Resource::Address, Resource::Database, Resource::Alone];
 
 /// The first violation, and what is needed to recognise one.
 #[derive(Default)]
 pub(crate) struct Judge {
-    violation: Option<(Rule, String)>,
+    violation: Option<Flaw>,
+    /// The judge of resources and of fencing, if the run follows a scenario.
+    pub(crate) scenario: Option<scenario::Judge>,
     /// Nodes on which pacemaker has ended as a user wanted, and when.
     stopped: BTreeMap<usize, Duration>,
     /// When a DC last requested the fencing of each node.
@@ -77,7 +84,7 @@ const CALLS_MAX: usize = 1000;
 
 impl Judge {
     /// Returns the first violated rule with its description, if any.
-    pub(crate) fn violation(&self) -> Option<&(Rule, String)> {
+    pub(crate) fn violation(&self) -> Option<&Flaw> {
         self.violation.as_ref()
     }
 
@@ -103,6 +110,7 @@ impl Judge {
 
     /// Records a node's power loss. It may be fenced now, even if it had stopped cleanly.
     pub(crate) fn record_power_loss(&mut self, node: usize) {
+        self.scenario.iter_mut().for_each(|judge| judge.record_power_loss(Host(node)));
         self.stopped.remove(&node);
     }
 
@@ -111,17 +119,70 @@ impl Judge {
         self.stopped.remove(&node);
     }
 
-    /// Checks a resource that has started or stopped, and counts starts. A single-instance resource must not run twice,
-    /// and none may stop in a run in which only daemons die.
-    pub(crate) fn check_resource_change(&mut self, nodes: &[Node], node: usize, resource: &str, is_start: bool) {
-        self.starts += usize::from(is_start);
-        if !is_start && self.only_daemons {
-            self.record_violation(Rule::Daemons, format!("{resource} was stopped on {}", nodes[node].name));
+    /// Passes an event to the judge of the scenario, if there is one, and records the violation that it finds.
+    fn check_scenario<T>(
+        &mut self,
+        check: impl FnOnce(&mut scenario::Judge) -> Result<T, (scenario::Rule, String)>,
+    ) -> Option<T> {
+        check(self.scenario.as_mut()?).map_err(|(rule, text)| self.record_violation(Rule::Scenario(rule), text)).ok()
+    }
+
+    /// Records a step of the scenario.
+    pub(crate) fn record_step(&mut self, step: Step, now: Duration) {
+        self.record_disturbance(now);
+        self.scenario.iter_mut().for_each(|judge| judge.record_step(step));
+    }
+
+    /// Records the boot of a node.
+    pub(crate) fn record_boot(&mut self, node: usize) {
+        self.scenario.iter_mut().for_each(|judge| judge.record_boot(Host(node)));
+    }
+
+    /// Records that an action has begun to fail or to hang.
+    pub(crate) fn record_failed_action(&mut self, node: usize, resource: Resource, action: Action) {
+        self.scenario.iter_mut().for_each(|judge| judge.record_failed_action(Host(node), resource, action));
+    }
+
+    /// Records that a device has unfenced the node at an outlet.
+    pub(crate) fn record_unfencing(&mut self, outlet: &str) {
+        if let (Some(judge), Some(host)) = (&mut self.scenario, Host::at_outlet(outlet)) {
+            judge.record_unfencing(host);
+        }
+    }
+
+    /// Checks that the steps of a scenario allow a node to give itself up in the way `how`.
+    pub(crate) fn check_loss(&mut self, node: usize, how: &str) {
+        self.check_scenario(|judge| judge.check_loss(Host(node), how));
+    }
+
+    /// Checks a fencing whose success was reported to a user.
+    pub(crate) fn check_fence_success(&mut self, target: Host) {
+        self.check_scenario(|judge| judge.check_fence_success(target));
+    }
+
+    /// Begins to watch which monitors run.
+    pub(crate) fn begin_watch(&mut self) {
+        self.scenario.iter_mut().for_each(scenario::Judge::begin_watch);
+    }
+
+    /// Returns why the cluster of a scenario is not calm. `is_complete` demands that everything runs.
+    pub(crate) fn find_calm_flaw(&mut self, snapshot: &Snapshot, is_complete: bool) -> Option<Flaw> {
+        let (rule, text) = self.scenario.as_mut()?.check_calm(snapshot, is_complete).err()?;
+        Some((Rule::Scenario(rule), text))
+    }
+
+    /// Checks a resource that has got a new role, and counts starts. A single-instance resource must not run twice, and
+    /// none may stop in a run in which only daemons die.
+    pub(crate) fn check_resource_change(&mut self, nodes: &[Node], node: usize, resource: Resource, role: Role) {
+        self.starts += usize::from(role == Role::Started);
+        self.check_scenario(|judge| judge.check_role(Host(node), resource, role));
+        if role == Role::Stopped && self.only_daemons {
+            self.record_violation(Rule::Daemons, format!("{resource:?} was stopped on {}", nodes[node].name));
         }
         let hosts: Vec<&str> =
-            nodes.iter().filter(|node| node.resources.contains(resource)).map(|node| node.name.as_str()).collect();
+            nodes.iter().filter(|node| node.resources.contains_key(&resource)).map(|node| node.name.as_str()).collect();
         if SINGLE.contains(&resource) && hosts.len() > 1 {
-            self.record_violation(Rule::Once, format!("{resource} runs on {}", hosts.join(" and ")));
+            self.record_violation(Rule::Once, format!("{resource:?} runs on {}", hosts.join(" and ")));
         }
     }
 
@@ -129,21 +190,23 @@ impl Judge {
     pub(crate) fn record_monitor_result(
         &mut self,
         node: &str,
-        resource: &str,
+        work: ResourceAction,
         run: (usize, u64, OperationId),
         has_failed: bool,
     ) {
-        if !has_failed {
+        if let Some(judge) = &mut self.scenario {
+            judge.record_monitor(Host(run.0), work.resource, work.interval);
+        } else if !has_failed {
             self.failed.remove(&run);
         } else if self.failed.insert(run) {
-            *self.failures.entry((node.to_owned(), resource.to_owned())).or_default() += 1;
+            *self.failures.entry((node.to_owned(), work.resource.id().to_owned())).or_default() += 1;
         }
     }
 
     /// Checks that an increment of a fail count matches a failure that was not counted yet. Skips the fence device,
-    /// which also fails if the fencer dies.
+    /// which also fails if the fencer dies, and scenarios, whose agents fail in many more ways.
     pub(crate) fn check_fail_count_increment(&mut self, node: &str, resource: &str) {
-        if resource == DEVICE {
+        if resource == DEVICE || self.scenario.is_some() {
             return;
         }
         let left = self.failures.entry((node.to_owned(), resource.to_owned())).or_default();
@@ -173,18 +236,23 @@ impl Judge {
     pub(crate) fn check_fencing_request(&mut self, nodes: &[Node], reached: &[usize], target: &str, now: Duration) {
         let Some(index) = nodes.iter().position(|node| node.name == target) else { return };
         self.requested.insert(index, now);
-        let has_quorum = 2 * reached.len() > nodes.len() || nodes.len() == 2;
-        if !has_quorum && !reached.contains(&index) {
+        let members = nodes.iter().filter(|node| !node.is_remote()).count();
+        let has_quorum = 2 * reached.len() > members || members == 2;
+        if !has_quorum && !reached.contains(&index) && index < members {
             self.record_violation(Rule::Fencing, format!("a DC requests the fencing of {target} without quorum"));
         }
     }
 
-    /// Counts a fencing by an agent that began at `since`. Reports a violation if only daemons die in this run, or if
-    /// the target had stopped cleanly before both the agent and the DC's last request. A later stop is allowed, because
-    /// a request cannot be taken back.
-    pub(crate) fn check_fencing(&mut self, nodes: &[Node], by: usize, target: usize, since: Duration) {
-        let since = self.requested.get(&target).map_or(since, |requested| since.min(*requested));
+    /// Counts a fencing by an agent that began at `since`, and returns the node at its `port`. A scenario must have a cause.
+    /// Otherwise, reports a violation if only daemons die in this run, or if the target had stopped cleanly before both
+    /// the agent and the DC's last request. A later stop is allowed, because a request cannot be taken back.
+    pub(crate) fn check_fencing(&mut self, nodes: &[Node], by: usize, port: &str, since: Duration) -> Option<usize> {
         self.fencings += 1;
+        if self.scenario.is_some() {
+            return self.check_scenario(|judge| judge.check_outlet(port)).map(|Host(node)| node);
+        }
+        let target = nodes.iter().position(|node| node.name == port)?;
+        let since = self.requested.get(&target).map_or(since, |requested| since.min(*requested));
         let (by_name, name) = (&nodes[by].name, &nodes[target].name);
         if self.stopped.get(&target).is_some_and(|stopped| *stopped <= since) {
             self.record_violation(Rule::Fencing, format!("{by_name} fenced {name}, which had stopped cleanly"));
@@ -192,15 +260,16 @@ impl Judge {
         if self.only_daemons {
             self.record_violation(Rule::Daemons, format!("{by_name} fenced {name}"));
         }
+        Some(target)
     }
 }
 
 impl Cluster {
     /// Returns the first reason why the cluster has not recovered, or `None` if it has. Checks daemons, DC, resources,
     /// CIB and corosync, in this order.
-    pub(crate) fn find_recovery_flaw(&self) -> Option<(Rule, String)> {
+    pub(crate) fn find_recovery_flaw(&self) -> Option<Flaw> {
         let missing = self.nodes.iter().flat_map(|node| {
-            Part::ALL
+            Part::CHILDREN
                 .into_iter()
                 .filter(|part| !node.is_running(*part))
                 .map(|part| format!("{part:?} of {}", node.name))
@@ -209,18 +278,19 @@ impl Cluster {
         if !missing.is_empty() {
             return Some((Rule::Running, format!("these daemons do not run: {}", missing.join(", "))));
         }
-        let flaw = self.find_dc_flaw().or_else(|| self.find_resource_flaw()).or_else(|| self.find_cib_flaw());
+        let flaw = self.find_dc_flaw().or_else(|| self.find_resource_flaw());
+        let flaw = flaw.or_else(|| self.find_different_cib()).or_else(|| self.find_cib_flaw());
         flaw.or_else(|| Some((Rule::Corosync, self.network.find_recovery_flaw()?)))
     }
 
     /// Returns the first reason why the failover from a node that stays off is incomplete. Checks only DC and
     /// resources.
-    pub(crate) fn find_failover_flaw(&self) -> Option<(Rule, String)> {
+    pub(crate) fn find_failover_flaw(&self) -> Option<Flaw> {
         self.find_dc_flaw().or_else(|| self.find_resource_flaw())
     }
 
     /// Returns a violation unless there is exactly one DC, which is idle, and all other controllers have joined.
-    fn find_dc_flaw(&self) -> Option<(Rule, String)> {
+    pub(crate) fn find_dc_flaw(&self) -> Option<Flaw> {
         let controllers = self.nodes.iter().filter_map(|node| Some((node, &node.controller.as_ref()?.machine)));
         let states: Vec<String> = controllers
             .clone()
@@ -238,25 +308,30 @@ impl Cluster {
     }
 
     /// Returns a violation unless each single-instance resource runs once, and the clone `each` on all working nodes.
-    fn find_resource_flaw(&self) -> Option<(Rule, String)> {
-        let count = |resource: &str| self.nodes.iter().filter(|node| node.resources.contains(resource)).count();
-        let single = SINGLE.into_iter().find(|resource| count(resource) != 1);
-        let working = self.nodes.iter().filter(|node| !node.is_broken).count();
-        let everywhere = (count("each") != working).then_some("each");
+    fn find_resource_flaw(&self) -> Option<Flaw> {
+        let count = |resource| self.nodes.iter().filter(|node| node.resources.contains_key(&resource)).count();
+        let single = SINGLE.into_iter().find(|resource| count(*resource) != 1);
+        let working = self.nodes.iter().filter(|node| !node.is_kept_off).count();
+        let everywhere = (count(Resource::Each) != working).then_some(Resource::Each);
         let resource = single.or(everywhere)?;
-        Some((Rule::Running, format!("{resource} runs on {} of {working} nodes", count(resource))))
+        Some((Rule::Running, format!("{resource:?} runs on {} of {working} nodes", count(resource))))
     }
 
-    /// Returns a violation unless all nodes have the same CIB, and it shows all nodes as members, the resources where
-    /// they run, and the expected attributes.
-    fn find_cib_flaw(&self) -> Option<(Rule, String)> {
-        let cibs: Vec<&Document> =
-            self.nodes.iter().filter_map(|node| Some(node.cib.as_ref()?.manager.cib().document())).collect();
-        let digests: Vec<String> = cibs.iter().map(|cib| cib_digest(cib, cib.root())).collect();
-        if let Some(differing) = digests.iter().position(|digest| *digest != digests[0]) {
-            return Some((Rule::Truth, format!("the CIB of n1 is not that of n{}", differing + 1)));
-        }
-        let cib = cibs.first()?;
+    /// Returns a violation unless all CIB managers have the same CIB.
+    pub(crate) fn find_different_cib(&self) -> Option<Flaw> {
+        let mut digests = self
+            .nodes
+            .iter()
+            .filter_map(|node| node.current_cib().map(|cib| (&node.name, cib_digest(cib, cib.root()))));
+        let (first, digest) = digests.next()?;
+        let (other, _) = digests.find(|(_, other)| *other != digest)?;
+        Some((Rule::Truth, format!("the CIB of {first} is not that of {other}")))
+    }
+
+    /// Returns a violation unless the CIB shows all nodes as members, the resources where they run, and the expected
+    /// attributes.
+    fn find_cib_flaw(&self) -> Option<Flaw> {
+        let cib = self.nodes[0].current_cib()?;
         let states = cib.walk(cib.root()).nodes().filter(|node| cib.name(*node) == Some("node_state"));
         let expected = [("in_ccm", "true"), ("crmd", "online"), ("join", "member"), ("expected", "member")];
         let is_member =
@@ -269,15 +344,16 @@ impl Cluster {
     }
 
     /// Returns a violation if the CIB's resource histories differ from what runs on the nodes. Skips the fence device.
-    fn find_history_flaw(&self, cib: &Document) -> Option<(Rule, String)> {
-        let status = Status::read(Input::new(cib.clone(), self.local_time()));
+    fn find_history_flaw(&self, cib: &Document) -> Option<Flaw> {
+        let status = self.read_status(0, cib.clone());
         let mut recorded = BTreeSet::new();
         for rsc in status.resources().filter(|rsc| status[*rsc].is_primitive()) {
             let id = status.definition(rsc).id.as_str();
             recorded.extend(status[rsc].running_on.iter().map(|node| (status[*node].name.as_str(), id)));
         }
         recorded.retain(|(_, id)| *id != DEVICE);
-        let running = self.nodes.iter().flat_map(|node| node.resources.iter().map(|id| (&*node.name, id.as_str())));
+        let running =
+            self.nodes.iter().flat_map(|node| node.resources.keys().map(|resource| (&*node.name, resource.id())));
         let running: BTreeSet<(&str, &str)> = running.collect();
         (recorded != running).then(|| (Rule::Truth, format!("the CIB has {recorded:?}, not {running:?}")))
     }

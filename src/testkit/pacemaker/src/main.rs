@@ -1,6 +1,6 @@
 //! `make sim`: runs seeds of the simulated pacemaker clusters on all processors.
 
-use pacemaker_sim::{Corosync, fencing, run, run_twice};
+use pacemaker_sim::{Kind, fencing, run, run_twice};
 use std::{
     process::ExitCode,
     sync::{
@@ -19,7 +19,7 @@ const TWICE_INTERVAL: u64 = 20;
 type Counts = ([usize; 2], Duration);
 
 /// A kind of simulation.
-struct Kind {
+struct Simulation {
     name: &'static str,
     /// What is counted.
     counted: [&'static str; 2],
@@ -27,35 +27,42 @@ struct Kind {
     trace: fn(u64) -> Result<String, String>,
 }
 
-const CLUSTERS: Kind = Kind {
+const CLUSTERS: Simulation = Simulation {
     name: "whole clusters",
     counted: ["starts of resources", "fencings"],
-    run: |seed| run_cluster(seed, Corosync::Real),
-    trace: |seed| trace_cluster(seed, Corosync::Real),
+    run: |seed| run_cluster(seed, Kind::Faults),
+    trace: |seed| trace_cluster(seed, Kind::Faults),
 };
 
-const MODELS: Kind = Kind {
+const MODELS: Simulation = Simulation {
     name: "pacemaker on a model of corosync",
-    run: |seed| run_cluster(seed, Corosync::Model),
-    trace: |seed| trace_cluster(seed, Corosync::Model),
+    run: |seed| run_cluster(seed, Kind::Model),
+    trace: |seed| trace_cluster(seed, Kind::Model),
+    ..CLUSTERS
+};
+
+const ADMINISTERED: Simulation = Simulation {
+    name: "administered clusters",
+    run: |seed| run_cluster(seed, Kind::Administration),
+    trace: |seed| trace_cluster(seed, Kind::Administration),
     ..CLUSTERS
 };
 
 /// Runs a seed of a whole cluster, twice for every [`TWICE_INTERVAL`]th seed. Returns the numbers of starts and
 /// fencings and the recovery time, or the violation as text.
-fn run_cluster(seed: u64, corosync: Corosync) -> Result<Counts, String> {
+fn run_cluster(seed: u64, kind: Kind) -> Result<Counts, String> {
     let is_repeated = seed.is_multiple_of(TWICE_INTERVAL);
-    let result = if is_repeated { run_twice(seed, corosync) } else { run(seed, corosync, None, false) };
+    let result = if is_repeated { run_twice(seed, kind) } else { run(seed, kind, None, false) };
     let outcome = result.map_err(|violation| violation.to_string())?;
     Ok(([outcome.starts, outcome.fencings], outcome.recovery))
 }
 
 /// Runs a seed of a whole cluster and prints all events. Returns the outcome or the violation as text.
-fn trace_cluster(seed: u64, corosync: Corosync) -> Result<String, String> {
-    run(seed, corosync, None, true).map(|outcome| format!("{outcome:?}")).map_err(|violation| violation.to_string())
+fn trace_cluster(seed: u64, kind: Kind) -> Result<String, String> {
+    run(seed, kind, None, true).map(|outcome| format!("{outcome:?}")).map_err(|violation| violation.to_string())
 }
 
-const FENCERS: Kind = Kind {
+const FENCERS: Simulation = Simulation {
     name: "fencers",
     counted: ["requests", "fencings"],
     run: |seed| {
@@ -75,6 +82,7 @@ fn main() -> ExitCode {
     let words: Vec<&str> = arguments.iter().map(String::as_str).collect();
     let (kind, words) = match words[..] {
         ["fencing", ref rest @ ..] => (&FENCERS, rest),
+        ["administration", ref rest @ ..] => (&ADMINISTERED, rest),
         ["model", ref rest @ ..] => (&MODELS, rest),
         ref all => (&CLUSTERS, all),
     };
@@ -94,7 +102,7 @@ fn main() -> ExitCode {
             run_seeds(kind, from, count)
         }
         _ => {
-            eprintln!("usage: pacemaker-sim [model | fencing] {{seeds FROM COUNT | trace SEED}}");
+            eprintln!("usage: pacemaker-sim [administration | model | fencing] {{seeds FROM COUNT | trace SEED}}");
             ExitCode::FAILURE
         }
     }
@@ -102,7 +110,7 @@ fn main() -> ExitCode {
 
 /// Runs `count` seeds, beginning with `from`, on all processors. Prints violations, progress and a summary. Fails if
 /// any seed does.
-fn run_seeds(kind: &'static Kind, from: u64, count: u64) -> ExitCode {
+fn run_seeds(kind: &'static Simulation, from: u64, count: u64) -> ExitCode {
     let begin = Instant::now();
     let next = AtomicU64::new(from);
     let workers = std::thread::available_parallelism().map_or(1, usize::from);

@@ -1,89 +1,117 @@
-//! A node: its power, disk, resources and daemons.
+//! A node: its power, clock, disk, resources and daemons.
 
 use crate::{
     clients::Expectation,
     daemons::{Attributes, Cib, Controller, Executor, Fencer},
+    events::Input,
     part::Part,
 };
+use core_launcher::Launcher;
 use core_pcmk_ipc::ClientId;
 use core_xml::Document;
+use scenario::{Resource, Role};
 use std::{
-    collections::{BTreeSet, VecDeque},
+    collections::{BTreeMap, BTreeSet, VecDeque},
     rc::Rc,
     time::Duration,
 };
 
-/// A node.
+/// A member of the cluster, or a remote node.
 pub(crate) struct Node {
     pub(crate) name: String,
+    /// Its id in `corosync.conf`. `None` for a remote node, and for a member that was removed.
+    pub(crate) listed_id: Option<u32>,
+    /// The id under which it runs or ran last.
     pub(crate) id: u32,
     pub(crate) has_power: bool,
-    /// Whether it can no longer boot.
-    pub(crate) is_broken: bool,
+    /// Whether it does not boot.
+    pub(crate) is_kept_off: bool,
+    /// Whether it is cut off from all others.
+    pub(crate) is_cut_off: bool,
     /// Number of its power losses. Events for an earlier boot are dropped.
     pub(crate) boots: u64,
+    /// Seconds by which its time of day is ahead.
+    pub(crate) clock_offset: i64,
     /// The CIB on its disk.
     pub(crate) disk: Document,
     /// Resources that run.
-    pub(crate) resources: BTreeSet<String>,
-    /// Whether pacemaker has ended.
+    pub(crate) resources: BTreeMap<Resource, Role>,
+    /// Whether `pacemakerd` has exited.
     pub(crate) is_stopped: bool,
-    /// Whether a user wants pacemaker to end. `pacemakerd` starts no daemon again.
+    /// Whether a user wants pacemaker to end.
     pub(crate) is_stopping: bool,
+    pub(crate) launcher: Option<Launcher>,
     pub(crate) cib: Option<Cib>,
     pub(crate) fencer: Option<Fencer>,
     pub(crate) executor: Option<Executor>,
     pub(crate) attributes: Option<Attributes>,
+    pub(crate) has_scheduler: bool,
     pub(crate) controller: Option<Controller>,
+    /// Daemons that have a process, even if they still wait for others.
+    pub(crate) spawned: BTreeSet<Part>,
+    /// Daemons that are frozen, with the inputs that wait for them.
+    pub(crate) frozen: BTreeMap<Part, Vec<Input>>,
     /// Messages of the controller for the attribute daemon.
     pub(crate) outbox: VecDeque<Rc<Document>>,
+    /// Whether the fencer has carried out the requests of tools, by call id.
+    pub(crate) fence_results: BTreeMap<i32, bool>,
     /// A counter for each daemon that rises whenever it ends. Inputs for an earlier life are dropped.
-    pub(crate) lives: [u64; 5],
+    lives: [u64; Part::COUNT],
     /// The attribute daemon's backup of the node's values.
     pub(crate) backup: String,
-    /// Daemons that were started since the last boot.
-    pub(crate) started: BTreeSet<Part>,
     /// When each daemon's timer expires.
-    pub(crate) timers: [Option<Duration>; 5],
-    pub(crate) last_client: u64,
+    pub(crate) timers: [Option<Duration>; Part::COUNT],
+    last_client: u64,
     /// The DC whose cluster it has joined last: its node, and its life there.
     pub(crate) leader: Option<(usize, u64)>,
     /// What its attribute may be.
     pub(crate) expected: Expectation,
 }
 
-/// Returns the id of the node with an index.
+/// Returns the id that the simulated corosync uses for the node with an index.
 pub(crate) fn node_id(index: usize) -> u32 {
     u32::try_from(index + 1).expect("few nodes")
 }
 
 impl Node {
-    /// Creates a node without power. Index 0 has the name `n1` and the id 1. `disk` is its stored CIB.
-    pub(crate) fn new(index: usize, disk: Document) -> Node {
+    /// Creates a node without power. A remote node has no id. `disk` is its stored CIB.
+    pub(crate) fn new(name: String, id: Option<u32>, disk: Document) -> Node {
         Node {
-            name: format!("n{}", index + 1),
-            id: node_id(index),
+            name,
+            listed_id: id,
+            id: id.unwrap_or_default(),
             has_power: false,
-            is_broken: false,
+            is_kept_off: false,
+            is_cut_off: false,
             boots: 0,
+            clock_offset: 0,
             disk,
-            resources: BTreeSet::new(),
+            resources: BTreeMap::new(),
             is_stopped: false,
             is_stopping: false,
+            launcher: None,
             cib: None,
             fencer: None,
             executor: None,
             attributes: None,
+            has_scheduler: false,
             controller: None,
+            spawned: BTreeSet::new(),
+            frozen: BTreeMap::new(),
             outbox: VecDeque::new(),
-            lives: [0; 5],
+            fence_results: BTreeMap::new(),
+            lives: [0; Part::COUNT],
             backup: String::new(),
-            started: BTreeSet::new(),
-            timers: [None; 5],
+            timers: [None; Part::COUNT],
             last_client: 0,
             leader: None,
             expected: Expectation::default(),
         }
+    }
+
+    /// Returns whether this is a remote node.
+    pub(crate) fn is_remote(&self) -> bool {
+        self.id == 0
     }
 
     /// Returns a counter that rises whenever the daemon `part` ends. It distinguishes the daemon's processes.
@@ -91,15 +119,28 @@ impl Node {
         self.lives[part as usize]
     }
 
-    /// Returns whether the daemon `part` runs on this node.
+    /// Returns whether the daemon `part` runs on this node. It may be frozen.
     pub(crate) fn is_running(&self, part: Part) -> bool {
         match part {
             Part::Cib => self.cib.is_some(),
             Part::Fencer => self.fencer.is_some(),
             Part::Executor => self.executor.is_some(),
             Part::Attributes => self.attributes.is_some(),
+            Part::Scheduler => self.has_scheduler,
             Part::Controller => self.controller.is_some(),
+            Part::Launcher => self.launcher.is_some(),
+            Part::Tools => self.has_power,
         }
+    }
+
+    /// Returns whether the daemon `part` accepts clients.
+    pub(crate) fn is_serving(&self, part: Part) -> bool {
+        self.is_running(part) && !self.frozen.contains_key(&part)
+    }
+
+    /// Returns the CIB, if the CIB manager would answer a query.
+    pub(crate) fn current_cib(&self) -> Option<&Document> {
+        self.cib.as_ref().filter(|_| self.is_serving(Part::Cib)).map(|cib| cib.manager.cib().document())
     }
 
     /// Removes a daemon's state and timer and increments its life, without notifying other daemons. A CIB manager's CIB
@@ -114,12 +155,17 @@ impl Node {
             Part::Fencer => self.fencer = None,
             Part::Executor => self.executor = None,
             Part::Attributes => self.attributes = None,
+            Part::Scheduler => self.has_scheduler = false,
             Part::Controller => {
                 self.controller = None;
                 self.leader = None;
                 self.outbox.clear();
             }
+            Part::Launcher => self.launcher = None,
+            Part::Tools => self.fence_results.clear(),
         }
+        self.spawned.remove(&part);
+        self.frozen.remove(&part);
         self.lives[part as usize] += 1;
         self.timers[part as usize] = None;
     }

@@ -1,6 +1,15 @@
 //! Runs a seed.
 
-use crate::{Cluster, Corosync, events::Event, judge::Rule, mutation::Mutation};
+use crate::{
+    Cluster, Corosync,
+    administration::{self, Administrator},
+    events::Event,
+    judge::{Flaw, Rule},
+    mutation::Mutation,
+    node::{Node, node_id},
+};
+use core_xml::{Document, Limits};
+use scenario::Scenario;
 use std::{
     fmt,
     panic::{AssertUnwindSafe, catch_unwind},
@@ -57,26 +66,56 @@ impl<R: fmt::Debug> fmt::Display for Violation<R> {
     }
 }
 
-/// Simulates a cluster of 2, 3 or 5 nodes for a seed. `mutation` injects a bug. `is_traced` prints all events.
+/// What happens to a cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    /// 2, 3 or 5 nodes with one fixed configuration have many faults, also in corosync's network.
+    Faults,
+    /// The same on a model of corosync, which delivers messages at once or in the next ring.
+    Model,
+    /// 3 nodes follow the configuration and the steps of a [`Scenario`].
+    Administration,
+}
+
+/// Simulates a cluster for a seed. `mutation` injects a bug. `is_traced` prints all events.
 ///
 /// # Errors
 /// The first violation of a [`Rule`].
-pub fn run(seed: u64, corosync: Corosync, mutation: Option<Mutation>, is_traced: bool) -> Result<Outcome, Violation> {
-    let nodes = [3, 2, 3, 5][usize::try_from(seed % 4).unwrap_or(0)];
-    let mut cluster = Cluster::new(seed, nodes, corosync, mutation, is_traced);
-    let result = catch_unwind(AssertUnwindSafe(|| run_phases(&mut cluster, seed)));
-    let at = cluster.queue.now;
-    let result = result.unwrap_or_else(|_| Err((Rule::Panic, "a daemon panicked".to_owned())));
-    result.map_err(|(rule, text)| Violation { seed, at, rule, text })
+pub fn run(seed: u64, kind: Kind, mutation: Option<Mutation>, is_traced: bool) -> Result<Outcome, Violation> {
+    let scenario = (kind == Kind::Administration).then(|| Scenario::new(seed));
+    let corosync = if kind == Kind::Model { Corosync::Model } else { Corosync::Real };
+    let mut cluster = match &scenario {
+        Some(scenario) => administration::new_cluster(seed, scenario, mutation, is_traced),
+        None => Cluster::new(seed, new_nodes(seed), corosync, mutation, is_traced),
+    };
+    let result = catch_unwind(AssertUnwindSafe(|| match &scenario {
+        Some(scenario) => Administrator::run(&mut cluster, scenario),
+        None => run_phases(&mut cluster, seed),
+    }));
+    match result.unwrap_or_else(|_| Err((Rule::Panic, "a daemon panicked".to_owned()))) {
+        Ok(recovery) => Ok(Outcome {
+            digest: cluster.digest,
+            starts: cluster.judge.starts,
+            fencings: cluster.judge.fencings,
+            recovery,
+        }),
+        Err((rule, text)) => Err(Violation { seed, at: cluster.queue.now, rule, text }),
+    }
+}
+
+/// Returns the nodes for a seed, each with the fixed configuration on its disk.
+fn new_nodes(seed: u64) -> Vec<Node> {
+    let count = [3, 2, 3, 5][usize::try_from(seed % 4).unwrap_or(0)];
+    let names: Vec<String> = (1..=count).map(|number| format!("n{number}")).collect();
+    let text = include_str!("cib.xml").replace("NODES", &names.join(" "));
+    let cib = Document::parse(&text, Limits::default()).expect("valid XML");
+    names.into_iter().enumerate().map(|(index, name)| Node::new(name, Some(node_id(index)), cib.clone())).collect()
 }
 
 /// Boots the cluster, injects faults, and checks that it recovers and stays healthy. Then checks the failover from a
-/// node that stays off. Fails with the first violation.
-fn run_phases(cluster: &mut Cluster, seed: u64) -> Result<Outcome, (Rule, String)> {
-    for node in 0..cluster.nodes.len() {
-        let delay = cluster.random_delay((0, 3000));
-        cluster.queue.add(delay, Event::Boot(node));
-    }
+/// node that stays off. Returns the time for the recovery, or the first violation.
+fn run_phases(cluster: &mut Cluster, seed: u64) -> Result<Duration, Flaw> {
+    cluster.schedule_first_boots();
     await_health(cluster, START, Cluster::find_recovery_flaw)?;
     cluster.judge.only_daemons = seed.is_multiple_of(3);
     cluster.queue.add(Duration::ZERO, Event::Fault);
@@ -87,38 +126,27 @@ fn run_phases(cluster: &mut Cluster, seed: u64) -> Result<Outcome, (Rule, String
     if seed >= FIRST_WITH_CLIENTS || cluster.corosync == Corosync::Real {
         cluster.start_clients();
     }
-    run_until(cluster, cluster.queue.now + FAULTS)?;
+    cluster.run_until(cluster.queue.now + FAULTS)?;
     cluster.queue.retain(|event| !matches!(event, Event::Fault | Event::TargetedFault | Event::Change));
     cluster.repair_faults();
     let begin = cluster.queue.now;
     await_health(cluster, RECOVERY, Cluster::find_recovery_flaw)?;
     let recovery = cluster.queue.now - begin;
-    run_until(cluster, cluster.queue.now + CALM)?;
+    cluster.run_until(cluster.queue.now + CALM)?;
     // a failure that had not been noticed yet may just be repaired
     await_health(cluster, REPAIR, Cluster::find_recovery_flaw)?;
     // failover must not depend on the return of the lost node
     cluster.power_off_address_node();
     await_health(cluster, STABILIZE_TIMEOUT, Cluster::find_failover_flaw)?;
-    let (starts, fencings) = (cluster.judge.starts, cluster.judge.fencings);
-    Ok(Outcome { digest: cluster.digest, starts, fencings, recovery })
-}
-
-/// Runs the cluster up to the virtual time `until`. Fails with the judge's first violation.
-fn run_until(cluster: &mut Cluster, until: Duration) -> Result<(), (Rule, String)> {
-    cluster.run_until(until);
-    cluster.judge.violation().cloned().map_or(Ok(()), Err)
+    Ok(recovery)
 }
 
 /// Runs the cluster until `find_flaw`, called every virtual second, finds nothing. Fails with the flaw after `limit`,
 /// or after [`STABILIZE_TIMEOUT`] without a disturbance.
-fn await_health(
-    cluster: &mut Cluster,
-    limit: Duration,
-    find_flaw: fn(&Cluster) -> Option<(Rule, String)>,
-) -> Result<(), (Rule, String)> {
+fn await_health(cluster: &mut Cluster, limit: Duration, find_flaw: fn(&Cluster) -> Option<Flaw>) -> Result<(), Flaw> {
     let (begin, end) = (cluster.queue.now, cluster.queue.now + limit);
     loop {
-        run_until(cluster, cluster.queue.now + Duration::from_secs(1))?;
+        cluster.run_until(cluster.queue.now + Duration::from_secs(1))?;
         match find_flaw(cluster) {
             None => return Ok(()),
             Some(flaw)
@@ -135,8 +163,8 @@ fn await_health(
 ///
 /// # Errors
 /// The first violation of a [`Rule`].
-pub fn run_twice(seed: u64, corosync: Corosync) -> Result<Outcome, Violation> {
-    let (first, second) = (run(seed, corosync, None, false)?, run(seed, corosync, None, false)?);
+pub fn run_twice(seed: u64, kind: Kind) -> Result<Outcome, Violation> {
+    let (first, second) = (run(seed, kind, None, false)?, run(seed, kind, None, false)?);
     if first == second {
         return Ok(first);
     }

@@ -1,6 +1,6 @@
 //! Runs whole clusters with faults (`make sim` runs many more), and checks that the judge notices bugs.
 
-use pacemaker_sim::{Corosync, FIRST_WITH_CLIENTS, Mutation, Violation, run, run_twice};
+use pacemaker_sim::{FIRST_WITH_CLIENTS, Kind, Mutation, Rule, Violation, run, run_twice};
 use std::{
     sync::atomic::{AtomicUsize, Ordering},
     thread,
@@ -8,6 +8,8 @@ use std::{
 
 /// Number of seeds.
 const SEEDS: u64 = 40;
+/// Number of seeds with an administrator, which take longer.
+const SCENARIOS: u64 = 6;
 /// Number of seeds within which each bug must be noticed, without users and with them.
 const BUG_SEEDS: u64 = 40;
 
@@ -82,20 +84,25 @@ fn run_in_parallel<T: Send>(count: usize, job: impl Fn(usize) -> T + Sync) -> Ve
 
 #[test]
 fn every_guarantee_holds_in_whole_clusters() {
-    assert_guarantees(&FIXED_ON_REAL.into_iter().chain(0..SEEDS).collect::<Vec<u64>>(), Corosync::Real);
+    assert_guarantees(&FIXED_ON_REAL.into_iter().chain(0..SEEDS).collect::<Vec<u64>>(), Kind::Faults);
 }
 
 #[test]
 fn every_guarantee_holds_on_the_model_of_corosync() {
     let seeds = FIXED_ON_MODEL.into_iter().chain(0..SEEDS).chain(FIRST_WITH_CLIENTS..FIRST_WITH_CLIENTS + SEEDS);
-    assert_guarantees(&seeds.collect::<Vec<u64>>(), Corosync::Model);
+    assert_guarantees(&seeds.collect::<Vec<u64>>(), Kind::Model);
+}
+
+#[test]
+fn every_guarantee_holds_with_an_administrator() {
+    assert_guarantees(&(0..SCENARIOS).collect::<Vec<u64>>(), Kind::Administration);
 }
 
 /// Runs seeds. They must violate nothing, and must start resources and fence nodes often enough to prove something.
-fn assert_guarantees(seeds: &[u64], corosync: Corosync) {
+fn assert_guarantees(seeds: &[u64], kind: Kind) {
     let results = run_in_parallel(seeds.len(), |number| match seeds[number] {
-        seed if seed.is_multiple_of(20) => run_twice(seed, corosync),
-        seed => run(seed, corosync, None, false),
+        seed if seed.is_multiple_of(20) => run_twice(seed, kind),
+        seed => run(seed, kind, None, false),
     });
     let violations: Vec<String> =
         results.iter().filter_map(|result| result.as_ref().err().map(Violation::to_string)).collect();
@@ -105,15 +112,39 @@ fn assert_guarantees(seeds: &[u64], corosync: Corosync) {
     assert!(starts > 6 * results.len() && fencings > results.len(), "{starts} starts, {fencings} fencings");
 }
 
+/// Returns the rule that a bug must be seen to violate.
+fn violated_rule(mutation: Mutation) -> Rule {
+    match mutation {
+        Mutation::LyingDevice | Mutation::LyingAgent => Rule::Once,
+        Mutation::AlwaysQuorate => Rule::Fencing,
+        Mutation::MissedValues => Rule::Attributes,
+        Mutation::RepeatedNotifications => Rule::Failures,
+        Mutation::NoRestart => Rule::Running,
+        Mutation::MissedChanges
+        | Mutation::MissedOrders
+        | Mutation::LostAnswers
+        | Mutation::LostResults
+        | Mutation::LostFencing
+        | Mutation::LostNotifications
+        | Mutation::LostMetadata
+        | Mutation::LostPlans => Rule::Leader,
+    }
+}
+
 #[test]
 fn the_judge_notices_bugs() {
     let missed = run_in_parallel(Mutation::ALL.len(), |number| {
         let mutation = Mutation::ALL[number];
-        let is_noticed = (0..BUG_SEEDS)
-            .chain(FIRST_WITH_CLIENTS..FIRST_WITH_CLIENTS + BUG_SEEDS)
-            .any(|seed| run(seed, Corosync::Model, Some(mutation), false).is_err());
-        (!is_noticed).then_some(mutation)
+        let mut others = Vec::new();
+        for seed in (FIRST_WITH_CLIENTS..FIRST_WITH_CLIENTS + BUG_SEEDS).chain(0..BUG_SEEDS) {
+            match run(seed, Kind::Model, Some(mutation), false).map_err(|violation| violation.rule) {
+                Err(rule) if rule == violated_rule(mutation) => return None,
+                Err(rule) if !others.contains(&rule) => others.push(rule),
+                _ => {}
+            }
+        }
+        Some(format!("{mutation:?} violates only {others:?}"))
     });
-    let missed: Vec<Mutation> = missed.into_iter().flatten().collect();
+    let missed: Vec<String> = missed.into_iter().flatten().collect();
     assert!(missed.is_empty(), "{missed:?}");
 }

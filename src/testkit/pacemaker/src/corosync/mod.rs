@@ -13,7 +13,7 @@ use testkit::sim::faults::Fault;
 
 /// The corosync on which pacemaker's daemons run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Corosync {
+pub(crate) enum Corosync {
     /// Systole's: totem, CPG and votequorum, on a network that also loses and delays frames.
     Real,
     /// A model, which is faster. It delivers messages at once or in the next ring.

@@ -9,7 +9,7 @@ use core_messages::cib::{CallOptions, CibError, Command, Kind, Notification};
 use core_pcmk_ipc::ClientId;
 use core_peers::election::Clocks;
 use core_xml::Document;
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, rc::Rc, time::Duration};
 
 /// Why the CIB manager was called.
 enum Purpose {
@@ -88,7 +88,7 @@ impl Cluster {
 
     /// Handles the end of the CIB manager in the attribute daemon: abandons open requests and schedules a reconnect. If
     /// the initial deletion of values was still open, the daemon starts without it.
-    pub(super) fn handle_cib_manager_loss(&mut self, node: usize) {
+    fn handle_cib_manager_loss(&mut self, node: usize) {
         let Some(own) = &mut self.nodes[node].attributes else { return };
         own.cib = None;
         own.must_read |= own.status.take().is_some();
@@ -119,7 +119,7 @@ impl Cluster {
         if own.attributes.as_ref().is_none_or(|own| own.cib.is_some()) {
             return;
         }
-        if own.cib.is_none() {
+        if !own.is_serving(Part::Cib) {
             let delay = self.random_delay((20, 80));
             return self.queue_input(None, node, Part::Attributes, delay, Input::Retry);
         }
@@ -165,6 +165,10 @@ impl Cluster {
         }
         match input {
             Input::Tick(_) => self.drive_attributes(node, Machine::tick),
+            Input::Lost(_) => self.handle_cib_manager_loss(node),
+            Input::Message(Part::Tools, _, message) => {
+                self.drive_attributes(node, |machine, _| drop(machine.handle_request("root", &message)));
+            }
             Input::Retry => self.reconnect_attributes_to_cib(node),
             Input::Outbox if own.machine.is_some() => {
                 while let Some(message) = self.nodes[node].outbox.pop_front() {
@@ -223,7 +227,7 @@ impl Cluster {
     /// Passes a request of the user root to the attribute daemon. Returns false if the daemon is not ready for it.
     pub(crate) fn send_attribute_request(&mut self, node: usize, message: &Document) -> bool {
         let is_ready = self.nodes[node].attributes.as_ref().is_some_and(|own| own.machine.is_some());
-        self.drive_attributes(node, |machine, _| drop(machine.handle_request("root", message)));
+        self.dispatch_input(node, Part::Attributes, Input::Message(Part::Tools, false, Rc::new(message.clone())));
         is_ready
     }
 

@@ -42,29 +42,30 @@ impl Cluster {
             user: "hacluster".to_owned(),
             escapes: Escapes::Legacy,
         };
-        let manager = Manager::new(cib, None, setup, &self.local_time());
+        let manager = Manager::new(cib, None, setup, &self.local_time(node));
         self.nodes[node].cib = Some(Cib { manager, clients: BTreeMap::new() });
     }
 
-    /// Returns the virtual wall clock as a date and time.
-    pub(crate) fn local_time(&self) -> DateTime {
-        DateTime::from_timestamp(self.epoch().cast_signed())
+    /// Returns a node's time of day as a date and time.
+    pub(crate) fn local_time(&self, node: usize) -> DateTime {
+        DateTime::from_timestamp(self.epoch(node))
     }
 
     /// Registers the daemon `part` as a client of the CIB manager and subscribes it to `notifications`. Returns its
     /// client id. Panics if the CIB manager does not run.
-    pub(super) fn connect_to_cib(&mut self, node: usize, part: Part, notifications: &[Notification]) -> ClientId {
+    pub(crate) fn connect_to_cib(&mut self, node: usize, part: Part, notifications: &[Notification]) -> ClientId {
         let id = self.nodes[node].new_client_id();
         let uuid = format!("{node}-{}", id.0);
         let channel = Channel::Local { pid: 100 + part as u32, trusted: true, buffer: usize::MAX };
-        let (text, local) = (self.epoch().to_string(), self.local_time());
+        let (text, local) = (self.epoch(node).to_string(), self.local_time(node));
         let now = Now { seconds: self.queue.now.as_secs(), text: &text, local };
         let cib = self.nodes[node].cib.as_mut().expect("a running manager");
         cib.manager.connect(id, ClientIdentity { uuid, user: "hacluster".to_owned(), writer: true, channel });
         let name = match part {
             Part::Controller => "crmd",
             Part::Attributes => "attrd",
-            _ => "stonith-ng",
+            Part::Fencer => "stonith-ng",
+            _ => "cibadmin",
         };
         let subscription = |kind: &Notification| Subscription { event: Some(kind.name()), enabled: 1 };
         let subscriptions = notifications.iter().map(|kind| subscription(kind).document(cib::CALLBACK));
@@ -77,7 +78,7 @@ impl Cluster {
     }
 
     /// Queues a request of the daemon `part` for the node's CIB manager. `call` is the call id for the reply.
-    pub(super) fn call_cib(&mut self, node: usize, part: Part, client: ClientId, call: i32, command: &Command) {
+    pub(crate) fn call_cib(&mut self, node: usize, part: Part, client: ClientId, call: i32, command: &Command) {
         let is_synchronous = command.options.contains(CallOptions::SYNC_CALL);
         let flags = if is_synchronous { Flags::CLIENT_RESPONSE } else { Flags::empty() };
         let message = Rc::new(command.document(call, &format!("{node}-{}", client.0)));
@@ -113,7 +114,7 @@ impl Cluster {
     /// Calls `act` on the CIB manager, if it runs. Then sends its replies, events and messages, and sets its timer.
     /// Ignores its requests to write the CIB or to exit.
     fn drive_cib(&mut self, node: usize, act: impl FnOnce(&mut Manager, System<'_>)) {
-        let (text, local) = (self.epoch().to_string(), self.local_time());
+        let (text, local) = (self.epoch(node).to_string(), self.local_time(node));
         let now = Now { seconds: self.queue.now.as_secs(), text: &text, local };
         let Some(cib) = &mut self.nodes[node].cib else { return };
         act(&mut cib.manager, System { now, host: &AnySchema });

@@ -1,6 +1,6 @@
 //! The controller, and the scheduler that it asks.
 
-use super::{fencer::process_id, parse_cib_reply};
+use super::{fencer::process_id, parse_cib_reply, remote::Link};
 use crate::{
     Cluster,
     agents::RESOURCE_METADATA,
@@ -16,11 +16,10 @@ use core_messages::{
     cib::{Kind, Notification},
     controller::{Header, TransitionKey, task},
     executor::{Command, Operation, Request as ExecutorRequest, rc_of},
-    exit::FATAL,
     fencer::Request,
 };
 use core_pcmk_ipc::{ClientId, Flags};
-use core_status::{Input as State, Status};
+use core_peers::Host;
 use core_xml::Document;
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -30,6 +29,8 @@ use std::{
 
 /// Time for which a controller that stops waits for the answers to its last requests, as the daemon does.
 const EXIT_TIME: Duration = Duration::from_secs(5);
+/// Time between two attempts to connect to the fencer.
+const RETRY_DELAY: Duration = Duration::from_millis(100);
 /// Probability of a fault soon after a controller's state has changed, and after it has requested fencing, per mille.
 const FAULT_CHANCE_AFTER_STATE_CHANGE: u32 = 60;
 const FAULT_CHANCE_AFTER_FENCING: u32 = 400;
@@ -48,6 +49,8 @@ pub(crate) struct Controller {
     commands: VecDeque<(u32, Command)>,
     running: Option<u32>,
     fencer: Option<ClientId>,
+    /// Its connection to the remote node.
+    pub(super) link: Option<Link>,
     transitions: u32,
     exit: Option<Exit>,
 }
@@ -70,12 +73,11 @@ fn controller_id(node: usize, life: u64) -> String {
 impl Cluster {
     /// Starts a node's controller and connects it to the CIB manager, the executor and, if it runs, the fencer.
     pub(super) fn start_controller(&mut self, node: usize, is_restarted: bool) {
-        let all: Vec<usize> = (0..self.nodes.len()).collect();
         let life = self.nodes[node].life(Part::Controller);
         let settings = Settings {
             id: controller_id(node, life),
             fencer_client: format!("pacemaker-controld.{}", process_id(Part::Controller, life)),
-            nodes: self.hosts(&all),
+            nodes: self.listed_hosts(),
             cluster_name: Some("sim".to_owned()),
             is_restarted,
             cores: 2,
@@ -84,7 +86,7 @@ impl Cluster {
         let cib = self.connect_to_cib(node, Part::Controller, &[Notification::Diff, Notification::Replace]);
         let executor = self.connect_to_executor(node);
         let started = self.queue.now;
-        let machine = Machine::new(self.host(node), settings, self.controller_now(started));
+        let machine = Machine::new(self.host(node), settings, self.controller_now(node, started));
         self.nodes[node].controller = Some(Controller {
             machine,
             started,
@@ -96,6 +98,7 @@ impl Cluster {
             commands: VecDeque::new(),
             running: None,
             fencer: None,
+            link: None,
             transitions: 0,
             exit: None,
         });
@@ -106,23 +109,38 @@ impl Cluster {
         self.connect_controller_to_fencer(node);
     }
 
-    /// Notifies the controller of the end of the fencer.
-    pub(super) fn handle_fencer_loss(&mut self, node: usize) {
-        if self.nodes[node].controller.as_mut().and_then(|own| own.fencer.take()).is_some() {
-            self.drive_controller(node, Machine::fencer_lost);
+    /// Handles the end of the executor, the fencer or the scheduler in the controller.
+    fn handle_lost_daemon(&mut self, node: usize, part: Part) {
+        let Some(own) = &mut self.nodes[node].controller else { return };
+        match part {
+            Part::Executor => {
+                let code = own.machine.lose_executor(true);
+                self.exit_daemon(node, Part::Controller, code);
+            }
+            Part::Fencer => {
+                own.fencer = None;
+                self.drive_controller(node, Machine::fencer_lost);
+                self.connect_controller_to_fencer(node);
+            }
+            _ => self.drive_controller(node, Machine::scheduler_lost),
         }
     }
 
-    /// Connects the controller to the fencer, if both run and are not connected.
-    pub(super) fn connect_controller_to_fencer(&mut self, node: usize) {
-        if self.nodes[node].controller.as_ref().is_none_or(|own| own.fencer.is_some()) {
-            return;
-        }
+    /// Connects the controller to the fencer, or schedules another attempt.
+    fn connect_controller_to_fencer(&mut self, node: usize) {
         let client = self.connect_to_fencer(node, Part::Controller);
-        if let Some(own) = self.nodes[node].controller.as_mut().filter(|_| client.is_some()) {
-            own.fencer = client;
-            self.drive_controller(node, Machine::fencer_connected);
+        let Some(own) = &mut self.nodes[node].controller else { return };
+        own.fencer = client;
+        if client.is_some() {
+            return self.drive_controller(node, Machine::fencer_connected);
         }
+        let life = self.nodes[node].life(Part::Controller);
+        self.queue.add(RETRY_DELAY, Event::Input(node, Part::Controller, life, Input::Retry));
+    }
+
+    /// Returns the nodes in `corosync.conf`.
+    fn listed_hosts(&self) -> Vec<Host> {
+        self.nodes.iter().filter_map(|node| Some(Host { node: node.listed_id?, name: node.name.clone() })).collect()
     }
 
     /// Sends the controller's next queued request to the executor, unless an earlier one still waits for its reply.
@@ -169,8 +187,12 @@ impl Cluster {
             }
             Input::Corosync(Delivery::Quorum(members, is_quorate)) => {
                 let hosts = self.hosts(&members);
-                if let Some(own) = &mut self.nodes[node].controller {
-                    own.reached = members;
+                let Some(own) = &mut self.nodes[node].controller else { return };
+                let has_new = members.iter().any(|member| !own.reached.contains(member));
+                own.reached = members;
+                if has_new {
+                    let listed = self.listed_hosts();
+                    self.drive_controller(node, |machine, now| machine.handle_node_list(&listed, now));
                 }
                 self.drive_controller(node, |machine, now| machine.handle_quorum(&hosts, is_quorate, now));
             }
@@ -195,6 +217,10 @@ impl Cluster {
             Input::Message(Part::Executor, false, message) => {
                 self.drive_controller(node, |machine, now| machine.handle_executor_event(None, &message, now));
             }
+            Input::Message(Part::Tools, _, message) => {
+                let message = Rc::unwrap_or_clone(message);
+                self.drive_controller(node, |machine, now| machine.handle_client("tool", "root", message, now));
+            }
             Input::Message(_, _, message) => {
                 self.drive_controller(node, |machine, now| machine.handle_fencer_message(&message, now));
             }
@@ -206,6 +232,9 @@ impl Cluster {
                 let graph = Rc::unwrap_or_clone(graph);
                 self.drive_controller(node, |machine, now| machine.handle_graph(&reference, graph, "a file", now));
             }
+            Input::Lost(part) => self.handle_lost_daemon(node, part),
+            Input::Retry => self.connect_controller_to_fencer(node),
+            Input::Remote(client, segment) => self.handle_segment(node, client, segment),
             Input::Stop => self.drive_controller(node, Machine::stop),
             _ => {}
         }
@@ -228,9 +257,9 @@ impl Cluster {
 
     /// Calls `act` on the controller, if it runs. Then carries out its actions, sets its timer and ends it if it wants
     /// to exit. A change of its state may schedule a fault.
-    fn drive_controller(&mut self, node: usize, act: impl FnOnce(&mut Machine, Now)) {
+    pub(super) fn drive_controller(&mut self, node: usize, act: impl FnOnce(&mut Machine, Now)) {
         let Some(started) = self.nodes[node].controller.as_ref().map(|own| own.started) else { return };
-        let now = self.controller_now(started);
+        let now = self.controller_now(node, started);
         let Some(own) = &mut self.nodes[node].controller else { return };
         let before = own.machine.state();
         act(&mut own.machine, now);
@@ -252,7 +281,7 @@ impl Cluster {
                 Action::Send(to, message) => {
                     if Header::of(&message).is_some_and(|header| header.task == task::VOTE) {
                         let calls = own.cib_calls.len() + own.commands.len();
-                        self.judge.check_vote(self.nodes.len(), calls, self.queue.now);
+                        self.judge.check_vote(self.members().len(), calls, self.queue.now);
                     }
                     self.multicast(node, Part::Controller, to, message);
                 }
@@ -262,7 +291,9 @@ impl Cluster {
                     own.cib_calls.insert(call, number);
                     self.call_cib(node, Part::Controller, client, call, &command);
                 }
-                Action::Execute(_, number, command) => {
+                Action::Execute(Some(_), number, command) => self.execute_remotely(node, number, &command),
+                Action::Remote(_, action) => self.carry_out_for_remote(node, &action),
+                Action::Execute(None, number, command) => {
                     let is_leader = own.machine.is_leader();
                     self.check_transition_key(node, is_leader, &command);
                     if let Some(own) = &mut self.nodes[node].controller {
@@ -279,25 +310,25 @@ impl Cluster {
                         self.maybe_schedule_targeted_fault(FAULT_CHANCE_AFTER_FENCING);
                     }
                 }
-                Action::Plan(reference, cib) => self.run_scheduler(node, reference, cib),
+                Action::Plan(reference, cib) => {
+                    own.transitions += 1;
+                    let number = own.transitions;
+                    self.call_scheduler(node, reference, number, cib);
+                }
                 Action::SetAttributes(message) => {
                     self.check_fail_count_updates(&message);
                     self.nodes[node].outbox.push_back(Rc::new(message));
                     let delay = self.random_delay((0, 2));
                     self.queue_input(Some(Part::Controller), node, Part::Attributes, delay, Input::Outbox);
                 }
-                Action::Reset(_) => {
-                    self.cut_power(node);
-                    let delay = self.random_delay((3000, 15000));
-                    return self.queue.add(delay, Event::Boot(node));
-                }
+                Action::Reset(_) => return self.reset(node),
                 Action::Leave(code) | Action::Exit(code) => {
                     let (deadline, was_reachable) = (self.queue.now + EXIT_TIME, self.network.is_in_full_ring(node));
                     own.exit.get_or_insert(Exit { code, deadline, was_reachable });
                 }
                 Action::Log(line) => self.log(node, Part::Controller, &line),
-                // no simulated cluster has remote nodes or sbd
-                Action::Respond(..) | Action::Alert(_) | Action::Remote(..) | Action::FindSbd => {}
+                // tools do not wait for answers, and no simulated cluster has alerts or sbd
+                Action::Respond(..) | Action::Alert(_) | Action::FindSbd => {}
             }
         }
     }
@@ -341,19 +372,8 @@ impl Cluster {
         }
     }
 
-    /// Runs the scheduler on `cib`, and queues the transition graph for the controller with a delay of 2 to 40 ms.
-    fn run_scheduler(&mut self, node: usize, reference: String, cib: Document) {
-        let Some(own) = &mut self.nodes[node].controller else { return };
-        let number = own.transitions;
-        own.transitions += 1;
-        let status = Status::read(State::new(cib, self.local_time()));
-        let graph = core_scheduler::schedule(status, core_scheduler::Settings::default()).write_graph(number);
-        let delay = self.random_delay((2, 40));
-        self.queue_input(None, node, Part::Controller, delay, Input::Planned(reference, Rc::new(graph)));
-    }
-
     /// Ends the controller if it has requested its exit. With status 0, it first waits up to [`EXIT_TIME`] for its last
-    /// requests. Status 0 or [`FATAL`] stops pacemaker on the node; any other counts as a crash.
+    /// requests.
     fn finish_controller_exit(&mut self, node: usize) {
         let own = &self.nodes[node];
         let Some((exit, controller)) = own.controller.as_ref().and_then(|own| Some((own.exit?, own))) else { return };
@@ -361,29 +381,9 @@ impl Cluster {
         if code == 0 && self.queue.now < deadline && (!controller.cib_calls.is_empty() || !own.outbox.is_empty()) {
             return self.set_timer(node, Part::Controller, Some(deadline));
         }
-        self.trace(&format!("the controller of {} exits with status {code}", self.nodes[node].name));
-        if code != 0 && code != FATAL {
-            return self.kill_daemon(node, Part::Controller);
-        }
         if code == 0 && was_reachable && self.network.is_in_full_ring(node) {
             self.judge.record_clean_stop(node, self.queue.now);
         }
-        self.stop_pacemaker(node);
-    }
-
-    /// Ends all of pacemaker's daemons on a node, in reverse start order; corosync keeps running. If a user requested
-    /// the stop, schedules a new start within 20 s.
-    pub(crate) fn stop_pacemaker(&mut self, node: usize) {
-        if std::mem::replace(&mut self.nodes[node].is_stopped, true) {
-            return;
-        }
-        if self.nodes[node].is_stopping {
-            let delay = self.random_delay((1000, 20_000));
-            self.queue.add(delay, Event::Resume(node, self.nodes[node].boots));
-        }
-        for part in Part::ALL.into_iter().rev() {
-            self.end_daemon(node, part);
-        }
-        self.nodes[node].expected.record_node_left();
+        self.exit_daemon(node, Part::Controller, code);
     }
 }

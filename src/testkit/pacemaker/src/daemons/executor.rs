@@ -2,7 +2,7 @@
 
 use crate::{
     Cluster,
-    events::{AgentAction, Input},
+    events::{AgentAction, Input, Segment},
     part::Part,
 };
 use core_executor::{
@@ -20,6 +20,8 @@ const PAUSE: Duration = Duration::from_secs(2);
 pub(crate) struct Executor {
     machine: Machine,
     pub(super) controller: Option<ClientId>,
+    /// On the remote node, the connections of controllers.
+    pub(super) links: Vec<ClientId>,
     fencer: Option<ClientId>,
     last_call: i32,
     /// Open requests to the fencer.
@@ -30,14 +32,21 @@ impl Cluster {
     /// Starts a node's executor, without resources and connections. It inherits the agents of earlier ones.
     pub(super) fn start_executor(&mut self, node: usize) {
         let mut machine = Machine::new();
-        let now = Now { monotonic: self.queue.now, epoch: self.epoch().cast_signed() };
+        let now = Now { monotonic: self.queue.now, epoch: self.epoch(node) };
         for (_, process) in self.processes.iter_mut().filter(|((owner, _), _)| *owner == node) {
             if let (AgentAction::Resource(operation, ..), Some(record)) = (&mut process.work, &process.record) {
                 *operation = machine.inherit(record.clone(), now);
                 process.life = self.nodes[node].life(Part::Executor);
             }
         }
-        let executor = Executor { machine, controller: None, fencer: None, last_call: 1, fencings: BTreeMap::new() };
+        let executor = Executor {
+            machine,
+            controller: None,
+            links: Vec::new(),
+            fencer: None,
+            last_call: 1,
+            fencings: BTreeMap::new(),
+        };
         self.nodes[node].executor = Some(executor);
         self.carry_out_for_executor(node);
     }
@@ -45,14 +54,19 @@ impl Cluster {
     /// Registers the controller as a client of the executor. Returns its client id. Panics if no executor runs.
     pub(super) fn connect_to_executor(&mut self, node: usize) -> ClientId {
         let id = self.nodes[node].new_client_id();
+        self.register_at_executor(node, id, false);
+        self.nodes[node].executor.as_mut().expect("a running executor").controller = Some(id);
+        id
+    }
+
+    /// Connects and registers a controller, which runs on another node if `is_remote`.
+    fn register_at_executor(&mut self, node: usize, id: ClientId, is_remote: bool) {
         let identity = ClientIdentity { uuid: format!("{node}-{}", id.0), pid: 1, privileged: true };
-        let hello = executor::registration(Some("crmd"), false);
+        let hello = executor::registration(Some("crmd"), is_remote);
         self.drive_executor(node, |executor, now| {
             executor.connect(id, identity);
             executor.receive(id, 1, &hello, now);
         });
-        self.nodes[node].executor.as_mut().expect("a running executor").controller = Some(id);
-        id
     }
 
     /// Passes a timer, a request or a result from the fencer to the executor, or retries a request to the fencer.
@@ -62,6 +76,15 @@ impl Cluster {
             Input::Request(client, id, _, message) => {
                 self.drive_executor(node, |executor, now| executor.receive(client, id, &message, now));
             }
+            Input::AgentExit(operation, exit) => {
+                self.drive_executor(node, |executor, now| executor.ended(operation, exit, now))
+            }
+            Input::Lost(_) => self.drive_executor(node, Machine::fencer_lost),
+            Input::Connect(client) => {
+                self.nodes[node].executor.iter_mut().for_each(|own| own.links.push(client));
+                self.register_at_executor(node, client, true);
+            }
+            Input::Disconnect(client) => self.drive_executor(node, |executor, now| executor.disconnect(client, now)),
             Input::AskFencer(operation, call, attempts) => {
                 self.send_executor_fence_request(node, operation, call, attempts);
             }
@@ -80,15 +103,16 @@ impl Cluster {
 
     /// Calls `act` on the executor, if it runs. Then carries out its actions and sets its timer.
     pub(crate) fn drive_executor(&mut self, node: usize, act: impl FnOnce(&mut Machine, Now)) {
-        let now = Now { monotonic: self.queue.now, epoch: self.epoch().cast_signed() };
+        let now = Now { monotonic: self.queue.now, epoch: self.epoch(node) };
         let Some(own) = &mut self.nodes[node].executor else { return };
         act(&mut own.machine, now);
         self.carry_out_for_executor(node);
     }
 
-    /// Carries out the executor's actions until none is left, then sets its timer. Only the controller receives replies
+    /// Carries out the executor's actions until none is left, then sets its timer. Only controllers receive replies
     /// and notifications.
     fn carry_out_for_executor(&mut self, node: usize) {
+        let is_remote = self.nodes[node].is_remote();
         loop {
             let Some(own) = &mut self.nodes[node].executor else { return };
             let (actions, controller) = (own.machine.take_actions(), own.controller);
@@ -97,13 +121,22 @@ impl Cluster {
             }
             for action in actions {
                 let answer = match action {
+                    Action::Reply(to, id, message) if is_remote => {
+                        self.send_to_link(to, Segment::Reply(id, Rc::new(message)));
+                        continue;
+                    }
+                    Action::Notify(to, message) if is_remote => {
+                        to.into_iter().for_each(|client| self.send_to_link(client, Segment::Event(message.clone())));
+                        continue;
+                    }
                     Action::Reply(to, _, message) if Some(to) == controller => (true, Rc::new(message)),
                     Action::Notify(to, message) if controller.is_some_and(|known| to.contains(&known)) => {
                         (false, message)
                     }
                     Action::Start(operation, invocation) => {
                         let record = self.nodes[node].executor.as_ref().and_then(|own| own.machine.work(operation));
-                        self.start_agent(node, operation, &invocation, record);
+                        // pacemaker-remoted is the reference's, which does not inherit agents
+                        self.start_agent(node, operation, &invocation, record.filter(|_| !is_remote));
                         self.drive_executor(node, |executor, now| executor.started(operation, 1, now));
                         continue;
                     }

@@ -1,20 +1,14 @@
 //! The fencer.
 
-use crate::{
-    Cluster,
-    cluster::EPOCH,
-    corosync::Delivery,
-    events::{Event, Input},
-    part::Part,
-};
-use core_fencer::{Action, Address, ClientIdentity, Fencer as Machine, Now, Settings};
+use crate::{Cluster, corosync::Delivery, events::Input, part::Part};
+use core_fencer::{Action, Address, AgentExit, ClientIdentity, Fencer as Machine, Now, Settings};
 use core_messages::{
     cib::{self, CallOptions, Command, Notification, Operation},
-    fencer::{self, Call},
+    fencer::{self, Call, FenceResult},
 };
 use core_pcmk_ipc::{ClientId, Flags};
 use core_xml::Document;
-use std::{collections::BTreeMap, rc::Rc, time::Duration};
+use std::{collections::BTreeMap, rc::Rc};
 
 /// The fencer with its clients.
 pub(crate) struct Fencer {
@@ -29,15 +23,13 @@ pub(super) fn process_id(part: Part, life: u64) -> u32 {
 }
 
 impl Cluster {
-    /// Starts a node's fencer, which requests the CIB. The controller, if it runs, connects and sends its queued
-    /// requests.
+    /// Starts a node's fencer, which requests the CIB.
     pub(super) fn start_fencer(&mut self, node: usize) {
         let cib = self.connect_to_cib(node, Part::Fencer, &[Notification::Diff]);
         let settings = Settings { node: self.nodes[node].name.clone(), follows_cib: true, ..Settings::default() };
         let clients = BTreeMap::new();
         self.nodes[node].fencer = Some(Fencer { machine: Machine::new(settings), clients, cib });
         self.read_cib_for_fencer(node);
-        self.connect_controller_to_fencer(node);
     }
 
     /// Queries the local CIB manager for the whole CIB. The reply replaces the fencer's copy.
@@ -49,12 +41,12 @@ impl Cluster {
     }
 
     /// Registers the daemon `part` as a client of the fencer; a controller also subscribes to fencing events. Returns
-    /// the client id, or `None` if the fencer does not run.
-    pub(super) fn connect_to_fencer(&mut self, node: usize, part: Part) -> Option<ClientId> {
-        self.nodes[node].fencer.as_ref()?;
+    /// the client id, or `None` if the fencer does not serve.
+    pub(crate) fn connect_to_fencer(&mut self, node: usize, part: Part) -> Option<ClientId> {
+        self.nodes[node].is_serving(Part::Fencer).then_some(())?;
         let id = self.nodes[node].new_client_id();
         let pid = process_id(part, self.nodes[node].life(part));
-        let name = if part == Part::Controller { "pacemaker-controld" } else { "pacemaker-execd" };
+        let name = part.daemon().map_or("stonith_admin", |daemon| daemon.definition().name);
         let (register, subscribe) =
             (fencer::registration(Some(name)), fencer::subscription(fencer::Event::Fence.name(), true));
         self.drive_fencer(node, |fencer, now| {
@@ -69,7 +61,7 @@ impl Cluster {
     }
 
     /// Queues a request of the daemon `part` for the node's fencer. `number` is the call id for the reply.
-    pub(super) fn call_fencer(&mut self, node: usize, part: Part, client: ClientId, number: i32, call: &Call) {
+    pub(crate) fn call_fencer(&mut self, node: usize, part: Part, client: ClientId, number: i32, call: &Call) {
         let flags = if call.is_synchronous() { Flags::CLIENT_RESPONSE } else { Flags::empty() };
         let message = Rc::new(call.document(&format!("{node}-{}", client.0), number));
         let delay = self.random_delay((0, 1));
@@ -79,7 +71,7 @@ impl Cluster {
     /// Passes a timer, a membership, a peer's message, a client's request or a message of the CIB manager to the
     /// fencer. Skips messages for other nodes.
     pub(super) fn handle_fencer_input(&mut self, node: usize, input: Input) {
-        let local = self.local_time();
+        let local = self.local_time(node);
         match input {
             Input::Tick(_) => self.drive_fencer(node, Machine::tick),
             Input::Corosync(Delivery::Members(members)) => {
@@ -91,6 +83,11 @@ impl Cluster {
                 if message.to.as_ref().is_none_or(|to| *to == self.nodes[node].name) {
                     self.drive_fencer(node, |fencer, now| fencer.receive_from_peer(&from, &message.content, now));
                 }
+            }
+            Input::FenceAgentExit(run, exit) => {
+                self.drive_fencer(node, |fencer, now| {
+                    fencer.handle_agent_exit(run, AgentExit { pid: 1, exit: Ok(exit) }, now)
+                });
             }
             Input::Request(client, id, flags, message) => {
                 let message = Rc::unwrap_or_clone(message);
@@ -111,7 +108,7 @@ impl Cluster {
     /// Calls `act` on the fencer, if it runs. Then carries out its actions and sets its timer.
     pub(crate) fn drive_fencer(&mut self, node: usize, act: impl FnOnce(&mut Machine, Now)) {
         let random = (u128::from(self.random.draw()) << 64) | u128::from(self.random.draw());
-        let now = Now { monotonic: self.queue.now, epoch: Duration::from_secs(EPOCH) + self.queue.now, random };
+        let now = Now { monotonic: self.queue.now, epoch: self.time_of_day(node), random };
         let Some(own) = &mut self.nodes[node].fencer else { return };
         act(&mut own.machine, now);
         let actions = own.machine.take_actions();
@@ -140,16 +137,22 @@ impl Cluster {
                 Action::Run(run, agent) => self.start_fence_agent(node, run, &agent),
                 Action::Kill(run) => self.kill_fence_agent(node, run),
                 Action::RequestCib => self.read_cib_for_fencer(node),
-                Action::Panic => {
-                    self.cut_power(node);
-                    let delay = self.random_delay((3000, 15000));
-                    self.queue.add(delay, Event::Boot(node));
-                }
+                Action::Panic => self.reset(node),
                 Action::Log(line) => self.log(node, Part::Fencer, &line),
             }
         }
         let timer = self.nodes[node].fencer.as_ref().and_then(|fencer| fencer.machine.next_timer());
         self.set_timer(node, Part::Fencer, timer);
+    }
+
+    /// Records the fencer's reply to a tool. Tools ignore everything else.
+    pub(super) fn record_fence_result(&mut self, node: usize, input: &Input) {
+        if let Input::Message(Part::Fencer, true, reply) = input
+            && let Some(call) = fencer::call_in(reply)
+        {
+            let result = FenceResult::find(reply).map(|found| FenceResult::of(reply, found));
+            self.nodes[node].fence_results.insert(call, result.is_some_and(|result| result.is_success()));
+        }
     }
 
     /// Queues a reply or event of the fencer for each of these clients that is still connected.

@@ -5,6 +5,9 @@ mod cib;
 mod controller;
 mod executor;
 mod fencer;
+mod launcher;
+mod remote;
+mod scheduler;
 
 pub(crate) use attributes::Attributes;
 pub(crate) use cib::Cib;
@@ -14,10 +17,14 @@ pub(crate) use fencer::Fencer;
 
 use crate::{
     Cluster,
-    events::{Event, Input},
+    events::{Event, Input, Segment},
     part::Part,
 };
-use core_messages::cib::{CibError, call_of, output_of, rc_of};
+use core_launcher::ProcessExit;
+use core_messages::{
+    cib::{CibError, call_of, output_of, rc_of},
+    exit,
+};
 use core_peers::Host;
 use core_xml::Document;
 use std::time::Duration;
@@ -42,27 +49,30 @@ impl Cluster {
 
     /// Starts a daemon and joins it to its CPG group, if it has one. Schedules another attempt instead if corosync or a
     /// daemon that it needs is not ready.
-    pub(crate) fn start_daemon(&mut self, node: usize, part: Part) {
-        let own = &self.nodes[node];
-        let is_ready = match part {
-            Part::Cib | Part::Executor => true,
-            Part::Fencer | Part::Attributes => own.cib.is_some(),
-            Part::Controller => own.cib.is_some() && own.executor.is_some(),
+    pub(crate) fn start_daemon(&mut self, node: usize, part: Part, is_respawned: bool) {
+        let needed: &[Part] = match part {
+            Part::Fencer | Part::Attributes => &[Part::Cib],
+            Part::Controller => &[Part::Cib, Part::Executor],
+            _ => &[],
         };
-        if !is_ready || !self.network.accepts_members(node) {
-            let delay = self.random_delay(RETRY);
-            return self.queue.add(delay, Event::Start(node, part, self.nodes[node].boots));
+        let needs_corosync = part.has_group() || part == Part::Launcher;
+        if needed.iter().any(|other| !self.nodes[node].is_serving(*other))
+            || (needs_corosync && !self.network.accepts_members(node))
+        {
+            return self.spawn(node, part, RETRY, is_respawned);
         }
-        let is_respawned = !self.nodes[node].started.insert(part);
         self.trace(&format!("{part:?} starts on {}", self.nodes[node].name));
         match part {
             Part::Cib => self.start_cib(node),
             Part::Fencer => self.start_fencer(node),
             Part::Executor => self.start_executor(node),
             Part::Attributes => self.start_attributes(node, is_respawned),
+            Part::Scheduler => self.nodes[node].has_scheduler = true,
             Part::Controller => self.start_controller(node, is_respawned),
+            Part::Launcher => self.start_launcher(node),
+            Part::Tools => {}
         }
-        if part != Part::Executor {
+        if part.has_group() {
             let deliveries = self.network.join(node, part);
             self.queue_deliveries(deliveries);
         }
@@ -71,33 +81,61 @@ impl Cluster {
         }
     }
 
-    /// Ends a daemon, if it runs, and notifies its CPG group and the node's other daemons. The fencer and the
-    /// controller die with the CIB manager; the controller also dies with the executor.
-    pub(crate) fn end_daemon(&mut self, node: usize, part: Part) {
-        if !self.nodes[node].is_running(part) {
+    /// Ends the process of a daemon with SIGKILL, if it has one.
+    pub(crate) fn kill_daemon(&mut self, node: usize, part: Part) {
+        self.end_daemon(node, part, ProcessExit::Signal(9, "Killed".to_owned()));
+    }
+
+    /// Ends the process of a daemon with an exit code.
+    fn exit_daemon(&mut self, node: usize, part: Part, code: u8) {
+        self.end_daemon(node, part, ProcessExit::Code(code.into()));
+    }
+
+    /// Ends the process of a daemon, if it has one. Its CPG group, its clients and the launcher notice that.
+    fn end_daemon(&mut self, node: usize, part: Part, exit: ProcessExit) {
+        if !self.nodes[node].spawned.contains(&part) {
             return;
         }
-        if part == Part::Attributes {
-            let now = self.queue.now;
-            self.nodes[node].expected.record_daemon_death(now);
+        self.trace(&format!("{part:?} ends on {}: {exit:?}", self.nodes[node].name));
+        self.judge.record_disturbance(self.queue.now);
+        let own = &mut self.nodes[node];
+        let (was_running, mut links) = (own.is_running(part), Vec::new());
+        let clients: Vec<Part> = match (part, &own.cib, &own.fencer) {
+            (Part::Cib, Some(cib), _) => cib.clients.values().copied().collect(),
+            (Part::Fencer, _, Some(fencer)) => fencer.clients.values().copied().collect(),
+            (Part::Executor | Part::Scheduler, ..) if was_running => vec![Part::Controller],
+            _ => Vec::new(),
+        };
+        match part {
+            Part::Attributes => own.expected.record_daemon_death(self.queue.now),
+            Part::Executor => links.extend(own.executor.iter().flat_map(|executor| &executor.links).copied()),
+            Part::Controller => self.close_link(node),
+            _ => {}
         }
         self.nodes[node].end(part);
-        let deliveries = self.network.leave(node, part);
-        self.queue_deliveries(deliveries);
+        if was_running && part.has_group() && self.network.is_up(node) {
+            let deliveries = self.network.leave(node, part);
+            self.queue_deliveries(deliveries);
+        }
         self.disconnect(node, part);
-        match part {
-            Part::Cib => {
-                self.handle_cib_manager_loss(node);
-                for lost in [Part::Fencer, Part::Controller] {
-                    self.kill_daemon(node, lost);
-                }
-            }
-            Part::Fencer => {
-                self.drive_executor(node, |executor, now| executor.fencer_lost(now));
-                self.handle_fencer_loss(node);
-            }
-            Part::Executor => self.kill_daemon(node, Part::Controller),
-            Part::Attributes | Part::Controller => {}
+        for client in clients {
+            self.queue_input(Some(part), node, client, Duration::ZERO, Input::Lost(part));
+        }
+        links.into_iter().for_each(|link| self.send_to_link(link, Segment::Closed));
+        self.report_exit(node, part, exit);
+    }
+
+    /// Stops a daemon from handling its inputs, if it runs.
+    pub(crate) fn freeze_daemon(&mut self, node: usize, part: Part) {
+        if self.nodes[node].is_running(part) {
+            self.nodes[node].frozen.entry(part).or_default();
+        }
+    }
+
+    /// Lets the frozen daemons of a node handle the inputs that have waited.
+    pub(crate) fn thaw_daemons(&mut self, node: usize) {
+        while let Some((part, inputs)) = self.nodes[node].frozen.pop_first() {
+            inputs.into_iter().for_each(|input| self.dispatch_input(node, part, input));
         }
     }
 
@@ -122,13 +160,19 @@ impl Cluster {
         if part == Part::Controller {
             let client = own.executor.as_mut().and_then(|executor| executor.controller.take());
             if let Some(client) = client {
-                self.drive_executor(node, |executor, now| executor.disconnect(client, now));
+                self.dispatch_input(node, Part::Executor, Input::Disconnect(client));
             }
         }
     }
 
-    /// Passes an input to the daemon `part`. Drops the tick of a timer that has been replaced.
+    /// Passes an input to the daemon `part`. Drops the tick of a timer that has been replaced. A frozen daemon gets it later.
     pub(crate) fn dispatch_input(&mut self, node: usize, part: Part, input: Input) {
+        if !self.nodes[node].is_running(part) {
+            return;
+        }
+        if let Some(waiting) = self.nodes[node].frozen.get_mut(&part) {
+            return waiting.push(input);
+        }
         if let Input::Tick(at) = input {
             let timer = &mut self.nodes[node].timers[part as usize];
             if *timer != Some(at) {
@@ -136,12 +180,18 @@ impl Cluster {
             }
             *timer = None;
         }
-        match part {
-            Part::Cib => self.handle_cib_input(node, input),
-            Part::Fencer => self.handle_fencer_input(node, input),
-            Part::Executor => self.handle_executor_input(node, input),
-            Part::Attributes => self.handle_attributes_input(node, input),
-            Part::Controller => self.handle_controller_input(node, input),
+        match (part, &input) {
+            (_, Input::CorosyncLost) => self.exit_daemon(node, part, exit::DISCONNECT),
+            (Part::Fencer | Part::Controller, Input::Lost(Part::Cib)) => self.exit_daemon(node, part, exit::ERROR),
+            (Part::Launcher, _) => self.handle_launcher_input(node, input),
+            (Part::Controller, _) => self.handle_controller_input(node, input),
+            (_, Input::Stop) => self.exit_daemon(node, part, exit::OK),
+            (Part::Cib, _) => self.handle_cib_input(node, input),
+            (Part::Fencer, _) => self.handle_fencer_input(node, input),
+            (Part::Executor, _) => self.handle_executor_input(node, input),
+            (Part::Attributes, _) => self.handle_attributes_input(node, input),
+            (Part::Scheduler, _) => self.handle_scheduler_input(node, input),
+            (Part::Tools, _) => self.record_fence_result(node, &input),
         }
     }
 

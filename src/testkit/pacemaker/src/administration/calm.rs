@@ -1,0 +1,71 @@
+//! Whether a cluster is calm.
+
+use crate::{
+    Cluster,
+    judge::{Flaw, Rule},
+    part::Part,
+};
+use core_status::Status;
+use core_xml::Document;
+use scenario::{Host, Resource, Role, Snapshot};
+
+/// Returns the actions of a transition graph that run on a node.
+fn actions_in(graph: &Document) -> Vec<String> {
+    let sets = graph.walk(graph.root()).nodes().filter(|set| graph.name(*set) == Some("action_set"));
+    let actions = sets.flat_map(|set| graph.elements(set)).filter(|action| graph.name(*action) != Some("pseudo_event"));
+    let describe =
+        |action| ["operation_key", "on_node"].map(|name| graph.attribute(action, name).unwrap_or("?")).join(" on ");
+    actions.map(describe).collect()
+}
+
+/// Returns what a cluster's state says about nodes and resources, and what the scheduler would do.
+fn take_snapshot(status: Status) -> Snapshot {
+    let mut snapshot = Snapshot::default();
+    let online = status.nodes().filter(|node| status[*node].online);
+    snapshot.online.extend(online.filter_map(|node| Host::named(&status[node].name)));
+    for rsc in status.resources().filter(|rsc| status[*rsc].is_primitive()) {
+        let Some(resource) = Resource::named(&status.definition(rsc).id) else { continue };
+        let role = if status[rsc].role == core_status::Role::Promoted { Role::Promoted } else { Role::Started };
+        let hosts = status[rsc].running_on.iter().filter_map(|node| Host::named(&status[*node].name));
+        snapshot.roles.extend(hosts.map(|host| ((resource, host), role)));
+    }
+    let mut schedule = core_scheduler::schedule(status, core_scheduler::Settings::default());
+    snapshot.actions = actions_in(&schedule.write_graph(0));
+    snapshot
+}
+
+impl Cluster {
+    /// Starts pacemaker where it has stopped as requested, and reboots members on which it or corosync has ended
+    /// otherwise. Returns why the members are not yet online with an idle DC.
+    pub(super) fn restart_ended_daemons(&mut self) -> Option<Flaw> {
+        for node in 0..self.members().len() {
+            self.resume_pacemaker(node);
+            let own = &self.nodes[node];
+            if own.has_power && (own.is_stopped || !self.network.is_up(node)) {
+                self.judge.check_loss(node, "has ended pacemaker");
+                self.reboot(node);
+            }
+        }
+        let expected = self.nodes.iter().filter(|node| !node.is_kept_off);
+        let mut unready = expected.filter(|node| match node.is_remote() {
+            true => !node.is_serving(Part::Executor),
+            false => node.is_stopping || Part::CHILDREN.into_iter().any(|part| !node.is_serving(part)),
+        });
+        let flaw = unready.next().map(|node| (Rule::Leader, format!("daemons of {} do not serve", node.name)));
+        flaw.or_else(|| self.find_dc_flaw())
+    }
+
+    /// Returns why a cluster that was watched is not calm. `is_complete` demands that everything runs.
+    pub(super) fn find_calm_flaw(&mut self, is_complete: bool) -> Option<Flaw> {
+        if let flaw @ Some(_) = self.find_dc_flaw().or_else(|| self.find_different_cib()) {
+            return flaw;
+        }
+        let dc =
+            self.nodes.iter().position(|node| node.controller.as_ref().is_some_and(|own| own.machine.is_leader()))?;
+        let Some(cib) = self.nodes[dc].current_cib() else {
+            return Some((Rule::Leader, "the DC has no CIB".to_owned()));
+        };
+        let snapshot = take_snapshot(self.read_status(dc, cib.clone()));
+        self.judge.find_calm_flaw(&snapshot, is_complete)
+    }
+}

@@ -1,0 +1,192 @@
+//! Carries out a [`Scenario`]: the same configurations, commands and faults as `make drill`.
+
+mod calm;
+mod tools;
+
+use crate::{
+    Cluster, Corosync,
+    judge::{Flaw, Rule},
+    mutation::Mutation,
+    node::{Node, node_id},
+    part::Part,
+};
+use core_xml::{Document, Limits};
+use scenario::{Daemon, Host, Role, Scenario, Site, Step, WATCH};
+use std::time::Duration;
+use testkit::sim::faults::Fault;
+use tools::Tools;
+
+/// Time between two looks of the administrator at the cluster.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// Time in which a step that waits must end.
+const TIMEOUT: Duration = Duration::from_secs(240);
+/// Time in which corosync has dropped a node without power. The simulated one does not know that its id changes.
+const RING_TIMEOUT: Duration = Duration::from_secs(15);
+/// The CIB of a node with an empty disk.
+const EMPTY_CIB: &str = "<cib crm_feature_set='3.16.1' validate-with='pacemaker-3.9' epoch='0' num_updates='0' admin_epoch='0'>\
+                         <configuration><crm_config/><nodes/><resources/><constraints/></configuration><status/></cib>";
+
+/// Returns the cluster of a scenario, without power.
+pub(crate) fn new_cluster(seed: u64, scenario: &Scenario, mutation: Option<Mutation>, is_traced: bool) -> Cluster {
+    let text = scenario.configuration.cib(Site { remote_address: "192.0.2.1", device_parameters: &[] });
+    let cib = Document::parse(&text, Limits::default()).expect("valid XML");
+    let node =
+        |host: &Host| Node::new(host.name().to_owned(), (*host != Host::REMOTE).then(|| node_id(host.0)), cib.clone());
+    let nodes = scenario.configuration.hosts().iter().map(node).collect();
+    let mut cluster = Cluster::new(seed, nodes, Corosync::Real, mutation, is_traced);
+    cluster.judge.scenario = Some(scenario::Judge::new(&scenario.configuration));
+    cluster.trace(&format!("{:?}", scenario.configuration));
+    cluster
+}
+
+/// Returns the program that a step names. `None` for corosync.
+fn part_of(daemon: Daemon) -> Option<Part> {
+    let index = Daemon::CHILDREN.iter().position(|child| *child == daemon);
+    index.map(|index| Part::CHILDREN[index]).or((daemon == Daemon::Launcher).then_some(Part::Launcher))
+}
+
+/// Whoever takes the steps.
+pub(crate) struct Administrator<'a> {
+    cluster: &'a mut Cluster,
+    tools: Tools,
+    /// The longest time that a step has waited.
+    longest_wait: Duration,
+}
+
+impl Administrator<'_> {
+    /// Boots the cluster and takes all steps. Returns the longest time that one has waited, or the first violation.
+    pub(crate) fn run(cluster: &mut Cluster, scenario: &Scenario) -> Result<Duration, Flaw> {
+        cluster.schedule_first_boots();
+        let mut administrator = Administrator { cluster, tools: Tools::default(), longest_wait: Duration::ZERO };
+        for (pause, step) in &scenario.steps {
+            administrator.wait(*pause)?;
+            administrator.cluster.trace(&format!("STEP {step:?}"));
+            administrator.cluster.judge.record_step(*step, administrator.cluster.queue.now);
+            administrator.take_step(*step)?;
+        }
+        Ok(administrator.longest_wait)
+    }
+
+    /// Lets time pass, in which commands go on.
+    fn wait(&mut self, duration: Duration) -> Result<(), Flaw> {
+        let end = self.cluster.queue.now + duration;
+        while self.cluster.queue.now < end {
+            self.cluster.run_until(end.min(self.cluster.queue.now + POLL_INTERVAL))?;
+            self.tools.continue_commands(self.cluster);
+        }
+        Ok(())
+    }
+
+    /// Waits until all commands have ended and `find_flaw` finds nothing. Fails with the flaw after [`TIMEOUT`].
+    fn wait_until(&mut self, mut find_flaw: impl FnMut(&mut Self) -> Result<Option<Flaw>, Flaw>) -> Result<(), Flaw> {
+        let begin = self.cluster.queue.now;
+        loop {
+            self.wait(POLL_INTERVAL)?;
+            let waited = self.cluster.queue.now - begin;
+            self.longest_wait = self.longest_wait.max(waited);
+            match find_flaw(self)? {
+                None if self.tools.are_done() => return Ok(()),
+                Some(flaw) if waited > TIMEOUT => return Err(flaw),
+                _ => {}
+            }
+        }
+    }
+
+    /// Carries out a step.
+    fn take_step(&mut self, step: Step) -> Result<(), Flaw> {
+        let cluster = &mut *self.cluster;
+        match step {
+            Step::Run(host, command) => self.tools.run(cluster, host.0, command),
+            Step::Misbehave(resource, action, how) => {
+                drop(cluster.agent_faults.misbehaviours.insert((resource, action), how))
+            }
+            Step::Crash(resource) => {
+                if let Some(node) = cluster.nodes.iter().position(|node| node.resources.contains_key(&resource)) {
+                    cluster.set_role(node, resource, Role::Stopped);
+                    cluster.judge.check_resource_change(&cluster.nodes, node, resource, Role::Stopped);
+                }
+            }
+            Step::Kill(Host(node), daemon) => match part_of(daemon) {
+                Some(part) => cluster.kill_daemon(node, part),
+                None => cluster.kill_corosync(node),
+            },
+            Step::Freeze(Host(node), daemon) => match part_of(daemon) {
+                Some(part) => cluster.freeze_daemon(node, part),
+                None => cluster.pause_corosync(node, TIMEOUT),
+            },
+            Step::Thaw(Host(node)) => {
+                cluster.pause_corosync(node, Duration::ZERO);
+                cluster.thaw_daemons(node);
+            }
+            Step::StepClock(Host(node), seconds) => cluster.nodes[node].clock_offset += i64::from(seconds),
+            Step::Stop(Host(node)) => cluster.request_stop(node),
+            Step::Start(Host(node)) => cluster.resume_pacemaker(node),
+            Step::PowerOff(Host(node)) => cluster.keep_off(node),
+            Step::Boot(Host(node)) => {
+                cluster.nodes[node].is_kept_off = false;
+                cluster.boot(node);
+            }
+            Step::Split(Host(node)) => cluster.cut_off(node),
+            Step::Heal => cluster.heal(),
+            Step::BreakSwitch(is_broken) => cluster.agent_faults.is_switch_broken = is_broken,
+            Step::Remove(Host(node)) => return self.remove_member(node),
+            Step::Add(Host(node), id) => return self.add_member(node, id),
+            Step::AwaitCommands => return self.wait_until(|_| Ok(None)),
+            Step::Repair => {
+                cluster.agent_faults.misbehaviours.clear();
+                return self.wait_until(|own| Ok(own.cluster.restart_ended_daemons()));
+            }
+            Step::Check(is_complete) => return self.wait_until(|own| own.watch(is_complete)),
+        }
+        Ok(())
+    }
+
+    /// Watches a cluster whose DC is idle, and returns why it is not calm.
+    fn watch(&mut self, is_complete: bool) -> Result<Option<Flaw>, Flaw> {
+        if let flaw @ Some(_) = self.cluster.find_dc_flaw() {
+            return Ok(flaw);
+        }
+        if !self.tools.are_done() {
+            return Ok(Some((Rule::Leader, "commands do not end".to_owned())));
+        }
+        self.cluster.judge.begin_watch();
+        self.wait(WATCH)?;
+        Ok(self.cluster.find_calm_flaw(is_complete))
+    }
+
+    /// Stops a member, turns it off and makes the cluster forget it.
+    fn remove_member(&mut self, node: usize) -> Result<(), Flaw> {
+        self.cluster.request_stop(node);
+        self.wait_until(|own| {
+            let is_running = own.cluster.nodes[node].is_running(Part::Launcher);
+            Ok(is_running.then(|| (Rule::Leader, "pacemaker does not stop".to_owned())))
+        })?;
+        self.cluster.keep_off(node);
+        self.cluster.nodes[node].listed_id = None;
+        self.wait(RING_TIMEOUT)?;
+        tools::remove_node(self.cluster, usize::from(node == 0), node);
+        Ok(())
+    }
+
+    /// Boots a member with an empty disk under an id.
+    fn add_member(&mut self, node: usize, id: u32) -> Result<(), Flaw> {
+        if id != self.cluster.nodes[node].id {
+            self.wait(RING_TIMEOUT)?;
+        }
+        let own = &mut self.cluster.nodes[node];
+        own.id = id;
+        own.listed_id = Some(id);
+        own.disk = Document::parse(EMPTY_CIB, Limits::default()).expect("valid XML");
+        own.is_kept_off = false;
+        self.cluster.boot(node);
+        Ok(())
+    }
+}
+
+impl Cluster {
+    /// Pauses a node's corosync for a time. Replaces an earlier pause.
+    fn pause_corosync(&mut self, node: usize, duration: Duration) {
+        let end = u64::try_from((self.queue.now + duration).as_nanos()).expect("a short run");
+        self.network.inject_corosync_fault(Fault::Pause(node, end));
+    }
+}

@@ -1,0 +1,314 @@
+//! Pacemaker's command-line tools: the requests that each sends to the daemons of its node.
+
+use crate::{Cluster, events::Input, part::Part};
+use core_messages::{
+    attributes::{self, Failures, Task},
+    cib::{self, CallOptions, Operation},
+    controller::{self, add_data, part, task},
+    fencer::{self, Call, Options},
+};
+use core_status::{NodeId, Status};
+use core_xml::{Document, Limits};
+use scenario::{Command, Host, Resource};
+use std::{collections::BTreeSet, rc::Rc, time::Duration};
+
+/// Time after which a tool gives up waiting.
+const TIMEOUT: Duration = Duration::from_secs(60);
+
+/// What a tool waits for.
+enum Awaited {
+    /// The stop of a resource, which it then starts again.
+    Stop(Resource),
+    /// The fencer's reply to the call with this id. Has the target of a reboot.
+    Fencer(i32, Option<Host>),
+}
+
+/// A command that has not ended.
+struct Running {
+    node: usize,
+    /// The node's boot in which it runs.
+    boots: u64,
+    deadline: Duration,
+    awaited: Awaited,
+}
+
+/// The commands that run, and the saved CIB.
+#[derive(Default)]
+pub(super) struct Tools {
+    running: Vec<Running>,
+    saved: Option<Document>,
+    last_call: i32,
+}
+
+/// Returns the document with a text.
+fn parse(text: &str) -> Document {
+    Document::parse(text, Limits::default()).expect("valid XML")
+}
+
+/// Sends a request to a node's CIB manager, if it serves.
+fn change_cib(cluster: &mut Cluster, node: usize, operation: Operation, section: Option<&str>, data: Option<Document>) {
+    if !cluster.nodes[node].is_serving(Part::Cib) {
+        return;
+    }
+    let options = match section {
+        Some(path) if path.starts_with('/') => CallOptions::XPATH | CallOptions::MULTIPLE,
+        _ => CallOptions::CAN_CREATE,
+    };
+    let (operation, section) = (operation.name().to_owned(), section.map(str::to_owned));
+    let command = cib::Command { operation, section, data, options, ..cib::Command::default() };
+    let client = cluster.connect_to_cib(node, Part::Tools, &[]);
+    cluster.call_cib(node, Part::Tools, client, 2, &command);
+}
+
+/// Merges elements into a section of the CIB.
+fn modify(cluster: &mut Cluster, node: usize, section: &str, elements: &str) {
+    change_cib(
+        cluster,
+        node,
+        Operation::Modify,
+        Some(section),
+        Some(parse(&format!("<{section}>{elements}</{section}>"))),
+    );
+}
+
+/// Deletes the elements of the CIB that an XPath selects.
+fn delete(cluster: &mut Cluster, node: usize, path: &str) {
+    change_cib(cluster, node, Operation::Delete, Some(path), None);
+}
+
+/// Returns a set with one name-value pair.
+fn write_set(element: &str, id: &str, name: &str, value: impl std::fmt::Display) -> String {
+    format!("<{element} id='{id}'><nvpair id='{id}-{name}' name='{name}' value='{value}'/></{element}>")
+}
+
+/// Returns the element of a resource's group or clone with this content, or else the resource's own.
+fn write_top(resource: Resource, content: &str) -> String {
+    let element = match resource {
+        Resource::Address | Resource::Database => "group",
+        Resource::Each | Resource::Store => "clone",
+        Resource::Alone | Resource::Spare => "primitive",
+    };
+    format!("<{element} id='{}'>{content}</{element}>", resource.top_id())
+}
+
+/// Sets a parameter of a resource.
+fn set_parameter(cluster: &mut Cluster, node: usize, resource: Resource, name: &str, value: u32) {
+    let id = resource.id();
+    let set = write_set("instance_attributes", &format!("{id}-instance_attributes"), name, value);
+    let content = if id == resource.top_id() { set } else { format!("<primitive id='{id}'>{set}</primitive>") };
+    modify(cluster, node, "resources", &write_top(resource, &content));
+}
+
+/// Deletes the `target-role` of a resource's group or clone, or its own.
+fn enable(cluster: &mut Cluster, node: usize, resource: Resource) {
+    delete(cluster, node, &format!("//nvpair[@id='{}-meta_attributes-target-role']", resource.top_id()));
+}
+
+/// Adds the constraint of `crm_resource --move` or `--ban`.
+fn locate(cluster: &mut Cluster, node: usize, id: &str, resource: Resource, host: Host, score: &str) {
+    let (resource, host) = (resource.top_id(), host.name());
+    let constraint = format!("<rsc_location id='{id}' rsc='{resource}' role='Started' node='{host}' score='{score}'/>");
+    modify(cluster, node, "constraints", &constraint);
+}
+
+/// Returns a request for the controller of the node `to`, or for all.
+fn controller_request(task: &str, to: Option<&str>) -> Document {
+    let request = controller::Request { task, to: part::CONTROLLER, from: "crm_resource", host: to, reference: task };
+    request.document("create_request")
+}
+
+/// Sends a tool's request to a node's controller.
+fn call_controller(cluster: &mut Cluster, node: usize, message: Document) {
+    let input = Input::Message(Part::Tools, false, Rc::new(message));
+    cluster.queue_input(Some(Part::Tools), node, Part::Controller, Duration::ZERO, input);
+}
+
+/// Has a resource's history on the node `on` deleted. For a node that is offline, only the CIB changes.
+fn delete_history(cluster: &mut Cluster, node: usize, status: &Status, id: &str, on: NodeId) {
+    let target = &status[on];
+    let router = match target.connection.filter(|_| target.online) {
+        Some(connection) => status[connection].running_on.iter().next().map(|router| &status[*router].name),
+        None => Some(&target.name),
+    };
+    let Some(router) = router else { return };
+    let agent = match id {
+        "remote" => "class='ocf' provider='pacemaker' type='remote'",
+        _ if Resource::named(id).is_some() => "class='ocf' provider='drill' type='Mark'",
+        _ => "class='stonith' type='fence_drill'",
+    };
+    let route = if *router == target.name { String::new() } else { format!("router_node='{router}'") };
+    let mode = if target.online { "" } else { "mode='cib'" };
+    let data = parse(&format!(
+        "<rsc_op transition-key='1:0:0:xxxxxxxx-xrsc-opxx-xcrm-resourcexxxx' on_node='{}' {route} {mode}>\
+         <primitive id='{id}' {agent}/><attributes crm_feature_set='3.16.1' CRM_meta_timeout='60000'/></rsc_op>",
+        target.name
+    ));
+    let mut request = controller_request(task::DELETE, Some(router));
+    add_data(&mut request, &data, data.root());
+    call_controller(cluster, node, request);
+}
+
+/// Clears the fail counts of a resource's group or clone, or all. Deletes the histories with failures; with `is_refresh`, also
+/// the others.
+fn clean(cluster: &mut Cluster, node: usize, status: &Status, resource: Option<Resource>, is_refresh: bool) {
+    let failed: BTreeSet<(&str, NodeId)> =
+        status.failures.iter().map(|failure| (status.definition(failure.rsc).id.as_str(), failure.node)).collect();
+    let Some(resource) = resource else {
+        cluster.send_attribute_request(node, &Failures::default().document());
+        if is_refresh {
+            let (mut request, data) = (controller_request(task::REPROBE, None), Document::new("data_for_probe_again"));
+            add_data(&mut request, &data, data.root());
+            return call_controller(cluster, node, request);
+        }
+        return failed.into_iter().for_each(|(id, on)| delete_history(cluster, node, status, id, on));
+    };
+    for id in Resource::ALL.into_iter().filter(|other| other.top_id() == resource.top_id()).map(Resource::id) {
+        for on in status.nodes().filter(|on| status[*on].online) {
+            let (host, is_remote) = (Some(status[on].name.clone()), status.is_remote(on));
+            let failures = Failures { host, resource: Some(id.to_owned()), is_remote, ..Failures::default() };
+            cluster.send_attribute_request(node, &failures.document());
+            if is_refresh || failed.contains(&(id, on)) {
+                delete_history(cluster, node, status, id, on);
+            }
+        }
+    }
+}
+
+/// Runs `crm_node --remove` for the node `removed`.
+pub(super) fn remove_node(cluster: &mut Cluster, node: usize, removed: usize) {
+    let name = cluster.nodes[removed].name.clone();
+    let mut request = controller_request(task::FORGET_NODE, None);
+    request.set_attribute(request.root(), "uname", &name);
+    call_controller(cluster, node, request.clone());
+    if let Some(client) = cluster.connect_to_fencer(node, Part::Tools) {
+        let input = Input::Request(client, 2, core_pcmk_ipc::Flags::empty(), Rc::new(request));
+        cluster.queue_input(Some(Part::Tools), node, Part::Fencer, Duration::ZERO, input);
+    }
+    cluster.send_attribute_request(node, &attributes::command(Task::RemovePeer, Some(&name)));
+    delete(cluster, node, &format!("//nodes/node[@uname='{name}']"));
+    delete(cluster, node, &format!("//node_state[@uname='{name}']"));
+}
+
+/// Returns whether a node's CIB says that a resource's group or clone, or the resource itself, is active.
+fn is_active(cluster: &Cluster, node: usize, resource: Resource) -> bool {
+    let Some(cib) = cluster.nodes[node].current_cib() else { return true };
+    let status = cluster.read_status(node, cib.clone());
+    let is_meant = |id: &str| Resource::named(id).is_some_and(|other| other.top_id() == resource.top_id());
+    status.resources().any(|rsc| is_meant(&status.definition(rsc).id) && !status[rsc].running_on.is_empty())
+}
+
+impl Tools {
+    /// Returns whether all commands have ended.
+    pub(super) fn are_done(&self) -> bool {
+        self.running.is_empty()
+    }
+
+    /// Begins a command on a node. It fails without the node's CIB.
+    pub(super) fn run(&mut self, cluster: &mut Cluster, node: usize, command: Command) {
+        let Some(cib) = cluster.nodes[node].current_cib().cloned() else { return };
+        match command {
+            Command::Move(resource, host) => {
+                delete(cluster, node, &format!("//rsc_location[@id='cli-ban-{}-on-{host:?}']", resource.top_id()));
+                locate(cluster, node, &format!("cli-prefer-{}", resource.top_id()), resource, host, "INFINITY");
+            }
+            Command::Ban(resource, host) => {
+                locate(
+                    cluster,
+                    node,
+                    &format!("cli-ban-{}-on-{host:?}", resource.top_id()),
+                    resource,
+                    host,
+                    "-INFINITY",
+                );
+            }
+            Command::Clear(resource) => {
+                delete(cluster, node, &format!("//rsc_location[@rsc='{}' and @role]", resource.top_id()));
+            }
+            Command::Cleanup(resource) | Command::Refresh(resource) => {
+                let status = cluster.read_status(node, cib);
+                clean(cluster, node, &status, resource, matches!(command, Command::Refresh(_)));
+            }
+            Command::Restart(resource) if is_active(cluster, node, resource) => {
+                let set = write_set(
+                    "meta_attributes",
+                    &format!("{}-meta_attributes", resource.top_id()),
+                    "target-role",
+                    "Stopped",
+                );
+                modify(cluster, node, "resources", &write_top(resource, &set));
+                self.wait_for(cluster, node, Awaited::Stop(resource));
+            }
+            Command::Restart(_) => {}
+            Command::Enable(resource) => enable(cluster, node, resource),
+            Command::Standby(host, is_on) => {
+                let status = cluster.read_status(node, cib);
+                let Some(id) = status.find_node(host.name()).map(|found| &status[found].id) else { return };
+                let set = write_set("instance_attributes", &format!("nodes-{id}"), "standby", is_on);
+                let kind = if host == Host::REMOTE { "type='remote' uname='remote'" } else { "" };
+                modify(cluster, node, "nodes", &format!("<node id='{id}' {kind}>{set}</node>"));
+            }
+            Command::Maintenance(is_on) => {
+                let set = write_set("cluster_property_set", "cib-bootstrap-options", "maintenance-mode", is_on);
+                modify(cluster, node, "crm_config", &set);
+            }
+            Command::SetGeneration(resource, value) => set_parameter(cluster, node, resource, "generation", value),
+            Command::SetNote(resource, value) => set_parameter(cluster, node, resource, "note", value),
+            Command::SaveCib => self.saved = Some(cib),
+            Command::RestoreCib(admin_epoch) => {
+                let Some(mut saved) = self.saved.clone() else { return };
+                saved.set_attribute(saved.root(), "admin_epoch", &admin_epoch.to_string());
+                change_cib(cluster, node, Operation::Replace, None, Some(saved));
+            }
+            Command::Fence(host) => self.fence(cluster, node, host, false),
+            Command::Confirm(host) => self.fence(cluster, node, host, true),
+        }
+    }
+
+    /// Asks a node's fencer to reboot a host, or confirms that the host is off.
+    fn fence(&mut self, cluster: &mut Cluster, node: usize, host: Host, is_confirmed: bool) {
+        let Some(client) = cluster.connect_to_fencer(node, Part::Tools) else { return };
+        let (action, option) = if is_confirmed { ("off", Options::CONFIRMED) } else { ("reboot", Options::ALLOW_SELF) };
+        let request = fencer::Request::Fence {
+            target: host.name().to_owned(),
+            action: action.to_owned(),
+            tolerance: 0,
+            delay: 0,
+        };
+        self.last_call += 1;
+        let call = Call { request, options: Options::SYNCHRONOUS | option, timeout: 120 };
+        cluster.call_fencer(node, Part::Tools, client, self.last_call, &call);
+        self.wait_for(cluster, node, Awaited::Fencer(self.last_call, (!is_confirmed).then_some(host)));
+    }
+
+    /// Records a command that goes on.
+    fn wait_for(&mut self, cluster: &Cluster, node: usize, awaited: Awaited) {
+        self.running.push(Running {
+            node,
+            boots: cluster.nodes[node].boots,
+            deadline: cluster.queue.now + TIMEOUT,
+            awaited,
+        });
+    }
+
+    /// Ends the commands whose result has come, whose time is up, or whose node has lost its power.
+    pub(super) fn continue_commands(&mut self, cluster: &mut Cluster) {
+        self.running.retain(|&Running { node, boots, deadline, ref awaited }| {
+            let is_late = cluster.queue.now >= deadline;
+            match *awaited {
+                _ if cluster.nodes[node].boots != boots => false,
+                Awaited::Stop(resource) if is_late || !is_active(cluster, node, resource) => {
+                    enable(cluster, node, resource);
+                    false
+                }
+                Awaited::Stop(_) => true,
+                Awaited::Fencer(call, target) => {
+                    let result = cluster.nodes[node].fence_results.remove(&call);
+                    if let (Some(true), Some(target)) = (result, target) {
+                        cluster.judge.check_fence_success(target);
+                    }
+                    result.is_none() && !is_late
+                }
+            }
+        });
+    }
+}

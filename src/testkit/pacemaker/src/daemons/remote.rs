@@ -1,0 +1,150 @@
+//! TCP connections between controllers and the executor of the remote node.
+//!
+//! What is sent across a split arrives when it heals. A host without power is silent, and resets the connection once it is back.
+
+use crate::{
+    Cluster,
+    events::{Event, Input, Segment},
+    part::Part,
+};
+use core_controller::{ConnectFailure, RemoteAction};
+use core_messages::executor::{Command, rc_of};
+use core_pcmk_ipc::{ClientId, Flags};
+use core_xml::Document;
+use std::{collections::BTreeMap, rc::Rc, time::Duration};
+
+/// Time for the way between two hosts in milliseconds.
+const WAY: (u64, u64) = (0, 2);
+
+/// A controller's end of a connection.
+pub(crate) struct Link {
+    /// The executor's id for it.
+    client: ClientId,
+    /// The life of that executor.
+    life: u64,
+    is_open: bool,
+    last_id: i32,
+    /// Requests without a reply, with the controller's numbers.
+    unanswered: BTreeMap<i32, u32>,
+}
+
+impl Cluster {
+    /// Returns the index of the remote node.
+    fn remote(&self) -> usize {
+        self.members().len()
+    }
+
+    /// Returns a controller's connection.
+    fn link(&mut self, node: usize) -> Option<&mut Link> {
+        self.nodes[node].controller.as_mut()?.link.as_mut()
+    }
+
+    /// Queues an input for a daemon on the other end of a connection, in its life `life`.
+    fn transmit(&mut self, from: usize, (to, part, life): (usize, Part, u64), input: Input) {
+        let event = Event::Input(to, part, life, input);
+        if self.nodes[from].is_cut_off || self.nodes[to].is_cut_off {
+            return self.held_segments.push(event);
+        }
+        let delay = self.random_delay(WAY);
+        self.queue.send(Some(Part::Tools), delay, event);
+    }
+
+    /// Delivers what has waited for the end of a split.
+    pub(crate) fn deliver_held_segments(&mut self) {
+        for event in std::mem::take(&mut self.held_segments) {
+            let delay = self.random_delay(WAY);
+            self.queue.send(Some(Part::Tools), delay, event);
+        }
+    }
+
+    /// Sends a segment from the remote executor to the controller with a connection, if that still runs.
+    pub(super) fn send_to_link(&mut self, client: ClientId, segment: Segment) {
+        let has_it = |node: &usize| {
+            let link = self.nodes[*node].controller.as_ref().and_then(|own| own.link.as_ref());
+            link.is_some_and(|link| link.client == client)
+        };
+        if let Some(node) = (0..self.remote()).find(has_it) {
+            let to = (node, Part::Controller, self.nodes[node].life(Part::Controller));
+            self.transmit(self.remote(), to, Input::Remote(client, segment));
+        }
+    }
+
+    /// Carries out a controller's action for the remote node, on which no tools run.
+    pub(super) fn carry_out_for_remote(&mut self, node: usize, action: &RemoteAction) {
+        if matches!(action, RemoteAction::Connect { .. } | RemoteAction::Disconnect) {
+            self.close_link(node);
+        }
+        let RemoteAction::Connect { timeout, .. } = action else { return };
+        let remote = self.remote();
+        let (client, life) = (self.nodes[remote].new_client_id(), self.nodes[remote].life(Part::Executor));
+        let Some(own) = &mut self.nodes[node].controller else { return };
+        own.link = Some(Link { client, life, is_open: false, last_id: 1, unanswered: BTreeMap::new() });
+        let timeout = (*timeout).max(Duration::from_millis(1));
+        let failure = Input::Remote(client, Segment::Timeout);
+        self.queue.add(timeout, Event::Input(node, Part::Controller, self.nodes[node].life(Part::Controller), failure));
+        self.send_on_link(node, Input::Connect(client));
+    }
+
+    /// Sends an input to the remote executor. Its host resets the connection if that executor has ended.
+    fn send_on_link(&mut self, node: usize, input: Input) {
+        let remote = self.remote();
+        let Some(&mut Link { client, life, .. }) = self.link(node) else { return };
+        let peer = &self.nodes[remote];
+        if peer.is_running(Part::Executor) && peer.life(Part::Executor) == life {
+            self.transmit(node, (remote, Part::Executor, life), input);
+        } else if peer.has_power {
+            self.send_to_link(client, Segment::Closed);
+        }
+    }
+
+    /// Closes a controller's connection, if it has one.
+    pub(super) fn close_link(&mut self, node: usize) {
+        let Some(link) = self.nodes[node].controller.as_mut().and_then(|own| own.link.take()) else { return };
+        self.transmit(node, (self.remote(), Part::Executor, link.life), Input::Disconnect(link.client));
+    }
+
+    /// Sends a controller's request to the remote executor. Without a connection, it fails at once.
+    pub(super) fn execute_remotely(&mut self, node: usize, number: u32, command: &Command) {
+        let Some(link) = self.link(node) else {
+            return self.drive_controller(node, |machine, now| machine.executor_answered(number, None, now));
+        };
+        link.last_id += 1;
+        link.unanswered.insert(link.last_id, number);
+        let message: Rc<Document> = Rc::new(command.document(&link.client.0.to_string()));
+        let request = Input::Request(link.client, link.last_id, Flags::CLIENT_RESPONSE, message);
+        self.send_on_link(node, request);
+    }
+
+    /// Passes what has happened on a connection to its controller.
+    pub(super) fn handle_segment(&mut self, node: usize, client: ClientId, segment: Segment) {
+        let name = scenario::Host::REMOTE.name();
+        let Some(link) = self.link(node).filter(|link| link.client == client) else { return };
+        match segment {
+            Segment::Reply(..) if !link.is_open => {
+                link.is_open = true;
+                self.drive_controller(node, |machine, now| machine.remote_connected(name, Ok(()), now));
+            }
+            Segment::Reply(id, message) => {
+                let Some(number) = link.unanswered.remove(&id) else { return };
+                self.drive_controller(node, |machine, now| machine.executor_answered(number, rc_of(&message), now));
+            }
+            Segment::Event(message) => {
+                self.drive_controller(node, |machine, now| machine.handle_executor_event(Some(name), &message, now));
+            }
+            Segment::Closed | Segment::Timeout if !link.is_open => {
+                self.close_link(node);
+                let failure = ConnectFailure { reason: "no answer".to_owned(), is_final: false };
+                self.drive_controller(node, |machine, now| machine.remote_connected(name, Err(failure), now));
+            }
+            Segment::Timeout => {}
+            Segment::Closed => {
+                let unanswered = std::mem::take(&mut link.unanswered);
+                self.close_link(node);
+                for number in unanswered.into_values() {
+                    self.drive_controller(node, |machine, now| machine.executor_answered(number, None, now));
+                }
+                self.drive_controller(node, |machine, now| machine.remote_lost(name, now));
+            }
+        }
+    }
+}

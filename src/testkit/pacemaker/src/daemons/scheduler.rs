@@ -1,0 +1,47 @@
+//! The scheduler.
+
+use crate::{Cluster, events::Input, part::Part};
+use core_status::{Input as State, Status};
+use core_xml::Document;
+use std::{rc::Rc, time::Duration};
+
+/// Time after which the controller gives up connecting to the scheduler.
+const CONNECT_DELAY: Duration = Duration::from_millis(100);
+
+impl Cluster {
+    /// Sends the controller's request for the transition `number` to the scheduler, or reports that it does not run.
+    pub(super) fn call_scheduler(&mut self, node: usize, reference: String, number: u32, cib: Document) {
+        if self.nodes[node].has_scheduler {
+            let request = Input::Plan(reference, number, Rc::new(cib));
+            self.queue_input(Some(Part::Controller), node, Part::Scheduler, Duration::ZERO, request);
+        } else {
+            self.queue_input(
+                Some(Part::Scheduler),
+                node,
+                Part::Controller,
+                CONNECT_DELAY,
+                Input::Lost(Part::Scheduler),
+            );
+        }
+    }
+
+    /// Computes a transition, and queues its graph for the controller with a delay of 2 to 40 ms.
+    pub(super) fn handle_scheduler_input(&mut self, node: usize, input: Input) {
+        let Input::Plan(reference, number, cib) = input else { return };
+        let status = self.read_status(node, Rc::unwrap_or_clone(cib));
+        let graph = core_scheduler::schedule(status, core_scheduler::Settings::default()).write_graph(number);
+        let delay = self.random_delay((2, 40));
+        self.queue_input(
+            Some(Part::Scheduler),
+            node,
+            Part::Controller,
+            delay,
+            Input::Planned(reference, Rc::new(graph)),
+        );
+    }
+
+    /// Returns the cluster's state in a CIB, at a node's time of day.
+    pub(crate) fn read_status(&self, node: usize, cib: Document) -> Status {
+        Status::read(State::new(cib, self.local_time(node)))
+    }
+}
