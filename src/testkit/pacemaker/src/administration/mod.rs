@@ -98,7 +98,7 @@ impl Administrator<'_> {
         match step {
             Step::Run(host, command) => self.tools.run(cluster, host.0, command),
             Step::Misbehave(resource, action, how) => {
-                drop(cluster.agent_faults.misbehaviours.insert((resource, action), how))
+                cluster.agent_faults.misbehaviours.insert((resource, action), how);
             }
             Step::Crash(resource) => {
                 if let Some(node) = cluster.nodes.iter().position(|node| node.resources.contains_key(&resource)) {
