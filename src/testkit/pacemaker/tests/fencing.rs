@@ -1,6 +1,6 @@
 //! Runs clusters of fencers with faults (`make sim` runs many more), and checks that the judge notices bugs.
 
-use pacemaker_sim::fencing::{Mutation, run, run_twice};
+use pacemaker_sim::fencing::{Mutation, Rule, run, run_twice};
 
 /// Number of seeds.
 const SEEDS: u64 = 300;
@@ -22,9 +22,26 @@ fn every_guarantee_holds() {
     assert!(fencings > 1000, "{fencings} fencings");
 }
 
+/// Returns the rule that a bug must be seen to violate.
+fn violated_rule(mutation: Mutation) -> Rule {
+    match mutation {
+        Mutation::FailureIsSuccess | Mutation::ShortLevels => Rule::Truth,
+        Mutation::LostRequests | Mutation::RepeatedResults => Rule::Answers,
+        Mutation::DifferentReports => Rule::Agreement,
+        Mutation::NoLimits | Mutation::NoBans => Rule::Devices,
+        Mutation::LostEnds | Mutation::LostHistories => Rule::Leftovers,
+        Mutation::UnnoticedDeaths | Mutation::LostMessages | Mutation::NoDevices => Rule::Recovery,
+    }
+}
+
 #[test]
 fn the_judge_notices_bugs() {
-    let is_missed = |mutation: &Mutation| (0..BUG_SEEDS).all(|seed| run(seed, Some(*mutation), false).is_ok());
-    let missed: Vec<Mutation> = Mutation::ALL.into_iter().filter(is_missed).collect();
-    assert!(missed.is_empty(), "{missed:?}");
+    let mut missed = Vec::new();
+    for mutation in Mutation::ALL {
+        let rules = || (0..BUG_SEEDS).filter_map(|seed| Some(run(seed, Some(mutation), false).err()?.rule));
+        if !rules().any(|rule| rule == violated_rule(mutation)) {
+            missed.push(format!("{mutation:?} violates only {:?}", rules().take(10).collect::<Vec<Rule>>()));
+        }
+    }
+    assert!(missed.is_empty(), "{missed:#?}");
 }
