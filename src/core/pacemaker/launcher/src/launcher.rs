@@ -148,7 +148,7 @@ impl Launcher {
     /// Returns whether the first start is complete, so that a daemon that is started now replaces one that ended.
     #[must_use]
     pub fn is_restarting(&self) -> bool {
-        self.state == State::Running
+        matches!(self.state, State::Running | State::Stopping)
     }
 
     /// Records the process of a daemon that was started. `None` means that its program cannot be run; pacemaker then
@@ -231,7 +231,8 @@ impl Launcher {
     }
 
     /// Counts the end of a daemon and starts it again, up to [`RESTARTS_MAX`] times, or once corosync is back. During a
-    /// shutdown, stops the next daemon instead. With `PCMK_fail_fast`, resets the host instead.
+    /// shutdown, it only does so while the controller needs the daemon to stop resources, and otherwise stops the next
+    /// daemon. With `PCMK_fail_fast`, resets the host instead, except during a shutdown.
     fn restart_or_continue_stop(&mut self, daemon: Daemon, has_cluster: bool, now: Now) {
         const FUNCTION: &str = "pcmk_process_exit";
         let name = daemon.definition().name;
@@ -241,11 +242,11 @@ impl Launcher {
             process.restarts = false;
             self.log(Level::Error, FUNCTION, format!("Child respawn count exceeded by {name}"));
         }
-        if self.stop.is_some() {
+        if self.stop.is_some() && self.process(Daemon::Controld).pid.is_none() {
             self.continue_stop(now);
         } else if !self.process(daemon).restarts {
             // it stays down
-        } else if self.settings.fail_fast {
+        } else if self.settings.fail_fast && self.stop.is_none() {
             self.log(Level::Error, FUNCTION, format!("Rebooting system because of {name}"));
             self.add_action(Action::Reset(FUNCTION));
         } else if daemon.definition().needs_cluster && !has_cluster {

@@ -5,7 +5,8 @@
 //!
 //! - A daemon that ends is started again at once, up to a limit, unless it says that a restart cannot help.
 //! - A daemon that runs but does not serve its socket is killed. Until it has ended, sbd gets no sign of life.
-//! - One daemon at a time is asked to stop. The others keep running until it has ended.
+//! - One daemon at a time is asked to stop. The others keep running until it has ended; for the controller, they are
+//!   even started again.
 //!
 //! Left to others: processes, sockets, corosync and the clock.
 #![forbid(unsafe_code)]

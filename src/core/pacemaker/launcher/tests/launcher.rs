@@ -181,6 +181,18 @@ fn daemons_stop_one_by_one_in_reverse_order() {
 }
 
 #[test]
+fn during_a_stop_daemons_are_started_again_until_the_controller_has_ended() {
+    let mut node = Node::running(Settings::default());
+    node.stop();
+    node.end(Daemon::Attrd, &ProcessExit::Code(1));
+    assert_eq!(node.restarted, [Daemon::Attrd]);
+    node.end(Daemon::Controld, &ProcessExit::Code(0));
+    node.end(Daemon::Fenced, &ProcessExit::Code(1));
+    assert_eq!(node.restarted, [Daemon::Attrd]);
+    assert_eq!(node.signals, [(Daemon::Controld, Signal::Terminate), (Daemon::Schedulerd, Signal::Terminate)]);
+}
+
+#[test]
 fn only_the_controller_may_stop_for_more_than_three_minutes() {
     let mut node = Node::running(Settings::default());
     node.stop();
