@@ -287,7 +287,13 @@ impl Fencer {
             self.send_response(&client, ACK.document());
         }
         match operation {
-            _ if node_to_forget(&request).is_some() => self.output.send(None, request),
+            _ if node_to_forget(&request).is_some() => {
+                // without an operation, the reference's fencers log a failed assertion and keep the node
+                let root = request.root();
+                request.set_attribute(root, "t", core_messages::fencer::NAME);
+                request.set_attribute(root, "st_op", "rm_node_cache");
+                self.output.send(None, request);
+            }
             Some(Operation::Register) => self.send_response(&client, welcome(&client)),
             Some(Operation::Notify) => {
                 if let Some((event, is_wanted)) = Event::of_subscription(&request) {
