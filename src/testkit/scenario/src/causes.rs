@@ -47,7 +47,7 @@ impl Causes {
             // without probes, only a stop tells a new controller the state of a resource
             Step::Kill(..) => self.is_general |= configuration.has_option("enable-startup-probes", "false"),
             Step::Freeze(host, _) | Step::PowerOff(host) | Step::Split(host) | Step::Remove(host) => {
-                self.record_loss(host)
+                self.record_loss(host);
             }
             Step::Stop(host) => {
                 self.stopped.insert(host);

@@ -77,7 +77,7 @@ impl Cluster {
                 self.drive_executor(node, |executor, now| executor.receive(client, id, &message, now));
             }
             Input::AgentExit(operation, exit) => {
-                self.drive_executor(node, |executor, now| executor.ended(operation, exit, now))
+                self.drive_executor(node, |executor, now| executor.ended(operation, exit, now));
             }
             Input::Lost(_) => self.drive_executor(node, Machine::fencer_lost),
             Input::Connect(client) => {

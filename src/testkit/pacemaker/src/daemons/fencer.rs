@@ -86,7 +86,7 @@ impl Cluster {
             }
             Input::FenceAgentExit(run, exit) => {
                 self.drive_fencer(node, |fencer, now| {
-                    fencer.handle_agent_exit(run, AgentExit { pid: 1, exit: Ok(exit) }, now)
+                    fencer.handle_agent_exit(run, AgentExit { pid: 1, exit: Ok(exit) }, now);
                 });
             }
             Input::Request(client, id, flags, message) => {
