@@ -26,11 +26,11 @@ fn every_guarantee_holds() {
 fn violated_rule(mutation: Mutation) -> Rule {
     match mutation {
         Mutation::FailureIsSuccess | Mutation::ShortLevels => Rule::Truth,
-        Mutation::LostRequests | Mutation::RepeatedResults => Rule::Answers,
+        Mutation::LostRequests | Mutation::RepeatedResults | Mutation::UnnoticedDeaths => Rule::Answers,
         Mutation::DifferentReports => Rule::Agreement,
         Mutation::NoLimits | Mutation::NoBans => Rule::Devices,
-        Mutation::LostEnds | Mutation::LostHistories => Rule::Leftovers,
-        Mutation::UnnoticedDeaths | Mutation::LostMessages | Mutation::NoDevices => Rule::Recovery,
+        Mutation::LostHistories => Rule::Leftovers,
+        Mutation::LostEnds | Mutation::LostMessages | Mutation::NoDevices => Rule::Recovery,
     }
 }
 
