@@ -1,4 +1,7 @@
-/* T_VARIANTS native file */
+/*
+ * T_FRESH: only the primary CIB manager answers a request to upgrade, and no controller runs that would make it one.
+ * T_VARIANTS native file
+ */
 #include "common.h"
 
 /* Upgrades from a schema and prints the new one. */
@@ -22,6 +25,7 @@ int main(int argc, char **argv)
 	static const char *const schemas[] = { "pacemaker-1.0", "pacemaker-1.2", "pacemaker-2.0", "pacemaker-2.10", "pacemaker-3.0", "pacemaker-3.9", "none", "no-such" };
 	cib_t *cib = started(argc, argv);
 
+	NUM(cib->cmds->set_primary(cib, SYNC));
 	NUM(cib->cmds->upgrade(cib, SYNC));
 	show_version(cib);
 	for (size_t i = 0; i < sizeof(schemas) / sizeof(*schemas); i++)

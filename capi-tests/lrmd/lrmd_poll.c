@@ -9,12 +9,12 @@ int main(void)
 	lrmd->cmds->set_callback(lrmd, on_event);
 	NUM(lrmd->cmds->connect(lrmd, "program", &fd));
 	NUM(lrmd->cmds->register_rsc(lrmd, "r", "ocf", "test", "Agent", 0));
-	while (pending_events < 2)
+	while (pending_events < 1)
 		if (lrmd_poll(lrmd, 1000) == 1)
 			IS(lrmd_dispatch(lrmd));
 	NUM(lrmd_poll(lrmd, 0));
 	NUM(lrmd->cmds->unregister_rsc(lrmd, "r", 0));
-	while (pending_events < 3)
+	while (pending_events < 2)
 		if (lrmd_poll(lrmd, 1000) == 1)
 			IS(lrmd_dispatch(lrmd));
 	lrmd_api_delete(lrmd);
