@@ -67,11 +67,12 @@ fn the_state_is_shown_in_all_ways() {
     assert!(shell(&host, &(follow + stream)).success());
     // the manager has removed the states of all nodes
     let change = "state=$(expr $(date +%s%N | cut -c8-10) % 2 > /dev/null && echo member || echo down)
-        cibadmin -M -c -o status -X \"<node_state id='1' uname='n1' in_ccm='true' crmd='online' join='$state'/>\"
-        cat /run/events /run/stream";
-    let events = until(&host, change, "\"event\":\"membership\"");
-    assert!(events.contains("\"incident\":\"0."), "{events}");
-    until(&host, "cat /run/stream", "\"event\":\"membership\"");
+        cibadmin -M -c -o status -X \"<node_state id='1' uname='n1' in_ccm='true' crmd='online' join='$state'/>\"";
+    // each reader only gets the changes after its connection
+    for file in ["/run/events", "/run/stream"] {
+        let events = until(&host, &format!("{change}; cat {file}"), "\"event\":\"membership\"");
+        assert!(events.contains("\"incident\":\"0."), "{file}: {events}");
+    }
     assert!(server.is_running());
     drop(manager.terminate(&host, "pacemaker-based"));
     until(&host, "curl -s http://127.0.0.1:9664/metrics", "ha_cluster_scrape_success{collector=\"pacemaker\"} 0");
