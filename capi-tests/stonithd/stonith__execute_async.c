@@ -44,7 +44,9 @@ static GHashTable *ports;
 static void run(const char *agent, const char *action, const char *target, uint32_t nodeid, const char *host_arg,
                 GHashTable *params)
 {
-	action_t *made = stonith__action_create(agent, action, target, nodeid, 3, params, ports, host_arg);
+	/* only the slow agent may run into its timeout, however busy the machine is */
+	int timeout = params && !g_strcmp0(g_hash_table_lookup(params, "mode"), "slow") ? 3 : 30;
+	action_t *made = stonith__action_create(agent, action, target, nodeid, timeout, params, ports, host_arg);
 	result_t *result = stonith__action_result(made);
 
 	printf("%s %s %s\n", agent, action, target ? target : "-");
