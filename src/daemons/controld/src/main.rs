@@ -75,7 +75,8 @@ async fn serve(environment: Environment, spawner: Spawner, logger: &Rc<Logger>) 
     };
     let daemon = tokio::select! {
         daemon = Daemon::connect(environment, spawner, logger.clone()) => daemon,
-        _ = terminate.recv() => return exit::OK,
+        // after a crash, resources may run, and only a controller that has joined can stop them
+        _ = terminate.recv(), if !sys_pcmk::is_respawned() => return exit::OK,
     };
     let daemon = match daemon {
         Ok(daemon) => Rc::new(daemon),

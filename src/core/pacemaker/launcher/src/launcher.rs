@@ -17,6 +17,8 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 const MISSES_MAX: u32 = 5;
 /// Number of times that a daemon is started again.
 const RESTARTS_MAX: u32 = 100;
+/// Number of times that the controller is started again during a shutdown.
+const STOP_RESTARTS_MAX: u32 = 5;
 /// Number of SIGKILL.
 const KILL: i32 = 9;
 
@@ -54,6 +56,10 @@ pub struct Launcher {
     state: State,
     processes: [Process; DAEMONS.len()],
     stop: Option<Stop>,
+    /// Whether daemons of an earlier pacemakerd were found. The others have ended, and resources may run.
+    has_adopted: bool,
+    /// How often the controller was started again during the shutdown.
+    stop_restarts: u32,
     /// Whether the node must stay down.
     is_fatal: bool,
     /// Monotonic time of the last check that counts as a sign of life for sbd.
@@ -77,6 +83,8 @@ impl Launcher {
             state: State::Init,
             processes: [process; DAEMONS.len()],
             stop: None,
+            has_adopted: false,
+            stop_restarts: 0,
             is_fatal: false,
             last_success: now.monotonic,
             next_check: now.monotonic + CHECK_INTERVAL,
@@ -108,6 +116,7 @@ impl Launcher {
     /// Tracks a daemon's process that was already running, so that it is not started again.
     pub fn adopt(&mut self, daemon: Daemon, pid: u32) {
         self.process(daemon).pid = Some(pid);
+        self.has_adopted = true;
         let text = format!("Tracking existing {} process (pid={pid})", daemon.definition().name);
         self.log(Level::Notice, "find_and_track_existing_processes", text);
     }
@@ -145,10 +154,10 @@ impl Launcher {
         }
     }
 
-    /// Returns whether the first start is complete, so that a daemon that is started now replaces one that ended.
+    /// Returns whether a daemon that is started now replaces one that ended.
     #[must_use]
     pub fn is_restarting(&self) -> bool {
-        matches!(self.state, State::Running | State::Stopping)
+        self.has_adopted || matches!(self.state, State::Running | State::Stopping)
     }
 
     /// Records the process of a daemon that was started. `None` means that its program cannot be run; pacemaker then
@@ -220,7 +229,20 @@ impl Launcher {
                 self.log(level, "check_next_subdaemon", format!("{name}[{pid}] terminated"));
             }
         }
+        if daemon == Daemon::Controld && has_cluster && !matches!(ending, ProcessExit::Code(0)) {
+            self.retry_stop_of_controller();
+        }
         self.restart_or_continue_stop(daemon, has_cluster, now);
+    }
+
+    /// Allows a restart of a controller that has failed during a shutdown. Without it, resources would stay active and the
+    /// node would be fenced. The next check that it passes asks it to stop.
+    fn retry_stop_of_controller(&mut self) {
+        let Some(stop) = self.stop.as_mut().filter(|_| !self.is_fatal) else { return };
+        self.stop_restarts += 1;
+        stop.forget_daemon();
+        self.process(Daemon::Controld).restarts = self.stop_restarts <= STOP_RESTARTS_MAX;
+        self.next_to_check = Daemon::Controld as usize;
     }
 
     /// Stops all daemons without restarting this one. At the end, corosync is stopped, too, and the exit code is fatal.
@@ -242,7 +264,8 @@ impl Launcher {
             process.restarts = false;
             self.log(Level::Error, FUNCTION, format!("Child respawn count exceeded by {name}"));
         }
-        if self.stop.is_some() && self.process(Daemon::Controld).pid.is_none() {
+        let Process { pid, restarts, .. } = *self.process(Daemon::Controld);
+        if self.stop.is_some() && pid.is_none() && !(daemon == Daemon::Controld && restarts && has_cluster) {
             self.continue_stop(now);
         } else if !self.process(daemon).restarts {
             // it stays down
@@ -286,6 +309,9 @@ impl Launcher {
             Liveness::Serves => {
                 self.process(daemon).misses = 0;
                 self.record_success(now);
+                if daemon == Daemon::Controld && self.stop.is_some() {
+                    self.continue_stop(now);
+                }
             }
             Liveness::Silent => {
                 let process = self.process(daemon);

@@ -42,6 +42,11 @@ impl Stop {
         true
     }
 
+    /// Forgets which daemon was asked, because another process replaces it.
+    pub(crate) fn forget_daemon(&mut self) {
+        self.daemon = None;
+    }
+
     /// Returns when the next log line or the escalation is due, or `None` if no daemon was asked to stop.
     pub(crate) fn deadline(&self) -> Option<Duration> {
         self.daemon.map(|_| self.escalation.map_or(self.next_report, |escalation| escalation.min(self.next_report)))

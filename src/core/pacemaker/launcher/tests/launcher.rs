@@ -124,6 +124,7 @@ fn daemons_that_run_already_are_not_started() {
     node.run();
     assert_eq!(node.running.keys().copied().collect::<Vec<_>>(), DAEMONS);
     assert_eq!(node.running[&Daemon::Execd], 7);
+    assert!(node.restarted.contains(&Daemon::Controld), "it has ended together with the former pacemakerd");
     assert_eq!(node.ping("crmadmin", 1).0, State::Running);
 }
 
@@ -190,6 +191,19 @@ fn during_a_stop_daemons_are_started_again_until_the_controller_has_ended() {
     node.end(Daemon::Fenced, &ProcessExit::Code(1));
     assert_eq!(node.restarted, [Daemon::Attrd]);
     assert_eq!(node.signals, [(Daemon::Controld, Signal::Terminate), (Daemon::Schedulerd, Signal::Terminate)]);
+}
+
+#[test]
+fn a_controller_that_fails_during_a_stop_is_started_and_stopped_again_five_times() {
+    let mut node = Node::running(Settings::default());
+    node.stop();
+    for _ in 0..6 {
+        node.end(Daemon::Controld, &ProcessExit::Code(1));
+        node.wait(10);
+    }
+    assert_eq!(node.restarted, [Daemon::Controld; 5]);
+    assert_eq!(node.signals[..6], [(Daemon::Controld, Signal::Terminate); 6]);
+    assert_eq!(node.signals[6..], [(Daemon::Schedulerd, Signal::Terminate)]);
 }
 
 #[test]
