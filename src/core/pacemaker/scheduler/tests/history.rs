@@ -1,4 +1,4 @@
-//! Statuses that newer releases write, or that a step of the clock or a rebuilt node leaves behind.
+//! Statuses that newer releases write, or that a step of the clock, a join or a rebuilt node leaves behind.
 
 use core_scheduler::{Settings, schedule};
 use core_status::{Input, Status};
@@ -35,7 +35,11 @@ fn actions(nodes: &str, state: &str, history: &str) -> String {
          </configuration><status><node_state id='1' uname='n1' {state} join='member' expected='member'><lrm id='1'>\
          <lrm_resources><lrm_resource {agent}>{history}</lrm_resource></lrm_resources></lrm></node_state></status></cib>"
     );
-    let cib = Document::parse(&cib, Limits::default()).unwrap();
+    summarize(&cib)
+}
+
+fn summarize(cib: &str) -> String {
+    let cib = Document::parse(cib, Limits::default()).unwrap();
     let mut plan = schedule(Status::read(Input::new(cib, DateTime::from_timestamp(NOW))), Settings::default());
     let _graph = plan.write_graph(0);
     plan.summary().join("\n")
@@ -68,4 +72,51 @@ fn a_monitor_that_fails_after_the_clock_was_set_back_is_recovered() {
     assert!(after_success_at(NOW + 3600).contains("Recover"));
     assert!(after_success_at(NOW - 60).contains("Recover"));
     assert_eq!(after_success_at(NOW - 1), "", "the resource recovered by itself");
+}
+
+/// Returns the summary for two nodes and `resources`, with these states and without fencing.
+fn actions_with(option: &str, resources: &str, states: &[String]) -> String {
+    summarize(&format!(
+        "<cib have-quorum='1'><configuration><crm_config><cluster_property_set id='c'>\
+         <nvpair id='s' name='stonith-enabled' value='false'/><nvpair id='t' name='{option}' value='true'/>\
+         </cluster_property_set></crm_config><nodes>{NODE}<node id='2' uname='n2'/></nodes><resources>{resources}</resources>\
+         <constraints/><rsc_defaults><meta_attributes id='d'><nvpair id='k' name='resource-stickiness' value='9'/>\
+         </meta_attributes></rsc_defaults></configuration><status>{}</status></cib>",
+        states.concat()
+    ))
+}
+
+/// Returns the state of an online node with the history of one resource. `node` and `agent` have their XML attributes.
+fn state_with(node: &str, agent: &str, history: &str) -> String {
+    format!(
+        "<node_state {node} {ONLINE} join='member' expected='member'><lrm id='l'><lrm_resources>\
+         <lrm_resource {agent}>{history}</lrm_resource></lrm_resources></lrm></node_state>"
+    )
+}
+
+const WEB: &str = "id='web' class='ocf' provider='pacemaker' type='Dummy'";
+/// The attributes of an operation that ran once, without parameters.
+const ONCE: &str = "interval='0' op-digest='f2317cad3d54cec5d7d7aa7d0bf35cf8'";
+
+#[test]
+fn a_start_on_the_target_of_a_former_migration_counts_although_its_clock_is_behind() {
+    let migration =
+        entry("migrate_to_0", "migrate_to", 1, 0, NOW - 9, "interval='0' migrate_source='n1' migrate_target='n2'");
+    let source = state_with("id='1' uname='n1'", WEB, &(migration + &entry("last_0", "stop", 2, 0, NOW - 8, ONCE)));
+    let target = state_with("id='2' uname='n2'", WEB, &entry("last_0", "start", 1, 0, NOW - 3600, ONCE));
+    assert_eq!(actions_with("symmetric-cluster", &format!("<primitive {WEB}/>"), &[source, target]), "");
+}
+
+#[test]
+fn with_shutdown_lock_a_remote_node_is_online_wherever_the_status_lists_it() {
+    let (far, started) =
+        ("id='far' class='ocf' provider='pacemaker' type='remote'", entry("last_0", "start", 1, 0, NOW, ONCE));
+    let remote = state_with("id='far' uname='far' remote_node='true'", WEB, &started);
+    let host = state_with("id='1' uname='n1'", far, &started);
+    let disabled = "<meta_attributes id='m'><nvpair id='r' name='target-role' value='Stopped'/></meta_attributes>";
+    let resources = format!("<primitive {WEB}>{disabled}</primitive><primitive {far}/>");
+    for states in [[host.clone(), remote.clone()], [remote, host]] {
+        let summary = actions_with("shutdown-lock", &resources, &states);
+        assert!(summary.contains("Stop") && !summary.contains("blocked"), "{summary}");
+    }
 }

@@ -87,7 +87,9 @@ impl Status {
             return;
         }
         let target_is_newer = self.has_newer_state(&id, &target, Some(entry), from.as_ref());
-        if source_is_newer && target_is_newer {
+        // nothing migrates to where it runs, so that a start there is newer, whatever the two clocks have said
+        let is_started = || self.find_successful(&id, &target, &Task::Start, None, ocf::OK).is_some();
+        if source_is_newer && (target_is_newer || is_started()) {
             return;
         }
         self[rsc].role = Role::Started;

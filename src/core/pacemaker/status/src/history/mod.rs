@@ -45,7 +45,7 @@ impl Status {
         }
         // a guest's history only counts once the history of its host shows that it runs
         while self.unpack_histories(section, false) {}
-        self.unpack_histories(section, self.options.fencing_enabled);
+        while self.unpack_histories(section, true) {}
         for container in std::mem::take(&mut self.containers_to_stop).into_iter().rev() {
             if let Some(node) = self.current_node(container) {
                 self.demand(container, Task::Stop, 0, node, false);
@@ -64,16 +64,16 @@ impl Status {
         }
     }
 
-    /// Reads the unread histories of nodes whose state is known, or with `must_fence` of all nodes
-    /// (`unpack_node_history()`). Returns whether there were any.
-    fn unpack_histories(&mut self, section: Element, must_fence: bool) -> bool {
+    /// Reads the unread histories of nodes whose state is known (`unpack_node_history()`). `is_last` says that no
+    /// further connection will turn out to be started. Returns whether there were any.
+    fn unpack_histories(&mut self, section: Element, is_last: bool) -> bool {
         let input = self.input.clone();
         let cib = &input.cib;
         let mut found = false;
         for state in cib.elements(section).filter(|state| cib.is_named(*state, "node_state")) {
             let (Some(id), Some(name)) = (cib.id(state), cib.attribute(state, "uname")) else { continue };
             let Some(node) = self.find_node_any(id, name) else { continue };
-            if self[node].is_unpacked || !(must_fence || self.is_history_ready(node)) {
+            if self[node].is_unpacked || !self.is_history_ready(node, is_last) {
                 continue;
             }
             if self.is_guest_or_remote(node) {
@@ -88,15 +88,17 @@ impl Status {
     }
 
     /// Returns whether a node's history can be read now. A guest needs its container and connection started, a remote
-    /// node its connection or `shutdown-lock`. A cluster node must be online, unless fencing or `shutdown-lock` is
-    /// enabled.
-    fn is_history_ready(&self, node: NodeId) -> bool {
+    /// node its connection, or at last `shutdown-lock`. A cluster node must be online, unless fencing or `shutdown-lock`
+    /// is enabled. With fencing, all are read at last.
+    fn is_history_ready(&self, node: NodeId, is_last: bool) -> bool {
         let is_started = |rsc: Option<RscId>| rsc.is_some_and(|rsc| self[rsc].role == Role::Started);
         let connection = self[node].connection;
-        if let Some(container) = self.guest_container(node) {
+        if is_last && self.options.fencing_enabled {
+            true
+        } else if let Some(container) = self.guest_container(node) {
             is_started(connection) && is_started(Some(container))
         } else if self.is_remote(node) {
-            is_started(connection) || (connection.is_some() && self.options.shutdown_lock)
+            is_started(connection) || (is_last && connection.is_some() && self.options.shutdown_lock)
         } else {
             self.options.fencing_enabled || self.options.shutdown_lock || self[node].online
         }
