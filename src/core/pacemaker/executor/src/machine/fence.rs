@@ -41,12 +41,16 @@ pub fn no_connection() -> Outcome {
 }
 
 impl Device {
-    /// Returns the result of a probe in the fencer's codes. The fencer is not queried.
-    fn probe_result(self) -> Outcome {
+    /// Returns the result of a probe in the fencer's codes. The fencer is not queried. Its loss fails only one probe: a DC that
+    /// takes the failure for expired repeats the probe at once.
+    fn probe(&mut self) -> Outcome {
         match self {
             Device::Started => Outcome::new(code::OK, ExecStatus::Done),
             Device::Stopped => Outcome::new(code::ERROR, ExecStatus::NoFenceDevice),
-            Device::Lost => failed(ExecStatus::NotConnected, LOST),
+            Device::Lost => {
+                *self = Device::Stopped;
+                failed(ExecStatus::NotConnected, LOST)
+            }
         }
     }
 }
@@ -82,12 +86,12 @@ impl Executor {
     /// and a recurring monitor checks it. Probes and unknown actions complete at once.
     pub(super) fn begin_device_operation(&mut self, id: OperationId, now: Now) {
         let Some(operation) = self.operations.get_mut(&id) else { return };
-        let Some(resource) = self.resources.get(&operation.resource) else { return };
+        let Some(resource) = self.resources.get_mut(&operation.resource) else { return };
         operation.class = Class::Stonith;
         let device = operation.resource.clone();
         let request = match operation.action.to_ascii_lowercase().as_str() {
             "monitor" if operation.interval == 0 => {
-                let probe_result = resource.device.probe_result();
+                let probe_result = resource.device.probe();
                 return self.complete_device_operation(id, probe_result, now);
             }
             "start" => Call::synchronous(Request::AddDevice(fencer::Device {

@@ -113,6 +113,8 @@ fn a_device_that_was_lost_with_the_fencer_has_failed() {
     sim.executor.fencer_lost(sim.now());
     sim.exec("f", "monitor", 0, "");
     assert_eq!(sim.notices(ONE).last().unwrap(), "monitor 4 1 4");
+    sim.exec("f", "monitor", 0, "");
+    assert_eq!(sim.notices(ONE).last().unwrap(), "monitor 5 7 4", "it fails only once");
 }
 
 #[test]
