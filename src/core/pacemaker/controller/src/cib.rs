@@ -59,8 +59,6 @@ pub(crate) enum Call {
     Synchronize(String),
     /// To store the history of a node that joins.
     Join(String),
-    /// To read the history of the node with this id before its join replaces it.
-    FormerHistory(u32),
     /// To read this node's attribute `standby` for `PCMK_node_start_state`.
     ReadStartState,
     /// To set that attribute.
@@ -153,11 +151,6 @@ impl Controller {
                     self.call_election("I_ELECTION");
                 }
             }
-            Call::FormerHistory(node) => {
-                if let Ok(Some(history)) = result {
-                    self.forgotten.add(node, &history);
-                }
-            }
             Call::ReadStartState => self.write_start_state(result.ok().flatten().as_ref()),
             Call::WriteStartState => {
                 self.handle_change_result("the node's start state", failed);
@@ -217,15 +210,11 @@ impl Controller {
         self.call_cib(Call::Delete(what.into()), delete(path, options));
     }
 
-    /// Deletes a node's resource history and transient attributes in the CIB. With `shutdown-lock`, the entries of
-    /// locked resources stay.
-    pub(crate) fn delete_state(&mut self, host: &str, options: CallOptions) {
+    /// Deletes a node's resource history and transient attributes in the CIB. [`Controller::former_history_path`] says
+    /// what stays.
+    pub(crate) fn delete_state(&mut self, host: &str, keeps_active: bool, options: CallOptions) {
         let path = self.state_path(host);
-        let all = if self.options.locks_at_shutdown {
-            format!("{path}//lrm_rsc_op|{path}//lrm_resource[not(@shutdown-lock)]|{path}/transient_attributes")
-        } else {
-            format!("{path}/*")
-        };
+        let all = format!("{}|{path}/transient_attributes", self.former_history_path(&path, keeps_active));
         self.delete_from_cib(format!("all state for node {host}"), all, options);
     }
 

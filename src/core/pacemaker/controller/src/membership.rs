@@ -108,9 +108,10 @@ impl Controller {
         let Some(peer) = self.peers.get_mut(id) else { return };
         (peer.is_online, peer.progress) = (false, Progress::None);
         let name = peer.name().to_owned();
-        let has_crashed = peer.is_member && peer.expected != Some("down") && !peer.is_leaving;
+        let has_crashed = peer.is_member && peer.expected != Some("down");
         peer.health = if has_crashed { Health::Crashed } else { Health::Good };
         self.jobs.forget_node(&name);
+        self.outdate_fencing_requests(&name);
         self.log(Level::Info, "peer_update_callback", format!("Node {name} is no longer a peer"));
         let has_lost_leader = self.leader.as_ref().is_some_and(|(leader, _)| leader.eq_ignore_ascii_case(&name));
         if has_crashed {
@@ -208,6 +209,7 @@ impl Controller {
         if has_changed && !is_quorate {
             self.stop_timer(Timer::Quorum);
             self.abort_transition("Quorum lost");
+            self.withdraw_fencing_requests();
         }
     }
 
@@ -241,7 +243,8 @@ impl Controller {
             }
             None => {
                 let text = format!("Stonith/shutdown of node {name} was not expected");
-                self.log(Level::Warning, FUNCTION, text);
+                // the reference's DC does not announce its end
+                self.log(if is_leaving { Level::Info } else { Level::Warning }, FUNCTION, text);
                 self.abort_transition("Node failure");
                 if is_leaving {
                     // its request may have been so late that the node's next attribute daemon gets it
@@ -262,7 +265,7 @@ impl Controller {
     }
 
     /// Removes a node's transient attributes.
-    fn delete_attributes(&mut self, name: &str) {
+    pub(crate) fn delete_attributes(&mut self, name: &str) {
         let path = format!("{}/transient_attributes", self.state_path(name));
         self.delete_from_cib(format!("the transient attributes of {name}"), path, CallOptions::SCOPE_LOCAL);
     }

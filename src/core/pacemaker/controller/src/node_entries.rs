@@ -5,8 +5,8 @@
 
 use crate::{
     Controller,
-    cib::{AS_DC, Fields, IS_REMOTE, NODE_STATE, STATUS, append, elements_at, is_online, modify},
-    peers::{Entry, Progress},
+    cib::{AS_DC, Fields, IS_REMOTE, NODE_STATE, STATUS, append, append_state, elements_at, is_online, modify},
+    peers::{Entry, Peer, Progress},
 };
 use core_messages::cib::CallOptions;
 use core_types::Level;
@@ -16,7 +16,7 @@ use core_xml::{Document, NodeId};
 const NODES: [&str; 2] = ["configuration", "nodes"];
 
 /// Reads a `node` or `node_state` element. Returns `None` without an id or a name.
-fn read_entry(cib: &Document, element: NodeId) -> Option<Entry> {
+pub(crate) fn read_entry(cib: &Document, element: NodeId) -> Option<Entry> {
     Some(Entry { id: cib.id(element)?.to_owned(), name: cib.attribute(element, "uname")?.to_owned() })
 }
 
@@ -27,7 +27,7 @@ fn is_remote(cib: &Document, element: NodeId) -> bool {
 }
 
 /// Returns the `node_state` of the node with this id.
-pub(crate) fn find_state(cib: &Document, id: u32) -> Option<NodeId> {
+fn find_state(cib: &Document, id: u32) -> Option<NodeId> {
     let id = id.to_string();
     elements_at(cib, &[STATUS]).find(|state| cib.id(*state) == Some(&id))
 }
@@ -59,16 +59,37 @@ impl Controller {
         let has_joined = self.peers.ids(|peer| peer.progress == Progress::Confirmed && peer.is_active());
         let missing: Vec<u32> = has_joined.into_iter().filter(|id| !is_listed(*id) || !has_state(*id)).collect();
         let has_new_names = self.peers.set_entries(entries);
-        let has_deleted = self.delete_former_identities(cib);
+        let has_changed = self.delete_former_identities(cib) || self.record_absent_nodes(cib);
         for peer in self.peers.iter_mut().filter(|peer| missing.contains(&peer.id())) {
             peer.progress = Progress::None;
         }
-        let is_wrong = has_new_names || has_deleted || !missing.is_empty();
+        let is_wrong = has_new_names || has_changed || !missing.is_empty();
         if is_wrong {
             self.write_nodes();
             self.send_join_offers();
         }
         is_wrong
+    }
+
+    /// Records nodes as absent that are members according to the CIB alone: it was restored, or is older than this controller.
+    /// Returns whether there were any.
+    fn record_absent_nodes(&mut self, cib: &Document) -> bool {
+        let is_member = |state: &NodeId| cib.attribute(*state, "in_ccm").is_some_and(core_values::is_member);
+        let states = elements_at(cib, &[STATUS]).filter(|state| is_member(state) && !is_remote(cib, *state));
+        let is_absent = |entry: &Entry| {
+            entry
+                .id
+                .parse()
+                .is_ok_and(|id| !self.may_return(id) && self.peers.get(id).is_none_or(|peer| !peer.is_present()))
+        };
+        let absent: Vec<Entry> = states.filter_map(|state| read_entry(cib, state)).filter(is_absent).collect();
+        for entry in &absent {
+            let mut status = Document::new(STATUS);
+            append_state(&mut status, entry, &Peer::default(), Fields::all(), "populate_cib_nodes");
+            self.write_cib("the state of an absent node", modify(STATUS, status, AS_DC));
+            self.delete_attributes(&entry.name);
+        }
+        !absent.is_empty()
     }
 
     /// Deletes the entries and states that have the name of a node but another id. Returns whether there were any.

@@ -51,6 +51,8 @@ pub(crate) struct Peer {
     pub(crate) expected: Option<&'static str>,
     /// Whether it wants to stop. Until it has stopped, resources may run there.
     pub(crate) is_leaving: bool,
+    /// Whether its controller has replaced one that crashed.
+    pub(crate) is_restarted: bool,
 }
 
 impl Peer {

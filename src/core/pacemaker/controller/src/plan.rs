@@ -18,6 +18,8 @@ const SCHEDULER_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Time for which the scheduler may be lost again and again, before another node becomes the DC.
 const SCHEDULER_LOSS_TIMEOUT: Duration = Duration::from_secs(10);
+/// Interval at which an idle DC reads the time of day, while a rule waits for it.
+const CLOCK_INTERVAL: Duration = Duration::from_secs(60);
 /// Maximum number of corrections of the CIB's nodes for one transition. If they do not last, the cluster must still go on.
 const CORRECTIONS_MAX: u8 = 3;
 
@@ -108,7 +110,7 @@ impl Controller {
         }
         self.plan.corrections = 0;
         self.mark_unaccounted_nodes(&mut cib);
-        self.forgotten.drop_known(&cib);
+        self.find_forgotten_resources(&mut cib);
         let root = cib.root();
         cib.set_attribute(root, "dc-uuid", &self.own.node.to_string());
         cib.set_attribute(root, "have-quorum", if self.has_quorum { "1" } else { "0" });
@@ -217,6 +219,18 @@ impl Controller {
         let wait = if self.stop.is_requested() { Some(stop::REPEAT_INTERVAL) } else { wait };
         if let Some(wait) = wait {
             self.start_timer(Timer::Recheck, wait);
+        }
+        if until.is_some() {
+            self.start_timer(Timer::Clock, CLOCK_INTERVAL);
+        }
+    }
+
+    /// Requests a transition if the time that the scheduler has named is over. Otherwise, looks again later.
+    pub(crate) fn check_clock(&mut self) {
+        if self.run.recheck_by().is_some_and(|at| at <= self.now.epoch) {
+            self.request_plan("I_PE_CALC");
+        } else {
+            self.start_timer(Timer::Clock, CLOCK_INTERVAL);
         }
     }
 }

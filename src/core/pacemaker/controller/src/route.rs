@@ -136,8 +136,9 @@ impl Controller {
             task::FORGET_NODE => self.handle_forget(&header, message),
             task::REMOTE_STATE if self.leads => self.handle_remote_state(&header, message),
             task::MAINTENANCE => self.handle_maintenance_message(message),
-            // what is for the DC, or only shows that the sender is there
-            task::NOOP | task::ANNOUNCE | task::JOIN | task::CONFIRM | task::REMOTE_STATE => {}
+            task::NOOP => self.handle_noop(header.sender, message),
+            // what is for the DC
+            task::ANNOUNCE | task::JOIN | task::CONFIRM | task::REMOTE_STATE => {}
             other => {
                 let text = format!("Unexpected request ({other}) from {}", header.sender);
                 self.log(Level::Error, "handle_request", text);

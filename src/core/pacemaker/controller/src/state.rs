@@ -61,6 +61,7 @@ impl Controller {
             (Timer::Integration, State::Integrating),
             (Timer::Finalization, State::Finalizing),
             (Timer::Recheck, State::Idle),
+            (Timer::Clock, State::Idle),
             (Timer::Delay, State::Idle),
         ] {
             if state != its_state {

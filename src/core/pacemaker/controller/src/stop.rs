@@ -6,12 +6,15 @@ use core_messages::{
     exit::{ERROR, FATAL},
 };
 use core_types::Level;
+use core_xml::Document;
 use std::time::Duration;
 
 /// Minimum time between requests to stop, if the DC has nothing to do and this node still runs.
 pub(crate) const REPEAT_INTERVAL: Duration = Duration::from_secs(10);
 /// Name of the node attribute that makes the scheduler stop a node. Its value is the time of the request.
 pub(crate) const ATTRIBUTE: &str = "shutdown";
+/// Attribute of a controller's last message before an orderly exit. The reference ignores it.
+const HAS_STOPPED: &str = "has_stopped";
 
 /// The progress of this controller's shutdown.
 #[derive(Clone, Copy, Debug, Default)]
@@ -41,8 +44,8 @@ impl Controller {
         self.handle_event(now, Controller::begin_stop);
     }
 
-    /// Sends a shutdown request and starts the timer for `shutdown-escalation`. Exits at once during startup, and with
-    /// an error on a second call.
+    /// Sends a shutdown request and starts the timer for `shutdown-escalation`. Exits with an error on a second call, and
+    /// at once during the first startup. After a crash, the request follows the join.
     pub(crate) fn begin_stop(&mut self) {
         const FUNCTION: &str = "crm_shutdown";
         if std::mem::replace(&mut self.stop.is_requested, true) {
@@ -53,10 +56,11 @@ impl Controller {
         let text = format!("Initiating controller shutdown sequence | limit={}ms", limit.as_millis());
         self.log(Level::Notice, FUNCTION, text);
         self.start_timer(Timer::Escalation, limit);
-        if self.state == State::Starting {
-            return self.leave();
+        match self.state {
+            State::Starting if self.settings.is_restarted => {}
+            State::Starting => self.leave(),
+            _ => self.request_stop(),
         }
-        self.request_stop();
     }
 
     /// Stops this node's resources and then pacemaker, which is not started again.
@@ -137,10 +141,19 @@ impl Controller {
         }
         // the DC records this as well, but may be lost before it does. The next one would then fence this node
         self.write_states(&[self.own.node], crate::cib::Fields::EXPECTED, "do_dc_release");
-        if self.leads {
-            self.release_leadership();
-        }
+        self.release_leadership();
+        let mut last = self.new_message(task::NOOP, part::CONTROLLER, part::CONTROLLER, None);
+        last.set_attribute(last.root(), HAS_STOPPED, "true");
+        self.send(last);
         self.leave();
+    }
+
+    /// Records that a node has stopped, if its message says so. The loss of its controller is no crash then.
+    pub(crate) fn handle_noop(&mut self, from: &str, message: &Document) {
+        let has_stopped = message.attribute(message.root(), HAS_STOPPED).is_some();
+        if let Some(peer) = self.peers.find_mut(from).filter(|_| has_stopped) {
+            peer.expected = Some("down");
+        }
     }
 
     /// Enters `S_STOPPING` and makes the daemon exit after its last changes.

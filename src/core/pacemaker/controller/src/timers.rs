@@ -31,6 +31,8 @@ pub(crate) enum Timer {
     Scheduler,
     /// Rules that depend on the time must be evaluated again.
     Recheck,
+    /// The time of day may have been stepped past the time at which a rule changes.
+    Clock,
     /// The result of this action of the transition has not arrived.
     Action(i64),
     /// The operation with this number on a connection to a remote node can go on.
@@ -130,6 +132,7 @@ impl Controller {
                 self.log(Level::Info, "crm_timer_popped", "Cluster Recheck Timer just popped | input=I_PE_CALC");
                 self.request_plan("I_PE_CALC");
             }
+            Timer::Clock => self.check_clock(),
             Timer::Action(action) => self.handle_action_timeout(action),
             Timer::Connection(operation, timer) => self.handle_connection_timer(operation, timer),
             Timer::Fencing(timer) => self.handle_fencing_timer(timer),

@@ -186,6 +186,11 @@ impl Transition {
         self.abort_priority = self.abort_priority.max(priority);
     }
 
+    /// Returns the actions that wait for no other one, and have not started yet.
+    pub fn ready_actions(&self) -> impl Iterator<Item = &Action> {
+        self.ready.iter().flat_map(|(_, index)| &self.synapses[*index].actions)
+    }
+
     /// Returns all actions.
     pub fn actions(&self) -> impl Iterator<Item = &Action> {
         self.synapses.iter().flat_map(|synapse| &synapse.actions)

@@ -60,6 +60,18 @@ impl History {
         }
     }
 
+    /// Stores a result from the CIB in the place that its entry's id names. The ends of migrations count as last results.
+    pub(super) fn adopt(&mut self, id: &str, finished: Finished) {
+        self.last_call = self.last_call.max(finished.call);
+        if is_last_failure(id) {
+            self.failed = Some(finished);
+        } else if finished.operation.interval > 0 {
+            self.recurring.push(finished);
+        } else if self.last.as_ref().is_none_or(|last| last.call < finished.call) {
+            self.last = Some(finished);
+        }
+    }
+
     /// Gives a result a later time than the others with its call id. The scheduler orders those by time, and after a step back
     /// of the clock it would take a new failure for an old one.
     pub(super) fn order_in_time(&self, finished: &mut Finished) {
@@ -71,6 +83,13 @@ impl History {
         }
     }
 
+    /// Returns whether the last one-time operation that did not fail has left or found the resource promoted.
+    pub(super) fn is_promoted(&self) -> bool {
+        let shows_it =
+            |last: &Finished| last.keeps_promotion || last.operation.task == "promote" || last.code == ocf::PROMOTED;
+        self.last.as_ref().is_some_and(shows_it)
+    }
+
     /// Returns whether the resource may still run, according to its last one-time operation that did not fail.
     pub(super) fn is_active(&self) -> bool {
         self.last.as_ref().is_some_and(|last| {
@@ -78,6 +97,11 @@ impl History {
             !has_ended && !matches!(last.code, ocf::NOT_RUNNING | ocf::NOT_CONFIGURED)
         })
     }
+}
+
+/// Returns whether the entry with this id is that of a resource's last failure.
+pub(super) fn is_last_failure(id: &str) -> bool {
+    id.ends_with("_last_failure_0")
 }
 
 /// Appends an `lrm_resource` element without operations, and returns it.
@@ -109,15 +133,22 @@ pub(super) fn write_result(
     node: &str,
     metadata: &Metadata,
 ) {
+    if let Some(entry) = &finished.adopted {
+        let id = entry.id(entry.root());
+        if document.elements(resource).all(|other| document.id(other) != id) {
+            document.insert_copy(resource, None, entry, entry.root());
+        }
+        return;
+    }
     let operation = &finished.operation;
     let agent = metadata.get(&operation.agent).filter(|_| operation.needs_metadata());
     let record = Record {
         rsc: &operation.resource,
-        task: &operation.task,
+        task: if finished.keeps_promotion { "promote" } else { &operation.task },
         interval: operation.interval,
         status: finished.status,
         code: finished.code,
-        expected_code: operation.expected_code(),
+        expected_code: finished.expected_code(),
         exit_reason: &finished.reason,
         call: finished.call,
         time: finished.time(),
@@ -138,22 +169,22 @@ pub(super) fn write_result(
 }
 
 impl Controller {
-    /// Appends the histories of all resources on this node, with their pending operations, for a join.
-    pub(crate) fn append_histories(&self, document: &mut Document, parent: NodeId) {
-        for (id, history) in self.executor.histories.get(&self.own.name).into_iter().flatten() {
+    /// Appends the histories of all resources on this node or a remote one, with their pending operations, for a join.
+    pub(crate) fn append_histories(&self, node: &str, document: &mut Document, parent: NodeId) {
+        for (id, history) in self.executor.histories.get(node).into_iter().flatten() {
             let resource = append_resource(document, parent, id, &history.agent);
             for finished in history.failed.iter().chain(&history.last).chain(&history.recurring) {
-                write_result(document, resource, finished, REPEATED, &self.own.name, &self.executor.metadata);
+                write_result(document, resource, finished, REPEATED, node, &self.executor.metadata);
             }
         }
-        self.append_running(document, parent);
+        self.append_running(node, document, parent);
     }
 
-    /// Appends this node's pending one-time operations. A new DC must know what the former one has started.
-    fn append_running(&self, document: &mut Document, parent: NodeId) {
+    /// Appends a node's pending one-time operations. A new DC must know what the former one has started.
+    fn append_running(&self, node: &str, document: &mut Document, parent: NodeId) {
         let is_meant = |pending: &&Pending| {
             let operation = &pending.operation;
-            operation.interval == 0 && operation.is_recorded() && self.is_local_node(&operation.node)
+            operation.interval == 0 && operation.is_recorded() && !operation.is_reload() && operation.node == node
         };
         for Pending { operation, .. } in self.executor.pending.values().filter(is_meant) {
             let known = document.elements(parent).find(|resource| document.id(*resource) == Some(&operation.resource));
@@ -161,7 +192,7 @@ impl Controller {
                 |document: &mut Document| append_resource(document, parent, &operation.resource, &operation.agent);
             let resource = known.unwrap_or_else(|| new(document));
             let pending = Finished::pending(operation.clone(), self.now.epoch);
-            write_result(document, resource, &pending, REPEATED, &self.own.name, &self.executor.metadata);
+            write_result(document, resource, &pending, REPEATED, node, &self.executor.metadata);
         }
     }
 }

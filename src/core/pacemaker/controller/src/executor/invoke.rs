@@ -77,7 +77,7 @@ impl Controller {
             self.repeat_stop_request();
             return self.refuse_operation(operation, reason);
         }
-        if matches!(operation.task.as_str(), "reload" | "reload-agent") {
+        if operation.is_reload() {
             let agent = self.executor.metadata.get(&operation.agent);
             let is_old = agent.is_some_and(|agent| agent.has_legacy_reload());
             operation.task = if is_old { "reload" } else { "reload-agent" }.to_owned();
@@ -122,7 +122,12 @@ impl Controller {
             Command::execute(&execution, &operation.parameters).with_options(options::NOTIFY_CHANGES.cast_unsigned());
         let former = self.executor.registered.insert((node.clone(), operation.resource.clone()), agent.clone());
         if former.as_ref() != Some(agent) {
-            self.call_executor(&node, Call::Register, register);
+            self.call_executor(&node, Call::Prepare, register);
+        }
+        // a remote executor may still run it for a lost controller, and would keep the parameters from then
+        if operation.interval > 0 && !self.is_local_node(&node) {
+            let cancel = Command::cancel(resource, Some(&operation.task), operation.interval);
+            self.call_executor(&node, Call::Prepare, cancel);
         }
         let number = self.executor.next_number();
         let has_result = operation.interval > 0 && operation.start_delay > LONG_DELAY;
@@ -184,7 +189,7 @@ impl Controller {
                     controller.finish_deletion(deletion, result >= 0 || matches!(result, NOT_FOUND | IN_PROGRESS));
                 }
                 Some(Call::Poke(pending)) => controller.handle_poke_reply(pending, result >= 0),
-                Some(Call::Register | Call::Check | Call::Cancel(_)) | None => {}
+                Some(Call::Prepare | Call::Check | Call::Cancel(_)) | None => {}
             }
         });
     }

@@ -69,8 +69,8 @@ struct Request {
 /// Why the executor was called.
 #[derive(Clone, Debug)]
 pub(crate) enum Call {
-    /// To register a resource.
-    Register,
+    /// To register a resource, or to cancel another controller's operation. The result does not matter.
+    Prepare,
     /// To run the pending operation with this number.
     Run(u32),
     /// To cancel the pending operation with this number.

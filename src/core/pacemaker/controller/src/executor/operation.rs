@@ -5,7 +5,7 @@ use core_messages::controller::{TRANSITION_KEY, TransitionKey};
 use core_status::operation_key;
 use core_values::{pairs_in, parse_millis};
 use core_xml::{Document, NodeId};
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, rc::Rc};
 
 /// Timeout of an operation on a remote connection that has none, in milliseconds.
 const CONNECTION_TIMEOUT: i32 = 20_000;
@@ -112,6 +112,16 @@ impl Operation {
         self.key.as_deref().and_then(TransitionKey::parse).map_or(ocf::OK, |key| key.expected_code)
     }
 
+    /// Returns whether it finds out the state of its resource once.
+    pub(crate) fn is_probe(&self) -> bool {
+        self.task == "monitor" && self.interval == 0
+    }
+
+    /// Returns whether it gives its running resource new parameters.
+    pub(crate) fn is_reload(&self) -> bool {
+        matches!(self.task.as_str(), "reload" | "reload-agent")
+    }
+
     /// Returns whether the result is stored in the CIB. Other results are only sent as messages.
     pub(crate) fn is_recorded(&self) -> bool {
         !matches!(self.task.as_str(), "cancel" | "delete" | "notify" | "meta-data")
@@ -152,6 +162,11 @@ pub(crate) struct Finished {
     pub(crate) execution: i32,
     /// Time in the executor's queue in milliseconds.
     pub(crate) queue: i32,
+    /// The entry in the CIB, if another controller has got the result.
+    pub(crate) adopted: Option<Rc<Document>>,
+    /// Whether it has reloaded a promoted resource. The history then shows a promotion. After the usual start, the scheduler
+    /// could promote a second instance.
+    pub(crate) keeps_promotion: bool,
 }
 
 impl Finished {
@@ -164,7 +179,19 @@ impl Finished {
         now: i64,
     ) -> Finished {
         let reason = reason.to_owned();
-        Finished { operation, call, status, code, reason, run: now, changed: now, execution: 0, queue: 0 }
+        Finished {
+            operation,
+            call,
+            status,
+            code,
+            reason,
+            run: now,
+            changed: now,
+            execution: 0,
+            queue: 0,
+            adopted: None,
+            keeps_promotion: false,
+        }
     }
 
     /// Creates the entry for an operation that has no result yet: status "pending" and call id -1.
@@ -177,8 +204,15 @@ impl Finished {
         if self.operation.interval != 0 && self.changed != 0 { self.changed } else { self.run }
     }
 
+    /// Returns the exit code that is no failure. A probe that finds its resource active has not failed: its entry as the last
+    /// failure would make the scheduler restart the resource for any changed parameter, even a reloadable one.
+    pub(crate) fn expected_code(&self) -> i32 {
+        let is_found = self.operation.is_probe() && matches!(self.code, ocf::OK | ocf::PROMOTED);
+        if is_found { self.code } else { self.operation.expected_code() }
+    }
+
     /// Returns whether the operation failed (`did_rsc_op_fail()`).
     pub(crate) fn has_failed(&self) -> bool {
-        core_history::has_failed(self.status, self.code, self.operation.expected_code())
+        core_history::has_failed(self.status, self.code, self.expected_code())
     }
 }

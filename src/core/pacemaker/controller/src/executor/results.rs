@@ -76,6 +76,8 @@ impl Controller {
             changed: fields.changed,
             execution: fields.execution,
             queue: fields.queue,
+            adopted: None,
+            keeps_promotion: false,
         };
         if let Some(output) = fields.output.filter(|_| fields.code != ocf::OK) {
             let prefix = format!("{}@{node} output", finished.operation.key());
@@ -120,6 +122,8 @@ impl Controller {
         }
         if let Some(history) = self.executor.history(&finished.operation.node, &finished.operation.resource) {
             history.order_in_time(&mut finished);
+            finished.keeps_promotion =
+                finished.operation.is_reload() && !finished.has_failed() && history.is_promoted();
         }
         let operation = &finished.operation;
         let is_known = !operation.agent.kind.is_empty();
@@ -152,10 +156,10 @@ impl Controller {
     }
 
     /// Stores an operation as pending in the CIB, unless `record-pending` is off or its result will not be stored. Without
-    /// probes, only this entry tells of the operation if this controller crashes.
+    /// probes, only this entry tells of the operation if this controller crashes. The entry of a reload would hide the role.
     pub(super) fn record_pending(&mut self, operation: &Operation) {
         let is_wanted = operation.meta("record_pending").is_none_or(core_values::is_true) || !self.options.has_probes;
-        if operation.is_recorded() && is_wanted {
+        if operation.is_recorded() && is_wanted && !operation.is_reload() {
             self.store_result(&Finished::pending(operation.clone(), self.now.epoch), None);
         }
     }
@@ -220,8 +224,7 @@ impl Controller {
             ExecStatus::Cancelled => (Level::Info, status.name().to_owned()),
             _ => (Level::Error, status.name().to_owned()),
         };
-        let is_probe = operation.task == "monitor" && operation.interval == 0;
-        let action = if is_probe { "probe" } else { &operation.task };
+        let action = if operation.is_probe() { "probe" } else { &operation.task };
         let has_reason = !reason.is_empty() && (*status, *code) != (ExecStatus::Done, ocf::OK);
         let reason = if has_reason { format!(" ({reason})") } else { String::new() };
         let text = format!(

@@ -190,7 +190,7 @@ impl Controller {
         let mut status = Document::new(STATUS);
         append_state(&mut status, &entry, peer, Fields::all(), ORIGIN);
         self.write_cib("the state of a fenced node", modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));
-        self.delete_state(host, AS_DC);
+        self.delete_state(host, false, AS_DC);
         // the node can be back before the result arrives
         if was_joining && matches!(self.state, State::Integrating | State::Finalizing) {
             self.send_join_offers();

@@ -51,6 +51,8 @@ struct Open {
     action: GraphAction,
     order: FencingOrder,
     phase: Phase,
+    /// Whether its node has been lost since. An unfencing may have been for the previous boot then.
+    is_outdated: bool,
 }
 
 /// Why the fencer was called.
@@ -179,7 +181,7 @@ impl Controller {
         requests.recorded.remove(&order.target.to_ascii_lowercase());
         requests.last_request = requests.last_request.wrapping_add(1);
         let number = requests.last_request;
-        requests.open.insert(number, Open { action: *action, order, phase: Phase::Unsent });
+        requests.open.insert(number, Open { action: *action, order, phase: Phase::Unsent, is_outdated: false });
         self.start_result_timer(number, timeout);
         self.begin_request(number);
     }
@@ -242,6 +244,22 @@ impl Controller {
         requests.open.remove(&number)
     }
 
+    /// Marks the requests for a node as outdated, because its controller is lost.
+    pub(crate) fn outdate_fencing_requests(&mut self, target: &str) {
+        let all = self.fencing.requests.open.values_mut();
+        all.for_each(|open| open.is_outdated |= open.order.target.eq_ignore_ascii_case(target));
+    }
+
+    /// Fails the requests that were not sent yet, because they were planned with quorum.
+    pub(crate) fn withdraw_fencing_requests(&mut self) {
+        let unsent = self.fencing.requests.open.iter().filter(|(_, open)| open.phase != Phase::Sent);
+        for number in unsent.map(|(number, _)| *number).collect::<Vec<_>>() {
+            if let Some(open) = self.remove_request(number) {
+                self.finish_fencing_action(&open.action, true);
+            }
+        }
+    }
+
     /// Removes all requests, because this node is no longer the DC. Notifications report the results of those that were sent.
     pub(crate) fn drop_fencing_requests(&mut self) {
         while let Some(number) = self.fencing.requests.open.keys().next().copied() {
@@ -252,7 +270,11 @@ impl Controller {
     /// Ends a request's action. A success is recorded, and a failure aborts the transition.
     fn end_request(&mut self, number: u32, result: &FenceResult) {
         const FUNCTION: &str = "tengine_stonith_callback";
-        let Some(Open { action, order, .. }) = self.remove_request(number) else { return };
+        let Some(Open { action, order, is_outdated, .. }) = self.remove_request(number) else { return };
+        if is_outdated && order.is_unfencing() {
+            self.finish_fencing_action(&action, true);
+            return self.abort_transition("Node failure");
+        }
         let target = &order.target;
         self.finish_fencing_action(&action, !result.is_success());
         if !result.is_success() {

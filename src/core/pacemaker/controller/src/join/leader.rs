@@ -1,9 +1,10 @@
 //! The DC's side of a join.
 
-use super::can_join;
+use super::{IS_RESTARTED, can_join};
 use crate::{
     Controller, State,
-    cib::{AS_DC, Call, Fields, STATUS, delete, descendants, modify, query},
+    attributes::UNFENCED,
+    cib::{AS_DC, Call, Fields, NODE_STATE, STATUS, descendants, modify},
     membership::READY_TIMEOUT,
     peers::{Health, Progress},
     stop,
@@ -18,6 +19,15 @@ use core_xml::Document;
 
 /// Parts of a CIB's version, the most significant one first.
 const VERSION: [&str; 3] = ["admin_epoch", "epoch", "num_updates"];
+
+/// Returns a status section with the states in a confirmation.
+fn states_in(message: &Document) -> Document {
+    let mut status = Document::new(STATUS);
+    for state in descendants(message, message.root(), NODE_STATE) {
+        status.insert_copy(status.root(), None, message, state);
+    }
+    status
+}
 
 impl Controller {
     /// Starts a new join round, as the DC: resets the progress of all nodes and sends offers. `input` names the reason
@@ -232,8 +242,8 @@ impl Controller {
         }
     }
 
-    /// Replaces a node's history in the CIB with the one in its join confirmation, as the DC. Ignores confirmations
-    /// that are out of sequence.
+    /// Replaces the histories of a node and its remote nodes with those in its join confirmation, as the DC. Ignores
+    /// confirmations that are out of sequence.
     pub(crate) fn handle_confirmation(&mut self, header: &Header<'_>, message: &Document) {
         let number = message.integer(message.root(), JOIN_ID).unwrap_or(-1);
         let sender = header.sender.to_owned();
@@ -242,32 +252,25 @@ impl Controller {
             let text = format!("Ignoring out-of-sequence join-{number} confirmation from {sender}");
             return self.log(Level::Info, "do_dc_join_ack", text);
         };
-        peer.progress = Progress::Confirmed;
-        let (id, is_leaving) = (peer.id(), peer.is_leaving);
+        let is_restarted = message.attribute(message.root(), IS_RESTARTED).map(core_values::is_true);
+        (peer.progress, peer.is_restarted) = (Progress::Confirmed, is_restarted == Some(true));
+        let is_leaving = peer.is_leaving;
         let path = self.state_path(&sender);
         self.await_node_attributes(&sender);
-        // a restarted controller has no history
-        if descendants(message, state, "lrm_resource").next().is_none() || !self.options.has_probes {
-            self.call_cib(Call::FormerHistory(id), query(Some(&format!("{path}/lrm")), CallOptions::XPATH));
-        }
-        let mut old = if self.options.locks_at_shutdown {
-            format!("{path}//lrm_rsc_op|{path}//lrm_resource[not(@shutdown-lock)]")
-        } else {
-            format!("{path}/lrm")
-        };
+        let is_empty = descendants(message, state, "lrm_resource").next().is_none();
+        let may_have_forgotten = is_empty || is_restarted == Some(true) || !self.options.has_probes;
+        let mut old = vec![self.former_history_path(&path, may_have_forgotten)];
+        let attribute = |name: &str| format!("{path}/transient_attributes/*/nvpair[@name='{name}']");
         // the CIB may still have the request of an earlier controller. One that wants to stop asks again after its join
-        if !is_leaving {
-            old = format!("{old}|{path}/transient_attributes/*/nvpair[@name='{}']", stop::ATTRIBUTE);
-        }
-        self.call_cib(Call::Delete(format!("the former history of {sender}")), delete(old, AS_DC));
-        let mut status = Document::new(STATUS);
-        let root = status.root();
-        if self.is_local_node(&sender) {
-            // operations may have ended since this node confirmed its join
-            let (own, node) = self.own_history();
-            status.insert_copy(root, None, &own, node);
-        } else {
-            status.insert_copy(root, None, message, state);
+        old.extend((!is_leaving).then(|| attribute(stop::ATTRIBUTE)));
+        // a node may reboot so fast that corosync never reports its loss
+        old.extend((is_empty && is_restarted == Some(false)).then(|| attribute(UNFENCED)));
+        self.delete_from_cib(format!("the former history of {sender}"), old.join("|"), AS_DC);
+        // operations may have ended since this node confirmed its join
+        let status = if self.is_local_node(&sender) { self.own_states() } else { states_in(message) };
+        for remote in status.elements(status.root()).skip(1).filter_map(|state| status.id(state)) {
+            let old = self.former_history_path(&self.state_path(remote), false);
+            self.delete_from_cib(format!("the former history of {remote}"), old, AS_DC);
         }
         self.call_cib(Call::Join(sender), modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));
         self.continue_join();

@@ -1,6 +1,6 @@
 //! A member's side of a join. The DC's own node takes part in the same way.
 
-use super::{REFUSALS_MAX, can_join};
+use super::{IS_RESTARTED, REFUSALS_MAX, can_join};
 use crate::{
     Controller, State,
     cib::{Call, Fields, NODE_STATE, STATUS, append, append_history, append_state, descendants, modify, query},
@@ -120,8 +120,11 @@ impl Controller {
         let mut answer = self.new_message(task::CONFIRM, part::LEADER, part::CONTROLLER, Some(&leader));
         let root = answer.root();
         answer.set_attribute(root, JOIN_ID, &number.to_string());
-        let (state, node) = self.own_history();
-        add_data(&mut answer, &state, node);
+        answer.set_attribute(root, IS_RESTARTED, &self.settings.is_restarted.to_string());
+        let status = self.own_states();
+        for state in status.elements(status.root()) {
+            add_data(&mut answer, &status, state);
+        }
         self.send(answer);
         if !self.leads {
             self.enter_state(State::Member, "I_NOT_DC");
@@ -178,14 +181,16 @@ impl Controller {
         self.call_cib(Call::WriteStartState, modify("nodes", nodes, CallOptions::CAN_CREATE));
     }
 
-    /// Creates this node's `node_state` with its resource history. Returns the document and that element.
-    pub(super) fn own_history(&self) -> (Document, NodeId) {
+    /// Creates a status section with the states and histories of this node and its remote nodes.
+    pub(super) fn own_states(&self) -> Document {
+        const ORIGIN: &str = "controld_query_executor_state";
         let mut status = Document::new(STATUS);
         let own = self.peers.get(self.own.node).expect("the local node is never removed");
         let (entry, fields) = (Entry::of(own), Fields::CLUSTER | Fields::PEER);
-        let state = append_state(&mut status, &entry, own, fields, "controld_query_executor_state");
+        let state = append_state(&mut status, &entry, own, fields, ORIGIN);
         let resources = append_history(&mut status, state, &entry.id);
-        self.append_histories(&mut status, resources);
-        (status, state)
+        self.append_histories(&self.own.name, &mut status, resources);
+        self.append_remote_states(&mut status, ORIGIN);
+        status
     }
 }

@@ -1,7 +1,8 @@
 //! How nodes join the DC's cluster (`controld_join_{dc,client}.c`, 2.1.5).
 //!
 //! The DC offers all nodes to join. They answer with the versions of their CIBs. The newest CIB becomes that of all nodes. Then the
-//! DC accepts the nodes, and each sends the history of its executor, which replaces the one in the CIB.
+//! DC accepts the nodes, and each sends the history of its executor, which replaces the one in the CIB. The states of
+//! its remote nodes follow its own, where the reference ignores them.
 
 mod leader;
 mod member;
@@ -11,6 +12,9 @@ use core_types::leading_integer;
 
 /// Number of times that a DC asks for another node's CIB although its own CIB manager refuses that as older.
 const REFUSALS_MAX: u8 = 3;
+
+/// Attribute of a confirmation that says whether its controller was started after a crash. The reference's have none.
+const IS_RESTARTED: &str = "is_restarted";
 
 /// A join as the DC and its members see it.
 #[derive(Clone, Debug, Default)]

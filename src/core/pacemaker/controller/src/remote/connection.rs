@@ -47,6 +47,8 @@ pub(super) struct Connection {
     takeover: Takeover,
     /// Whether a resource of the cluster runs the node. Its watchdog is not the node's own.
     is_guest: bool,
+    /// Whether the node was fenced. Nothing runs there, although the connection may seem to be open.
+    is_fenced: bool,
     /// The value of `stonith-watchdog-timeout` that the node has checked its watchdog against.
     checked_timeout: Option<String>,
     /// Whether the node is in maintenance mode. The cluster does not recover what fails there.
@@ -64,6 +66,17 @@ impl Controller {
     /// Returns the remote nodes that this controller is connected to.
     pub(crate) fn connected_nodes(&self) -> Vec<String> {
         self.remotes.connections.keys().filter(|node| self.is_connected(node)).cloned().collect()
+    }
+
+    /// Returns the connected remote nodes whose whole histories this controller knows.
+    pub(super) fn nodes_with_history(&self) -> Vec<String> {
+        let mut nodes = self.connected_nodes();
+        nodes.retain(|node| {
+            let Connection { takeover, is_fenced, .. } = self.remotes.connections[node];
+            let is_reading = self.calls.has(|call| matches!(call, Call::RemoteHistory(of) if of == node));
+            takeover != Takeover::Done && !is_fenced && !is_reading
+        });
+        nodes
     }
 
     /// Starts to connect to a remote node for the pending `start` or `migrate_from` with this number. Attempts repeat
@@ -276,7 +289,8 @@ impl Controller {
 
     /// Fails the monitors of a connection at once if its node was fenced. The connection may seem to be open for a while.
     pub(crate) fn fail_connection(&mut self, node: &str) {
-        if self.is_connected(node) {
+        if let Some(connection) = self.remotes.connections.get_mut(node).filter(|known| known.phase == Phase::Open) {
+            connection.is_fenced = true;
             self.fail_monitors(node, "Remote node was fenced");
         }
     }

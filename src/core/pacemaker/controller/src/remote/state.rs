@@ -2,7 +2,7 @@
 
 use crate::{
     Action, Alert, Controller,
-    cib::{IS_REMOTE, NODE_STATE, ORIGIN, STATUS, append, elements_at, modify},
+    cib::{IS_REMOTE, NODE_STATE, ORIGIN, STATUS, append, append_history, elements_at, modify},
     executor::is_connection,
 };
 use core_messages::{
@@ -18,25 +18,43 @@ use core_xml::{Document, NodeId};
 const IS_MEMBER: &str = "in_ccm";
 /// When a remote node was fenced; 0 after it is back.
 const FENCED: &str = "node_fenced";
+/// The state of a node that is up.
+const UP: [(&str, &str); 2] = [(IS_MEMBER, "true"), (FENCED, "0")];
 const IN_MAINTENANCE: &str = "node_in_maintenance";
 
 fn bool_text(is_set: bool) -> &'static str {
     if is_set { "true" } else { "false" }
 }
 
+/// Appends a remote node's `node_state` with further XML attributes to a status section, and returns it.
+fn append_remote_state(status: &mut Document, node: &str, attributes: &[(&str, &str)], origin: &str) -> NodeId {
+    let all = [&[(IS_REMOTE, "true"), ("id", node), ("uname", node)], attributes, &[(ORIGIN, origin)]].concat();
+    append(status, status.root(), NODE_STATE, &all)
+}
+
 impl Controller {
+    /// Appends the states and histories of this controller's remote nodes to a status section, for a join. The CIB may have
+    /// lost them just like those of this node.
+    pub(crate) fn append_remote_states(&self, status: &mut Document, origin: &str) {
+        for node in self.nodes_with_history() {
+            let state = append_remote_state(status, &node, &UP, origin);
+            let resources = append_history(status, state, &node);
+            self.append_histories(&node, status, resources);
+        }
+    }
+
     /// Records a newly connected remote node as up, in the CIB and at the DC. Deletes its former history and
     /// attributes.
     pub(super) fn record_remote_up(&mut self, node: &str) {
         self.log(Level::Info, "remote_node_up", format!("Announcing Pacemaker Remote node {node}"));
         self.forget_attributes(node);
         let options = self.history_options();
-        self.delete_state(node, options);
+        self.delete_state(node, !self.options.has_probes, options);
         self.remotes.nodes.entry(node.to_owned()).or_default();
         // the attribute daemon learns from this that the node is a remote one
         self.set_node_attribute(node, "probe_complete", None);
         self.report_remote(node, true);
-        self.write_remote_state(node, &[(IS_MEMBER, "true"), (FENCED, "0")], "remote_node_up");
+        self.write_remote_state(node, &UP, "remote_node_up");
     }
 
     /// Records a remote node as down, in the CIB and at the DC, and deletes its attributes. Deletes its history only if
@@ -45,7 +63,7 @@ impl Controller {
         self.forget_attributes(node);
         let options = self.history_options();
         if is_fenced {
-            self.delete_state(node, options);
+            self.delete_state(node, false, options);
         } else {
             let path = format!("{}/transient_attributes", self.state_path(node));
             self.delete_from_cib(format!("the transient attributes of {node}"), path, options);
@@ -110,11 +128,7 @@ impl Controller {
     /// Sets XML attributes of a remote node's `node_state` in the CIB. Creates the element if it is missing.
     fn write_remote_state(&mut self, node: &str, attributes: &[(&str, &str)], origin: &str) {
         let mut status = Document::new(STATUS);
-        let root = status.root();
-        let state = append(&mut status, root, NODE_STATE, &[(IS_REMOTE, "true"), ("id", node), ("uname", node)]);
-        for (name, value) in attributes.iter().chain(&[(ORIGIN, origin)]) {
-            status.set_attribute(state, name, value);
-        }
+        append_remote_state(&mut status, node, attributes, origin);
         let options = self.history_options() | CallOptions::CAN_CREATE;
         self.write_cib(format!("the state of {node}"), modify(STATUS, status, options));
     }
@@ -123,7 +137,7 @@ impl Controller {
     pub(crate) fn record_fenced_remote(&mut self, node: &str) {
         let now = self.now.epoch.to_string();
         self.write_remote_state(node, &[(FENCED, &now)], "send_stonith_update");
-        self.delete_state(node, CallOptions::SCOPE_LOCAL);
+        self.delete_state(node, false, CallOptions::SCOPE_LOCAL);
     }
 
     /// Records the guests in the `downed` list of a pseudo action as fenced. They went down with their host.

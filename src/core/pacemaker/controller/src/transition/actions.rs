@@ -2,6 +2,7 @@
 
 use super::{Action, Controller, Graph, Next};
 use crate::{
+    attributes::UNFENCED,
     cib::{AS_DC, STATUS, modify},
     executor::{Agent, status_for},
     peers::Entry,
@@ -255,11 +256,8 @@ impl Controller {
         let parameters = self.run.graph.as_ref().map(|graph| graph.parameters(action)).unwrap_or_default();
         let digests = |kind: &str| parameters.get(&format!("CRM_meta_digests_{kind}")).map(String::as_str);
         let now = self.now.epoch.to_string();
-        let values = [
-            ("#node-unfenced", Some(now.as_str())),
-            ("#digests-all", digests("all")),
-            ("#digests-secure", digests("secure")),
-        ];
+        let values =
+            [(UNFENCED, Some(now.as_str())), ("#digests-all", digests("all")), ("#digests-secure", digests("secure"))];
         self.set_node_attributes(host, &values);
     }
 }

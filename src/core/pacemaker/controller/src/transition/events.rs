@@ -109,7 +109,9 @@ impl Controller {
         let found = findings(notification);
         let is_new = |entry| !is_copy && notification.attribute(entry, ORIGIN) == Some(STORED);
         let results = found.iter().flat_map(Finding::results).filter(|(entry, _)| is_new(*entry));
-        let nodes: BTreeSet<u32> = results.filter_map(|(_, node)| node.parse().ok()).collect();
+        let ids: BTreeSet<Option<u32>> = results.map(|(_, node)| node.parse().ok()).collect();
+        // any node may have the connection to a remote one
+        let nodes = self.peers.ids(|peer| ids.contains(&Some(peer.id())) || ids.contains(&None));
         let mut report = Report { document: notification, is_copy, failures: BTreeSet::new() };
         found.into_iter().for_each(|finding| self.handle_finding(&mut report, finding));
         nodes.into_iter().for_each(|node| self.repeat_outdated_join(node));

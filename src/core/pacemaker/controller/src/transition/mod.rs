@@ -11,7 +11,7 @@ use core_graph::{Action, ActionKind, Counts, End, Transition};
 use core_messages::controller::task;
 use core_types::{Level, leading_integer};
 use core_values::{parse_interval, parse_score};
-use core_xml::Document;
+use core_xml::{Document, NodeId};
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
@@ -65,6 +65,8 @@ struct Graph {
     recheck_by: Option<i64>,
     /// Operations on each node that the transition stops. One of them may find a resource that must stop first.
     last_operations: BTreeMap<String, Vec<i64>>,
+    /// Numbers of the probes.
+    probes: BTreeSet<i64>,
 }
 
 impl Graph {
@@ -89,7 +91,9 @@ impl Graph {
                 }
             }
         }
+        let probes = transition.actions().filter(|action| is_probe(&document, action.element));
         Graph {
+            probes: probes.map(|action| action.id).collect(),
             number: number("transition_id").unwrap_or(-1),
             transition,
             jobs_max: count("batch-limit"),
@@ -165,22 +169,32 @@ impl Controller {
     }
 
     /// Returns the next ready action that the limits for jobs and migrations allow, and marks it as started in the
-    /// graph. A node's shutdown waits for its operations, unless nothing else can run.
+    /// graph. Unless nothing else can run, a node's shutdown waits for its operations, and changes of active resources wait
+    /// for probes: those may find what the resources depend on.
     fn next_action(&mut self) -> Option<Action> {
         if !self.leads {
             return None;
         }
         let mut run = std::mem::take(&mut self.run);
         let action = run.graph.as_mut().and_then(|graph| {
-            let Graph { document, transition, jobs_max, migrations_max, last_operations, .. } = graph;
+            let Graph { document, transition, jobs_max, migrations_max, last_operations, probes, .. } = graph;
             let busy = busy_nodes(document, &run.active);
             let total = run.active.values().filter(|action| action.kind == ActionKind::Resource).count();
             let total_max = self.total_jobs_max(*jobs_max);
             let has_ended = |id: &i64| run.started.contains(id) && !run.active.contains_key(id);
             let can_stop = |host: &String| last_operations.get(host).is_none_or(|all| all.iter().all(has_ended));
-            let mut is_allowed = |action: &Action| {
+            // pseudo actions may lead to probes
+            let leads_to_news = |action: &Action| action.kind == ActionKind::Pseudo || probes.contains(&action.id);
+            let is_probing =
+                !probes.is_empty() && run.active.values().chain(transition.ready_actions()).any(leads_to_news);
+            let must_wait = |action: &Action| match document.attribute(action.element, "operation") {
+                Some(task::SHUTDOWN) => !hosts_of(document, action).iter().all(can_stop),
+                Some("stop" | "demote" | "promote" | "migrate_to") => is_probing && action.kind == ActionKind::Resource,
+                _ => false,
+            };
+            let fits_limits = |action: &Action| {
                 if action.kind != ActionKind::Resource {
-                    return !is_shutdown(document, action) || hosts_of(document, action).iter().all(can_stop);
+                    return true;
                 }
                 let is_migration = is_migration(document, action);
                 let has_room = |host: &String| {
@@ -191,11 +205,8 @@ impl Controller {
                 (total_max == 0 || total < total_max) && hosts_of(document, action).iter().all(has_room)
             };
             // operations that never start keep no node from stopping
-            let next = transition.start_allowed(&mut is_allowed);
-            next.or_else(|| {
-                let is_allowed = |action: &Action| is_shutdown(document, action) || is_allowed(action);
-                if run.active.is_empty() { transition.start_allowed(is_allowed) } else { None }
-            })
+            let next = transition.start_allowed(|action| !must_wait(action) && fits_limits(action));
+            next.or_else(|| if run.active.is_empty() { transition.start_allowed(fits_limits) } else { None })
         });
         self.run = run;
         action
@@ -257,6 +268,11 @@ impl Controller {
         let action = graph.transition.actions().find(takes_down)?;
         graph.attribute(action, "operation").map(str::to_owned)
     }
+}
+
+/// Returns whether the element of an action is that of a probe.
+pub(crate) fn is_probe(graph: &Document, action: NodeId) -> bool {
+    graph.attribute(action, "operation_key").is_some_and(|key| key.ends_with("_monitor_0"))
 }
 
 fn is_migration(document: &Document, action: &Action) -> bool {

@@ -74,6 +74,16 @@ fn another_fencing_that_fails_or_hangs_delays_the_request_only_briefly() {
 }
 
 #[test]
+fn a_waiting_request_is_dropped_when_the_quorum_is_lost() {
+    let mut cluster = without_node_3();
+    begin_fencing(&mut cluster, &[Stage::Running]);
+    cluster.report_members(&[1]);
+    cluster.pass_seconds(3);
+    assert!(cluster.fencing_requests().is_empty());
+    assert_eq!(cluster.state(1), State::Planning);
+}
+
+#[test]
 fn a_request_without_an_answer_fails_after_the_time_that_the_fencer_names() {
     let mut cluster = without_node_3();
     begin_fencing(&mut cluster, &[]);
@@ -144,6 +154,28 @@ fn the_next_plan_knows_that_a_node_was_unfenced() {
     assert!(cluster.plan_request.is_none());
     cluster.write_attributes();
     assert!(cluster.planned_node(3).attributes.contains_key("#node-unfenced"));
+}
+
+#[test]
+fn a_node_that_reboots_unnoticed_by_corosync_is_no_longer_unfenced() {
+    for is_result_late in [false, true] {
+        let mut cluster = Cluster::of(&ALL);
+        cluster.run(&[fencing("on")]);
+        let answer = |cluster: &mut Cluster| cluster.answer_fencer_call(1, &FenceResult::success(), &[]);
+        if !is_result_late {
+            answer(&mut cluster);
+        }
+        cluster.report_controllers(&[1, 2]);
+        if is_result_late {
+            answer(&mut cluster);
+            assert!(!cluster.attributes.contains_key("#node-unfenced"));
+        }
+        cluster.start(3, false);
+        cluster.report_members(&ALL);
+        cluster.report_controllers(&ALL);
+        cluster.pass_seconds(5);
+        assert!(!cluster.planned_node(3).attributes.contains_key("#node-unfenced"));
+    }
 }
 
 #[test]

@@ -142,3 +142,14 @@ fn a_restarted_controller_sets_the_start_state_only_if_its_node_has_not_joined_y
     assert_eq!(cluster.state(3), State::Member);
     assert!(!cluster.planned_node(2).standby && cluster.planned_node(3).standby);
 }
+
+#[test]
+fn a_node_that_only_the_cib_counts_as_a_member_is_fenced() {
+    let mut cluster = Cluster::of(&[1, 2]);
+    cluster.configure(
+        "status",
+        "<node_state id='3' uname='n3' in_ccm='true' crmd='online' join='member' expected='member'/>",
+    );
+    cluster.change_configuration();
+    assert!(cluster.is_unclean(3));
+}

@@ -214,3 +214,43 @@ fn the_controller_stays_down_if_nobody_waits_for_the_start_of_a_lost_executor() 
         cluster.with(2, |controller, _| assert_eq!(controller.lose_executor(has_inheritance), expected, "{key}"));
     }
 }
+
+#[test]
+fn a_reload_keeps_the_role_in_the_history() {
+    for (first, code, recorded) in
+        [("db_start_0", 0, "start"), ("db_promote_0", 0, "promote"), ("db_monitor_0", 8, "promote")]
+    {
+        let mut cluster = with_db();
+        cluster.run(&[operation(first, 2, "")]);
+        cluster.finish(first, code);
+        for _ in 0..2 {
+            let read = |cluster: &Cluster, name| cluster.read("//lrm_rsc_op[@id='db_last_0']", name).unwrap();
+            cluster.change_configuration();
+            cluster.run(&[operation("db_reload-agent_0", 2, "")]);
+            assert_ne!(read(&cluster, "call-id"), "-1");
+            cluster.finish("db_reload-agent_0", 0);
+            assert_eq!(read(&cluster, "operation"), recorded, "after {first}");
+        }
+    }
+}
+
+#[test]
+fn a_probe_that_finds_its_resource_active_leaves_no_failure() {
+    for (code, is_failure) in [(0, false), (8, false), (1, true)] {
+        let mut cluster = Cluster::with_agents();
+        cluster.run(&[operation("db_monitor_0", 2, "CRM_meta_op_target_rc='7'")]);
+        cluster.finish("db_monitor_0", code);
+        assert_eq!(cluster.read("//lrm_rsc_op[@id='db_last_failure_0']", "id").is_some(), is_failure, "{code}");
+        assert_eq!(cluster.state(1), State::Planning);
+    }
+}
+
+#[test]
+fn a_stop_waits_for_probes_and_is_dropped_if_they_find_a_resource() {
+    for (code, last) in [(7, "db_stop_0"), (0, "store_monitor_0")] {
+        let mut cluster = with_db();
+        cluster.run(&[operation("db_stop_0", 2, ""), operation("store_monitor_0", 2, "CRM_meta_op_target_rc='7'")]);
+        cluster.finish("store_monitor_0", code);
+        assert_eq!(cluster.executors.runs.last().unwrap().key, last);
+    }
+}

@@ -1,7 +1,7 @@
 //! When the DC plans, and from what.
 
 use crate::{
-    cluster::{ALL, Cluster, hosts, operation},
+    cluster::{ALL, Cluster, hosts, operation, parse},
     races::{failure_on, has_counted_failure},
 };
 use core_controller::State;
@@ -209,4 +209,39 @@ fn a_forgotten_resource_that_was_stopped_needs_nothing() {
     restart(&mut cluster, 2);
     cluster.run(&[]);
     assert_eq!(cluster.state(1), State::Idle);
+}
+
+#[test]
+fn the_next_dc_knows_what_a_restarted_controller_has_forgotten() {
+    let mut cluster = Cluster::with_agents();
+    cluster.start_db(2);
+    restart(&mut cluster, 2);
+    restart(&mut cluster, 1);
+    cluster.pass_seconds(21);
+    cluster.run(&[]);
+    assert!(cluster.has_db_failed());
+}
+
+#[test]
+fn a_restarted_controller_turns_probes_on_even_if_the_status_is_lost() {
+    let mut cluster = Cluster::with_agents();
+    cluster.set_option("enable-startup-probes", "false");
+    assert!(!cluster.planned().options.startup_probes);
+    restart(&mut cluster, 2);
+    assert!(cluster.planned().options.startup_probes);
+}
+
+#[test]
+fn a_step_of_the_clock_past_the_time_of_a_rule_is_noticed_within_a_minute() {
+    let mut cluster = Cluster::of(&ALL);
+    let (reference, _) = cluster.plan_request.take().unwrap();
+    cluster.with(1, |controller, now| {
+        let graph = parse(&format!("<transition_graph transition_id='0' recheck-by='{}'/>", now.epoch + 600));
+        controller.handle_graph(&reference, graph, "a file", now);
+    });
+    cluster.pass_seconds(60);
+    assert_eq!(cluster.state(1), State::Idle);
+    cluster.clock_offset += 3600;
+    cluster.pass_seconds(60);
+    assert_eq!(cluster.state(1), State::Planning);
 }

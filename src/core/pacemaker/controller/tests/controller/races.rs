@@ -195,7 +195,38 @@ fn the_dc_withdraws_the_request_of_a_controller_that_dies_while_it_stops() {
     cluster.run_until_idle();
     assert!(cluster.attributes["shutdown"].is_some());
     cluster.report_controllers(&[1, 2]);
+    cluster.pass_seconds(3);
     assert_eq!(cluster.attributes["shutdown"], None);
+}
+
+#[test]
+fn a_controller_that_dies_while_it_stops_has_time_to_return_and_its_successor_to_join() {
+    let mut cluster = Cluster::with_agents();
+    cluster.start_db(3);
+    cluster.with(3, Controller::stop);
+    cluster.run_until_idle();
+    cluster.plan_request = None;
+    cluster.report_controllers(&[1, 2]);
+    cluster.pass_seconds(2);
+    assert!(cluster.plan_request.is_none());
+    cluster.start_unready(3, true);
+    cluster.with(3, Controller::stop);
+    cluster.with(3, Controller::start);
+    cluster.report_members(&ALL);
+    cluster.report_controllers(&ALL);
+    assert_eq!(cluster.stops, []);
+    assert!(cluster.planned_node(3).shutdown && !cluster.is_unclean(3));
+}
+
+#[test]
+fn the_successor_of_a_dc_that_has_stopped_plans_at_once() {
+    let mut cluster = Cluster::of(&ALL);
+    cluster.with(1, Controller::stop);
+    cluster.run_until_idle();
+    cluster.run(&["<crm_event id='ID' operation='do_shutdown' on_node='n1' on_node_uuid='1'/>".to_owned()]);
+    assert_eq!(cluster.stops, [(1, 0)]);
+    cluster.report_controllers(&[2, 3]);
+    assert!(cluster.state(2) == State::Planning && !cluster.is_unclean(1));
 }
 
 #[test]

@@ -58,3 +58,27 @@ fn a_stop_after_a_migration_waits_half_its_timeout_for_the_other_node() {
     cluster.pass_seconds(1);
     assert_ne!(cluster.state(1), State::Running);
 }
+
+#[test]
+fn a_join_restores_the_state_of_a_remote_node() {
+    let mut cluster = connected();
+    cluster.replace_without("//node_state[@id='far']");
+    assert_eq!(cluster.read("//node_state[@id='far']", "in_ccm").as_deref(), Some("true"));
+}
+
+#[test]
+fn without_probes_a_new_connection_keeps_the_active_resources_of_its_node_in_the_cib() {
+    for (has_probes, expected) in [("true", None), ("false", Some("db"))] {
+        let mut cluster = Cluster::with_agents();
+        let history = "<lrm id='far'><lrm_resources><lrm_resource id='db'/></lrm_resources></lrm>";
+        cluster.configure(
+            "status",
+            &format!("<node_state id='far' uname='far' remote_node='true'>{history}</node_state>"),
+        );
+        cluster.set_option("enable-startup-probes", has_probes);
+        cluster.run(&[on_connection("far_start_0", "")]);
+        cluster.with(2, |controller, now| controller.remote_connected("far", Ok(()), now));
+        cluster.run_until_idle();
+        assert_eq!(cluster.read("//lrm_resource[@id='db']", "id").as_deref(), expected);
+    }
+}

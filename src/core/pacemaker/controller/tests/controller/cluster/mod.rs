@@ -185,12 +185,17 @@ impl Cluster {
 
     /// Starts a controller, which replaces one that runs. Corosync does not report that yet.
     pub(crate) fn start(&mut self, node: u32, is_restarted: bool) {
-        let id = format!("{node:036}");
-        let settings = Settings { id, is_restarted, ..self.settings.clone() };
-        self.controllers.insert(node, Controller::new(hosts(&[node]).remove(0), settings, self.now(node)));
+        self.start_unready(node, is_restarted);
         self.with(node, Controller::start);
         self.with(node, Controller::fencer_connected);
         self.run_until_idle();
+    }
+
+    /// Creates a controller that has not read its options yet.
+    pub(crate) fn start_unready(&mut self, node: u32, is_restarted: bool) {
+        let id = format!("{node:036}");
+        let settings = Settings { id, is_restarted, ..self.settings.clone() };
+        self.controllers.insert(node, Controller::new(hosts(&[node]).remove(0), settings, self.now(node)));
     }
 
     /// Reports to the controllers of some nodes that these nodes are corosync's members.
@@ -290,7 +295,10 @@ impl Cluster {
 
     fn call_cib(&mut self, node: u32, number: u32, command: &Command) {
         let path = command.section.as_deref().unwrap_or_default();
-        if let Some(joining) = ALL.into_iter().find(|node| path.contains(&format!("'{node}']/lrm|"))) {
+        if let Some(joining) = ALL
+            .into_iter()
+            .find(|node| path.contains(&format!("'{node}']/transient_attributes/*/nvpair[@name='shutdown']")))
+        {
             self.joins.push(joining);
             if let Some((_, content)) = self.overtaking.take_if(|(node, _)| *node == joining) {
                 self.change_cib(&addition(joining, &content)).unwrap();
