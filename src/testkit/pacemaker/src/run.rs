@@ -8,7 +8,7 @@ use crate::{
     mutation::Mutation,
     node::{Node, node_id},
 };
-use core_xml::{Document, Limits};
+use core_xml::{Document, Form, Limits};
 use scenario::Scenario;
 use std::{
     fmt,
@@ -99,7 +99,13 @@ pub fn run(seed: u64, kind: Kind, mutation: Option<Mutation>, is_traced: bool) -
             fencings: cluster.judge.fencings,
             recovery,
         }),
-        Err((rule, text)) => Err(Violation { seed, at: cluster.queue.now, rule, text }),
+        Err((rule, text)) => {
+            for node in &cluster.nodes {
+                let cib = node.current_cib().filter(|_| is_traced).map(|cib| cib.text(cib.root(), Form::Compact));
+                cluster.trace(&format!("CIB of {}: {}", node.name, cib.as_ref().map_or("none", |text| text.as_str())));
+            }
+            Err(Violation { seed, at: cluster.queue.now, rule, text })
+        }
     }
 }
 

@@ -44,8 +44,10 @@ impl Causes {
             Step::Kill(host, daemon) if daemon == Daemon::Corosync || host == Host::REMOTE || self.are_kills_causes => {
                 self.record_loss(host);
             }
-            // without probes, only a stop tells a new controller the state of a resource
-            Step::Kill(..) => self.is_general |= configuration.has_option("enable-startup-probes", "false"),
+            // fence devices stop with these daemons, and without stickiness their new place can change the balance
+            Step::Kill(_, Daemon::Cib | Daemon::Fencer | Daemon::Executor) => {
+                self.is_general |= configuration.has_option("resource-stickiness", "0");
+            }
             Step::Freeze(host, _) | Step::PowerOff(host) | Step::Split(host) | Step::Remove(host) => {
                 self.record_loss(host);
             }
@@ -66,10 +68,11 @@ impl Causes {
             | Command::Restart(resource)
             | Command::Enable(resource)
             | Command::SetGeneration(resource, _) => drop(self.resources.insert(resource)),
-            Command::Cleanup(_) | Command::Refresh(_) => self.resources.extend(&self.failed),
+            // a cancelled monitor takes its later success out of the history, so that its failure counts again
+            Command::Cleanup(_) | Command::Refresh(_) | Command::Maintenance(_) => self.resources.extend(&self.failed),
             Command::Standby(..) | Command::RestoreCib(_) => self.is_general = true,
             Command::Fence(host) | Command::Confirm(host) => self.record_loss(host),
-            Command::Maintenance(_) | Command::SetNote(..) | Command::SaveCib => {}
+            Command::SetNote(..) | Command::SaveCib => {}
         }
     }
 

@@ -106,7 +106,7 @@ impl Configuration {
         }
         let mut resource_defaults = choose_pairs(random, &RESOURCE_DEFAULTS);
         resource_defaults.push(("resource-stickiness", random.choose(&["0", "100", "100", "1000"])));
-        Configuration {
+        let mut configuration = Configuration {
             resources,
             dependencies,
             hosts: if random.permille(300) { &Host::ALL } else { &Host::MEMBERS },
@@ -116,7 +116,12 @@ impl Configuration {
             operation_defaults: choose_pairs(random, &OPERATION_DEFAULTS),
             notify: random.choose(&["true", "false"]),
             start_delay: random.choose(&["0", "0", "2s"]),
+        };
+        // a remote node's resources outlive the loss of all members, and then only probes can find them
+        if configuration.hosts.contains(&Host::REMOTE) {
+            configuration.options.retain(|(name, _)| *name != "enable-startup-probes");
         }
+        configuration
     }
 
     /// Returns the resources.

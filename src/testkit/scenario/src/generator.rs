@@ -181,6 +181,9 @@ impl Generator<'_> {
         }
         // recovery must not depend on the return of a host
         let stays_off = self.off.first().copied().filter(|_| self.removed.is_none() && self.random.permille(500));
+        // the cluster would try to connect for ever, as it was told
+        let is_retried = self.configuration.has_option("start-failure-is-fatal", "false");
+        let stays_off = stays_off.filter(|host| *host != Host::REMOTE || !is_retried);
         for step in std::mem::take(&mut self.undo) {
             if Some(step) != stays_off.map(Step::Boot) {
                 self.add(step);
@@ -188,6 +191,7 @@ impl Generator<'_> {
         }
         self.add(Step::Repair);
         if kinds.contains(&Kind::Maintenance) {
+            self.add_at_once(Step::AwaitCommands);
             self.add_command(Command::Maintenance(false));
         }
         self.add_at_once(Step::Check(false));

@@ -165,7 +165,7 @@ impl Administrator<'_> {
         self.cluster.nodes[node].listed_id = None;
         self.wait(RING_TIMEOUT)?;
         tools::remove_node(self.cluster, usize::from(node == 0), node);
-        Ok(())
+        self.wait_until(|_| Ok(None))
     }
 
     /// Boots a member with an empty disk under an id.

@@ -22,6 +22,8 @@ pub(crate) struct Executor {
     pub(super) controller: Option<ClientId>,
     /// On the remote node, the connections of controllers.
     pub(super) links: Vec<ClientId>,
+    /// Closed connections whose monitors still run.
+    closed: Vec<ClientId>,
     fencer: Option<ClientId>,
     last_call: i32,
     /// Open requests to the fencer.
@@ -43,6 +45,7 @@ impl Cluster {
             machine,
             controller: None,
             links: Vec::new(),
+            closed: Vec::new(),
             fencer: None,
             last_call: 1,
             fencings: BTreeMap::new(),
@@ -69,6 +72,18 @@ impl Cluster {
         });
     }
 
+    /// Removes a client. Like pacemaker-remoted, a remote executor keeps its monitors until the last controller has left.
+    fn disconnect_from_executor(&mut self, node: usize, client: ClientId) {
+        let Some(own) = &mut self.nodes[node].executor else { return };
+        own.links.retain(|link| *link != client);
+        own.closed.push(client);
+        if own.links.is_empty() {
+            for client in std::mem::take(&mut own.closed) {
+                self.drive_executor(node, |executor, now| executor.disconnect(client, now));
+            }
+        }
+    }
+
     /// Passes a timer, a request or a result from the fencer to the executor, or retries a request to the fencer.
     pub(super) fn handle_executor_input(&mut self, node: usize, input: Input) {
         match input {
@@ -84,7 +99,7 @@ impl Cluster {
                 self.nodes[node].executor.iter_mut().for_each(|own| own.links.push(client));
                 self.register_at_executor(node, client, true);
             }
-            Input::Disconnect(client) => self.drive_executor(node, |executor, now| executor.disconnect(client, now)),
+            Input::Disconnect(client) => self.disconnect_from_executor(node, client),
             Input::AskFencer(operation, call, attempts) => {
                 self.send_executor_fence_request(node, operation, call, attempts);
             }
