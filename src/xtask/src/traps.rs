@@ -28,7 +28,8 @@ struct Trap {
     wrong: &'static str,
 }
 
-const TRAPS: [Trap; 12] = [
+/// Mistakes that faults reveal.
+const FAULT_TRAPS: [Trap; 12] = [
     Trap {
         name: "the controller forgets nodes that left",
         file: "controller/src/membership.rs",
@@ -92,7 +93,7 @@ const TRAPS: [Trap; 12] = [
     Trap {
         name: "a join writes a node's history without deleting the former one",
         file: "controller/src/join/leader.rs",
-        place: "    «format!(\"{path}/lrm\")»",
+        place: "«self.former_history_path(&path, may_have_forgotten)»",
         wrong: "format!(\"{path}/nothing\")",
     },
     Trap {
@@ -102,6 +103,58 @@ const TRAPS: [Trap; 12] = [
         wrong: "is_known && !matches!(self.state, State::Electing | State::Pending)",
     },
 ];
+
+/// Mistakes that ordinary administration reveals.
+const ADMINISTRATION_TRAPS: [Trap; 7] = [
+    Trap {
+        name: "the name of the target overrides a device's plug",
+        file: "agents/src/fence.rs",
+        place: "added.chain(«configured»)",
+        wrong: "configured.extend(self.target.map(|name| (PORT, ports.get(name).map_or(name, String::as_str)))); configured",
+    },
+    Trap {
+        name: "a timer of 0 fires at once",
+        file: "controller/src/options.rs",
+        place: ".filter(|time| «!time.is_zero()»)",
+        wrong: "true",
+    },
+    Trap {
+        name: "pacemakerd does not replace a frozen daemon",
+        file: "launcher/src/launcher.rs",
+        place: "if «misses >= MISSES_MAX» {",
+        wrong: "false",
+    },
+    Trap {
+        name: "the second refresh in a second starts no transition",
+        file: "controller/src/transition/diff.rs",
+        place: "«found.push(finding_for_deletion(path))»",
+        wrong: "if !path.contains(\"/lrm_resource[\") || path.contains(\"_op[\") { found.push(finding_for_deletion(path)) }",
+    },
+    Trap {
+        name: "the fencer answers before it has read the CIB",
+        file: "fencer/src/machine.rs",
+        place: "«!self.settings.follows_cib» || self.cib",
+        wrong: "true",
+    },
+    Trap {
+        name: "the former id of a rebuilt node stays in the CIB",
+        file: "controller/src/node_entries.rs",
+        place: "«self.delete_former_identities(cib)»",
+        wrong: "false",
+    },
+    Trap {
+        name: "the DC plans before the attributes are back",
+        file: "controller/src/plan.rs",
+        place: "if «self.lacks_attributes(&cib)» {",
+        wrong: "false",
+    },
+];
+
+/// Returns all mistakes, each with the arguments that select its simulation.
+fn all_traps() -> impl Iterator<Item = (&'static Trap, &'static [&'static str])> {
+    let of_faults = FAULT_TRAPS.iter().map(|trap| (trap, &["seeds"][..]));
+    of_faults.chain(ADMINISTRATION_TRAPS.iter().map(|trap| (trap, &["administration", "seeds"][..])))
+}
 
 impl Trap {
     /// Returns the text of the file with a choice between the wrong expression and the right one.
@@ -117,16 +170,16 @@ impl Trap {
 
     /// Runs the simulation with the mistake and returns the first violation. Returns an error if no seed fails, or if
     /// that seed also fails without the mistake.
-    fn find_violation(&self, simulation: &Path) -> Result<String> {
+    fn find_violation(&self, simulation: &Path, kind: &[&str]) -> Result<String> {
         let mut command = Command::new(simulation);
-        command.args(["seeds", "0", SEEDS]).env(VARIABLE, self.name).stdout(Stdio::piped()).stderr(Stdio::null());
+        command.args(kind).args(["0", SEEDS]).env(VARIABLE, self.name).stdout(Stdio::piped()).stderr(Stdio::null());
         let mut child = command.spawn().map_err(|error| format!("{}: {error}", simulation.display()))?;
         let mut lines = child.stdout.take().into_iter().flat_map(|output| BufReader::new(output).lines());
         let violation = lines.find_map(|line| line.ok().filter(|line| line.starts_with("seed ")));
         let _ignored = child.kill().and_then(|()| child.wait()); // it may have ended
         let violation = violation.ok_or_else(|| format!("{SEEDS} seeds violate no guarantee"))?;
         let seed = violation.split(' ').nth(1).unwrap_or_default();
-        run::output(Command::new(simulation).args(["seeds", seed, "1"]))
+        run::output(Command::new(simulation).args(kind).args([seed, "1"]))
             .map_err(|_| format!("seed {seed} also fails without the mistake"))?;
         Ok(violation)
     }
@@ -134,13 +187,13 @@ impl Trap {
 
 /// Tries the mistakes whose names contain `only`. Returns an error if one is not noticed.
 pub(crate) fn traps(only: &str) -> Result<()> {
-    if !TRAPS.iter().any(|trap| trap.name.contains(only)) {
+    if !all_traps().any(|(trap, _)| trap.name.contains(only)) {
         return Err(format!("no trap's name contains `{only}`"));
     }
     let folder = layout::target()?.join("traps");
     let copy = "rm -rf \"$0/src\" && mkdir -p \"$0\" && cp -a Cargo.toml Cargo.lock fuzz src \"$0\"";
     run::run(Command::new("sh").current_dir(layout::root()).args(["-c", copy]).arg(&folder))?;
-    for trap in &TRAPS {
+    for (trap, _) in all_traps() {
         let path = folder.join(SOURCES).join(trap.file);
         let failed = |error| format!("{}: {error}", path.display());
         fs::write(&path, trap.insert(&fs::read_to_string(&path).map_err(failed)?)?).map_err(failed)?;
@@ -149,8 +202,8 @@ pub(crate) fn traps(only: &str) -> Result<()> {
     cargo.current_dir(&folder).env("RUSTFLAGS", "--cap-lints allow");
     run::run(cargo.args(["build", "--profile", "fuzz", "--package", "pacemaker-sim", "--target-dir", "target"]))?;
     let mut tally = Tally::default();
-    for trap in TRAPS.iter().filter(|trap| trap.name.contains(only)) {
-        match trap.find_violation(&folder.join("target/fuzz/pacemaker-sim")) {
+    for (trap, kind) in all_traps().filter(|(trap, _)| trap.name.contains(only)) {
+        match trap.find_violation(&folder.join("target/fuzz/pacemaker-sim"), kind) {
             Ok(violation) => tally.pass(&format!("{}: {violation}", trap.name)),
             Err(reason) => tally.fail(&format!("{}: {reason}", trap.name)),
         }
@@ -164,7 +217,7 @@ mod tests {
 
     #[test]
     fn each_trap_has_its_place_in_the_sources() {
-        for trap in &TRAPS {
+        for (trap, _) in all_traps() {
             let text = fs::read_to_string(layout::root().join(SOURCES).join(trap.file)).expect(trap.file);
             assert_eq!(trap.insert(&text).err(), None);
         }
