@@ -3,7 +3,7 @@
 use crate::{
     Result, clusters,
     combinations::{self, Suite},
-    cts_cli, deb, headers, layout, packages, pages, prototypes, requirements, run,
+    cts_cli, deb, drill, headers, layout, packages, pages, prototypes, requirements, run,
     stage::{self, Stage},
     tally::{Parts, Tally},
     test_counts::Counts,
@@ -78,12 +78,15 @@ pub(crate) fn check(only: &str) -> Result<()> {
     tally.print_summary()
 }
 
-/// Runs the parts that need staged files. pacemaker's tests of its tools run beside the others, which mostly wait.
+/// Runs the parts that need staged files. pacemaker's tests of its tools and the drill run beside the others, which
+/// mostly wait.
 fn check_staged(tally: &mut Tally, parts: &mut Parts, stage: &Stage) {
     const TOOLS: &str = "pacemaker's tests of its tools (cts-cli)";
+    const DRILL: &str = "random administration and faults (drill)";
     let source = parts.is_wanted(TOOLS).then(|| lan::skip_reason().map_or_else(packages::pacemaker_source, Err));
     thread::scope(|scope| {
         let tools = source.map(|source| source.map(|source| scope.spawn(move || cts_cli::run_with(&source, stage))));
+        let seeds = parts.is_wanted(DRILL).then(|| drill::start_for_check(scope, stage));
         if parts.begin("ABI") {
             check_abi(tally, stage);
         }
@@ -95,6 +98,9 @@ fn check_staged(tally: &mut Tally, parts: &mut Parts, stage: &Stage) {
         }
         if parts.begin("clusters of the reference and Systole, with faults") {
             run_short_clusters(tally, stage);
+        }
+        if let Some(seeds) = seeds.filter(|_| parts.begin(DRILL)) {
+            drill::count_for_check(tally, seeds);
         }
         let Some(tools) = tools.filter(|_| parts.begin(TOOLS)) else { return };
         match tools.map(|running| running.join().expect("the thread does not panic")) {
@@ -146,9 +152,9 @@ fn count_results(tally: &mut Tally, outcome: &test_programs::Outcome) {
 /// Counts a test that could not run: as skipped if one of the packages for tests is missing, otherwise as failed.
 fn count_not_run(tally: &mut Tally, reason: &str) {
     if requirements::missing_packages(&requirements::CHECK).is_empty() {
-        tally.fail(reason);
+        tally.fail(reason)
     } else {
-        tally.skip(reason);
+        tally.skip(reason)
     }
 }
 

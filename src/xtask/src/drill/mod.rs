@@ -20,6 +20,7 @@ use crate::{
     packages, pool,
     requirements::UNPACKED,
     stage::{self, Stage},
+    tally::Tally,
 };
 use agents::Events;
 use clap::Args;
@@ -30,6 +31,7 @@ use script::Script;
 use std::{
     fs,
     path::{Path, PathBuf},
+    thread::{Scope, ScopedJoinHandle},
     time::Instant,
 };
 use testkit::lan;
@@ -37,6 +39,8 @@ use watch::{Watch, describe_error};
 
 /// The members if all daemons are Systole's.
 const SYSTOLE: &str = "aaa";
+/// The seeds of `make check`. Each takes about three minutes.
+const CHECK_SEEDS: [u64; 2] = [0, 2];
 /// Name of the script in the folder of the logs.
 const SCRIPT: &str = "steps.sh";
 
@@ -90,6 +94,29 @@ pub(crate) fn drill(choice: &Choice) -> Result<()> {
     });
     println!("{} passed, {} failed", choice.seeds - failed.len() as u64, failed.len());
     if failed.is_empty() { Ok(()) } else { Err(format!("these seeds failed: {failed:?}")) }
+}
+
+/// The threads that run the seeds of `make check`, or why this machine can't run them.
+type Running<'scope> = Result<[ScopedJoinHandle<'scope, Result<String>>; CHECK_SEEDS.len()]>;
+
+/// Starts the seeds of `make check`, unless rights or packages are missing.
+pub(crate) fn start_for_check<'scope>(scope: &'scope Scope<'scope, '_>, stage: &'scope Stage) -> Running<'scope> {
+    lan::skip_reason().map_or_else(packages::for_drill, Err)?;
+    Ok(CHECK_SEEDS.map(|seed| scope.spawn(move || run_seed(seed, SYSTOLE, stage))))
+}
+
+/// Waits for the seeds of `make check`, and counts them.
+pub(crate) fn count_for_check(tally: &mut Tally, running: Running<'_>) {
+    let threads = match running {
+        Ok(threads) => threads,
+        Err(reason) => return tally.skip(&format!("drill: {reason}")),
+    };
+    for thread in threads {
+        match thread.join().expect("the thread does not panic") {
+            Ok(name) => tally.pass(&format!("drill: {name}")),
+            Err(report) => tally.fail(&format!("drill: {report}")),
+        }
+    }
 }
 
 /// Runs a seed, and returns its name with its duration. If it fails, its logs stay, and the error has its script.
