@@ -95,7 +95,7 @@ impl Controller {
     }
 
     /// Deletes a recurring operation's `lrm_rsc_op` in the CIB. With `only`, that attribute must have that value.
-    fn delete_history_entry(&mut self, operation: &Operation, only: Option<(&str, String)>) {
+    pub(super) fn delete_history_entry(&mut self, operation: &Operation, only: Option<(&str, String)>) {
         let id = operation.key();
         let only = only.map(|(name, value)| format!(" and @{name}='{}'", value.replace('\'', ""))).unwrap_or_default();
         let path = format!("{}/lrm_rsc_op[@id='{id}'{only}]", self.history_path(&operation.node, &operation.resource));

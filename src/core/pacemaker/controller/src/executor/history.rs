@@ -1,6 +1,6 @@
 //! The histories of resources: what the CIB should say about them.
 
-use super::{Agent, Finished, Metadata, Pending};
+use super::{Agent, Finished, Metadata, Operation, Pending};
 use crate::{
     Controller,
     cib::{NODE_STATE, STATUS, append, append_history},
@@ -22,7 +22,7 @@ pub(super) struct History {
     pub(super) last_call: i32,
     /// The last operation that ran once and succeeded.
     last: Option<Finished>,
-    pub(super) failed: Option<Finished>,
+    failed: Option<Finished>,
     recurring: Vec<Finished>,
     /// The agent's parameters when it was started. A stop needs the same ones.
     pub(super) parameters: Option<BTreeMap<String, String>>,
@@ -72,6 +72,15 @@ impl History {
         }
     }
 
+    /// Removes the last failure and the recurring operations that still fail, and returns the latter. With an operation `key`,
+    /// others stay.
+    pub(super) fn forget_failure(&mut self, key: Option<&str>) -> Vec<Operation> {
+        let is_meant = |result: &mut Finished| key.is_none_or(|key| result.operation.key() == key);
+        self.failed.take_if(is_meant);
+        let failing = self.recurring.extract_if(.., |result| result.has_failed() && is_meant(result));
+        failing.map(|result| result.operation).collect()
+    }
+
     /// Gives a result a later time than the others with its call id. The scheduler orders those by time, and after a step back
     /// of the clock it would take a new failure for an old one.
     pub(super) fn order_in_time(&self, finished: &mut Finished) {
@@ -88,6 +97,12 @@ impl History {
         let shows_it =
             |last: &Finished| last.keeps_promotion || last.operation.task == "promote" || last.code == ocf::PROMOTED;
         self.last.as_ref().is_some_and(shows_it)
+    }
+
+    /// Returns whether the resource is active, and nothing has failed since its last one-time operation.
+    pub(super) fn seems_healthy(&self) -> bool {
+        let call = |result: &Option<Finished>| result.as_ref().map(|result| result.call);
+        self.is_active() && call(&self.failed) < call(&self.last)
     }
 
     /// Returns whether the resource may still run, according to its last one-time operation that did not fail.

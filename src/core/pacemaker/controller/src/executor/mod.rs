@@ -145,6 +145,11 @@ impl Executor {
         Some((history.agent.clone(), history.last_call.saturating_add(1)))
     }
 
+    /// Returns whether the history of a resource on a node says that it runs and has not failed since.
+    pub(crate) fn seems_healthy(&self, node: &str, resource: &str) -> bool {
+        self.history(node, resource).is_some_and(History::seems_healthy)
+    }
+
     /// Removes the cached history of a resource on a node, and its registration. The CIB does not change.
     fn forget_resource(&mut self, node: &str, resource: &str) {
         self.registered.remove(&(node.to_owned(), resource.to_owned()));

@@ -147,17 +147,17 @@ impl Controller {
     }
 
     /// Deletes the entry of a resource's last failure on a node, in the CIB and in the cache. With an operation `key`,
-    /// only a failure of that operation is deleted.
+    /// only a failure of that operation is deleted. A monitor that still fails is removed, too: its executor only reports
+    /// changes, so the scheduler has to order it again.
     pub(crate) fn delete_last_failure(&mut self, node: &str, resource: &str, key: Option<&str>) {
         let entry = core_status::operation_key(resource, "last_failure", 0);
         let only = key.map(|key| format!(" and @operation_key='{key}'")).unwrap_or_default();
         let path = format!("{}/lrm_rsc_op[@id='{entry}'{only}]", self.history_path(node, resource));
         self.delete_from_cib(format!("the last failure of {resource}"), path, CallOptions::empty());
-        if let Some(history) = self.executor.history_mut(node, resource) {
-            let is_meant = |failed: &Finished| key.is_none_or(|key| failed.operation.key() == key);
-            if history.failed.as_ref().is_some_and(is_meant) {
-                history.failed = None;
-            }
+        let Some(history) = self.executor.history_mut(node, resource) else { return };
+        for monitor in history.forget_failure(key) {
+            self.cancel_recurring(|other| other.node == node && other.key() == monitor.key());
+            self.delete_history_entry(&monitor, None);
         }
     }
 

@@ -241,6 +241,11 @@ impl Controller {
         }
     }
 
+    /// Returns whether another controller is to take a connection over, or has done so.
+    pub(super) fn is_moving(&self, node: &str) -> bool {
+        self.remotes.connections.get(node).is_some_and(|connection| connection.takeover != Takeover::None)
+    }
+
     /// Returns whether the stop of a connection has to wait until another controller has taken it over.
     pub(super) fn awaits_takeover(&self, node: &str) -> bool {
         self.remotes.connections.get(node).is_some_and(|connection| connection.takeover == Takeover::Expected)

@@ -9,6 +9,7 @@ use core_agents::{ExecStatus, ocf};
 use std::time::Duration;
 
 const DONE: (i32, ExecStatus) = (ocf::OK, ExecStatus::Done);
+const FAILED: (i32, ExecStatus) = (ocf::UNKNOWN_ERROR, ExecStatus::Error);
 
 impl Controller {
     /// Returns the pending operation with this number.
@@ -93,13 +94,17 @@ impl Controller {
         }
     }
 
-    /// Fails all recurring monitors of a connection.
+    /// Fails all recurring monitors of a connection. Without one, records a failure all the same: the scheduler cannot recover a
+    /// fenced node whose connection seems to work.
     pub(super) fn fail_monitors(&mut self, node: &str, reason: &str) {
         let is_meant = |operation: &Operation| {
             operation.is_on_connection() && operation.resource == node && operation.interval > 0
         };
         for number in self.executor.pending_numbers(is_meant) {
-            self.end_on_connection(number, (ocf::UNKNOWN_ERROR, ExecStatus::Error), reason);
+            self.end_on_connection(number, FAILED, reason);
+        }
+        if self.executor.seems_healthy(&self.own.name, node) && !self.is_moving(node) {
+            self.record_unordered(node, "asyncmon", FAILED, reason);
         }
     }
 
@@ -110,11 +115,16 @@ impl Controller {
             self.stop_connection_timers(number);
             self.executor.end_pending(number, true);
         }
+        self.record_unordered(node, "stop", DONE, "");
+    }
+
+    /// Records a result for an operation on a connection that the cluster has not ordered.
+    fn record_unordered(&mut self, node: &str, task: &str, result: (i32, ExecStatus), reason: &str) {
         let own = self.own.name.clone();
         if let Some((agent, call)) = self.executor.agent_and_next_call(&own, node) {
-            let (resource, task) = (node.to_owned(), "stop".to_owned());
+            let (resource, task) = (node.to_owned(), task.to_owned());
             let operation = Operation { node: own, resource, agent, task, ..Operation::default() };
-            let finished = Finished::without_agent(operation, call, DONE, "", self.now.epoch);
+            let finished = Finished::without_agent(operation, call, result, reason, self.now.epoch);
             self.record_result(finished, None);
         }
     }

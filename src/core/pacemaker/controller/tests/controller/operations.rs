@@ -254,3 +254,18 @@ fn a_stop_waits_for_probes_and_is_dropped_if_they_find_a_resource() {
         assert_eq!(cluster.executors.runs.last().unwrap().key, last);
     }
 }
+
+#[test]
+fn a_monitor_that_still_fails_when_its_failure_expires_is_ordered_again() {
+    for (code, is_kept) in [(0, true), (7, false)] {
+        let mut cluster = with_db();
+        cluster.run(&[operation(MONITOR, 2, "")]);
+        [0, 7, code].into_iter().for_each(|code| cluster.finish(MONITOR, code));
+        cluster.run(&["<crm_event id='ID' operation='clear_failcount' on_node='n2' on_node_uuid='2'>\
+                       <primitive id='db'/><attributes CRM_meta_op_no_wait='true'/></crm_event>"
+            .to_owned()]);
+        assert!(!cluster.has_db_failed());
+        assert_eq!(cluster.read(&format!("//lrm_rsc_op[@id='{MONITOR}']"), "id").is_some(), is_kept);
+        assert_eq!(cluster.has_logged("on n2: Cancelled"), !is_kept);
+    }
+}

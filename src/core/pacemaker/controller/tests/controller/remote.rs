@@ -82,3 +82,16 @@ fn without_probes_a_new_connection_keeps_the_active_resources_of_its_node_in_the
         assert_eq!(cluster.read("//lrm_resource[@id='db']", "id").as_deref(), expected);
     }
 }
+
+#[test]
+fn the_loss_of_a_connection_is_one_failure_unless_it_moves() {
+    for (before, failed) in
+        [("far_monitor_5000", Some("monitor")), ("far_monitor_0", Some("asyncmon")), ("far_migrate_to_0", None)]
+    {
+        let mut cluster = connected();
+        cluster.run(&[on_connection(before, "")]);
+        cluster.with(2, |controller, now| controller.remote_lost("far", now));
+        cluster.run_until_idle();
+        assert_eq!(cluster.read("//lrm_rsc_op[@id='far_last_failure_0']", "operation").as_deref(), failed);
+    }
+}
