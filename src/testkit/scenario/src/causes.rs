@@ -38,16 +38,17 @@ impl Causes {
 
     /// Records what a step allows.
     pub(crate) fn record_step(&mut self, step: Step, configuration: &Configuration) {
+        let is_loose = configuration.has_option("resource-stickiness", "0");
         match step {
+            // fence devices stop when their history is deleted, and without stickiness their new place can change the balance
+            Step::Run(_, Command::Cleanup(None) | Command::Refresh(None)) if is_loose => self.is_general = true,
             Step::Run(_, command) => self.record_command(command),
             Step::Crash(resource) => self.record_failure(resource),
             Step::Kill(host, daemon) if daemon == Daemon::Corosync || host == Host::REMOTE || self.are_kills_causes => {
                 self.record_loss(host);
             }
-            // fence devices stop with these daemons, and without stickiness their new place can change the balance
-            Step::Kill(_, Daemon::Cib | Daemon::Fencer | Daemon::Executor) => {
-                self.is_general |= configuration.has_option("resource-stickiness", "0");
-            }
+            // they also stop with these daemons
+            Step::Kill(_, Daemon::Cib | Daemon::Fencer | Daemon::Executor) => self.is_general |= is_loose,
             Step::Freeze(host, _) | Step::PowerOff(host) | Step::Split(host) | Step::Remove(host) => {
                 self.record_loss(host);
             }
@@ -112,7 +113,9 @@ impl Causes {
         let is_suicide = missing >= 2 && configuration.has_option("no-quorum-policy", "suicide");
         // the remote node is fenced if its connection fails, or if no member can take it over
         let may_lose_connection = host == Host::REMOTE && missing > 0;
-        self.hosts.contains(&host) || is_suicide || may_lose_connection
+        let has_stopped_unseen = self.stopped.contains(&host)
+            && Host::MEMBERS.iter().all(|other| *other == host || self.hosts.contains(other));
+        self.hosts.contains(&host) || is_suicide || has_stopped_unseen || may_lose_connection
     }
 
     /// Returns whether a resource may be stopped or demoted.

@@ -158,6 +158,13 @@ impl Generator<'_> {
         if kinds.contains(&Kind::Maintenance) {
             kinds.retain(|kind| !matches!(kind, Kind::Stop | Kind::Save | Kind::Restore));
         }
+        // A new member's CIB is empty until it has joined.
+        if matches!(self.steps.last(), Some((_, Step::Add(..)))) {
+            kinds
+                .iter_mut()
+                .filter(|kind| matches!(kind, Kind::Save | Kind::Restore))
+                .for_each(|kind| *kind = Kind::Move);
+        }
         // Failures could not be cleaned up.
         if !self.has_probes() {
             let needs_probes = |kind: &&mut Kind| matches!(kind, Kind::Refresh | Kind::Cleanup | Kind::Misbehave);
@@ -181,8 +188,9 @@ impl Generator<'_> {
         }
         // recovery must not depend on the return of a host
         let stays_off = self.off.first().copied().filter(|_| self.removed.is_none() && self.random.permille(500));
-        // the cluster would try to connect for ever, as it was told
-        let is_retried = self.configuration.has_option("start-failure-is-fatal", "false");
+        // with these options, the cluster tries to connect for ever
+        let endless = [("start-failure-is-fatal", "false"), ("migration-threshold", "0"), ("failure-timeout", "20s")];
+        let is_retried = endless.iter().any(|(name, value)| self.configuration.has_option(name, value));
         let stays_off = stays_off.filter(|host| *host != Host::REMOTE || !is_retried);
         for step in std::mem::take(&mut self.undo) {
             if Some(step) != stays_off.map(Step::Boot) {

@@ -65,8 +65,6 @@ pub struct Judge {
     unfenced: BTreeSet<Host>,
     /// Hosts that have had power ever since a user requested their fencing.
     to_fence: BTreeSet<Host>,
-    /// Whether the hosts' clocks may differ.
-    has_skew: bool,
 }
 
 impl Judge {
@@ -81,7 +79,6 @@ impl Judge {
             off: BTreeSet::new(),
             unfenced: BTreeSet::new(),
             to_fence: BTreeSet::new(),
-            has_skew: false,
         }
     }
 
@@ -93,7 +90,6 @@ impl Judge {
     /// Records a step before it is carried out.
     pub fn record_step(&mut self, step: Step) {
         self.causes.record_step(step, &self.configuration);
-        self.has_skew |= matches!(step, Step::StepClock(..));
         if let Step::Run(_, Command::Fence(host)) = step {
             self.to_fence.extend((!self.off.contains(&host)).then_some(host));
         }
@@ -213,8 +209,8 @@ impl Judge {
         if hosts.clone().any(|host| online.contains(&host) == self.off.contains(&host) && !is_optional(host)) {
             return Err((Rule::Calm, format!("{online:?} are online, and {:?} have no power", self.off)));
         }
-        // the scheduler names no time at which to remove an expired failure that another clock has dated
-        if actions.iter().any(|action| !self.has_skew || !action.contains("_clear_failcount_")) {
+        // the removal of an expired fail count may wait for `cluster-recheck-interval`
+        if actions.iter().any(|action| !action.contains("_clear_failcount_")) {
             return Err((Rule::Calm, format!("the scheduler still wants {}", actions.join(", "))));
         }
         if *roles != self.roles {
