@@ -1,9 +1,12 @@
 //! Target for the messages that the attribute daemon receives from clients, other nodes and the CIB manager.
 
-use crate::records::{self, Writer};
+use crate::{
+    edit::check,
+    records::{self, Writer},
+};
 use core_attributes::{Action, Attributes, Recovered, values_in};
 use core_peers::{Host, election::Clocks};
-use core_xml::{Document, Form, Limits};
+use core_xml::{Document, Limits};
 use std::{collections::VecDeque, time::Duration};
 
 /// Maximum size of a message in bytes, so that an input takes little time.
@@ -57,11 +60,6 @@ pub fn attributes(input: &[u8]) {
         daemon.tick(clocks);
         deliver(&mut daemon, clocks);
     }
-}
-
-fn check(message: &Document) {
-    let text = message.text(message.root(), Form::Compact);
-    Document::parse(text.as_str(), Limits::default()).expect("the daemon's messages are XML");
 }
 
 /// Delivers the daemon's messages to itself, and confirms its changes of the CIB.

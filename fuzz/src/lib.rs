@@ -8,7 +8,9 @@
 pub mod attributes;
 pub mod clients;
 pub mod config;
+mod edit;
 pub mod engine;
+pub mod exchange;
 mod host;
 pub mod icmap;
 pub mod knet;
@@ -17,6 +19,7 @@ pub mod pcmk;
 pub mod qb;
 pub mod records;
 pub mod ring;
+pub mod scheduler;
 mod seeds;
 pub mod services;
 pub mod sync;
@@ -30,6 +33,8 @@ pub enum Shape {
     Bytes,
     /// A stream of [`records`].
     Records,
+    /// A stream of [`records`] whose contents are edits of XML messages; see [`exchange`].
+    Edits,
 }
 
 /// A function to fuzz.
@@ -50,6 +55,7 @@ impl Target {
         match self.shape {
             Shape::Bytes => mutate::bytes(input, other, random),
             Shape::Records => mutate::stream(input, other, random),
+            Shape::Edits => mutate::edits(input, other, random),
         }
     }
 }
@@ -62,8 +68,12 @@ const fn records(name: &'static str, run: fn(&[u8]), seeds: fn() -> Vec<Vec<u8>>
     Target { name, shape: Shape::Records, run, seeds }
 }
 
+const fn edits(name: &'static str, run: fn(&[u8]), seeds: fn() -> Vec<Vec<u8>>) -> Target {
+    Target { name, shape: Shape::Edits, run, seeds }
+}
+
 /// All targets.
-pub const TARGETS: [Target; 27] = [
+pub const TARGETS: [Target; 32] = [
     records("qb_handshake", qb::handshake, seeds::handshake),
     bytes("qb_answer", qb::answer, seeds::answer),
     records("qb_shared", qb::shared, seeds::shared),
@@ -103,4 +113,9 @@ pub const TARGETS: [Target; 27] = [
     bytes("pcmk_peers", pcmk::peers, pcmk::peers_seeds),
     records("cib_manager", pcmk::manager, pcmk::manager_seeds),
     records("attributes", attributes::attributes, attributes::seeds),
+    edits("controller", exchange::controller::run, exchange::controller::seeds),
+    edits("fencer", exchange::fencer::run, exchange::fencer::seeds),
+    edits("executor", exchange::executor::run, exchange::executor::seeds),
+    edits("launcher", exchange::launcher::run, exchange::launcher::seeds),
+    edits("scheduler", scheduler::run, scheduler::seeds),
 ];

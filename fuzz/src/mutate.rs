@@ -1,6 +1,10 @@
 //! Changes inputs as an attacker would: inserts extreme numbers, and removes, repeats and mixes steps.
 
-use crate::records::{self, Writer};
+use crate::{
+    edit::EDIT_SIZE,
+    exchange::kind,
+    records::{self, Writer},
+};
 use testkit::random::Random;
 
 /// Numbers that often break code that uses them as a length or a count.
@@ -96,4 +100,44 @@ pub fn stream(input: &[u8], other: &[u8], random: &mut Random) -> Vec<u8> {
     }
     stream.0.truncate(INPUT_MAX);
     stream.0
+}
+
+/// Returns a copy of a stream of records with more edits and more records of [`crate::exchange`]. Sometimes changes it as
+/// [`stream`] does.
+pub fn edits(input: &[u8], other: &[u8], random: &mut Random) -> Vec<u8> {
+    /// The kinds of new records, each with the limit of its `arg`. Frequent kinds are there several times.
+    const KINDS: [(u8, u64); 9] = [
+        (kind::EDIT, 4),
+        (kind::EDIT, 12),
+        (kind::EDIT, 60),
+        (kind::REPEAT, 8),
+        (kind::REPEAT, 300),
+        (kind::REQUEST, 60),
+        (kind::DROP, 12),
+        (kind::WAIT, 100),
+        (kind::EVENT, 60),
+    ];
+    if random.permille(100) {
+        return stream(input, other, random);
+    }
+    let draw_edits = |random: &mut Random| -> Vec<u8> {
+        let count = 1 + random.below(3) as usize;
+        (0..count * EDIT_SIZE).map(|_| random.draw() as u8).collect()
+    };
+    let records: Vec<_> = records::read(input).collect();
+    let places = records.len() as u64 + 1;
+    let added: Vec<u64> = (0..=random.below(10)).map(|_| 1 + random.below(places)).collect();
+    let mut changed = Writer::new();
+    for (place, record) in (1..).zip(records.iter().map(Some).chain([None])) {
+        if let Some(record) = record {
+            let more = if random.permille(200) { draw_edits(random) } else { Vec::new() };
+            changed.put(record.kind, record.selector, record.arg, &[record.bytes, &more].concat());
+        }
+        for _ in added.iter().filter(|at| **at == place) {
+            let (kind, limit) = KINDS[random.below(KINDS.len() as u64) as usize];
+            changed.put(kind, random.draw() as u8, random.below(limit) as u16, &draw_edits(random));
+        }
+    }
+    changed.0.truncate(INPUT_MAX);
+    changed.0
 }

@@ -1,6 +1,7 @@
 //! Runs every target with its seeds, its corpus, and some thousand changed copies of both, which are the same each time.
 //!
 //! `FUZZ_CHANGES` sets the number of changed inputs for each target. `FUZZ_ONLY` names the only target to run.
+//! `FUZZ_SEED` selects other changes.
 
 use fuzz::{TARGETS, Target, clients};
 use nix::time::{ClockId, clock_gettime};
@@ -44,6 +45,11 @@ fn processor_time() -> Duration {
     clock_gettime(ClockId::CLOCK_PROCESS_CPUTIME_ID).expect("Linux has this clock").into()
 }
 
+/// Returns the number in an environment variable, or `None` if it is not set.
+fn number_from(variable: &str) -> Option<u64> {
+    std::env::var(variable).ok().map(|number| number.parse().unwrap_or_else(|_| panic!("{variable} is not a number")))
+}
+
 /// Runs a target with its corpus and with changed inputs. Returns the number of changed inputs.
 fn replay(target: &Target, changes: Option<u64>) -> u64 {
     let inputs = corpus(target);
@@ -51,7 +57,7 @@ fn replay(target: &Target, changes: Option<u64>) -> u64 {
         run(target, input, &format!("input {index} of the corpus"));
     }
     let begin = processor_time();
-    let mut random = Random::new(SEED);
+    let mut random = Random::new(number_from("FUZZ_SEED").unwrap_or(SEED));
     for count in 0..changes.unwrap_or(CHANGES_MAX) {
         if changes.is_none() && processor_time() - begin > PROCESSOR_TIME_MAX {
             return count;
@@ -67,7 +73,7 @@ fn replay(target: &Target, changes: Option<u64>) -> u64 {
 /// This must stay the only test here that needs much memory, because it measures what each input needs.
 #[test]
 fn no_target_fails_on_its_corpus_or_changes_of_it() {
-    let changes = std::env::var("FUZZ_CHANGES").ok().map(|number| number.parse().expect("FUZZ_CHANGES is a number"));
+    let changes = number_from("FUZZ_CHANGES");
     let only = std::env::var("FUZZ_ONLY").unwrap_or_default();
     for target in TARGETS.iter().filter(|target| only.is_empty() || target.name == only) {
         if target.name.starts_with("client_") && !clients::can_run() {

@@ -166,7 +166,7 @@ fn lock_to_node(status: &mut Status, rsc: RscId) {
     }
     let Some((locked, time)) = status[rsc].lock else { return };
     if status.options.shutdown_lock_limit > 0 {
-        status.recheck_at(time + status.options.shutdown_lock_limit + 1);
+        status.recheck_at(time.saturating_add(status.options.shutdown_lock_limit).saturating_add(1));
     }
     for node in status.nodes().collect::<Vec<_>>() {
         if status[node].name != status[locked].name {

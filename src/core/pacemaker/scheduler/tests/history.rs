@@ -120,3 +120,28 @@ fn with_shutdown_lock_a_remote_node_is_online_wherever_the_status_lists_it() {
         assert!(summary.contains("Stop") && !summary.contains("blocked"), "{summary}");
     }
 }
+
+#[test]
+fn times_at_the_end_of_the_range_do_not_expire() {
+    let end = i64::MAX;
+    let failure = entry("last_failure_0", "monitor", 2, 1, end, "interval='10000'");
+    let cib = format!(
+        "<cib have-quorum='1'><configuration><crm_config><cluster_property_set id='o'>\
+         <nvpair id='a' name='shutdown-lock' value='true'/><nvpair id='b' name='shutdown-lock-limit' value='60s'/>\
+         </cluster_property_set></crm_config><nodes>{NODE}</nodes><resources>\
+         <primitive id='web' class='ocf' provider='p' type='T'><meta_attributes id='m'>\
+         <nvpair id='c' name='failure-timeout' value='60s'/></meta_attributes></primitive></resources><constraints/>\
+         </configuration><status><node_state id='1' uname='n1' {ONLINE} join='member' expected='member'>\
+         <transient_attributes id='1'><instance_attributes id='s'><nvpair id='d' name='shutdown' value='{end}'/>\
+         <nvpair id='e' name='fail-count-web#monitor_10000' value='1'/>\
+         <nvpair id='f' name='last-failure-web#monitor_10000' value='{end}'/></instance_attributes></transient_attributes>\
+         <lrm id='1'><lrm_resources><lrm_resource id='web' class='ocf' provider='p' type='T'>{}{failure}</lrm_resource>\
+         </lrm_resources></lrm></node_state></status></cib>",
+        start(DIGESTS[0])
+    );
+    let cib = Document::parse(&cib, Limits::default()).unwrap();
+    let plan = schedule(Status::read(Input::new(cib, DateTime::from_timestamp(NOW))), Settings::default());
+    let web = &plan.status[plan.status.find_resource("web").unwrap()];
+    assert!(web.is(core_status::RscFlags::FAILED));
+    assert_eq!(web.lock.map(|(_, time)| time), Some(end));
+}

@@ -46,7 +46,8 @@ impl Status {
             self[rsc].failure_timeout = 0;
         }
         let timeout = self[rsc].failure_timeout;
-        let is_expired = timeout != 0 && found.last > 0 && self.input.now.timestamp() > found.last + timeout;
+        let is_expired =
+            timeout != 0 && found.last > 0 && self.input.now.timestamp() > found.last.saturating_add(timeout);
         if which != Failures::All && is_expired {
             found.count = 0;
         }

@@ -17,10 +17,10 @@ impl Status {
         let (mut is_expired, mut reset, mut unexpired) = (false, None, 0);
         let timeout = self[rsc].failure_timeout;
         if let Some(changed) = entry.changed.filter(|_| timeout > 0) {
-            is_expired = now >= changed + timeout && !self.ignores_timeout(rsc, entry);
+            is_expired = now >= changed.saturating_add(timeout) && !self.ignores_timeout(rsc, entry);
             let failures = self.fail_count(node, rsc, Failures::Effective, Some(entry));
             unexpired = failures.count;
-            let end = failures.last + self[rsc].failure_timeout + 1;
+            let end = failures.last.saturating_add(timeout).saturating_add(1);
             if unexpired > 0 && now < end {
                 self.recheck_at(end);
             }
