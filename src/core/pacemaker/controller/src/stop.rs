@@ -108,7 +108,7 @@ impl Controller {
     }
 
     /// Exits on the DC's order: cleanly if this controller wanted to stop, else with a fatal error. Ignores the order
-    /// if another node is known as the DC.
+    /// if another node is known as the DC, or if it must be for an earlier controller.
     pub(crate) fn handle_stop_order(&mut self, from: &str) {
         const FUNCTION: &str = "handle_shutdown_ack";
         let is_of_leader = self.leader.as_ref().is_none_or(|(leader, _)| leader.eq_ignore_ascii_case(from));
@@ -119,6 +119,8 @@ impl Controller {
         if self.stop.is_requested {
             self.log(Level::Info, FUNCTION, format!("Shutting down controller after confirmation from {from}"));
             self.finish_stop();
+        } else if !self.join.has_joined() {
+            self.log(Level::Info, FUNCTION, format!("Ignoring shutdown request from {from} for an earlier controller"));
         } else {
             let text = format!("Shutting down controller after unexpected shutdown request from {from}");
             self.log(Level::Error, FUNCTION, text);

@@ -224,11 +224,19 @@ impl Controller {
         };
         let counts = format!("Complete={started}, Pending=0, Fired=0, Skipped={skipped}, Incomplete={left}");
         let text = format!("Transition {} ({counts}, Source={}): {result}", graph.number, self.run.input);
+        // what blocked the other actions may be gone now
+        let has_changed_role = |action: &Action| {
+            let task = graph.attribute(action, "operation").filter(|_| action.kind == ActionKind::Resource);
+            self.run.started.contains(&action.id) && matches!(task, Some("start" | "stop" | "demote"))
+        };
+        let is_worth_repeating =
+            graph.transition.end() == End::Terminated && graph.transition.actions().any(has_changed_role);
         self.log(level, "run_graph", text);
         self.run.is_over = true;
         let next = std::mem::take(&mut self.run.next);
         match self.state {
             State::Running => match next {
+                Next::Idle if is_worth_repeating => self.plan_after_delay(),
                 Next::Idle | Next::Wait => self.become_idle(),
                 Next::Plan => self.plan_after_delay(),
                 Next::Stop if self.stop.is_requested() => self.finish_stop(),

@@ -245,3 +245,22 @@ fn a_step_of_the_clock_past_the_time_of_a_rule_is_noticed_within_a_minute() {
     cluster.pass_seconds(60);
     assert_eq!(cluster.state(1), State::Planning);
 }
+
+#[test]
+fn a_transition_that_gets_stuck_is_planned_again_if_it_has_changed_a_role() {
+    for (key, state) in [("db_stop_0", State::Planning), ("db_notify_0", State::Idle)] {
+        let mut cluster = Cluster::with_agents();
+        let (first, stuck) =
+            (operation(key, 2, "").replace("ID", "0"), operation("db_start_0", 2, "").replace("ID", "1"));
+        let graph = parse(&format!(
+            "<transition_graph transition_id='0'><synapse><action_set>{first}</action_set><inputs/></synapse>\
+             <synapse><action_set>{stuck}</action_set><inputs><trigger><rsc_op id='2'/></trigger></inputs></synapse></transition_graph>"
+        ));
+        let (reference, _) = cluster.plan_request.take().unwrap();
+        cluster.with(1, |controller, now| controller.handle_graph(&reference, graph, "a file", now));
+        cluster.run_until_idle();
+        cluster.finish(key, 0);
+        assert!(cluster.has_logged("Terminated"));
+        assert_eq!(cluster.state(1), state);
+    }
+}

@@ -219,6 +219,14 @@ fn a_controller_that_dies_while_it_stops_has_time_to_return_and_its_successor_to
 }
 
 #[test]
+fn the_order_to_stop_does_not_end_the_next_controller() {
+    let mut cluster = Cluster::of(&ALL);
+    cluster.start_unready(3, false);
+    cluster.run(&["<crm_event id='ID' operation='do_shutdown' on_node='n3' on_node_uuid='3'/>".to_owned()]);
+    assert!(cluster.exits.is_empty() && cluster.has_logged("for an earlier controller"));
+}
+
+#[test]
 fn the_successor_of_a_dc_that_has_stopped_plans_at_once() {
     let mut cluster = Cluster::of(&ALL);
     cluster.with(1, Controller::stop);
