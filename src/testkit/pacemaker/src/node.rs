@@ -51,6 +51,8 @@ pub(crate) struct Node {
     pub(crate) spawned: BTreeSet<Part>,
     /// Daemons that are frozen, with the inputs that wait for them.
     pub(crate) frozen: BTreeMap<Part, Vec<Input>>,
+    /// The inputs of a restarted controller that is in its group, but still waits for other daemons.
+    pub(crate) early_inputs: Option<Vec<Input>>,
     /// Messages of the controller for the attribute daemon.
     pub(crate) outbox: VecDeque<Rc<Document>>,
     /// Whether the fencer has carried out the requests of tools, by call id.
@@ -98,6 +100,7 @@ impl Node {
             controller: None,
             spawned: BTreeSet::new(),
             frozen: BTreeMap::new(),
+            early_inputs: None,
             outbox: VecDeque::new(),
             fence_results: BTreeMap::new(),
             lives: [0; Part::COUNT],
@@ -158,6 +161,7 @@ impl Node {
             Part::Scheduler => self.has_scheduler = false,
             Part::Controller => {
                 self.controller = None;
+                self.early_inputs = None;
                 self.leader = None;
                 self.outbox.clear();
             }

@@ -113,9 +113,8 @@ impl Causes {
         let is_suicide = missing >= 2 && configuration.has_option("no-quorum-policy", "suicide");
         // the remote node is fenced if its connection fails, or if no member can take it over
         let may_lose_connection = host == Host::REMOTE && missing > 0;
-        let has_stopped_unseen = self.stopped.contains(&host)
-            && Host::MEMBERS.iter().all(|other| *other == host || self.hosts.contains(other));
-        self.hosts.contains(&host) || is_suicide || has_stopped_unseen || may_lose_connection
+        let is_alone = Host::MEMBERS.iter().all(|other| *other == host || self.hosts.contains(other));
+        self.hosts.contains(&host) || is_suicide || is_alone || may_lose_connection
     }
 
     /// Returns whether a resource may be stopped or demoted.

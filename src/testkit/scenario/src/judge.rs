@@ -14,6 +14,8 @@ use std::{
 
 /// Time within which each monitor must have run in a calm cluster.
 pub const WATCH: Duration = Duration::from_secs(8);
+/// Maximum time for a step that waits. After it, the last flaw is a violation.
+pub const STEP_TIMEOUT: Duration = Duration::from_secs(240);
 
 /// What users rely on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,6 +46,8 @@ type Verdict = Result<(), (Rule, String)>;
 pub struct Snapshot {
     /// Nodes that are online.
     pub online: BTreeSet<Host>,
+    /// Hosts that would be online, but must be fenced.
+    pub unclean: BTreeSet<Host>,
     /// The resources that are active.
     pub roles: BTreeMap<(Resource, Host), Role>,
     /// Actions on resources and nodes that the scheduler still wants.
@@ -202,7 +206,7 @@ impl Judge {
     /// # Errors
     /// The first flaw, which may still be repaired.
     pub fn check_calm(&mut self, snapshot: &Snapshot, is_complete: bool) -> Verdict {
-        let Snapshot { online, roles, actions } = snapshot;
+        let Snapshot { online, roles, actions, .. } = snapshot;
         let hosts = self.configuration.hosts().iter().copied();
         // a failed connection to the remote node waits for a cleanup
         let is_optional = |host: Host| host == Host::REMOTE && !is_complete && !online.contains(&host);

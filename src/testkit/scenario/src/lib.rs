@@ -17,6 +17,6 @@ mod step;
 pub use agent::{ACTION_TIMEOUT, Action, Misbehaviour, Role, SLOW_ACTION};
 pub use configuration::{Configuration, Site};
 pub use generator::Scenario;
-pub use judge::{Judge, Rule, Snapshot, WATCH};
+pub use judge::{Judge, Rule, STEP_TIMEOUT, Snapshot, WATCH};
 pub use names::{Daemon, Host, Resource};
 pub use step::{Command, Step};

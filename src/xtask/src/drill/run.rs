@@ -7,7 +7,7 @@ use super::{
     watch::{State, Watch, describe, describe_error},
 };
 use crate::Result;
-use scenario::{Configuration, Daemon, Host, Role, Site, Step, WATCH};
+use scenario::{Configuration, Daemon, Host, Role, STEP_TIMEOUT, Site, Step, WATCH};
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -15,8 +15,6 @@ use std::{
 };
 use testkit::lan::{self, Disk};
 
-/// Maximum time for a step that waits. After it, the last flaw is a violation.
-const STEP_TIMEOUT: Duration = Duration::from_secs(240);
 /// Time between two attempts of such a step.
 const RETRY_DELAY: Duration = Duration::from_secs(2);
 /// Maximum length of a process's name. The kernel cuts longer ones.
@@ -254,7 +252,9 @@ impl Drill {
                 Ok(snapshot) => snapshot,
                 Err(flaw) => return Ok(Err(flaw)),
             };
-            let missing = drill.members().into_iter().find(|host| !snapshot.online.contains(host));
+            // a node with a failed stop is fenced when maintenance ends
+            let is_missing = |host: &Host| !snapshot.online.contains(host) && !snapshot.unclean.contains(host);
+            let missing = drill.members().into_iter().find(is_missing);
             Ok(missing.map_or(Ok(()), |host| unrest(format!("{host:?} is not online"))))
         })
     }

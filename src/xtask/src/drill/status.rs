@@ -29,10 +29,9 @@ pub(super) fn parse_snapshot(output: &str) -> Result<Snapshot> {
             element.try_get_attribute(name).ok().flatten().map(|found| found.value.into_owned()).unwrap_or_default()
         };
         match (parents.last().map_or("", String::as_str), element.name().0) {
-            ("nodes", "node")
-                if [value("online"), value("pending"), value("unclean")] == ["true", "false", "false"] =>
-            {
-                snapshot.online.extend(Host::named(&value("name")));
+            ("nodes", "node") if [value("online"), value("pending")] == ["true", "false"] => {
+                let hosts = if value("unclean") == "false" { &mut snapshot.online } else { &mut snapshot.unclean };
+                hosts.extend(Host::named(&value("name")));
             }
             (_, "resource") => {
                 let role =

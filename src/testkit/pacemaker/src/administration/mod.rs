@@ -11,15 +11,13 @@ use crate::{
     part::Part,
 };
 use core_xml::{Document, Limits};
-use scenario::{Daemon, Host, Role, Scenario, Site, Step, WATCH};
+use scenario::{Daemon, Host, Role, STEP_TIMEOUT, Scenario, Site, Step, WATCH};
 use std::time::Duration;
 use testkit::sim::faults::Fault;
 use tools::Tools;
 
 /// Time between two looks of the administrator at the cluster.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// Time in which a step that waits must end.
-const TIMEOUT: Duration = Duration::from_secs(240);
 /// Time in which corosync has dropped a node without power. The simulated one does not know that its id changes.
 const RING_TIMEOUT: Duration = Duration::from_secs(15);
 /// The CIB of a node with an empty disk.
@@ -77,7 +75,7 @@ impl Administrator<'_> {
         Ok(())
     }
 
-    /// Waits until all commands have ended and `find_flaw` finds nothing. Fails with the flaw after [`TIMEOUT`].
+    /// Waits until all commands have ended and `find_flaw` finds nothing. Fails with the flaw after [`STEP_TIMEOUT`].
     fn wait_until(&mut self, mut find_flaw: impl FnMut(&mut Self) -> Result<Option<Flaw>, Flaw>) -> Result<(), Flaw> {
         let begin = self.cluster.queue.now;
         loop {
@@ -86,7 +84,7 @@ impl Administrator<'_> {
             self.longest_wait = self.longest_wait.max(waited);
             match find_flaw(self)? {
                 None if self.tools.are_done() => return Ok(()),
-                Some(flaw) if waited > TIMEOUT => return Err(flaw),
+                Some(flaw) if waited > STEP_TIMEOUT => return Err(flaw),
                 _ => {}
             }
         }
@@ -112,7 +110,7 @@ impl Administrator<'_> {
             },
             Step::Freeze(Host(node), daemon) => match part_of(daemon) {
                 Some(part) => cluster.freeze_daemon(node, part),
-                None => cluster.pause_corosync(node, TIMEOUT),
+                None => cluster.pause_corosync(node, STEP_TIMEOUT),
             },
             Step::Thaw(Host(node)) => {
                 cluster.pause_corosync(node, Duration::ZERO);

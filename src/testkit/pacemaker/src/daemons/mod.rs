@@ -48,7 +48,7 @@ impl Cluster {
     }
 
     /// Starts a daemon and joins it to its CPG group, if it has one. Schedules another attempt instead if corosync or a
-    /// daemon that it needs is not ready.
+    /// daemon that it needs is not ready. A restarted controller joins its group before it waits for other daemons.
     pub(crate) fn start_daemon(&mut self, node: usize, part: Part, is_respawned: bool) {
         let needed: &[Part] = match part {
             Part::Fencer | Part::Attributes => &[Part::Cib],
@@ -56,9 +56,14 @@ impl Cluster {
             _ => &[],
         };
         let needs_corosync = part.has_group() || part == Part::Launcher;
-        if needed.iter().any(|other| !self.nodes[node].is_serving(*other))
-            || (needs_corosync && !self.network.accepts_members(node))
-        {
+        if needs_corosync && !self.network.accepts_members(node) {
+            return self.spawn(node, part, RETRY, is_respawned);
+        }
+        if needed.iter().any(|other| !self.nodes[node].is_serving(*other)) {
+            if part == Part::Controller && is_respawned && self.nodes[node].early_inputs.is_none() {
+                self.nodes[node].early_inputs = Some(Vec::new());
+                self.join_group(node, part);
+            }
             return self.spawn(node, part, RETRY, is_respawned);
         }
         self.trace(&format!("{part:?} starts on {}", self.nodes[node].name));
@@ -72,13 +77,19 @@ impl Cluster {
             Part::Launcher => self.start_launcher(node),
             Part::Tools => {}
         }
-        if part.has_group() {
-            let deliveries = self.network.join(node, part);
-            self.queue_deliveries(deliveries);
+        if let Some(inputs) = self.nodes[node].early_inputs.take_if(|_| part == Part::Controller) {
+            inputs.into_iter().for_each(|input| self.dispatch_input(node, part, input));
+        } else if part.has_group() {
+            self.join_group(node, part);
         }
         if part == Part::Attributes && is_respawned {
             self.restore_attributes(node);
         }
+    }
+
+    fn join_group(&mut self, node: usize, part: Part) {
+        let deliveries = self.network.join(node, part);
+        self.queue_deliveries(deliveries);
     }
 
     /// Ends the process of a daemon with SIGKILL, if it has one.
@@ -100,6 +111,7 @@ impl Cluster {
         self.judge.record_disturbance(self.queue.now);
         let own = &mut self.nodes[node];
         let (was_running, mut links) = (own.is_running(part), Vec::new());
+        let was_early = part == Part::Controller && own.early_inputs.is_some();
         let clients: Vec<Part> = match (part, &own.cib, &own.fencer) {
             (Part::Cib, Some(cib), _) => cib.clients.values().copied().collect(),
             (Part::Fencer, _, Some(fencer)) => fencer.clients.values().copied().collect(),
@@ -113,7 +125,7 @@ impl Cluster {
             _ => {}
         }
         self.nodes[node].end(part);
-        if was_running && part.has_group() && self.network.is_up(node) {
+        if (was_running || was_early) && part.has_group() && self.network.is_up(node) {
             let deliveries = self.network.leave(node, part);
             self.queue_deliveries(deliveries);
         }
@@ -167,6 +179,11 @@ impl Cluster {
 
     /// Passes an input to the daemon `part`. Drops the tick of a timer that has been replaced. A frozen daemon gets it later.
     pub(crate) fn dispatch_input(&mut self, node: usize, part: Part, input: Input) {
+        match (&mut self.nodes[node].early_inputs, part, &input) {
+            (Some(_), Part::Controller, Input::CorosyncLost) => return self.exit_daemon(node, part, exit::DISCONNECT),
+            (Some(waiting), Part::Controller, Input::Corosync(_) | Input::Stop) => return waiting.push(input),
+            _ => {}
+        }
         if !self.nodes[node].is_running(part) {
             return;
         }
