@@ -3,7 +3,7 @@
 use crate::{
     Action, Controller, Now,
     interface::parse_count,
-    peers::{Entry, Peer, Progress},
+    peers::{Entry, Health, Peer, Progress},
     timers::Timer,
 };
 use bitflags::bitflags;
@@ -266,7 +266,8 @@ impl Controller {
 pub(crate) fn append_state(document: &mut Document, node: &Entry, peer: &Peer, fields: Fields, origin: &str) -> NodeId {
     let state = append(document, document.root(), NODE_STATE, &[("id", &node.id), ("uname", &node.name)]);
     // if another one has left, the CIB may say that it had stopped
-    let expected = peer.expected.filter(|expected| peer.is_online || *expected == "down");
+    let expected =
+        peer.expected.filter(|expected| peer.is_online || peer.health == Health::Stalled || *expected == "down");
     let has_joined = peer.progress != Progress::None;
     let attributes = [
         (Fields::CLUSTER, "in_ccm", Some(if peer.is_member { "true" } else { "false" })),

@@ -77,19 +77,22 @@ impl Controller {
     /// the DC from recovering anything.
     pub(crate) fn time_out_controller(&mut self, id: u32) {
         // the winner of an election sends offers again
-        if self.is_voting() {
-            return;
-        }
-        let Some(peer) = self.peers.get_mut(id) else { return };
-        peer.health = Health::Stalled;
-        peer.is_online = false;
-        peer.progress = Progress::None;
+        let Some(peer) = self.peers.get(id).filter(|_| !self.is_voting()) else { return };
         let text =
             format!("The controller on {} did not get ready within {READY_TIMEOUT:?} after its restart", peer.name());
         self.log(Level::Warning, "peer_update_callback", text);
+        self.give_up_controller(id);
+        self.continue_join();
+    }
+
+    /// Counts a controller that is in the group as lost, until it gets ready.
+    pub(crate) fn give_up_controller(&mut self, id: u32) {
+        let Some(peer) = self.peers.get_mut(id) else { return };
+        (peer.health, peer.is_online, peer.progress) = (Health::Stalled, false, Progress::None);
+        // a restored CIB may say that the node has stopped
+        peer.expected = Some("member");
         self.stop_timer(Timer::Return(id));
         self.declare_lost(id);
-        self.continue_join();
     }
 
     /// Updates the timer for a missing DC. As the DC, outside of elections, writes the nodes to the CIB and sends join

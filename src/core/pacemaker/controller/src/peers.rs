@@ -27,7 +27,7 @@ pub(crate) enum Health {
     Good,
     /// It has crashed, and its successor has not asked to join yet.
     Crashed,
-    /// Its successors did not get ready in time. They do not count as online until one asks to join.
+    /// It has not got ready in time. It and its successors do not count as online until one asks to join.
     Stalled,
 }
 

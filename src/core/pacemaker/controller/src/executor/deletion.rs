@@ -75,8 +75,7 @@ impl Controller {
         let waiting: Vec<(u32, Operation)> =
             waiting.map(|(number, (request, _))| (*number, request.operation.clone())).collect();
         for (number, deleted) in waiting {
-            let is_running = |other: &Operation| other.interval == 0 && other.is_for(&deleted.node, &deleted.resource);
-            if !self.executor.pending_numbers(is_running).is_empty() {
+            if self.executor.is_busy_with(&deleted) {
                 continue;
             }
             if deleted.is_on_connection() {

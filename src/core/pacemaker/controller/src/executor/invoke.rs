@@ -37,7 +37,9 @@ impl Controller {
             let executor = &mut self.executor;
             let is_behind =
                 executor.waiting.iter().any(|(earlier, _)| earlier.is_for(&operation.node, &operation.resource));
-            if is_behind || executor.metadata.blocks(&operation) || executor.deletions.block(&operation) {
+            // no executor keeps the operations on a connection in order
+            let is_busy = operation.is_on_connection() && executor.is_busy_with(&operation);
+            if is_behind || is_busy || executor.metadata.blocks(&operation) || executor.deletions.block(&operation) {
                 executor.waiting.push((operation, locked_since));
             } else {
                 self.run_operation(operation, locked_since);

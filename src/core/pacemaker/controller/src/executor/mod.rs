@@ -145,6 +145,12 @@ impl Executor {
         Some((history.agent.clone(), history.last_call.saturating_add(1)))
     }
 
+    /// Returns whether a one-time operation runs on the resource of `operation`.
+    fn is_busy_with(&self, operation: &Operation) -> bool {
+        let mut all = self.pending.values().map(|pending| &pending.operation);
+        all.any(|other| other.interval == 0 && other.is_for(&operation.node, &operation.resource))
+    }
+
     /// Returns whether the history of a resource on a node says that it runs and has not failed since.
     pub(crate) fn seems_healthy(&self, node: &str, resource: &str) -> bool {
         self.history(node, resource).is_some_and(History::seems_healthy)

@@ -171,13 +171,15 @@ impl Controller {
         }
     }
 
-    /// Continues the join without the nodes that have not answered.
+    /// Continues the join without the nodes that have not answered. They count as lost, because the CIB may not have their histories.
     pub(crate) fn end_integration(&mut self) {
+        let others = self.peers.ids(|peer| peer.progress == Progress::Welcomed && peer.id() != self.own.node);
         let silent = self.peers.advance(Progress::Welcomed, Progress::None);
         if !silent.is_empty() {
             let text = format!("Nodes did not respond to the join offer: {}", silent.join(", "));
             self.log(Level::Warning, "crm_timer_popped", text);
         }
+        others.into_iter().for_each(|id| self.give_up_controller(id));
         self.continue_join();
     }
 

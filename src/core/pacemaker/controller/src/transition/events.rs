@@ -162,9 +162,9 @@ impl Controller {
     }
 
     /// Completes the transition's `cancel` action for an operation key on the node with this id. Returns false if there
-    /// is no such action.
+    /// is no such action, or if the transition is over: the next plan may still have seen the operation.
     fn confirm_cancel(&mut self, operation: &str, node: &str) -> bool {
-        let Some(graph) = &self.run.graph else { return false };
+        let Some(graph) = self.run.graph.as_ref().filter(|_| !self.run.is_over) else { return false };
         let is_meant = |action: &&Action| {
             let attribute = |name| graph.attribute(action, name);
             attribute("operation") == Some("cancel")

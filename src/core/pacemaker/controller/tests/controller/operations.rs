@@ -269,3 +269,16 @@ fn a_monitor_that_still_fails_when_its_failure_expires_is_ordered_again() {
         assert_eq!(cluster.has_logged("on n2: Cancelled"), !is_kept);
     }
 }
+
+#[test]
+fn a_monitor_that_leaves_the_cib_after_the_answer_to_its_cancellation_starts_a_transition() {
+    let mut cluster = with_db();
+    cluster.run(&[operation(MONITOR, 2, "")]);
+    cluster.finish(MONITOR, 0);
+    cluster.change_configuration();
+    cluster.loses_changes = true;
+    cluster.run(&[cancel()]);
+    assert_eq!(cluster.state(1), State::Idle);
+    cluster.delete(&format!("//lrm_rsc_op[@id='{MONITOR}']"));
+    assert_eq!(cluster.state(1), State::Planning);
+}

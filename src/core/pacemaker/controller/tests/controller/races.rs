@@ -1,6 +1,6 @@
 //! Faults in the middle of elections, joins and transitions, each in one exact order of events.
 
-use crate::cluster::{ALL, Cluster, agent, attribute_of};
+use crate::cluster::{ALL, Cluster, agent, attribute_of, operation};
 use core_controller::{Controller, State};
 
 /// Notifies all controllers that a user's request has fenced node 3. With `was_absent`, it began without that node.
@@ -142,11 +142,11 @@ fn the_dc_does_not_wait_for_a_replaced_controller() {
 }
 
 #[test]
-fn the_dc_does_not_wait_for_a_replaced_controller_that_had_not_joined() {
+fn the_dc_does_not_wait_for_a_controller_that_has_not_joined_and_accepts_its_successor() {
     let mut cluster = with_open_offer();
     cluster.pass_seconds(181);
-    cluster.order_start(3);
-    cluster.run_until_idle();
+    cluster.run(&[operation("db_start_0", 3, "")]);
+    assert_eq!(cluster.state(1), State::Planning);
     cluster.isolated.clear();
     cluster.start(3, true);
     assert_eq!(cluster.state(1), State::Planning);

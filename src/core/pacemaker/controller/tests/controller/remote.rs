@@ -95,3 +95,13 @@ fn the_loss_of_a_connection_is_one_failure_unless_it_moves() {
         assert_eq!(cluster.read("//lrm_rsc_op[@id='far_last_failure_0']", "operation").as_deref(), failed);
     }
 }
+
+#[test]
+fn a_stop_waits_for_a_start_that_has_not_ended() {
+    let mut cluster = Cluster::with_agents();
+    cluster.run(&[on_connection("far_start_0", ""), on_connection("far_stop_0", "")]);
+    assert!(!cluster.has_logged("Result of stop"));
+    cluster.with(2, |controller, now| controller.remote_connected("far", Ok(()), now));
+    cluster.run_until_idle();
+    assert!(cluster.has_logged("Result of start") && cluster.has_logged("Result of stop"));
+}

@@ -41,12 +41,13 @@ fn a_restarted_controller_that_has_joined_is_not_given_up_later() {
 }
 
 #[test]
-fn a_join_goes_on_without_a_silent_node_after_its_timeout() {
+fn a_node_that_stays_silent_until_the_timeout_of_a_join_is_fenced() {
     let mut cluster = with_open_offer();
+    cluster.configure("status", "<node_state id='3' expected='down'/>");
     cluster.pass_seconds(179);
     assert_eq!(cluster.state(1), State::Integrating);
     cluster.pass_seconds(1);
-    assert_eq!(cluster.state(1), State::Planning);
+    assert!(cluster.state(1) == State::Planning && cluster.is_unclean(3));
 }
 
 #[test]
