@@ -85,12 +85,14 @@ class CibAudit(CTSaudits.CIBAudit):
 
 
 class PrimitiveAudit(CTSaudits.PrimitiveAudit):
-    """Checks that each resource runs once. A fence device may be stopped after the death of its fencer, as with the reference."""
+    """Checks that each resource runs once. It may be stopped if no partition has quorum, and a fence device after its fencer's death."""
 
     has_lost_fencer = False
 
     def doResourceAudit(self, resource: CTSaudits.AuditResource, quorum: int) -> int:
-        if self.has_lost_fencer and resource.rclass == "stonith" and not self.CM.ResourceLocation(resource.id):
+        has_quorum = quorum or any(self.CM.HasQuorum([node]) for node in self.active_nodes)
+        may_stop = not has_quorum or (self.has_lost_fencer and resource.rclass == "stonith")
+        if may_stop and not self.CM.ResourceLocation(resource.id):
             return 1
         return super().doResourceAudit(resource, quorum)
 
