@@ -109,7 +109,7 @@ impl Controllers {
                 wire.send((Sender::Scheduler, node), scheduler::reply(&request, &graph));
             }
             Action::Remote(name, RemoteAction::Connect { .. }) => {
-                self.machines[node].remote_connected(&name, Ok(()), now)
+                self.machines[node].remote_connected(&name, Ok(()), now);
             }
             Action::Respond(_, message)
             | Action::SetAttributes(message)

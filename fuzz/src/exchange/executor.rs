@@ -89,7 +89,7 @@ impl Executors {
                 wire.send(Sender::Systemd(id), answer);
             }
             Action::Find(id, name) => {
-                self.machine.handle_service_class(id, (name == "agent").then_some(Class::Lsb), now)
+                self.machine.handle_service_class(id, (name == "agent").then_some(Class::Lsb), now);
             }
             Action::CheckWatchdog(value) => {
                 let _ignored = check_watchdog_timeout(value.as_deref(), Some("5"), || true); // it only must not panic

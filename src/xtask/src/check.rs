@@ -152,9 +152,9 @@ fn count_results(tally: &mut Tally, outcome: &test_programs::Outcome) {
 /// Counts a test that could not run: as skipped if one of the packages for tests is missing, otherwise as failed.
 fn count_not_run(tally: &mut Tally, reason: &str) {
     if requirements::missing_packages(&requirements::CHECK).is_empty() {
-        tally.fail(reason)
+        tally.fail(reason);
     } else {
-        tally.skip(reason)
+        tally.skip(reason);
     }
 }
 
