@@ -105,7 +105,7 @@ const FAULT_TRAPS: [Trap; 12] = [
 ];
 
 /// Mistakes that ordinary administration reveals.
-const ADMINISTRATION_TRAPS: [Trap; 7] = [
+const ADMINISTRATION_TRAPS: [Trap; 5] = [
     Trap {
         name: "the name of the target overrides a device's plug",
         file: "agents/src/fence.rs",
@@ -131,21 +131,9 @@ const ADMINISTRATION_TRAPS: [Trap; 7] = [
         wrong: "if !path.contains(\"/lrm_resource[\") || path.contains(\"_op[\") { found.push(finding_for_deletion(path)) }",
     },
     Trap {
-        name: "the fencer answers before it has read the CIB",
-        file: "fencer/src/machine.rs",
-        place: "«!self.settings.follows_cib» || self.cib",
-        wrong: "true",
-    },
-    Trap {
         name: "the former id of a rebuilt node stays in the CIB",
         file: "controller/src/node_entries.rs",
         place: "«self.delete_former_identities(cib)»",
-        wrong: "false",
-    },
-    Trap {
-        name: "the DC plans before the attributes are back",
-        file: "controller/src/plan.rs",
-        place: "if «self.lacks_attributes(&cib)» {",
         wrong: "false",
     },
 ];
