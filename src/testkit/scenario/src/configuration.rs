@@ -44,6 +44,8 @@ pub struct Site<'a> {
     pub remote_address: &'a str,
     /// Parameters of each fence device, such as the address of the power switch.
     pub device_parameters: &'a [(&'a str, &'a str)],
+    /// Whether Debian's tools read the status. With `shutdown-lock`, they can take a remote node for offline.
+    pub has_reference_tools: bool,
 }
 
 /// The fence devices.
@@ -159,7 +161,10 @@ impl Configuration {
     #[must_use]
     pub fn cib(&self, site: Site<'_>) -> String {
         // tests share the processors, and their load must not slow the cluster down
-        let options = [&[("load-threshold", "0%")], &self.options[..]].concat();
+        let mut options = [&[("load-threshold", "0%")], &self.options[..]].concat();
+        if site.has_reference_tools && self.hosts.contains(&Host::REMOTE) {
+            options.retain(|(name, _)| *name != "shutdown-lock");
+        }
         let timeout = format!("{}s", ACTION_TIMEOUT.as_secs());
         let operation_defaults = [&[("timeout", timeout.as_str())], &self.operation_defaults[..]].concat();
         format!(

@@ -44,7 +44,11 @@ impl Drill {
     /// Otherwise, it would fence late hosts.
     pub(super) fn start(&mut self, configuration: &Configuration) -> Result<()> {
         let remote_address = lan::address(index_of(Host::REMOTE), 0).to_string();
-        let cib = configuration.cib(Site { remote_address: &remote_address, device_parameters: &[] });
+        let cib = configuration.cib(Site {
+            remote_address: &remote_address,
+            device_parameters: &[],
+            has_reference_tools: true,
+        });
         fs::write(self.folder.join("cib.xml"), cib).map_err(describe_error)?;
         fs::create_dir(self.folder.join("orders")).map_err(describe_error)?;
         let hosts = &mut self.watch.hosts;
