@@ -96,8 +96,9 @@ impl UdpLinks {
     fn arm_timer(&mut self) -> io::Result<()> {
         let due = self.machine.next_timeout();
         if due < self.armed {
-            let at = TimeSpec::from(Duration::from_nanos(due.max(1)));
-            self.timer.set(Expiration::OneShot(at), TimerSetTimeFlags::TFD_TIMER_ABSTIME)?;
+            // libfaketime would shift an absolute time
+            let delay = TimeSpec::from(Duration::from_nanos(due.saturating_sub(now()).max(1)));
+            self.timer.set(Expiration::OneShot(delay), TimerSetTimeFlags::empty())?;
             self.armed = due;
         }
         Ok(())
