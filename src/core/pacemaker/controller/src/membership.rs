@@ -55,6 +55,7 @@ impl Controller {
         peer.is_leaving = false;
         self.log(Level::Info, "peer_update_callback", format!("Node {} is now a peer", host.name));
         self.handle_new_fencing_peer(&host.name);
+        self.outdate_fencing_requests(&host.name);
         if self.timers.remove(&Timer::Return(host.node)).is_some() {
             // what it ran has no result
             self.fail_actions_on(&host.node.to_string(), "its controller was restarted");

@@ -179,6 +179,17 @@ fn a_node_that_reboots_unnoticed_by_corosync_is_no_longer_unfenced() {
 }
 
 #[test]
+fn an_unfencing_that_began_before_the_controller_of_its_node_does_not_count() {
+    let mut cluster = Cluster::of(&[1, 2]);
+    cluster.run(&[fencing("on")]);
+    cluster.start(3, false);
+    cluster.report_members(&ALL);
+    cluster.report_controllers(&ALL);
+    cluster.answer_fencer_call(1, &FenceResult::success(), &[]);
+    assert!(cluster.state(1) == State::Planning && !cluster.attributes.contains_key("#node-unfenced"));
+}
+
+#[test]
 fn the_histories_are_exchanged_after_a_fencer_has_restarted_or_a_node_has_appeared() {
     let mut cluster = Cluster::of(&ALL);
     cluster.pass_seconds(30);
