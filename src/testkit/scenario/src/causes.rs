@@ -73,7 +73,9 @@ impl Causes {
             Command::Cleanup(_) | Command::Refresh(_) | Command::Maintenance(_) => self.resources.extend(&self.failed),
             Command::Standby(..) | Command::RestoreCib(_) => self.is_general = true,
             Command::Fence(host) | Command::Confirm(host) => self.record_loss(host),
-            Command::SetNote(..) | Command::SaveCib => {}
+            // a changed parameter clears the failures
+            Command::SetNote(resource, _) => self.resources.extend(self.failed.get(&resource)),
+            Command::SaveCib => {}
         }
     }
 
