@@ -229,7 +229,8 @@ impl Launcher {
                 self.log(level, "check_next_subdaemon", format!("{name}[{pid}] terminated"));
             }
         }
-        if daemon == Daemon::Controld && has_cluster && !matches!(ending, ProcessExit::Code(0)) {
+        // an adopted controller's status is unknown, and it has most likely stopped as asked
+        if daemon == Daemon::Controld && has_cluster && !matches!(ending, ProcessExit::Code(0) | ProcessExit::Unknown) {
             self.retry_stop_of_controller();
         }
         self.restart_or_continue_stop(daemon, has_cluster, now);
