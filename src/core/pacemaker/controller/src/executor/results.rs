@@ -93,6 +93,8 @@ impl Controller {
                     self.finish_cancelled(&finished, pending);
                 }
             }
+            // its entry may be deleted already, and would claim that it goes on
+            Some(number) if self.executor.pending[&number].is_cancelled => {}
             Some(number) => {
                 if let Some(finished) = self.executor.metadata.hold_result(number, finished) {
                     self.record_pending_result(number, finished);

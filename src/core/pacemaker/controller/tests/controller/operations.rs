@@ -4,6 +4,7 @@ use crate::{
     cluster::{Cluster, agent, operation},
     races::has_counted_failure,
 };
+use core_agents::ExecStatus;
 use core_controller::State;
 
 const MONITOR: &str = "db_monitor_5000";
@@ -280,5 +281,16 @@ fn a_monitor_that_leaves_the_cib_after_the_answer_to_its_cancellation_starts_a_t
     cluster.run(&[cancel()]);
     assert_eq!(cluster.state(1), State::Idle);
     cluster.delete(&format!("//lrm_rsc_op[@id='{MONITOR}']"));
+    assert_eq!(cluster.state(1), State::Planning);
+}
+
+#[test]
+fn the_late_result_of_a_monitor_that_a_refresh_has_cancelled_is_not_recorded() {
+    let mut cluster = with_db();
+    cluster.run(&[operation(MONITOR, 2, "")]);
+    cluster.request(2, "probe_again", "db");
+    cluster.notify_result(MONITOR, 0, ExecStatus::Done);
+    cluster.run_until_idle();
+    assert_eq!(cluster.read(&format!("//lrm_rsc_op[@id='{MONITOR}']"), "id"), None);
     assert_eq!(cluster.state(1), State::Planning);
 }

@@ -71,7 +71,8 @@ impl Cluster {
         self.run_until_idle();
     }
 
-    fn notify_result(&mut self, key: &str, code: i32, status: ExecStatus) {
+    /// Reports a result for the last operation with this key. The actions that follow wait for [`Cluster::run_until_idle`].
+    pub(crate) fn notify_result(&mut self, key: &str, code: i32, status: ExecStatus) {
         let run = self.executors.runs.iter().rfind(|run| run.key == key).expect("the operation runs").clone();
         let time = self.now(run.node).epoch;
         let fields = ResultNotice {
