@@ -292,9 +292,12 @@ pub fn run(input: &[u8]) {
 }
 
 /// The steps until all resources run.
-const START: [(u8, u16); 7] = [
+const START: [(u8, u16); 9] = [
     (kind::DELIVER, 100),
     (kind::WAIT, 21),
+    (kind::DELIVER, 100),
+    // no attribute daemon writes what the DC waits for
+    (kind::WAIT, 6),
     (kind::DELIVER, 10),
     (kind::DELIVER, 30),
     (kind::DELIVER, 60),
