@@ -16,6 +16,8 @@ static void upgraded(cib_t *cib, const char *schema, int options)
 	free_xml(all);
 	version(cib, base);
 	printf(" %d\n", cib->cmds->upgrade(cib, SYNC | options));
+	/* The reference's manager answers before it upgrades. A request that passes through the cluster comes after that. */
+	cib->cmds->bump_epoch(cib, SYNC | cib_dryrun);
 	show_version(cib);
 	show_part(cib, NULL, cib_no_children);
 }
