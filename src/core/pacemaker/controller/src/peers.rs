@@ -27,7 +27,7 @@ pub(crate) enum Health {
     Good,
     /// It has crashed, and its successor has not asked to join yet.
     Crashed,
-    /// It has not got ready in time. It and its successors do not count as online until one asks to join.
+    /// It did not become ready in time. It and its successors do not count as online until one asks to join.
     Stalled,
 }
 

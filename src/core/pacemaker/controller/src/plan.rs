@@ -225,7 +225,7 @@ impl Controller {
         }
     }
 
-    /// Requests a transition if the time that the scheduler has named is over. Otherwise, looks again later.
+    /// Requests a transition if the time that the scheduler has named has passed. Otherwise, restarts the timer.
     pub(crate) fn check_clock(&mut self) {
         if self.run.recheck_by().is_some_and(|at| at <= self.now.epoch) {
             self.request_plan("I_PE_CALC");

@@ -46,7 +46,7 @@ impl History {
             self.failed = Some(finished.clone());
         } else if operation.interval == 0 {
             self.last = Some(finished.clone());
-            if matches!(operation.task.as_str(), "start" | "reload" | "reload-agent" | "monitor") {
+            if operation.is_reload() || matches!(operation.task.as_str(), "start" | "monitor") {
                 let is_own = |name: &str| !name.starts_with("CRM_meta_");
                 let own = operation.parameters.iter().filter(|(name, _)| is_own(name));
                 self.parameters = Some(own.map(|(name, value)| (name.clone(), value.clone())).collect());
@@ -92,11 +92,11 @@ impl History {
         }
     }
 
-    /// Returns whether the last one-time operation that did not fail has left or found the resource promoted.
+    /// Returns whether the last one-time operation that did not fail shows that the resource is promoted.
     pub(super) fn is_promoted(&self) -> bool {
-        let shows_it =
+        let is_promoted =
             |last: &Finished| last.keeps_promotion || last.operation.task == "promote" || last.code == ocf::PROMOTED;
-        self.last.as_ref().is_some_and(shows_it)
+        self.last.as_ref().is_some_and(is_promoted)
     }
 
     /// Returns whether the resource is active, and nothing has failed since its last one-time operation.
@@ -199,7 +199,7 @@ impl Controller {
     fn append_running(&self, node: &str, document: &mut Document, parent: NodeId) {
         let is_meant = |pending: &&Pending| {
             let operation = &pending.operation;
-            operation.interval == 0 && operation.is_recorded() && !operation.is_reload() && operation.node == node
+            operation.interval == 0 && operation.has_pending_entry() && operation.node == node
         };
         for Pending { operation, .. } in self.executor.pending.values().filter(is_meant) {
             let known = document.elements(parent).find(|resource| document.id(*resource) == Some(&operation.resource));

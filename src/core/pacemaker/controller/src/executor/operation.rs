@@ -112,12 +112,12 @@ impl Operation {
         self.key.as_deref().and_then(TransitionKey::parse).map_or(ocf::OK, |key| key.expected_code)
     }
 
-    /// Returns whether it finds out the state of its resource once.
+    /// Returns whether the operation is a probe.
     pub(crate) fn is_probe(&self) -> bool {
         self.task == "monitor" && self.interval == 0
     }
 
-    /// Returns whether it gives its running resource new parameters.
+    /// Returns whether the operation reloads the parameters of a running resource.
     pub(crate) fn is_reload(&self) -> bool {
         matches!(self.task.as_str(), "reload" | "reload-agent")
     }
@@ -125,6 +125,11 @@ impl Operation {
     /// Returns whether the result is stored in the CIB. Other results are only sent as messages.
     pub(crate) fn is_recorded(&self) -> bool {
         !matches!(self.task.as_str(), "cancel" | "delete" | "notify" | "meta-data")
+    }
+
+    /// Returns whether the CIB may show the operation while it runs. The entry of a reload would hide the resource's role.
+    pub(crate) fn has_pending_entry(&self) -> bool {
+        self.is_recorded() && !self.is_reload()
     }
 
     /// Returns whether the history needs the agent's meta-data.
@@ -204,7 +209,7 @@ impl Finished {
         if self.operation.interval != 0 && self.changed != 0 { self.changed } else { self.run }
     }
 
-    /// Returns the exit code that is no failure. A probe that finds its resource active has not failed: its entry as the last
+    /// Returns the exit code that counts as success. A probe that finds its resource active has not failed: its entry as the last
     /// failure would make the scheduler restart the resource for any changed parameter, even a reloadable one.
     pub(crate) fn expected_code(&self) -> i32 {
         let is_found = self.operation.is_probe() && matches!(self.code, ocf::OK | ocf::PROMOTED);

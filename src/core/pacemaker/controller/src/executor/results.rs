@@ -93,7 +93,7 @@ impl Controller {
                     self.finish_cancelled(&finished, pending);
                 }
             }
-            // its entry may be deleted already, and would claim that it goes on
+            // recording a late result would restore the deleted entry of a cancelled monitor
             Some(number) if self.executor.pending[&number].is_cancelled => {}
             Some(number) => {
                 if let Some(finished) = self.executor.metadata.hold_result(number, finished) {
@@ -158,10 +158,10 @@ impl Controller {
     }
 
     /// Stores an operation as pending in the CIB, unless `record-pending` is off or its result will not be stored. Without
-    /// probes, only this entry tells of the operation if this controller crashes. The entry of a reload would hide the role.
+    /// probes, only this entry tells of the operation if this controller crashes.
     pub(super) fn record_pending(&mut self, operation: &Operation) {
         let is_wanted = operation.meta("record_pending").is_none_or(core_values::is_true) || !self.options.has_probes;
-        if operation.is_recorded() && is_wanted && !operation.is_reload() {
+        if operation.has_pending_entry() && is_wanted {
             self.store_result(&Finished::pending(operation.clone(), self.now.epoch), None);
         }
     }

@@ -51,7 +51,7 @@ struct Open {
     action: GraphAction,
     order: FencingOrder,
     phase: Phase,
-    /// Whether its node's controller has left or come since. An unfencing may have been for the previous boot then.
+    /// Whether its node's controller has left or joined the group since. An unfencing may have been for the previous boot then.
     is_outdated: bool,
 }
 
@@ -244,7 +244,7 @@ impl Controller {
         requests.open.remove(&number)
     }
 
-    /// Marks the requests for a node as outdated, because its controller has left or come.
+    /// Marks the requests for a node as outdated, because its controller has left or joined the group.
     pub(crate) fn outdate_fencing_requests(&mut self, target: &str) {
         let all = self.fencing.requests.open.values_mut();
         all.for_each(|open| open.is_outdated |= open.order.target.eq_ignore_ascii_case(target));

@@ -184,9 +184,10 @@ impl Controller {
             let has_ended = |id: &i64| run.started.contains(id) && !run.active.contains_key(id);
             let can_stop = |host: &String| last_operations.get(host).is_none_or(|all| all.iter().all(has_ended));
             // pseudo actions may lead to probes
-            let leads_to_news = |action: &Action| action.kind == ActionKind::Pseudo || probes.contains(&action.id);
+            let is_or_precedes_probe =
+                |action: &Action| action.kind == ActionKind::Pseudo || probes.contains(&action.id);
             let is_probing =
-                !probes.is_empty() && run.active.values().chain(transition.ready_actions()).any(leads_to_news);
+                !probes.is_empty() && run.active.values().chain(transition.ready_actions()).any(is_or_precedes_probe);
             let must_wait = |action: &Action| match document.attribute(action.element, "operation") {
                 Some(task::SHUTDOWN) => !hosts_of(document, action).iter().all(can_stop),
                 Some("stop" | "demote" | "promote" | "migrate_to") => is_probing && action.kind == ActionKind::Resource,
