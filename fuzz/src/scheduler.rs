@@ -54,7 +54,7 @@ fn plan(cib: Document) -> Document {
     let mut plan = schedule(Status::read(Input::new(cib, DateTime::from_timestamp(EPOCH))), Settings::default());
     let graph = plan.write_graph(0);
     let remarks = plan.audit();
-    plan.log(&remarks);
+    let _lines = plan.log(&remarks);
     graph
 }
 

@@ -62,9 +62,9 @@ const FAULT_TRAPS: [Trap; 12] = [
     },
     Trap {
         name: "a node whose corosync runs without pacemaker counts as unclean",
-        file: "status/src/node/state.rs",
-        place: "«!must_end && expected == \"down\"» =>",
-        wrong: "!must_end && expected == \"down\" && !is_member",
+        file: "status/src/history/presence.rs",
+        place: "let is_excused = «!must_end && self.expected == Join::Down»;",
+        wrong: "!must_end && self.expected == Join::Down && !is_member",
     },
     Trap {
         name: "the result of a recurring operation counts as late",

@@ -116,7 +116,7 @@ impl Daemon {
         remarks.retain(|remark| remark.once.is_none_or(|name| self.reported.borrow_mut().insert(name)));
         self.logger.log_all(&plan.log(&remarks));
         remarks.retain(|remark| !remark.is_harmless);
-        let has = |level| plan.status.problems.iter().any(|line| line.level == level);
+        let has = |level| plan.status().log.problems().iter().any(|line| line.level == level);
         let has_remark =
             |level| plan.has_config_problem(level) || remarks.iter().any(|remark| remark.line.level == level);
         Outcome {
@@ -126,7 +126,7 @@ impl Daemon {
             has_warnings: has(Level::Warning) || remarks.iter().any(|remark| remark.once.is_some()),
             has_config_errors: has_remark(Level::Error),
             has_config_warnings: has_remark(Level::Warning),
-            options: Some(plan.status.options),
+            options: Some(plan.status().options),
         }
     }
 

@@ -347,8 +347,8 @@ impl Cluster {
     fn find_history_flaw(&self, cib: &Document) -> Option<Flaw> {
         let status = self.read_status(0, cib.clone());
         let mut recorded = BTreeSet::new();
-        for rsc in status.resources().filter(|rsc| status[*rsc].is_primitive()) {
-            let id = status.definition(rsc).id.as_str();
+        for rsc in status.resources.ids().filter(|rsc| status[*rsc].is_primitive()) {
+            let id = status.resources.definition(rsc).id.as_str();
             recorded.extend(status[rsc].running_on.iter().map(|node| (status[*node].name.as_str(), id)));
         }
         recorded.retain(|(_, id)| *id != DEVICE);

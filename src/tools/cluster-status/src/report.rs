@@ -130,7 +130,7 @@ impl Report {
     /// the fencing history and corosync's state.
     pub(crate) fn of(cib: Document, now: DateTime) -> Report {
         let cib_size = cib.text(cib.root(), Form::Compact).len();
-        let mut status = Status::read(Input::new(cib, now));
+        let status = Status::read(Input::new(cib, now));
         let input = status.input.clone();
         let cib = &input.cib;
         let mut markup = Markup::new();
@@ -141,9 +141,9 @@ impl Report {
         let field = |name| cib.attribute(cib.root(), name);
         let version = Version::of(cib, cib.root(), Version::default());
         let operations = cib.walk(cib.root()).nodes().filter_map(|node| cib.attribute(node, "last-rc-change"));
-        let running = status.resources().filter_map(|rsc| {
+        let running = status.resources.ids().filter_map(|rsc| {
             let (task, node) = status[rsc].pending.as_ref()?;
-            Some((task.name().to_owned(), status.printable_id(rsc).to_owned(), status[*node].name.clone()))
+            Some((task.name().to_owned(), status.resources.printable_id(rsc).to_owned(), status[*node].name.clone()))
         });
         let running: Vec<_> = running.collect();
         let report = Report {
@@ -261,7 +261,7 @@ fn read_nodes(status: &Status, shown: &Document) -> Vec<Node> {
         let mut flags = read_flags(shown, node, names.map(|name| (name, name)));
         flags.insert("dc", shown.attribute(node, "is_dc") == Some("true"));
         Node {
-            state: status.find_node(&name).map_or("unknown", |node| status.node_state(node)),
+            state: status.nodes.find(&name).map_or("unknown", |node| status[node].state()),
             attributes: attributes_of(&name),
             kind: attribute_text(shown, node, "type"),
             resource_count: attribute_text(shown, node, "resources_running"),
@@ -365,9 +365,9 @@ pub(crate) fn explain(cib: Document, now: DateTime, name: &str) -> Option<String
     let settings = Settings { show_scores: true, explain: true, sort_names: true, ..Settings::default() };
     let mut plan = schedule(Status::read(Input::new(cib, now)), settings);
     let _ignored = plan.write_graph(0); // it decides which actions are necessary
-    let resource = plan.status.find_for_user(name)?;
+    let resource = plan.status().resources.find_for_user(name)?;
     let mut outline = Outline::new();
-    plan.print_explanation(&plan.explain(resource), &mut outline);
+    plan.explain(resource).iter().for_each(|explained| explained.print(&mut outline));
     Some(outline.into_text())
 }
 

@@ -80,7 +80,7 @@ impl Run<'_> {
     fn simulate_cluster(&mut self, cib: Document) -> Arc<Input> {
         let options = self.options;
         let mut status = self.read_status(cib);
-        self.output.add(Item::Status(Phase::Current, &mut status));
+        self.output.add(Item::Status(Phase::Current, &status));
         if options.events != Default::default() {
             match inject(&status, status.input.cib.clone(), &options.events, self.clock.timestamp()) {
                 Ok((cib, steps)) => {
@@ -98,7 +98,7 @@ impl Run<'_> {
         if options.sections.depth >= Depth::Plan {
             self.plan(status)
         } else {
-            self.log = [status.notes, status.problems].concat();
+            self.log = [status.log.notes(), status.log.problems()].concat();
             status.input
         }
     }
@@ -120,7 +120,7 @@ impl Run<'_> {
             self.output.add(Item::Placement(&plan));
         }
         if let Some(name) = &self.options.explain {
-            match plan.status.find_for_user(name) {
+            match plan.status().resources.find_for_user(name) {
                 Some(rsc) => {
                     let advice = self.options.on.as_ref().map(|node| plan.advise(rsc, node));
                     self.output.add(Item::Explanation(&plan, rsc, advice.as_ref()));
@@ -133,8 +133,8 @@ impl Run<'_> {
         }
         self.dot =
             self.options.dot.is_some().then(|| plan.write_dot(self.options.all_actions, self.options.verbosity > 0));
-        self.output.add(Item::Summary(&mut plan));
-        let mut output = plan.status.input.clone();
+        self.output.add(Item::Summary(&plan));
+        let mut output = plan.status().input.clone();
         if sections.depth == Depth::Simulation {
             let simulation = plan.simulate(&graph, output.cib.clone(), &self.options.failing, self.clock.timestamp());
             self.output.add(Item::Transition(&simulation.steps));
@@ -144,8 +144,8 @@ impl Run<'_> {
                 self.output.add_error("An invalid transition was produced");
                 self.code = exit::ERROR;
             }
-            let mut status = self.read_status(simulation.cib);
-            self.output.add(Item::Status(Phase::Revised, &mut status));
+            let status = self.read_status(simulation.cib);
+            self.output.add(Item::Status(Phase::Revised, &status));
             output = status.input;
         }
         if self.options.verbosity > 0 {

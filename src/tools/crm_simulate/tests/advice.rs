@@ -20,8 +20,8 @@ fn plan_at(cib: Document) -> Plan {
 
 /// Returns whether a primitive is placed on a node.
 fn is_on(plan: &Plan, id: &str, node: &str) -> bool {
-    let found = plan.status.resources().find(|rsc| plan.status[*rsc].id == id);
-    found.and_then(|rsc| plan.status[rsc].assigned).is_some_and(|assigned| plan.status[assigned].name == node)
+    let found = plan.status().resources.ids().find(|rsc| plan.status()[*rsc].id == id);
+    found.and_then(|rsc| plan.status()[rsc].assigned).is_some_and(|assigned| plan.status()[assigned].name == node)
 }
 
 /// Returns the element of a CIB with an id.
@@ -58,17 +58,17 @@ fn proposed_changes_place_resources_in_golden_cases() {
     let (mut placed, mut impossible) = (0, Vec::new());
     for file in files.into_iter().step_by(SHARE) {
         let Ok(cib) = reader.read(&Source::File(file.clone())) else { continue };
-        let mut plan = plan_at(cib);
-        if plan.status.resources().count() > RESOURCES_MAX {
+        let plan = plan_at(cib);
+        if plan.status().resources.ids().count() > RESOURCES_MAX {
             continue;
         }
         let is_candidate = |rsc: &core_status::RscId| {
-            let resource = &plan.status[*rsc];
+            let resource = &plan.status()[*rsc];
             resource.is_primitive() && resource.parent.is_none() && !resource.is(RscFlags::ORPHAN)
         };
-        let Some(rsc) = plan.status.resources().find(is_candidate) else { continue };
-        let id = plan.status[rsc].id.clone();
-        let nodes: Vec<String> = plan.status.nodes().map(|node| plan.status[node].name.clone()).collect();
+        let Some(rsc) = plan.status().resources.ids().find(is_candidate) else { continue };
+        let id = plan.status()[rsc].id.clone();
+        let nodes: Vec<String> = plan.status().nodes.ids().map(|node| plan.status()[node].name.clone()).collect();
         for node in nodes {
             match plan.advise(rsc, &node) {
                 // every proposal must hold in a new plan
@@ -195,8 +195,8 @@ fn fewest_changes_are_proposed() {
             &["add a location constraint for copies on node2 with score 1"],
         ),
     ] {
-        let mut plan = plan_at(cib(&resources, &constraints, failures));
-        let rsc = plan.status.find_for_user("web").expect("the resource exists");
+        let plan = plan_at(cib(&resources, &constraints, failures));
+        let rsc = plan.status().resources.find_for_user("web").expect("the resource exists");
         let advice = plan.advise(rsc, "node2").expect("it is possible");
         let changes: Vec<String> = advice.changes.iter().map(|change| change.describe("node2")).collect();
         assert_eq!(changes, expected, "{resources} {constraints}");
@@ -206,8 +206,8 @@ fn fewest_changes_are_proposed() {
 #[test]
 fn obstacles_are_named() {
     let web = primitive("web", &[("is-managed", "false")]);
-    let mut plan = plan_at(cib(&web, "", &[("standby", "on")]));
-    let rsc = plan.status.find_for_user("web").expect("the resource exists");
+    let plan = plan_at(cib(&web, "", &[("standby", "on")]));
+    let rsc = plan.status().resources.find_for_user("web").expect("the resource exists");
     for (node, text) in [
         ("node1", "web is not managed by the cluster"),
         ("node2", "node node2 is in standby"),

@@ -185,12 +185,12 @@ fn last_scores(text: &str) -> Vec<String> {
 /// Returns the same from the sums of all contributions. Contributions without a cause are marked.
 fn explained_scores(plan: &Plan) -> Vec<String> {
     let mut scores = BTreeMap::new();
-    for rsc in plan.status.resource_order.iter().flat_map(|rsc| plan.status.tree(*rsc)) {
+    for rsc in plan.status().resources.outermost().iter().flat_map(|rsc| plan.status().resources.tree(*rsc)) {
         for explained in plan.explained_scores(rsc) {
             let is_complete = explained.contributions.iter().all(|part| part.cause.is_some());
             let sum = explained.contributions.iter().fold(0, |sum, part| add_scores(sum, part.score));
             let mark = if is_complete { "" } else { " without a cause" };
-            let (id, node) = (&plan.status[rsc].id, &plan.status[explained.node].name);
+            let (id, node) = (&plan.status()[rsc].id, &plan.status()[explained.node].name);
             scores.insert((id, node), format!("{}{mark}", format_score(sum)));
         }
     }

@@ -70,8 +70,8 @@ impl Configuration {
         }
         apply_criteria(&mut status, &mut locations);
         let mut devices = Vec::new();
-        if let Some(node) = status.find_node(local_node) {
-            status.resource_order.iter().for_each(|rsc| add_devices(&status, *rsc, node, &mut devices, lines));
+        if let Some(node) = status.nodes.find(local_node) {
+            status.resources.outermost().iter().for_each(|rsc| add_devices(&status, *rsc, node, &mut devices, lines));
         }
         let levels = input.section("fencing-topology").into_iter().flat_map(|section| input.cib.elements(section));
         let timeout = watchdog_timeout(status.options.text("stonith-watchdog-timeout"), sbd_timeout);
@@ -79,11 +79,13 @@ impl Configuration {
             devices,
             levels: levels.filter_map(|level| Level::of(&input.cib, level)).collect(),
             attributes: status
-                .nodes()
+                .nodes
+                .ids()
                 .map(|node| (status[node].name.clone(), status[node].attributes.clone()))
                 .collect(),
             nodes: status
-                .nodes()
+                .nodes
+                .ids()
                 .filter_map(|node| Some(Host { node: status[node].id.parse().ok()?, name: status[node].name.clone() }))
                 .collect(),
             watchdog_timeout: Duration::from_millis(u64::try_from(timeout).unwrap_or(0)),
@@ -100,13 +102,13 @@ fn add_devices(status: &Status, rsc: RscId, node: NodeId, devices: &mut Vec<Devi
         let count = if resource.is_clone() { 1 } else { resource.children.len() };
         return resource.children[..count].iter().for_each(|child| add_devices(status, *child, node, devices, lines));
     }
-    let definition = status.definition(rsc);
+    let definition = status.resources.definition(rsc);
     if !definition.is_of_class("stonith") {
         return;
     }
     let id = &definition.id;
     let mut log = |text| lines.push(LogLine::new(Priority::Info, FUNCTION, text));
-    if status.meta(rsc, "target-role").and_then(Role::parse) == Some(Role::Stopped) {
+    if status.resources.meta(rsc, "target-role").and_then(Role::parse) == Some(Role::Stopped) {
         return log(format!("Device {id} has been disabled"));
     }
     let group = resource.parent.filter(|parent| status[*parent].is_group());
@@ -126,7 +128,7 @@ fn add_devices(status: &Status, rsc: RscId, node: NodeId, devices: &mut Vec<Devi
         id: id.clone(),
         agent: definition.agent.clone().unwrap_or_default(),
         namespace: None,
-        provides: status.meta(rsc, "provides").map(str::to_owned),
+        provides: status.resources.meta(rsc, "provides").map(str::to_owned),
         parameters: status.parameters(rsc, Some(node)).into_owned(),
     });
 }

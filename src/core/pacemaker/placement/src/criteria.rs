@@ -34,9 +34,9 @@ pub fn apply_criteria_with_observer(
     observe: &mut impl FnMut(&Status, RscId, Criterion<'_>),
 ) {
     if status.options.shutdown_lock {
-        for rsc in status.resource_order.clone() {
+        for rsc in status.resources.outermost().to_vec() {
             if !status[rsc].is_clone() && status[rsc].bundle().is_none() {
-                status.primitives(rsc).into_iter().for_each(|rsc| {
+                status.resources.primitives(rsc).into_iter().for_each(|rsc| {
                     lock_to_node(status, rsc);
                     observe(status, rsc, Criterion::ShutdownLock);
                 });
@@ -44,16 +44,16 @@ pub fn apply_criteria_with_observer(
         }
     }
     locations.apply(status, observe);
-    let resources = status.resource_order.clone();
-    for rsc in resources.iter().flat_map(|rsc| status.primitives(*rsc)).collect::<Vec<_>>() {
+    let resources = status.resources.outermost().to_vec();
+    for rsc in resources.iter().flat_map(|rsc| status.resources.primitives(*rsc)).collect::<Vec<_>>() {
         add_stickiness(status, rsc);
         observe(status, rsc, Criterion::Stickiness);
     }
-    for node in status.nodes().collect::<Vec<_>>() {
+    for node in status.nodes.to_vec() {
         let has_failures = status[node].attributes.keys().any(|name| name.starts_with(FAIL_COUNT));
         for rsc in &resources {
             if has_failures {
-                for primitive in status.primitives(*rsc) {
+                for primitive in status.resources.primitives(*rsc) {
                     if !status.count_steps(primitive, 50) {
                         return;
                     }
@@ -67,13 +67,6 @@ pub fn apply_criteria_with_observer(
             }
         }
     }
-}
-
-/// Returns whether a node can run resources (`pcmk__node_available()`).
-#[must_use]
-pub fn is_available(status: &Status, node: NodeId) -> bool {
-    let node = &status[node];
-    node.online && !node.shutdown && !node.unclean && !node.standby && !node.maintenance
 }
 
 /// Adds a positive stickiness to the score of a managed resource that is active on exactly one node. In an asymmetric
@@ -98,7 +91,7 @@ pub fn banned_by_threshold(status: &mut Status, rsc: RscId, node: NodeId) -> Opt
         return None;
     }
     let count = status.fail_count(node, rsc, Failures::WithFillers, None).count;
-    let banned = if status[rsc].is(RscFlags::UNIQUE) { rsc } else { status.top_level(rsc) };
+    let banned = if status[rsc].is(RscFlags::UNIQUE) { rsc } else { status.resources.top_level(rsc) };
     if count <= 0 || count < threshold {
         return None;
     }
@@ -115,7 +108,7 @@ pub fn banned_by_threshold(status: &mut Status, rsc: RscId, node: NodeId) -> Opt
 /// Bans a primitive, or its anonymous clone, from a node where it failed too often. Returns the banned resource; `None`
 /// if the threshold is not reached or the fail count will be reset.
 fn ban_after_failures(status: &mut Status, rsc: RscId, node: NodeId) -> Option<RscId> {
-    if status.will_reset_fail_count(rsc, node) {
+    if status.demands.will_reset_fail_count(rsc, node) {
         return None;
     }
     let banned = banned_by_threshold(status, rsc, node)?;
@@ -126,7 +119,7 @@ fn ban_after_failures(status: &mut Status, rsc: RscId, node: NodeId) -> Option<R
 /// Bans a resource with exclusive discovery from `node`, unless that is one of its exclusive nodes
 /// (`apply_exclusive_discovery()`). Does the same for its children. Returns whether its discovery is exclusive.
 fn restrict_to_exclusive(status: &mut Status, rsc: RscId, node: NodeId) -> bool {
-    if !status[rsc].exclusive_discovery && !status[status.top_level(rsc)].exclusive_discovery {
+    if !status[rsc].exclusive_discovery && !status[status.resources.top_level(rsc)].exclusive_discovery {
         return false;
     }
     for child in status[rsc].children.clone() {
@@ -144,7 +137,7 @@ fn restrict_to_exclusive(status: &mut Status, rsc: RscId, node: NodeId) -> bool 
 /// (`pcmk__primitive_shutdown_lock()`). Removes an earlier lock if the primitive is active again. Skips fence devices
 /// and connections to remote nodes.
 fn lock_to_node(status: &mut Status, rsc: RscId) {
-    let has_class = status.definition(rsc).class.is_some();
+    let has_class = status.resources.definition(rsc).class.is_some();
     if !has_class || status[rsc].is(RscFlags::FENCE_DEVICE) || status.is_remote_connection(rsc) {
         return;
     }
@@ -166,9 +159,9 @@ fn lock_to_node(status: &mut Status, rsc: RscId) {
     }
     let Some((locked, time)) = status[rsc].lock else { return };
     if status.options.shutdown_lock_limit > 0 {
-        status.recheck_at(time.saturating_add(status.options.shutdown_lock_limit).saturating_add(1));
+        status.recheck.add(time.saturating_add(status.options.shutdown_lock_limit).saturating_add(1));
     }
-    for node in status.nodes().collect::<Vec<_>>() {
+    for node in status.nodes.to_vec() {
         if status[node].name != status[locked].name {
             status.add_location(rsc, Some(node), -INFINITY);
         }

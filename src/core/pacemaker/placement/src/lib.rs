@@ -10,6 +10,6 @@ mod criteria;
 mod location;
 mod sets;
 
-pub use criteria::{Criterion, apply_criteria, apply_criteria_with_observer, banned_by_threshold, is_available};
+pub use criteria::{Criterion, apply_criteria, apply_criteria_with_observer, banned_by_threshold};
 pub use location::{Location, Locations, is_in_effect};
 pub use sets::{ResourceSet, Target, resolve, sets_of};

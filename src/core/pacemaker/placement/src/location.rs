@@ -50,7 +50,7 @@ pub fn is_in_effect(status: &mut Status, constraint: Element) -> bool {
     let context = Context { next_change: Some(&next_change), ..Context::at(&input.now) };
     let is_in_effect = context.is_in_effect(&input.cib, lifetime);
     if let Some(time) = next_change.get() {
-        status.recheck_at(time.timestamp());
+        status.recheck.add(time.timestamp());
     }
     is_in_effect
 }
@@ -65,14 +65,14 @@ impl Locations {
         let base = status.options.text("node-health-base").filter(|_| strategy == HealthStrategy::Progressive);
         let base = base.map_or(0, |score| status.options.score(score));
         let name = status.options.text("node-health-strategy").unwrap_or_default().to_owned();
-        for node in status.nodes().collect::<Vec<_>>() {
+        for node in status.nodes.to_vec() {
             let attributes = status[node].attributes.iter().filter(|(name, _)| name.starts_with("#health"));
             let health = attributes.fold(base, |sum, (_, value)| add_scores(status.options.score(value), sum));
             if health == 0 {
                 continue;
             }
-            for rsc in status.resource_order.clone() {
-                let is_spared = status.meta(rsc, "allow-unhealthy-nodes").is_some_and(is_true);
+            for rsc in status.resources.outermost().to_vec() {
+                let is_spared = status.resources.meta(rsc, "allow-unhealthy-nodes").is_some_and(is_true);
                 if health > 0 || !is_spared {
                     let location = Location {
                         id: name.clone(),
@@ -146,7 +146,7 @@ impl Locations {
             None => (pattern, false),
         };
         let Ok(pattern) = Regex::new(pattern) else { return };
-        for rsc in status.resource_order.clone() {
+        for rsc in status.resources.outermost().to_vec() {
             let id = status[rsc].id.clone();
             if !status.count_steps(rsc, 50 + id.len()) {
                 return;
@@ -191,7 +191,7 @@ impl Locations {
             }
             return;
         };
-        let Some(node) = status.find_node(node) else { return };
+        let Some(node) = status.nodes.find(node) else { return };
         let role = settings.role.or_else(|| field("role")).map_or(Some(Role::Unknown), Role::parse);
         // an invalid role makes the constraint hold for all of them
         let role = role.filter(|role| matches!(role, Role::Stopped | Role::Promoted)).unwrap_or_default();
@@ -225,16 +225,16 @@ impl Locations {
             attribute.map(|name| expand_captures(name, settings.captures).unwrap_or_else(|| name.to_owned()));
         let next_change = Cell::new(None);
         let mut nodes = Vec::new();
-        if !status.count_steps(rsc, 100 * status.nodes().count()) {
+        if !status.count_steps(rsc, 100 * status.nodes.count()) {
             return;
         }
-        for node in status.nodes() {
+        for node in status.nodes.ids() {
             let parameters = status.parameters(rsc, Some(node));
             let context = Context {
                 node: Some(&status[node].attributes),
                 location: Some(RuleLocation {
                     parameters: &parameters,
-                    meta: &status.definition(rsc).meta,
+                    meta: &status.resources.definition(rsc).meta,
                     captures: settings.captures,
                 }),
                 next_change: Some(&next_change),
@@ -257,7 +257,7 @@ impl Locations {
             nodes.reverse();
         }
         if let Some(time) = next_change.get() {
-            status.recheck_at(time.timestamp());
+            status.recheck.add(time.timestamp());
         }
         let role = if role == Role::Unpromoted { Role::Unknown } else { role };
         let id = field("id").unwrap_or_default().to_owned();

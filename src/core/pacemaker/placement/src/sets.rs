@@ -17,7 +17,8 @@ pub enum Target {
 
 impl Target {
     /// Returns the resource, if the target is one.
-    fn resource(self) -> Option<RscId> {
+    #[must_use]
+    pub fn resource(self) -> Option<RscId> {
         match self {
             Target::Resource(rsc) => Some(rsc),
             Target::Tag(_) => None,
@@ -29,11 +30,11 @@ impl Target {
 /// Returns `None` for an unknown name, or a tag or template without members.
 #[must_use]
 pub fn resolve(status: &Status, name: &str) -> Option<Target> {
-    if let Some(rsc) = status.find_constrained(name) {
+    if let Some(rsc) = status.resources.find_whole(name) {
         return Some(Target::Resource(rsc));
     }
-    let members = status.tagged(name)?;
-    Some(Target::Tag(members.iter().map(|member| status.find_constrained(member)).collect()))
+    let members = status.tags.members(name)?;
+    Some(Target::Tag(members.iter().map(|member| status.resources.find_whole(member)).collect()))
 }
 
 /// A set of resources in a constraint.
@@ -93,7 +94,7 @@ pub fn sets_of(status: &Status, constraint: Element) -> Option<Vec<ResourceSet>>
             match resolve(status, name) {
                 Some(Target::Tag(tagged)) => {
                     members.extend(tagged);
-                    names.extend(status.tagged(name).into_iter().flatten().cloned());
+                    names.extend(status.tags.members(name).into_iter().flatten().cloned());
                 }
                 target => {
                     members.push(target.and_then(|target| target.resource()));

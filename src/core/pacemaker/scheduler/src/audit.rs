@@ -3,7 +3,6 @@
 //! The reference logs these where it reads a setting, for each instance of a clone again. Here they are found after a transition
 //! was planned, once for each definition, so that reading the configuration stays simple.
 
-use crate::Plan;
 use core_placement::{Target, resolve, sets_of};
 use core_status::{DefinitionId, Operation, Role, RscFlags, RscId, Status};
 use core_types::{Level, LogLine};
@@ -20,7 +19,7 @@ const NOT_OF_CONFIGURATION: [&str; 3] =
 pub struct Remark {
     /// The line for the log, with the reference's text and function.
     pub line: LogLine,
-    /// The name of a remark that a program only logs once (`pe_warn_once()`). It is also a problem of the transition, unlike
+    /// The name of a remark that a program only logs once. It is also a problem of the transition, unlike
     /// others, which are only problems of the configuration.
     pub once: Option<&'static str>,
     /// Whether this is no problem at all, but worth a line.
@@ -64,7 +63,7 @@ impl Audit {
     }
 }
 
-/// Returns the errors in a cluster's options as lines for the log. Unlike [`Plan::audit`], this needs no transition.
+/// Returns the errors in a cluster's options as lines for the log. Unlike [`crate::Plan::audit`], this needs no transition.
 #[must_use]
 pub fn option_errors(status: &Status) -> Vec<LogLine> {
     let mut audit = Audit::default();
@@ -112,260 +111,253 @@ fn audit_options(status: &Status, audit: &mut Audit) {
     }
 }
 
-impl Plan {
-    /// Returns remarks about deprecated and invalid options, nodes, resources and constraints, and about active
-    /// orphans.
-    #[must_use]
-    pub fn audit(&self) -> Vec<Remark> {
-        let mut audit = Audit::default();
-        audit_options(&self.status, &mut audit);
-        self.audit_nodes(&mut audit);
-        let mut checked: HashSet<DefinitionId> = HashSet::new();
-        for rsc in self.status.resources() {
-            if self.status[rsc].is(RscFlags::ORPHAN) {
-                self.audit_orphan(rsc, &mut audit);
-            } else if checked.insert(self.status[rsc].definition) {
-                self.audit_resource(rsc, &mut audit);
-                self.audit_operations(rsc, &mut audit);
-            }
-        }
-        self.audit_constraints(&mut audit);
-        audit.remarks
-    }
+/// Returns whether `value` equals one of `words`, ignoring ASCII case.
+fn is_one_of(value: &str, words: &[&str]) -> bool {
+    words.iter().any(|word| word.eq_ignore_ascii_case(value))
+}
 
-    /// Returns whether planning reported a problem of exactly this level that the configuration causes. Remarks of
-    /// [`Plan::audit`] do not count.
-    #[must_use]
-    pub fn has_config_problem(&self, level: Level) -> bool {
-        let mut problems = self.status.problems.iter();
-        problems.any(|line| line.level == level && !NOT_OF_CONFIGURATION.contains(&line.function))
-    }
-
-    /// Reports duplicate node names, unknown and deprecated node types, and states of nodes that are not configured.
-    fn audit_nodes(&self, audit: &mut Audit) {
-        let input = &self.status.input;
-        let cib = &input.cib;
-        let mut names = HashSet::new();
-        for node in input.section("nodes").into_iter().flat_map(|section| cib.elements(section)) {
-            let field = |name| cib.attribute(node, name);
-            let name = field("uname").unwrap_or("unnamed node");
-            if !names.insert(name.to_ascii_lowercase()) {
-                audit.warn("pe_create_node", format!("More than one node entry has name '{name}'"));
-            }
-            let Some(kind) = field("type").filter(|kind| !is_one_of(kind, &["member", "remote"])) else { continue };
-            if !is_one_of(kind, &["ping"]) {
-                let text = format!("Node {name} has unrecognized type '{kind}', assuming 'ping'");
-                audit.warn("pe_create_node", text);
-            }
-            let subject = format!("nodes of type 'ping' (such as {name})");
-            audit.deprecate_setting("ping", "pe_create_node", &subject, "");
-        }
-        let section = cib.child(cib.root(), Some("status"));
-        let states = section.into_iter().flat_map(|section| cib.elements(section));
-        for state in states.filter(|state| cib.is_named(*state, "node_state")) {
-            let (Some(id), Some(name)) = (cib.id(state), cib.attribute(state, "uname")) else { continue };
-            if self.status.find_node_any(id, name).is_none() {
-                let text =
-                    format!("Ignoring recorded node state for '{name}' because it is no longer in the configuration");
-                audit.warn("unpack_node_state", text);
-            }
+/// Returns remarks about deprecated and invalid options, nodes, resources and constraints, and about active
+/// orphans.
+pub(crate) fn remarks(status: &Status) -> Vec<Remark> {
+    let mut audit = Audit::default();
+    audit_options(status, &mut audit);
+    audit_nodes(status, &mut audit);
+    let mut checked: HashSet<DefinitionId> = HashSet::new();
+    for rsc in status.resources.ids() {
+        if status[rsc].is(RscFlags::ORPHAN) {
+            audit_orphan(status, rsc, &mut audit);
+        } else if checked.insert(status[rsc].definition) {
+            audit_resource(status, rsc, &mut audit);
+            audit_operations(status, rsc, &mut audit);
         }
     }
+    audit_constraints(status, &mut audit);
+    audit.remarks
+}
 
-    /// Adds a warning for each node on which a resource that is no longer configured is still active.
-    fn audit_orphan(&self, rsc: RscId, audit: &mut Audit) {
-        let resource = &self.status[rsc];
-        for node in &resource.running_on {
-            let (id, node) = (&resource.id, &self.status[*node].name);
-            let text = if self.status.options.stop_orphans || resource.parent.is_some() {
-                format!("Detected active orphan {id} running on {node}")
-            } else {
-                format!(
-                    "Resource '{id}' must be stopped manually on {node} because cluster is configured not to stop active \
-                     orphans"
-                )
-            };
-            audit.warn("process_rsc_state", text);
+/// Returns whether planning reported a problem of exactly this level that the configuration causes. Remarks of
+/// [`crate::Plan::audit`] do not count.
+pub(crate) fn has_config_problem(status: &Status, level: Level) -> bool {
+    let mut problems = status.log.problems().iter();
+    problems.any(|line| line.level == level && !NOT_OF_CONFIGURATION.contains(&line.function))
+}
+
+/// Reports duplicate node names, unknown and deprecated node types, and states of nodes that are not configured.
+fn audit_nodes(status: &Status, audit: &mut Audit) {
+    let input = &status.input;
+    let cib = &input.cib;
+    let mut names = HashSet::new();
+    for node in input.section("nodes").into_iter().flat_map(|section| cib.elements(section)) {
+        let field = |name| cib.attribute(node, name);
+        let name = field("uname").unwrap_or("unnamed node");
+        if !names.insert(name.to_ascii_lowercase()) {
+            audit.warn("pe_create_node", format!("More than one node entry has name '{name}'"));
         }
+        let Some(kind) = field("type").filter(|kind| !is_one_of(kind, &["member", "remote"])) else { continue };
+        if !is_one_of(kind, &["ping"]) {
+            let text = format!("Node {name} has unrecognized type '{kind}', assuming 'ping'");
+            audit.warn("pe_create_node", text);
+        }
+        let subject = format!("nodes of type 'ping' (such as {name})");
+        audit.deprecate_setting("ping", "pe_create_node", &subject, "");
     }
-
-    /// Reports invalid and deprecated meta-attributes of a resource, and groups without members.
-    fn audit_resource(&self, rsc: RscId, audit: &mut Audit) {
-        let resource = &self.status[rsc];
-        let id = &self.status.definition(rsc).id;
-        let meta = |name| self.status.meta(rsc, name);
-        let has_fencing = self.status.options.fencing_enabled;
-        match meta("requires").map(str::to_ascii_lowercase).as_deref() {
-            Some("fencing") if !has_fencing => {
-                audit.warn("unpack_requires", format!("{id} requires fencing but fencing is disabled"));
-            }
-            Some("unfencing") if resource.is(RscFlags::FENCE_DEVICE) || !has_fencing => {
-                let is_device = resource.is(RscFlags::FENCE_DEVICE);
-                let reason = if is_device { "fencing devices cannot require unfencing" } else { "fencing is disabled" };
-                audit
-                    .warn("unpack_requires", format!("Resetting \"requires\" for {id} to \"quorum\" because {reason}"));
-            }
-            None | Some("nothing" | "quorum" | "fencing" | "unfencing") => {}
-            Some(value) => {
-                audit.error("unpack_requires", format!("Resetting 'requires' for {id} because '{value}' is not valid"));
-            }
-        }
-        if let Some(value) = meta("target-role").filter(|value| !is_one_of(value, &["started", "default"])) {
-            let is_promotable = self.status[self.status.top_level(rsc)].is(RscFlags::PROMOTABLE);
-            let reason = match Role::parse(value) {
-                None | Some(Role::Unknown) => Some("is not valid"),
-                Some(role) if role > Role::Started && !is_promotable => Some("only makes sense for promotable clones"),
-                Some(_) => None,
-            };
-            if let Some(reason) = reason {
-                audit.error("get_target_role", format!("Ignoring 'target-role' for {id} because '{value}' {reason}"));
-            }
-        }
-        if meta("restart-type").is_some_and(|value| is_one_of(value, &["restart"])) {
-            audit.deprecate_setting("restart-type", "pe__unpack_resource", "restart-type", "");
-        }
-        if meta("migration-threshold").is_some_and(|value| !is_one_of(value, &["default"]) && parse_score(value) < 0) {
-            let text = "migration-threshold must be non-negative, using 1 instead";
-            audit.warn_once("migration-threshold", "pe__unpack_resource", text);
-        }
-        if resource.is_group() {
-            for option in ["ordered", "collocated"] {
-                if meta(option).and_then(parse_boolean) == Some(false) {
-                    let subject = format!("the '{option}' group meta-attribute");
-                    audit.deprecate_setting(option, "set_group_flag", &subject, " (use a resource set instead)");
-                }
-            }
-            if resource.children.is_empty() {
-                let text = format!("Group {id} will be ignored because it does not have any members");
-                audit.warn("group_unpack", text);
-            }
-        }
-    }
-
-    /// Reports duplicate operations, intervals of actions that cannot recur, invalid `on-fail` values, and
-    /// `role_after_failure`.
-    fn audit_operations(&self, rsc: RscId, audit: &mut Audit) {
-        const NEVER_RECUR: [&str; 7] =
-            ["stop", "start", "demote", "promote", "reload-agent", "migrate_to", "migrate_from"];
-        let mut known: HashMap<(&str, u32), &str> = HashMap::new();
-        for operation in &self.status.definition(rsc).operations {
-            let Operation { id, name, interval, .. } = operation;
-            if *interval > 0 && is_one_of(name, &NEVER_RECUR) {
-                let text = format!("Ignoring {id} because {name} action cannot be recurring");
-                audit.error("is_recurring_history", text);
-            } else if let Some(other) = known.insert((name, *interval), id).filter(|_| *interval > 0) {
-                let text = format!(
-                    "Operation {id} is duplicate of {other} (do not use same name and interval combination more than once per \
-                     resource)"
-                );
-                audit.error("is_op_dup", text);
-            }
-            if operation.attribute("role_after_failure").is_some() {
-                audit.deprecate_setting("role_after_failure", "unpack_operation", "role_after_failure", "");
-            }
-            let on_fail = operation.attribute("on-fail").map(str::to_ascii_lowercase);
-            if on_fail.as_deref() == Some("fence") && !self.status.options.fencing_enabled {
-                let text = format!(
-                    "Resetting 'on-fail' for operation '{id}' to 'stop' because 'fence' is not valid when fencing is disabled"
-                );
-                audit.error("unpack_operation", text);
-            }
-            if name == "stop" && matches!(on_fail.as_deref(), Some("standby" | "demote" | "stop")) {
-                let (rsc, value) = (&self.status[rsc].id, on_fail.unwrap_or_default());
-                let text = format!(
-                    "Resetting 'on-fail' for {rsc} stop action to default value because '{value}' is not allowed for stop"
-                );
-                audit.error("unpack_operation_on_fail", text);
-            }
-        }
-    }
-
-    /// Reports constraints that name unknown resources or tags, or that have invalid or deprecated attributes.
-    fn audit_constraints(&self, audit: &mut Audit) {
-        let cib = &self.status.input.cib;
-        let Some(section) = self.status.input.section("constraints") else { return };
-        for element in cib.elements(section) {
-            let (ends, function): (&[&str], _) = match cib.name(element) {
-                Some("rsc_location") => (&["rsc"], "unpack_location_tags"),
-                Some("rsc_colocation") => (&["rsc", "with-rsc"], "unpack_colocation_tags"),
-                Some("rsc_order") => (&["first", "then"], "unpack_order_tags"),
-                Some("rsc_ticket") => (&["rsc"], "unpack_rsc_ticket_tags"),
-                _ => continue,
-            };
-            let id = cib.id(element).unwrap_or_default();
-            let names = ends.iter().filter_map(|end| cib.attribute(element, end));
-            if let Some(name) = names.into_iter().find(|name| resolve(&self.status, name).is_none()) {
-                let text = format!("Ignoring constraint '{id}' because '{name}' is not a valid resource or tag");
-                audit.error(function, text);
-            }
-            let sets = sets_of(&self.status, element);
-            if sets.is_none_or(|sets| sets.iter().any(|set| set.members.contains(&None))) {
-                let text = format!("Ignoring resource sets for constraint '{id}' because a resource or tag is missing");
-                audit.error("pcmk__expand_tags_in_sets", text);
-            }
-            self.audit_constraint_values(element, id, audit);
-            self.audit_deprecated_attributes(element, audit);
-        }
-    }
-
-    /// Reports invalid values in a colocation or ordering constraint, and colocations of two tags.
-    fn audit_constraint_values(&self, element: Element, id: &str, audit: &mut Audit) {
-        let cib = &self.status.input.cib;
-        let field = |name| cib.attribute(element, name);
-        if cib.is_named(element, "rsc_colocation") {
-            let is_tag =
-                |name| field(name).is_some_and(|name| matches!(resolve(&self.status, name), Some(Target::Tag(_))));
-            if is_tag("rsc") && is_tag("with-rsc") {
-                let text = format!("Ignoring constraint '{id}' because two templates or tags cannot be colocated");
-                audit.error("unpack_colocation_tags", text);
-            }
-            if field("influence").is_some_and(|value| parse_boolean(value).is_none()) {
-                let text = format!("Constraint '{id}' has invalid value for influence (using default)");
-                audit.error("unpack_influence", text);
-            }
-        } else if cib.is_named(element, "rsc_order")
-            && let Some(kind) = field("kind")
-        {
-            if !is_one_of(kind, &["mandatory", "optional", "serialize"]) {
-                let text = format!("Resetting 'kind' for constraint {id} to 'Mandatory' because '{kind}' is not valid");
-                audit.error("get_ordering_type", text);
-            } else if is_one_of(kind, &["serialize"]) && field("symmetrical").and_then(parse_boolean) == Some(true) {
-                let text = format!("Ignoring symmetrical for '{id}' because not valid with kind of 'Serialize'");
-                audit.warn("get_ordering_symmetry", text);
-            }
-        }
-    }
-
-    /// Warns about deprecated attributes of a constraint, once for each kind of attribute.
-    fn audit_deprecated_attributes(&self, element: Element, audit: &mut Audit) {
-        let cib = &self.status.input.cib;
-        let has = |name| cib.attribute(element, name).is_some();
-        if cib.is_named(element, "rsc_order") {
-            if has("score") && !has("kind") {
-                audit.deprecate_setting(
-                    "order-score",
-                    "get_ordering_type",
-                    "'score' in rsc_order",
-                    " (use 'kind' instead)",
-                );
-            }
-            if has("first-instance") || has("then-instance") {
-                let subject = "first-instance and then-instance";
-                audit.deprecate_setting("order-instance", "get_ordering_resource", subject, ".");
-            }
-            if has("require-all") {
-                let replacement = " (use clone-min clone meta-attribute instead)";
-                let subject = "require-all in ordering constraints";
-                audit.deprecate_setting("require-all", "get_minimum_first_instances", subject, replacement);
-            }
-        }
-        for name in ["rsc-instance", "with-rsc-instance"].into_iter().filter(|name| has(name)) {
-            audit.deprecate_setting("instance", "unpack_simple_colocation", name, ".");
+    let section = cib.child(cib.root(), Some("status"));
+    let states = section.into_iter().flat_map(|section| cib.elements(section));
+    for state in states.filter(|state| cib.is_named(*state, "node_state")) {
+        let (Some(id), Some(name)) = (cib.id(state), cib.attribute(state, "uname")) else { continue };
+        if status.nodes.find_any(id, name).is_none() {
+            let text =
+                format!("Ignoring recorded node state for '{name}' because it is no longer in the configuration");
+            audit.warn("unpack_node_state", text);
         }
     }
 }
 
-/// Returns whether `value` equals one of `words`, ignoring ASCII case.
-fn is_one_of(value: &str, words: &[&str]) -> bool {
-    words.iter().any(|word| word.eq_ignore_ascii_case(value))
+/// Adds a warning for each node on which a resource that is no longer configured is still active.
+fn audit_orphan(status: &Status, rsc: RscId, audit: &mut Audit) {
+    let resource = &status[rsc];
+    for node in &resource.running_on {
+        let (id, node) = (&resource.id, &status[*node].name);
+        let text = if status.options.stop_orphans || resource.parent.is_some() {
+            format!("Detected active orphan {id} running on {node}")
+        } else {
+            format!(
+                "Resource '{id}' must be stopped manually on {node} because cluster is configured not to stop active \
+                 orphans"
+            )
+        };
+        audit.warn("process_rsc_state", text);
+    }
+}
+
+/// Reports invalid and deprecated meta-attributes of a resource, and groups without members.
+fn audit_resource(status: &Status, rsc: RscId, audit: &mut Audit) {
+    let resource = &status[rsc];
+    let id = &status.resources.definition(rsc).id;
+    let meta = |name| status.resources.meta(rsc, name);
+    let has_fencing = status.options.fencing_enabled;
+    match meta("requires").map(str::to_ascii_lowercase).as_deref() {
+        Some("fencing") if !has_fencing => {
+            audit.warn("unpack_requires", format!("{id} requires fencing but fencing is disabled"));
+        }
+        Some("unfencing") if resource.is(RscFlags::FENCE_DEVICE) || !has_fencing => {
+            let is_device = resource.is(RscFlags::FENCE_DEVICE);
+            let reason = if is_device { "fencing devices cannot require unfencing" } else { "fencing is disabled" };
+            audit.warn("unpack_requires", format!("Resetting \"requires\" for {id} to \"quorum\" because {reason}"));
+        }
+        None | Some("nothing" | "quorum" | "fencing" | "unfencing") => {}
+        Some(value) => {
+            audit.error("unpack_requires", format!("Resetting 'requires' for {id} because '{value}' is not valid"));
+        }
+    }
+    if let Some(value) = meta("target-role").filter(|value| !is_one_of(value, &["started", "default"])) {
+        let is_promotable = status[status.resources.top_level(rsc)].is(RscFlags::PROMOTABLE);
+        let reason = match Role::parse(value) {
+            None | Some(Role::Unknown) => Some("is not valid"),
+            Some(role) if role > Role::Started && !is_promotable => Some("only makes sense for promotable clones"),
+            Some(_) => None,
+        };
+        if let Some(reason) = reason {
+            audit.error("get_target_role", format!("Ignoring 'target-role' for {id} because '{value}' {reason}"));
+        }
+    }
+    if meta("restart-type").is_some_and(|value| is_one_of(value, &["restart"])) {
+        audit.deprecate_setting("restart-type", "pe__unpack_resource", "restart-type", "");
+    }
+    if meta("migration-threshold").is_some_and(|value| !is_one_of(value, &["default"]) && parse_score(value) < 0) {
+        let text = "migration-threshold must be non-negative, using 1 instead";
+        audit.warn_once("migration-threshold", "pe__unpack_resource", text);
+    }
+    if resource.is_group() {
+        for option in ["ordered", "collocated"] {
+            if meta(option).and_then(parse_boolean) == Some(false) {
+                let subject = format!("the '{option}' group meta-attribute");
+                audit.deprecate_setting(option, "set_group_flag", &subject, " (use a resource set instead)");
+            }
+        }
+        if resource.children.is_empty() {
+            let text = format!("Group {id} will be ignored because it does not have any members");
+            audit.warn("group_unpack", text);
+        }
+    }
+}
+
+/// Reports duplicate operations, intervals of actions that cannot recur, invalid `on-fail` values, and
+/// `role_after_failure`.
+fn audit_operations(status: &Status, rsc: RscId, audit: &mut Audit) {
+    const NEVER_RECUR: [&str; 7] = ["stop", "start", "demote", "promote", "reload-agent", "migrate_to", "migrate_from"];
+    let mut known: HashMap<(&str, u32), &str> = HashMap::new();
+    for operation in &status.resources.definition(rsc).operations {
+        let Operation { id, name, interval, .. } = operation;
+        if *interval > 0 && is_one_of(name, &NEVER_RECUR) {
+            let text = format!("Ignoring {id} because {name} action cannot be recurring");
+            audit.error("is_recurring_history", text);
+        } else if let Some(other) = known.insert((name, *interval), id).filter(|_| *interval > 0) {
+            let text = format!(
+                "Operation {id} is duplicate of {other} (do not use same name and interval combination more than once per \
+                 resource)"
+            );
+            audit.error("is_op_dup", text);
+        }
+        if operation.attribute("role_after_failure").is_some() {
+            audit.deprecate_setting("role_after_failure", "unpack_operation", "role_after_failure", "");
+        }
+        let on_fail = operation.attribute("on-fail").map(str::to_ascii_lowercase);
+        if on_fail.as_deref() == Some("fence") && !status.options.fencing_enabled {
+            let text = format!(
+                "Resetting 'on-fail' for operation '{id}' to 'stop' because 'fence' is not valid when fencing is disabled"
+            );
+            audit.error("unpack_operation", text);
+        }
+        if name == "stop" && matches!(on_fail.as_deref(), Some("standby" | "demote" | "stop")) {
+            let (rsc, value) = (&status[rsc].id, on_fail.unwrap_or_default());
+            let text = format!(
+                "Resetting 'on-fail' for {rsc} stop action to default value because '{value}' is not allowed for stop"
+            );
+            audit.error("unpack_operation_on_fail", text);
+        }
+    }
+}
+
+/// Reports constraints that name unknown resources or tags, or that have invalid or deprecated attributes.
+fn audit_constraints(status: &Status, audit: &mut Audit) {
+    let cib = &status.input.cib;
+    let Some(section) = status.input.section("constraints") else { return };
+    for element in cib.elements(section) {
+        let (ends, function): (&[&str], _) = match cib.name(element) {
+            Some("rsc_location") => (&["rsc"], "unpack_location_tags"),
+            Some("rsc_colocation") => (&["rsc", "with-rsc"], "unpack_colocation_tags"),
+            Some("rsc_order") => (&["first", "then"], "unpack_order_tags"),
+            Some("rsc_ticket") => (&["rsc"], "unpack_rsc_ticket_tags"),
+            _ => continue,
+        };
+        let id = cib.id(element).unwrap_or_default();
+        let names = ends.iter().filter_map(|end| cib.attribute(element, end));
+        if let Some(name) = names.into_iter().find(|name| resolve(status, name).is_none()) {
+            let text = format!("Ignoring constraint '{id}' because '{name}' is not a valid resource or tag");
+            audit.error(function, text);
+        }
+        let sets = sets_of(status, element);
+        if sets.is_none_or(|sets| sets.iter().any(|set| set.members.contains(&None))) {
+            let text = format!("Ignoring resource sets for constraint '{id}' because a resource or tag is missing");
+            audit.error("pcmk__expand_tags_in_sets", text);
+        }
+        audit_constraint_values(status, element, id, audit);
+        audit_deprecated_attributes(status, element, audit);
+    }
+}
+
+/// Reports invalid values in a colocation or ordering constraint, and colocations of two tags.
+fn audit_constraint_values(status: &Status, element: Element, id: &str, audit: &mut Audit) {
+    let cib = &status.input.cib;
+    let field = |name| cib.attribute(element, name);
+    if cib.is_named(element, "rsc_colocation") {
+        let is_tag = |name| field(name).is_some_and(|name| matches!(resolve(status, name), Some(Target::Tag(_))));
+        if is_tag("rsc") && is_tag("with-rsc") {
+            let text = format!("Ignoring constraint '{id}' because two templates or tags cannot be colocated");
+            audit.error("unpack_colocation_tags", text);
+        }
+        if field("influence").is_some_and(|value| parse_boolean(value).is_none()) {
+            let text = format!("Constraint '{id}' has invalid value for influence (using default)");
+            audit.error("unpack_influence", text);
+        }
+    } else if cib.is_named(element, "rsc_order")
+        && let Some(kind) = field("kind")
+    {
+        if !is_one_of(kind, &["mandatory", "optional", "serialize"]) {
+            let text = format!("Resetting 'kind' for constraint {id} to 'Mandatory' because '{kind}' is not valid");
+            audit.error("get_ordering_type", text);
+        } else if is_one_of(kind, &["serialize"]) && field("symmetrical").and_then(parse_boolean) == Some(true) {
+            let text = format!("Ignoring symmetrical for '{id}' because not valid with kind of 'Serialize'");
+            audit.warn("get_ordering_symmetry", text);
+        }
+    }
+}
+
+/// Warns about deprecated attributes of a constraint, once for each kind of attribute.
+fn audit_deprecated_attributes(status: &Status, element: Element, audit: &mut Audit) {
+    let cib = &status.input.cib;
+    let has = |name| cib.attribute(element, name).is_some();
+    if cib.is_named(element, "rsc_order") {
+        if has("score") && !has("kind") {
+            audit.deprecate_setting(
+                "order-score",
+                "get_ordering_type",
+                "'score' in rsc_order",
+                " (use 'kind' instead)",
+            );
+        }
+        if has("first-instance") || has("then-instance") {
+            let subject = "first-instance and then-instance";
+            audit.deprecate_setting("order-instance", "get_ordering_resource", subject, ".");
+        }
+        if has("require-all") {
+            let replacement = " (use clone-min clone meta-attribute instead)";
+            let subject = "require-all in ordering constraints";
+            audit.deprecate_setting("require-all", "get_minimum_first_instances", subject, replacement);
+        }
+    }
+    for name in ["rsc-instance", "with-rsc-instance"].into_iter().filter(|name| has(name)) {
+        audit.deprecate_setting("instance", "unpack_simple_colocation", name, ".");
+    }
 }

@@ -1,8 +1,14 @@
 //! Decides which actions bring a cluster from its current state to the desired one.
 //!
-//! Replaces `lib/pacemaker/pcmk_sched_*.c` and `pcmk_graph_producer.c` (2.1.5). [`schedule`] runs the passes in the reference's
-//! order: constraints, the choice of a node for each resource, actions, fencing, links between actions. Its result is a [`Plan`],
-//! from which the transition graph is written.
+//! Replaces `lib/pacemaker/pcmk_sched_*.c` and `pcmk_graph_producer.c` (2.1.5). [`schedule`] runs the passes: constraints, the
+//! choice of a node for each resource (`assign`), actions, and the links between them. Its result is a [`Plan`], from which the
+//! transition graph is written.
+//!
+//! Each kind of state has a type of its own, such as `Actions`, `Links`, `Colocations` and `Assignments`. A pass is a function
+//! that gets the ones that it needs.
+//!
+//! Users and tools see the numbers of actions, and ties between nodes decide where resources run. Both must equal the
+//! reference's, so the order in which passes visit resources and create actions is part of their behaviour.
 //!
 //! The configuration decides how deep constraints depend on each other. Whatever follows them does so with a stack of its own and
 //! never by recursion. Recursion only follows the nesting of resources, which has at most four levels.
@@ -16,8 +22,8 @@
 mod action;
 mod assign;
 mod audit;
-mod config;
 mod constraint;
+mod draft;
 mod explain;
 mod graph;
 mod link;
@@ -26,13 +32,16 @@ mod plan;
 mod simulate;
 mod summary;
 
-pub use action::{Action, ActionFlags, ActionId, Key, Reason};
-pub use assign::PlacementDetail;
 pub use audit::{Remark, option_errors};
 pub use explain::{
     Advice, ChangeKind, Contribution, ExplainedAction, ExplainedResource, ExplainedScore, Obstacle, ProposedChange,
 };
-pub use link::OrderFlags;
 pub use plan::{Plan, Settings, schedule};
 pub use simulate::{Events, NodeEvent, Simulation, Step, TicketEvent, UnknownNode, inject};
-pub use summary::{Change, NodeChange, ResourceChange};
+
+use action::{Action, ActionFlags, ActionId, ActionIds, Actions, Key, Reason};
+use assign::Assignments;
+use constraint::{Colocation, ColocationId, Colocations, End, Order, Orders};
+use draft::Draft;
+use explain::{Cause, Trace};
+use link::{Link, LinkId, Links, OrderFlags};

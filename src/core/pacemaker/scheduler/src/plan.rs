@@ -1,21 +1,17 @@
-//! The state of a transition that is being planned, and the passes that plan it.
+//! The passes that plan a transition, and their result.
 
 use crate::{
-    Action, ActionId, OrderFlags,
-    action::{ActionIds, Notification},
-    assign::PlacementDetail,
-    constraint::{Colocation, ColocationId, Order, TicketConstraint},
-    explain::Explanations,
-    link::Link,
+    Advice, Assignments, Colocations, Draft, ExplainedResource, ExplainedScore, Obstacle, Remark, Trace,
+    action::{self, Notifications},
+    assign::{self, Placing},
+    audit, constraint,
+    explain::{self, Explainer},
+    graph, link, log, summary,
 };
 use core_placement::Locations;
-use core_status::{NodeId, PlacementStrategy, RscId, Status};
-use core_xml::NodeId as Element;
-use rustc_hash::FxHashMap;
-use std::{
-    collections::HashMap,
-    ops::{Index, IndexMut},
-};
+use core_status::{Markup, Outline, RscId, Status};
+use core_types::{Level, LogLine};
+use core_xml::Document;
 
 /// How a transition is planned.
 #[derive(Clone, Copy, Debug, Default)]
@@ -32,185 +28,141 @@ pub struct Settings {
     pub explain: bool,
 }
 
-/// What the plan knows about a resource.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct RscPlan {
-    /// Actions, oldest first.
-    pub(crate) actions: ActionIds,
-    /// Colocations in which the resource follows another one, in the order in which they count.
-    pub(crate) this_with: Vec<ColocationId>,
-    /// Colocations in which another resource follows this one.
-    pub(crate) with_this: Vec<ColocationId>,
-    pub(crate) tickets: Vec<TicketConstraint>,
-    /// The score of the chosen node.
-    pub(crate) assigned_score: i32,
-    /// Order in which instances are promoted.
-    pub(crate) sort_index: i32,
-    pub(crate) has_promotion_scores: bool,
-    pub(crate) is_promotion_sorted: bool,
-    /// Notifications about starts, stops, promotions and demotions of a clone's instances.
-    pub(crate) notifications: [Option<Notification>; 4],
-}
-
 /// A planned transition.
+///
+/// Call [`Plan::write_graph`] first. It decides which actions are necessary, and the other methods describe those.
+///
+/// ```
+/// use core_scheduler::{Settings, schedule};
+/// use core_status::{Input, Status};
+/// use core_values::DateTime;
+/// use core_xml::{Document, Limits};
+///
+/// let cib = "<cib have-quorum='1'><configuration><nodes><node id='1' uname='n1'/></nodes><resources>\
+///     <primitive id='power' class='stonith' type='fence_ipmilan'/></resources></configuration>\
+///     <status><node_state id='1' uname='n1' in_ccm='true' crmd='online' join='member' expected='member'/></status></cib>";
+/// let input = Input::new(Document::parse(cib, Limits::default()).unwrap(), DateTime::from_timestamp(0));
+/// let mut plan = schedule(Status::read(input), Settings::default());
+/// let graph = plan.write_graph(0);
+/// assert_eq!(graph.elements(graph.root()).count(), 2, "a probe and a start");
+/// assert_eq!(plan.summary(), ["Start      power   (    n1 )"]);
+/// ```
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// The state of the cluster, with what the plan changes of it.
-    pub status: Status,
-    /// The numbers behind the choice of nodes, if they are recorded.
-    pub placement_details: Vec<PlacementDetail>,
-    pub(crate) settings: Settings,
-    pub(crate) locations: Locations,
-    pub(crate) actions: Vec<Action>,
-    /// Grows with each change of an action.
-    pub(crate) version: u64,
-    pub(crate) cluster_actions: HashMap<String, ActionId>,
-    pub(crate) last_demanded: Option<ActionId>,
-    pub(crate) links: Vec<Link>,
-    /// Kinds of all links between two actions.
-    pub(crate) linked: FxHashMap<(ActionId, ActionId), OrderFlags>,
-    pub(crate) colocations: Vec<Colocation>,
-    pub(crate) orders: Vec<Order>,
-    /// The configured constraint that is being unpacked.
-    pub(crate) source: Option<Element>,
-    pub(crate) explanations: Option<Explanations>,
-    rscs: Vec<RscPlan>,
-    /// Number of actions that are written to the graph.
-    pub(crate) written: u32,
-    /// Number of resources that are assigned to each node.
-    pub(crate) assigned_counts: Vec<i32>,
+    draft: Draft,
+    locations: Locations,
+    colocations: Colocations,
+    notifications: Notifications,
+    trace: Trace,
 }
 
-/// Plans the transition from a cluster's state to the desired one (`pcmk__schedule_actions()`).
+/// Plans the transition from a cluster's state to the desired one.
 #[must_use]
 pub fn schedule(status: Status, settings: Settings) -> Plan {
-    let mut plan = Plan::new(status, settings);
-    plan.create_demanded();
-    plan.locations.add_health(&mut plan.status);
-    plan.unpack_constraints();
-    plan.apply_criteria();
-    plan.create_demanded();
-    for rsc in plan.status.resource_order.clone() {
-        plan.add_internal_constraints(rsc);
-    }
-    plan.apply_changed_definitions();
-    plan.assign_resources();
-    plan.schedule_actions();
-    plan.order_remote_actions();
-    plan.schedule_fencing();
-    plan.apply_orders();
-    plan.set_missing_nodes();
-    plan.drop_if_too_complex();
-    plan
+    let mut trace = Trace::new(&status, settings);
+    let mut draft = Draft::new(status, settings);
+    draft.add_demanded();
+
+    let (locations, mut colocations, tickets) = constraint::read(&mut draft, &mut trace);
+    action::repeat_changed_operations(&mut draft);
+    trace.add_remarks(draft.take_remarks());
+
+    let mut assignments = Assignments::new(&draft.status);
+    let status = &mut draft.status;
+    let placing = Placing { status, colocations: &mut colocations, assignments: &mut assignments, trace: &mut trace };
+    assign::assign_all(placing, &locations, &tickets);
+    action::stop_unassigned(&mut draft, &mut assignments);
+
+    let notifications = action::create_all(&mut draft);
+    link::link_all(&mut draft, &colocations, &mut assignments);
+    summary::complete_nodes(&mut draft);
+    trace.add_remarks(draft.take_remarks());
+    draft.discard_if_too_complex();
+    Plan { draft, locations, colocations, notifications, trace }
 }
 
 impl Plan {
-    /// Creates a plan without constraints and actions.
-    pub(crate) fn new(status: Status, settings: Settings) -> Plan {
-        Plan {
-            rscs: vec![RscPlan::default(); status.resources().count()],
-            assigned_counts: vec![0; status.nodes().count()],
-            explanations: settings.explain.then(|| Explanations::new(&status)),
-            source: None,
-            status,
-            placement_details: Vec::new(),
-            settings,
-            locations: Locations::default(),
-            actions: Vec::new(),
-            version: 1,
-            cluster_actions: HashMap::new(),
-            last_demanded: None,
-            links: Vec::new(),
-            linked: FxHashMap::default(),
-            colocations: Vec::new(),
-            orders: Vec::new(),
-            written: 0,
-        }
+    /// Returns the state of the cluster, with the node and the next role that the plan gives each resource.
+    #[must_use]
+    pub fn status(&self) -> &Status {
+        &self.draft.status
     }
 
-    /// Drops all actions if planning exceeded its limit of steps, because some may be missing. Returns whether it did.
-    pub(crate) fn drop_if_too_complex(&mut self) -> bool {
-        if !self.status.is_too_complex() {
-            return false;
-        }
-        self.status.report_complexity();
-        self.rscs.fill(RscPlan::default());
-        self.actions.clear();
-        self.cluster_actions.clear();
-        self.links.clear();
-        self.linked.clear();
-        self.orders.clear();
-        true
+    /// Returns the transition graph, with `transition` as its number. The graph is empty if planning exceeded its limit of steps.
+    #[must_use]
+    pub fn write_graph(&mut self, transition: u32) -> Document {
+        graph::write(&mut self.draft, &mut self.notifications, transition)
     }
 
-    /// Chooses a node for each resource (`allocate_resources()`). Connections to remote nodes come first, because other
-    /// resources may run on those nodes. Connections stay stopped if all of them have the names of cluster nodes.
-    fn assign_resources(&mut self) {
-        if self.status.options.placement != PlacementStrategy::Default {
-            self.sort_resources();
-        }
-        self.record_capacities("Original");
-        let resources = self.status.resource_order.clone();
-        let is_connection = |plan: &Plan, rsc: RscId| plan.status[rsc].is_connection;
-        for rsc in resources.iter().copied() {
-            if is_connection(self, rsc) && self.status.has_remote_nodes() {
-                let target = self.status[rsc].partial_migration.map(|(_, target)| target);
-                self.assign(rsc, target);
-            }
-        }
-        for rsc in resources {
-            if !is_connection(self, rsc) {
-                self.assign(rsc, None);
-            }
-        }
-        self.record_capacities("Remaining");
+    /// Returns the graph in the language of Graphviz. `all` includes optional and unmanaged actions, and `with_ids` adds the
+    /// number of each action.
+    #[must_use]
+    pub fn write_dot(&self, all: bool, with_ids: bool) -> String {
+        graph::write_dot(&self.draft, all, with_ids)
     }
 
-    /// Returns the actions, colocations and other data that the plan holds for a resource.
-    pub(crate) fn rsc(&self, rsc: RscId) -> &RscPlan {
-        &self.rscs[rsc.index()]
+    /// Returns the summary of the transition as lines of text.
+    #[must_use]
+    pub fn summary(&self) -> Vec<String> {
+        summary::lines(&self.draft)
     }
 
-    /// Returns the same as [`Plan::rsc`], for changes.
-    pub(crate) fn rsc_mut(&mut self, rsc: RscId) -> &mut RscPlan {
-        &mut self.rscs[rsc.index()]
+    /// Adds the summary of the transition to a document.
+    pub fn write_summary(&self, markup: &mut Markup) {
+        summary::write(&self.draft, markup);
     }
 
-    /// Returns the nodes to which a resource and everything inside it are assigned (`location()`).
-    pub(crate) fn assigned_nodes(&self, rsc: RscId) -> Vec<NodeId> {
-        let mut found = Vec::new();
-        for node in self.status.primitives(rsc).into_iter().filter_map(|rsc| self.status[rsc].assigned) {
-            if !found.contains(&node) {
-                found.push(node);
-            }
-        }
-        found
+    /// Adds the numbers behind the choice of nodes to a text, if they were recorded. A quiet text has no remarks.
+    pub fn print_placement_details(&self, is_quiet: bool, outline: &mut Outline) {
+        self.trace.details().iter().for_each(|detail| detail.print(self.status(), is_quiet, outline));
     }
 
-    /// Returns the node to which a resource is assigned. Returns `None` if it has none, or its children have different
-    /// ones.
-    pub(crate) fn assigned_node(&self, rsc: RscId) -> Option<NodeId> {
-        if self.status[rsc].children.is_empty() {
-            return self.status[rsc].assigned;
-        }
-        match self.assigned_nodes(rsc)[..] {
-            [node] => Some(node),
-            _ => None,
-        }
+    /// Adds the numbers behind the choice of nodes to a document, if they were recorded.
+    pub fn write_placement_details(&self, markup: &mut Markup) {
+        self.trace.details().iter().for_each(|detail| detail.write(self.status(), markup));
     }
-}
 
-impl Index<ActionId> for Plan {
-    type Output = Action;
-
-    fn index(&self, action: ActionId) -> &Action {
-        &self.actions[action.index()]
+    /// Explains the scores of a resource and of everything inside it, and the actions on them.
+    #[must_use]
+    pub fn explain(&self, rsc: RscId) -> Vec<ExplainedResource> {
+        self.status().resources.tree(rsc).into_iter().map(|rsc| self.explainer().resource(rsc)).collect()
     }
-}
 
-impl IndexMut<ActionId> for Plan {
-    fn index_mut(&mut self, action: ActionId) -> &mut Action {
-        self.version += 1;
-        &mut self.actions[action.index()]
+    /// Returns what the scores of a resource consist of, if that was recorded.
+    #[must_use]
+    pub fn explained_scores(&self, rsc: RscId) -> Vec<ExplainedScore> {
+        self.explainer().scores(rsc)
+    }
+
+    /// Finds the change of the configuration with the fewest elements that places a resource on a node.
+    ///
+    /// # Errors
+    /// See [`Obstacle`].
+    pub fn advise(&self, rsc: RscId, node: &str) -> Result<Advice, Obstacle> {
+        explain::advise(self.explainer(), rsc, node)
+    }
+
+    /// Returns remarks about deprecated and invalid options, nodes, resources and constraints, and about active orphans.
+    #[must_use]
+    pub fn audit(&self) -> Vec<Remark> {
+        audit::remarks(self.status())
+    }
+
+    /// Returns whether planning reported a problem of exactly this level that the configuration causes. Remarks of
+    /// [`Plan::audit`] do not count.
+    #[must_use]
+    pub fn has_config_problem(&self, level: Level) -> bool {
+        audit::has_config_problem(self.status(), level)
+    }
+
+    /// Returns the lines for the log: `remarks` about the configuration, what was found in the cluster's state, problems, and the
+    /// planned actions.
+    #[must_use]
+    pub fn log(&self, remarks: &[Remark]) -> Vec<LogLine> {
+        log::lines(&self.draft, remarks)
+    }
+
+    fn explainer(&self) -> Explainer<'_> {
+        Explainer { draft: &self.draft, locations: &self.locations, colocations: &self.colocations, trace: &self.trace }
     }
 }

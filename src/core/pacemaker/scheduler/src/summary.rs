@@ -1,12 +1,12 @@
-//! Describes a transition for users: what happens to nodes and resources, and why.
+//! Describes a transition for users: what happens to nodes and resources, and why. Scripts parse this text.
 
-use crate::{ActionFlags, ActionId, Key, Plan, Reason};
-use core_status::{Markup, NodeId, Role, RscFlags, RscId, Task};
+use crate::{Action, ActionId, Draft, Key, Reason};
+use core_status::{Markup, NodeId, Recovery, Resource, Role, RscFlags, RscId, Task};
 use std::fmt;
 
 /// What happens to a resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Change {
+enum Change {
     /// It starts.
     Start,
     /// It stops.
@@ -47,284 +47,320 @@ impl fmt::Display for Change {
 }
 
 /// A change of a resource.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ResourceChange {
-    /// See [`Change`].
-    pub change: Change,
-    /// The resource.
-    pub rsc: RscId,
+struct ResourceChange {
+    change: Change,
+    rsc: RscId,
     /// The node on which it is active.
-    pub origin: Option<NodeId>,
+    origin: Option<NodeId>,
     /// The node on which it will be active.
-    pub destination: Option<NodeId>,
-    /// Why this happens.
-    pub reason: Option<String>,
+    destination: Option<NodeId>,
+    reason: Option<String>,
     /// Whether the change is needed but impossible.
-    pub is_blocked: bool,
+    is_blocked: bool,
 }
 
 /// A change of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NodeChange {
+pub(crate) struct NodeChange {
     /// What happens: `Shutdown` or, for example, `Fence (reboot)`.
-    pub task: String,
+    pub(crate) task: String,
     /// The node's name. Guests are shown with their container.
-    pub node: String,
+    pub(crate) node: String,
     /// Why this happens.
-    pub reason: Option<String>,
+    pub(crate) reason: Option<String>,
 }
 
-impl Plan {
-    /// Returns why an action is required or unrunnable, such as `required web start`. Returns `None` if no reason was
-    /// recorded.
-    #[must_use]
-    pub fn reason(&self, action: ActionId) -> Option<String> {
-        let (word, other) = match self[action].reason.as_ref()? {
-            Reason::Text(text) => return Some(text.clone().into_owned()),
-            Reason::Required(other) => ("required", *other),
-            Reason::Unrunnable(other) => ("unrunnable", *other),
+/// Returns why an action is required or unrunnable, such as `required web start`. Returns `None` if no reason was recorded.
+pub(crate) fn reason_of(draft: &Draft, action: &Action) -> Option<String> {
+    let (word, other) = match action.reason.as_ref()? {
+        Reason::Text(text) => return Some(text.clone().into_owned()),
+        Reason::Required(origin) => ("required", &draft[origin.action]),
+        Reason::Unrunnable(origin) => ("unrunnable", &draft[origin.action]),
+    };
+    Some(match other.rsc {
+        Some(rsc) => format!("{word} {} {}", draft.status[rsc].id, other.task),
+        None => format!("{word} {}", other.task),
+    })
+}
+
+/// Returns the nodes that are fenced or shut down, the last ones first.
+pub(crate) fn node_changes(draft: &Draft) -> Vec<NodeChange> {
+    let mut changes = Vec::new();
+    for id in draft.actions.newest_first() {
+        let action = &draft[id];
+        if action.rsc.is_some() || !action.is_required() {
+            continue;
+        }
+        let task = match action.task {
+            Task::Shutdown => "Shutdown".to_owned(),
+            Task::Fence => format!("Fence ({})", action.meta("stonith_action").unwrap_or_default()),
+            _ => continue,
         };
-        let other = &self[other];
-        Some(match other.rsc {
-            Some(rsc) => format!("{word} {} {}", self.status[rsc].id, other.task),
-            None => format!("{word} {}", other.task),
-        })
-    }
-
-    /// Returns the nodes that are fenced or shut down, the last ones first.
-    #[must_use]
-    pub fn node_changes(&self) -> Vec<NodeChange> {
-        let mut changes = Vec::new();
-        for id in self.newest_first() {
-            let action = &self[id];
-            if action.rsc.is_some() || action.is(ActionFlags::OPTIONAL) {
-                continue;
-            }
-            let task = match action.task {
-                Task::Shutdown => "Shutdown".to_owned(),
-                Task::Fence => format!("Fence ({})", action.meta("stonith_action").unwrap_or_default()),
-                _ => continue,
-            };
-            let Some(node) = action.node else { continue };
-            let name = self.status[node].name.clone();
-            let node = match self.status.guest_container(node) {
-                Some(container) => format!("{name} (resource: {})", self.status[container].id),
-                None => name,
-            };
-            changes.push(NodeChange { task, node, reason: self.reason(id) });
-        }
-        changes
-    }
-
-    /// Returns the starts, stops, moves and other changes of all primitives, for the transition summary
-    /// (`pcmk__output_resource_actions()`).
-    pub fn resource_changes(&mut self) -> Vec<ResourceChange> {
-        let mut changes = Vec::new();
-        for top in self.status.resource_order.clone() {
-            for rsc in self.status.shown_parts(top) {
-                changes.extend(self.changes_of(rsc));
-            }
-        }
-        changes
-    }
-
-    /// Returns how the transition changes a primitive (`rsc_action_default()`): at most one change, or a stop for each
-    /// node where it is active. Returns nothing for unmanaged resources.
-    fn changes_of(&mut self, rsc: RscId) -> Vec<ResourceChange> {
-        let current = self.status.current_node(rsc);
-        let next = self.status[rsc].assigned;
-        let is_orphan = self.status[rsc].is(RscFlags::ORPHAN);
-        if !self.status[rsc].is(RscFlags::MANAGED) || (current.is_none() && (next.is_none() || is_orphan)) {
-            return Vec::new();
-        }
-        let start = self.first_action(rsc, Task::Start, next);
-        let can_start = start.is_some_and(|start| self[start].is(ActionFlags::RUNNABLE));
-        let stop = self.first_action(rsc, Task::Stop, current.filter(|_| can_start)).or_else(|| {
-            let stops_unexpected = self.status[rsc].is(RscFlags::STOP_UNEXPECTED);
-            if stops_unexpected { self.first_action(rsc, Task::Stop, None) } else { None }
-        });
-        let promote = self.first_action(rsc, Task::Promote, next);
-        let demote = self.first_action(rsc, Task::Demote, next);
-        let resource = &self.status[rsc];
-        let is_moving = current.is_some() && next.is_some() && current != next;
-        let is = |flag| resource.is(flag);
-        let is_required = |action: Option<ActionId>| action.is_some_and(|id| !self[id].is(ActionFlags::OPTIONAL));
-        let item = |change, destination, action, source| {
-            self.describe_change(rsc, change, (current, destination), action, source)
+        let Some(node) = action.node else { continue };
+        let name = draft.status[node].name.clone();
+        let node = match draft.status.guest_container(node) {
+            Some(container) => format!("{name} (resource: {})", draft.status[container].id),
+            None => name,
         };
-        let only = |change: Option<ResourceChange>| change.into_iter().collect();
+        changes.push(NodeChange { task, node, reason: reason_of(draft, action) });
+    }
+    changes
+}
+
+/// Returns whether a primitive is in the summary: it is managed, and runs now or will.
+fn is_listed(resource: &Resource) -> bool {
+    let will_run = resource.assigned.is_some() && !resource.is(RscFlags::ORPHAN);
+    resource.is(RscFlags::MANAGED) && (will_run || !resource.running_on.is_empty())
+}
+
+/// Gives the actions of listed primitives that have no node the one where they would run. Users see these nodes in drawings.
+/// A primitive that is active somewhere counts as started from now on.
+pub(crate) fn complete_nodes(draft: &mut Draft) {
+    for rsc in draft.status.resources.all_primitives() {
+        let current = draft.status.current_node(rsc);
+        let resource = &mut draft.status[rsc];
+        if current.is_some() && resource.role == Role::Stopped {
+            resource.role = Role::Started;
+        }
+        if !is_listed(resource) {
+            continue;
+        }
+        let mut claim = |task, node| draft.actions.claim(rsc, &Key::once(task), node).first().copied();
+        let [start, ..] = [Task::Start, Task::Promote, Task::Demote].map(|task| claim(task, resource.assigned));
         if resource.role == resource.next_role {
-            let Some(node) = next else { return Vec::new() };
-            let migration = self.find_actions_on(rsc, &Key::once(Task::MigrateFrom), node);
-            let migrates = migration.first().is_some_and(|id| self[*id].is(ActionFlags::RUNNABLE));
-            return only(if migrates && current.is_some() {
-                item(Change::Migrate, next, start, None)
-            } else if is(RscFlags::RELOAD) {
-                item(Change::Reload, next, start, None)
-            } else if !is_required(start) {
-                let repromotes = is_required(demote) && is_required(promote);
-                if repromotes { item(Change::RePromote, next, promote, demote) } else { None }
-            } else if !can_start {
-                let has_reason = stop.is_some_and(|stop| self[stop].reason.is_some());
-                item(Change::Stop, None, stop, if has_reason { stop } else { start })
-            } else if is_moving {
-                item(if is(RscFlags::FAILED) { Change::Recover } else { Change::Move }, next, stop, None)
-            } else if is(RscFlags::FAILED) {
-                item(Change::Recover, None, stop, None)
-            } else {
-                item(Change::Restart, next, start, None)
-            });
+            claim(Task::MigrateFrom, resource.assigned);
         }
-        if stop.is_some() && (resource.next_role == Role::Stopped || (start.is_some() && !can_start)) {
-            let running = resource.running_on.clone();
-            return running.into_iter().filter_map(|node| self.describe_stop(rsc, node, start)).collect();
+        if start.is_some_and(|start| draft[start].is_runnable()) {
+            draft.actions.claim(rsc, &Key::once(Task::Stop), current);
         }
-        only(if stop.is_some() && is(RscFlags::FAILED | RscFlags::NEEDS_STOP) {
-            item(Change::Recover, next, stop, start)
-        } else if is_moving {
-            item(Change::Move, next, stop, None)
-        } else if is(RscFlags::RELOAD) {
-            item(Change::Reload, next, start, None)
-        } else if is_required(stop) {
-            item(Change::Restart, next, start, None)
-        } else if resource.role == Role::Promoted {
-            item(Change::Demote, next, demote, None)
-        } else if resource.next_role == Role::Promoted {
-            item(Change::Promote, next, promote, None)
-        } else if resource.role == Role::Stopped && resource.next_role > Role::Stopped {
-            item(Change::Start, next, start, None)
-        } else {
-            None
-        })
+    }
+}
+
+/// Returns the changes of all primitives.
+fn resource_changes(draft: &Draft) -> Vec<ResourceChange> {
+    let resources = &draft.status.resources;
+    let primitives = resources.outermost().iter().flat_map(|rsc| resources.shown_parts(*rsc));
+    primitives.filter(|rsc| is_listed(&resources[*rsc])).flat_map(|rsc| Outlook::of(draft, rsc).changes()).collect()
+}
+
+/// The actions that tell what happens to a primitive.
+struct Outlook<'a> {
+    draft: &'a Draft,
+    rsc: RscId,
+    current: Option<NodeId>,
+    next: Option<NodeId>,
+    start: Option<&'a Action>,
+    stop: Option<&'a Action>,
+}
+
+/// A change, with the action that makes it and the one that has its reason.
+type Finding<'a> = (Change, Option<&'a Action>, Option<&'a Action>);
+
+fn is_required(action: Option<&Action>) -> bool {
+    action.is_some_and(Action::is_required)
+}
+
+impl<'a> Outlook<'a> {
+    fn of(draft: &'a Draft, rsc: RscId) -> Outlook<'a> {
+        let (current, next) = (draft.status.current_node(rsc), draft.status[rsc].assigned);
+        let mut outlook = Outlook { draft, rsc, current, next, start: None, stop: None };
+        outlook.start = outlook.find(Task::Start, next);
+        // the copy on the current node may be the one that stays
+        let has_copies = draft.status[rsc].recovery == Recovery::StopUnexpected && draft.status.is_multiply_active(rsc);
+        let own_stop = outlook.find(Task::Stop, current.filter(|_| outlook.can_start()));
+        outlook.stop = own_stop.or_else(|| outlook.find(Task::Stop, None).filter(|_| has_copies));
+        outlook
     }
 
-    /// Returns a resource's oldest non-recurring action with a task, on `node` if given. See [`Plan::find_actions`] for
-    /// the side effect.
-    fn first_action(&mut self, rsc: RscId, task: Task, node: Option<NodeId>) -> Option<ActionId> {
-        self.find_actions(rsc, &Key::once(task), node).first().copied()
+    /// Returns the oldest action with a task, on `node` if given.
+    fn find(&self, task: Task, node: Option<NodeId>) -> Option<&'a Action> {
+        self.draft.actions.find(self.rsc, &Key::once(task), node).first().map(|action: &ActionId| &self.draft[*action])
     }
 
-    /// Describes a resource's stop on a node, with the reason of `start` if the stop has none. Returns `None` if there
-    /// is no stop.
-    fn describe_stop(&self, rsc: RscId, node: NodeId, start: Option<ActionId>) -> Option<ResourceChange> {
-        let stop = self.find_actions_on(rsc, &Key::once(Task::Stop), node).first().copied();
-        let source = stop.filter(|stop| self[*stop].reason.is_some()).or(start);
-        self.describe_change(rsc, Change::Stop, (Some(node), None), stop, source)
+    fn can_start(&self) -> bool {
+        self.start.is_some_and(Action::is_runnable)
     }
 
-    /// Describes a change that `action` makes. The reason is that of `source`, or else of `action`. Returns `None` without an
-    /// action.
-    fn describe_change(
+    fn is_moving(&self) -> bool {
+        self.current.zip(self.next).is_some_and(|(current, next)| current != next)
+    }
+
+    fn reloads(&self) -> bool {
+        is_required(self.find(Task::ReloadAgent, None))
+    }
+
+    /// Returns at most one change, or a stop for each node where the primitive is active.
+    fn changes(&self) -> Vec<ResourceChange> {
+        let resource = &self.draft.status[self.rsc];
+        let keeps_role = resource.role == resource.next_role;
+        let ends_stopped = resource.next_role == Role::Stopped || (self.start.is_some() && !self.can_start());
+        if !keeps_role && ends_stopped && self.stop.is_some() {
+            let stop_on =
+                |node: &NodeId| self.draft.actions.on_node(self.rsc, &Key::once(Task::Stop), *node).first().copied();
+            let describe =
+                |node| self.describe(self.stopping(stop_on(node).map(|stop| &self.draft[stop])), Some(*node), None);
+            return resource.running_on.iter().filter_map(describe).collect();
+        }
+        let finding = if keeps_role { self.in_same_role() } else { self.in_new_role() };
+        let describe = |finding: Finding<'a>| {
+            let shows_next =
+                finding.0 != Change::Stop && (finding.0 != Change::Recover || self.is_moving() || !keeps_role);
+            self.describe(finding, self.current, self.next.filter(|_| shows_next))
+        };
+        finding.and_then(describe).into_iter().collect()
+    }
+
+    /// Returns a stop, which may be there because the start is impossible.
+    fn stopping(&self, stop: Option<&'a Action>) -> Finding<'a> {
+        (Change::Stop, stop, stop.filter(|stop| stop.reason.is_some()).or(self.start))
+    }
+
+    /// Returns the first change that applies to a primitive that keeps its role.
+    fn in_same_role(&self) -> Option<Finding<'a>> {
+        self.next?;
+        let (start, stop) = (self.start, self.stop);
+        let (promote, demote) = (self.find(Task::Promote, self.next), self.find(Task::Demote, self.next));
+        let migrates =
+            self.current.is_some() && self.find(Task::MigrateFrom, self.next).is_some_and(Action::is_runnable);
+        let restarts = is_required(start);
+        first_that_applies([
+            (migrates, (Change::Migrate, start, None)),
+            (self.reloads(), (Change::Reload, start, None)),
+            (!restarts && is_required(demote) && is_required(promote), (Change::RePromote, promote, demote)),
+            (restarts && !self.can_start(), self.stopping(stop)),
+            (restarts && self.draft.status[self.rsc].is(RscFlags::FAILED), (Change::Recover, stop, None)),
+            (restarts && self.is_moving(), (Change::Move, stop, None)),
+            (restarts, (Change::Restart, start, None)),
+        ])
+    }
+
+    /// Returns the first change that applies to a primitive that will be active in another role.
+    fn in_new_role(&self) -> Option<Finding<'a>> {
+        let (resource, start, stop) = (&self.draft.status[self.rsc], self.start, self.stop);
+        first_that_applies([
+            (stop.is_some() && resource.is(RscFlags::FAILED | RscFlags::NEEDS_STOP), (Change::Recover, stop, start)),
+            (self.is_moving(), (Change::Move, stop, None)),
+            (self.reloads(), (Change::Reload, start, None)),
+            (is_required(stop), (Change::Restart, start, None)),
+            (resource.role == Role::Promoted, (Change::Demote, self.find(Task::Demote, self.next), None)),
+            (resource.next_role == Role::Promoted, (Change::Promote, self.find(Task::Promote, self.next), None)),
+            (resource.role == Role::Stopped && resource.next_role > Role::Stopped, (Change::Start, start, None)),
+        ])
+    }
+
+    /// Describes a finding. Returns `None` if its action does not exist.
+    fn describe(
         &self,
-        rsc: RscId,
-        change: Change,
-        (origin, destination): (Option<NodeId>, Option<NodeId>),
-        action: Option<ActionId>,
-        source: Option<ActionId>,
+        (change, action, cause): Finding<'_>,
+        origin: Option<NodeId>,
+        destination: Option<NodeId>,
     ) -> Option<ResourceChange> {
         let action = action?;
-        let reason = self.reason(source.unwrap_or(action));
-        let is_blocked = !self[action].is(ActionFlags::RUNNABLE);
-        Some(ResourceChange { change, rsc, origin, destination, reason, is_blocked })
+        let reason = reason_of(self.draft, cause.unwrap_or(action));
+        Some(ResourceChange { change, rsc: self.rsc, origin, destination, reason, is_blocked: !action.is_runnable() })
     }
+}
 
-    /// Returns the text in a summary line's brackets, such as `node1 -> node2` (`rsc_action_item()`). Promotable
-    /// resources also show their roles.
-    fn describe_nodes_and_roles(&self, change: &ResourceChange) -> String {
-        let resource = &self.status[change.rsc];
-        let name = |node: NodeId| &self.status[node].name;
-        let (role, next) = (resource.role.name(), resource.next_role.name());
-        let has_role = resource.role > Role::Started || resource.next_role > Role::Unpromoted;
-        let is_same_role = resource.role == resource.next_role;
-        match (change.origin, change.destination) {
-            (None, Some(to)) if has_role => format!("{role} -> {next} {}", name(to)),
-            (None, Some(to)) => name(to).clone(),
-            (Some(from), None) if has_role => format!("{role} {}", name(from)),
-            (Some(from), None) => name(from).clone(),
-            (Some(from), Some(to)) if from == to => match (is_same_role, has_role) {
-                (true, true) => format!("{role} {}", name(from)),
-                (true, false) => name(from).clone(),
-                (false, _) => format!("{role} -> {next} {}", name(from)),
-            },
-            (Some(from), Some(to)) => match (is_same_role, has_role) {
-                (true, true) => format!("{} -> {} {role}", name(from), name(to)),
-                (true, false) => format!("{} -> {}", name(from), name(to)),
-                (false, _) => format!("{role} {} -> {next} {}", name(from), name(to)),
-            },
-            (None, None) => String::new(),
-        }
+fn first_that_applies<const N: usize>(rows: [(bool, Finding<'_>); N]) -> Option<Finding<'_>> {
+    rows.into_iter().find_map(|(applies, finding)| applies.then_some(finding))
+}
+
+/// Returns the text in a summary line's brackets, such as `node1 -> node2`. Promotable
+/// resources also show their roles.
+fn describe_nodes_and_roles(draft: &Draft, change: &ResourceChange) -> String {
+    let resource = &draft.status[change.rsc];
+    let name = |node: NodeId| &draft.status[node].name;
+    let (role, next) = (resource.role.name(), resource.next_role.name());
+    let has_role = resource.role > Role::Started || resource.next_role > Role::Unpromoted;
+    let is_same_role = resource.role == resource.next_role;
+    match (change.origin, change.destination) {
+        (None, Some(to)) if has_role => format!("{role} -> {next} {}", name(to)),
+        (None, Some(to)) => name(to).clone(),
+        (Some(from), None) if has_role => format!("{role} {}", name(from)),
+        (Some(from), None) => name(from).clone(),
+        (Some(from), Some(to)) if from == to => match (is_same_role, has_role) {
+            (true, true) => format!("{role} {}", name(from)),
+            (true, false) => name(from).clone(),
+            (false, _) => format!("{role} -> {next} {}", name(from)),
+        },
+        (Some(from), Some(to)) => match (is_same_role, has_role) {
+            (true, true) => format!("{} -> {} {role}", name(from), name(to)),
+            (true, false) => format!("{} -> {}", name(from), name(to)),
+            (false, _) => format!("{role} {} -> {next} {}", name(from), name(to)),
+        },
+        (None, None) => String::new(),
     }
+}
 
-    /// Returns the summary of the transition as lines of text (`pcmk__output_actions()`), after [`Plan::write_graph`].
-    pub fn summary(&mut self) -> Vec<String> {
-        let nodes = self.node_changes().into_iter().filter_map(|change| {
-            let reason = change.reason?;
-            Some(format!("{} {} '{reason}'", change.task, change.node))
-        });
-        let mut lines: Vec<String> = nodes.collect();
-        let changes = self.resource_changes();
-        let (mut id_width, mut details_width) = (5, 5);
-        for change in &changes {
-            let length = self.status[change.rsc].id.len();
-            if length > id_width {
-                id_width = length + 2;
-            }
-            details_width = details_width.max(self.describe_nodes_and_roles(change).len());
+/// Returns the summary of the transition as lines of text.
+pub(crate) fn lines(draft: &Draft) -> Vec<String> {
+    let nodes = node_changes(draft).into_iter().filter_map(|change| {
+        let reason = change.reason?;
+        Some(format!("{} {} '{reason}'", change.task, change.node))
+    });
+    let mut lines: Vec<String> = nodes.collect();
+    let changes = resource_changes(draft);
+    let (mut id_width, mut details_width) = (5, 5);
+    for change in &changes {
+        let length = draft.status[change.rsc].id.len();
+        if length > id_width {
+            id_width = length + 2;
         }
-        for change in changes {
-            let (id, details) = (&self.status[change.rsc].id, self.describe_nodes_and_roles(&change));
-            let reason = match (&change.reason, change.is_blocked) {
-                (Some(reason), true) => format!("  due to {reason} (blocked)"),
-                (Some(reason), false) => format!("  due to {reason}"),
-                (None, true) => "  blocked".to_owned(),
-                (None, false) => String::new(),
-            };
-            lines.push(format!("{:<8}   {id:<id_width$}   ( {details:>details_width$} ){reason}", change.change));
-        }
-        lines
+        details_width = details_width.max(describe_nodes_and_roles(draft, change).len());
     }
+    for change in changes {
+        let (id, details) = (&draft.status[change.rsc].id, describe_nodes_and_roles(draft, &change));
+        let reason = match (&change.reason, change.is_blocked) {
+            (Some(reason), true) => format!("  due to {reason} (blocked)"),
+            (Some(reason), false) => format!("  due to {reason}"),
+            (None, true) => "  blocked".to_owned(),
+            (None, false) => String::new(),
+        };
+        lines.push(format!("{:<8}   {id:<id_width$}   ( {details:>details_width$} ){reason}", change.change));
+    }
+    lines
+}
 
-    /// Adds the summary of the transition to a document, after [`Plan::write_graph`].
-    pub fn write_summary(&mut self, markup: &mut Markup) {
-        for change in self.node_changes() {
-            if let Some(reason) = change.reason {
-                markup.begin("node_action").attribute("task", change.task).attribute("node", change.node);
-                markup.attribute("reason", reason).end();
-            }
-        }
-        for change in self.resource_changes() {
-            let action = change.change.to_string().to_ascii_lowercase();
-            markup.begin("rsc_action").attribute("action", action).attribute("resource", &self.status[change.rsc].id);
-            for (name, value) in self.location_attributes(&change) {
-                markup.attribute(name, value);
-            }
-            let blocked = change.is_blocked.then_some(true);
-            markup.optional("reason", change.reason).optional("blocked", blocked).end();
+/// Adds the summary of the transition to a document.
+pub(crate) fn write(draft: &Draft, markup: &mut Markup) {
+    for change in node_changes(draft) {
+        if let Some(reason) = change.reason {
+            markup.begin("node_action").attribute("task", change.task).attribute("node", change.node);
+            markup.attribute("reason", reason).end();
         }
     }
-
-    /// Returns where a resource is and will be as attributes for programs (`rsc_action_item_xml()`).
-    fn location_attributes(&self, change: &ResourceChange) -> Vec<(&'static str, &str)> {
-        let resource = &self.status[change.rsc];
-        let name = |node: NodeId| self.status[node].name.as_str();
-        let (role, next) = (("role", resource.role.name()), ("next-role", resource.next_role.name()));
-        let has_role = resource.role > Role::Started || resource.next_role > Role::Unpromoted;
-        let is_same_role = resource.role == resource.next_role;
-        match (change.origin, change.destination) {
-            (None, Some(to)) if has_role => vec![role, next, ("dest", name(to))],
-            (Some(node), None) if has_role => vec![role, ("node", name(node))],
-            (None, Some(node)) | (Some(node), None) => vec![("node", name(node))],
-            (Some(from), Some(to)) if from == to => match (is_same_role, has_role) {
-                (true, true) => vec![role, ("source", name(from))],
-                (true, false) => vec![("source", name(from))],
-                (false, _) => vec![role, next, ("source", name(from))],
-            },
-            (Some(from), Some(to)) => match (is_same_role, has_role) {
-                (true, true) => vec![("source", name(from)), ("dest", name(to)), role],
-                (true, false) => vec![("source", name(from)), ("dest", name(to))],
-                (false, _) => vec![role, ("source", name(from)), next, ("dest", name(to))],
-            },
-            (None, None) => Vec::new(),
+    for change in resource_changes(draft) {
+        let action = change.change.to_string().to_ascii_lowercase();
+        markup.begin("rsc_action").attribute("action", action).attribute("resource", &draft.status[change.rsc].id);
+        for (name, value) in location_attributes(draft, &change) {
+            markup.attribute(name, value);
         }
+        let blocked = change.is_blocked.then_some(true);
+        markup.optional("reason", change.reason).optional("blocked", blocked).end();
+    }
+}
+
+/// Returns where a resource is and will be as attributes for programs.
+fn location_attributes<'a>(draft: &'a Draft, change: &ResourceChange) -> Vec<(&'static str, &'a str)> {
+    let resource = &draft.status[change.rsc];
+    let name = |node: NodeId| draft.status[node].name.as_str();
+    let (role, next) = (("role", resource.role.name()), ("next-role", resource.next_role.name()));
+    let has_role = resource.role > Role::Started || resource.next_role > Role::Unpromoted;
+    let is_same_role = resource.role == resource.next_role;
+    match (change.origin, change.destination) {
+        (None, Some(to)) if has_role => vec![role, next, ("dest", name(to))],
+        (Some(node), None) if has_role => vec![role, ("node", name(node))],
+        (None, Some(node)) | (Some(node), None) => vec![("node", name(node))],
+        (Some(from), Some(to)) if from == to => match (is_same_role, has_role) {
+            (true, true) => vec![role, ("source", name(from))],
+            (true, false) => vec![("source", name(from))],
+            (false, _) => vec![role, next, ("source", name(from))],
+        },
+        (Some(from), Some(to)) => match (is_same_role, has_role) {
+            (true, true) => vec![("source", name(from)), ("dest", name(to)), role],
+            (true, false) => vec![("source", name(from)), ("dest", name(to))],
+            (false, _) => vec![role, ("source", name(from)), next, ("dest", name(to))],
+        },
+        (None, None) => Vec::new(),
     }
 }

@@ -45,7 +45,7 @@ fn actions(plan: &mut Plan) -> usize {
 
 /// Returns the errors for users.
 fn errors(plan: &Plan) -> Vec<&str> {
-    let lines = plan.status.problems.iter().filter(|line| line.level == Level::Error);
+    let lines = plan.status().log.problems().iter().filter(|line| line.level == Level::Error);
     lines.map(|line| line.text.as_str()).collect()
 }
 
@@ -151,6 +151,6 @@ fn many_references_to_one_set_take_little_work() {
     let follower = |index| primitive(format!("r{index}"), "<meta_attributes id-ref='shared'/>");
     let resources = primitive("r0", shared) + &(1..2000).map(follower).collect::<String>();
     let plan = plan(cib(&resources, ""), None);
-    let last = plan.status.find_resource("r1999").expect("the resource");
-    assert_eq!(plan.status[last].priority, 5);
+    let last = plan.status().resources.find("r1999").expect("the resource");
+    assert_eq!(plan.status()[last].priority, 5);
 }

@@ -141,7 +141,7 @@ fn times_at_the_end_of_the_range_do_not_expire() {
     );
     let cib = Document::parse(&cib, Limits::default()).unwrap();
     let plan = schedule(Status::read(Input::new(cib, DateTime::from_timestamp(NOW))), Settings::default());
-    let web = &plan.status[plan.status.find_resource("web").unwrap()];
+    let web = &plan.status()[plan.status().resources.find("web").unwrap()];
     assert!(web.is(core_status::RscFlags::FAILED));
     assert_eq!(web.lock.map(|(_, time)| time), Some(end));
 }

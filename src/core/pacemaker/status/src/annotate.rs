@@ -1,6 +1,6 @@
 //! Adds to a CIB what reading it found out, as the reference does in the inputs that it saves.
 
-use crate::{Status, resource::Guest};
+use crate::{Status, config::Guest};
 use core_xml::{Document, NodeId as Element};
 
 impl Status {
@@ -9,7 +9,9 @@ impl Status {
     pub fn annotated_cib(&self) -> Document {
         let mut cib = self.input.cib.clone();
         if let Some(resources) = self.input.section("resources") {
-            self.guests.iter().for_each(|guest| add_connection(&mut cib, resources, guest));
+            let configured = &self.input.cib;
+            let guests = configured.elements(resources).flat_map(|element| Guest::all_in(configured, element));
+            guests.for_each(|guest| add_connection(&mut cib, resources, &guest));
         }
         for failure in &self.failures {
             cib.set_attribute(failure.entry.element, "uname", &self[failure.node].name);

@@ -3,10 +3,11 @@
 //! The state is complete without them. The scheduler creates them before its own actions, in the same order, because the ids of
 //! all actions count from the first one.
 
-use crate::{NoQuorumPolicy, NodeId, Role, RscFlags, RscId, Status, Task, task::operation_key};
+use crate::{HistoryEntry, NoQuorumPolicy, NodeId, Role, RscFlags, RscId, Status, Task, task::operation_key};
 use core_types::Level;
+use std::collections::HashSet;
 
-/// What a start or promotion needs (`enum rsc_start_requirement`).
+/// What a start or promotion needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StartRequirement {
     /// Nothing.
@@ -81,33 +82,70 @@ pub enum RequiredAction {
     AfterFencing(NodeId),
 }
 
-impl Status {
-    /// Returns and clears the actions that the state requires.
-    pub fn take_demands(&mut self) -> Vec<RequiredAction> {
-        std::mem::take(&mut self.demands)
+/// A comparison with the configuration that must wait until a container's node is known.
+#[derive(Clone, Debug)]
+pub struct DeferredCheck {
+    /// The resource.
+    pub rsc: RscId,
+    /// The node on which the operation ran.
+    pub node: NodeId,
+    /// The operation.
+    pub entry: HistoryEntry,
+    /// Whether the operation failed. Otherwise, the resource is active since.
+    pub is_failure: bool,
+}
+
+/// What the state requires of the scheduler.
+#[derive(Clone, Debug, Default)]
+pub struct Demands {
+    actions: Vec<RequiredAction>,
+    /// Resources and nodes whose fail counts will be reset.
+    resets: HashSet<(RscId, NodeId)>,
+    checks: Vec<DeferredCheck>,
+}
+
+impl Demands {
+    pub(crate) fn push(&mut self, action: RequiredAction) {
+        if let RequiredAction::Action(Request { rsc, node, task: Task::ClearFailCount, .. }) = action {
+            self.resets.insert((rsc, node));
+        }
+        self.actions.push(action);
+    }
+
+    /// Removes and returns the required actions, oldest first.
+    pub fn take_actions(&mut self) -> Vec<RequiredAction> {
+        std::mem::take(&mut self.actions)
     }
 
     /// Returns whether a resource's fail count on a node will be reset.
     #[must_use]
     pub fn will_reset_fail_count(&self, rsc: RscId, node: NodeId) -> bool {
-        self.cleared.contains(&(rsc, node))
+        self.resets.contains(&(rsc, node))
     }
 
+    /// Queues a comparison until resources are assigned to nodes.
+    pub fn defer(&mut self, check: DeferredCheck) {
+        self.checks.push(check);
+    }
+
+    /// Removes and returns the deferred comparisons, oldest first.
+    pub fn take_deferred(&mut self) -> Vec<DeferredCheck> {
+        std::mem::take(&mut self.checks)
+    }
+}
+
+impl Status {
     /// Queues a mandatory action without an interval for the scheduler.
     pub fn require(&mut self, rsc: RscId, task: Task, node: NodeId) {
         self.demand(rsc, task, 0, node, false);
     }
 
     /// Queues an action on a resource for the scheduler, with whether it can run. `interval` is in milliseconds.
-    /// Updates the resource's flags, and fences an offline node on which a managed resource must stop.
+    /// Fences an offline node on which a managed resource must stop.
     pub(crate) fn demand(&mut self, rsc: RscId, task: Task, interval: u32, node: NodeId, is_optional: bool) {
         let needs = StartRequirement::of(&task, self[rsc].flags);
         let verdict = self.check_runnable(rsc, &task, Some(node), needs, true);
         self.note_obstacle(node, verdict, |status| operation_key(&status[rsc].id, task.name(), interval));
-        self.update_action_flags(rsc, &task, verdict.is_runnable != Some(false));
-        if task == Task::ClearFailCount {
-            self.cleared.insert((rsc, node));
-        }
         let is_managed = self[rsc].is(RscFlags::MANAGED);
         self.demands.push(RequiredAction::Action(Request {
             rsc,
@@ -123,17 +161,7 @@ impl Status {
         }
     }
 
-    /// Updates the resource's flags [`RscFlags::STARTING`] and [`RscFlags::STOPPING`] for an action
-    /// (`update_resource_flags_for_action()`).
-    pub fn update_action_flags(&mut self, rsc: RscId, task: &Task, is_runnable: bool) {
-        match task {
-            Task::Stop => self[rsc].flags |= RscFlags::STOPPING,
-            Task::Start => self[rsc].flags.set(RscFlags::STARTING, is_runnable),
-            _ => {}
-        }
-    }
-
-    /// Returns whether an action can run, given its node's state and the quorum (`update_resource_action_runnable()`).
+    /// Returns whether an action can run, given its node's state and the quorum.
     /// Only with `is_real` can the verdict require fencing. Under `no-quorum-policy=demote`, may lower the resource's
     /// next role.
     pub fn check_runnable(
@@ -169,7 +197,7 @@ impl Status {
         }
     }
 
-    /// Returns the `no-quorum-policy` that applies to a resource; `Ignore` with quorum (`effective_quorum_policy()`).
+    /// Returns the `no-quorum-policy` that applies to a resource; `Ignore` with quorum.
     /// With `demote`, limits the next role of a promoted or unpromoted instance to unpromoted, and returns `Stop` for
     /// other resources.
     fn quorum_policy(&mut self, rsc: RscId) -> NoQuorumPolicy {
@@ -187,60 +215,88 @@ impl Status {
         }
     }
 
-    /// Marks a node as unclean and requires that it is fenced (`pe_fence_node()`). A guest is fenced by restarting its
-    /// container, if that is managed. `has_delay` applies `priority-fencing-delay` to a cluster node.
+    /// Requires that a node is fenced, and marks it as unclean. A guest is fenced by restarting its container.
+    /// `has_delay` applies `priority-fencing-delay` to a cluster node.
     pub fn fence_node(&mut self, node: NodeId, reason: &str, has_delay: bool) {
-        const FENCE: &str = "pe_fence_node";
-        let connection = self[node].connection;
-        if let Some(container) = self.guest_container(node) {
-            if self[container].is(RscFlags::FAILED) {
-                return;
-            }
-            if !self[container].is(RscFlags::MANAGED) {
-                self.note(Level::Notice, FENCE, |status| {
-                    let (node, container) = (&status[node].name, &status[container].id);
-                    format!(
-                        "Not fencing guest node {node} (otherwise would because {reason}): its guest resource {container} is \
-                         unmanaged"
-                    )
-                });
-                return;
-            }
-            self.note(Level::Warning, FENCE, |status| {
-                let (node, container) = (&status[node].name, &status[container].id);
-                format!("Guest node {node} will be fenced (by recovering its guest resource {container}): {reason}")
-            });
+        let method = Fencing::of(self, node);
+        if let Some((level, text)) = method.describe(self, node, reason) {
+            self.note(level, "pe_fence_node", |_| text);
+        }
+        if matches!(method, Fencing::Guest(_) | Fencing::Remote) {
             self[node].requires_reset = true;
-            self[container].flags |= RscFlags::FAILED | RscFlags::NEEDS_STOP;
-            return;
         }
-        let effect = if self.can_fence(node) { "will be fenced" } else { "is unclean" };
-        if let Some(connection) = connection.filter(|connection| self[*connection].is(RscFlags::ORPHAN_IN_CONTAINER)) {
-            self[connection].flags |= RscFlags::FAILED | RscFlags::NEEDS_STOP;
-            return;
-        }
-        let has_delay = if self.is_remote(node) {
-            if connection.is_some_and(|connection| !self[connection].is(RscFlags::MANAGED)) {
-                self.note(Level::Notice, FENCE, |status| {
-                    let node = &status[node].name;
-                    format!(
-                        "Not fencing remote node {node} (otherwise would because {reason}): connection is unmanaged"
-                    )
-                });
-            } else if !self[node].requires_reset {
-                self.note(Level::Warning, FENCE, |status| {
-                    format!("Remote node {} {effect}: {reason}", status[node].name)
-                });
-                self[node].requires_reset = true;
+        match method {
+            Fencing::Underway | Fencing::UnmanagedGuest(_) => {}
+            Fencing::Guest(rsc) | Fencing::OrphanedGuest(rsc) => {
+                self[rsc].flags |= RscFlags::FAILED | RscFlags::NEEDS_STOP;
             }
-            false
-        } else if self[node].unclean {
-            return;
-        } else {
-            self.note(Level::Warning, FENCE, |status| format!("Cluster node {} {effect}: {reason}", status[node].name));
-            has_delay
-        };
-        self[node].unclean = true;
-        self.demands.push(RequiredAction::Fence { node, reason: reason.to_owned(), has_delay });
+            Fencing::Member | Fencing::Remote | Fencing::RemoteAgain | Fencing::UnmanagedRemote => {
+                self[node].unclean = true;
+                let has_delay = has_delay && method == Fencing::Member;
+                self.demands.push(RequiredAction::Fence { node, reason: reason.to_owned(), has_delay });
+            }
+        }
+    }
+}
+
+/// What it means to fence a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Fencing {
+    /// Nothing more, because the node is already being fenced.
+    Underway,
+    /// This container of the guest is recovered.
+    Guest(RscId),
+    /// Nothing, because the cluster must not touch this container.
+    UnmanagedGuest(RscId),
+    /// This connection is stopped, because the guest is no longer configured.
+    OrphanedGuest(RscId),
+    /// A device fences the cluster node.
+    Member,
+    /// A device fences the remote node.
+    Remote,
+    /// The same for a remote node that has another reason already.
+    RemoteAgain,
+    /// The remote node is unclean, but the cluster must not touch its connection.
+    UnmanagedRemote,
+}
+
+impl Fencing {
+    fn of(status: &Status, node: NodeId) -> Fencing {
+        let is_remote = status.is_remote(node);
+        match (status.guest_container(node), status[node].connection) {
+            (Some(container), _) if status[container].is(RscFlags::FAILED) => Fencing::Underway,
+            (Some(container), _) if status[container].is(RscFlags::MANAGED) => Fencing::Guest(container),
+            (Some(container), _) => Fencing::UnmanagedGuest(container),
+            (_, Some(rsc)) if status[rsc].is(RscFlags::ORPHAN_IN_CONTAINER) => Fencing::OrphanedGuest(rsc),
+            (_, Some(rsc)) if is_remote && !status[rsc].is(RscFlags::MANAGED) => Fencing::UnmanagedRemote,
+            _ if is_remote && status[node].requires_reset => Fencing::RemoteAgain,
+            _ if is_remote => Fencing::Remote,
+            _ if status[node].unclean => Fencing::Underway,
+            _ => Fencing::Member,
+        }
+    }
+
+    /// Returns the line for the log, if there is one.
+    fn describe(self, status: &Status, node: NodeId, reason: &str) -> Option<(Level, String)> {
+        let name = &status[node].name;
+        let effect = if status.can_fence(node) { "will be fenced" } else { "is unclean" };
+        let refusal = |kind| format!("Not fencing {kind} node {name} (otherwise would because {reason})");
+        Some(match self {
+            Fencing::Underway | Fencing::OrphanedGuest(_) | Fencing::RemoteAgain => return None,
+            Fencing::Guest(container) => {
+                let id = &status[container].id;
+                (
+                    Level::Warning,
+                    format!("Guest node {name} will be fenced (by recovering its guest resource {id}): {reason}"),
+                )
+            }
+            Fencing::UnmanagedGuest(container) => (
+                Level::Notice,
+                format!("{}: its guest resource {} is unmanaged", refusal("guest"), status[container].id),
+            ),
+            Fencing::Member => (Level::Warning, format!("Cluster node {name} {effect}: {reason}")),
+            Fencing::Remote => (Level::Warning, format!("Remote node {name} {effect}: {reason}")),
+            Fencing::UnmanagedRemote => (Level::Notice, format!("{}: connection is unmanaged", refusal("remote"))),
+        })
     }
 }

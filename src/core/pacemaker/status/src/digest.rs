@@ -2,13 +2,20 @@
 
 use crate::{NodeId, RscId, StartRequirement, Status, Task, history::HistoryEntry};
 use core_messages::cib::FEATURE_SET;
-use core_xml::{Document, Escapes, compare_versions, disk_digest, disk_digests};
-use std::{cmp::Ordering, collections::BTreeMap, fmt, sync::Arc};
+use core_xml::{Document, Escapes, NodeId as Element, compare_versions, disk_digest, disk_digests};
+use rustc_hash::FxHashMap;
+use std::{
+    cell::RefCell,
+    cmp::Ordering,
+    collections::{BTreeMap, HashMap, HashSet},
+    fmt,
+    sync::Arc,
+};
 
 /// First feature set whose digests without secrets contain the operation's timeout.
 const SECURE_WITH_META: &str = "3.16.0";
 
-/// The result of a comparison with the configuration (`enum rsc_digest_cmp_val`).
+/// The result of a comparison with the configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Change {
     /// The parameters are the same.
@@ -21,7 +28,7 @@ pub enum Change {
     Unknown,
 }
 
-/// Digests of an operation's configured parameters (`op_digest_cache_t`).
+/// Digests of an operation's configured parameters.
 #[derive(Clone, Debug)]
 pub struct Digests {
     /// The result of the last comparison. Later ones depend on it, as in the reference.
@@ -82,14 +89,14 @@ pub fn escapes_of_dc(parameters: &Parameters) -> Escapes {
     Escapes::of_feature_set(parameters.get("crm_feature_set").map_or(FEATURE_SET, String::as_str))
 }
 
-/// Returns the digest that the history records for an operation (`add_op_digest_to_xml()`). `parameters` are all that its agent
+/// Returns the digest that the history records for an operation. `parameters` are all that its agent
 /// got, with meta-attributes.
 #[must_use]
 pub fn recorded_digest(parameters: &BTreeMap<String, String>) -> Arc<str> {
     parameters_digest(&digested_parameters(parameters), escapes_of_dc(parameters))
 }
 
-/// Returns an agent's parameters without those that do not count for the recorded digest (`pcmk__filter_op_for_digest()`).
+/// Returns an agent's parameters without those that do not count for the recorded digest.
 #[must_use]
 pub fn digested_parameters(parameters: &BTreeMap<String, String>) -> BTreeMap<String, String> {
     let is_recurring = parameters.get("CRM_meta_interval").is_some_and(|interval| interval != "0");
@@ -98,13 +105,13 @@ pub fn digested_parameters(parameters: &BTreeMap<String, String>) -> BTreeMap<St
     counted.map(|(name, value)| (name.clone(), value.clone())).collect()
 }
 
-/// Returns whether a parameter belongs to the cluster and not to the agent (`should_filter_for_digest()`).
+/// Returns whether a parameter belongs to the cluster and not to the agent.
 fn is_internal(name: &str) -> bool {
     name.starts_with("CRM_meta_")
         || matches!(name, "id" | "crm_feature_set" | "op-digest" | "on_node" | "on_node_uuid" | "pcmk_external_ip")
 }
 
-/// Returns whether a parameter is for the fencer and not for the fence agent (`pcmk_stonith_param()`).
+/// Returns whether a parameter is for the fencer and not for the fence agent.
 fn is_for_fencer(name: &str) -> bool {
     let known = [
         "provides",
@@ -121,18 +128,42 @@ fn is_for_fencer(name: &str) -> bool {
     known.contains(&name) || matches!(of_action, Some("action" | "timeout" | "retries"))
 }
 
-impl Status {
-    /// Returns the digests of an operation's configured parameters, with how they differ from the recorded ones
-    /// (`rsc_action_digest_cmp()`). Caches the result.
-    pub fn compare_digests(&mut self, rsc: RscId, entry: &HistoryEntry, node: NodeId) -> Digests {
-        let input = self.input.clone();
+/// The digests that were computed.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Cache {
+    by_operation: FxHashMap<(NodeId, RscId, Task, u32), Digests>,
+    /// Many operations have the same parameters.
+    by_parameters: RefCell<HashMap<Parameters, Digest>>,
+    /// Recorded operations that count as changed.
+    outdated: HashSet<Element>,
+}
+
+impl Cache {
+    /// Makes a recurring operation count as changed, so that it is scheduled again.
+    pub(crate) fn outdate(&mut self, entry: &HistoryEntry) {
+        self.outdated.insert(entry.element);
+    }
+
+    fn digest_of(&self, parameters: Parameters, cib: &Document) -> Digest {
+        let compute = |parameters: &Parameters| {
+            let document = parameters_element(parameters);
+            Digest(disk_digests(&document, document.root(), Escapes::of_cib(cib)).collect())
+        };
+        self.by_parameters.borrow_mut().entry(parameters).or_insert_with_key(compute).clone()
+    }
+}
+
+impl Digests {
+    /// Returns the digests of an operation's configured parameters, with how they differ from the recorded ones. Caches the result.
+    pub fn compare(status: &mut Status, rsc: RscId, entry: &HistoryEntry, node: NodeId) -> Digests {
+        let input = status.input.clone();
         let field = |name| input.cib.attribute(entry.element, name);
         let key = (node, rsc, entry.task.clone(), entry.interval);
-        let mut digests = match self.digests.remove(&key) {
+        let mut digests = match status.digests.by_operation.remove(&key) {
             Some(known) => known,
-            None => self.calculate_digests(rsc, &entry.task, entry.interval, node, Some(entry)),
+            None => Digests::calculate(status, rsc, &entry.task, entry.interval, node, Some(entry)),
         };
-        let restart_digest = if self.expired.contains(&entry.element) {
+        let restart_digest = if status.digests.outdated.contains(&entry.element) {
             Some("calculated-failure-timeout")
         } else {
             field("op-restart-digest")
@@ -148,42 +179,42 @@ impl Status {
                 Some(_) => Change::Any,
             }
         };
-        self.digests.insert(key, digests.clone());
+        status.digests.by_operation.insert(key, digests.clone());
         digests
     }
 
     /// Calculates the digests of a fence device, which decide whether a node must be unfenced again.
-    pub fn fencing_digests(&mut self, rsc: RscId, node: NodeId) -> Digests {
+    pub fn of_fence_device(status: &mut Status, rsc: RscId, node: NodeId) -> Digests {
         let task = Task::of("stonith-on");
         let key = (node, rsc, task.clone(), 0);
-        if let Some(known) = self.digests.get(&key) {
+        if let Some(known) = status.digests.by_operation.get(&key) {
             return known.clone();
         }
-        let digests = self.calculate_digests(rsc, &task, 0, node, None);
-        self.digests.insert(key, digests.clone());
+        let digests = Digests::calculate(status, rsc, &task, 0, node, None);
+        status.digests.by_operation.insert(key, digests.clone());
         digests
     }
 
     /// Calculates the digests of an operation's configured parameters. `entry` is the recorded operation that they are for.
-    fn calculate_digests(
-        &mut self,
+    fn calculate(
+        status: &mut Status,
         rsc: RscId,
         task: &Task,
         interval: u32,
         node: NodeId,
         entry: Option<&HistoryEntry>,
     ) -> Digests {
-        let input = self.input.clone();
+        let input = status.input.clone();
         let recorded = |name| entry.and_then(|entry| input.cib.attribute(entry.element, name));
         let version = recorded("crm_feature_set")
             .or_else(|| input.cib.attribute(input.cib.root(), "crm_feature_set"))
             .unwrap_or(FEATURE_SET);
         // the reference creates a temporary action, which can change the desired role
-        self.check_runnable(rsc, task, Some(node), StartRequirement::of(task, self[rsc].flags), false);
-        let parameters = self.parameters(rsc, Some(node));
-        let extra = self.operation_parameters(rsc, task.name(), interval, node);
+        status.check_runnable(rsc, task, Some(node), StartRequirement::of(task, status[rsc].flags), false);
+        let parameters = status.parameters(rsc, Some(node));
+        let extra = status.operations(rsc).parameters(task.name(), interval, node);
         let mut all = Parameters::new();
-        if let Some(host) = self.host_name_of(rsc) {
+        if let Some(host) = status.host_name_of(rsc) {
             all.insert("addr".to_owned(), host);
         }
         for (name, value) in parameters.iter().chain(&extra) {
@@ -193,7 +224,7 @@ impl Status {
         }
         all.retain(|name, _| !is_internal(name));
         if interval > 0 {
-            let meta = self.operation_meta(rsc, task.name(), interval, task);
+            let meta = status.operations(rsc).meta(task.name(), interval, task);
             all.extend(meta.get("timeout").map(|timeout| ("CRM_meta_timeout".to_owned(), timeout.clone())));
         }
         let is_old = version != FEATURE_SET && compare_versions(version, SECURE_WITH_META) == Ordering::Less;
@@ -207,40 +238,20 @@ impl Status {
         // the reference loses the timeout on the way
         public.remove("CRM_meta_timeout");
         if is_old {
-            let is_device = self.definition(rsc).is_of_class("stonith");
+            let is_device = status.resources.definition(rsc).is_of_class("stonith");
             public.retain(|name, _| !(is_internal(name) || (is_device && is_for_fencer(name))));
         }
         let restart = (recorded("op-restart-digest").is_some()
-            || entry.is_some_and(|entry| self.expired.contains(&entry.element)))
+            || entry.is_some_and(|entry| status.digests.outdated.contains(&entry.element)))
         .then(|| {
             let mut restart = all.clone();
             if let Some(list) = recorded("op-force-restart") {
                 restart.retain(|name, _| is_in(list, name));
             }
-            self.cached_digest(restart)
+            status.digests.digest_of(restart, &input.cib)
         });
         let change = if interval == 0 && !extra.is_empty() { Change::Restart } else { Change::None };
-        Digests { change, all: self.cached_digest(all), public: self.cached_digest(public), restart }
-    }
-
-    /// Returns the digest of parameters. Caches it, because many operations have the same parameters.
-    fn cached_digest(&self, parameters: Parameters) -> Digest {
-        let compute = |parameters: &Parameters| {
-            let document = parameters_element(parameters);
-            Digest(disk_digests(&document, document.root(), Escapes::of_cib(&self.input.cib)).collect())
-        };
-        self.known_digests.borrow_mut().entry(parameters).or_insert_with_key(compute).clone()
-    }
-
-    /// Returns the name of the node on which a bundle's container runs or will run, if a connection needs it as its address
-    /// (`pe__add_bundle_remote_name()`).
-    #[must_use]
-    pub fn host_name_of(&self, connection: RscId) -> Option<String> {
-        if !self.needs_host_name(connection) {
-            return None;
-        }
-        let container = self.replica_of(connection)?.container;
-        let node = self[container].assigned.or_else(|| self.current_node(container))?;
-        Some(self[node].name.clone())
+        let [all, public] = [all, public].map(|parameters| status.digests.digest_of(parameters, &input.cib));
+        Digests { change, all, public, restart }
     }
 }

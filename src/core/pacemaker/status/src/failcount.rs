@@ -22,8 +22,6 @@ pub struct FailCount {
 /// Which failures count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Failures {
-    /// All of the resource's own.
-    All,
     /// Those that are not expired.
     Effective,
     /// Those that are not expired, with failures of resources inside this one.
@@ -31,27 +29,24 @@ pub enum Failures {
 }
 
 impl Status {
-    /// Returns the failures of a resource on a node (`pe_get_failcount()`). `entry` is the failed operation if it is
+    /// Returns the failures of a resource on a node. `entry` is the failed operation if it is
     /// known. Turns off the resource's `failure-timeout` if an operation with `on-fail="block"` failed.
     pub fn fail_count(&mut self, node: NodeId, rsc: RscId, which: Failures, entry: Option<&HistoryEntry>) -> FailCount {
         let mut found = self.recorded_failures(node, rsc);
-        if found.count <= 0 {
-            found.last = 0;
-        }
         if found.count > 0 && self[rsc].failure_timeout != 0 && self.has_blocking_failure(node, rsc, entry) {
             // a failure that blocks the resource must not be forgotten
             let (timeout, id) = (self[rsc].failure_timeout, &self[rsc].id);
             let text = format!("Ignoring failure timeout {timeout} for {id} because it conflicts with on-fail=block");
-            self.report(Level::Warning, "pe_get_failcount", text);
+            self.log.report(Level::Warning, "pe_get_failcount", text);
             self[rsc].failure_timeout = 0;
         }
         let timeout = self[rsc].failure_timeout;
         let is_expired =
             timeout != 0 && found.last > 0 && self.input.now.timestamp() > found.last.saturating_add(timeout);
-        if which != Failures::All && is_expired {
+        if is_expired {
             found.count = 0;
         }
-        if which == Failures::WithFillers && !self.is_bundled(rsc) {
+        if which == Failures::WithFillers && !self.resources.is_bundled(rsc) {
             for filler in self[rsc].fillers.clone() {
                 // a filler contains nothing itself
                 let inner = self.fail_count(node, filler, Failures::Effective, entry);
@@ -64,8 +59,9 @@ impl Status {
 
     /// Returns the sum of a resource's fail counts in a node's attributes, and the time of the last failure. Failures
     /// of anonymous instances count with or without an instance number.
-    fn recorded_failures(&self, node: NodeId, rsc: RscId) -> FailCount {
-        let name = self.fail_name(rsc);
+    #[must_use]
+    pub fn recorded_failures(&self, node: NodeId, rsc: RscId) -> FailCount {
+        let name = self.resources.fail_name(rsc);
         let is_unique = self[rsc].is(RscFlags::UNIQUE);
         let attributes = &self[node].attributes;
         let is_old = {
@@ -90,21 +86,21 @@ impl Status {
         };
         let count = matching(FAIL_COUNT).fold(0, |sum, (_, value)| add_scores(sum, parse_score(value)));
         let last = matching(LAST_FAILURE).filter_map(|(_, value)| Some(leading_integer(value)?.0)).max();
-        FailCount { count, last: last.unwrap_or(0) }
+        FailCount { count, last: last.filter(|_| count > 0).unwrap_or(0) }
     }
 
-    /// Returns whether an operation with `on-fail="block"` has failed (`block_failure()`). Checks only `entry` if it is
+    /// Returns whether an operation with `on-fail="block"` has failed. Checks only `entry` if it is
     /// given, and otherwise the resource's history on the node.
     fn has_blocking_failure(&self, node: NodeId, rsc: RscId, entry: Option<&HistoryEntry>) -> bool {
         let name = without_instance(&self[rsc].id);
-        let operations = self.definition(rsc).operations.iter();
+        let operations = self.resources.definition(rsc).operations.iter();
         let mut blocking = operations.filter(|operation| operation.attribute("on-fail") == Some("block")).peekable();
         if blocking.peek().is_none() {
             return false;
         }
         let history = match entry {
             Some(entry) => vec![entry.clone()],
-            None => self.recorded_operations(&self[node].name, name),
+            None => self.input.recorded_operations(&self[node].name, name),
         };
         blocking.any(|operation| {
             history.iter().any(|entry| {
@@ -112,7 +108,7 @@ impl Status {
                 entry.interval == operation.interval
                     && entry.task.name().eq_ignore_ascii_case(&operation.name)
                     && (entry.id.eq_ignore_ascii_case(&operation_key(name, "last_failure", 0))
-                        || (entry.id.eq_ignore_ascii_case(&key) && entry.code != entry.expected_code.unwrap_or(-1)))
+                        || (entry.id.eq_ignore_ascii_case(&key) && entry.code != entry.expected()))
             })
         })
     }

@@ -116,7 +116,7 @@ impl Scores {
         self.iter().map(|(node, _)| node)
     }
 
-    /// Returns a copy in which each [`Entry::count`] is 0 (`pcmk__copy_node_table()`). As in the reference, copying can
+    /// Returns a copy in which each [`Entry::count`] is 0. As in the reference, copying can
     /// change [`Scores::in_table_order`].
     #[must_use]
     pub fn copy_without_counts(&self) -> Scores {

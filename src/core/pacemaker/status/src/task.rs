@@ -81,6 +81,45 @@ tasks! {
     Reprobe = "probe_again",
 }
 
+/// The tasks of a collective, each with the task of the pseudo-action that ends it. Opposites are neighbours.
+const SPANS: [[Task; 2]; 4] = [
+    [Task::Start, Task::Started],
+    [Task::Stop, Task::Stopped],
+    [Task::Promote, Task::Promoted],
+    [Task::Demote, Task::Demoted],
+];
+
+impl Task {
+    /// Returns the row and the column of the task in [`SPANS`].
+    fn span(&self) -> Option<(usize, usize)> {
+        SPANS.iter().enumerate().find_map(|(row, span)| Some((row, span.iter().position(|task| task == self)?)))
+    }
+
+    /// Returns the task that this one ends, such as `start` for `running`. Other tasks stay as they are.
+    #[must_use]
+    pub fn beginning(&self) -> Task {
+        self.span().map_or_else(|| self.clone(), |(row, _)| SPANS[row][0].clone())
+    }
+
+    /// Returns the task that ends this one in a collective, such as `running` for `start` and for `running`.
+    #[must_use]
+    pub fn ending(&self) -> Option<Task> {
+        self.span().map(|(row, _)| SPANS[row][1].clone())
+    }
+
+    /// Returns the opposite task, such as `stop` for `start`.
+    #[must_use]
+    pub fn opposite(&self) -> Option<Task> {
+        self.span().map(|(row, column)| SPANS[row ^ 1][column].clone())
+    }
+
+    /// Returns whether the task begins or ends a promotion or a demotion.
+    #[must_use]
+    pub fn is_role_change(&self) -> bool {
+        matches!(self, Task::Promote | Task::Promoted | Task::Demote | Task::Demoted)
+    }
+}
+
 impl fmt::Display for Task {
     fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
         to.write_str(self.name())

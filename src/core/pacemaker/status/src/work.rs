@@ -28,7 +28,7 @@ impl Status {
         if total <= self.input.steps_max {
             return true;
         }
-        self.work.culprit.get_or_init(|| rsc.into().map(|rsc| self.definition(rsc).id.clone()));
+        self.work.culprit.get_or_init(|| rsc.into().map(|rsc| self.resources.definition(rsc).id.clone()));
         false
     }
 
@@ -46,6 +46,6 @@ impl Status {
             "The configuration is too complex: gave up{place}. Reduce its constraints, instances or operations"
         );
         self.work.is_reported = true;
-        self.report(Level::Error, "pcmk__schedule_actions", text);
+        self.log.report(Level::Error, "pcmk__schedule_actions", text);
     }
 }

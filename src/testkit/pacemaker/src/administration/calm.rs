@@ -21,10 +21,11 @@ fn actions_in(graph: &Document) -> Vec<String> {
 /// Returns what a cluster's state says about nodes and resources, and what the scheduler would do.
 fn take_snapshot(status: Status) -> Snapshot {
     let mut snapshot = Snapshot::default();
-    let online = status.nodes().filter(|node| status[*node].online && !status[*node].pending && !status[*node].unclean);
+    let online =
+        status.nodes.ids().filter(|node| status[*node].online && !status[*node].pending && !status[*node].unclean);
     snapshot.online.extend(online.filter_map(|node| Host::named(&status[node].name)));
-    for rsc in status.resources().filter(|rsc| status[*rsc].is_primitive()) {
-        let Some(resource) = Resource::named(&status.definition(rsc).id) else { continue };
+    for rsc in status.resources.ids().filter(|rsc| status[*rsc].is_primitive()) {
+        let Some(resource) = Resource::named(&status.resources.definition(rsc).id) else { continue };
         let role = if status[rsc].role == core_status::Role::Promoted { Role::Promoted } else { Role::Started };
         let hosts = status[rsc].running_on.iter().filter_map(|node| Host::named(&status[*node].name));
         snapshot.roles.extend(hosts.map(|host| ((resource, host), role)));

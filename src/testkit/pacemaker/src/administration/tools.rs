@@ -151,8 +151,11 @@ fn delete_history(cluster: &mut Cluster, node: usize, status: &Status, id: &str,
 /// Clears the fail counts of a resource's group or clone, or all. Deletes the histories with failures; with `is_refresh`, also
 /// the others.
 fn clean(cluster: &mut Cluster, node: usize, status: &Status, resource: Option<Resource>, is_refresh: bool) {
-    let failed: BTreeSet<(&str, NodeId)> =
-        status.failures.iter().map(|failure| (status.definition(failure.rsc).id.as_str(), failure.node)).collect();
+    let failed: BTreeSet<(&str, NodeId)> = status
+        .failures
+        .iter()
+        .map(|failure| (status.resources.definition(failure.rsc).id.as_str(), failure.node))
+        .collect();
     let Some(resource) = resource else {
         cluster.send_attribute_request(node, &Failures::default().document());
         if is_refresh {
@@ -163,7 +166,7 @@ fn clean(cluster: &mut Cluster, node: usize, status: &Status, resource: Option<R
         return failed.into_iter().for_each(|(id, on)| delete_history(cluster, node, status, id, on));
     };
     for id in Resource::ALL.into_iter().filter(|other| other.top_id() == resource.top_id()).map(Resource::id) {
-        for on in status.nodes().filter(|on| status[*on].online) {
+        for on in status.nodes.ids().filter(|on| status[*on].online) {
             let (host, is_remote) = (Some(status[on].name.clone()), status.is_remote(on));
             let failures = Failures { host, resource: Some(id.to_owned()), is_remote, ..Failures::default() };
             cluster.send_attribute_request(node, &failures.document());
@@ -194,7 +197,10 @@ fn is_active(cluster: &Cluster, node: usize, resource: Resource) -> bool {
     let Some(cib) = cluster.nodes[node].current_cib() else { return true };
     let status = cluster.read_status(node, cib.clone());
     let is_meant = |id: &str| Resource::named(id).is_some_and(|other| other.top_id() == resource.top_id());
-    status.resources().any(|rsc| is_meant(&status.definition(rsc).id) && !status[rsc].running_on.is_empty())
+    status
+        .resources
+        .ids()
+        .any(|rsc| is_meant(&status.resources.definition(rsc).id) && !status[rsc].running_on.is_empty())
 }
 
 impl Tools {
@@ -242,7 +248,7 @@ impl Tools {
             Command::Enable(resource) => enable(cluster, node, resource),
             Command::Standby(host, is_on) => {
                 let status = cluster.read_status(node, cib);
-                let Some(id) = status.find_node(host.name()).map(|found| &status[found].id) else { return };
+                let Some(id) = status.nodes.find(host.name()).map(|found| &status[found].id) else { return };
                 let set = write_set("instance_attributes", &format!("nodes-{id}"), "standby", is_on);
                 let kind = if host == Host::REMOTE { "type='remote' uname='remote'" } else { "" };
                 modify(cluster, node, "nodes", &format!("<node id='{id}' {kind}>{set}</node>"));

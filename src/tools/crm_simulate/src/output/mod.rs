@@ -26,13 +26,13 @@ pub(crate) enum Item<'a> {
     /// The time for which the state of the cluster is evaluated, in a sentence.
     Time(&'a str),
     /// The state of the cluster.
-    Status(Phase, &'a mut Status),
+    Status(Phase, &'a Status),
     /// Events that the user wants to see the consequences of.
     Events(&'a [Step]),
     /// The numbers behind the choice of nodes.
     Placement(&'a Plan),
     /// What will happen.
-    Summary(&'a mut Plan),
+    Summary(&'a Plan),
     /// The steps of the simulated transition.
     Transition(&'a [Step]),
     /// How long it took to plan the transition for a file, in seconds. There is a plan if the file was planned at least once.

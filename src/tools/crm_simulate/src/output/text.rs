@@ -57,9 +57,9 @@ impl TextWriter {
             }
             Item::Explanation(plan, rsc, advice) => {
                 self.begin_section();
-                plan.print_explanation(&plan.explain(rsc), &mut self.outline);
+                plan.explain(rsc).iter().for_each(|explained| explained.print(&mut self.outline));
                 match advice {
-                    Some(Ok(advice)) => advice.print(&plan.status[rsc].id, &mut self.outline),
+                    Some(Ok(advice)) => advice.print(&plan.status()[rsc].id, &mut self.outline),
                     Some(Err(obstacle)) => self.outline.line(format_args!("Impossible: {obstacle}")),
                     None => {}
                 }
@@ -96,7 +96,7 @@ impl TextWriter {
 
     /// Adds the section with the cluster's status. Before the current status, notes maintenance mode and disabled or
     /// blocked resources.
-    fn add_status(&mut self, phase: Phase, status: &mut Status) {
+    fn add_status(&mut self, phase: Phase, status: &Status) {
         let title = match phase {
             Phase::Current => {
                 self.add_restrictions(status);

@@ -65,8 +65,8 @@ impl XmlWriter {
                 markup.attribute("duration", format_args!("{seconds:.6}"));
             }
             Item::Explanation(plan, rsc, advice) => {
-                markup.begin("explanation").attribute("resource", &plan.status[rsc].id);
-                plan.write_explanation(&plan.explain(rsc), markup);
+                markup.begin("explanation").attribute("resource", &plan.status()[rsc].id);
+                plan.explain(rsc).iter().for_each(|explained| explained.write(markup));
                 match advice {
                     Some(Ok(advice)) => advice.write(markup),
                     Some(Err(obstacle)) => {

@@ -27,7 +27,7 @@ fn an_entry_with_the_name_of_a_node_and_another_id_is_deleted() {
         cluster.configure("nodes", entry);
         cluster.configure("status", "<node_state id='8' uname='n3' in_ccm='false' expected='member'/>");
         let cluster = cluster.with_nodes(&ALL);
-        assert_eq!(cluster.planned().nodes().count(), 3, "{entry}");
+        assert_eq!(cluster.planned().nodes.ids().count(), 3, "{entry}");
         assert!(cluster.planned_node(3).online && !cluster.is_unclean(3), "{entry}");
     }
 }
@@ -36,7 +36,7 @@ fn an_entry_with_the_name_of_a_node_and_another_id_is_deleted() {
 fn a_node_that_returns_under_a_new_id_is_not_fenced_for_the_old_one() {
     let mut cluster = without_node_3();
     report_third(&mut cluster, host(7, "n3"));
-    assert_eq!(cluster.planned().nodes().count(), 3);
+    assert_eq!(cluster.planned().nodes.ids().count(), 3);
     assert_eq!(cluster.planned_node(3).id, "7");
     assert!(!cluster.is_unclean(3));
 }
@@ -69,7 +69,7 @@ fn a_node_that_was_removed_from_the_list_and_the_cib_stays_away() {
     cluster.with(1, |controller, now| controller.handle_node_list(&hosts(&[1, 2]), now));
     cluster.delete("//node[@id='3']");
     cluster.start(2, true);
-    assert_eq!(cluster.planned().nodes().count(), 2);
+    assert_eq!(cluster.planned().nodes.ids().count(), 2);
 }
 
 #[test]

@@ -1,211 +1,145 @@
 //! Creates the actions of collectives: those of their parts, and pseudo-actions around them, which begin and end a task of all
 //! parts.
 
-use super::{ActionFlags, ActionId, Key};
-use crate::{OrderFlags, Plan};
-use core_status::{Failures, Kind, NodeId, RscFlags, RscId, Task};
-use core_values::INFINITY;
+use super::{notify::Notifications, primitive};
+use crate::{Action, ActionFlags, ActionId, Draft, OrderFlags, assign::sort_by_number};
+use core_status::{Kind, RscFlags, RscId, Task};
+use core_values::{INFINITY, is_true};
 
-/// What the parts of a collective do.
-#[derive(Clone, Copy, Debug, Default)]
-struct Activity {
-    is_active: bool,
-    starts: bool,
-    stops: bool,
+/// Creates the actions of a resource and of everything inside it.
+pub(super) fn create_actions(draft: &mut Draft, notifications: &mut Notifications, rsc: RscId) {
+    let mut collective = Collective { draft, notifications, rsc };
+    match &collective.draft.status[rsc].kind {
+        Kind::Primitive => primitive::create_actions(draft, rsc),
+        Kind::Group(_) => collective.create_group(),
+        Kind::Clone(_) => collective.create_clone(),
+        Kind::Bundle(_) => collective.create_bundle(),
+    }
 }
 
-impl Plan {
-    /// Creates the actions of all resources (`schedule_resource_actions()`).
-    pub(crate) fn schedule_actions(&mut self) {
-        self.apply_deferred_checks();
-        if self.status.options.startup_probes {
-            self.schedule_probes();
-        }
-        if self.status.options.stop_orphans {
-            for rsc in self.status.resource_order.clone() {
-                self.clear_orphan_fail_counts(rsc);
+/// A group, clone or bundle whose actions are being created.
+struct Collective<'a> {
+    draft: &'a mut Draft,
+    notifications: &'a mut Notifications,
+    rsc: RscId,
+}
+
+impl Collective<'_> {
+    fn create_group(&mut self) {
+        self.create_parts(self.draft.status[self.rsc].children.clone());
+        let is_promotable = self.draft.status.resources.meta(self.rsc, "promotable").is_some_and(is_true);
+        for task in [Task::Start, Task::Stop, Task::Demote, Task::Promote] {
+            if is_promotable || !task.is_role_change() {
+                self.create_span(task, false).into_iter().for_each(|action| self.draft[action].make_pseudo());
             }
-        }
-        for rsc in self.status.resource_order.clone() {
-            self.create_actions(rsc);
         }
     }
 
-    /// Resets the fail counts of a resource that is no longer configured (`clear_failcounts_if_orphaned()`).
-    fn clear_orphan_fail_counts(&mut self, rsc: RscId) {
-        if !self.status[rsc].is(RscFlags::ORPHAN) {
+    fn create_clone(&mut self) {
+        let clone = self.rsc;
+        self.create_instances(&self.draft.status[clone].children.clone());
+        if self.draft.status[clone].clone_kind().is_some_and(|kind| kind.is_ordered) {
+            self.order_instances();
+        }
+        if !self.draft.status[clone].is(RscFlags::PROMOTABLE) {
             return;
         }
-        for node in self.status.nodes().collect::<Vec<NodeId>>() {
-            if self.status[node].online && self.status.fail_count(node, rsc, Failures::Effective, None).count != 0 {
-                let clear = self.clear_fail_count(rsc, node, "it is orphaned");
-                self.order_before(clear, rsc, &Task::Stop, OrderFlags::OPTIONAL);
-            }
+        let instances = self.draft.status[clone].children.clone();
+        self.create_parts(instances.clone());
+        for task in [Task::Promote, Task::Demote] {
+            let is_needed = instances.iter().any(|instance| self.requires(*instance, |action| action.task == task));
+            self.create_announced_span(task, is_needed, true);
+        }
+        // the priorities have chosen the instances to promote, and the graph must not show that
+        for instance in instances {
+            self.draft.status[instance].priority = self.draft.status[clone].priority;
         }
     }
 
-    /// Creates the actions of a resource and of everything inside it (`create_actions()`).
-    fn create_actions(&mut self, rsc: RscId) {
-        let children = self.status[rsc].children.clone();
-        match &self.status[rsc].kind {
-            Kind::Primitive => self.create_primitive_actions(rsc),
-            Kind::Group(_) => {
-                children.into_iter().for_each(|member| self.create_actions(member));
-                self.create_group_pseudo_actions(rsc);
-            }
-            Kind::Clone(kind) => {
-                let is_ordered = kind.is_ordered;
-                self.create_instance_actions(rsc, &children);
-                if is_ordered {
-                    self.order_instances(rsc);
-                }
-                if self.status[rsc].is(RscFlags::PROMOTABLE) {
-                    self.create_promotion_actions(rsc);
-                }
-            }
-            Kind::Bundle(bundle) => {
-                let (replicas, content) = (bundle.replicas.clone(), bundle.child);
-                for replica in &replicas {
-                    for rsc in [replica.ip, Some(replica.container), replica.connection].into_iter().flatten() {
-                        self.create_actions(rsc);
-                    }
-                }
-                let containers: Vec<RscId> = replicas.iter().map(|replica| replica.container).collect();
-                self.create_instance_actions(rsc, &containers);
-                if let Some(content) = content {
-                    self.create_actions(content);
-                    if self.status[content].is(RscFlags::PROMOTABLE) {
-                        for (task, done) in [(Task::Promote, Task::Promoted), (Task::Demote, Task::Demoted)] {
-                            self.ensure_pseudo_action(rsc, task, true, true);
-                            let done = self.ensure_pseudo_action(rsc, done, true, true);
-                            self[done].priority = INFINITY;
-                        }
-                    }
-                }
-            }
+    fn create_bundle(&mut self) {
+        let Some(bundle) = self.draft.status[self.rsc].bundle() else { return };
+        let (replicas, content) = (bundle.replicas.clone(), bundle.child);
+        self.create_parts(replicas.iter().flat_map(|replica| replica.outer_parts()));
+        self.create_instances(&replicas.iter().map(|replica| replica.container).collect::<Vec<_>>());
+        self.create_parts(content);
+        if content.is_some_and(|content| self.draft.status[content].is(RscFlags::PROMOTABLE)) {
+            self.create_announced_span(Task::Promote, false, true);
+            self.create_announced_span(Task::Demote, false, true);
         }
     }
 
-    /// Returns a collective's pseudo-action for a task, or creates it (`pe__new_rsc_pseudo_action()`). `is_runnable`
-    /// can only set that flag, not clear it.
-    fn ensure_pseudo_action(&mut self, rsc: RscId, task: Task, is_optional: bool, is_runnable: bool) -> ActionId {
-        let action = self.ensure_operation(rsc, task, None, is_optional);
-        self[action].flags |= ActionFlags::PSEUDO;
-        if is_runnable {
-            self[action].flags |= ActionFlags::RUNNABLE;
-        }
-        action
+    fn create_parts(&mut self, parts: impl IntoIterator<Item = RscId>) {
+        parts.into_iter().for_each(|part| create_actions(self.draft, self.notifications, part));
     }
 
-    /// Creates a group's optional pseudo-actions for starting and stopping, and for role changes if it is promotable.
-    fn create_group_pseudo_actions(&mut self, group: RscId) {
-        let mut tasks = vec![Task::Start, Task::Started, Task::Stop, Task::Stopped];
-        if self.status.meta(group, "promotable").is_some_and(core_values::is_true) {
-            tasks.extend([Task::Demote, Task::Demoted, Task::Promote, Task::Promoted]);
+    /// Creates the actions of instances, and the pseudo-actions around their starts and stops.
+    fn create_instances(&mut self, instances: &[RscId]) {
+        let (mut any_starts, mut any_stops, mut any_restarts) = (false, false, false);
+        for instance in instances {
+            self.create_parts([*instance]);
+            let starts = self.requires(*instance, |action| action.task == Task::Start && action.is_runnable());
+            let stops = self.requires(*instance, |action| {
+                action.task == Task::Stop && (action.is_runnable() || action.is(ActionFlags::PSEUDO))
+            });
+            any_starts |= starts;
+            any_stops |= stops;
+            any_restarts |= starts && stops;
         }
-        for task in tasks {
-            self.ensure_pseudo_action(group, task, true, true);
+        let is_active = |instance: &RscId| !self.draft.status.resources.active_nodes(*instance).is_empty();
+        let will_run = any_starts || instances.iter().any(is_active);
+        self.create_announced_span(Task::Start, any_starts, will_run);
+        let stop = self.create_announced_span(Task::Stop, any_stops, true);
+        if !any_restarts {
+            self.draft[stop].flags |= ActionFlags::MIGRATABLE;
         }
     }
 
-    /// Creates the actions of instances, and the pseudo-actions of their clone or bundle (`clone_create_pseudo_actions()`).
-    fn create_instance_actions(&mut self, rsc: RscId, parts: &[RscId]) {
-        let (mut all, mut is_any_moving) = (Activity::default(), false);
-        for part in parts {
-            self.create_actions(*part);
-            let activity = self.activity_of(*part);
-            is_any_moving |= activity.starts && activity.stops;
-            all.is_active |= activity.is_active;
-            all.starts |= activity.starts;
-            all.stops |= activity.stops;
-        }
-        let start = self.ensure_pseudo_action(rsc, Task::Start, !all.starts, true);
-        let started = self.ensure_pseudo_action(rsc, Task::Started, !all.starts, all.is_active || all.starts);
-        self[started].priority = INFINITY;
-        self.add_notification_pseudo_actions(rsc, &Task::Start, start, started);
-        let stop = self.ensure_pseudo_action(rsc, Task::Stop, !all.stops, true);
-        let stopped = self.ensure_pseudo_action(rsc, Task::Stopped, !all.stops, true);
-        self[stopped].priority = INFINITY;
-        if !is_any_moving {
-            self[stop].flags |= ActionFlags::MIGRATABLE;
-        }
-        self.add_notification_pseudo_actions(rsc, &Task::Stop, stop, stopped);
+    /// Returns whether any primitive of an instance has a required action of this kind.
+    fn requires(&self, instance: RscId, is_meant: impl Fn(&Action) -> bool) -> bool {
+        let primitives = self.draft.status.resources.primitives(instance);
+        let mut actions =
+            primitives.into_iter().flat_map(|rsc| self.draft.actions.of(rsc)).map(|action| &self.draft[*action]);
+        actions.any(|action| action.is_required() && is_meant(action))
     }
 
-    /// Returns whether any primitive of an instance is active, will start, or will stop
-    /// (`clone_update_pseudo_status()`).
-    fn activity_of(&self, part: RscId) -> Activity {
-        let mut activity = Activity::default();
-        for rsc in self.status.primitives(part) {
-            activity.is_active |= !self.status[rsc].running_on.is_empty();
-            for action in &self.rsc(rsc).actions {
-                let action = &self[*action];
-                if action.is(ActionFlags::OPTIONAL) {
-                    continue;
-                }
-                let is_possible = action.flags.intersects(ActionFlags::PSEUDO | ActionFlags::RUNNABLE);
-                activity.stops |= action.task == Task::Stop && is_possible;
-                activity.starts |= action.task == Task::Start && action.is(ActionFlags::RUNNABLE);
-            }
-        }
-        activity
+    /// Creates the pseudo-actions that begin and end a task. They are not runnable yet.
+    fn create_span(&mut self, task: Task, is_required: bool) -> [ActionId; 2] {
+        let ending = task.ending().expect("a task of collectives");
+        [task, ending].map(|task| {
+            let action = self.draft.ensure_operation(self.rsc, task, None, !is_required);
+            self.draft[action].flags |= ActionFlags::PSEUDO;
+            action
+        })
     }
 
-    /// Orders the starts and stops of instances by number (`child_ordering_constraints()`).
-    fn order_instances(&mut self, clone: RscId) {
-        self.sort_by_number(clone);
+    /// Creates the pseudo-actions around a task of instances, and those around the notifications about it. Returns the first.
+    fn create_announced_span(&mut self, task: Task, is_required: bool, can_end: bool) -> ActionId {
+        let [begin, end] = self.create_span(task.clone(), is_required);
+        self.draft[begin].make_pseudo();
+        if can_end {
+            self.draft[end].make_pseudo();
+        }
+        self.draft[end].priority = INFINITY;
+        self.notifications.prepare(self.draft, self.rsc, task, [begin, end]);
+        begin
+    }
+
+    /// Makes instances start by ascending number, and stop by descending number.
+    fn order_instances(&mut self) {
+        let draft = &mut *self.draft;
+        sort_by_number(&mut draft.status, self.rsc);
         let (mut last_start, mut last_stop) = (None, None);
-        for instance in self.status[clone].children.clone() {
-            if let Some(stop) = self.find_only_required(instance, &Task::Stop) {
-                if let Some(last) = last_stop {
-                    self.link(stop, last, OrderFlags::OPTIONAL);
-                }
-                last_stop = Some(stop);
+        for instance in draft.status[self.rsc].children.clone() {
+            let [stop, start] = [Task::Stop, Task::Start].map(|task| {
+                let mut actions = draft.actions.with_task(instance, task);
+                actions.retain(|action| draft[*action].is_required());
+                actions.first().copied().filter(|_| actions.len() == 1)
+            });
+            for (first, then) in [stop.zip(last_stop), last_start.zip(start)].into_iter().flatten() {
+                draft.link(first, then, OrderFlags::OPTIONAL);
             }
-            if let Some(start) = self.find_only_required(instance, &Task::Start) {
-                if let Some(last) = last_start {
-                    self.link(last, start, OrderFlags::OPTIONAL);
-                }
-                last_start = Some(start);
-            }
-        }
-    }
-
-    /// Returns a resource's only required action with a task. Returns `None` if there is none or there are several.
-    fn find_only_required(&mut self, rsc: RscId, task: &Task) -> Option<ActionId> {
-        let mut actions = self.find_actions(rsc, &Key::once(task.clone()), None);
-        actions.retain(|action| !self[*action].is(ActionFlags::OPTIONAL));
-        match actions[..] {
-            [action] => Some(action),
-            _ => None,
-        }
-    }
-
-    /// Creates the actions of instances whose roles are known now, and the clone's pseudo-actions for promotions and demotions
-    /// (`pcmk__create_promotable_actions()`).
-    fn create_promotion_actions(&mut self, clone: RscId) {
-        let (mut promotes, mut demotes) = (false, false);
-        for instance in self.status[clone].children.clone() {
-            self.create_actions(instance);
-            for rsc in self.status.primitives(instance) {
-                let required = self.rsc(rsc).actions.iter().map(|action| &self[*action]);
-                for action in required.filter(|action| !action.is(ActionFlags::OPTIONAL)) {
-                    promotes |= action.task == Task::Promote;
-                    demotes |= action.task == Task::Demote;
-                }
-            }
-        }
-        for (task, done, is_needed) in
-            [(Task::Promote, Task::Promoted, promotes), (Task::Demote, Task::Demoted, demotes)]
-        {
-            let begin = self.ensure_pseudo_action(clone, task.clone(), !is_needed, true);
-            let end = self.ensure_pseudo_action(clone, done, !is_needed, true);
-            self[end].priority = INFINITY;
-            self.add_notification_pseudo_actions(clone, &task, begin, end);
-        }
-        let priority = self.status[clone].priority;
-        for instance in self.status[clone].children.clone() {
-            self.status[instance].priority = priority;
+            last_stop = stop.or(last_stop);
+            last_start = start.or(last_start);
         }
     }
 }

@@ -1,386 +1,302 @@
 //! Notifications: the agents of a clone's instances run before and after actions on other instances.
+//!
+//! The pseudo-actions around notifications are created with the clone's other actions, so that orders can refer to them. The
+//! notifications themselves follow when it is known which actions will run.
 
-use super::{Action, ActionFlags, ActionId, Key};
-use crate::{OrderFlags, Plan};
-use core_status::{NodeId, Role, RscFlags, RscId, Task};
+use crate::{Action, ActionFlags, ActionId, Draft, Key, OrderFlags};
+use core_status::{NodeId, Role, RscFlags, RscId, Status, Task};
 use core_values::INFINITY;
+use rustc_hash::FxHashMap;
 
-/// The pseudo-actions of a clone around the notifications of its instances about a task.
+/// Pairs of tasks for which the notifications after the first come before those before the second.
+const SEQUENCE: [(Task, Task); 6] = [
+    (Task::Stop, Task::Start),
+    (Task::Stop, Task::Promote),
+    (Task::Start, Task::Promote),
+    (Task::Demote, Task::Promote),
+    (Task::Demote, Task::Start),
+    (Task::Demote, Task::Stop),
+];
+
+/// The tasks that instances are notified about.
+const TASKS: [Task; 4] = [Task::Start, Task::Stop, Task::Promote, Task::Demote];
+
+/// The notifications either before or after a task, between two pseudo-actions.
+#[derive(Clone, Copy, Debug)]
+struct Round {
+    /// `pre` or `post`.
+    time: &'static str,
+    begin: ActionId,
+    end: ActionId,
+}
+
+/// The rounds of notifications about a task.
 #[derive(Clone, Debug)]
-pub(crate) struct Notification {
+struct Announcement {
     task: Task,
-    /// The begin and the end of notifications before the task.
-    pre: Option<[ActionId; 2]>,
-    /// The begin and the end of notifications after the task.
-    post: Option<[ActionId; 2]>,
+    before: Option<Round>,
+    after: Round,
+}
+
+/// The announcements whose notifications are not created yet, by clone and task.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Notifications(FxHashMap<(RscId, Task), Announcement>);
+
+impl Notifications {
+    /// Creates the pseudo-actions around the notifications about a task, between which the clone's `span` lies. Does nothing if
+    /// they exist, or for anything but a clone with `notify`.
+    pub(super) fn prepare(&mut self, draft: &mut Draft, clone: RscId, task: Task, span: [ActionId; 2]) {
+        let resource = &draft.status[clone];
+        if !resource.is_clone() || !resource.is(RscFlags::NOTIFY) || self.0.contains_key(&(clone, task.clone())) {
+            return;
+        }
+        let [begin, end] = span;
+        let before = Round::create(draft, clone, &task, begin, ["pre", "confirmed-pre"]);
+        draft.link(before.begin, before.end, OrderFlags::OPTIONAL);
+        draft.link(before.end, begin, OrderFlags::OPTIONAL);
+        let after = Round::create_after(draft, clone, &task, end);
+        draft.link(before.end, after.begin, OrderFlags::OPTIONAL);
+        // a pair is linked when both of its tasks are prepared
+        let pairs = match task {
+            Task::Stop => &SEQUENCE[..1],
+            Task::Demote => &SEQUENCE[1..],
+            _ => &[],
+        };
+        self.0.insert((clone, task.clone()), Announcement { task, before: Some(before), after });
+        for (earlier, later) in pairs {
+            let [earlier, later] = [earlier, later].map(|task| self.0.get(&(clone, task.clone())));
+            if let Some((earlier, later)) = earlier.zip(later.and_then(|later| later.before)) {
+                draft.link(earlier.after.end, later.begin, OrderFlags::OPTIONAL);
+            }
+        }
+    }
+
+    /// Creates the notifications of a clone's instances. The flags of all actions must be final.
+    pub(crate) fn create(&mut self, draft: &mut Draft, clone: RscId) {
+        for announcement in TASKS.into_iter().filter_map(|task| self.0.remove(&(clone, task))) {
+            let is_planned = !planned(draft, clone, &announcement.task).is_empty();
+            if is_planned {
+                for round in announcement.before.into_iter().chain([announcement.after]) {
+                    draft[round.begin].require();
+                    draft[round.end].require();
+                }
+            }
+            let variables = variables(draft, clone);
+            let is_sent = is_planned || announcement.task == Task::Stop;
+            Notifier { draft, announcement, variables }.notify_instances(clone, is_sent);
+        }
+    }
+}
+
+/// Notifies the other instances of its clone that fencing has stopped `rsc` on a node, if it has `notify`.
+pub(super) fn notify_after_fencing(draft: &mut Draft, rsc: RscId, node: NodeId, fence: ActionId) {
+    if !draft.status[rsc].is(RscFlags::NOTIFY) {
+        return;
+    }
+    let announcement =
+        Announcement { task: Task::Stop, before: None, after: Round::create_after(draft, rsc, &Task::Stop, fence) };
+    let status = &draft.status;
+    let variables = vec![
+        ("notify_stop_resource".to_owned(), status[rsc].id.clone()),
+        ("notify_stop_uname".to_owned(), status[node].name.clone()),
+    ];
+    let clone = status.resources.top_level(rsc);
+    Notifier { draft, announcement, variables }.notify_instances(clone, true);
+}
+
+impl Round {
+    /// Creates the pseudo-actions of a round about `task`, next to the action `neighbour`. `names` are in their keys.
+    fn create(draft: &mut Draft, rsc: RscId, task: &Task, neighbour: ActionId, names: [&'static str; 2]) -> Round {
+        let (own_task, is_optional) = (draft[neighbour].task.clone(), !draft[neighbour].is_required());
+        let [begin, end] = [(Task::Notify, names[0]), (Task::Notified, names[1])].map(|(kind, name)| {
+            let id = draft.ensure_action(rsc, Key::Notification(name, own_task.clone()), &kind, None, is_optional);
+            let action = &mut draft[id];
+            action.make_pseudo();
+            action.add_meta("notify_key_type", name);
+            action.add_meta("notify_key_operation", own_task.name());
+            action.add_meta("notify_type", names[0]);
+            action.add_meta("notify_operation", task.name());
+            id
+        });
+        Round { time: names[0], begin, end }
+    }
+
+    /// Creates the round that follows the action `end`, whenever that runs.
+    fn create_after(draft: &mut Draft, rsc: RscId, task: &Task, end: ActionId) -> Round {
+        let round = Round::create(draft, rsc, task, end, ["post", "confirmed-post"]);
+        let is_runnable = draft[end].is_runnable();
+        for action in [round.begin, round.end] {
+            draft[action].priority = INFINITY;
+            draft[action].flags.set(ActionFlags::RUNNABLE, is_runnable);
+        }
+        draft.link(end, round.begin, OrderFlags::IMPLIES_THEN);
+        draft.link(round.begin, round.end, OrderFlags::IMPLIES_THEN);
+        round
+    }
 }
 
 /// An instance, and where it is or will be.
 type Entry = (RscId, Option<NodeId>);
 
-/// The roles of a clone's instances, and the actions on them (`notify_data_t`).
-#[derive(Default)]
-struct NotifyData {
-    starts: Vec<Entry>,
-    stops: Vec<Entry>,
-    promotes: Vec<Entry>,
-    demotes: Vec<Entry>,
-    active: Vec<Entry>,
-    unpromoted: Vec<Entry>,
-    promoted: Vec<Entry>,
-    inactive: Vec<Entry>,
-    /// Names and values of the agents' variables.
-    variables: Vec<(&'static str, String)>,
+/// Returns the primitives of a clone for which a task will run, or will be done by fencing.
+fn planned(draft: &Draft, clone: RscId, task: &Task) -> Vec<Entry> {
+    let will_happen = |action: &&Action| {
+        let is_fenced = |node: NodeId| *task == Task::Stop && draft.status[node].unclean;
+        action.task == *task
+            && action.is_required()
+            && action.node.is_some_and(|node| action.is_runnable() || is_fenced(node))
+    };
+    let mut primitives = draft.status.resources.primitives(clone);
+    primitives.retain(|rsc| draft.status[*rsc].role != Role::Unknown);
+    let actions = primitives.into_iter().flat_map(|rsc| draft.actions.of(rsc)).map(|action| &draft[*action]);
+    actions.filter(will_happen).filter_map(|action| Some((action.rsc?, action.node))).collect()
 }
 
-/// Returns the index of a task's notification in [`crate::plan::RscPlan::notifications`].
-fn notification_index(task: &Task) -> usize {
-    match task {
-        Task::Start => 0,
-        Task::Stop => 1,
-        Task::Promote => 2,
-        _ => 3,
+/// Returns the `notify_*` lists of instances and nodes that agents receive. An empty list is a space.
+fn variables(draft: &Draft, clone: RscId) -> Vec<(String, String)> {
+    let status = &draft.status;
+    let in_role = |is_meant: fn(Role) -> bool| -> Vec<Entry> {
+        let primitives = status.resources.primitives(clone).into_iter().filter(|rsc| is_meant(status[*rsc].role));
+        primitives.map(|rsc| (rsc, status[rsc].running_on.first().copied())).collect()
+    };
+    let mut variables = Vec::new();
+    let mut add = |name: String, words: Vec<&str>| {
+        variables.push((format!("notify_{name}"), if words.is_empty() { " ".to_owned() } else { words.join(" ") }));
+    };
+    let name_of = |node: NodeId| status[node].name.as_str();
+    let by_task = TASKS.iter().map(|task| (task.name(), planned(draft, clone, task)));
+    let by_role = [
+        ("active", in_role(|role| role >= Role::Started)),
+        ("unpromoted", in_role(|role| role == Role::Unpromoted)),
+        ("slave", in_role(|role| role == Role::Unpromoted)),
+        ("promoted", in_role(|role| role == Role::Promoted)),
+        ("master", in_role(|role| role == Role::Promoted)),
+    ];
+    for (name, mut entries) in by_task.chain(by_role) {
+        entries.retain(|(_, node)| node.is_some());
+        sort_entries(status, &mut entries);
+        add(format!("{name}_resource"), entries.iter().map(|(rsc, _)| status[*rsc].id.as_str()).collect());
+        add(format!("{name}_uname"), entries.iter().filter_map(|(_, node)| node.map(name_of)).collect());
     }
+    let mut inactive = in_role(|role| role == Role::Stopped);
+    sort_entries(status, &mut inactive);
+    add("inactive_resource".to_owned(), inactive.iter().map(|(rsc, _)| status[*rsc].id.as_str()).collect());
+    add("available_uname".to_owned(), draft.allowed_nodes(clone).into_iter().map(name_of).collect());
+    add("all_uname".to_owned(), status.nodes.ids().map(name_of).collect());
+    if status.resources.meta(clone, "container-attribute-target") == Some("host") {
+        let host =
+            |node| status.guest_container(node).and_then(|container| status.current_node(container)).unwrap_or(node);
+        add("all_hosts".to_owned(), status.nodes.ids().map(host).map(name_of).collect());
+    }
+    variables
 }
 
-/// Joins names for a variable. A variable without names is a space.
-fn join_names(words: &[&str]) -> String {
-    if words.is_empty() { " ".to_owned() } else { words.join(" ") }
+/// Sorts entries by the ids of their instances and nodes, and keeps the first one of each instance.
+fn sort_entries(status: &Status, entries: &mut Vec<Entry>) {
+    entries.sort_by_key(|(rsc, node)| (&status[*rsc].id, node.map(|node| &status[node].id)));
+    entries.dedup_by_key(|(rsc, _)| *rsc);
 }
 
-impl NotifyData {
-    /// Returns whether an action with this task is planned for an instance. Stops always count.
-    fn has_action(&self, task: &Task) -> bool {
-        match task {
-            Task::Start => !self.starts.is_empty(),
-            Task::Promote => !self.promotes.is_empty(),
-            Task::Demote => !self.demotes.is_empty(),
-            _ => true,
-        }
-    }
-
-    /// Adds the agents' variables to an action.
-    fn add_variables_to(&self, action: &mut Action) {
-        for (name, value) in &self.variables {
-            action.add_meta(*name, value.clone());
-        }
-    }
+/// Creates the notifications of one announcement.
+struct Notifier<'a> {
+    draft: &'a mut Draft,
+    announcement: Announcement,
+    variables: Vec<(String, String)>,
 }
 
-impl Plan {
-    /// Creates the pseudo-actions around a clone's notifications about a task (`pe__clone_notif_pseudo_ops()`). `begin`
-    /// and `end` are the clone's pseudo-actions around the task. Does nothing if they exist, or for anything but a
-    /// clone with `notify`.
-    pub(super) fn add_notification_pseudo_actions(
-        &mut self,
-        clone: RscId,
-        task: &Task,
-        begin: ActionId,
-        end: ActionId,
-    ) {
-        if !self.status[clone].is_clone() || self.rsc(clone).notifications[notification_index(task)].is_some() {
-            return;
-        }
-        let Some(notification) = self.create_notification(clone, task, Some(begin), end) else { return };
-        self.rsc_mut(clone).notifications[notification_index(task)] = Some(notification);
-        let last = |plan: &Plan, task: Task| {
-            plan.rsc(clone).notifications[notification_index(&task)].as_ref()?.post.map(|post| post[1])
-        };
-        let first = |plan: &Plan, task: Task| {
-            plan.rsc(clone).notifications[notification_index(&task)].as_ref()?.pre.map(|pre| pre[0])
-        };
-        let orders: &[(Task, Task)] = match task {
-            Task::Stop => &[(Task::Stop, Task::Start)],
-            Task::Demote => &[
-                (Task::Stop, Task::Promote),
-                (Task::Start, Task::Promote),
-                (Task::Demote, Task::Promote),
-                (Task::Demote, Task::Start),
-                (Task::Demote, Task::Stop),
-            ],
-            _ => &[],
-        };
-        for (earlier, later) in orders {
-            if let (Some(last), Some(first)) = (last(self, earlier.clone()), first(self, later.clone())) {
-                self.link(last, first, OrderFlags::OPTIONAL);
-            }
-        }
-    }
-
-    /// Creates the pseudo-actions around notifications about a task. Without `begin`, there are only notifications after the
-    /// task. Returns `None` if notifications are disabled.
-    fn create_notification(
-        &mut self,
-        rsc: RscId,
-        task: &Task,
-        begin: Option<ActionId>,
-        end: ActionId,
-    ) -> Option<Notification> {
-        if !self.status[rsc].is(RscFlags::NOTIFY) {
-            return None;
-        }
-        let pre = begin.map(|begin| {
-            let pre = [(Task::Notify, "pre"), (Task::Notified, "confirmed-pre")]
-                .map(|(kind, when)| self.create_notify_pseudo_action(rsc, begin, kind, when, "pre", task));
-            self.link(pre[0], pre[1], OrderFlags::OPTIONAL);
-            self.link(pre[1], begin, OrderFlags::OPTIONAL);
-            pre
-        });
-        let post = [(Task::Notify, "post"), (Task::Notified, "confirmed-post")]
-            .map(|(kind, when)| self.create_notify_pseudo_action(rsc, end, kind, when, "post", task));
-        let is_runnable = self[end].is(ActionFlags::RUNNABLE);
-        for action in post {
-            self[action].priority = INFINITY;
-            self[action].flags.set(ActionFlags::RUNNABLE, is_runnable);
-        }
-        self.link(end, post[0], OrderFlags::IMPLIES_THEN);
-        self.link(post[0], post[1], OrderFlags::IMPLIES_THEN);
-        if let Some(pre) = pre {
-            self.link(pre[1], post[0], OrderFlags::OPTIONAL);
-        }
-        Some(Notification { task: task.clone(), pre, post: Some(post) })
-    }
-
-    /// Creates a pseudo-action around notifications. `about` is the clone's pseudo-action that they precede or follow.
-    fn create_notify_pseudo_action(
-        &mut self,
-        rsc: RscId,
-        about: ActionId,
-        kind: Task,
-        when: &'static str,
-        time: &str,
-        task: &Task,
-    ) -> ActionId {
-        let about_task = self[about].task.clone();
-        let is_optional = self[about].is(ActionFlags::OPTIONAL);
-        let id = self.ensure_action(rsc, Key::Notification(when, about_task.clone()), &kind, None, is_optional);
-        let action = &mut self[id];
-        action.flags |= ActionFlags::PSEUDO | ActionFlags::RUNNABLE;
-        action.add_meta("notify_key_type", when);
-        action.add_meta("notify_key_operation", about_task.name());
-        action.add_meta("notify_type", time);
-        action.add_meta("notify_operation", task.name());
-        id
-    }
-
-    /// Creates the notifications of a clone's instances (`pe__create_notifications()`). The flags of all actions must be final.
-    pub(crate) fn create_notifications(&mut self, clone: RscId) {
-        for task in [Task::Start, Task::Stop, Task::Promote, Task::Demote] {
-            let Some(notification) = self.rsc_mut(clone).notifications[notification_index(&task)].take() else {
-                continue;
-            };
-            let mut data = self.collect_notify_data(clone, true);
-            self.set_notify_variables(clone, &mut data);
-            let is_needed = match task {
-                Task::Stop => data.stops.iter().any(|(_, node)| node.is_some()),
-                _ => data.has_action(&task),
-            };
-            if is_needed {
-                for action in [notification.pre, notification.post].into_iter().flatten().flatten() {
-                    self[action].flags.remove(ActionFlags::OPTIONAL);
-                }
-            }
-            self.notify_instances(clone, &notification, &data);
-        }
-    }
-
-    /// Creates the post-stop notifications for the clone of `rsc`, whose `stop` is implied by `fence`
-    /// (`pe__order_notifs_after_fencing()`).
-    pub(super) fn notify_after_fencing(&mut self, stop: ActionId, rsc: RscId, fence: ActionId) {
-        let Some(notification) = self.create_notification(rsc, &Task::Stop, None, fence) else { return };
-        let mut data = self.collect_notify_data(rsc, false);
-        let node = self[stop].node.map_or_else(String::new, |node| self.status[node].name.clone());
-        data.variables = vec![("notify_stop_resource", self.status[rsc].id.clone()), ("notify_stop_uname", node)];
-        self.notify_instances(self.status.top_level(rsc), &notification, &data);
-    }
-
-    /// Lists instances by their roles, and `with_actions` also by the actions on them (`collect_resource_data()`).
-    fn collect_notify_data(&self, outer: RscId, with_actions: bool) -> NotifyData {
-        let mut data = NotifyData::default();
-        for rsc in self.status.primitives(outer) {
-            let resource = &self.status[rsc];
-            let entry = (rsc, resource.running_on.first().copied());
-            match resource.role {
-                Role::Stopped => data.inactive.push(entry),
-                Role::Started => {}
-                Role::Unpromoted => data.unpromoted.push(entry),
-                Role::Promoted => data.promoted.push(entry),
-                Role::Unknown => continue,
-            }
-            if resource.role >= Role::Started {
-                data.active.push(entry);
-            }
-            for action in self.rsc(rsc).actions.iter().filter(|_| with_actions) {
-                let action = &self[*action];
-                let Some(node) = action.node.filter(|_| !action.is(ActionFlags::OPTIONAL)) else { continue };
-                let is_implied = action.task == Task::Stop && self.status[node].unclean;
-                if !is_implied && !action.is(ActionFlags::RUNNABLE) {
-                    continue;
-                }
-                let entry = (rsc, Some(node));
-                match action.task {
-                    Task::Start => data.starts.push(entry),
-                    Task::Stop => data.stops.push(entry),
-                    Task::Promote => data.promotes.push(entry),
-                    Task::Demote => data.demotes.push(entry),
-                    _ => {}
-                }
-            }
-        }
-        data
-    }
-
-    /// Fills `data.variables` with the `notify_*` lists of instances and nodes that agents receive
-    /// (`add_notif_keys()`).
-    fn set_notify_variables(&self, clone: RscId, data: &mut NotifyData) {
-        let mut variables = Vec::new();
-        for (resources, nodes, entries) in [
-            ("notify_stop_resource", "notify_stop_uname", &data.stops),
-            ("notify_start_resource", "notify_start_uname", &data.starts),
-            ("notify_demote_resource", "notify_demote_uname", &data.demotes),
-            ("notify_promote_resource", "notify_promote_uname", &data.promotes),
-            ("notify_active_resource", "notify_active_uname", &data.active),
-            ("notify_unpromoted_resource", "notify_unpromoted_uname", &data.unpromoted),
-            ("notify_slave_resource", "notify_slave_uname", &data.unpromoted),
-            ("notify_promoted_resource", "notify_promoted_uname", &data.promoted),
-            ("notify_master_resource", "notify_master_uname", &data.promoted),
-            ("notify_inactive_resource", "", &data.inactive),
-        ] {
-            let names = self.names_of(entries, !nodes.is_empty());
-            variables.push((resources, join_names(&names.iter().map(|(rsc, _)| *rsc).collect::<Vec<_>>())));
-            if !nodes.is_empty() {
-                variables.push((nodes, join_names(&names.iter().map(|(_, node)| *node).collect::<Vec<_>>())));
-            }
-        }
-        let name = |node: NodeId| self.status[node].name.as_str();
-        let available: Vec<&str> = self.allowed_nodes(clone).into_iter().map(name).collect();
-        variables.push(("notify_available_uname", join_names(&available)));
-        variables.push(("notify_all_uname", join_names(&self.status.nodes().map(name).collect::<Vec<_>>())));
-        if self.status.meta(clone, "container-attribute-target") == Some("host") {
-            let host = |node: NodeId| {
-                let container = self.status.guest_container(node);
-                container.and_then(|container| self.status.current_node(container)).unwrap_or(node)
-            };
-            variables.push((
-                "notify_all_hosts",
-                join_names(&self.status.nodes().map(|node| name(host(node))).collect::<Vec<_>>()),
-            ));
-        }
-        data.variables = variables;
-    }
-
-    /// Returns the names of instances and their nodes, each instance once (`notify_entries_to_strings()`).
-    fn names_of(&self, entries: &[Entry], with_nodes: bool) -> Vec<(&str, &str)> {
-        let mut entries = entries.to_vec();
-        let id = |node: Option<NodeId>| node.map(|node| self.status[node].id.as_str());
-        entries.sort_by_key(|(rsc, node)| (self.status[*rsc].id.as_str(), node.is_none(), id(*node)));
-        entries.retain(|(_, node)| node.is_some() || !with_nodes);
-        entries.dedup_by_key(|(rsc, _)| *rsc);
-        let name = |node: Option<NodeId>| node.map_or("", |node| self.status[node].name.as_str());
-        entries.into_iter().map(|(rsc, node)| (self.status[rsc].id.as_str(), name(node))).collect()
-    }
-
-    /// Creates the notify actions of all primitives in `outer` (`create_notify_actions()`). Also adds the `notify_*`
-    /// variables to their required starts, stops and role changes.
-    fn notify_instances(&mut self, outer: RscId, notification: &Notification, data: &NotifyData) {
+impl Notifier<'_> {
+    /// Passes the variables to the required starts, stops and role changes of all primitives in a clone. Creates their
+    /// notifications if the announcement `is_sent`.
+    fn notify_instances(&mut self, clone: RscId, is_sent: bool) {
         // each instance gets a list of all
-        let length: usize = data.variables.iter().map(|(_, value)| value.len()).sum();
-        for rsc in self.status.primitives(outer) {
-            if !self.status.count_steps(rsc, 100 + 10 * length) {
+        let length: usize = self.variables.iter().map(|(_, value)| value.len()).sum();
+        for rsc in self.draft.status.resources.primitives(clone) {
+            if !self.draft.status.count_steps(rsc, 100 + 10 * length) {
                 return;
             }
-            for action in self.rsc(rsc).actions.clone() {
-                let action = &mut self[action];
-                let is_notified = matches!(action.task, Task::Start | Task::Stop | Task::Promote | Task::Demote);
-                if is_notified && !action.is(ActionFlags::OPTIONAL) && action.node.is_some() {
-                    data.add_variables_to(action);
+            for id in self.draft.actions.newest_first_of(rsc) {
+                let action = &self.draft[id];
+                if TASKS.contains(&action.task) && action.is_required() && action.node.is_some() {
+                    self.pass_variables(id);
                 }
             }
-            if !data.has_action(&notification.task) {
-                continue;
-            }
-            match notification.task {
-                Task::Stop | Task::Demote => self.notify_where_active(rsc, notification, data),
-                _ => self.notify_where_assigned(rsc, notification, data),
+            match self.announcement.task {
+                _ if !is_sent => {}
+                Task::Stop | Task::Demote => self.notify_where_active(rsc),
+                _ => self.notify_where_assigned(rsc),
             }
         }
     }
 
-    /// Notifies an instance about stops and demotions, on the nodes where it is active.
-    fn notify_where_active(&mut self, rsc: RscId, notification: &Notification, data: &NotifyData) {
-        if self.status[rsc].role == Role::Stopped {
+    fn pass_variables(&mut self, action: ActionId) {
+        for (name, value) in &self.variables {
+            if self.draft[action].meta(name).is_none() {
+                self.draft[action].meta.push((name.clone().into(), value.clone()));
+            }
+        }
+    }
+
+    /// Notifies an instance about stops and demotions, on the nodes where it is active. After its own stop, it cannot be.
+    fn notify_where_active(&mut self, rsc: RscId) {
+        if self.draft.status[rsc].role == Role::Stopped {
             return;
         }
-        let stop = self.find_newest_action(rsc, &Task::Stop, None);
-        let is = |plan: &Plan, flag| stop.is_some_and(|stop| plan[stop].is(flag));
-        for node in self.status[rsc].running_on.clone() {
-            let state = &self.status[node];
-            if is(self, ActionFlags::PSEUDO) && (state.unclean || state.requires_reset) {
-                continue;
-            }
-            self.create_notify_action(rsc, node, notification.pre, data);
-            if notification.task == Task::Demote || stop.is_none() || is(self, ActionFlags::OPTIONAL) {
-                self.notify_after_task(rsc, node, notification, data);
+        let stop = self.draft.actions.newest(rsc, &Task::Stop, None).map(|stop| &self.draft[stop]);
+        let is_fenced = stop.is_some_and(|stop| stop.is(ActionFlags::PSEUDO));
+        let outlives_task = self.announcement.task == Task::Demote || stop.is_none_or(|stop| !stop.is_required());
+        for node in self.draft.status[rsc].running_on.clone() {
+            let state = &self.draft.status[node];
+            if !(is_fenced && (state.unclean || state.requires_reset)) {
+                self.notify(rsc, node, true, outlives_task);
             }
         }
     }
 
-    /// Notifies an instance about starts and promotions, on the node where it will be active.
-    fn notify_where_assigned(&mut self, rsc: RscId, notification: &Notification, data: &NotifyData) {
-        if self.status[rsc].next_role == Role::Stopped {
+    /// Notifies an instance about starts and promotions, on the node where it will be active. Before its own start, it cannot be.
+    fn notify_where_assigned(&mut self, rsc: RscId) {
+        let (draft, resource) = (&*self.draft, &self.draft.status[rsc]);
+        let Some(node) = resource.assigned.filter(|_| resource.next_role != Role::Stopped) else { return };
+        let start_of = |rsc| draft.actions.newest(rsc, &Task::Start, None).map(|start| &draft[start]);
+        let start = start_of(rsc);
+        let connection = start.and_then(|start| draft.status[start.node?].connection);
+        if connection.and_then(start_of).is_none_or(Action::is_runnable) {
+            let is_there = self.announcement.task != Task::Start || start.is_none_or(|start| !start.is_required());
+            self.notify(rsc, node, is_there, true);
+        }
+    }
+
+    /// Notifies an instance on a node before the task, after it, or both. Its recurring operations wait for the end.
+    fn notify(&mut self, rsc: RscId, node: NodeId, before: bool, after: bool) {
+        if let Some(round) = self.announcement.before.filter(|_| before) {
+            self.create_notification(rsc, node, round);
+        }
+        if !after {
             return;
         }
-        let start = self.find_newest_action(rsc, &Task::Start, None);
-        let connection = start.and_then(|start| self.status[self[start].node?].connection);
-        let connect = connection.and_then(|connection| self.find_newest_action(connection, &Task::Start, None));
-        let Some(node) = self.status[rsc].assigned else { return };
-        if connect.is_some_and(|connect| !self[connect].is(ActionFlags::RUNNABLE)) {
-            return;
+        let round = self.announcement.after;
+        if let Some(notification) = self.create_notification(rsc, node, round) {
+            self.draft[notification].priority = INFINITY;
         }
-        let is_active = start.is_none_or(|start| self[start].is(ActionFlags::OPTIONAL));
-        if notification.task != Task::Start || is_active {
-            self.create_notify_action(rsc, node, notification.pre, data);
-        }
-        self.notify_after_task(rsc, node, notification, data);
-    }
-
-    /// Notifies an instance after the task, and orders its recurring operations after that (`new_post_notify_action()`).
-    fn notify_after_task(&mut self, rsc: RscId, node: NodeId, notification: &Notification, data: &NotifyData) {
-        if let Some(notify) = self.create_notify_action(rsc, node, notification.post, data) {
-            self[notify].priority = INFINITY;
-        }
-        let Some([_, done]) = notification.post else { return };
-        for action in self.rsc(rsc).actions.clone().into_iter().rev() {
-            if self[action].key.interval() > 0 && self[action].task != Task::Cancel {
-                self.link(done, action, OrderFlags::OPTIONAL);
+        for action in self.draft.actions.newest_first_of(rsc) {
+            if self.draft[action].key.interval() > 0 && self.draft[action].task != Task::Cancel {
+                self.draft.link(round.end, action, OrderFlags::OPTIONAL);
             }
         }
     }
 
-    /// Creates a notify action for an instance between the two pseudo-actions in `around` (`new_notify_action()`).
-    /// Returns `None` without them, if the first is unrunnable, or if the node is offline.
-    fn create_notify_action(
-        &mut self,
-        rsc: RscId,
-        node: NodeId,
-        around: Option<[ActionId; 2]>,
-        data: &NotifyData,
-    ) -> Option<ActionId> {
-        let [begin, end] = around?;
-        if !self.status[node].online || !self[begin].is(ActionFlags::RUNNABLE) {
+    /// Creates a notification in a round. Returns `None` if the round cannot begin, or if the node is offline.
+    fn create_notification(&mut self, rsc: RscId, node: NodeId, round: Round) -> Option<ActionId> {
+        let begin = &self.draft[round.begin];
+        if !self.draft.status[node].online || !begin.is_runnable() {
             return None;
         }
-        let when = if self[begin].meta("notify_type") == Some("pre") { "pre" } else { "post" };
-        let about = Task::of(self[begin].meta("notify_operation")?);
-        let is_optional = self[begin].is(ActionFlags::OPTIONAL);
-        let variables = self[begin].meta.clone();
-        let notify = self.ensure_action(rsc, Key::Notification(when, about), &Task::Notify, Some(node), is_optional);
-        for (name, value) in variables {
-            self[notify].add_meta(name, value);
-        }
-        data.add_variables_to(&mut self[notify]);
-        self.link(begin, notify, OrderFlags::OPTIONAL);
-        self.link(notify, end, OrderFlags::OPTIONAL);
-        Some(notify)
+        let (is_optional, inherited) = (!begin.is_required(), begin.meta.clone());
+        let key = Key::Notification(round.time, self.announcement.task.clone());
+        let notification = self.draft.ensure_action(rsc, key, &Task::Notify, Some(node), is_optional);
+        inherited.into_iter().for_each(|(name, value)| self.draft[notification].add_meta(name, value));
+        self.pass_variables(notification);
+        self.draft.link(round.begin, notification, OrderFlags::OPTIONAL);
+        self.draft.link(notification, round.end, OrderFlags::OPTIONAL);
+        Some(notification)
     }
 }

@@ -1,253 +1,150 @@
 //! Creates the actions that bring a primitive to its desired role and node.
+//!
+//! Every primitive gets the actions of a restart. They stay optional unless its [`Course`] needs them, but a link can require
+//! them later. The actions that change its role follow.
 
-use super::{ActionFlags, Key, Reason};
-use crate::{OrderFlags, Plan};
-use core_status::{NodeId, Recovery, Role, RscFlags, RscId, Task};
+use super::{
+    migrate, recurring,
+    role::{Step, Walker, way},
+};
+use crate::{ActionFlags, Assignments, Draft};
+use core_status::{NodeId, Recovery, Role, RscFlags, RscId, Status, Task};
 use core_types::Level;
 
-/// A step from one role to another.
+/// What a primitive goes through before it takes its next role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Step {
-    Start,
-    Stop,
-    Promote,
-    Demote,
+enum Course {
+    /// It stays as it is.
+    Keep,
+    /// It was demoted after a failure, and is promoted again.
+    Repromote,
+    /// It stops and starts on the same node, or stops because it is active where it should not be.
+    Restart,
+    /// It stops and starts on another node.
+    Move,
+    /// It moves from this node without a restart, if its links allow that.
+    Migrate(NodeId),
 }
 
-/// Returns the role after the next step from one role to another, and the step if one is needed.
-fn next_step(from: Role, to: Role) -> (Role, Option<Step>) {
-    match (from, to) {
-        (Role::Unknown, Role::Unknown) => (Role::Unknown, None),
-        (Role::Unknown, _) => (Role::Stopped, Some(Step::Stop)),
-        (Role::Stopped, Role::Unknown | Role::Stopped) => (Role::Stopped, None),
-        (Role::Stopped, Role::Started) => (Role::Started, Some(Step::Start)),
-        (Role::Stopped, _) => (Role::Unpromoted, Some(Step::Start)),
-        (Role::Started | Role::Unpromoted, Role::Promoted) => (Role::Promoted, Some(Step::Promote)),
-        (Role::Started, Role::Started | Role::Unpromoted) | (Role::Unpromoted, Role::Unpromoted) => (to, None),
-        (Role::Started | Role::Unpromoted, _) => (Role::Stopped, Some(Step::Stop)),
-        (Role::Promoted, Role::Promoted) => (Role::Promoted, None),
-        (Role::Promoted, Role::Unknown) => (Role::Stopped, Some(Step::Demote)),
-        (Role::Promoted, _) => (Role::Unpromoted, Some(Step::Demote)),
-    }
-}
-
-impl Plan {
-    /// Reports as an error that a resource may be active on several nodes, and what its `multiple-active` policy does.
-    fn report_multiply_active(&mut self, rsc: RscId, nodes: usize) {
-        let reaction = match self.status[rsc].recovery {
-            Recovery::StopStart => "attempting recovery",
-            Recovery::StopOnly => "shutting it down",
-            Recovery::Block => "waiting for an administrator",
-            Recovery::StopUnexpected => "stopping unexpected instances",
-        };
-        let class = self.status.definition(rsc).class.as_deref().unwrap_or("Untyped");
-        let id = &self.status[rsc].id;
-        let text = format!("{class} resource {id} might be active on {nodes} nodes ({reaction})");
-        self.status.report(Level::Error, "pcmk__primitive_create_actions", text);
-        self.status.note(Level::Notice, "pcmk__primitive_create_actions", |_| {
-            "See https://wiki.clusterlabs.org/wiki/FAQ#Resource_is_Too_Active for more information".to_owned()
+impl Course {
+    /// Returns the course that the primitive's state and its assigned node call for.
+    fn of(status: &Status, rsc: RscId) -> Course {
+        let resource = &status[rsc];
+        let source = status.current_node(rsc).filter(|source| {
+            resource.assigned.is_some_and(|target| target != *source) && resource.next_role >= Role::Started
         });
-    }
-
-    /// Creates all actions that bring an assigned primitive to its next role and node
-    /// (`pcmk__primitive_create_actions()`). This includes recovery, recurring operations and live migration.
-    pub(super) fn create_primitive_actions(&mut self, rsc: RscId) {
-        let assigned = self.status[rsc].assigned;
-        if self.status[rsc].next_role == Role::Unknown {
-            self.status[rsc].next_role = if assigned.is_some() { Role::Started } else { Role::Stopped };
-        }
-        let active = self.status.summarize_active(rsc);
-        for source in self.status[rsc].dangling_migrations.clone() {
-            self.abort_dangling_migration(rsc, source);
-        }
-        let is_moving = active.node.is_some()
-            && assigned.is_some()
-            && active.node != assigned
-            && self.status[rsc].next_role >= Role::Started;
-        let mut migrates = is_moving && self.can_migrate(rsc, active.node);
-        let mut needs_stop = is_moving;
-        let needs_fencing = self.status[rsc].is(RscFlags::NEEDS_FENCING);
-        let mut is_multiply_active = false;
-        match self.status[rsc].partial_migration {
-            Some((source, target))
-                if migrates && active.all == 2 && active.node == Some(source) && assigned == Some(target) => {}
-            Some(_) => {
-                // the resource starts anew where it should be
-                self.status[rsc].partial_migration = None;
-                (needs_stop, migrates) = (true, false);
-            }
-            None => is_multiply_active = if needs_fencing { active.all > 1 } else { active.clean > 1 },
-        }
-        let recovery = self.status[rsc].recovery;
-        needs_stop |= is_multiply_active && matches!(recovery, Recovery::StopStart | Recovery::StopUnexpected);
-        if is_multiply_active {
-            self.report_multiply_active(rsc, active.all);
-        }
-        let stops_unexpected = is_multiply_active && recovery == Recovery::StopUnexpected;
-        if stops_unexpected || !is_multiply_active {
-            self.status[rsc].flags.set(RscFlags::STOP_UNEXPECTED, stops_unexpected);
-        }
-        if self.status[rsc].is(RscFlags::START_PENDING) {
-            // users see that the start is repeated
-            let start = self.ensure_operation(rsc, Task::Start, assigned, true);
-            self[start].flags |= ActionFlags::PRINTED;
-        }
-        let mut needs_promotion = false;
-        if !is_moving {
-            let resource = &self.status[rsc];
-            if resource.is(RscFlags::FAILED) {
-                needs_stop |= resource.is(RscFlags::NEEDS_STOP);
-                needs_promotion = !resource.is(RscFlags::NEEDS_STOP) && resource.next_role == Role::Promoted;
-            } else if resource.is(RscFlags::BLOCKED) {
-                needs_stop = true;
-            } else if resource.role > Role::Started && active.node.is_some() && assigned.is_some() {
-                let start = self.ensure_operation(rsc, Task::Start, assigned, true);
-                needs_stop |= !self[start].is(ActionFlags::OPTIONAL);
-            }
-        }
-        self.create_restart(rsc, active.node, needs_stop, needs_promotion);
-        self.create_role_changes(rsc);
-        self.create_recurring_actions(rsc);
-        if let Some(current) = active.node.filter(|_| migrates) {
-            self.create_migration(rsc, current);
+        let has_failed = resource.is(RscFlags::FAILED);
+        let must_stop = resource.is(if has_failed { RscFlags::NEEDS_STOP } else { RscFlags::BLOCKED });
+        let stops_copies = matches!(resource.recovery, Recovery::StopStart | Recovery::StopUnexpected);
+        match source {
+            Some(source) if migrate::is_possible(status, rsc, source) => Course::Migrate(source),
+            Some(_) => Course::Move,
+            None if must_stop || resource.partial_migration.is_some() => Course::Restart,
+            None if stops_copies && status.is_multiply_active(rsc) => Course::Restart,
+            None if has_failed && resource.next_role == Role::Promoted => Course::Repromote,
+            None => Course::Keep,
         }
     }
 
-    /// Creates the actions that stop a resource and bring it back to its role (`schedule_restart_actions()`). They are optional
-    /// unless the resource must stop, but then others can require them.
-    fn create_restart(&mut self, rsc: RscId, current: Option<NodeId>, needs_stop: bool, needs_promotion: bool) {
-        let own = self.status[rsc].role;
-        let mut role = own;
-        self.status[rsc].flags |= RscFlags::RESTARTING;
-        while role != Role::Stopped {
-            let (next, Some(step)) = next_step(role, Role::Stopped) else { break };
-            self.create_step(rsc, step, current, !needs_stop);
-            role = next;
-        }
-        while own <= self.status[rsc].next_role && role != own && !self.status[rsc].is(RscFlags::BLOCKED) {
-            let (next, Some(step)) = next_step(role, own) else { break };
-            let is_required = needs_stop || (next == Role::Promoted && needs_promotion);
-            self.create_step(rsc, step, self.status[rsc].assigned, !is_required);
-            role = next;
-        }
-        self.status[rsc].flags.remove(RscFlags::RESTARTING);
-    }
-
-    /// Creates the actions that lead from the current role to the desired one (`schedule_role_transition_actions()`).
-    fn create_role_changes(&mut self, rsc: RscId) {
-        let mut role = self.status[rsc].role;
-        while role != self.status[rsc].next_role {
-            let (next, Some(step)) = next_step(role, self.status[rsc].next_role) else { break };
-            self.create_step(rsc, step, self.status[rsc].assigned, false);
-            role = next;
-        }
-    }
-
-    /// Creates the actions of one step between two roles. Starts and promotions need a node.
-    fn create_step(&mut self, rsc: RscId, step: Step, node: Option<NodeId>, is_optional: bool) {
-        match (step, node) {
-            (Step::Stop, _) => self.stop_everywhere(rsc, is_optional),
-            (Step::Demote, _) => {
-                for node in self.status[rsc].running_on.clone() {
-                    if !self.is_expected_node(rsc, node) {
-                        self.ensure_operation(rsc, Task::Demote, Some(node), is_optional);
-                    }
-                }
-            }
-            (Step::Start, Some(node)) => self.start_on(rsc, node, is_optional),
-            (Step::Promote, Some(node)) => self.promote_on(rsc, node, is_optional),
-            (Step::Start | Step::Promote, None) => {}
-        }
-    }
-
-    /// Returns whether a restart skips `node`: the resource has `multiple-active=stop_unexpected`, is assigned to
-    /// `node` and is meant to keep running (`is_expected_node()`). Returns false unless a restart is being created.
-    fn is_expected_node(&self, rsc: RscId, node: NodeId) -> bool {
-        let resource = &self.status[rsc];
-        resource.is(RscFlags::STOP_UNEXPECTED | RscFlags::RESTARTING)
-            && resource.next_role > Role::Stopped
-            && resource.assigned == Some(node)
-    }
-
-    /// Creates a stop on each node where a resource is active, ordered before unfencing if the resource requires that.
-    /// Skips the expected node of a multiply active resource, and the target of a partial migration that continues.
-    fn stop_everywhere(&mut self, rsc: RscId, is_optional: bool) {
-        for node in self.status[rsc].running_on.clone() {
-            let resource = &self.status[rsc];
-            let target = resource.partial_migration.map(|(_, target)| target);
-            if self.is_expected_node(rsc, node) || (target == Some(node) && resource.assigned == target) {
-                continue;
-            }
-            let is_optional = is_optional && target.is_none();
-            let stop = self.ensure_operation(rsc, Task::Stop, Some(node), is_optional);
-            let resource = &self.status[rsc];
-            let (is_managed, needs_unfencing) =
-                (resource.is(RscFlags::MANAGED), resource.is(RscFlags::NEEDS_UNFENCING));
-            let reason = if resource.assigned.is_none() {
-                Some("node availability")
-            } else if resource.is(RscFlags::RESTARTING | RscFlags::STOP_UNEXPECTED) {
-                Some("being multiply active")
-            } else {
-                None
-            };
-            if let Some(reason) = reason {
-                self[stop].set_reason(Some(Reason::Text(reason.into())), true);
-            }
-            if !is_managed {
-                self[stop].flags.remove(ActionFlags::RUNNABLE);
-            }
-            if self.status.options.remove_after_stop {
-                self.schedule_cleanup(rsc, node, is_optional);
-            }
-            if needs_unfencing {
-                let unfence = self.ensure_fence_action(node, Some("on"), true, None, false);
-                self.link(stop, unfence, OrderFlags::IMPLIES_FIRST);
-            }
-        }
-    }
-
-    /// Creates a start on a node, after any unfencing. It is required if it is runnable and not `is_optional`. On the
-    /// expected node of a multiply active resource, it is a pseudo-action.
-    fn start_on(&mut self, rsc: RscId, node: NodeId, is_optional: bool) {
-        let start = self.ensure_operation(rsc, Task::Start, Some(node), true);
-        self.order_after_unfencing(rsc, node, start, OrderFlags::IMPLIES_THEN);
-        if self[start].is(ActionFlags::RUNNABLE) && !is_optional {
-            self[start].flags.remove(ActionFlags::OPTIONAL);
-        }
-        if self.is_expected_node(rsc, node) {
-            self[start].flags |= ActionFlags::PSEUDO;
-        }
-    }
-
-    /// Creates a promotion on a node. If a start there is unrunnable, makes existing promotions unrunnable instead.
-    fn promote_on(&mut self, rsc: RscId, node: NodeId, is_optional: bool) {
-        let starts = self.find_actions_on(rsc, &Key::once(Task::Start), node);
-        if starts.into_iter().all(|start| self[start].is(ActionFlags::RUNNABLE)) {
-            let promote = self.ensure_operation(rsc, Task::Promote, Some(node), is_optional);
-            if self.is_expected_node(rsc, node) {
-                self[promote].flags |= ActionFlags::PSEUDO;
-            }
-            return;
-        }
-        for promote in self.find_actions_on(rsc, &Key::once(Task::Promote), node) {
-            self[promote].flags.remove(ActionFlags::RUNNABLE);
+    /// Returns whether the course needs a step of the restart.
+    fn requires(self, step: Step) -> bool {
+        match self {
+            Course::Keep => false,
+            Course::Repromote => step == Step::Promote,
+            Course::Restart | Course::Move | Course::Migrate(_) => true,
         }
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn promotion_comes_after_start() {
-        let mut role = Role::Stopped;
-        let mut steps = Vec::new();
-        while role != Role::Promoted {
-            let (next, step) = next_step(role, Role::Promoted);
-            steps.extend(step);
-            role = next;
-        }
-        assert_eq!(steps, [Step::Start, Step::Promote]);
+/// Creates all actions that bring an assigned primitive to its next role and node. This includes recovery, recurring operations
+/// and live migration.
+pub(super) fn create_actions(draft: &mut Draft, rsc: RscId) {
+    let resource = &mut draft.status[rsc];
+    if resource.next_role == Role::Unknown {
+        resource.next_role = if resource.assigned.is_some() { Role::Started } else { Role::Stopped };
     }
+    migrate::stop_dangling(draft, rsc);
+    let mut course = Course::of(&draft.status, rsc);
+    let has_copies = draft.status[rsc].partial_migration.is_none() && draft.status.is_multiply_active(rsc);
+    if has_copies {
+        report_multiply_active(&mut draft.status, rsc);
+    }
+    if !matches!(course, Course::Migrate(_)) {
+        draft.status[rsc].partial_migration = None;
+    }
+    let assigned = draft.status[rsc].assigned;
+    if draft.status[rsc].is(RscFlags::START_PENDING) {
+        // users see that the start is repeated
+        let start = draft.ensure_operation(rsc, Task::Start, assigned, true);
+        draft[start].flags |= ActionFlags::PRINTED;
+    }
+    if matches!(course, Course::Keep | Course::Restart) && is_instance_start_required(draft, rsc) {
+        course = Course::Restart;
+    }
+    let stops_unexpected = has_copies && draft.status[rsc].recovery == Recovery::StopUnexpected;
+    create_restart(Walker { draft, rsc, stops_unexpected }, course);
+    let steps = way(draft.status[rsc].role, draft.status[rsc].next_role);
+    let mut walker = Walker { draft, rsc, stops_unexpected: false };
+    steps.iter().for_each(|step| walker.take(*step, true));
+    recurring::create_recurring_actions(draft, rsc);
+    if let Course::Migrate(source) = course {
+        migrate::create_migration(draft, rsc, source);
+    }
+}
+
+/// Returns whether a healthy instance of a promotable clone must start again, as after a change of its parameters. It must
+/// then be demoted and stopped first. Creates the start.
+fn is_instance_start_required(draft: &mut Draft, rsc: RscId) -> bool {
+    let resource = &draft.status[rsc];
+    let is_healthy =
+        !resource.flags.intersects(RscFlags::FAILED | RscFlags::BLOCKED) && !resource.running_on.is_empty();
+    let Some(node) = resource.assigned.filter(|_| is_healthy && resource.role > Role::Started) else { return false };
+    let start = draft.ensure_operation(rsc, Task::Start, Some(node), true);
+    draft[start].is_required()
+}
+
+/// Creates the actions that stop a primitive and bring it back to its role, unless that is more than its next role.
+fn create_restart(mut walker: Walker<'_>, course: Course) {
+    let role = walker.draft.status[walker.rsc].role;
+    way(role, Role::Stopped).iter().for_each(|step| walker.take(*step, course.requires(*step)));
+    for step in way(Role::Stopped, role) {
+        // without quorum, creating a start can lower the next role
+        let resource = &walker.draft.status[walker.rsc];
+        if role <= resource.next_role && !resource.is(RscFlags::BLOCKED) {
+            walker.take(*step, course.requires(*step));
+        }
+    }
+}
+
+/// Requires the stops of the primitives that have lost their nodes since the last call, and blocks their starts and
+/// recurring operations.
+pub(crate) fn stop_unassigned(draft: &mut Draft, assignments: &mut Assignments) {
+    for rsc in assignments.take_stopped() {
+        for id in draft.actions.newest_first_of(rsc) {
+            let action = &mut draft[id];
+            let monitors_active = action.key.interval() > 0 && action.meta("op_target_rc") != Some("7");
+            if action.task == Task::Stop {
+                action.require();
+            } else if action.task == Task::Start || monitors_active {
+                action.block();
+            }
+        }
+    }
+}
+
+/// Reports as an error that a resource may be active on several nodes, and what its `multiple-active` policy does.
+fn report_multiply_active(status: &mut Status, rsc: RscId) {
+    let reaction = match status[rsc].recovery {
+        Recovery::StopStart => "attempting recovery",
+        Recovery::StopOnly => "shutting it down",
+        Recovery::Block => "waiting for an administrator",
+        Recovery::StopUnexpected => "stopping unexpected instances",
+    };
+    let class = status.resources.definition(rsc).class.as_deref().unwrap_or("Untyped");
+    let (id, nodes) = (&status[rsc].id, status[rsc].running_on.len());
+    let text = format!("{class} resource {id} might be active on {nodes} nodes ({reaction})");
+    status.log.report(Level::Error, "pcmk__primitive_create_actions", text);
+    status.note(Level::Notice, "pcmk__primitive_create_actions", |_| {
+        "See https://wiki.clusterlabs.org/wiki/FAQ#Resource_is_Too_Active for more information".to_owned()
+    });
 }

@@ -1,190 +1,188 @@
 //! Probes, which find out whether a resource is already active before the cluster starts it.
 
-use super::{ActionFlags, ActionId, Key};
-use crate::{OrderFlags, Plan};
-use core_status::{Discovery, Kind, NodeId, Role, RscFlags, RscId, Task};
+use super::{fence::order_after_unfencing, remote::has_lost_connection};
+use crate::{Draft, Key, OrderFlags, assign::sort_by_number};
+use core_agents::ocf;
+use core_status::{Discovery, Kind, NodeId, Role, RscFlags, RscId, Status, Task};
 use core_values::is_true;
 
-impl Plan {
-    /// Creates the probes that are needed on all nodes (`pcmk__schedule_probes()`).
-    pub(super) fn schedule_probes(&mut self) {
-        for node in self.status.nodes().collect::<Vec<NodeId>>() {
-            let state = &self.status[node];
-            if !state.online {
-                if self.has_lost_connection(node) {
-                    self.fence_node(node, "the connection is unrecoverable");
-                }
-                continue;
-            }
-            if state.unclean || !state.probes_enabled {
-                continue;
-            }
-            if state.attribute("probe_complete").is_some_and(|value| !is_true(value)) {
-                let key = format!("probe_again-{}", state.name);
-                let reprobe = self.ensure_cluster_action(&key, Task::Reprobe, Some(node));
-                self[reprobe].flags.remove(ActionFlags::OPTIONAL);
-                self[reprobe].add_meta("op_no_wait", "true");
-                continue;
-            }
-            for rsc in self.status.resource_order.clone() {
-                if !self.status.count_steps(rsc, 50) {
+/// Creates the probes that are needed on all nodes. Fences a remote node that cannot be probed any more.
+pub(super) fn schedule_probes(draft: &mut Draft) {
+    for node in draft.status.nodes.to_vec() {
+        let state = &draft.status[node];
+        if !state.online && has_lost_connection(&draft.status, node) {
+            draft.fence_node(node, "the connection is unrecoverable");
+        } else if !state.online || state.unclean || !state.probes_enabled {
+            // nothing can be probed there
+        } else if state.attribute("probe_complete").is_some_and(|value| !is_true(value)) {
+            let reprobe =
+                draft.actions.ensure_for_cluster(&format!("probe_again-{}", state.name), Task::Reprobe, Some(node));
+            draft[reprobe].require();
+        } else {
+            for rsc in draft.status.resources.outermost().to_vec() {
+                if !draft.status.count_steps(rsc, 50) {
                     return;
                 }
-                self.probe_resource(rsc, node);
+                Prober { draft, node }.probe(rsc);
             }
         }
     }
+}
 
-    /// Creates the probes of a resource on a node (`create_probe()`). Returns whether there are any.
-    fn probe_resource(&mut self, rsc: RscId, node: NodeId) -> bool {
-        match self.status[rsc].kind {
-            Kind::Primitive | Kind::Group(_) => self.probe_primitive_or_group(rsc, node),
-            Kind::Clone(_) => self.probe_clone(rsc, node),
-            Kind::Bundle(_) => self.probe_bundle(rsc, node),
+/// Returns whether a node can run a primitive's agent at all. Remote nodes and guests have no fencer and no connections.
+fn can_host(status: &Status, rsc: RscId, node: NodeId) -> bool {
+    let needs_cluster_node = || {
+        status.resources.definition(rsc).class.as_deref() == Some("stonith")
+            || status[rsc].is_connection
+            || (status.is_guest(node) && status.guest_connection(rsc).is_some())
+    };
+    !status.is_guest_or_remote(node) || !needs_cluster_node()
+}
+
+/// Returns whether a primitive's state on a node is unknown, and its `resource-discovery` allows a probe there.
+fn needs_probe(status: &Status, rsc: RscId, node: NodeId) -> bool {
+    let resource = &status[rsc];
+    let is_content = resource.container.is_some() && !resource.is_connection;
+    if is_content || resource.is(RscFlags::ORPHAN) || resource.known_on.contains(&node) {
+        return false;
+    }
+    let is_exclusive = resource.exclusive_discovery || status[status.resources.top_level(rsc)].exclusive_discovery;
+    match resource.allowed.get(node).map(|entry| entry.discovery) {
+        Some(Discovery::Exclusive) => true,
+        discovery => !is_exclusive && discovery.unwrap_or(status[node].discovery) != Discovery::Never,
+    }
+}
+
+/// Whether a guest can be probed in this transition.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Guest {
+    Reachable,
+    /// It is known to be stopped, and nothing can be active in it.
+    Stopped,
+    /// Its resources must not start anywhere before this task of its container has ended.
+    After(Task),
+}
+
+impl Guest {
+    fn of(status: &Status, node: NodeId, container: RscId) -> Guest {
+        let container = &status[container];
+        let is_assigned_outside = |nodes: &[NodeId]| container.assigned.is_some_and(|host| !nodes.contains(&host));
+        let is_going_down =
+            status[node].requires_reset || container.is(RscFlags::FAILED) || container.next_role == Role::Stopped;
+        match container.role {
+            Role::Stopped if is_assigned_outside(&container.known_on) => Guest::After(Task::Monitor),
+            Role::Stopped => Guest::Stopped,
+            role if is_going_down || (role > Role::Stopped && is_assigned_outside(&container.running_on)) => {
+                Guest::After(Task::Stop)
+            }
+            _ => Guest::Reachable,
+        }
+    }
+}
+
+/// Creates the probes on one node. Its methods return whether they have created any.
+struct Prober<'a> {
+    draft: &'a mut Draft,
+    node: NodeId,
+}
+
+impl Prober<'_> {
+    fn probe(&mut self, rsc: RscId) -> bool {
+        match self.draft.status[rsc].kind {
+            Kind::Group(_) if !self.draft.status[rsc].children.is_empty() => self.probe_children(rsc),
+            Kind::Primitive | Kind::Group(_) => self.probe_primitive(rsc),
+            Kind::Clone(_) => self.probe_clone(rsc),
+            Kind::Bundle(_) => self.probe_bundle(rsc),
         }
     }
 
-    /// Creates the probes of several resources on a node. Returns whether any was created.
-    fn probe_all(&mut self, rscs: Vec<RscId>, node: NodeId) -> bool {
-        let mut found = false;
-        for rsc in rscs {
-            found |= self.probe_resource(rsc, node);
-        }
-        found
+    fn probe_children(&mut self, rsc: RscId) -> bool {
+        self.draft.status[rsc].children.clone().into_iter().fold(false, |found, child| self.probe(child) | found)
     }
 
-    /// Creates the probe of a primitive, or those of a group's members, and orders starts after them
-    /// (`pcmk__probe_rsc_on_node()`). Returns false if none is needed or possible, for example if the state is known or
-    /// `resource-discovery` forbids it.
-    fn probe_primitive_or_group(&mut self, rsc: RscId, node: NodeId) -> bool {
-        let resource = &self.status[rsc];
-        let is_guest = self.status.is_guest(node);
-        if self.status.is_guest_or_remote(node)
-            && (self.status.definition(rsc).class.as_deref() == Some("stonith")
-                || (is_guest && self.status.guest_connection(rsc).is_some())
-                || resource.is_connection)
-        {
+    /// Creates the probe of a primitive if it is needed and possible, and orders starts after it.
+    fn probe_primitive(&mut self, rsc: RscId) -> bool {
+        let (draft, node) = (&mut *self.draft, self.node);
+        if !needs_probe(&draft.status, rsc, node) || !can_host(&draft.status, rsc, node) {
             return false;
         }
-        if !resource.children.is_empty() {
-            return self.probe_all(resource.children.clone(), node);
+        let top = draft.status.resources.top_level(rsc);
+        if let Some(container) = draft.status.guest_container(node) {
+            match Guest::of(&draft.status, node, container) {
+                Guest::Reachable => {}
+                Guest::Stopped => return false,
+                Guest::After(task) => {
+                    draft.order((container, task), (top, Task::Start), OrderFlags::OPTIONAL);
+                    return false;
+                }
+            }
         }
-        let is_content = resource.container.is_some() && !resource.is_connection;
-        if is_content || resource.is(RscFlags::ORPHAN) || resource.known_on.contains(&node) {
-            return false;
+        let probe = draft.ensure_operation(rsc, Task::Monitor, Some(node), false);
+        draft[probe].require();
+        order_after_unfencing(draft, rsc, node, probe, OrderFlags::OPTIONAL);
+        let resource = &draft.status[rsc];
+        if !resource.running_on.contains(&node) {
+            draft.actions[probe].expect_code(ocf::NOT_RUNNING);
+        } else if resource.role == Role::Promoted {
+            draft.actions[probe].expect_code(ocf::PROMOTED);
         }
-        let top = self.status.top_level(rsc);
-        let discovery = resource.allowed.get(node).map(|entry| entry.discovery);
-        let is_exclusive = resource.exclusive_discovery || self.status[top].exclusive_discovery;
-        if (is_exclusive && discovery != Some(Discovery::Exclusive))
-            || discovery.unwrap_or(self.status[node].discovery) == Discovery::Never
-        {
-            return false;
-        }
-        if let Some(container) = self.status.guest_container(node)
-            && !self.can_probe_guest(node, container, top)
-        {
-            return false;
-        }
-        let probe = self.create_probe(rsc, node);
-        let is_device = self.status[rsc].is(RscFlags::FENCE_DEVICE) && self.status.options.unfencing;
-        let after = if is_device || !self.status[top].is_clone() { rsc } else { top };
-        let must_run = !self[probe].is(ActionFlags::RUNNABLE) && self.status[rsc].running_on.is_empty();
-        let kinds = if must_run { OrderFlags::OPTIONAL | OrderFlags::NEEDS_FIRST } else { OrderFlags::OPTIONAL };
-        self.order_before(probe, after, &Task::Start, kinds);
-        if rsc == after {
-            self.order_before(probe, rsc, &Task::ReloadAgent, OrderFlags::OPTIONAL);
+        // any instance may be found, so the whole clone waits; but an unfencing device must start before others are probed
+        let is_device = resource.is(RscFlags::FENCE_DEVICE) && draft.status.options.unfencing;
+        let waiting = if draft.status[top].is_clone() && !is_device { top } else { rsc };
+        let mut kinds = OrderFlags::OPTIONAL;
+        kinds.set(OrderFlags::NEEDS_FIRST, !draft[probe].is_runnable() && resource.running_on.is_empty());
+        draft.order(probe, (waiting, Task::Start), kinds);
+        if waiting == rsc {
+            draft.order(probe, (rsc, Task::ReloadAgent), OrderFlags::OPTIONAL);
         }
         true
     }
 
-    /// Returns whether a guest's container is running and will not stop. If not, orders the start of `top` after the
-    /// container's stop, or after its probe if that is still needed.
-    fn can_probe_guest(&mut self, node: NodeId, container: RscId, top: RscId) -> bool {
-        let guest = &self.status[container];
-        let will_stop = self.status[node].requires_reset
-            || self.status[node].unclean
-            || guest.is(RscFlags::FAILED)
-            || guest.next_role == Role::Stopped
-            || (guest.role > Role::Stopped && guest.assigned.is_some_and(|node| !guest.running_on.contains(&node)));
-        if guest.role == Role::Stopped {
-            if guest.assigned.is_some_and(|node| !guest.known_on.contains(&node)) {
-                self.order_tasks(container, &Task::Monitor, top, &Task::Start, OrderFlags::OPTIONAL);
-            }
-            return false;
-        }
-        if will_stop {
-            self.order_tasks(container, &Task::Stop, top, &Task::Start, OrderFlags::OPTIONAL);
-        }
-        !will_stop
-    }
-
-    /// Creates a required probe, after any unfencing. It expects the result that matches the resource's known state on
-    /// the node.
-    fn create_probe(&mut self, rsc: RscId, node: NodeId) -> ActionId {
-        let probe = self.ensure_operation(rsc, Task::Monitor, Some(node), false);
-        self[probe].flags.remove(ActionFlags::OPTIONAL);
-        self.order_after_unfencing(rsc, node, probe, OrderFlags::OPTIONAL);
-        if !self.status[rsc].running_on.contains(&node) {
-            self[probe].set_meta("op_target_rc", "7");
-        } else if self.status[rsc].role == Role::Promoted {
-            self[probe].set_meta("op_target_rc", "8");
-        }
-        probe
-    }
-
-    /// Creates the probes of a clone on a node (`clone_create_probe()`): one for an anonymous clone, or else one per
-    /// instance. Returns whether any was created. Removes the node from the clone's table if exclusive discovery
-    /// excludes it.
-    fn probe_clone(&mut self, clone: RscId, node: NodeId) -> bool {
-        self.sort_by_number(clone);
-        let resource = &self.status[clone];
-        let instances = resource.children.clone();
+    /// Probes each instance of a unique clone, or one of an anonymous clone. Removes the node from the clone's table if
+    /// exclusive discovery excludes it.
+    fn probe_clone(&mut self, clone: RscId) -> bool {
+        let (status, node) = (&mut self.draft.status, self.node);
+        sort_by_number(status, clone);
+        let resource = &mut status[clone];
         if resource.exclusive_discovery
             && resource.allowed.get(node).is_some_and(|entry| entry.discovery != Discovery::Exclusive)
         {
-            self.status[clone].allowed.remove(node);
+            resource.allowed.remove(node);
             return false;
         }
         if resource.is(RscFlags::UNIQUE) {
-            return self.probe_all(instances, node);
+            return self.probe_children(clone);
         }
-        let is_known =
-            |instance: &RscId| self.status.any_inside(*instance, &|resource| resource.known_on.contains(&node));
-        let is_placed = |instance: &RscId| self.assigned_node(*instance) == Some(node);
-        let find = |condition: &dyn Fn(&RscId) -> bool| instances.iter().copied().find(|instance| condition(instance));
-        let instance = find(&is_known).or_else(|| find(&is_placed)).or(instances.first().copied());
-        instance.is_some_and(|instance| self.probe_resource(instance, node))
+        let instances = || status[clone].children.iter().copied();
+        let known =
+            instances().find(|instance| status.resources.any_inside(*instance, &|part| part.known_on.contains(&node)));
+        let assigned = || instances().find(|instance| status.resources.assigned_node(*instance) == Some(node));
+        known.or_else(assigned).or_else(|| instances().next()).is_some_and(|instance| self.probe(instance))
     }
 
-    /// Creates and orders the probes for all parts of a bundle's replicas on a node (`pcmk__bundle_create_probe()`).
-    /// Returns whether any was created.
-    fn probe_bundle(&mut self, rsc: RscId, node: NodeId) -> bool {
-        let Some(bundle) = self.status[rsc].bundle() else { return false };
+    /// Creates and orders the probes for all parts of a bundle's replicas.
+    fn probe_bundle(&mut self, rsc: RscId) -> bool {
+        let Some(bundle) = self.draft.status[rsc].bundle() else { return false };
         let (replicas, per_host) = (bundle.replicas.clone(), bundle.per_host);
         let mut found = false;
         for replica in &replicas {
             let container = replica.container;
-            found |= replica.ip.is_some_and(|ip| self.probe_resource(ip, node));
-            if let Some(child) = replica.child.filter(|_| replica.node == Some(node)) {
-                found |= self.probe_resource(child, node);
+            for part in replica.ip.into_iter().chain(replica.child.filter(|_| replica.node == Some(self.node))) {
+                found |= self.probe(part);
             }
-            if self.probe_resource(container, node) {
+            if self.probe(container) {
                 found = true;
                 // a container that is found must not start a second time
                 for other in replicas.iter().filter(|other| per_host == 1 && other.container != container) {
                     let kinds = OrderFlags::OPTIONAL | OrderFlags::SAME_NODE;
-                    self.order_tasks(container, &Task::Monitor, other.container, &Task::Start, kinds);
+                    self.draft.order((container, Task::Monitor), (other.container, Task::Start), kinds);
                 }
             }
-            let Some(connection) = replica.connection.filter(|connection| self.probe_resource(*connection, node))
-            else {
-                continue;
-            };
-            let probes = self.find_actions_on(connection, &Key::once(Task::Monitor), node);
-            if let Some(probe) = probes.last() {
+            if let Some(connection) = replica.connection.filter(|connection| self.probe(*connection))
+                && let Some(probe) = self.draft.actions.on_node(connection, &Key::once(Task::Monitor), self.node).pop()
+            {
                 found = true;
-                self.order_after(container, &Task::Start, *probe, OrderFlags::PROBE);
+                self.draft.order((container, Task::Start), probe, OrderFlags::PROBE);
             }
         }
         found

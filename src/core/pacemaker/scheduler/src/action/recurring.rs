@@ -1,168 +1,162 @@
-//! Recurring operations, such as monitors.
+//! Recurring operations, such as monitors. Each runs while its resource is in the operation's role on a node.
 
-use super::{ActionFlags, ActionId, Key};
-use crate::{OrderFlags, Plan};
-use core_status::{NodeId, Operation, Role, RscFlags, RscId, Task};
+use super::cleanup::cancel;
+use crate::{ActionFlags, ActionId, Draft, Key, OrderFlags};
+use core_agents::ocf;
+use core_status::{NodeId, Operation, Role, RscFlags, RscId, Status, Task};
 use std::collections::HashMap;
 
-/// A recurring operation.
+/// A recurring operation of a primitive.
 struct Recurring {
+    rsc: RscId,
     task: Task,
     interval: u32,
     /// The role in which the operation runs. [`Role::Unknown`] for all but [`Role::Promoted`].
     role: Role,
 }
 
-impl Recurring {
-    /// Returns the key of the operation's actions: its task and interval.
-    fn key(&self) -> Key {
-        Key::Operation(self.task.clone(), self.interval)
+/// Creates the recurring operations of a primitive, and cancels those of a role that it leaves.
+pub(super) fn create_recurring_actions(draft: &mut Draft, rsc: RscId) {
+    let resource = &draft.status[rsc];
+    if resource.flags.intersects(RscFlags::BLOCKED | RscFlags::MAINTENANCE) {
+        return;
+    }
+    let is_unique = resource.is(RscFlags::UNIQUE);
+    let may_run = resource.next_role != Role::Stopped || !resource.is(RscFlags::MANAGED);
+    let node = resource.assigned.filter(|node| may_run && !draft.status[*node].maintenance);
+    let start = node.map(|node| draft.ensure_operation(rsc, Task::Start, Some(node), true));
+    for operation in recurring_operations(&draft.status, rsc) {
+        if !draft.status.count_steps(rsc, 20 * draft.actions.of(rsc).len()) {
+            return;
+        }
+        match (operation.role, start.zip(node)) {
+            (Role::Stopped, _) if is_unique => {
+                draft.status.nodes.to_vec().into_iter().for_each(|node| operation.run_while_stopped(draft, node));
+            }
+            (Role::Stopped, _) | (_, None) => {}
+            (_, Some((start, node))) => operation.run_after_start(draft, start, node),
+        }
     }
 }
 
-impl Plan {
-    /// Creates the recurring operations of a primitive (`pcmk__create_recurring_actions()`).
-    pub(super) fn create_recurring_actions(&mut self, rsc: RscId) {
-        let resource = &self.status[rsc];
-        if resource.flags.intersects(RscFlags::BLOCKED | RscFlags::MAINTENANCE) {
-            return;
+/// Returns the configured operations that can recur. Two with the same name and interval are both left out.
+fn recurring_operations(status: &Status, rsc: RscId) -> Vec<Recurring> {
+    let operations = &status.resources.definition(rsc).operations;
+    let mut counts = HashMap::new();
+    for operation in operations {
+        *counts.entry((&operation.name, operation.interval)).or_insert(0) += 1;
+    }
+    let can_recur = |operation: &Operation| {
+        operation.interval > 0
+            && !operation.id.is_empty()
+            && counts[&(&operation.name, operation.interval)] == 1
+            && status.count_steps(rsc, operations.len())
+            && status.operations(rsc).find(&operation.name, operation.interval, false).is_some()
+    };
+    let recurring = operations.iter().filter(|operation| can_recur(operation)).map(|operation| Recurring {
+        rsc,
+        task: Task::of(&operation.name),
+        interval: operation.interval,
+        role: operation.attribute("role").and_then(Role::parse).unwrap_or_default(),
+    });
+    recurring
+        .filter(|operation| {
+            use Task::{Demote, MigrateFrom, MigrateTo, Promote, ReloadAgent, Start, Stop};
+            !matches!(operation.task, Stop | Start | Demote | Promote | ReloadAgent | MigrateTo | MigrateFrom)
+        })
+        .collect()
+}
+
+impl Recurring {
+    fn key(&self) -> Key {
+        Key::Operation(self.task.clone(), self.interval)
+    }
+
+    /// Creates the operation on a node. It is required unless it runs there already.
+    fn create(&self, draft: &mut Draft, node: NodeId, is_running: bool) -> ActionId {
+        let action = draft.ensure_action(self.rsc, self.key(), &self.task, Some(node), is_running);
+        if !draft.status[node].online || draft.status[node].unclean {
+            draft[action].block();
         }
-        let assigned = resource.assigned;
-        let may_run = resource.next_role != Role::Stopped || !resource.is(RscFlags::MANAGED);
-        let node = assigned.filter(|node| may_run && !self.status[*node].maintenance);
-        let start = node.map(|node| (self.ensure_operation(rsc, Task::Start, Some(node), true), node));
-        for operation in self.recurring_operations(rsc) {
-            if !self.status.count_steps(rsc, 20 * self.rsc(rsc).actions.len()) {
-                return;
-            }
-            if let Some((start, node)) = start {
-                self.create_recurring_for_active(rsc, start, node, &operation);
-            }
-            if operation.role == Role::Stopped && self.status[rsc].is(RscFlags::UNIQUE) {
-                self.create_recurring_for_inactive(rsc, assigned, &operation);
-            }
+        action
+    }
+
+    /// Cancels the operation on a node, before the task that leaves its role.
+    fn cancel_before(&self, draft: &mut Draft, node: NodeId, task: Option<Task>) {
+        let cancellation = cancel(draft, self.rsc, &self.task, self.interval, node);
+        if let Some(task) = task {
+            draft.order(cancellation, (self.rsc, task), OrderFlags::NEEDS_FIRST);
         }
     }
 
-    /// Returns the configured operations that can recur. Two with the same name and interval are both left out.
-    fn recurring_operations(&self, rsc: RscId) -> Vec<Recurring> {
-        let operations = &self.status.definition(rsc).operations;
-        let mut counts = HashMap::new();
-        for operation in operations {
-            *counts.entry((&operation.name, operation.interval)).or_insert(0) += 1;
-        }
-        let can_recur = |operation: &Operation| {
-            operation.interval > 0
-                && !operation.id.is_empty()
-                && counts[&(&operation.name, operation.interval)] == 1
-                && self.status.count_steps(rsc, operations.len())
-                && self.status.find_operation(rsc, &operation.name, operation.interval, false).is_some()
-        };
-        let recurring = operations.iter().filter(|operation| can_recur(operation)).map(|operation| Recurring {
-            task: Task::of(&operation.name),
-            interval: operation.interval,
-            role: operation.attribute("role").and_then(Role::parse).unwrap_or_default(),
-        });
-        recurring
-            .filter(|operation| {
-                use Task::{Demote, MigrateFrom, MigrateTo, Promote, ReloadAgent, Start, Stop};
-                !matches!(operation.task, Stop | Start | Demote | Promote | ReloadAgent | MigrateTo | MigrateFrom)
-            })
-            .collect()
-    }
-
-    /// Creates a recurring operation on the node where the resource will run, ordered after its start
-    /// (`recurring_op_for_active()`). If the operation is for another role, cancels it instead if it is running.
-    fn create_recurring_for_active(&mut self, rsc: RscId, start: ActionId, node: NodeId, operation: &Recurring) {
-        if operation.role == Role::Stopped {
-            return;
-        }
-        let running = self.find_actions_on(rsc, &operation.key(), node);
-        let is_running = self[start].is(ActionFlags::OPTIONAL)
-            && !running.is_empty()
-            && !running.into_iter().any(|action| self[action].is(ActionFlags::RESCHEDULE));
-        let (role, next_role) = (self.status[rsc].role, self.status[rsc].next_role);
-        let is_other_role = match operation.role {
-            Role::Unknown => next_role == Role::Promoted,
-            role => role != next_role,
-        };
-        if is_other_role {
+    /// Creates the operation where the resource will run, after it has got its role. Cancels it if it is for another role.
+    fn run_after_start(&self, draft: &mut Draft, start: ActionId, node: NodeId) {
+        let rsc = self.rsc;
+        let recorded = draft.actions.on_node(rsc, &self.key(), node);
+        let is_running = !draft[start].is_required()
+            && !recorded.is_empty()
+            && recorded.into_iter().all(|action| !draft[action].is(ActionFlags::RESCHEDULE));
+        let (role, next_role) = (draft.status[rsc].role, draft.status[rsc].next_role);
+        let is_for_next_role =
+            if self.role == Role::Unknown { next_role != Role::Promoted } else { self.role == next_role };
+        if !is_for_next_role {
+            let leaving = match (role, next_role) {
+                (Role::Promoted, _) => Some(Task::Demote),
+                (Role::Unpromoted | Role::Started, Role::Promoted) => Some(Task::Promote),
+                (Role::Unpromoted | Role::Started, Role::Stopped) => Some(Task::Stop),
+                _ => None,
+            };
             if is_running {
-                self.cancel_for_role_change(rsc, node, operation);
+                self.cancel_before(draft, node, leaving);
             }
             return;
         }
-        let monitor = self.ensure_action(rsc, operation.key(), &operation.task, Some(node), is_running);
-        let state = &self.status[node];
-        if !self[start].is(ActionFlags::RUNNABLE) || !state.online || state.unclean {
-            self[monitor].flags.remove(ActionFlags::RUNNABLE);
+        let monitor = self.create(draft, node, is_running);
+        if !draft[start].is_runnable() {
+            draft[monitor].block();
         }
         if next_role == Role::Promoted {
-            self[monitor].set_meta("op_target_rc", "8");
+            draft[monitor].expect_code(ocf::PROMOTED);
         }
-        if !self.status[rsc].is(RscFlags::MANAGED) {
+        if !draft.status[rsc].is(RscFlags::MANAGED) {
             return;
         }
-        let needed = OrderFlags::IMPLIES_THEN | OrderFlags::NEEDS_FIRST;
-        self.order_after(rsc, &Task::Start, monitor, needed);
-        self.order_after(rsc, &Task::ReloadAgent, monitor, needed);
-        let role_change = match (next_role, role) {
-            (Role::Promoted, _) => Some(Task::Promote),
-            (_, Role::Promoted) => Some(Task::Demote),
-            _ => None,
-        };
-        if let Some(task) = role_change {
-            self.order_after(rsc, &task, monitor, OrderFlags::OPTIONAL | OrderFlags::NEEDS_FIRST);
+        for task in [Task::Start, Task::ReloadAgent] {
+            draft.order((rsc, task), monitor, OrderFlags::IMPLIES_THEN | OrderFlags::NEEDS_FIRST);
+        }
+        if next_role == Role::Promoted || role == Role::Promoted {
+            let task = if next_role == Role::Promoted { Task::Promote } else { Task::Demote };
+            draft.order((rsc, task), monitor, OrderFlags::OPTIONAL | OrderFlags::NEEDS_FIRST);
         }
     }
 
-    /// Cancels an operation before the resource gets another role.
-    fn cancel_for_role_change(&mut self, rsc: RscId, node: NodeId, operation: &Recurring) {
-        let cancel = self.ensure_cancel_action(rsc, &operation.task, operation.interval, node);
-        let change = match (self.status[rsc].role, self.status[rsc].next_role) {
-            (Role::Unpromoted | Role::Started, Role::Promoted) => Task::Promote,
-            (Role::Unpromoted | Role::Started, Role::Stopped) => Task::Stop,
-            (Role::Promoted, _) => Task::Demote,
-            _ => return,
-        };
-        self.order_before(cancel, rsc, &change, OrderFlags::NEEDS_FIRST);
-    }
-
-    /// Creates an operation for the stopped role on all nodes where the resource will not run
-    /// (`recurring_op_for_inactive()`). Cancels it on the assigned node.
-    fn create_recurring_for_inactive(&mut self, rsc: RscId, assigned: Option<NodeId>, operation: &Recurring) {
-        let is_managed = self.status[rsc].is(RscFlags::MANAGED);
-        for node in self.status.nodes().collect::<Vec<_>>() {
-            let is_running = !self.find_actions_on(rsc, &operation.key(), node).is_empty();
-            if assigned == Some(node) {
-                if is_running {
-                    let cancel = self.ensure_cancel_action(rsc, &operation.task, operation.interval, node);
-                    if matches!(self.status[rsc].next_role, Role::Started | Role::Unpromoted) {
-                        self.order_before(cancel, rsc, &Task::Start, OrderFlags::NEEDS_FIRST);
-                    }
-                }
-                continue;
+    /// Creates an operation for the stopped role on a node, after probes and stops there. Cancels it on the assigned node.
+    fn run_while_stopped(&self, draft: &mut Draft, node: NodeId) {
+        let (rsc, resource) = (self.rsc, &draft.status[self.rsc]);
+        let is_managed = resource.is(RscFlags::MANAGED);
+        let is_running = !draft.actions.on_node(rsc, &self.key(), node).is_empty();
+        if resource.assigned == Some(node) {
+            let starts = matches!(resource.next_role, Role::Started | Role::Unpromoted);
+            if is_running {
+                self.cancel_before(draft, node, starts.then_some(Task::Start));
             }
-            let monitor = self.ensure_action(rsc, operation.key(), &operation.task, Some(node), is_running);
-            self[monitor].set_meta("op_target_rc", "7");
+            return;
+        }
+        let monitor = self.create(draft, node, is_running);
+        draft[monitor].expect_code(ocf::NOT_RUNNING);
+        if is_managed {
+            for probe in draft.actions.claim(rsc, &Key::once(Task::Monitor), Some(node)) {
+                draft.link(probe, monitor, OrderFlags::NEEDS_FIRST);
+            }
+        }
+        for stop in draft.actions.on_node(rsc, &Key::once(Task::Stop), node) {
+            if !draft[stop].is_runnable() {
+                draft[monitor].block();
+            }
             if is_managed {
-                for probe in self.find_actions(rsc, &Key::once(Task::Monitor), Some(node)) {
-                    self.link(probe, monitor, OrderFlags::NEEDS_FIRST);
-                }
-            }
-            for stop in self.find_actions_on(rsc, &Key::once(Task::Stop), node) {
-                if !self[stop].is(ActionFlags::OPTIONAL) && !is_managed {
-                    self[monitor].flags |= ActionFlags::OPTIONAL;
-                }
-                if !self[stop].is(ActionFlags::RUNNABLE) {
-                    self[monitor].flags.remove(ActionFlags::RUNNABLE);
-                }
-                if is_managed {
-                    self.order_actions(stop, monitor, OrderFlags::IMPLIES_THEN | OrderFlags::NEEDS_FIRST);
-                }
-            }
-            if !self.status[node].online || self.status[node].unclean {
-                self[monitor].flags.remove(ActionFlags::RUNNABLE);
+                draft.order(stop, monitor, OrderFlags::IMPLIES_THEN | OrderFlags::NEEDS_FIRST);
+            } else if draft[stop].is_required() {
+                draft[monitor].flags |= ActionFlags::OPTIONAL;
             }
         }
     }

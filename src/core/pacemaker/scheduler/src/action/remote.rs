@@ -1,8 +1,9 @@
 //! Orders actions on remote nodes and guests relative to their connections.
+//!
+//! An action needs a working connection. It therefore runs either before the connection stops, or after it has started.
 
-use super::{ActionFlags, ActionId};
-use crate::{OrderFlags, Plan};
-use core_status::{NodeId, Role, RscFlags, RscId, Task};
+use crate::{Action, ActionFlags, ActionId, Draft, OrderFlags};
+use core_status::{NodeId, Role, RscFlags, RscId, Status, Task};
 
 /// The state of a connection to a remote node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -17,158 +18,172 @@ enum Connection {
     Stopped,
 }
 
-impl Plan {
+impl Connection {
     /// Returns the state of a remote node's connection, from its current host, its failures and its next role.
-    fn connection_state(&self, node: NodeId, connection: RscId) -> Connection {
-        let resource = &self.status[connection];
-        let host = self.status.current_node(connection).map(|host| &self.status[host]);
-        if resource.next_role == Role::Stopped || resource.assigned.is_none() {
-            let has_failed = resource.is(RscFlags::FAILED);
-            let is_waiting = resource.next_role == Role::Stopped
-                && resource.reconnect_interval > 0
-                && self.status[node].was_fenced
-                && !self.status[node].requests_shutdown();
-            return match host {
-                Some(host) if host.unclean => Connection::Failed,
-                _ if !has_failed => Connection::Stopped,
-                _ if is_waiting => Connection::Unknown,
-                _ => Connection::Failed,
-            };
-        }
-        match host {
-            None => Connection::Unknown,
-            Some(host) if host.unclean || !host.online => Connection::Resting,
-            Some(_) if resource.running_on.len() > 1 && resource.partial_migration.is_some() => Connection::Resting,
-            Some(_) => Connection::Alive,
+    fn of(status: &Status, node: NodeId, connection: RscId) -> Connection {
+        let resource = &status[connection];
+        let will_run = resource.next_role != Role::Stopped && resource.assigned.is_some();
+        let is_half_moved = resource.running_on.len() > 1 && resource.partial_migration.is_some();
+        let will_be_retried = resource.next_role == Role::Stopped
+            && resource.reconnect_interval > 0
+            && status[node].was_fenced
+            && !status[node].requests_shutdown();
+        match (will_run, status.current_node(connection).map(|host| &status[host])) {
+            (true, None) => Connection::Unknown,
+            (true, Some(host)) if host.unclean || !host.online || is_half_moved => Connection::Resting,
+            (true, Some(_)) => Connection::Alive,
+            (false, Some(host)) if host.unclean => Connection::Failed,
+            (false, _) if !resource.is(RscFlags::FAILED) => Connection::Stopped,
+            (false, _) if will_be_retried => Connection::Unknown,
+            (false, _) => Connection::Failed,
         }
     }
+}
 
-    /// Returns whether the connection to a remote node is lost and cannot be established again.
-    pub(super) fn has_lost_connection(&self, node: NodeId) -> bool {
-        let connection = self.status[node].connection.filter(|_| self.status.is_remote(node));
-        connection.is_some_and(|connection| self.connection_state(node, connection) == Connection::Failed)
-    }
+/// What an action does to its resource.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Purpose {
+    Activate,
+    Demote,
+    /// A stop, or a step of a migration.
+    Leave,
+    Recur,
+    Probe,
+    Other,
+}
 
-    /// Orders all actions on remote and guest nodes relative to the starts and stops of their connections
-    /// (`pcmk__order_remote_connection_actions()`).
-    pub(crate) fn order_remote_actions(&mut self) {
-        if !self.status.has_remote_nodes() {
-            return;
-        }
-        for id in self.newest_first() {
-            let action = &self[id];
-            let Some(rsc) = action.rsc else { continue };
-            if self.status[rsc].is_connection && action.task == Task::ClearFailCount {
-                self.order_before(id, rsc, &Task::Start, OrderFlags::OPTIONAL);
-                continue;
-            }
-            let Some(node) = action.node.filter(|node| self.status.is_guest_or_remote(*node)) else { continue };
-            let Some(connection) = self.status[node].connection else { continue };
-            if action.is(ActionFlags::PSEUDO) {
-                continue;
-            }
-            if action.task == Task::Start {
-                // the resource must be known to have stopped elsewhere
-                for other in self.rsc(rsc).actions.clone().into_iter().rev() {
-                    if self[other].task == Task::Stop && self[other].node != Some(node) {
-                        self.order_after(connection, &Task::Start, other, OrderFlags::OPTIONAL);
-                    }
-                }
-            }
-            match self.status[connection].container {
-                Some(container) => self.order_on_guest(id, node, connection, container),
-                None => self.order_on_remote(id, node, connection),
-            }
-        }
-    }
-
-    /// Orders an action after the start of `connection`, without which it cannot run. `kinds` are additional flags.
-    fn order_after_connection(&mut self, connection: RscId, action: ActionId, kinds: OrderFlags) {
-        self.order_after(connection, &Task::Start, action, OrderFlags::PRESERVE | OrderFlags::NEEDS_FIRST | kinds);
-    }
-
-    /// Orders an action before the stop of `connection`. `kinds` are additional flags.
-    fn order_before_disconnection(&mut self, action: ActionId, connection: RscId, kinds: OrderFlags) {
-        self.order_before(action, connection, &Task::Stop, OrderFlags::PRESERVE | kinds);
-    }
-
-    /// Orders an action on a remote node after the start or before the stop of its connection
-    /// (`apply_remote_ordering()`). Fences the node if a stop, migration or probe needs a connection that cannot be
-    /// recovered.
-    fn order_on_remote(&mut self, id: ActionId, node: NodeId, connection: RscId) {
-        let state = self.connection_state(node, connection);
-        let will_stop = self.status[connection].next_role == Role::Stopped;
-        let host = self.status.current_node(connection);
-        match self[id].task {
-            Task::Start | Task::Promote => {
-                let kinds = if state == Connection::Failed { OrderFlags::IMPLIES_THEN } else { OrderFlags::empty() };
-                self.order_after_connection(connection, id, kinds);
-            }
-            Task::Stop | Task::MigrateTo | Task::MigrateFrom => match state {
-                Connection::Failed => {
-                    self.fence_node(node, "resources are active but connection is unrecoverable");
-                }
-                Connection::Alive => self.order_before_disconnection(id, connection, OrderFlags::IMPLIES_FIRST),
-                _ if will_stop => self.order_before_disconnection(id, connection, OrderFlags::IMPLIES_FIRST),
-                _ => self.order_after_connection(connection, id, OrderFlags::empty()),
-            },
-            Task::Demote => {
-                if matches!(state, Connection::Resting | Connection::Unknown) {
-                    self.order_after_connection(connection, id, OrderFlags::empty());
-                }
-            }
-            _ if self[id].key.interval() > 0 => self.order_after_connection(connection, id, OrderFlags::IMPLIES_THEN),
-            ref task => {
-                if *task == Task::Monitor && state == Connection::Failed {
-                    self.fence_node(node, "resources are in unknown state and connection is unrecoverable");
-                }
-                if host.is_some() && state == Connection::Stopped {
-                    self.order_before_disconnection(id, connection, OrderFlags::NEEDS_FIRST);
-                } else {
-                    self.order_after_connection(connection, id, OrderFlags::empty());
-                }
-            }
-        }
-    }
-
-    /// Orders an action on a guest node relative to its connection and container (`apply_container_ordering()`). Fences
-    /// the guest if the container failed.
-    fn order_on_guest(&mut self, id: ActionId, node: NodeId, connection: RscId, container: RscId) {
-        let has_failed = self.status[container].is(RscFlags::FAILED);
-        if has_failed {
-            self.fence_node(node, "container failed");
-        }
-        let action = &self[id];
+impl Purpose {
+    fn of(action: &Action) -> Purpose {
         match action.task {
-            Task::Start | Task::Promote => {
-                self.order_after_connection(container, id, OrderFlags::IMPLIES_THEN);
-                self.order_after_connection(connection, id, OrderFlags::empty());
-            }
-            Task::Stop | Task::Demote | Task::MigrateTo | Task::MigrateFrom => {
-                if !has_failed {
-                    self.order_before_disconnection(id, connection, OrderFlags::empty());
-                }
-            }
-            Task::Cancel | Task::Other(_) if action.key.interval() > 0 => {}
-            _ if action.key.interval() > 0 => self.order_after_connection(connection, id, OrderFlags::IMPLIES_THEN),
-            _ => self.order_after_connection(connection, id, OrderFlags::empty()),
+            Task::Start | Task::Promote => Purpose::Activate,
+            Task::Demote => Purpose::Demote,
+            Task::Stop | Task::MigrateTo | Task::MigrateFrom => Purpose::Leave,
+            _ if action.key.interval() > 0 => Purpose::Recur,
+            Task::Monitor => Purpose::Probe,
+            _ => Purpose::Other,
         }
     }
+}
 
-    /// Returns the cluster node that holds or will hold the connection over which an action runs
-    /// (`pcmk__connection_host_for_action()`).
-    pub(crate) fn connection_host(&self, action: ActionId) -> Option<NodeId> {
-        let action = &self[action];
-        let node = action.node.filter(|node| self.status.is_guest_or_remote(*node) && action.task != Task::Fence)?;
-        let connection = self.status[node].connection?;
-        let resource = &self.status[connection];
-        let (old, new) = (self.status.current_node(connection), resource.assigned);
-        let is_half_moved = resource.container.is_none() && resource.partial_migration.is_some();
-        let task = match action.task {
-            Task::Notify => action.meta("notify_operation").map(Task::of)?,
-            ref task => task.clone(),
-        };
-        let is_early = matches!(task, Task::Cancel | Task::Stop | Task::Demote | Task::MigrateFrom | Task::MigrateTo);
-        if (is_early && !is_half_moved) || new.is_none() { old.or(new) } else { new }
+/// When an action runs, with what else links it to the connection.
+#[derive(Clone, Copy, Debug)]
+enum Timing {
+    AfterStart(OrderFlags),
+    BeforeStop(OrderFlags),
+    Any,
+}
+
+impl Timing {
+    const AFTER: Timing = Timing::AfterStart(OrderFlags::empty());
+    /// The action is repeated whenever the connection starts.
+    const AFTER_EACH: Timing = Timing::AfterStart(OrderFlags::IMPLIES_THEN);
+
+    fn apply(self, draft: &mut Draft, action: ActionId, connection: RscId) {
+        match self {
+            Timing::AfterStart(kinds) => {
+                draft.order((connection, Task::Start), action, OrderFlags::PRESERVE | OrderFlags::NEEDS_FIRST | kinds);
+            }
+            Timing::BeforeStop(kinds) => draft.order(action, (connection, Task::Stop), OrderFlags::PRESERVE | kinds),
+            Timing::Any => {}
+        }
     }
+}
+
+/// Returns whether the connection to a remote node is lost and cannot be established again.
+pub(super) fn has_lost_connection(status: &Status, node: NodeId) -> bool {
+    let connection = status[node].connection.filter(|_| status.is_remote(node));
+    connection.is_some_and(|connection| Connection::of(status, node, connection) == Connection::Failed)
+}
+
+/// Orders all actions on remote nodes and guests relative to the starts and stops of their connections.
+pub(super) fn order_around_connections(draft: &mut Draft) {
+    if !draft.status.nodes.has_remote() {
+        return;
+    }
+    for id in draft.actions.newest_first() {
+        let action = &draft[id];
+        let Some(rsc) = action.rsc else { continue };
+        if draft.status[rsc].is_connection && action.task == Task::ClearFailCount {
+            draft.order(id, (rsc, Task::Start), OrderFlags::OPTIONAL);
+            continue;
+        }
+        let node = action.node.filter(|node| draft.status.is_guest_or_remote(*node) && !action.is(ActionFlags::PSEUDO));
+        let Some((node, connection)) = node.and_then(|node| Some((node, draft.status[node].connection?))) else {
+            continue;
+        };
+        if action.task == Task::Start {
+            // the resource keeps running elsewhere until its new node is reachable
+            for other in draft.actions.newest_first_of(rsc) {
+                if draft[other].task == Task::Stop && draft[other].node != Some(node) {
+                    draft.order((connection, Task::Start), other, OrderFlags::OPTIONAL);
+                }
+            }
+        }
+        match draft.status[connection].container {
+            Some(container) => order_on_guest(draft, id, node, connection, container),
+            None => order_on_remote(draft, id, node, connection),
+        }
+    }
+}
+
+/// Orders an action on a remote node. Fences the node if a stop, migration or probe needs a connection that is lost for good.
+fn order_on_remote(draft: &mut Draft, action: ActionId, node: NodeId, connection: RscId) {
+    let (purpose, state) = (Purpose::of(&draft[action]), Connection::of(&draft.status, node, connection));
+    let will_stop = draft.status[connection].next_role == Role::Stopped;
+    let is_active = !draft.status[connection].running_on.is_empty();
+    let timing = match (purpose, state) {
+        (Purpose::Activate, Connection::Failed) | (Purpose::Recur, _) => Timing::AFTER_EACH,
+        (Purpose::Leave, Connection::Failed) => Timing::Any,
+        (Purpose::Leave, _) if state == Connection::Alive || will_stop => Timing::BeforeStop(OrderFlags::INVERSE),
+        (Purpose::Demote, Connection::Alive | Connection::Failed | Connection::Stopped) => Timing::Any,
+        (Purpose::Probe | Purpose::Other, Connection::Stopped) if is_active => {
+            Timing::BeforeStop(OrderFlags::NEEDS_FIRST)
+        }
+        _ => Timing::AFTER,
+    };
+    match (purpose, state) {
+        (Purpose::Leave, Connection::Failed) => {
+            draft.fence_node(node, "resources are active but connection is unrecoverable");
+        }
+        (Purpose::Probe, Connection::Failed) => {
+            draft.fence_node(node, "resources are in unknown state and connection is unrecoverable");
+        }
+        _ => {}
+    }
+    timing.apply(draft, action, connection);
+}
+
+/// Orders an action on a guest. Fences the guest if its container failed.
+fn order_on_guest(draft: &mut Draft, action: ActionId, node: NodeId, connection: RscId, container: RscId) {
+    let has_failed = draft.status[container].is(RscFlags::FAILED);
+    if has_failed {
+        draft.fence_node(node, "container failed");
+    }
+    let purpose = Purpose::of(&draft[action]);
+    if purpose == Purpose::Activate {
+        Timing::AFTER_EACH.apply(draft, action, container);
+    }
+    let timing = match purpose {
+        Purpose::Leave | Purpose::Demote if has_failed => Timing::Any,
+        Purpose::Leave | Purpose::Demote => Timing::BeforeStop(OrderFlags::empty()),
+        Purpose::Recur if matches!(draft[action].task, Task::Cancel | Task::Other(_)) => Timing::Any,
+        Purpose::Recur => Timing::AFTER_EACH,
+        Purpose::Activate | Purpose::Probe | Purpose::Other => Timing::AFTER,
+    };
+    timing.apply(draft, action, connection);
+}
+
+/// Returns the cluster node that holds or will hold the connection over which an action runs.
+pub(crate) fn connection_host(status: &Status, action: &Action) -> Option<NodeId> {
+    let node = action.node.filter(|node| status.is_guest_or_remote(*node) && action.task != Task::Fence)?;
+    let connection = status[node].connection?;
+    let resource = &status[connection];
+    let (old, new) = (status.current_node(connection), resource.assigned);
+    let is_half_moved = resource.container.is_none() && resource.partial_migration.is_some();
+    let task = match action.task {
+        Task::Notify => action.meta("notify_operation").map(Task::of)?,
+        ref task => task.clone(),
+    };
+    let is_early = matches!(task, Task::Cancel | Task::Stop | Task::Demote | Task::MigrateFrom | Task::MigrateTo);
+    if (is_early && !is_half_moved) || new.is_none() { old.or(new) } else { new }
 }

@@ -1,253 +1,311 @@
-//! Chooses a node for each resource: places it.
+//! Chooses a node for each resource.
 //!
-//! A resource is placed after those that it follows. Users decide how long such chains are, so that the work that is left is on a
-//! list of [`Step`]s and not on the call stack.
+//! A resource is assigned after those that it follows. Users decide how long such chains are, so that the work that is left is on
+//! a list of [`Step`]s and not on the call stack.
 
-mod apply;
+mod assignments;
 mod capacity;
-mod detail;
+mod follow;
 mod instance;
 mod net;
-mod node;
 mod preference;
 mod primitive;
 mod promotable;
 mod sort;
 
-pub use detail::PlacementDetail;
+pub(crate) use assignments::Assignments;
 
-use crate::{Plan, constraint::ColocationId, explain::Cause};
-use core_status::{Kind, NodeId, Role, RscFlags, RscId, Scores, sort::sort_list};
+use crate::{Cause, Colocation, ColocationId, Colocations, Trace, constraint::Tickets};
+use core_placement::Locations;
+use core_status::{Kind, NodeId, PlacementStrategy, Replica, RscFlags, RscId, Scores, Status};
 use core_values::INFINITY;
+use follow::decides_node;
 use instance::Distribution;
-use preference::MergeOptions;
+use preference::{MergeOptions, Preferences};
+use promotable::Promotions;
 
-/// A part of the assignment that is left to do. The last one on the list is done next.
+/// What the choice of nodes reads and changes.
+pub(crate) struct Placing<'a> {
+    pub(crate) status: &'a mut Status,
+    pub(crate) colocations: &'a mut Colocations,
+    pub(crate) assignments: &'a mut Assignments,
+    pub(crate) trace: &'a mut Trace,
+}
+
+impl Placing<'_> {
+    /// Attributes to `cause` how the scores of a resource and of everything inside it changed.
+    fn record(&mut self, rsc: RscId, cause: &Cause) {
+        self.trace.record(self.status, rsc, cause);
+    }
+
+    fn ban_everywhere(&mut self, rsc: RscId, cause: &Cause) {
+        self.status.add_location(rsc, None, -INFINITY);
+        self.record(rsc, cause);
+    }
+
+    fn preferences(&self) -> Preferences<'_> {
+        Preferences::new(self.status, self.colocations)
+    }
+
+    /// Adds the scores of a resource's dependents, and of theirs, to its own.
+    fn add_dependents_scores(&mut self, rsc: RscId, select: MergeOptions) {
+        for id in self.colocations.influencing(self.status, rsc) {
+            let scores = self.preferences().add(&self.status[rsc].allowed, self.colocations[id].dependent, id, select);
+            self.status[rsc].allowed = scores;
+            self.record(rsc, &Cause::Preferences(id));
+        }
+    }
+}
+
+/// Returns the instance of a clone or the container of a bundle with this index.
+pub(crate) fn nth_instance(status: &Status, outer: RscId, index: usize) -> Option<RscId> {
+    match status[outer].bundle() {
+        Some(bundle) => bundle.replicas.get(index).map(|replica| replica.container),
+        None => status[outer].children.get(index).copied(),
+    }
+}
+
+/// Returns the instances of a clone, or the containers of a bundle.
+pub(crate) fn instances(status: &Status, outer: RscId) -> Vec<RscId> {
+    (0..).map_while(|index| nth_instance(status, outer, index)).collect()
+}
+
+/// Sorts a clone's instances by number.
+pub(crate) fn sort_by_number(status: &mut Status, clone: RscId) {
+    let mut instances = std::mem::take(&mut status[clone].children);
+    instances.sort_by_key(|instance| status[*instance].instance);
+    status[clone].children = instances;
+}
+
+/// Returns whether a resource with these scores can run anywhere.
+fn has_usable_node(status: &Status, scores: &Scores) -> bool {
+    scores.iter().any(|(node, entry)| entry.score >= 0 && status[node].is_usable())
+}
+
+/// Chooses a node for each resource. Connections to remote nodes come first, because other resources may run on those nodes.
+/// Connections stay stopped if all of them have the names of cluster nodes.
+pub(crate) fn assign_all(mut placing: Placing<'_>, locations: &Locations, tickets: &Tickets) {
+    if placing.status.options.placement != PlacementStrategy::Default {
+        sort::sort_resources(&mut placing);
+    }
+    capacity::show_free(&mut placing, "Original");
+    let status = &*placing.status;
+    let (mut connections, others): (Vec<RscId>, Vec<RscId>) =
+        status.resources.outermost().iter().partition(|rsc| status[**rsc].is_connection);
+    connections.retain(|_| status.nodes.has_remote());
+    let in_progress = vec![false; status.resources.ids().len()];
+    let mut placer =
+        Placer { placing, promotions: Promotions::new(locations, tickets), steps: Vec::new(), in_progress };
+    for connection in connections {
+        let target = placer.placing.status[connection].partial_migration.map(|(_, target)| target);
+        placer.run(connection, target);
+    }
+    others.into_iter().for_each(|rsc| placer.run(rsc, None));
+    capacity::show_free(&mut placer.placing, "Remaining");
+}
+
+/// A part of the assignment that is left to do. A node in a step is preferred if no other one is better.
 enum Step {
-    /// Place a resource. A preferred node counts if no other one is better.
+    /// Assign a resource.
     Place(RscId, Option<NodeId>),
-    /// Place a primitive whose parent is placed or in progress.
+    /// Assign a primitive whose parent is assigned or in progress.
     Primitive(RscId, Option<NodeId>),
-    /// Place the primary of a colocation, then apply it to the dependent.
+    /// Assign the primary of a colocation, then apply it to the dependent.
     Follow(RscId, ColocationId),
-    /// Apply a colocation whose primary is placed. The scores are restored if the colocation leaves no usable node.
+    /// Apply a colocation whose primary is assigned. The scores are restored if the colocation leaves no usable node.
     Apply(RscId, ColocationId, Option<Scores>),
     /// Choose a node for a primitive whose scores are complete.
     Choose(RscId, Option<NodeId>),
-    EndGroup(RscId),
-    /// Place the instances of a clone whose primaries are placed.
+    /// Assign the instances of a clone whose primaries are assigned.
     Instances(RscId),
     /// Continue with the instances of a clone or the containers of a bundle.
     Distribute(Box<Distribution>),
-    EndClone(RscId),
-    /// Place the connection to a replica whose container is placed.
-    Connection(RscId, usize, Option<NodeId>),
-    /// Place the content of a replica.
-    Content(RscId, usize),
-    /// The content is placed.
+    /// Assign the connection to a replica whose container is assigned.
+    Connection(Replica, Option<NodeId>),
+    /// Assign the content of a replica.
+    Content(Replica),
+    /// One instance of this clone in a bundle is assigned.
     EndContent(RscId),
-    /// Place the clone of all contents.
+    /// Assign the clone of a bundle's contents.
     Contents(RscId, Option<NodeId>),
-    EndBundle(RscId),
+    /// All parts of a collective are assigned.
+    End(RscId),
 }
 
-impl Plan {
-    /// Chooses a node for a resource, and before for those that it depends on (`assign()`).
-    pub(crate) fn assign(&mut self, rsc: RscId, prefer: Option<NodeId>) {
-        let mut steps = vec![Step::Place(rsc, prefer)];
-        while let Some(step) = steps.pop() {
-            if !self.status.count_steps(rsc, 100 + 10 * self.assigned_counts.len()) {
+/// Decides in which order resources are assigned.
+struct Placer<'a> {
+    placing: Placing<'a>,
+    promotions: Promotions<'a>,
+    /// The last one is done next.
+    steps: Vec<Step>,
+    /// Resources that are being assigned. A cycle of colocations ends at them.
+    in_progress: Vec<bool>,
+}
+
+impl Placer<'_> {
+    /// Chooses a node for a resource, and before for those that it depends on.
+    fn run(&mut self, rsc: RscId, prefer: Option<NodeId>) {
+        self.steps = vec![Step::Place(rsc, prefer)];
+        while let Some(step) = self.steps.pop() {
+            if !self.placing.status.count_steps(rsc, 100 + 10 * self.placing.status.nodes.count()) {
                 return;
             }
-            match step {
-                Step::Place(rsc, prefer) => self.place(rsc, prefer, &mut steps),
-                Step::Primitive(rsc, prefer) => self.place_primitive(rsc, prefer, &mut steps),
-                Step::Follow(rsc, colocation) => {
-                    let archive = self.backup_scores_for(rsc, colocation);
-                    steps.push(Step::Apply(rsc, colocation, archive));
-                    steps.push(Step::Place(self.colocation(colocation).primary, None));
-                }
-                Step::Apply(rsc, colocation, archive) => {
-                    self.apply_colocation_or_restore(rsc, colocation, archive);
-                    self.record_cause(rsc, Cause::Colocation(colocation));
-                }
-                Step::Choose(rsc, prefer) => self.choose_node(rsc, prefer),
-                Step::EndGroup(group) => {
-                    let first = self.status[group].children[0];
-                    self.status[group].next_role = self.status[first].next_role;
-                    self.status[group].flags.remove(RscFlags::ASSIGNING | RscFlags::PROVISIONAL);
-                }
-                Step::Instances(clone) => self.place_instances(clone, &mut steps),
-                Step::Distribute(distribution) => self.distribute(distribution, &mut steps),
-                Step::EndClone(clone) => {
-                    if self.status[clone].is(RscFlags::PROMOTABLE) {
-                        self.set_instance_roles(clone);
-                        self.record_cause(clone, Cause::Promotion);
-                    }
-                    self.status[clone].flags.remove(RscFlags::ASSIGNING | RscFlags::PROVISIONAL);
-                }
-                Step::Connection(bundle, index, prefer) => self.place_connection(bundle, index, prefer, &mut steps),
-                Step::Content(bundle, index) => self.place_bundled_instance(bundle, index, &mut steps),
-                Step::EndContent(clone) => self.status[clone].flags.remove(RscFlags::ASSIGNING),
-                Step::Contents(bundle, prefer) => self.place_bundled_clone(bundle, prefer, &mut steps),
-                Step::EndBundle(bundle) => {
-                    self.status[bundle].flags.remove(RscFlags::ASSIGNING | RscFlags::PROVISIONAL);
-                }
-            }
+            self.take(step);
         }
     }
 
-    /// Pushes the steps that assign a resource: a primitive after its parent, a clone after its primaries. Skips groups
-    /// and clones that are assigned or being assigned.
-    fn place(&mut self, rsc: RscId, prefer: Option<NodeId>, steps: &mut Vec<Step>) {
-        let is_open = self.status[rsc].is(RscFlags::PROVISIONAL) && !self.status[rsc].is(RscFlags::ASSIGNING);
-        match self.status[rsc].kind {
-            Kind::Primitive => {
-                steps.push(Step::Primitive(rsc, prefer));
-                let parent = self.status[rsc].parent.filter(|parent| !self.status[*parent].is(RscFlags::ASSIGNING));
-                steps.extend(parent.map(|parent| Step::Place(parent, prefer)));
+    fn take(&mut self, step: Step) {
+        match step {
+            Step::Place(rsc, prefer) => self.place(rsc, prefer),
+            Step::Primitive(rsc, prefer) if self.begin(rsc) => {
+                self.steps.push(Step::Choose(rsc, prefer));
+                self.steps
+                    .extend(self.placing.colocations.of_dependent(rsc).iter().rev().map(|id| Step::Follow(rsc, *id)));
             }
-            Kind::Group(_) if is_open => self.place_group(rsc, prefer, steps),
-            Kind::Clone(_) if is_open => {
-                if self.status[rsc].is(RscFlags::PROMOTABLE) {
-                    self.add_promotion_scores(rsc);
-                    self.record_cause(rsc, Cause::Promotion);
+            Step::Primitive(..) => {}
+            Step::Follow(rsc, id) => {
+                let colocation = &self.placing.colocations[id];
+                let backup =
+                    follow::may_be_undone(colocation).then(|| self.placing.status[rsc].allowed.copy_without_counts());
+                self.steps.extend([Step::Apply(rsc, id, backup), Step::Place(colocation.primary, None)]);
+            }
+            Step::Apply(rsc, id, backup) => {
+                follow::follow(&mut self.placing, rsc, id);
+                let status = &mut *self.placing.status;
+                if let Some(backup) = backup.filter(|_| !has_usable_node(status, &status[rsc].allowed)) {
+                    status[rsc].allowed = backup;
                 }
-                self.status[rsc].flags |= RscFlags::ASSIGNING;
-                steps.push(Step::Instances(rsc));
-                let primaries = self.rsc(rsc).this_with.iter().rev().map(|id| self.colocation(*id).primary);
-                steps.extend(primaries.map(|primary| Step::Place(primary, prefer)));
+                self.placing.record(rsc, &Cause::Colocation(id));
             }
-            Kind::Group(_) | Kind::Clone(_) => {}
-            // the reference places bundles again each time that it is asked to
-            Kind::Bundle(_) => self.place_bundle(rsc, prefer, steps),
-        }
-    }
-
-    /// Places the members of a group (`pcmk__group_assign()`).
-    fn place_group(&mut self, group: RscId, prefer: Option<NodeId>, steps: &mut Vec<Step>) {
-        let members = self.status[group].children.clone();
-        let Some(first) = members.first() else {
-            self.status[group].flags.remove(RscFlags::PROVISIONAL);
-            return;
-        };
-        self.status[group].flags |= RscFlags::ASSIGNING;
-        self.status[group].role = self.status[*first].role;
-        self.pass_colocations_to_members(group, &members);
-        self.record_scores("pcmk__group_assign", group);
-        steps.push(Step::EndGroup(group));
-        steps.extend(members.into_iter().rev().map(|member| Step::Place(member, prefer)));
-    }
-
-    /// Moves a group's colocations to its members (`expand_group_colocations()`). The first member gets those in which
-    /// the group is the dependent, the last member the others. Members after an unmanaged one also get the mandatory
-    /// ones of the first kind.
-    fn pass_colocations_to_members(&mut self, group: RscId, members: &[RscId]) {
-        let this_with = std::mem::take(&mut self.rsc_mut(group).this_with);
-        let with_this = std::mem::take(&mut self.rsc_mut(group).with_this);
-        let mut has_unmanaged = false;
-        for (index, member) in members.iter().enumerate() {
-            for colocation in &this_with {
-                // the others do not follow an unmanaged member
-                if index == 0 || (has_unmanaged && self.colocation(*colocation).is_mandatory()) {
-                    self.add_this_with(*member, *colocation);
+            Step::Choose(rsc, prefer) => {
+                primitive::choose_node(&mut self.placing, rsc, prefer);
+                self.in_progress[rsc.index()] = false;
+            }
+            Step::Instances(clone) => {
+                self.placing
+                    .add_dependents_scores(clone, MergeOptions { this_with: false, active: true, nonnegative: true });
+                self.placing.trace.show_scores(self.placing.status, "pcmk__clone_allocate", clone);
+                self.steps.extend([
+                    Step::End(clone),
+                    Step::Distribute(Box::new(Distribution::new(&mut self.placing, clone))),
+                ]);
+            }
+            Step::Distribute(mut distribution) => {
+                if let Some((instance, prefer)) = distribution.next(&mut self.placing, &self.in_progress) {
+                    self.steps.extend([Step::Distribute(distribution), Step::Place(instance, prefer)]);
                 }
             }
-            has_unmanaged |= !self.status[*member].is(RscFlags::MANAGED);
+            Step::Connection(replica, prefer) => self.place_connection(&replica, prefer),
+            Step::Content(replica) => self.place_content(&replica),
+            Step::EndContent(clone) => self.in_progress[clone.index()] = false,
+            Step::Contents(bundle, prefer) => self.place_contents(bundle, prefer),
+            Step::End(collective) => self.end(collective),
         }
-        if let Some(last) = members.last() {
-            for colocation in with_this {
-                self.add_with_this(*last, colocation);
+    }
+
+    /// Marks an open resource as in progress. Returns false if it is decided or in progress already.
+    fn begin(&mut self, rsc: RscId) -> bool {
+        self.placing.assignments.is_open(rsc) && !std::mem::replace(&mut self.in_progress[rsc.index()], true)
+    }
+
+    fn end(&mut self, collective: RscId) {
+        let status = &mut *self.placing.status;
+        match (&status[collective].kind, status[collective].children.first()) {
+            (Kind::Group(_), Some(first)) => status[collective].next_role = status[*first].next_role,
+            (Kind::Clone(_), _) if status[collective].is(RscFlags::PROMOTABLE) => {
+                self.promotions.choose_roles(&mut self.placing, collective);
             }
+            _ => {}
         }
+        self.in_progress[collective.index()] = false;
+        self.placing.assignments.close(collective);
     }
 
-    /// Adds the scores of a clone's dependents to its own, sorts its instances, and pushes the steps that assign them
-    /// (`pcmk__clone_allocate()`).
-    fn place_instances(&mut self, clone: RscId, steps: &mut Vec<Step>) {
-        for colocation in self.rsc(clone).with_this.clone() {
-            if self.has_influence(self.colocation(colocation), None) {
-                let select = MergeOptions { this_with: false, active: true, nonnegative: true };
-                self.add_dependent_scores(clone, colocation, select);
+    /// Adds the steps that assign a resource: a primitive after its parent, a clone after its primaries.
+    fn place(&mut self, rsc: RscId, prefer: Option<NodeId>) {
+        let resource = &self.placing.status[rsc];
+        if resource.is_primitive() {
+            let parent = resource.parent.filter(|parent| !self.in_progress[parent.index()]);
+            self.steps.push(Step::Primitive(rsc, prefer));
+            self.steps.extend(parent.map(|parent| Step::Place(parent, prefer)));
+        } else if resource.bundle().is_some() {
+            // a bundle is assigned again each time that something follows it, as in the reference
+            self.place_bundle(rsc, prefer);
+        } else if !self.begin(rsc) {
+            // it is decided or in progress
+        } else if self.placing.status[rsc].is_group() {
+            self.place_group(rsc, prefer);
+        } else {
+            if self.placing.status[rsc].is(RscFlags::PROMOTABLE) {
+                self.promotions.add_scores(&mut self.placing, rsc);
             }
+            let colocations = &*self.placing.colocations;
+            self.steps.push(Step::Instances(rsc));
+            self.steps.extend(
+                colocations.of_dependent(rsc).iter().rev().map(|id| Step::Place(colocations[*id].primary, prefer)),
+            );
         }
-        self.record_scores("pcmk__clone_allocate", clone);
-        self.sort_instances(clone);
-        let Kind::Clone(kind) = &self.status[clone].kind else { return };
-        let (max, node_max) = (kind.max, kind.node_max);
-        let instances = self.status[clone].children.clone();
-        steps.push(Step::EndClone(clone));
-        steps.push(Step::Distribute(Box::new(self.new_distribution(clone, instances, max, node_max))));
     }
 
-    /// Places a bundle's containers and what belongs to them (`pcmk__bundle_allocate()`).
-    fn place_bundle(&mut self, rsc: RscId, prefer: Option<NodeId>, steps: &mut Vec<Step>) {
-        self.status[rsc].flags |= RscFlags::ASSIGNING;
-        self.record_scores("pcmk__bundle_allocate", rsc);
-        let Kind::Bundle(bundle) = &self.status[rsc].kind else { return };
-        let mut containers: Vec<RscId> = bundle.replicas.iter().map(|replica| replica.container).collect();
-        let count = u32::try_from(containers.len()).unwrap_or(u32::MAX);
-        let per_host = bundle.per_host;
-        steps.push(Step::EndBundle(rsc));
-        steps.push(Step::Contents(rsc, prefer));
-        for (index, replica) in bundle.replicas.iter().enumerate().rev() {
-            steps.push(Step::Content(rsc, index));
-            steps.push(Step::Connection(rsc, index, prefer));
-            steps.extend(replica.ip.map(|ip| Step::Place(ip, prefer)));
-        }
-        let mut order = self.instance_order();
-        sort_list(&mut containers, |one, other| order.compare(self, *one, *other));
-        steps.push(Step::Distribute(Box::new(self.new_distribution(rsc, containers, count, per_host))));
+    fn place_group(&mut self, group: RscId, prefer: Option<NodeId>) {
+        let Placing { status, colocations, trace, .. } = &mut self.placing;
+        self.steps.push(Step::End(group));
+        let Some(first) = status[group].children.first() else { return };
+        status[group].role = status[*first].role;
+        colocations.move_to_members(status, group);
+        trace.show_scores(status, "pcmk__group_assign", group);
+        self.steps.extend(status[group].children.iter().rev().map(|member| Step::Place(*member, prefer)));
     }
 
-    /// Pushes the step that assigns the connection of a bundle's replica. If the container runs on a remote or guest
-    /// node, colocates the connection with that node's own.
-    fn place_connection(&mut self, bundle: RscId, index: usize, prefer: Option<NodeId>, steps: &mut Vec<Step>) {
-        let Some(replica) = self.status[bundle].bundle().map(|bundle| &bundle.replicas[index]) else { return };
+    /// Adds the steps for a bundle: first all containers, then what belongs to each, then the clone of its contents.
+    fn place_bundle(&mut self, rsc: RscId, prefer: Option<NodeId>) {
+        self.in_progress[rsc.index()] = true;
+        self.placing.trace.show_scores(self.placing.status, "pcmk__bundle_allocate", rsc);
+        self.steps.extend([Step::End(rsc), Step::Contents(rsc, prefer)]);
+        for replica in self.placing.status[rsc].bundle().into_iter().flat_map(|bundle| &bundle.replicas).rev() {
+            self.steps.extend([Step::Content(replica.clone()), Step::Connection(replica.clone(), prefer)]);
+            self.steps.extend(replica.ip.map(|ip| Step::Place(ip, prefer)));
+        }
+        self.steps.push(Step::Distribute(Box::new(Distribution::new(&mut self.placing, rsc))));
+    }
+
+    /// Adds the step for a replica's connection. If the container runs on a remote node, it runs with that node's connection.
+    fn place_connection(&mut self, replica: &Replica, prefer: Option<NodeId>) {
         let Some(connection) = replica.connection else { return };
-        let host = self.status[replica.container].assigned;
-        if let Some(outer) = host.filter(|host| self.status.is_guest_or_remote(*host))
-            && let Some(outer) = self.status[outer].connection
-        {
-            self.add_internal_colocation(connection, outer, INFINITY, true);
+        let status = &*self.placing.status;
+        let host = status[replica.container].assigned.filter(|host| status.is_guest_or_remote(*host));
+        if let Some(outer) = host.and_then(|host| status[host].connection) {
+            self.placing.colocations.add(status, Colocation::internal(connection, outer, INFINITY));
         }
-        steps.push(Step::Place(connection, prefer));
+        self.steps.push(Step::Place(connection, prefer));
     }
 
-    /// Restricts the bundled resource's instance in a replica to that replica's guest node, and pushes the steps that
-    /// assign it.
-    fn place_bundled_instance(&mut self, bundle: RscId, index: usize, steps: &mut Vec<Step>) {
-        let Some(replica) = self.status[bundle].bundle().map(|bundle| &bundle.replicas[index]) else { return };
-        let (Some(content), Some(node)) = (replica.child, replica.node) else { return };
-        let may_run = core_placement::banned_by_threshold(&mut self.status, content, node).is_none();
-        for (other, entry) in self.status[content].allowed.iter_mut() {
+    /// Restricts a replica's content to the node inside its container, and adds the steps that assign it.
+    fn place_content(&mut self, replica: &Replica) {
+        let Some((content, node)) = replica.child.zip(replica.node) else { return };
+        let may_run = core_placement::banned_by_threshold(self.placing.status, content, node).is_none();
+        for (other, entry) in self.placing.status[content].allowed.iter_mut() {
             if other != node {
                 entry.score = -INFINITY;
             } else if may_run {
                 entry.score = INFINITY;
             }
         }
-        self.record_cause(content, Cause::Container);
-        let Some(clone) = self.status[content].parent else { return };
-        self.status[clone].flags |= RscFlags::ASSIGNING;
-        steps.push(Step::EndContent(clone));
-        steps.push(Step::Place(content, Some(node)));
+        self.placing.record(content, &Cause::Container);
+        let Some(clone) = self.placing.status[content].parent else { return };
+        self.in_progress[clone.index()] = true;
+        self.steps.extend([Step::EndContent(clone), Step::Place(content, Some(node))]);
     }
 
-    /// Restricts the clone of a bundle's resource to the bundle's guest nodes, and pushes the step that assigns it.
-    fn place_bundled_clone(&mut self, rsc: RscId, prefer: Option<NodeId>, steps: &mut Vec<Step>) {
-        let Some(bundle) = self.status[rsc].bundle() else { return };
+    /// Restricts the clone of a bundle's contents to the bundle's nodes, and adds the step that assigns it.
+    fn place_contents(&mut self, rsc: RscId, prefer: Option<NodeId>) {
+        let Some(bundle) = self.placing.status[rsc].bundle() else { return };
         let Some(clone) = bundle.child else { return };
         let own: Vec<NodeId> = bundle.replicas.iter().filter_map(|replica| replica.node).collect();
-        for (node, entry) in self.status[clone].allowed.iter_mut() {
+        for (node, entry) in self.placing.status[clone].allowed.iter_mut() {
             entry.score = if own.contains(&node) { 0 } else { -INFINITY };
         }
-        self.record_cause(clone, Cause::Container);
-        steps.push(Step::Place(clone, prefer));
-    }
-
-    /// Sets a resource's next role to `Stopped` (`pe__set_next_role()`). Creates no action.
-    fn set_next_role_stopped(&mut self, rsc: RscId) {
-        self.status[rsc].next_role = Role::Stopped;
+        self.placing.record(clone, &Cause::Container);
+        self.steps.push(Step::Place(clone, prefer));
     }
 }

@@ -2,9 +2,8 @@
 //!
 //! The sums for each resource are computed once. See `preference` for what "reachable" means.
 
-use super::preference::{MergeInput, MergeOptions};
-use crate::Plan;
-use core_status::{RscFlags, RscId, Scores};
+use super::preference::{MergeInput, MergeOptions, Preferences};
+use core_status::{RscId, Scores};
 use core_values::INFINITY;
 use std::{
     collections::{HashMap, hash_map::Entry},
@@ -58,8 +57,8 @@ struct PendingSum {
     next: usize,
 }
 
-impl Plan {
-    /// Computes the result of [`Plan::merge_colocated_scores`] from sums that are cached for each resource. Returns
+impl Preferences<'_> {
+    /// Computes the result of [`Preferences::merge_colocated_scores`] from sums that are cached for each resource. Returns
     /// `None` if the result could differ, for example in a cycle of colocations or if the order of additions matters.
     pub(super) fn merge_by_sums(&self, request: &MergeInput) -> Option<Scores> {
         let mut scores = request.scores.clone()?;
@@ -74,7 +73,10 @@ impl Plan {
         // with such a node, no part is left out
         let is_always_usable = scores.iter().any(|(node, entry)| {
             let sum = &sums[node.index()];
-            entry.score >= 0 && !sum.is_forbidden && i64::from(entry.score) + sum.low >= 0 && self.is_usable(node)
+            entry.score >= 0
+                && !sum.is_forbidden
+                && i64::from(entry.score) + sum.low >= 0
+                && self.status()[node].is_usable()
         });
         let bound = i64::from(INFINITY);
         for (node, entry) in scores.iter_mut() {
@@ -100,8 +102,8 @@ impl Plan {
     fn addends_of(&self, rsc: RscId, attribute: Option<&str>, factor: f32, is_inverse: bool) -> (Sums, Vec<Source>) {
         let mut sources = vec![(rsc, is_inverse)];
         let mut member = rsc;
-        while self.status[member].is_group()
-            && let Some(first) = self.status[member].children.first()
+        while self.status()[member].is_group()
+            && let Some(first) = self.status()[member].children.first()
         {
             member = *first;
             sources.insert(0, (member, is_inverse));
@@ -127,7 +129,7 @@ impl Plan {
             let mut needed = current.parts.iter().flat_map(|(_, sources)| sources).skip(current.next);
             let missing = needed.position(|source| !matches!(known.get(source), Some(Some(_))));
             let Some(skipped) = missing else {
-                let mut sums = vec![Sum::default(); self.assigned_counts.len()];
+                let mut sums = vec![Sum::default(); self.status().nodes.count()];
                 for (own, sources) in &current.parts {
                     add_all(&mut sums, own);
                     for source in sources {
@@ -152,13 +154,13 @@ impl Plan {
     /// Lists the addends for each colocation of a resource. Returns `None` if the resource's scores are being merged
     /// already, or if planning exceeded its limit of steps.
     fn begin_sum(&self, (rsc, is_inverse): Source, select: MergeOptions) -> Option<PendingSum> {
-        let work = (1 + self.colocations_to_merge(rsc, select).len()) * (50 + 10 * self.assigned_counts.len());
-        if self.status[rsc].is(RscFlags::MERGING) || !self.status.count_steps(rsc, work) {
+        let work = (1 + self.colocations_to_merge(rsc, select).len()) * (50 + 10 * self.status().nodes.count());
+        if self.is_on_chain(rsc) || !self.status().count_steps(rsc, work) {
             return None;
         }
         let sign = if is_inverse { -1.0 } else { 1.0 };
         let parts = self.colocations_to_merge(rsc, select).into_iter().map(|id| {
-            let colocation = self.colocation(id);
+            let colocation = &self.colocations()[id];
             let other = if select.this_with { colocation.primary } else { colocation.dependent };
             let factor = sign * colocation.factor();
             self.addends_of(other, colocation.attribute.as_deref(), factor, factor < 0.0)
@@ -170,14 +172,14 @@ impl Plan {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Settings;
+    use crate::{Colocations, Draft, Settings, Trace, constraint};
     use core_status::{Input, Status};
     use core_values::DateTime;
     use core_xml::{Document, Limits};
     use std::fmt::Write as _;
 
-    /// Returns a plan for layers of two resources, each colocated with both of the layer before.
-    fn plan(layers: usize, scores: &[i32]) -> Plan {
+    /// Returns the state and the colocations for layers of two resources, each colocated with both of the layer before.
+    fn layers_of(layers: usize, scores: &[i32]) -> (Status, Colocations) {
         let (mut resources, mut constraints) = (String::new(), String::new());
         let mut scores = scores.iter().cycle();
         for layer in 0..layers {
@@ -207,16 +209,16 @@ mod tests {
         );
         let cib = Document::parse(&text, Limits::default()).unwrap();
         let status = Status::read(Input::new(cib, DateTime::from_timestamp(0)));
-        let mut plan = Plan::new(status, Settings::default());
-        plan.unpack_constraints();
-        core_placement::apply_criteria(&mut plan.status, &mut plan.locations);
-        plan
+        let mut trace = Trace::new(&status, Settings::default());
+        let mut draft = Draft::new(status, Settings::default());
+        let (_, colocations, _) = constraint::read(&mut draft, &mut trace);
+        (draft.status, colocations)
     }
 
-    fn request(plan: &Plan) -> MergeInput {
-        let rsc = plan.status.find_resource("a1").unwrap();
-        let first = plan.status.find_resource("a0").unwrap();
-        let scores = Some(plan.status[first].allowed.clone());
+    fn request(status: &Status) -> MergeInput {
+        let rsc = status.resources.find("a1").unwrap();
+        let first = status.resources.find("a0").unwrap();
+        let scores = Some(status[first].allowed.clone());
         let select = MergeOptions { active: true, ..MergeOptions::default() };
         MergeInput { rsc, scores, attribute: None, factor: 0.5, select }
     }
@@ -228,11 +230,12 @@ mod tests {
             [[10, 700, -300, 40].as_slice(), &[5, -5, 999_999, 3, 200], &[1, 1_000_000, 20], &[-7, 100, -1_000_000]]
         {
             for layers in 2..9 {
-                let mut plan = plan(layers, scores);
-                let request = request(&plan);
-                let Some(sums) = plan.merge_by_sums(&request) else { continue };
+                let (status, colocations) = layers_of(layers, scores);
+                let mut preferences = Preferences::new(&status, &colocations);
+                let request = request(&status);
+                let Some(sums) = preferences.merge_by_sums(&request) else { continue };
                 assert_eq!(
-                    plan.merge_along_paths(request, usize::MAX),
+                    preferences.merge_along_paths(request, usize::MAX),
                     Some(Some(sums)),
                     "{layers} layers with {scores:?}"
                 );
@@ -244,8 +247,8 @@ mod tests {
 
     #[test]
     fn many_paths_take_little_time() {
-        let mut plan = plan(60, &[10, 700, 300, 40]);
-        let request = request(&plan);
-        assert!(plan.merge_colocated_scores(request).is_some());
+        let (status, colocations) = layers_of(60, &[10, 700, 300, 40]);
+        let request = request(&status);
+        assert!(Preferences::new(&status, &colocations).merge_colocated_scores(request).is_some());
     }
 }

@@ -3,9 +3,11 @@
 //! A resource is *reachable* from another one if a chain of colocations leads to it. All steps of a chain go from
 //! primary to dependent, or all go the other way.
 
-use crate::{Plan, constraint::ColocationId, explain::Cause};
-use core_status::{NodeId, RscFlags, RscId, Scores};
+use super::has_usable_node;
+use crate::{ColocationId, Colocations};
+use core_status::{NodeId, RscId, Scores, Status};
 use core_values::{INFINITY, add_scores};
+use rustc_hash::FxHashSet;
 use std::{collections::HashMap, sync::Arc};
 
 /// Score of a node that colocated resources would forbid but must not. It becomes 1 at the end.
@@ -14,7 +16,7 @@ const SPARED: i32 = -100 * INFINITY;
 /// Number of visits after which summing the scores may take less time than following all paths.
 const STEPS_MAX: usize = 2000;
 
-/// Options for adding the node scores of colocated resources (`enum pcmk__coloc_select`).
+/// Options for adding the node scores of colocated resources.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct MergeOptions {
     /// Whether colocations are followed from dependent to primary, instead of from primary to dependent.
@@ -48,51 +50,54 @@ struct Visit {
     left: Option<Vec<ColocationId>>,
 }
 
-impl Plan {
-    /// Adds the node scores of a colocation's dependent to those of `rsc`, like [`Plan::add_colocated_scores_to`].
-    pub(super) fn add_dependent_scores(&mut self, rsc: RscId, colocation: ColocationId, select: MergeOptions) {
-        self.add_colocated_scores_to(rsc, self.colocation(colocation).dependent, colocation, select);
+/// Computes what colocated resources prefer. It changes no scores itself.
+pub(super) struct Preferences<'a> {
+    status: &'a Status,
+    colocations: &'a Colocations,
+    /// The resources on the current chain. A cycle ends at them.
+    chain: FxHashSet<RscId>,
+}
+
+impl<'a> Preferences<'a> {
+    pub(super) fn new(status: &'a Status, colocations: &'a Colocations) -> Preferences<'a> {
+        Preferences { status, colocations, chain: FxHashSet::default() }
     }
 
-    /// Replaces the node scores of `rsc` by the result of [`Plan::add_colocated_scores`], and records the colocation as
-    /// the cause.
-    pub(super) fn add_colocated_scores_to(
-        &mut self,
-        rsc: RscId,
-        other: RscId,
-        colocation: ColocationId,
-        select: MergeOptions,
-    ) {
-        let scores = self.status[rsc].allowed.clone();
-        self.status[rsc].allowed = self.add_colocated_scores(scores, other, colocation, select);
-        self.record_cause(rsc, Cause::Preferences(colocation));
+    /// Leaves out the scores of one resource, and of those that are only reachable through it.
+    pub(super) fn without(mut self, rsc: RscId) -> Preferences<'a> {
+        self.chain.insert(rsc);
+        self
     }
 
-    /// Returns `scores` plus the node scores of `other` and of the resources that are reachable from it. The scores of
-    /// `other` are multiplied by the colocation's score divided by `INFINITY`. Returns `scores` unchanged if
-    /// [`Plan::merge_colocated_scores`] returns `None`.
-    pub(super) fn add_colocated_scores(
-        &mut self,
-        scores: Scores,
-        other: RscId,
-        colocation: ColocationId,
-        select: MergeOptions,
-    ) -> Scores {
-        let colocation = self.colocation(colocation);
-        let (attribute, factor) = (colocation.attribute.clone(), colocation.factor());
+    pub(super) fn status(&self) -> &'a Status {
+        self.status
+    }
+
+    pub(super) fn colocations(&self) -> &'a Colocations {
+        self.colocations
+    }
+
+    pub(super) fn is_on_chain(&self, rsc: RscId) -> bool {
+        self.chain.contains(&rsc)
+    }
+
+    /// Returns `scores` plus those of `other` and of the resources that are reachable from it. The scores of `other` are
+    /// multiplied by the colocation's score divided by `INFINITY`. Returns `scores` unchanged if
+    /// [`Preferences::merge_colocated_scores`] returns `None`.
+    pub(super) fn add(&mut self, scores: &Scores, other: RscId, id: ColocationId, select: MergeOptions) -> Scores {
+        let (attribute, factor) = (self.colocations[id].attribute.clone(), self.colocations[id].factor());
         let request = MergeInput { rsc: other, scores: Some(scores.clone()), attribute, factor, select };
-        self.merge_colocated_scores(request).unwrap_or(scores)
+        self.merge_colocated_scores(request).unwrap_or_else(|| scores.clone())
     }
 
     /// Returns a resource's node scores plus those of the primaries that it is colocated with. Returns `None` for an
     /// empty group.
-    pub(super) fn scores_with_primaries(&mut self, rsc: RscId) -> Option<Scores> {
+    pub(super) fn with_primaries(&mut self, rsc: RscId) -> Option<Scores> {
         let select = MergeOptions { this_with: true, ..MergeOptions::default() };
         self.merge_colocated_scores(MergeInput { rsc, scores: None, attribute: None, factor: 1.0, select })
     }
 
-    /// Returns the given scores plus those of a resource and of all that are reachable from it
-    /// (`pcmk__add_colocated_node_scores()`). Returns `None` if the resource is being merged already or is an empty
+    /// Returns the given scores plus those of a resource and of all that are reachable from it. Returns `None` if the resource is being merged already or is an empty
     /// group, or if `active` is set and no usable node is left.
     ///
     /// The reference follows every path of colocations, and their number can grow exponentially. After [`STEPS_MAX`]
@@ -107,7 +112,7 @@ impl Plan {
         }
     }
 
-    /// Computes the result of [`Plan::merge_colocated_scores`] by following every path of colocations. The outer `None`
+    /// Computes the result of [`Preferences::merge_colocated_scores`] by following every path of colocations. The outer `None`
     /// means more than `steps_max` visits, or that planning exceeded its limit of steps.
     pub(super) fn merge_along_paths(&mut self, request: MergeInput, steps_max: usize) -> Option<Option<Scores>> {
         let mut visits = Vec::new();
@@ -116,9 +121,9 @@ impl Plan {
         visits.extend(self.begin_visit(request));
         while let Some(mut visit) = visits.pop() {
             steps += 1;
-            if steps > steps_max || !self.status.count_steps(visit.rsc, 50 + 5 * self.assigned_counts.len()) {
+            if steps > steps_max || !self.status.count_steps(visit.rsc, 50 + 5 * self.status.nodes.count()) {
                 for visit in visits.iter().chain([&visit]) {
-                    self.status[visit.rsc].flags.remove(RscFlags::MERGING);
+                    self.chain.remove(&visit.rsc);
                 }
                 return None;
             }
@@ -129,7 +134,7 @@ impl Plan {
                     visits.extend(self.begin_visit(request));
                 }
                 None => {
-                    self.status[visit.rsc].flags.remove(RscFlags::MERGING);
+                    self.chain.remove(&visit.rsc);
                     result = visit.scores;
                     for (_, entry) in result.iter_mut().flat_map(Scores::iter_mut) {
                         if visit.select.nonnegative && entry.score == SPARED {
@@ -148,7 +153,7 @@ impl Plan {
         let MergeInput { rsc, scores, attribute, factor, select } = request;
         let resource = &self.status[rsc];
         let is_first = scores.is_none();
-        if resource.is(RscFlags::MERGING) || (resource.is_group() && resource.children.is_empty()) {
+        if self.is_on_chain(rsc) || (resource.is_group() && resource.children.is_empty()) {
             return None;
         }
         let sign = if factor < 0.0 { -1.0 } else { 1.0 };
@@ -167,7 +172,7 @@ impl Plan {
                 None => visit.scores = Some(resource.allowed.copy_without_counts()),
             }
         }
-        self.status[rsc].flags |= RscFlags::MERGING;
+        self.chain.insert(rsc);
         Some(visit)
     }
 
@@ -178,7 +183,7 @@ impl Plan {
             return Some(member);
         }
         if visit.left.is_none() {
-            let is_usable = self.has_usable_node(visit.scores.as_ref()?);
+            let is_usable = has_usable_node(self.status, visit.scores.as_ref()?);
             let mut colocations =
                 if is_usable { self.colocations_to_merge(visit.rsc, visit.select) } else { Vec::new() };
             colocations.reverse();
@@ -187,7 +192,7 @@ impl Plan {
                 visit.scores = None;
             }
         }
-        let colocation = self.colocation(visit.left.as_mut()?.pop()?);
+        let colocation = &self.colocations[visit.left.as_mut()?.pop()?];
         let other = if visit.select.this_with { colocation.primary } else { colocation.dependent };
         Some(MergeInput {
             rsc: other,
@@ -202,16 +207,14 @@ impl Plan {
     /// that have influence. For dependents, the last member stands for a group.
     pub(super) fn colocations_to_merge(&self, rsc: RscId, select: MergeOptions) -> Vec<ColocationId> {
         if select.this_with {
-            return self.rsc(rsc).this_with.clone();
+            return self.colocations.of_dependent(rsc).to_vec();
         }
         let resource = &self.status[rsc];
         let last = resource.children.last().filter(|_| resource.is_group());
-        let mut colocations = self.rsc(last.copied().unwrap_or(rsc)).with_this.clone();
-        colocations.retain(|id| self.has_influence(self.colocation(*id), None));
-        colocations
+        self.colocations.influencing(self.status, last.copied().unwrap_or(rsc))
     }
 
-    /// Returns what a resource adds to the score of each node, by the node's index (`add_node_scores_matching_attr()`). With an
+    /// Returns what a resource adds to the score of each node, by the node's index. With an
     /// attribute, a node gets the best score among all nodes with the same value.
     pub(super) fn weighted_scores(&self, rsc: RscId, attribute: Option<&str>, factor: f32) -> Vec<i32> {
         let allowed = &self.status[rsc].allowed;
@@ -219,16 +222,16 @@ impl Plan {
             |node: NodeId| attribute.and_then(|name| self.status[node].attribute(name)).map(str::to_ascii_lowercase);
         let mut best: HashMap<Option<String>, i32> = HashMap::new();
         if attribute.is_some() {
-            for (node, entry) in allowed.iter().filter(|(node, _)| self.is_usable(*node)) {
+            for (node, entry) in allowed.iter().filter(|(node, _)| self.status[*node].is_usable()) {
                 let known = best.entry(value(node)).or_insert(-INFINITY);
                 *known = entry.score.max(*known);
             }
         }
-        let mut weighted = vec![0; self.assigned_counts.len()];
-        for node in self.status.nodes() {
+        let mut weighted = vec![0; self.status.nodes.count()];
+        for node in self.status.nodes.ids() {
             let score = match attribute {
                 Some(_) => best.get(&value(node)).copied(),
-                None => allowed.score(node).filter(|_| self.is_usable(node)),
+                None => allowed.score(node).filter(|_| self.status[node].is_usable()),
             };
             let score = score.unwrap_or(-INFINITY).max(-INFINITY);
             if factor >= 0.0 || score >= 0 {

@@ -1,226 +1,262 @@
 //! Decides which instances of a clone are promoted.
+//!
+//! Each assigned instance gets a rank from its agent's promotion score, and from the constraints for the promoted role. The best
+//! ones with a rank of at least 0 are promoted, up to `promoted-max`.
 
-use super::{instance::InstanceOrder, preference::MergeOptions};
-use crate::Plan;
-use core_status::{NoQuorumPolicy, NodeId, Role, RscFlags, RscId, sort::sort_list, without_instance};
+use super::{Placing, follow::follow, instance::InstanceOrder, preference::MergeOptions};
+use crate::{Cause, ColocationId, constraint::Tickets};
+use core_placement::Locations;
+use core_status::{NoQuorumPolicy, NodeId, Role, RscFlags, RscId, Status, sort::sort_list, without_instance};
 use core_values::{INFINITY, add_scores};
-use std::cmp::Ordering;
+use std::collections::{HashMap, HashSet};
 
-impl Plan {
-    /// Adds positive promotion scores to the node scores of a clone's instances (`pcmk__add_promotion_scores()`), so
-    /// that they run where they can be promoted. Also raises their priorities. Runs once per clone.
-    pub(super) fn add_promotion_scores(&mut self, clone: RscId) {
-        if std::mem::replace(&mut self.rsc_mut(clone).has_promotion_scores, true) {
-            return;
-        }
-        for instance in self.status[clone].children.clone() {
+/// The choice of roles for all promotable clones.
+pub(super) struct Promotions<'a> {
+    locations: &'a Locations,
+    tickets: &'a Tickets,
+    ranks: HashMap<RscId, i32>,
+    /// Clones whose promotion scores count for their nodes. The clone in a bundle may be assigned more than once.
+    scored: HashSet<RscId>,
+    /// Clones whose colocations count for their ranks.
+    ranked: HashSet<RscId>,
+}
+
+impl<'a> Promotions<'a> {
+    pub(super) fn new(locations: &'a Locations, tickets: &'a Tickets) -> Promotions<'a> {
+        Promotions { locations, tickets, ranks: HashMap::new(), scored: HashSet::new(), ranked: HashSet::new() }
+    }
+
+    fn rank(&self, instance: RscId) -> i32 {
+        self.ranks.get(&instance).copied().unwrap_or(0)
+    }
+
+    /// Adds positive promotion scores to the scores of a clone's instances, so that they run where they can be promoted. Also
+    /// raises their priorities.
+    pub(super) fn add_scores(&mut self, placing: &mut Placing<'_>, clone: RscId) {
+        let status = &mut *placing.status;
+        let instances = if self.scored.insert(clone) { status[clone].children.clone() } else { Vec::new() };
+        for instance in instances {
             let nodes: Vec<NodeId> =
-                self.status[instance].allowed.nodes().filter(|node| self.is_usable(*node)).collect();
+                status[instance].allowed.nodes().filter(|node| status[*node].is_usable()).collect();
             for node in nodes {
-                let score = self.promotion_score(instance, node).unwrap_or(0);
-                let resource = &mut self.status[instance];
+                let score = promotion_score(status, instance, node).unwrap_or(0);
+                let resource = &mut status[instance];
                 if let Some(entry) = resource.allowed.get_mut(node).filter(|_| score > 0) {
                     entry.score = add_scores(entry.score, score);
                 }
                 resource.priority = resource.priority.max(score);
             }
         }
+        placing.record(clone, &Cause::Promotion);
     }
 
-    /// Returns the promotion score that an instance's agents set on a node (`promotion_score()`). `None` if there is none.
-    fn promotion_score(&self, instance: RscId, node: NodeId) -> Option<i32> {
-        let scores = self.status.primitives(instance).into_iter().filter_map(|rsc| {
-            let resource = &self.status[rsc];
-            if !self.can_use_promotion_score(rsc, node) {
-                return None;
-            }
-            let name = resource.history_name.as_ref().unwrap_or(&resource.id);
-            let value = |name: &str| self.status.attribute_for(rsc, node, &format!("master-{name}"));
-            let base = Some(without_instance(&resource.id))
-                .filter(|base| !resource.is(RscFlags::UNIQUE) && *base != resource.id);
-            let value = value(name).or_else(|| value(base?))?;
-            Some(self.status.options.score(value))
-        });
-        scores.fold(None, |sum: Option<i32>, score| Some(sum.unwrap_or(0).saturating_add(score)))
-    }
-
-    /// Returns whether a node's promotion score is meant for this instance (`promotion_score_applies()`).
-    fn can_use_promotion_score(&self, rsc: RscId, node: NodeId) -> bool {
-        let resource = &self.status[rsc];
-        let clone = self.status.top_level(rsc);
-        let id = without_instance(&resource.id);
-        let is_allowed = resource.allowed.score(node).is_some_and(|score| score >= 0);
-        if !is_allowed {
-            return false;
-        }
-        if !resource.is(RscFlags::UNIQUE) {
-            let instances = &self.status[clone].children;
-            let same = || instances.iter().filter_map(|instance| self.status.find_in_instance(*instance, id));
-            let is_active = |rsc: &RscId| self.status[*rsc].running_on.contains(&node);
-            // most instances are asked about nodes where another one runs, which the node knows
-            let is_any_active = self.status[node].running.iter().any(|other| {
-                *other == rsc
-                    || (self.status[*other].definition == resource.definition && self.status.top_level(*other) == clone)
-            });
-            let active = if is_any_active { same().find(is_active) } else { None };
-            if active == Some(rsc) || (active.is_none() && same().any(|rsc| self.status[rsc].known_on.contains(&node)))
-            {
-                return true;
+    /// Sets the next role of each instance of an assigned clone.
+    pub(super) fn choose_roles(&mut self, placing: &mut Placing<'_>, clone: RscId) {
+        placing.status[clone].allowed.iter_mut().for_each(|(_, entry)| entry.count = 0);
+        for instance in placing.status[clone].children.clone() {
+            count_started_as_unpromoted(placing.status, instance);
+            if let Some(node) = placing.status.resources.assigned_node(instance) {
+                let rank = self.own_rank(placing, clone, instance, node);
+                self.ranks.insert(instance, rank);
             }
         }
-        let is_unknown = resource.running_on.is_empty() && resource.known_on.is_empty();
-        is_unknown || resource.known_on.contains(&node) || resource.running_on.contains(&node)
-    }
-
-    /// Chooses the instances that are promoted (`pcmk__set_instance_roles()`).
-    pub(super) fn set_instance_roles(&mut self, clone: RscId) {
-        self.status[clone].allowed.iter_mut().for_each(|(_, entry)| entry.count = 0);
-        for instance in self.status[clone].children.clone() {
-            self.set_promotion_priority(instance, clone);
+        if self.ranked.insert(clone) {
+            self.add_clone_constraints(placing, clone);
+            self.sort_instances(placing, clone);
         }
-        self.score_and_sort_for_promotion(clone);
-        let mut count = 0;
-        for instance in self.status[clone].children.clone() {
-            self.set_instance_role(instance, clone, &mut count);
-        }
-    }
-
-    /// Sets an assigned instance's promotion priority and sort index from its promotion score, locations and
-    /// colocations (`set_instance_priority()`). First changes the current role from started to unpromoted, even without
-    /// a node.
-    fn set_promotion_priority(&mut self, instance: RscId, clone: RscId) {
-        if self.status.role(instance, true) == Role::Started {
-            for rsc in self.status.tree(instance) {
-                if self.status[rsc].role == Role::Started {
-                    self.status[rsc].role = Role::Unpromoted;
+        let status = &mut *placing.status;
+        let limit = status[clone].clone_kind().filter(|_| status[clone].is(RscFlags::MANAGED));
+        let mut vacancies = limit.map_or(u32::MAX, |kind| kind.promoted_max);
+        for instance in status[clone].children.clone() {
+            placing.trace.show_promotion_score(status, instance, self.rank(instance));
+            let is_candidate = self.rank(instance) >= 0 && vacancies > 0 && !is_frozen(status, instance);
+            match node_for_promotion(status, instance, clone).filter(|_| is_candidate) {
+                Some(node) => {
+                    vacancies -= 1;
+                    promote(status, clone, instance, node);
                 }
+                None => leave_unpromoted(status, instance),
             }
         }
-        let Some(node) = self.assigned_node(instance) else { return };
-        let next_role = self.status.role(instance, false);
-        match next_role {
-            Role::Started | Role::Unknown => {
-                self.status[instance].priority = self.promotion_score(instance, node).unwrap_or(-1);
-            }
-            Role::Unpromoted | Role::Stopped => self.status[instance].priority = -INFINITY,
-            Role::Promoted => {}
-        }
-        let locations = self.locations.of(instance).chain(self.locations.of(clone));
-        let scores = locations.filter(|location| location.role == Role::Promoted).filter_map(|location| {
-            location.nodes.iter().rev().find(|(place, _)| *place == node).map(|(_, score)| *score)
-        });
-        let priority = scores.fold(self.status[instance].priority, add_scores);
-        self.status[instance].priority = priority;
-        for colocation in self.rsc(instance).this_with.clone() {
-            self.apply_colocation(instance, self.colocation(colocation).primary, colocation);
-        }
-        let is_promoted = next_role == Role::Promoted;
-        self.rsc_mut(instance).sort_index = if is_promoted { INFINITY } else { self.status[instance].priority };
+        placing.record(clone, &Cause::Promotion);
     }
 
-    /// Adds priorities, colocations and tickets to a clone's node scores, and sorts its instances so that the best to
-    /// promote come first (`sort_promotable_instances()`). Does nothing when called again.
-    fn score_and_sort_for_promotion(&mut self, clone: RscId) {
-        if std::mem::replace(&mut self.rsc_mut(clone).is_promotion_sorted, true) {
-            return;
-        }
-        self.status[clone].flags |= RscFlags::MERGING;
-        let instances = self.status[clone].children.clone();
-        for instance in &instances {
-            let index = self.rsc(*instance).sort_index;
-            let node = self.assigned_node(*instance).filter(|_| index >= 0);
-            if let Some(entry) = node.and_then(|node| self.status[clone].allowed.get_mut(node)) {
-                entry.score = add_scores(index, entry.score);
-            }
-        }
-        for colocation in self.rsc(clone).this_with.clone() {
-            let (role, score) = (self.colocation(colocation).dependent_role, self.colocation(colocation).score);
-            if role == Role::Promoted {
-                let select = MergeOptions { active: score < INFINITY, ..MergeOptions::default() };
-                self.add_colocated_scores_to(clone, self.colocation(colocation).primary, colocation, select);
-            }
-        }
-        for colocation in self.rsc(clone).with_this.clone() {
-            let constraint = self.colocation(colocation);
-            if constraint.primary_role == Role::Promoted && self.has_influence(constraint, None) {
-                let select = MergeOptions { active: true, nonnegative: true, this_with: false };
-                self.add_dependent_scores(clone, colocation, select);
-            }
-        }
-        self.require_promotion_tickets(clone);
-        for instance in &instances {
-            let resource = &self.status[*instance];
-            let node = self.assigned_node(*instance);
-            if !resource.is(RscFlags::MANAGED) && resource.next_role == Role::Promoted {
-                self.rsc_mut(*instance).sort_index = INFINITY;
-            } else if let Some(score) = node.and_then(|node| self.status[clone].allowed.score(node))
-                && self.rsc(*instance).sort_index >= 0
-            {
-                self.rsc_mut(*instance).sort_index = score;
-            }
-        }
-        let mut instances = instances;
-        let mut order = self.instance_order();
-        sort_list(&mut instances, |one, other| self.compare_promotions(&mut order, *one, *other));
-        self.status[clone].children = instances;
-        self.status[clone].flags.remove(RscFlags::MERGING);
-    }
-
-    /// Compares instances by promotion priority, then by current role, then by `order`. The one to promote first is
-    /// less.
-    fn compare_promotions(&mut self, order: &mut InstanceOrder, one: RscId, other: RscId) -> Ordering {
-        let index = |rsc: RscId| self.rsc(rsc).sort_index;
-        let role = |rsc: RscId| self.status.role(rsc, true);
-        index(other).cmp(&index(one)).then(role(other).cmp(&role(one))).then_with(|| order.compare(self, one, other))
-    }
-
-    /// Sets an instance's next role to promoted if possible, or else to unpromoted or stopped (`set_instance_role()`).
-    /// `count` is the number of instances chosen for promotion so far, and is updated.
-    fn set_instance_role(&mut self, instance: RscId, clone: RscId, count: &mut u32) {
-        self.record_promotion_score(instance);
-        let maximum = self.status[clone].clone_kind().map_or(0, |kind| kind.promoted_max);
-        let may_promote =
-            self.rsc(instance).sort_index >= 0 && (*count < maximum || !self.status[clone].is(RscFlags::MANAGED));
-        let node = if may_promote { self.node_for_promotion(instance, clone) } else { None };
-        let options = &self.status.options;
-        let is_frozen = self.status[instance].role < Role::Promoted
-            && !options.has_quorum
-            && options.no_quorum_policy == NoQuorumPolicy::Freeze;
-        let Some(node) = node.filter(|_| !is_frozen) else {
-            for rsc in self.status.tree(instance) {
-                let is_stopped = self.assigned_nodes(rsc).is_empty();
-                self.status[rsc].next_role = if is_stopped { Role::Stopped } else { Role::Unpromoted };
-            }
-            return;
+    /// Returns an instance's rank from its promotion score, the locations for the promoted role and its own colocations. That
+    /// becomes its priority, too. Without a promotion score, only a constraint can make it a candidate.
+    fn own_rank(&self, placing: &mut Placing<'_>, clone: RscId, instance: RscId, node: NodeId) -> i32 {
+        let status = &mut *placing.status;
+        let next_role = status.resources.role(instance, false);
+        let base = match next_role {
+            Role::Started | Role::Unknown => promotion_score(status, instance, node).unwrap_or(-1),
+            Role::Unpromoted | Role::Stopped => -INFINITY,
+            Role::Promoted => status[instance].priority,
         };
-        if let Some(entry) = self.status[clone].allowed.get_mut(node) {
-            entry.count += 1;
-        }
-        for rsc in self.status.tree(instance) {
-            if self.status[rsc].next_role == Role::Unknown {
-                self.status[rsc].next_role = Role::Promoted;
-            }
-        }
-        *count += 1;
+        let locations = self
+            .locations
+            .of(instance)
+            .chain(self.locations.of(clone))
+            .filter(|location| location.role == Role::Promoted);
+        let scores = locations.filter_map(|location| location.nodes.iter().rfind(|(place, _)| *place == node));
+        status[instance].priority = scores.fold(base, |sum, (_, score)| add_scores(sum, *score));
+        placing.colocations.of_dependent(instance).to_vec().into_iter().for_each(|id| follow(placing, instance, id));
+        if next_role == Role::Promoted { INFINITY } else { placing.status[instance].priority }
     }
 
-    /// Returns an instance's assigned node if it can be promoted there (`node_to_be_promoted_on()`). Returns `None` for
-    /// a negative priority, an unusable node, or a node that reached `promoted-node-max`. An unmanaged instance only
-    /// needs to be promoted already.
-    fn node_for_promotion(&self, rsc: RscId, clone: RscId) -> Option<NodeId> {
-        let resource = &self.status[rsc];
-        if resource.children.iter().any(|child| self.node_for_promotion(*child, clone).is_none()) {
+    /// Adds the ranks of candidates to the clone's scores on their nodes, and applies the clone's colocations and tickets for
+    /// the promoted role to these. The results are the new ranks.
+    fn add_clone_constraints(&mut self, placing: &mut Placing<'_>, clone: RscId) {
+        let instances = placing.status[clone].children.clone();
+        let node_of = |status: &Status, instance| status.resources.assigned_node(instance);
+        for instance in instances.iter().copied().filter(|instance| self.rank(*instance) >= 0) {
+            if let Some(entry) =
+                node_of(placing.status, instance).and_then(|node| placing.status[clone].allowed.get_mut(node))
+            {
+                entry.score = add_scores(self.rank(instance), entry.score);
+            }
+        }
+        for (id, other, select) in promotion_colocations(placing, clone) {
+            let scores = placing.preferences().without(clone).add(&placing.status[clone].allowed, other, id, select);
+            placing.status[clone].allowed = scores;
+            placing.record(clone, &Cause::Preferences(id));
+        }
+        if self.tickets.forbid_promotion(clone) {
+            placing.ban_everywhere(clone, &Cause::Ticket);
+        }
+        let status = &*placing.status;
+        for instance in instances {
+            let stays_promoted =
+                !status[instance].is(RscFlags::MANAGED) && status[instance].next_role == Role::Promoted;
+            let score = node_of(status, instance)
+                .and_then(|node| status[clone].allowed.score(node))
+                .filter(|_| self.rank(instance) >= 0);
+            if let Some(rank) = stays_promoted.then_some(INFINITY).or(score) {
+                self.ranks.insert(instance, rank);
+            }
+        }
+    }
+
+    /// Sorts a clone's instances by rank, then by current role, then as for their assignment.
+    fn sort_instances(&self, placing: &mut Placing<'_>, clone: RscId) {
+        let mut instances = placing.status[clone].children.clone();
+        let merit = |instance: RscId| (self.rank(instance), placing.status.resources.role(instance, true));
+        let mut order = InstanceOrder::new(placing.preferences().without(clone));
+        sort_list(&mut instances, |one, other| {
+            merit(*other).cmp(&merit(*one)).then_with(|| order.compare(*one, *other))
+        });
+        placing.status[clone].children = instances;
+    }
+}
+
+/// Returns the colocations of a clone's promoted role, each with the resource at its other end and how that one's scores count.
+fn promotion_colocations(placing: &Placing<'_>, clone: RscId) -> Vec<(ColocationId, RscId, MergeOptions)> {
+    let colocations = &*placing.colocations;
+    let followed =
+        colocations.of_dependent(clone).iter().copied().filter(|id| colocations[*id].dependent_role == Role::Promoted);
+    let followed = followed.map(|id| {
+        (
+            id,
+            colocations[id].primary,
+            MergeOptions { active: !colocations[id].is_mandatory(), ..MergeOptions::default() },
+        )
+    });
+    let followers = colocations
+        .influencing(placing.status, clone)
+        .into_iter()
+        .filter(|id| colocations[*id].primary_role == Role::Promoted);
+    let select = MergeOptions { active: true, nonnegative: true, this_with: false };
+    followed.chain(followers.map(|id| (id, colocations[id].dependent, select))).collect()
+}
+
+fn count_started_as_unpromoted(status: &mut Status, instance: RscId) {
+    if status.resources.role(instance, true) == Role::Started {
+        for rsc in status.resources.tree(instance) {
+            if status[rsc].role == Role::Started {
+                status[rsc].role = Role::Unpromoted;
+            }
+        }
+    }
+}
+
+/// Returns whether a lack of quorum keeps an instance from being promoted anew.
+fn is_frozen(status: &Status, instance: RscId) -> bool {
+    status[instance].role < Role::Promoted
+        && !status.options.has_quorum
+        && status.options.no_quorum_policy == NoQuorumPolicy::Freeze
+}
+
+fn promote(status: &mut Status, clone: RscId, instance: RscId, node: NodeId) {
+    if let Some(entry) = status[clone].allowed.get_mut(node) {
+        entry.count += 1;
+    }
+    for rsc in status.resources.tree(instance) {
+        if status[rsc].next_role == Role::Unknown {
+            status[rsc].next_role = Role::Promoted;
+        }
+    }
+}
+
+fn leave_unpromoted(status: &mut Status, instance: RscId) {
+    for rsc in status.resources.tree(instance) {
+        let will_run = !status.resources.assigned_nodes(rsc).is_empty();
+        status[rsc].next_role = if will_run { Role::Unpromoted } else { Role::Stopped };
+    }
+}
+
+/// Returns an instance's assigned node if all its parts can be promoted there. A managed part needs a priority of at least 0
+/// and a usable node below `promoted-node-max`. An unmanaged one must be promoted already.
+fn node_for_promotion(status: &Status, instance: RscId, clone: RscId) -> Option<NodeId> {
+    let resources = &status.resources;
+    let node = resources.assigned_node(instance)?;
+    let has_room = status[clone].allowed.get(node)?.count < status[clone].clone_kind()?.promoted_node_max;
+    let will_be_up = status.guest_container(node).is_none_or(|container| resources.assigned_node(container).is_some());
+    let can_be_promoted = |part: RscId| match status[part].is(RscFlags::MANAGED) {
+        _ if resources.assigned_node(part).is_none() => false,
+        true => status[part].priority >= 0 && has_room && status[node].is_usable() && will_be_up,
+        false => resources.role(part, true) == Role::Promoted,
+    };
+    resources.tree(instance).into_iter().all(can_be_promoted).then_some(node)
+}
+
+/// Returns the promotion score that an instance's agents set on a node. `None` if there is none.
+fn promotion_score(status: &Status, instance: RscId, node: NodeId) -> Option<i32> {
+    let scores = status.resources.primitives(instance).into_iter().filter_map(|rsc| {
+        let resource = &status[rsc];
+        if !can_use_promotion_score(status, rsc, node) {
             return None;
         }
-        let node = self.assigned_node(rsc)?;
-        let is_managed = resource.is(RscFlags::MANAGED);
-        let is_possible = if is_managed {
-            resource.priority >= 0 && self.is_usable_with_container(node)
-        } else {
-            self.status.role(rsc, true) == Role::Promoted
-        };
-        let maximum = self.status[clone].clone_kind().map_or(0, |kind| kind.promoted_node_max);
-        let count = self.status[clone].allowed.get(node)?.count;
-        (is_possible && (count < maximum || !is_managed)).then_some(node)
+        let name = resource.history_name.as_ref().unwrap_or(&resource.id);
+        let value = |name: &str| status.attribute_for(rsc, node, &format!("master-{name}"));
+        let base =
+            Some(without_instance(&resource.id)).filter(|base| !resource.is(RscFlags::UNIQUE) && *base != resource.id);
+        let value = value(name).or_else(|| value(base?))?;
+        Some(status.options.score(value))
+    });
+    scores.fold(None, |sum: Option<i32>, score| Some(sum.unwrap_or(0).saturating_add(score)))
+}
+
+/// Returns whether a node's promotion score is meant for this instance.
+fn can_use_promotion_score(status: &Status, rsc: RscId, node: NodeId) -> bool {
+    let resource = &status[rsc];
+    let clone = status.resources.top_level(rsc);
+    let id = without_instance(&resource.id);
+    let is_allowed = resource.allowed.score(node).is_some_and(|score| score >= 0);
+    if !is_allowed {
+        return false;
     }
+    if !resource.is(RscFlags::UNIQUE) {
+        let instances = &status[clone].children;
+        let same = || instances.iter().filter_map(|instance| status.resources.find_in_instance(*instance, id));
+        let is_active = |rsc: &RscId| status[*rsc].running_on.contains(&node);
+        // most instances are asked about nodes where another one runs, which the node knows
+        let is_any_active = status[node].running.iter().any(|other| {
+            *other == rsc
+                || (status[*other].definition == resource.definition && status.resources.top_level(*other) == clone)
+        });
+        let active = if is_any_active { same().find(is_active) } else { None };
+        if active == Some(rsc) || (active.is_none() && same().any(|rsc| status[rsc].known_on.contains(&node))) {
+            return true;
+        }
+    }
+    let is_unknown = resource.running_on.is_empty() && resource.known_on.is_empty();
+    is_unknown || resource.known_on.contains(&node) || resource.running_on.contains(&node)
 }

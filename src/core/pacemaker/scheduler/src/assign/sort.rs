@@ -1,40 +1,26 @@
 //! Sorts resources again if capacity is limited, because the first ones get it.
 
-use crate::Plan;
-use core_status::{NodeId, RscId, Scores, sort::sort_list};
+use super::Placing;
+use core_status::{NodeId, RscId, Scores};
 use core_values::INFINITY;
-use std::{cmp::Ordering, collections::HashMap};
+use std::cmp::Reverse;
 
-impl Plan {
-    /// Sorts resources by priority, by the score where they are active, and by their best scores (`pcmk__sort_resources()`).
-    pub(crate) fn sort_resources(&mut self) {
-        let mut scores = Scores::default();
-        for node in self.status.nodes().collect::<Vec<_>>() {
-            scores.insert(node, self.status.default_entry(node));
-        }
-        let nodes = self.sort_nodes(&scores, None);
-        let mut resources = self.status.resource_order.clone();
-        let mut known: HashMap<RscId, Vec<i32>> = HashMap::new();
-        let mut compare = |one: RscId, other: RscId| {
-            let priority = |rsc: RscId| self.status[rsc].priority;
-            let by_priority = priority(other).cmp(&priority(one));
-            if by_priority.is_ne() {
-                return by_priority;
-            }
-            for rsc in [one, other] {
-                known.entry(rsc).or_insert_with(|| self.scores_for_sorting(rsc, &nodes));
-            }
-            known[&other].cmp(&known[&one])
-        };
-        sort_list(&mut resources, |one, other| -> Ordering { compare(*one, *other) });
-        self.status.resource_order = resources;
+/// Sorts resources by priority, by their scores where they are active, and by their scores on the best nodes. The scores
+/// include those of the resources that they follow.
+pub(super) fn sort_resources(placing: &mut Placing<'_>) {
+    let status = &*placing.status;
+    let defaults: Scores = status.nodes.ids().map(|node| (node, status.default_entry(node))).collect();
+    let nodes = placing.assignments.rank_nodes(status, &defaults, None);
+    let mut preferences = placing.preferences();
+    let mut scores_of = |rsc: RscId| -> Vec<i32> {
+        let scores = preferences.with_primaries(rsc).unwrap_or_default();
+        let score = |node: Option<NodeId>| node.and_then(|node| scores.score(node)).unwrap_or(-INFINITY);
+        std::iter::once(status.current_node(rsc)).chain(nodes.iter().copied().map(Some)).map(score).collect()
+    };
+    let mut resources = status.resources.outermost().to_vec();
+    resources.sort_by_key(|rsc| Reverse(status[*rsc].priority));
+    for equals in resources.chunk_by_mut(|one, other| status[*one].priority == status[*other].priority) {
+        equals.sort_by_cached_key(|rsc| Reverse(scores_of(*rsc)));
     }
-
-    /// Returns a resource's score on its current node, and then those on `nodes`.
-    fn scores_for_sorting(&mut self, rsc: RscId, nodes: &[NodeId]) -> Vec<i32> {
-        let scores = self.scores_with_primaries(rsc);
-        let score = |node: NodeId| scores.as_ref().and_then(|scores| scores.score(node)).unwrap_or(-INFINITY);
-        let current = self.status.current_node(rsc).map_or(-INFINITY, score);
-        std::iter::once(current).chain(nodes.iter().map(|node| score(*node))).collect()
-    }
+    placing.status.resources.reorder(resources);
 }

@@ -1,14 +1,9 @@
-//! Colocation constraints.
+//! Colocations, and the order in which they count for each resource.
 
-use crate::Plan;
-use core_placement::{ResourceSet, Target, resolve, sets_of};
-use core_status::{Kind, Role, RscFlags, RscId, Task, sort::insert_sorted};
-use core_values::{INFINITY, parse_boolean, parse_score};
+use core_status::{Kind, Role, RscFlags, RscId, Status, sort::insert_sorted};
+use core_values::INFINITY;
 use core_xml::NodeId as Element;
-use std::{
-    cmp::{Ordering, Reverse},
-    sync::Arc,
-};
+use std::{cmp::Reverse, ops::Index, sync::Arc};
 
 /// A colocation constraint.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,15 +27,31 @@ pub(crate) struct Colocation {
     pub(crate) source: Option<Element>,
 }
 
-/// What a colocation changes for its dependent (`enum pcmk__coloc_affects`).
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum ColocationEffect {
-    Nothing,
-    Location,
-    Role,
-}
-
 impl Colocation {
+    /// Returns a colocation that the cluster adds. It holds for all roles.
+    pub(crate) fn internal(dependent: RscId, primary: RscId, score: i32) -> Colocation {
+        let (dependent_role, primary_role) = (Role::Unknown, Role::Unknown);
+        Colocation {
+            dependent,
+            primary,
+            dependent_role,
+            primary_role,
+            score,
+            attribute: None,
+            has_influence: true,
+            source: None,
+        }
+    }
+
+    /// Returns whether the dependent's preferences count for `primary`, which may be an instance of the colocation's.
+    pub(crate) fn influences(&self, status: &Status, primary: RscId) -> bool {
+        let primary = &status[primary];
+        let is_settled = !primary.is(RscFlags::FAILED) && primary.running_on.len() == 1;
+        // a bundle's connection can follow its container anywhere, so it must not move that
+        let is_indifferent = is_settled && status[self.dependent].is(RscFlags::REMOTE_ON_REMOTE);
+        !is_indifferent && (self.has_influence || primary.running_on.is_empty())
+    }
+
     /// Returns the score divided by `INFINITY`, from -1 to 1. Scores of colocated resources are multiplied by it.
     #[expect(clippy::cast_precision_loss, reason = "scores are less than 2^24")]
     pub(crate) fn factor(&self) -> f32 {
@@ -53,311 +64,105 @@ impl Colocation {
     }
 }
 
-/// Parses a role in a constraint. Returns [`Role::Unknown`], which means any role, for `Started` and for missing or
-/// invalid roles.
-pub(super) fn parse_role(role: Option<&str>) -> Role {
-    role.and_then(Role::parse).filter(|role| *role != Role::Started).unwrap_or_default()
+/// All colocations. Members and instances take over those of their collectives when they are assigned.
+#[derive(Clone, Debug)]
+pub(crate) struct Colocations {
+    all: Vec<Colocation>,
+    by_dependent: Vec<Vec<ColocationId>>,
+    by_primary: Vec<Vec<ColocationId>>,
 }
 
-impl Plan {
-    pub(crate) fn colocation(&self, id: ColocationId) -> &Colocation {
-        &self.colocations[id.0 as usize]
+/// Returns a key by which the colocations with a resource are sorted. Higher priority comes first, then bundles before clones,
+/// groups and primitives, then promotable clones, then the lower id.
+fn precedence(status: &Status, rsc: RscId) -> (Reverse<i32>, u8, &str) {
+    let resource = &status[rsc];
+    let rank = match resource.kind {
+        Kind::Bundle(_) => 0,
+        Kind::Clone(_) if resource.is(RscFlags::PROMOTABLE) => 1,
+        Kind::Clone(_) => 2,
+        Kind::Group(_) => 3,
+        Kind::Primitive => 4,
+    };
+    (Reverse(resource.priority), rank, &resource.id)
+}
+
+impl Colocations {
+    pub(crate) fn new(status: &Status) -> Colocations {
+        let lists = vec![Vec::new(); status.resources.ids().len()];
+        Colocations { all: Vec::new(), by_dependent: lists.clone(), by_primary: lists }
     }
 
-    /// Adds a colocation to both of its resources (`pcmk__new_colocation()`). Ignores a score of 0. With `-INFINITY`,
-    /// also orders each resource's stop before the other's start.
-    pub(crate) fn add_colocation(&mut self, colocation: Colocation) {
-        let (followers, followed) =
-            (&self.rsc(colocation.primary).with_this, &self.rsc(colocation.dependent).this_with);
-        if colocation.score == 0
-            || !self.status.count_steps(colocation.dependent, 500 + followers.len() + followed.len())
+    /// Adds a colocation to both of its resources. Ignores a score of 0.
+    pub(crate) fn add(&mut self, status: &Status, colocation: Colocation) {
+        let Colocation { dependent, primary, score, .. } = colocation;
+        if score == 0
+            || !status.count_steps(dependent, 500 + self.of_primary(primary).len() + self.of_dependent(dependent).len())
         {
             return;
         }
-        let id =
-            ColocationId(u32::try_from(self.colocations.len()).expect("fewer than 2^32 constraints fit into memory"));
-        let Colocation { dependent, primary, dependent_role, primary_role, score, .. } = colocation;
-        self.colocations.push(colocation);
-        self.add_this_with(dependent, id);
-        self.add_with_this(primary, id);
-        if score <= -INFINITY {
-            self.order_anti_colocation((dependent, dependent_role), (primary, primary_role));
-            self.order_anti_colocation((primary, primary_role), (dependent, dependent_role));
-        }
+        let id = ColocationId(u32::try_from(self.all.len()).expect("fewer than 2^32 constraints fit into memory"));
+        self.all.push(colocation);
+        self.add_dependent(status, id, dependent);
+        self.add_primary(status, id, primary);
     }
 
-    /// Adds an implicit colocation, such as one between members of a group. It holds for all roles.
-    pub(crate) fn add_internal_colocation(
-        &mut self,
-        dependent: RscId,
-        primary: RscId,
-        score: i32,
-        has_influence: bool,
-    ) {
-        let (dependent_role, primary_role) = (Role::Unknown, Role::Unknown);
-        let colocation = Colocation {
-            dependent,
-            primary,
-            dependent_role,
-            primary_role,
-            score,
-            attribute: None,
-            has_influence,
-            source: None,
-        };
-        self.add_colocation(colocation);
+    /// Makes `rsc` follow the primary of a colocation.
+    pub(crate) fn add_dependent(&mut self, status: &Status, id: ColocationId, rsc: RscId) {
+        let key = |id: &ColocationId| precedence(status, self.all[id.0 as usize].primary);
+        insert_sorted(&mut self.by_dependent[rsc.index()], id, |one, other| key(one).cmp(&key(other)));
     }
 
-    /// Adds a colocation to those in which `rsc` is the dependent, sorted by the priority of their primaries
-    /// (`pcmk__add_this_with()`).
-    pub(crate) fn add_this_with(&mut self, rsc: RscId, colocation: ColocationId) {
-        let mut list = std::mem::take(&mut self.rsc_mut(rsc).this_with);
-        let primary = |id: &ColocationId| self.colocation(*id).primary;
-        insert_sorted(&mut list, colocation, |one, other| {
-            self.compare_colocation_priority(primary(one), primary(other))
-        });
-        self.rsc_mut(rsc).this_with = list;
+    /// Makes `rsc` consider the dependent of a colocation.
+    pub(crate) fn add_primary(&mut self, status: &Status, id: ColocationId, rsc: RscId) {
+        let key = |id: &ColocationId| precedence(status, self.all[id.0 as usize].dependent);
+        insert_sorted(&mut self.by_primary[rsc.index()], id, |one, other| key(one).cmp(&key(other)));
     }
 
-    /// Adds a colocation to those in which `rsc` is the primary, sorted by the priority of their dependents
-    /// (`pcmk__add_with_this()`).
-    pub(crate) fn add_with_this(&mut self, rsc: RscId, colocation: ColocationId) {
-        let mut list = std::mem::take(&mut self.rsc_mut(rsc).with_this);
-        let dependent = |id: &ColocationId| self.colocation(*id).dependent;
-        insert_sorted(&mut list, colocation, |one, other| {
-            self.compare_colocation_priority(dependent(one), dependent(other))
-        });
-        self.rsc_mut(rsc).with_this = list;
-    }
-
-    /// Compares resources for the order in which their colocations apply. Higher priority comes first, then bundles
-    /// before clones, groups and primitives, then promotable clones, then the lower id.
-    fn compare_colocation_priority(&self, one: RscId, other: RscId) -> Ordering {
-        let key = |rsc: RscId| {
-            let resource = &self.status[rsc];
-            let is_promotable = resource.is_clone() && resource.is(RscFlags::PROMOTABLE);
-            (Reverse(resource.priority), Reverse(resource.variant_rank()), Reverse(is_promotable))
-        };
-        key(one).cmp(&key(other)).then_with(|| self.status[one].id.cmp(&self.status[other].id))
-    }
-
-    /// Orders the actions with which `first` leaves its role before those with which `then` enters its role
-    /// (`anti_colocation_order()`).
-    fn order_anti_colocation(&mut self, (first, first_role): (RscId, Role), (then, then_role): (RscId, Role)) {
-        let first_tasks: &[Task] = match first_role {
-            Role::Promoted => &[Task::Demote],
-            Role::Unpromoted => &[Task::Stop, Task::Promote],
-            _ => &[Task::Stop],
-        };
-        let then_tasks: &[Task] = match then_role {
-            Role::Promoted => &[Task::Promote],
-            Role::Unpromoted => &[Task::Start, Task::Demote],
-            _ => &[Task::Start],
-        };
-        for first_task in first_tasks {
-            for then_task in then_tasks {
-                self.order_tasks(first, first_task, then, then_task, crate::OrderFlags::ANTI_COLOCATION);
-            }
-        }
-    }
-
-    /// Returns whether the dependent's preferences count for its primary, of which `rsc` may be an instance
-    /// (`pcmk__colocation_has_influence()`).
-    pub(crate) fn has_influence(&self, colocation: &Colocation, rsc: Option<RscId>) -> bool {
-        let primary = &self.status[rsc.unwrap_or(colocation.primary)];
-        let is_nested_connection = self.status[colocation.dependent].is(RscFlags::REMOTE_ON_REMOTE);
-        if is_nested_connection && !primary.is(RscFlags::FAILED) && primary.running_on.len() == 1 {
-            return false;
-        }
-        colocation.has_influence || primary.running_on.is_empty()
-    }
-
-    /// Adds the constraint in an element `rsc_colocation` (`pcmk__unpack_colocation()`).
-    pub(super) fn unpack_colocation(&mut self, element: Element) {
-        let input = self.status.input.clone();
-        let field = |name| input.cib.attribute(element, name);
-        let score = field("score").map_or(0, parse_score);
-        let influence = field("influence").and_then(parse_boolean);
-        let Some(mut sets) = sets_of(&self.status, element) else { return };
-        if sets.is_empty() {
-            let (Some(dependent), Some(primary)) = (field("rsc"), field("with-rsc")) else { return };
-            let targets = (resolve(&self.status, dependent), resolve(&self.status, primary));
-            let roles = (field("rsc-role"), field("with-rsc-role"));
-            match targets {
-                (Some(Target::Resource(dependent)), Some(Target::Resource(primary))) => {
-                    let instances = (field("rsc-instance"), field("with-rsc-instance"));
-                    let (Some(dependent), Some(primary)) =
-                        (self.instance_of(dependent, instances.0), self.instance_of(primary, instances.1))
-                    else {
-                        return;
-                    };
-                    self.add_colocation(Colocation {
-                        source: self.source,
-                        dependent,
-                        primary,
-                        dependent_role: parse_role(roles.0),
-                        primary_role: parse_role(roles.1),
-                        score,
-                        attribute: field("node-attribute").map(Arc::from),
-                        has_influence: self.resolve_influence(influence, dependent),
-                    });
-                    return;
-                }
-                (Some(Target::Tag(_)), Some(Target::Tag(_))) | (None, _) | (_, None) => return,
-                (Some(one), Some(other)) => {
-                    sets = vec![
-                        ResourceSet::of_target(dependent, one).with("role", roles.0),
-                        ResourceSet::of_target(primary, other).with("role", roles.1),
-                    ];
+    /// Moves a group's colocations to its members. The first one follows other resources, and others follow the last one.
+    /// Members do not follow an unmanaged member, so those after it get the group's mandatory colocations.
+    pub(crate) fn move_to_members(&mut self, status: &Status, group: RscId) {
+        let followed = std::mem::take(&mut self.by_dependent[group.index()]);
+        let followers = std::mem::take(&mut self.by_primary[group.index()]);
+        let members = &status[group].children;
+        let unmanaged =
+            members.iter().position(|member| !status[*member].is(RscFlags::MANAGED)).unwrap_or(members.len());
+        for (index, member) in members.iter().enumerate() {
+            for id in &followed {
+                if index == 0 || (index > unmanaged && self[*id].is_mandatory()) {
+                    self.add_dependent(status, *id, *member);
                 }
             }
         }
-        let mut last: Option<&ResourceSet> = None;
-        for set in &sets {
-            self.colocate_members(set, score, influence);
-            if let Some(last) = last {
-                self.colocate_sets(last, set, score, influence);
-            }
-            last = Some(set);
+        if let Some(last) = members.last() {
+            followers.into_iter().for_each(|id| self.add_primary(status, id, *last));
         }
     }
 
-    /// Returns the instance of a clone with this number, or the resource itself without a number. Returns `None` if
-    /// there is no such instance.
-    pub(super) fn instance_of(&self, rsc: RscId, instance: Option<&str>) -> Option<RscId> {
-        match instance {
-            Some(number) => self.status.find_instance(rsc, number),
-            None => Some(rsc),
-        }
+    /// Returns the colocations in which a resource follows another one, in the order in which they count.
+    pub(crate) fn of_dependent(&self, rsc: RscId) -> &[ColocationId] {
+        &self.by_dependent[rsc.index()]
     }
 
-    /// Returns a colocation's `influence`: the configured value, or else the dependent's `critical` meta-attribute.
-    fn resolve_influence(&self, configured: Option<bool>, dependent: RscId) -> bool {
-        configured.unwrap_or(self.status[dependent].is(RscFlags::CRITICAL))
+    /// Returns the colocations in which another resource follows this one, in the order in which they count.
+    pub(crate) fn of_primary(&self, rsc: RscId) -> &[ColocationId] {
+        &self.by_primary[rsc.index()]
     }
 
-    /// Colocates the members of a set with each other (`unpack_colocation_set()`).
-    fn colocate_members(&mut self, set: &ResourceSet, score: i32, influence: Option<bool>) {
-        let score = set.attribute("score").map_or(score, parse_score);
-        if score == 0 || set.flag("sequential") == Some(false) {
-            return;
-        }
-        let role = parse_role(set.attribute("role"));
-        let add = |plan: &mut Plan, dependent: RscId, primary: RscId| {
-            plan.add_colocation(Colocation {
-                source: plan.source,
-                dependent,
-                primary,
-                dependent_role: role,
-                primary_role: role,
-                score,
-                attribute: None,
-                has_influence: plan.resolve_influence(influence, dependent),
-            });
-        };
-        let follows_previous = set.attribute("ordering").is_none_or(|word| word.eq_ignore_ascii_case("group"));
-        let mut previous = None;
-        for member in &set.members {
-            let Some(member) = *member else { return };
-            if score > 0 {
-                match previous {
-                    Some(previous) if follows_previous => add(self, member, previous),
-                    Some(previous) => add(self, previous, member),
-                    None => {}
-                }
-                previous = Some(member);
-                continue;
-            }
-            // members that avoid each other must do so in pairs. A name of what a clone contains stands for the clone, but does
-            // not end the list as its own name does, as in the reference
-            for (other, name) in set.members.iter().zip(&set.names) {
-                match *other {
-                    _ if self.status.is_too_complex() => return,
-                    _ if *name == self.status[member].id => break,
-                    Some(other) => add(self, member, other),
-                    None => return,
-                }
-            }
-        }
+    /// Returns those of [`Colocations::of_primary`] whose dependents' preferences count.
+    pub(crate) fn influencing(&self, status: &Status, rsc: RscId) -> Vec<ColocationId> {
+        self.of_primary(rsc).iter().copied().filter(|id| self[*id].influences(status, self[*id].primary)).collect()
     }
 
-    /// Colocates two sets (`colocate_rsc_sets()`). The first member of a sequential set stands for all of them, and so does the
-    /// last member of the second set.
-    fn colocate_sets(&mut self, one: &ResourceSet, other: &ResourceSet, score: i32, influence: Option<bool>) {
-        if score == 0 {
-            return;
-        }
-        let is_sequential = |set: &ResourceSet| set.flag("sequential") != Some(false);
-        let dependents = if is_sequential(one) { one.members.get(..1) } else { Some(&one.members[..]) };
-        let primaries = match &other.members[..] {
-            [.., last] if is_sequential(other) => std::slice::from_ref(last),
-            members => members,
-        };
-        let roles = (parse_role(one.attribute("role")), parse_role(other.attribute("role")));
-        for dependent in dependents.unwrap_or_default() {
-            for primary in primaries {
-                let (Some(dependent), Some(primary), false) = (*dependent, *primary, self.status.is_too_complex())
-                else {
-                    return;
-                };
-                self.add_colocation(Colocation {
-                    source: self.source,
-                    dependent,
-                    primary,
-                    dependent_role: roles.0,
-                    primary_role: roles.1,
-                    score,
-                    attribute: None,
-                    has_influence: self.resolve_influence(influence, dependent),
-                });
-            }
-        }
+    /// Returns the colocations that users have configured.
+    pub(crate) fn configured(&self) -> impl Iterator<Item = &Colocation> {
+        self.all.iter().filter(|colocation| colocation.source.is_some())
     }
+}
 
-    /// Returns whether a colocation affects the dependent's location, its role, or nothing
-    /// (`pcmk__colocation_affects()`). With `is_preview`, it does not matter for the location whether the two are
-    /// assigned yet.
-    pub(crate) fn colocation_effect(
-        &self,
-        dependent: RscId,
-        primary: RscId,
-        colocation: &Colocation,
-        is_preview: bool,
-    ) -> ColocationEffect {
-        let (dependent, primary) = (&self.status[dependent], &self.status[primary]);
-        if !is_preview && primary.is(RscFlags::PROVISIONAL) {
-            return ColocationEffect::Nothing;
-        }
-        let is_provisional = dependent.is(RscFlags::PROVISIONAL);
-        let is_instance = dependent.parent.is_some_and(|parent| self.status[parent].is(RscFlags::PROMOTABLE));
-        if colocation.dependent_role >= Role::Unpromoted && is_instance && !is_provisional {
-            return ColocationEffect::Role;
-        }
-        if !is_preview && !is_provisional {
-            return ColocationEffect::Nothing;
-        }
-        let roles = [(colocation.dependent_role, dependent), (colocation.primary_role, primary)];
-        let is_void = roles.into_iter().filter(|(role, _)| *role != Role::Unknown).any(|(role, rsc)| {
-            // negative colocations work the wrong way round, as in the reference
-            (colocation.score > 0) != (role == rsc.next_role)
-        });
-        if is_void { ColocationEffect::Nothing } else { ColocationEffect::Location }
-    }
+impl Index<ColocationId> for Colocations {
+    type Output = Colocation;
 
-    /// Returns whether a resource's `interleave` meta-attribute is true.
-    pub(crate) fn is_interleaved(&self, rsc: RscId) -> bool {
-        self.status.meta(rsc, "interleave").is_some_and(core_values::is_true)
-    }
-
-    /// Returns how many instances of a resource can run on a node (`copies_per_node()`).
-    pub(crate) fn copies_per_node(&self, rsc: RscId) -> u32 {
-        match &self.status[rsc].kind {
-            Kind::Primitive | Kind::Group(_) => 1,
-            Kind::Clone(_) => {
-                let count = core_status::parse_at_least(self.status.meta(rsc, "clone-node-max"), 0);
-                if self.status.meta(rsc, "clone-node-max").is_some() { count.unsigned_abs() } else { 1 }
-            }
-            Kind::Bundle(bundle) => bundle.per_host,
-        }
+    fn index(&self, id: ColocationId) -> &Colocation {
+        &self.all[id.0 as usize]
     }
 }

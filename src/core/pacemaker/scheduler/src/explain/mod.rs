@@ -1,18 +1,23 @@
 //! Records what the scores of resources consist of, for users.
 //!
-//! Code that changes scores calls [`Plan::record_cause`] afterwards. The difference to the last known scores is what
+//! Code that changes scores calls [`Trace::record`] afterwards. The difference to the last known scores is what
 //! the cause contributed, so that contributions always add up. Without [`crate::Settings::explain`], nothing is
 //! compared or stored.
 
 mod advice;
+mod detail;
 mod text;
 
-use crate::{Plan, constraint::ColocationId};
-use core_placement::{Criterion, apply_criteria, apply_criteria_with_observer};
+use crate::{ColocationId, Settings};
+use core_placement::Criterion;
 use core_status::{NodeId, RscFlags, RscId, Scores, Status};
 use core_values::{INFINITY, add_scores};
+use detail::PlacementDetail;
+use std::collections::BTreeMap;
 
+pub(crate) use advice::advise;
 pub use advice::{Advice, ChangeKind, Obstacle, ProposedChange};
+pub(crate) use text::Explainer;
 pub use text::{Contribution, ExplainedAction, ExplainedResource, ExplainedScore};
 
 /// Why a score changed.
@@ -80,7 +85,7 @@ struct Table {
 impl Table {
     /// Attributes each difference between the known and the new `scores` to `cause`, and stores the new ones.
     fn update(&mut self, status: &Status, scores: &Scores, cause: &Cause) {
-        for node in status.nodes() {
+        for node in status.nodes.ids() {
             let (old, new) = (self.scores.score(node), scores.score(node));
             match new {
                 _ if old == new => {}
@@ -127,59 +132,87 @@ impl Table {
     }
 }
 
-/// The explanations of all scores, by the index of the resource.
+/// What users want to see of the choice of nodes. It records only what the settings ask for.
 #[derive(Clone, Debug)]
-pub(crate) struct Explanations(Vec<Table>);
-
-impl Explanations {
-    /// Records the initial scores of all resources, with [`Cause::State`] as their cause.
-    pub(crate) fn new(status: &Status) -> Explanations {
-        let mut explanations = Explanations(vec![Table::default(); status.resources().count()]);
-        for rsc in &status.resource_order {
-            explanations.record(status, *rsc, &Cause::State);
-        }
-        explanations
-    }
-
-    /// Records how the scores of a resource and of everything inside it changed.
-    fn record(&mut self, status: &Status, rsc: RscId, cause: &Cause) {
-        for rsc in status.tree(rsc) {
-            self.0[rsc.index()].update(status, &status[rsc].allowed, cause);
-        }
-    }
+pub(crate) struct Trace {
+    settings: Settings,
+    details: Vec<PlacementDetail>,
+    /// The explanations of all scores, by the index of the resource. Empty without [`Settings::explain`].
+    tables: Vec<Table>,
 }
 
-impl Plan {
-    /// Attributes to `cause` how the scores of a resource and of everything inside it changed since the last call. Does
-    /// nothing unless explanations are enabled.
-    pub(crate) fn record_cause(&mut self, rsc: RscId, cause: Cause) {
-        if let Some(explanations) = &mut self.explanations {
-            explanations.record(&self.status, rsc, &cause);
+impl Trace {
+    /// Records the initial scores of all resources, with [`Cause::State`] as their cause.
+    pub(crate) fn new(status: &Status, settings: Settings) -> Trace {
+        let count = if settings.explain { status.resources.ids().len() } else { 0 };
+        let mut trace = Trace { settings, details: Vec::new(), tables: vec![Table::default(); count] };
+        status.resources.outermost().iter().for_each(|rsc| trace.record(status, *rsc, &Cause::State));
+        trace
+    }
+
+    pub(crate) fn details(&self) -> &[PlacementDetail] {
+        &self.details
+    }
+
+    /// Attributes to `cause` how the scores of a resource and of everything inside it changed since the last call.
+    pub(crate) fn record(&mut self, status: &Status, rsc: RscId, cause: &Cause) {
+        if self.settings.explain {
+            status
+                .resources
+                .visit_tree(rsc, &mut |rsc| self.tables[rsc.index()].update(status, &status[rsc].allowed, cause));
         }
     }
 
-    /// Saves the current scores of a resource and of everything inside it as those that explanations show. Skips
-    /// orphans.
-    pub(crate) fn snapshot_scores(&mut self, rsc: RscId) {
-        self.record_cause(rsc, Cause::Unknown);
-        if let Some(explanations) = &mut self.explanations {
-            let tree = self.status.tree(rsc);
-            for rsc in tree.into_iter().filter(|rsc| !self.status[*rsc].is(RscFlags::ORPHAN)) {
-                let table = &mut explanations.0[rsc.index()];
+    pub(crate) fn record_criterion(&mut self, status: &Status, rsc: RscId, criterion: Criterion<'_>) {
+        if self.settings.explain {
+            self.record(status, rsc, &criterion.into());
+        }
+    }
+
+    /// Records the scores of a resource and of everything inside it as those that users see. `step` is the reference's name
+    /// for this moment. Skips orphans.
+    pub(crate) fn show_scores(&mut self, status: &Status, step: &'static str, rsc: RscId) {
+        if !self.settings.explain && !self.settings.show_scores {
+            return;
+        }
+        self.record(status, rsc, &Cause::Unknown);
+        for rsc in status.resources.tree(rsc).into_iter().filter(|rsc| !status[*rsc].is(RscFlags::ORPHAN)) {
+            if let Some(table) = self.tables.get_mut(rsc.index()) {
                 table.shown = Some((table.scores.clone(), table.parts.clone()));
+            }
+            if self.settings.show_scores {
+                let score_on =
+                    |node| Some(PlacementDetail::Score { step, rsc, node, score: status[rsc].allowed.score(node)? });
+                self.details.extend(status.nodes.ids().filter_map(score_on));
             }
         }
     }
 
-    /// Applies location constraints, stickiness, fail counts, exclusive discovery and shutdown locks to the node
-    /// scores.
-    pub(crate) fn apply_criteria(&mut self) {
-        let Plan { status, locations, explanations, .. } = self;
-        match explanations {
-            None => apply_criteria(status, locations),
-            Some(explanations) => apply_criteria_with_observer(status, locations, &mut |status, rsc, criterion| {
-                explanations.record(status, rsc, &criterion.into());
-            }),
+    pub(crate) fn show_promotion_score(&mut self, status: &Status, rsc: RscId, score: i32) {
+        if self.settings.show_scores {
+            self.details.push(PlacementDetail::PromotionScore {
+                rsc,
+                node: status.resources.assigned_node(rsc),
+                score,
+            });
+        }
+    }
+
+    pub(crate) fn show_capacity(&mut self, time: &'static str, node: NodeId, free: &BTreeMap<String, i32>) {
+        if self.settings.show_utilization {
+            self.details.push(PlacementDetail::Capacity { time, node, values: free.clone() });
+        }
+    }
+
+    pub(crate) fn show_utilization(&mut self, rsc: RscId, node: NodeId) {
+        if self.settings.show_utilization {
+            self.details.push(PlacementDetail::Utilization { rsc, node });
+        }
+    }
+
+    pub(crate) fn add_remarks(&mut self, remarks: Vec<String>) {
+        if self.settings.show_scores || self.settings.show_utilization {
+            self.details.extend(remarks.into_iter().map(PlacementDetail::Remark));
         }
     }
 }

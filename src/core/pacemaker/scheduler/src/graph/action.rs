@@ -1,8 +1,8 @@
 //! Writes an action of the graph.
 
-use super::append_node;
-use crate::{ActionId, Key, Plan};
-use core_status::{FEATURE_SET, NodeId, RscFlags, RscId, Task, operation_key};
+use crate::{ActionFlags, ActionId, Draft, Key, action::connection_host};
+use core_messages::controller::task::MAINTENANCE;
+use core_status::{FEATURE_SET, NodeId, RscFlags, RscId, Status, Task, operation_key};
 use core_xml::{Document, NodeId as Element};
 use std::ops::Range;
 
@@ -62,7 +62,7 @@ impl Attributes {
         start..self.text.len()
     }
 
-    /// Adds a parameter of an agent unless there is one (`hash2smartfield()`).
+    /// Adds a parameter of an agent unless there is one.
     fn add_parameter(&mut self, name: &str, value: &str) {
         if name.starts_with(|first: char| first.is_ascii_digit()) {
             let pair = Pair { name: self.push(name), value: self.push(value) };
@@ -103,240 +103,244 @@ fn present_fields<'a>(
     fields.into_iter().filter_map(|(name, value)| Some((name, value?)))
 }
 
-impl Plan {
-    /// Appends an action's element to `parent` (`create_graph_action()`). Without `with_details`, leaves out its
-    /// resource and attributes, as the inputs of a synapse do.
-    pub(super) fn write_action(&self, graph: &mut Document, parent: Element, id: ActionId, with_details: bool) {
-        let action = &self[id];
-        let is_pseudo = action.is(crate::ActionFlags::PSEUDO);
-        let name = match action.task {
-            Task::Fence if is_pseudo => "pseudo_event",
-            Task::Fence | Task::Shutdown | Task::ClearFailCount | Task::DeleteHistory => "crm_event",
-            _ if is_pseudo => "pseudo_event",
-            _ => "rsc_op",
-        };
-        let has_node = !is_pseudo || matches!(name, "crm_event") || action.task == Task::Fence;
-        let node = action.node.filter(|_| has_node);
-        let mode = (action.task == Task::DeleteHistory).then_some("cib");
-        let (number, key) = (id.number().to_string(), self.key_text(id));
-        let history_name = action.rsc.and_then(|rsc| self.status[rsc].history_name.as_deref());
-        let key_in_history = history_name.map(|name| self.key_in_history(id, name));
-        let router = node.and_then(|_| self.connection_host(id));
-        let fields = [
-            ("mode", mode),
-            ("id", Some(&*number)),
-            ("operation", Some(action.task.name())),
-            ("operation_key", Some(key_in_history.as_ref().unwrap_or(&key))),
-            ("internal_operation_key", key_in_history.is_some().then_some(&key)),
-            ("on_node", node.map(|node| &*self.status[node].name)),
-            ("on_node_uuid", node.map(|node| &*self.status[node].id)),
-            ("router_node", router.map(|router| &*self.status[router].name)),
-        ];
-        let element = graph.append_element_with(parent, name, present_fields(fields));
-        if !with_details {
-            return;
-        }
-        if let Some(rsc) = action.rsc.filter(|_| !is_pseudo) {
-            self.write_primitive(graph, element, id, rsc);
-        }
-        let found = self.attributes_of(id, node);
-        if !self.status.count_steps(action.rsc, 1000 + 4 * found.text.len()) {
-            graph.append_element(element, "attributes");
-            return;
-        }
-        let attributes = graph.append_element_with(element, "attributes", found.resolve(&found.named));
-        for (name, value) in found.resolve(&found.numbered) {
-            graph.append_element_with(attributes, "param", [("name", name), ("value", value)]);
-        }
-        if let Some(node) = node {
-            self.write_downed_nodes(graph, element, id, node);
-        }
-        if self.is_maintenance_update(id) {
-            let list = graph.append_element(element, "maintenance");
-            for node in self.nodes_with_changed_maintenance() {
-                let entry = append_node(graph, list, &self.status[node].id);
-                let value = if self.status[node].maintenance { "1" } else { "0" };
-                graph.set_attribute(entry, "node_in_maintenance", value);
-            }
+/// Returns the remote nodes and guests that enter or leave maintenance and do not know it yet.
+pub(super) fn nodes_with_changed_maintenance(status: &Status) -> Vec<NodeId> {
+    let has_changed = |node: &NodeId| {
+        status.is_guest_or_remote(*node) && status[*node].maintenance != status[*node].knows_maintenance
+    };
+    status.nodes.ids().filter(has_changed).collect()
+}
+
+/// Appends an element `node` with this id to `parent`, and returns it.
+fn append_node(graph: &mut Document, parent: Element, id: &str) -> Element {
+    graph.append_element_with(parent, "node", [("id", id)])
+}
+
+/// Appends an action's element to `parent`. Without `with_details`, leaves out its
+/// resource and attributes, as the inputs of a synapse do.
+pub(super) fn write_action(draft: &Draft, graph: &mut Document, parent: Element, id: ActionId, with_details: bool) {
+    let action = &draft[id];
+    let is_pseudo = action.is(ActionFlags::PSEUDO);
+    let name = match action.task {
+        Task::Fence if is_pseudo => "pseudo_event",
+        Task::Fence | Task::Shutdown | Task::ClearFailCount | Task::DeleteHistory => "crm_event",
+        _ if is_pseudo => "pseudo_event",
+        _ => "rsc_op",
+    };
+    let has_node = !is_pseudo || matches!(name, "crm_event") || action.task == Task::Fence;
+    let node = action.node.filter(|_| has_node);
+    let mode = (action.task == Task::DeleteHistory).then_some("cib");
+    let (number, key) = (id.number().to_string(), action.key_text(&draft.status));
+    let history_name = action.rsc.and_then(|rsc| draft.status[rsc].history_name.as_deref());
+    let key_in_history = history_name.map(|name| key_in_history(draft, id, name));
+    let router = node.and_then(|_| connection_host(&draft.status, action));
+    let fields = [
+        ("mode", mode),
+        ("id", Some(&*number)),
+        ("operation", Some(action.task.name())),
+        ("operation_key", Some(key_in_history.as_ref().unwrap_or(&key))),
+        ("internal_operation_key", key_in_history.is_some().then_some(&key)),
+        ("on_node", node.map(|node| &*draft.status[node].name)),
+        ("on_node_uuid", node.map(|node| &*draft.status[node].id)),
+        ("router_node", router.map(|router| &*draft.status[router].name)),
+    ];
+    let element = graph.append_element_with(parent, name, present_fields(fields));
+    if !with_details {
+        return;
+    }
+    if let Some(rsc) = action.rsc.filter(|_| !is_pseudo) {
+        write_primitive(draft, graph, element, id, rsc);
+    }
+    let found = attributes_of(draft, id, node);
+    if !draft.status.count_steps(action.rsc, 1000 + 4 * found.text.len()) {
+        graph.append_element(element, "attributes");
+        return;
+    }
+    let attributes = graph.append_element_with(element, "attributes", found.resolve(&found.named));
+    for (name, value) in found.resolve(&found.numbered) {
+        graph.append_element_with(attributes, "param", [("name", name), ("value", value)]);
+    }
+    if let Some(node) = node {
+        write_downed_nodes(draft, graph, element, id, node);
+    }
+    if action.task.name() == MAINTENANCE {
+        let list = graph.append_element(element, "maintenance");
+        for node in nodes_with_changed_maintenance(&draft.status) {
+            let entry = append_node(graph, list, &draft.status[node].id);
+            let value = if draft.status[node].maintenance { "1" } else { "0" };
+            graph.set_attribute(entry, "node_in_maintenance", value);
         }
     }
+}
 
-    /// Returns an action's operation key, such as `web_start_0`.
-    pub(crate) fn key_text(&self, action: ActionId) -> String {
-        let name = self[action].rsc.map_or("", |rsc| &self.status[rsc].id);
-        self[action].key.text(name)
-    }
-
-    /// Returns an action's key with the name that the history knows (`clone_op_key()`).
-    fn key_in_history(&self, id: ActionId, name: &str) -> String {
-        let action = &self[id];
-        match (&action.key, action.task == Task::Notify) {
-            (Key::Notification(..), true) => {
-                let (when, about) = (action.meta("notify_type"), action.meta("notify_operation"));
-                format!("{name}_{}_notify_{}_0", when.unwrap_or_default(), about.unwrap_or_default())
-            }
-            (key, _) => {
-                let task = action.cancelled.as_ref().unwrap_or(&action.task);
-                operation_key(name, task.name(), key.interval())
-            }
+/// Returns an action's key with the name that the history knows.
+fn key_in_history(draft: &Draft, id: ActionId, name: &str) -> String {
+    let action = &draft[id];
+    match (&action.key, action.task == Task::Notify) {
+        (Key::Notification(..), true) => {
+            let (when, about) = (action.meta("notify_type"), action.meta("notify_operation"));
+            format!("{name}_{}_notify_{}_0", when.unwrap_or_default(), about.unwrap_or_default())
+        }
+        (key, _) => {
+            let task = action.cancelled.as_ref().unwrap_or(&action.task);
+            operation_key(name, task.name(), key.interval())
         }
     }
+}
 
-    /// Writes the resource of an action (`add_resource_details()`).
-    fn write_primitive(&self, graph: &mut Document, element: Element, id: ActionId, rsc: RscId) {
-        let action = &self[id];
-        let resource = &self.status[rsc];
-        if let Some((node, time)) = resource.lock.filter(|(node, _)| action.node == Some(*node))
-            && (!self.status[node].shutdown || action.task == Task::Stop)
-        {
-            graph.set_attribute(element, "shutdown-lock", &time.to_string());
-        }
-        let definition = self.status.definition(rsc);
-        let known = resource.history_name.as_deref();
-        let (id, long_id) = match known {
-            Some(known) if resource.is(RscFlags::ORPHAN) => (known, Some(resource.id.as_str())),
-            _ if resource.is(RscFlags::UNIQUE) => (resource.id.as_str(), None),
-            _ => (definition.id.as_str(), Some(known.filter(|known| *known != definition.id).unwrap_or(&resource.id))),
-        };
-        let agent = ["class", "provider", "type"].map(|name| (name, self.status.meta(rsc, name)));
-        let fields = [("id", Some(id)), ("long-id", long_id)].into_iter().chain(agent);
-        graph.append_element_with(element, &definition.element, present_fields(fields));
+/// Writes the resource of an action.
+fn write_primitive(draft: &Draft, graph: &mut Document, element: Element, id: ActionId, rsc: RscId) {
+    let action = &draft[id];
+    let resource = &draft.status[rsc];
+    if let Some((node, time)) = resource.lock.filter(|(node, _)| action.node == Some(*node))
+        && (!draft.status[node].shutdown || action.task == Task::Stop)
+    {
+        graph.set_attribute(element, "shutdown-lock", &time.to_string());
     }
+    let definition = draft.status.resources.definition(rsc);
+    let known = resource.history_name.as_deref();
+    let (id, long_id) = match known {
+        Some(known) if resource.is(RscFlags::ORPHAN) => (known, Some(resource.id.as_str())),
+        _ if resource.is(RscFlags::UNIQUE) => (resource.id.as_str(), None),
+        _ => (definition.id.as_str(), Some(known.filter(|known| *known != definition.id).unwrap_or(&resource.id))),
+    };
+    let agent = ["class", "provider", "type"].map(|name| (name, draft.status.resources.meta(rsc, name)));
+    let fields = [("id", Some(id)), ("long-id", long_id)].into_iter().chain(agent);
+    graph.append_element_with(element, &definition.element, present_fields(fields));
+}
 
-    /// Returns the parameters and meta-attributes for an action's agent or the controller (`add_action_attributes()`).
-    /// `shown_node` is the node that the graph names.
-    fn attributes_of(&self, id: ActionId, shown_node: Option<NodeId>) -> Attributes {
-        let action = &self[id];
-        let mut attributes = Attributes::new();
-        attributes.add("crm_feature_set", FEATURE_SET);
-        let Some(rsc) = action.rsc else {
-            action.meta.iter().for_each(|(name, value)| attributes.add_meta(name, value));
-            self.add_node_meta(&mut attributes, shown_node);
-            if let Some(node) = action.node.filter(|_| action.task == Task::Fence) {
-                self.status[node].attributes.iter().for_each(|(name, value)| attributes.add_meta(name, value));
-            }
-            return attributes;
-        };
-        let task = action.cancelled.as_ref().unwrap_or(&action.task);
-        let name = match &action.key {
-            Key::Notification(_, about) => format!("x_notify_{about}"),
-            Key::Operation(task, _) => task.name().to_owned(),
-            Key::Cluster(name) => name.clone(),
-        };
-        let interval = action.key.interval();
-        if let Some(node) = action.node {
-            let parameters = self.status.operation_parameters(rsc, &name, interval, node);
-            parameters.iter().for_each(|(name, value)| attributes.add(name, value));
-        }
-        if action.node.is_some() || self.status[rsc].is_primitive() {
-            let host = self.status.host_name_of(rsc);
-            for (name, value) in self.status.parameters(rsc, action.node).iter() {
-                let value = host.as_ref().filter(|_| name == "addr").unwrap_or(value);
-                attributes.add_parameter(name, value);
-            }
-        }
-        self.add_node_meta(&mut attributes, shown_node);
-        let settings = self.status.operation_settings(rsc, &name, interval, task);
-        settings.meta.iter().for_each(|(name, value)| attributes.add_meta(name, value));
+/// Returns the parameters and meta-attributes for an action's agent or the controller.
+/// `shown_node` is the node that the graph names.
+fn attributes_of(draft: &Draft, id: ActionId, shown_node: Option<NodeId>) -> Attributes {
+    let action = &draft[id];
+    let mut attributes = Attributes::new();
+    attributes.add("crm_feature_set", FEATURE_SET);
+    let Some(rsc) = action.rsc else {
         action.meta.iter().for_each(|(name, value)| attributes.add_meta(name, value));
-        let parents = std::iter::successors(Some(rsc), |rsc| self.status[*rsc].parent);
-        parents.for_each(|rsc| self.add_resource_meta(&mut attributes, rsc));
-        self.add_host_meta(&mut attributes, id, rsc);
-        attributes
+        add_node_meta(draft, &mut attributes, shown_node);
+        if let Some(node) = action.node.filter(|_| action.task == Task::Fence) {
+            draft.status[node].attributes.iter().for_each(|(name, value)| attributes.add_meta(name, value));
+        }
+        return attributes;
+    };
+    let task = action.cancelled.as_ref().unwrap_or(&action.task);
+    let name = match &action.key {
+        Key::Notification(_, about) => format!("x_notify_{about}"),
+        Key::Operation(task, _) => task.name().to_owned(),
+        Key::Cluster(name) => name.clone(),
+    };
+    let interval = action.key.interval();
+    if let Some(node) = action.node {
+        let parameters = draft.status.operations(rsc).parameters(&name, interval, node);
+        parameters.iter().for_each(|(name, value)| attributes.add(name, value));
     }
-
-    /// Adds meta-attributes with the name and id of an action's node.
-    fn add_node_meta(&self, attributes: &mut Attributes, node: Option<NodeId>) {
-        if let Some(node) = node {
-            attributes.set_meta("on_node", &self.status[node].name);
-            attributes.set_meta("on_node_uuid", &self.status[node].id);
-        }
-    }
-
-    /// Adds meta-attributes about an agent's resource and its clone (`add_graph_meta()`).
-    fn add_resource_meta(&self, attributes: &mut Attributes, rsc: RscId) {
-        let resource = &self.status[rsc];
-        if resource.is_primitive() {
-            if let Some(instance) = resource.instance {
-                attributes.set_meta("clone", &instance.to_string());
-            }
-            if let Some(guest) = self.status.meta(rsc, "remote-node") {
-                attributes.set_meta("remote-node", guest);
-            }
-            if let Some(address) = self.status.external_address(rsc) {
-                attributes.set("pcmk_external_ip", address);
-            }
-            let mut parents = std::iter::successors(Some(rsc), |rsc| self.status[*rsc].parent);
-            if let Some(container) = parents.find_map(|rsc| self.status[rsc].container) {
-                attributes.set_meta("container", &self.status[container].id);
-            }
-        }
-        let Some(clone) = resource.clone_kind() else { return };
-        for (name, flag) in [("globally-unique", RscFlags::UNIQUE), ("notify", RscFlags::NOTIFY)] {
-            attributes.set_meta(name, &resource.is(flag).to_string());
-        }
-        attributes.set_meta("clone-max", &clone.max.to_string());
-        attributes.set_meta("clone-node-max", &clone.node_max.to_string());
-        if resource.is(RscFlags::PROMOTABLE) {
-            for name in ["promoted-max", "master-max"] {
-                attributes.set_meta(name, &clone.promoted_max.to_string());
-            }
-            for name in ["promoted-node-max", "master-node-max"] {
-                attributes.set_meta(name, &clone.promoted_node_max.to_string());
-            }
+    if action.node.is_some() || draft.status[rsc].is_primitive() {
+        let host = draft.status.host_name_of(rsc);
+        for (name, value) in draft.status.parameters(rsc, action.node).iter() {
+            let value = host.as_ref().filter(|_| name == "addr").unwrap_or(value);
+            attributes.add_parameter(name, value);
         }
     }
+    add_node_meta(draft, &mut attributes, shown_node);
+    let settings = draft.status.operations(rsc).settings(&name, interval, task);
+    settings.meta.iter().for_each(|(name, value)| attributes.add_meta(name, value));
+    action.meta.iter().for_each(|(name, value)| attributes.add_meta(name, value));
+    let parents = std::iter::successors(Some(rsc), |rsc| draft.status[*rsc].parent);
+    parents.for_each(|rsc| add_resource_meta(draft, &mut attributes, rsc));
+    add_host_meta(draft, &mut attributes, id, rsc);
+    attributes
+}
 
-    /// Adds the host of a guest on which an action runs (`pcmk__add_bundle_meta_to_xml()`).
-    fn add_host_meta(&self, attributes: &mut Attributes, id: ActionId, rsc: RscId) {
-        let action = &self[id];
-        let Some(container) = action.node.and_then(|node| self.status.guest_container(node)) else { return };
-        let task = match action.task {
-            Task::Notify | Task::Notified => action.meta("notify_operation").map(Task::of),
-            ref task => Some(task.clone()),
-        };
-        let host = match task {
-            Some(Task::Stop | Task::Stopped | Task::Demote | Task::Demoted) => self.status.current_node(container),
-            Some(Task::Start | Task::Started | Task::Monitor | Task::Promote | Task::Promoted) => {
-                self.status[container].assigned
-            }
-            _ => None,
-        };
-        let Some(host) = host else { return };
-        if let Some(target) = self.status.meta(rsc, "container-attribute-target") {
-            attributes.add_meta("container-attribute-target", target);
-        }
-        attributes.add_meta("physical_host", &self.status[host].name);
+/// Adds meta-attributes with the name and id of an action's node.
+fn add_node_meta(draft: &Draft, attributes: &mut Attributes, node: Option<NodeId>) {
+    if let Some(node) = node {
+        attributes.set_meta("on_node", &draft.status[node].name);
+        attributes.set_meta("on_node_uuid", &draft.status[node].id);
     }
+}
 
-    /// Writes the nodes that an action takes down (`add_downed_nodes()`), so that the controller expects it.
-    fn write_downed_nodes(&self, graph: &mut Document, element: Element, id: ActionId, node: NodeId) {
-        let action = &self[id];
-        let mut downed = Vec::new();
-        match (&action.task, action.rsc) {
-            (Task::Shutdown, _) => downed.push(&self.status[node].id),
-            (Task::Fence, _) if matches!(action.meta("stonith_action"), Some("off" | "reboot" | "poweroff")) => {
-                downed.push(&self.status[node].id);
-                let is_guest =
-                    |rsc: &&RscId| self.status[**rsc].is_connection && self.status[**rsc].container.is_some();
-                for rsc in self.status[node].running.iter().filter(is_guest) {
-                    downed.extend(self.status.find_node(&self.status[*rsc].id).map(|node| &self.status[node].id));
-                }
-            }
-            (Task::Stop, Some(rsc)) if self.status[rsc].is_connection => {
-                let mut inputs = action.before.iter().map(|link| &self[self.get_link(*link).first]);
-                let migrates = inputs.any(|input| input.rsc == Some(rsc) && input.task == Task::MigrateFrom);
-                if !migrates {
-                    downed.push(&self.status[rsc].id);
-                }
-            }
-            _ => {}
+/// Adds meta-attributes about an agent's resource and its clone.
+fn add_resource_meta(draft: &Draft, attributes: &mut Attributes, rsc: RscId) {
+    let resource = &draft.status[rsc];
+    if resource.is_primitive() {
+        if let Some(instance) = resource.instance {
+            attributes.set_meta("clone", &instance.to_string());
         }
-        if !downed.is_empty() {
-            let list = graph.append_element(element, "downed");
-            for id in downed {
-                append_node(graph, list, id);
+        if let Some(guest) = draft.status.resources.meta(rsc, "remote-node") {
+            attributes.set_meta("remote-node", guest);
+        }
+        if let Some(address) = draft.status.resources.external_address(rsc) {
+            attributes.set("pcmk_external_ip", address);
+        }
+        let mut parents = std::iter::successors(Some(rsc), |rsc| draft.status[*rsc].parent);
+        if let Some(container) = parents.find_map(|rsc| draft.status[rsc].container) {
+            attributes.set_meta("container", &draft.status[container].id);
+        }
+    }
+    let Some(clone) = resource.clone_kind() else { return };
+    for (name, flag) in [("globally-unique", RscFlags::UNIQUE), ("notify", RscFlags::NOTIFY)] {
+        attributes.set_meta(name, &resource.is(flag).to_string());
+    }
+    attributes.set_meta("clone-max", &clone.max.to_string());
+    attributes.set_meta("clone-node-max", &clone.node_max.to_string());
+    if resource.is(RscFlags::PROMOTABLE) {
+        for name in ["promoted-max", "master-max"] {
+            attributes.set_meta(name, &clone.promoted_max.to_string());
+        }
+        for name in ["promoted-node-max", "master-node-max"] {
+            attributes.set_meta(name, &clone.promoted_node_max.to_string());
+        }
+    }
+}
+
+/// Adds the host of a guest on which an action runs.
+fn add_host_meta(draft: &Draft, attributes: &mut Attributes, id: ActionId, rsc: RscId) {
+    let action = &draft[id];
+    let Some(container) = action.node.and_then(|node| draft.status.guest_container(node)) else { return };
+    let task = match action.task {
+        Task::Notify | Task::Notified => action.meta("notify_operation").map(Task::of),
+        ref task => Some(task.clone()),
+    };
+    let host = match task {
+        Some(Task::Stop | Task::Stopped | Task::Demote | Task::Demoted) => draft.status.current_node(container),
+        Some(Task::Start | Task::Started | Task::Monitor | Task::Promote | Task::Promoted) => {
+            draft.status[container].assigned
+        }
+        _ => None,
+    };
+    let Some(host) = host else { return };
+    if let Some(target) = draft.status.resources.meta(rsc, "container-attribute-target") {
+        attributes.add_meta("container-attribute-target", target);
+    }
+    attributes.add_meta("physical_host", &draft.status[host].name);
+}
+
+/// Writes the nodes that an action takes down, so that the controller expects it.
+fn write_downed_nodes(draft: &Draft, graph: &mut Document, element: Element, id: ActionId, node: NodeId) {
+    let action = &draft[id];
+    let mut downed = Vec::new();
+    match (&action.task, action.rsc) {
+        (Task::Shutdown, _) => downed.push(&draft.status[node].id),
+        (Task::Fence, _) if matches!(action.meta("stonith_action"), Some("off" | "reboot" | "poweroff")) => {
+            downed.push(&draft.status[node].id);
+            let is_guest = |rsc: &&RscId| draft.status[**rsc].is_connection && draft.status[**rsc].container.is_some();
+            for rsc in draft.status[node].running.iter().filter(is_guest) {
+                downed.extend(draft.status.nodes.find(&draft.status[*rsc].id).map(|node| &draft.status[node].id));
             }
+        }
+        (Task::Stop, Some(rsc)) if draft.status[rsc].is_connection => {
+            let mut inputs = draft.links.before(id).iter().map(|link| &draft[draft.links[*link].first]);
+            let migrates = inputs.any(|input| input.rsc == Some(rsc) && input.task == Task::MigrateFrom);
+            if !migrates {
+                downed.push(&draft.status[rsc].id);
+            }
+        }
+        _ => {}
+    }
+    if !downed.is_empty() {
+        let list = graph.append_element(element, "downed");
+        for id in downed {
+            append_node(graph, list, id);
         }
     }
 }

@@ -1,95 +1,66 @@
 //! Decides which actions and which links are in the graph.
 
-use crate::{ActionFlags, ActionId, OrderFlags, Plan, link::LinkId};
-use core_status::{RscFlags, Task};
+use crate::{Action, ActionFlags, Draft, LinkId, OrderFlags};
+use core_status::{RscFlags, Status, Task};
 
-impl Plan {
-    /// Sorts the links to earlier actions by action, and merges those that lead to the same one
-    /// (`pcmk__deduplicate_action_inputs()`).
-    pub(super) fn merge_links(&mut self, action: ActionId) {
-        if self[action].is(ActionFlags::MERGED) {
-            return;
-        }
-        self[action].flags |= ActionFlags::MERGED;
-        let mut links = std::mem::take(&mut self[action].before);
-        links.reverse();
-        links.sort_by_key(|link| self.get_link(*link).first);
-        links.dedup_by(|link, kept| {
-            let (link, kept_link) = (self.get_link(*link), self.get_link(*kept));
-            let is_same = link.first == kept_link.first;
-            if is_same {
-                self.link_mut(*kept).kinds |= link.kinds;
-            }
-            is_same
-        });
-        self[action].before = links;
-    }
+/// Kinds of links that only say in which order two actions run.
+const SEQUENCE_ONLY: OrderFlags = OrderFlags::OPTIONAL.union(OrderFlags::SHOWS_FIRST).union(OrderFlags::SHOWS_THEN);
 
-    /// Returns whether an action should be written to the graph (`should_add_action_to_graph()`). It must be runnable,
-    /// required or marked as printed, and possible on its node.
-    pub(super) fn belongs_in_graph(&self, action: ActionId) -> bool {
-        let action = &self[action];
-        let is_wanted = !action.is(ActionFlags::OPTIONAL) || action.is(ActionFlags::PRINTED);
-        let is_managed = action.rsc.is_none_or(|rsc| self.status[rsc].is(RscFlags::MANAGED));
-        let may_touch = is_managed || action.task == Task::Monitor || action.key.interval() > 0;
-        if !action.is(ActionFlags::RUNNABLE) || !is_wanted || !may_touch {
-            return false;
-        }
-        if action.is(ActionFlags::PSEUDO) || matches!(action.task, Task::Fence | Task::Shutdown) {
-            return true;
-        }
-        let Some(node) = action.node else { return false };
-        let state = &self.status[node];
-        let is_coming_guest = self.status.is_guest(node) && !state.requires_reset;
-        action.is(ActionFlags::ON_DC) || is_coming_guest || (state.online && !state.unclean)
-    }
+/// Returns whether an action is written to the graph. It must be runnable, required or shown, allowed, and possible on its node.
+pub(super) fn belongs_in_graph(status: &Status, action: &Action) -> bool {
+    let is_wanted = action.is_required() || action.is(ActionFlags::PRINTED);
+    let only_watches = action.task == Task::Monitor || action.key.interval() > 0;
+    let is_allowed = only_watches || action.rsc.is_none_or(|rsc| status[rsc].is(RscFlags::MANAGED));
+    let is_reachable = action.node.is_some_and(|node| {
+        let will_come_up = status.is_guest(node) && !status[node].requires_reset;
+        will_come_up || (status[node].online && !status[node].unclean)
+    });
+    let runs_on_dc =
+        action.is(ActionFlags::PSEUDO) || matches!(action.task, Task::Fence | Task::Shutdown | Task::DeleteHistory);
+    action.is_runnable() && is_wanted && is_allowed && (runs_on_dc || is_reachable)
+}
 
-    /// Returns whether a link's first action should be an input of `then` in the graph (`should_add_input_to_graph()`).
-    /// Disables `LOAD` and `ANTI_COLOCATION` links that turn out to be irrelevant.
-    pub(crate) fn is_input(&mut self, then: ActionId, id: LinkId) -> bool {
-        let link = self.get_link(id);
-        let (first, kinds) = (&self[link.first], link.kinds);
-        if link.is_in_graph {
-            return true;
-        }
-        let is_runnable = first.is(ActionFlags::RUNNABLE);
-        let migrates = first.is(ActionFlags::MIGRATABLE);
-        let can_change = kinds.intersects(!(OrderFlags::SHOWS_FIRST | OrderFlags::SHOWS_THEN | OrderFlags::OPTIONAL));
-        let needs_runnable = kinds.intersects(OrderFlags::ONE_OR_MORE | OrderFlags::IMPLIES_FIRST_MIGRATION);
-        let is_stop = first.key.is_once(&Task::Stop);
-        if kinds.is_empty()
-            || (!is_runnable && (!can_change || needs_runnable))
-            || (kinds.contains(OrderFlags::NOT_IF_MIGRATING) && migrates)
-            || (kinds == OrderFlags::OPTIONAL && migrates && is_stop)
-        {
-            return false;
-        }
-        let action = &self[then];
-        let is_optional = first.is(ActionFlags::OPTIONAL);
-        if kinds == OrderFlags::LOAD || kinds == OrderFlags::ANTI_COLOCATION {
-            let is_void = if kinds == OrderFlags::ANTI_COLOCATION {
-                is_optional || (first.node.is_some() && action.node.is_some() && first.node != action.node)
-            } else if action.task == Task::MigrateTo {
-                let target = action.rsc.and_then(|rsc| self.status[rsc].assigned);
-                target.is_none() || first.node != target
-            } else {
-                is_optional || first.node.is_none() || first.node != action.node
-            };
-            if is_void {
-                self.link_mut(id).kinds = OrderFlags::empty();
-            }
-            return !is_void;
-        }
-        let is_lost = first.rsc.filter(|rsc| action.rsc != Some(*rsc)).is_some_and(|rsc| {
-            let resource = &self.status[rsc];
-            resource.is(RscFlags::FAILED) && !resource.is(RscFlags::MANAGED)
-        });
-        if is_lost && is_stop && action.rsc.is_some_and(|rsc| self.status[rsc].is_clone()) {
-            // an unmanaged failed resource cannot keep a clone from stopping
-            return false;
-        }
-        !is_optional
-            || first.flags.intersects(ActionFlags::PRINTED | ActionFlags::IN_GRAPH)
-            || self.belongs_in_graph(link.first)
+/// Returns whether the second action of a link waits for the first one in the graph. Disables a link that is about one node
+/// and turns out to be irrelevant.
+pub(crate) fn is_input(draft: &mut Draft, id: LinkId) -> bool {
+    let (link, status) = (draft.links[id], &draft.status);
+    let (first, then, kinds) = (&draft[link.first], &draft[link.then], link.kinds);
+    if link.is_in_graph || kinds.is_empty() || is_bypassed(first, kinds) {
+        return link.is_in_graph;
     }
+    let is_on_same_node = match kinds {
+        OrderFlags::ANTI_COLOCATION => {
+            first.is_required() && first.node.zip(then.node).is_none_or(|(one, other)| one == other)
+        }
+        // a migration needs the capacity on its target
+        OrderFlags::LOAD if then.task == Task::MigrateTo => {
+            first.node.is_some() && first.node == then.rsc.and_then(|rsc| status[rsc].assigned)
+        }
+        OrderFlags::LOAD => first.is_required() && first.node.is_some() && first.node == then.node,
+        _ => {
+            let will_run = first.is_required() || first.flags.intersects(ActionFlags::PRINTED | ActionFlags::IN_GRAPH);
+            return will_run && !is_hopeless_stop(status, first, then);
+        }
+    };
+    if !is_on_same_node {
+        draft.links[id].disable();
+    }
+    is_on_same_node
+}
+
+/// Returns whether a link lets its second action go on without the first one: because that cannot run and need not, or because a
+/// migration replaces it.
+fn is_bypassed(first: &Action, kinds: OrderFlags) -> bool {
+    let is_dispensable =
+        SEQUENCE_ONLY.contains(kinds) || kinds.intersects(OrderFlags::ONE_OR_MORE | OrderFlags::MIGRATION_STEP);
+    let yields_to_migration = kinds.contains(OrderFlags::NOT_IF_MIGRATING)
+        || (kinds == OrderFlags::OPTIONAL && first.key.is_once(&Task::Stop));
+    (is_dispensable && !first.is_runnable()) || (yields_to_migration && first.is(ActionFlags::MIGRATABLE))
+}
+
+/// Returns whether `first` is the stop of a failed, unmanaged resource. That must not keep a clone from going on.
+fn is_hopeless_stop(status: &Status, first: &Action, then: &Action) -> bool {
+    let Some((own, other)) = first.rsc.zip(then.rsc).filter(|(own, other)| own != other) else { return false };
+    let is_lost = status[own].is(RscFlags::FAILED) && !status[own].is(RscFlags::MANAGED);
+    is_lost && first.key.is_once(&Task::Stop) && status[other].is_clone()
 }

@@ -1,7 +1,9 @@
-//! Orders probes before actions that depend on their result over other actions.
+//! Orders probes before the actions that their results may make unnecessary.
+//!
+//! A probe that finds its resource active aborts the transition. Nothing should have stopped or moved on by then because the
+//! resource seemed to be stopped.
 
-use super::OrderFlags;
-use crate::{ActionFlags, ActionId, Key, Plan, constraint::End};
+use crate::{Action, ActionFlags, ActionId, Assignments, Draft, Link, Order, OrderFlags};
 use core_status::{Role, RscId, Task};
 use core_values::is_true;
 
@@ -23,130 +25,112 @@ impl Marks {
     }
 }
 
-impl Plan {
-    /// Orders probes before restarts and before what comes after stops (`pcmk__order_probes()`).
-    pub(super) fn order_probes(&mut self) {
-        let mut marks = Marks::default();
-        for top in self.status.resource_order.clone() {
-            for rsc in self.status.primitives(top) {
-                for probe in self.find_actions(rsc, &Key::once(Task::Monitor), None) {
-                    for link in self[probe].after.clone().into_iter().rev() {
-                        marks.current += 1;
-                        let after = self.get_link(link).then;
-                        self.order_probe_before_restarts(probe, after, &mut marks);
-                    }
-                }
+/// Orders all probes before restarts, and before what `orders` put after stops.
+pub(super) fn order_probes(draft: &mut Draft, assignments: &Assignments, orders: &[Order]) {
+    let mut marks = Marks::default();
+    for rsc in draft.status.resources.all_primitives() {
+        for probe in draft.actions.with_task(rsc, Task::Monitor) {
+            for link in draft.links.after(probe).to_vec().into_iter().rev() {
+                marks.current += 1;
+                let start = draft.links[link].then;
+                Search { draft, assignments, probe, probed: rsc }.order_before_restarts(start, &mut marks);
             }
         }
-        self.order_probes_like_stops();
     }
+    orders.iter().for_each(|order| order_like_stop(draft, order));
+}
 
-    /// Orders a probe before the stops of resources that restart if the probed one starts (`add_restart_orderings_for_probe()`).
-    fn order_probe_before_restarts(&mut self, probe: ActionId, after: ActionId, marks: &mut Marks) {
-        let Some(probed) = self[probe].rsc.filter(|_| self[probe].task == Task::Monitor) else { return };
-        let mut left = vec![after];
-        while let Some(after) = left.pop() {
-            if !marks.visit(after) {
+/// The search for the resources that restart if a probed one starts.
+struct Search<'a> {
+    draft: &'a mut Draft,
+    assignments: &'a Assignments,
+    probe: ActionId,
+    probed: RscId,
+}
+
+impl Search<'_> {
+    /// Follows what `start` requires, and orders the probe before the stops and demotions that undo it.
+    fn order_before_restarts(&mut self, start: ActionId, marks: &mut Marks) {
+        let mut left = vec![start];
+        while let Some(action) = left.pop() {
+            if !marks.visit(action) {
                 continue;
             }
-            if !self.status.count_steps(probed, 10 + 2 * self[after].after.len()) {
+            if !self.draft.status.count_steps(self.probed, 10 + 2 * self.draft.links.after(action).len()) {
                 return;
             }
-            let rsc = self[after].rsc;
-            if let Some(rsc) = rsc.filter(|rsc| self.status[*rsc].is_primitive() && *rsc != probed) {
-                self.order_probe_before_stop(probe, after, rsc);
-            }
-            let interleaved = rsc.filter(|rsc| self.is_interleaved_collective(*rsc));
-            let near = interleaved.and_then(|rsc| self.find_compatible_instance(probed, rsc, Role::Unknown, false));
-            let is_next = |link: &super::LinkId| {
-                let link = self.get_link(*link);
-                link.original.contains(OrderFlags::IMPLIES_THEN)
-                    || rsc.is_some_and(|rsc| self.is_action_of_child(link.then, rsc, probed))
-                        && (interleaved.is_none() || (near.is_some() && near == self[link.then].rsc))
-            };
-            let next: Vec<ActionId> =
-                self[after].after.iter().filter(|link| is_next(link)).map(|link| self.get_link(*link).then).collect();
-            left.extend(next);
+            self.order_before_opposite(action);
+            self.add_consequences(action, &mut left);
         }
     }
 
-    /// Returns whether a resource is a clone or bundle whose instances only depend on instances on their own nodes.
-    fn is_interleaved_collective(&self, rsc: RscId) -> bool {
-        self.is_clone_or_bundle(rsc) && self.status.meta(rsc, "interleave").is_some_and(is_true)
+    /// Orders the probe before the real stops or demotions of another primitive that starts or is promoted.
+    fn order_before_opposite(&mut self, action: ActionId) {
+        let Action { rsc, task, .. } = &self.draft[action];
+        let rsc = rsc.filter(|rsc| self.draft.status[*rsc].is_primitive() && *rsc != self.probed);
+        let Some(rsc) = rsc.filter(|_| matches!(task, Task::Start | Task::Promote)) else { return };
+        for opposite in task.opposite().map(|task| self.draft.actions.with_task(rsc, task)).unwrap_or_default() {
+            if !self.draft[opposite].is(ActionFlags::PSEUDO) {
+                self.draft.link(self.probe, opposite, OrderFlags::OPTIONAL);
+            }
+        }
     }
 
-    /// Returns whether an action belongs to a primitive or group that is a direct child of `collective`. Returns false
-    /// if `probed` is a direct child of it, too.
-    fn is_action_of_child(&self, action: ActionId, collective: RscId, probed: RscId) -> bool {
-        let part = self[action].rsc.filter(|part| !self.is_clone_or_bundle(*part));
-        !self.status[collective].is_primitive()
-            && self.status[probed].parent != Some(collective)
-            && part.is_some_and(|part| self.status[part].parent == Some(collective))
-    }
-
-    /// Orders a probe before the stops of `rsc` if `after` is a start, or before its demotions if `after` is a
-    /// promotion. Skips pseudo-actions.
-    fn order_probe_before_stop(&mut self, probe: ActionId, after: ActionId, rsc: RscId) {
-        let opposite = match self[after].task {
-            Task::Start => Task::Stop,
-            Task::Promote => Task::Demote,
-            _ => return,
+    /// Adds the actions that this one requires, and for another collective those of its parts. Of interleaved instances, only
+    /// the one next to the probed resource counts.
+    fn add_consequences(&self, action: ActionId, found: &mut Vec<ActionId>) {
+        let (draft, status) = (&*self.draft, &self.draft.status);
+        let collective =
+            draft[action].rsc.filter(|rsc| !status[*rsc].is_primitive() && status[self.probed].parent != Some(*rsc));
+        let interleaved = collective.filter(|rsc| {
+            status[*rsc].has_instances() && status.resources.meta(*rsc, "interleave").is_some_and(is_true)
+        });
+        let partner =
+            interleaved.map(|rsc| self.assignments.find_partner(status, self.probed, rsc, Role::Unknown, false));
+        let is_part = |rsc: RscId| {
+            status[rsc].parent == collective
+                && !status[rsc].has_instances()
+                && partner.is_none_or(|partner| partner == Some(rsc))
         };
-        for then in self.find_actions(rsc, &Key::once(opposite), None) {
-            if !self[then].is(ActionFlags::PSEUDO) {
-                self.link(probe, then, OrderFlags::OPTIONAL);
+        let follows = |link: &Link| {
+            link.original.contains(OrderFlags::IMPLIES_THEN)
+                || (collective.is_some() && draft[link.then].rsc.is_some_and(is_part))
+        };
+        found.extend(
+            draft.links.after(action).iter().map(|link| draft.links[*link]).filter(follows).map(|link| link.then),
+        );
+    }
+}
+
+/// Orders a resource's probes before what an order puts after its stop. A probe may show that the stop is needed.
+fn order_like_stop(draft: &mut Draft, order: &Order) {
+    let is_stop = |end: &crate::End| *end.task(&draft.actions) == Task::Stop;
+    let (Some(rsc), other) = (order.first.rsc(&draft.actions), order.then.rsc(&draft.actions)) else { return };
+    let stops_own_container = other.is_some() && draft.status[rsc].container == other && is_stop(&order.then);
+    if order.kinds.is_empty() || other == Some(rsc) || !is_stop(&order.first) || stops_own_container {
+        return;
+    }
+    let kinds = match order.kinds {
+        OrderFlags::ANTI_COLOCATION | OrderFlags::LOAD => order.kinds,
+        kinds => OrderFlags::OPTIONAL | (kinds & (OrderFlags::NOT_IF_MIGRATING | OrderFlags::SAME_NODE)),
+    };
+    let waiting = order.then.actions(&draft.actions);
+    for probe in draft.actions.with_task(rsc, Task::Monitor) {
+        for then in &waiting {
+            if must_wait(&draft[*then], &draft[probe]) {
+                draft.link(probe, *then, kinds);
             }
         }
     }
+}
 
-    /// Orders probes before everything that comes after a stop of the same resource (`add_probe_orderings_for_stops()`).
-    fn order_probes_like_stops(&mut self) {
-        let orders = std::mem::take(&mut self.orders);
-        for order in &orders {
-            let is_stop = |plan: &Plan, end: &End| match end {
-                End::Action(action) => plan[*action].task == Task::Stop,
-                End::Key(_, key) => key.is_once(&Task::Stop),
-            };
-            let (Some(first), then) = (order.first.rsc(self), order.then.rsc(self)) else { continue };
-            let is_container = then.is_some() && self.status[first].container == then;
-            if order.kinds.is_empty()
-                || then == Some(first)
-                || !is_stop(self, &order.first)
-                || (is_container && is_stop(self, &order.then))
-            {
-                continue;
-            }
-            let kinds = match order.kinds {
-                OrderFlags::ANTI_COLOCATION | OrderFlags::LOAD => order.kinds,
-                kinds => OrderFlags::OPTIONAL | (kinds & (OrderFlags::NOT_IF_MIGRATING | OrderFlags::SAME_NODE)),
-            };
-            let probes = self.find_actions(first, &Key::once(Task::Monitor), None);
-            if probes.is_empty() {
-                continue;
-            }
-            let then_actions = match &order.then {
-                End::Action(action) => vec![*action],
-                End::Key(rsc, key) => self.find_actions(*rsc, key, None).into_vec(),
-            };
-            for probe in probes {
-                for then in &then_actions {
-                    if self.needs_probe(*then, probe) {
-                        self.link(probe, *then, kinds);
-                    }
-                }
-            }
-        }
-        self.orders = orders;
-    }
-
-    /// Returns whether an action must wait for a probe (`probe_needed_before_action()`).
-    fn needs_probe(&self, then: ActionId, probe: ActionId) -> bool {
-        let (Some(own), Some(other)) = (self[then].node, self[probe].node) else { return true };
-        match self[then].task {
-            // probes themselves wait for unfencing
-            Task::Fence => own != other || self[then].meta("stonith_action") != Some("on"),
-            Task::Shutdown => own == other,
-            _ => true,
-        }
+/// Returns whether an action must wait for a probe.
+fn must_wait(action: &Action, probe: &Action) -> bool {
+    let Some((own, other)) = action.node.zip(probe.node) else { return true };
+    match action.task {
+        // probes themselves wait for unfencing
+        Task::Fence => own != other || action.meta("stonith_action") != Some("on"),
+        Task::Shutdown => own == other,
+        _ => true,
     }
 }

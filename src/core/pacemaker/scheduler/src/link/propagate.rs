@@ -1,289 +1,375 @@
-//! Updates the flags of linked actions from each other, until nothing changes any more.
+//! Applies the rules of all links until no action changes any more.
+//!
+//! One list holds the work that is left, and its last item is done next. A change therefore spreads as far as it can before the
+//! next link applies. That order decides which of several reasons an action gets, and users compare reasons with the
+//! reference's. It is therefore the order of the recursion in `lib/pacemaker/pcmk_sched_actions.c`.
 
 use super::{
-    LinkId, OrderFlags,
-    call::Calls,
-    effect::{Changed, Effect},
+    collective::{Summaries, end_action, instance_actions},
+    rule::{AFTER, BEFORE, KINDS, OF_CLUSTER, OF_RESOURCES, Pair},
 };
-use crate::{ActionFlags, ActionId, Plan, Reason};
+use crate::{
+    ActionFlags, ActionId, Assignments, Colocations, Draft, Link, LinkId, OrderFlags, action, assign::nth_instance,
+};
 use core_status::{NodeId, Role, RscId, Task};
-use std::cell::{RefCell, RefMut};
+use core_values::is_true;
 
-/// A call of one of [`Propagation`]'s functions.
-enum Call {
-    /// Update an action from those before it.
+/// An item on the list of work.
+#[derive(Clone, Copy, Debug)]
+enum Work {
+    /// Apply all links that lead to an action.
     Update(ActionId),
-    /// Apply an effect as the kind of this resource requires.
-    Apply(RscId, Effect),
-    /// Keep resources from starting that need this action.
+    /// Update the actions after this one, at most `left` more, the newest link first.
+    UpdateFollowers { of: ActionId, left: usize },
+    /// Continue the current visit with its next link.
+    NextLink,
+    /// Apply a link's kinds from this index of [`KINDS`] on, and then finish the link.
+    NextKind(Pair, usize),
+    /// Apply a kind to a pair as the resource `subject` requires.
+    Apply { subject: RscId, pair: Pair },
+    /// Apply a kind to the parts of the second action's resource, from this index on.
+    NextPart { pair: Pair, index: usize, of_group: bool },
+    /// Apply a kind to interleaved instances, from this index on.
+    NextPartner(Pair, usize),
+    /// Note whether the first action still has these flags.
+    CheckFirst(ActionId, ActionFlags),
+    /// Update the followers of an instance's action if the visit has counted more changes than these.
+    CheckInstance(ActionId, u32),
+    /// Keep the resources from starting that must run with an action's resource, if it cannot run.
     BlockDependents(ActionId),
+    /// Make an action unrunnable because of a colocation with this resource.
+    Block(ActionId, RscId),
 }
 
-struct Propagation<'a> {
-    plan: RefCell<&'a mut Plan>,
-    calls: Calls<Call, Changed>,
+/// An action whose links are being applied.
+struct Visit {
+    action: ActionId,
+    old_flags: ActionFlags,
+    links_left: usize,
+    /// Number of changes to the action and its parts.
+    changes: u32,
+    /// Whether the current link has changed its first action.
+    has_changed_first: bool,
+    /// Number of runnable actions before this one that count for [`crate::Action::enough_inputs`].
+    runnable_inputs: u32,
 }
 
-impl Plan {
-    /// Updates actions from those that come before them (`pcmk__update_action_for_orderings()`), the newest first.
-    pub(super) fn propagate_flags(&mut self) {
-        self.run_for_actions(Call::Update, |plan, action| {
-            !plan[action].before.is_empty() || plan[action].is(ActionFlags::REQUIRES_ANY)
-        });
-    }
-
-    /// Keeps resources from starting if the ones that they must run with cannot start (`pcmk__block_colocation_dependents()`).
-    pub(super) fn block_dependents(&mut self) {
-        self.run_for_actions(Call::BlockDependents, |plan, action| plan.blocked_dependents(action).is_some());
-    }
-
-    /// Counts the steps that updating an action takes. Returns false if planning exceeded its limit of steps.
-    fn count_update_steps(&self, action: ActionId) -> bool {
-        self.status.count_steps(self[action].rsc, 50 + 50 * self[action].before.len())
-    }
-
-    /// Makes a call for each action that `is_selected`, the newest first.
-    fn run_for_actions(&mut self, call: fn(ActionId) -> Call, is_selected: fn(&Plan, ActionId) -> bool) {
-        let actions = self.newest_first();
-        let propagation = Propagation { plan: RefCell::new(self), calls: Calls::new() };
-        for action in actions {
-            if is_selected(&propagation.plan(), action) {
-                propagation.calls.run(call(action), |call| Box::pin(propagation.perform(call)));
-            }
-        }
-    }
+/// The spreading of changes along links.
+pub(super) struct Propagation<'a> {
+    draft: &'a mut Draft,
+    colocations: &'a Colocations,
+    assignments: &'a mut Assignments,
+    summaries: Summaries,
+    work: Vec<Work>,
+    /// The last one is the current visit.
+    visits: Vec<Visit>,
 }
 
 impl<'a> Propagation<'a> {
-    /// Borrows the plan. The borrow must end before the next `await` or the next borrow.
-    fn plan(&self) -> RefMut<'_, &'a mut Plan> {
-        self.plan.borrow_mut()
-    }
-
-    /// Returns the resource and the node of each of two actions.
-    fn resources_and_nodes(&self, actions: [ActionId; 2]) -> [(Option<RscId>, Option<NodeId>); 2] {
-        let plan = self.plan();
-        actions.map(|action| (plan[action].rsc, plan[action].node))
-    }
-
-    /// Runs the function that a call names. Returns which actions changed, which only [`Call::Apply`] reports.
-    async fn perform(&self, call: Call) -> Changed {
-        match call {
-            Call::Update(action) => self.update(action).await,
-            Call::Apply(rsc, effect) => self.apply(rsc, effect).await,
-            Call::BlockDependents(action) => self.block_dependents_of(action).await,
-        }
-        .unwrap_or_default()
-    }
-
-    /// Updates all actions after this one.
-    async fn update_actions_after(&self, action: ActionId) {
-        let links = self.plan()[action].after.len();
-        for index in (0..links).rev() {
-            let then = {
-                let plan = self.plan();
-                plan.get_link(plan[action].after[index]).then
-            };
-            self.calls.call(Call::Update(then)).await;
+    pub(super) fn new(
+        draft: &'a mut Draft,
+        colocations: &'a Colocations,
+        assignments: &'a mut Assignments,
+    ) -> Propagation<'a> {
+        Propagation {
+            draft,
+            colocations,
+            assignments,
+            summaries: Summaries::default(),
+            work: Vec::new(),
+            visits: Vec::new(),
         }
     }
 
-    /// Updates an action's flags from the actions before it, and updates linked actions if anything changed. Always
-    /// returns `None`.
-    async fn update(&self, then: ActionId) -> Option<Changed> {
-        if !self.plan().count_update_steps(then) {
-            return None;
-        }
-        let old_flags = self.plan()[then].flags;
-        let needs_any = old_flags.contains(ActionFlags::REQUIRES_ANY);
-        if needs_any {
-            let mut plan = self.plan();
-            let action = &mut plan[then];
-            action.runnable_before = (0, action.runnable_before.1.max(1));
-            action.flags.remove(ActionFlags::RUNNABLE);
-        }
-        let mut changed = Changed::empty();
-        let count = self.plan()[then].before.len();
-        for index in (0..count).rev() {
-            let link = self.plan()[then].before[index];
-            let Some(first) = self.plan().prepare_link(link) else { continue };
-            changed.remove(Changed::FIRST);
-            let own = self.plan().get_link(link);
-            if first == own.first {
-                changed |= self.apply_link(link).await;
-            } else if self.plan().link(first, then, own.kinds) {
-                changed |= Changed::THEN;
-                self.plan().link_mut(link).kinds = OrderFlags::empty();
-            }
-            if changed.contains(Changed::FIRST) {
-                self.update_actions_after(first).await;
-                self.calls.call(Call::Update(first)).await;
+    /// Updates each action from those before it, the newest first.
+    pub(super) fn update_all(mut self) {
+        for action in self.draft.actions.newest_first() {
+            if !self.draft.links.before(action).is_empty() || self.draft[action].enough_inputs.is_some() {
+                self.run(Work::Update(action));
             }
         }
-        let new_flags = self.plan()[then].flags;
-        if needs_any {
-            changed.set(Changed::THEN, new_flags != old_flags);
-        }
-        if changed.contains(Changed::THEN) {
-            if old_flags.contains(ActionFlags::RUNNABLE) && !new_flags.contains(ActionFlags::RUNNABLE) {
-                self.calls.call(Call::BlockDependents(then)).await;
-            }
-            self.calls.call(Call::Update(then)).await;
-            self.update_actions_after(then).await;
-        }
-        None
     }
 
-    /// Applies each ordering flag of a link to its two actions (`update_action_for_ordering_flags()`). Returns which of
-    /// them changed.
-    async fn apply_link(&self, link: LinkId) -> Changed {
-        let (own, first_flags, then_flags) = self.plan().flags_of_ends(link);
-        let (first, then) = (own.first, own.then);
-        let [(first_rsc, first_node), (then_rsc, mut node)] = self.resources_and_nodes([first, then]);
-        if own.kinds.contains(OrderFlags::IMPLIES_THEN_ON_NODE) {
-            self.plan().link_mut(link).kinds.toggle(OrderFlags::IMPLIES_THEN_ON_NODE | OrderFlags::IMPLIES_THEN);
-            node = first_node;
-        }
-        let (optional, runnable) = (ActionFlags::OPTIONAL, ActionFlags::RUNNABLE);
-        let mut changed = Changed::empty();
-        for (kind, flags, filter) in [
-            (OrderFlags::IMPLIES_THEN, first_flags & optional, optional),
-            (OrderFlags::RESTART, first_flags, optional | runnable),
-            (OrderFlags::IMPLIES_FIRST, first_flags, optional),
-            (OrderFlags::IMPLIES_FIRST_IF_PROMOTED, first_flags & optional, optional),
-            (OrderFlags::ONE_OR_MORE, first_flags, runnable),
-            (OrderFlags::PROBE, first_flags, runnable),
-            (OrderFlags::NEEDS_FIRST, first_flags, runnable),
-            (OrderFlags::IMPLIES_FIRST_MIGRATION, first_flags, optional),
-            (OrderFlags::REPLACES_PSEUDO, first_flags, optional),
-            (OrderFlags::OPTIONAL, first_flags, runnable),
-            (OrderFlags::ASYMMETRIC, first_flags, runnable),
-        ] {
-            if !self.plan().get_link(link).kinds.contains(kind) {
-                continue;
-            }
-            let mut effect = Effect { first, then, node, flags, filter, kind };
-            if kind == OrderFlags::PROBE && then_rsc.is_some() {
-                let is_active = first_rsc.is_some_and(|rsc| !self.plan().status[rsc].running_on.is_empty());
-                if !first_flags.contains(runnable) && is_active {
-                    self.plan().link_mut(link).kinds = OrderFlags::empty();
-                    continue;
-                }
-                effect.kind = OrderFlags::NEEDS_FIRST;
-            }
-            let rsc = if kind == OrderFlags::IMPLIES_FIRST { first_rsc } else { then_rsc };
-            changed |= match rsc {
-                Some(rsc) => self.calls.call(Call::Apply(rsc, effect)).await,
-                None => self.plan().apply_ordering_without_resource(effect),
-            };
-        }
-        self.plan().finish_link(link, first_flags, then_flags) | changed
+    /// Keeps resources from starting if the ones that they must run with cannot start.
+    pub(super) fn block_all_dependents(mut self) {
+        self.draft.actions.newest_first().for_each(|action| self.run(Work::BlockDependents(action)));
     }
 
-    /// Applies an effect to two actions, and to the children's actions if `by` is a collective
-    /// (`update_ordered_actions()`). The kind of the resource `by` decides how. Returns which actions changed; `None`
-    /// means neither.
-    async fn apply(&self, by: RscId, effect: Effect) -> Option<Changed> {
-        let is_simple = self.plan().status[by].is_primitive();
-        let is_group = self.plan().status[by].is_group();
-        let Effect { first, then, node, .. } = effect;
-        if !is_simple && !is_group && self.plan().is_interleaved_link(first, then) {
-            return self.apply_interleaved(effect).await;
-        }
-        let then_rsc = self.plan()[then].rsc;
-        if !is_simple && then_rsc.is_none() {
-            return None;
-        }
-        let old_flags = self.plan()[first].flags;
-        let mut changed = Changed::empty();
-        if self.plan().apply_effect(effect) {
-            changed |= Changed::THEN;
-            if then_rsc.is_some_and(|rsc| self.plan().status[rsc].parent.is_some()) {
-                self.calls.call(Call::Update(then)).await;
-            }
-        }
-        changed.set(Changed::FIRST, old_flags != self.plan()[first].flags);
-        let Some(outer) = then_rsc.filter(|_| !is_simple) else { return Some(changed) };
-        let parts = if is_group { self.plan().status[outer].children.clone() } else { self.plan().instances(outer) };
-        for part in parts {
-            let task = self.plan()[then].task.clone();
-            let Some(own) = self.plan().find_newest_action(part, &task, node) else { continue };
-            let effect = Effect { then: own, ..effect };
-            if is_group {
-                changed |= self.calls.call(Call::Apply(part, effect)).await;
-                continue;
-            }
-            let mut of_part = Changed::empty();
-            if self.plan().combined_flags(own, node).contains(ActionFlags::RUNNABLE) {
-                of_part = self.calls.call(Call::Apply(part, effect)).await;
-            }
-            changed |= of_part;
-            if of_part.contains(Changed::THEN) {
-                self.update_actions_after(own).await;
-            }
-        }
-        Some(changed)
-    }
-
-    /// Applies an effect to each instance and the other collective's instance on its node (`multi_update_interleave_actions()`).
-    async fn apply_interleaved(&self, effect: Effect) -> Option<Changed> {
-        let Effect { first, then, node, kind, .. } = effect;
-        let [(first_rsc, _), (then_rsc, _)] = self.resources_and_nodes([first, then]);
-        let (first_rsc, then_rsc) = (first_rsc?, then_rsc?);
-        let is_current = {
-            let plan = self.plan();
-            plan[first].key.is_once(&Task::Stopped) || plan[first].key.is_once(&Task::Demoted)
-        };
-        let mut changed = Changed::empty();
-        let instances = self.plan().instances(then_rsc);
-        for then_part in instances {
-            let near = self.plan().find_compatible_instance(then_part, first_rsc, Role::Unknown, is_current);
-            let Some(first_part) = near else {
-                let is_needed = kind.intersects(OrderFlags::NEEDS_FIRST | OrderFlags::IMPLIES_THEN);
-                if !is_current && is_needed && self.plan().assign_nowhere(then_part) {
-                    changed |= Changed::THEN;
-                }
-                continue;
-            };
-            let [first_action, then_action] =
-                self.plan().actions_of_instances(effect, (first_rsc, first_part), (then_rsc, then_part));
-            let (Some(first_action), Some(then_action)) = (first_action, then_action) else { continue };
-            if self.plan().link(first_action, then_action, kind) {
-                changed |= Changed::FIRST | Changed::THEN;
-            }
-            let flags = self.plan().combined_flags(first_action, node);
-            let effect = Effect { first: first_action, then: then_action, flags, ..effect };
-            changed |= self.calls.call(Call::Apply(then_part, effect)).await;
-        }
-        Some(changed)
-    }
-
-    /// Keeps the dependents of a resource from starting if an action that they need cannot run.
-    async fn block_dependents_of(&self, action: ActionId) -> Option<Changed> {
-        if !self.plan().count_update_steps(action) {
-            return None;
-        }
-        let (rsc, blocked) = self.plan().blocked_dependents(action)?;
-        let reason = format!("colocation with {}", self.plan().status[rsc].id);
-        for (dependent, task) in blocked {
-            let parts = self.plan().status.tree(dependent);
-            for part in parts {
-                let actions = self.plan().rsc(part).actions.clone();
-                for id in actions.into_iter().rev() {
-                    {
-                        let mut plan = self.plan();
-                        let action = &mut plan[id];
-                        if !action.is(ActionFlags::RUNNABLE) || action.task != task {
-                            continue;
-                        }
-                        action.flags.remove(ActionFlags::RUNNABLE);
-                        action.set_reason(Some(Reason::Text(reason.clone().into())), false);
+    fn run(&mut self, first: Work) {
+        self.work.push(first);
+        while let Some(work) = self.work.pop() {
+            match work {
+                Work::Update(action) => self.begin_visit(action),
+                Work::UpdateFollowers { of, left } => {
+                    let links = self.draft.links.after(of);
+                    if let Some(left) = left.min(links.len()).checked_sub(1) {
+                        self.then_do([
+                            Work::Update(self.draft.links[links[left]].then),
+                            Work::UpdateFollowers { of, left },
+                        ]);
                     }
-                    self.calls.call(Call::BlockDependents(id)).await;
-                    self.calls.call(Call::Update(id)).await;
                 }
+                Work::NextLink => self.next_link(),
+                Work::NextKind(pair, index) => self.next_kind(pair, index),
+                Work::Apply { subject, pair } => self.apply(subject, pair),
+                Work::NextPart { pair, index, of_group } => self.next_part(pair, index, of_group),
+                Work::NextPartner(pair, index) => self.next_partner(pair, index),
+                Work::CheckFirst(first, flags) => self.visit().has_changed_first |= self.draft[first].flags != flags,
+                Work::CheckInstance(action, changes) if self.visit().changes > changes => {
+                    self.then_do([followers(action)]);
+                }
+                Work::CheckInstance(..) => {}
+                Work::BlockDependents(action) => self.block_dependents(action),
+                Work::Block(action, primary) if self.draft[action].is_runnable() => {
+                    let reason = format!("colocation with {}", self.draft.status[primary].id);
+                    self.draft[action].block();
+                    self.draft[action].add_reason(reason);
+                    self.then_do([Work::BlockDependents(action), Work::Update(action)]);
+                }
+                Work::Block(..) => {}
             }
         }
-        None
     }
+
+    /// Adds work that is done next, in the given order.
+    fn then_do<const N: usize>(&mut self, work: [Work; N]) {
+        self.work.extend(work.into_iter().rev());
+    }
+
+    fn visit(&mut self) -> &mut Visit {
+        self.visits.last_mut().expect("links only apply during a visit")
+    }
+
+    /// Counts the steps that work on an action takes. Returns false if planning exceeded its limit of steps.
+    fn can_afford(&self, action: ActionId) -> bool {
+        self.draft.status.count_steps(self.draft[action].rsc, 50 + 50 * self.draft.links.before(action).len())
+    }
+
+    fn begin_visit(&mut self, action: ActionId) {
+        if self.can_afford(action) {
+            let (old_flags, links_left) = (self.draft[action].flags, self.draft.links.before(action).len());
+            self.visits.push(Visit {
+                action,
+                old_flags,
+                links_left,
+                changes: 0,
+                has_changed_first: false,
+                runnable_inputs: 0,
+            });
+            self.work.push(Work::NextLink);
+        }
+    }
+
+    /// Ends the current visit. If the action has changed, it is updated again, and so is everything that depends on it.
+    fn end_visit(&mut self) {
+        let Some(Visit { action, old_flags, changes, runnable_inputs, .. }) = self.visits.pop() else { return };
+        let mut has_changed = changes > 0;
+        if let Some(enough) = self.draft[action].enough_inputs {
+            self.draft[action].flags.set(ActionFlags::RUNNABLE, runnable_inputs >= enough);
+            has_changed = self.draft[action].flags != old_flags;
+        }
+        if has_changed {
+            self.then_do([Work::Update(action), followers(action)]);
+            if old_flags.contains(ActionFlags::RUNNABLE) && !self.draft[action].is_runnable() {
+                self.work.push(Work::BlockDependents(action));
+            }
+        }
+    }
+
+    fn next_link(&mut self) {
+        let visit = self.visit();
+        let Some(index) = visit.links_left.checked_sub(1) else {
+            self.end_visit();
+            return;
+        };
+        visit.links_left = index;
+        visit.has_changed_first = false;
+        let action = visit.action;
+        self.work.push(Work::NextLink);
+        if let Some(pair) = self.prepare_link(self.draft.links.before(action)[index]) {
+            let is_enough =
+                pair.kinds.contains(OrderFlags::ONE_OR_MORE) && pair.first_flags.contains(ActionFlags::RUNNABLE);
+            self.visit().runnable_inputs += u32::from(is_enough);
+            self.next_kind(pair, 0);
+        }
+    }
+
+    /// Returns the pair to which a link's rules apply. Returns `None` for a link between different nodes that only counts on
+    /// one, and for a link from a collective. That one is replaced by a link from the end of the collective's task.
+    fn prepare_link(&mut self, link: LinkId) -> Option<Pair> {
+        let Link { first, then, kinds, source, .. } = self.draft.links[link];
+        let (first_node, then_node) = (self.node_of(first), self.node_of(then));
+        if kinds.contains(OrderFlags::SAME_NODE) && first_node.zip(then_node).is_some_and(|(one, other)| one != other) {
+            self.draft.links[link].disable();
+            return None;
+        }
+        let (first_flags, then_flags) = (self.draft[first].flags, self.draft[then].flags);
+        let mut pair = Pair { link, kinds, first, then, first_flags, then_flags, node: self.draft[then].node };
+        BEFORE.apply(self.draft, pair);
+        let end = end_action(self.draft, first, then);
+        if end != first {
+            if self.draft.link_for(source, end, then, kinds) {
+                self.visit().changes += 1;
+                self.draft.links[link].disable();
+            }
+            return None;
+        }
+        pair.first_flags = self.summaries.seen_from(self.draft, first, then_node);
+        pair.then_flags = self.summaries.seen_from(self.draft, then, first_node);
+        if kinds.contains(OrderFlags::IMPLIES_THEN_ON_NODE) {
+            self.draft.links[link].kinds.toggle(OrderFlags::IMPLIES_THEN_ON_NODE | OrderFlags::IMPLIES_THEN);
+            pair.node = self.draft[first].node;
+        }
+        Some(pair)
+    }
+
+    /// Returns the node of an action. A group starts where its members will run.
+    fn node_of(&self, action: ActionId) -> Option<NodeId> {
+        let action = &self.draft[action];
+        match action.rsc {
+            Some(rsc) if action.task == Task::Start && self.draft.status[rsc].is_group() => {
+                self.draft.status.resources.assigned_node(rsc)
+            }
+            _ => action.node,
+        }
+    }
+
+    fn next_kind(&mut self, pair: Pair, from: usize) {
+        let kinds = self.draft.links[pair.link].kinds;
+        let Some(index) = (from..KINDS.len()).find(|index| kinds.contains(KINDS[*index])) else {
+            self.finish_link(Pair { kinds, ..pair });
+            return;
+        };
+        self.work.push(Work::NextKind(pair, index + 1));
+        let pair = Pair { kinds: KINDS[index], ..pair };
+        let subject = if pair.kinds == OrderFlags::INVERSE { pair.first } else { pair.then };
+        if let Some(subject) = self.draft[subject].rsc {
+            self.apply(subject, pair);
+            return;
+        }
+        let (first_flags, then_flags) = (self.draft[pair.first].flags, self.draft[pair.then].flags);
+        OF_CLUSTER.apply(self.draft, pair);
+        self.visit().changes += u32::from(self.draft[pair.then].flags != then_flags);
+        self.work.push(Work::CheckFirst(pair.first, first_flags));
+    }
+
+    /// Applies the last rules of a link. If its first action has changed, that is updated with everything after it.
+    fn finish_link(&mut self, pair: Pair) {
+        let was_runnable = self.draft[pair.then].is_runnable();
+        AFTER.apply(self.draft, pair);
+        self.visit().changes += u32::from(was_runnable != self.draft[pair.then].is_runnable());
+        if self.visit().has_changed_first {
+            self.then_do([followers(pair.first), Work::Update(pair.first)]);
+        }
+    }
+
+    /// Applies one kind to a pair, and then to the parts of the second action's resource if `subject` is a collective.
+    fn apply(&mut self, subject: RscId, pair: Pair) {
+        let subject = &self.draft.status[subject];
+        let (is_primitive, of_group) = (subject.is_primitive(), subject.is_group());
+        let then_rsc = self.draft[pair.then].rsc;
+        if subject.has_instances() && self.is_interleaved(pair) {
+            self.work.push(Work::NextPartner(pair, 0));
+            return;
+        }
+        if !is_primitive {
+            if then_rsc.is_none() {
+                return;
+            }
+            self.work.push(Work::NextPart { pair, index: 0, of_group });
+        }
+        let (first_flags, then_flags) = (self.draft[pair.first].flags, self.draft[pair.then].flags);
+        OF_RESOURCES.apply(self.draft, pair);
+        self.work.push(Work::CheckFirst(pair.first, first_flags));
+        if self.draft[pair.then].flags != then_flags {
+            self.visit().changes += 1;
+            if then_rsc.is_some_and(|rsc| self.draft.status[rsc].parent.is_some()) {
+                self.work.push(Work::Update(pair.then));
+            }
+        }
+    }
+
+    /// Applies a kind to one member of a group, or to one instance that can run the task.
+    fn next_part(&mut self, pair: Pair, index: usize, of_group: bool) {
+        let (status, then) = (&self.draft.status, &self.draft[pair.then]);
+        let part = |outer: RscId| {
+            if of_group { status[outer].children.get(index).copied() } else { nth_instance(status, outer, index) }
+        };
+        let Some(subject) = then.rsc.and_then(part) else { return };
+        self.work.push(Work::NextPart { pair, index: index + 1, of_group });
+        let Some(own) = self.draft.actions.newest(subject, &then.task, pair.node) else { return };
+        let apply = Work::Apply { subject, pair: Pair { then: own, ..pair } };
+        if of_group {
+            self.work.push(apply);
+        } else if self.summaries.flags(self.draft, own, pair.node).contains(ActionFlags::RUNNABLE) {
+            let changes = self.visit().changes;
+            self.then_do([apply, Work::CheckInstance(own, changes)]);
+        }
+    }
+
+    /// Returns whether two clones or bundles are linked instance by instance. The dependent one decides that.
+    fn is_interleaved(&self, pair: Pair) -> bool {
+        let (status, then) = (&self.draft.status, &self.draft[pair.then]);
+        let Some((one, other)) = self.draft[pair.first].rsc.zip(then.rsc) else { return false };
+        let dependent = if then.key.is_once(&Task::Stop) || then.key.is_once(&Task::Demote) { one } else { other };
+        one != other
+            && status[one].has_instances()
+            && status[other].has_instances()
+            && status.resources.meta(dependent, "interleave").is_some_and(is_true)
+    }
+
+    /// Links one instance with the other collective's instance on its node, and applies a kind to them. An instance that
+    /// needs such a partner and has none does not run.
+    fn next_partner(&mut self, pair: Pair, index: usize) {
+        let (status, first) = (&self.draft.status, &self.draft[pair.first]);
+        let Some((first_rsc, then_rsc)) = first.rsc.zip(self.draft[pair.then].rsc) else { return };
+        let Some(instance) = nth_instance(status, then_rsc, index) else { return };
+        self.work.push(Work::NextPartner(pair, index + 1));
+        let is_going_down = first.key.is_once(&Task::Stopped) || first.key.is_once(&Task::Demoted);
+        let Some(partner) = self.assignments.find_partner(status, instance, first_rsc, Role::Unknown, is_going_down)
+        else {
+            if !is_going_down && pair.kinds.intersects(OrderFlags::NEEDS_FIRST | OrderFlags::IMPLIES_THEN) {
+                let had_node = self.assignments.assign_nowhere(&mut self.draft.status, instance);
+                action::stop_unassigned(self.draft, self.assignments);
+                self.visit().changes += u32::from(had_node);
+            }
+            return;
+        };
+        let Some((first, then)) = instance_actions(self.draft, pair, partner, instance) else { return };
+        if self.draft.link_for(self.draft.links[pair.link].source, first, then, pair.kinds) {
+            self.visit().changes += 1;
+            self.visit().has_changed_first = true;
+        }
+        let first_flags = self.summaries.flags(self.draft, first, pair.node);
+        self.work.push(Work::Apply { subject: instance, pair: Pair { first, then, first_flags, ..pair } });
+    }
+
+    /// Blocks the mandatory dependents of an unrunnable start or promotion, unless another part of its collective can run it.
+    fn block_dependents(&mut self, id: ActionId) {
+        let (draft, action) = (&*self.draft, &self.draft[id]);
+        let is_blocked = !action.is_runnable() && matches!(action.task, Task::Start | Task::Promote);
+        let Some(rsc) = action.rsc.filter(|_| is_blocked && self.can_afford(id)) else { return };
+        let top = draft.status.resources.top_level(rsc);
+        let outer = draft.status[top].parent.unwrap_or(top);
+        let can_run =
+            |part: &RscId| draft.actions.newest(*part, &action.task, None).is_none_or(|own| draft[own].is_runnable());
+        let colocations = self.colocations.of_primary(outer);
+        if colocations.is_empty() || draft.status[outer].children.iter().any(can_run) {
+            return;
+        }
+        for colocation in colocations.iter().rev().map(|id| &self.colocations[*id]) {
+            if !colocation.is_mandatory() || (action.task == Task::Promote && colocation.primary_role != Role::Promoted)
+            {
+                continue;
+            }
+            let task = if colocation.dependent_role == Role::Promoted { Task::Promote } else { Task::Start };
+            let parts = draft.status.resources.tree(colocation.dependent).into_iter().rev();
+            let blocked = parts.flat_map(|part| draft.actions.of(part)).filter(|own| draft[**own].task == task);
+            self.work.extend(blocked.map(|own| Work::Block(*own, rsc)));
+        }
+    }
+}
+
+fn followers(of: ActionId) -> Work {
+    Work::UpdateFollowers { of, left: usize::MAX }
 }

@@ -92,14 +92,14 @@ impl Events {
         let of_results = self.results.iter().filter_map(|result| {
             let specification = Specification::parse(result).ok()?;
             let (rsc, ..) = split_operation_key(specification.key)?;
-            status.find_resource(rsc).map(|_| specification.node)
+            status.resources.find(rsc).map(|_| specification.node)
         });
         let mut names = self.down.iter().chain(&self.failed).map(String::as_str).chain(of_results);
-        let is_unknown = |name: &&str| status.find_node(name).is_none() && !self.up.iter().any(|new| new == name);
+        let is_unknown = |name: &&str| status.nodes.find(name).is_none() && !self.up.iter().any(|new| new == name);
         match names.find(is_unknown) {
             None => Ok(()),
             Some(name) => {
-                let known: Vec<&str> = status.nodes().map(|node| status[node].name.as_str()).collect();
+                let known: Vec<&str> = status.nodes.ids().map(|node| status[node].name.as_str()).collect();
                 Err(UnknownNode { name: name.to_owned(), known: known.join(", ") })
             }
         }
@@ -116,7 +116,7 @@ struct Injector<'a> {
 impl Injector<'_> {
     /// Returns the id of a node. The id of a new one is its name.
     fn node_id(&self, name: &str) -> String {
-        self.status.find_node(name).map_or_else(|| name.to_owned(), |node| self.status[node].id.clone())
+        self.status.nodes.find(name).map_or_else(|| name.to_owned(), |node| self.status[node].id.clone())
     }
 
     /// Makes nodes join, leave or fail. Unknown nodes that join are added to the configuration; nodes that leave lose
@@ -124,7 +124,7 @@ impl Injector<'_> {
     fn change_nodes(&mut self, events: &Events) {
         for name in &events.up {
             self.steps.push(Step::Membership(NodeEvent::Up, name.clone()));
-            if self.status.find_node(name).is_none() {
+            if self.status.nodes.find(name).is_none() {
                 self.add_node(name);
             }
             self.section.set_membership(name, &self.node_id(name), true);
@@ -189,8 +189,8 @@ impl Injector<'_> {
         let specification = Specification::parse(text)
             .map_err(|fields| format!("Invalid operation spec: {text}.  Only found {fields} fields"))?;
         let (rsc, task, interval) = split_operation_key(specification.key).unwrap_or((specification.key, "", 0));
-        let found = self.status.find_resource(rsc).ok_or_else(|| format!("Invalid resource name: {rsc}"))?;
-        let definition = self.status.definition(found);
+        let found = self.status.resources.find(rsc).ok_or_else(|| format!("Invalid resource name: {rsc}"))?;
+        let definition = self.status.resources.definition(found);
         let agent = Agent {
             class: definition.class.as_deref(),
             provider: definition.provider.as_deref(),

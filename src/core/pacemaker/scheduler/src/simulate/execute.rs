@@ -44,7 +44,7 @@ impl Plan {
     #[must_use]
     pub fn simulate(&self, graph: &Document, cib: Document, failing: &[String], now: i64) -> Simulation {
         let section = StatusSection::new(cib);
-        let mut simulator = Simulator { status: &self.status, graph, section, steps: Vec::new(), failing, now };
+        let mut simulator = Simulator { status: self.status(), graph, section, steps: Vec::new(), failing, now };
         let mut transition = Transition::read(graph);
         while let Some(action) = transition.start_next() {
             let outcome = simulator.simulate_action(&action);
@@ -83,7 +83,7 @@ impl Simulator<'_> {
         let parameters = parameters_of(self.graph, element);
         let action = parameters.get("CRM_meta_stonith_action").cloned().unwrap_or_default();
         if !action.eq_ignore_ascii_case("on") {
-            let id = self.status.find_node(&node).map_or(node.as_str(), |node| &self.status[node].id);
+            let id = self.status.nodes.find(&node).map_or(node.as_str(), |node| &self.status[node].id);
             let state = self.section.set_membership(&node, id, false);
             self.section.cib.set_attribute(state, "crm-debug-origin", "simulate_fencing_action");
             self.section.erase_node_status(&node);
@@ -107,7 +107,7 @@ impl Simulator<'_> {
             return Outcome::Refused;
         };
         // users know an instance of a clone by its longer name
-        let is_known = |name: &&str| self.status.find_resource(name).is_some();
+        let is_known = |name: &&str| self.status.resources.find(name).is_some();
         let long_id = || text(primitive, "long-id").filter(is_known);
         let rsc = Some(id).filter(is_known).or_else(long_id).unwrap_or(id);
         let parameters = parameters_of(graph, element);

@@ -23,7 +23,7 @@ pub struct HistoryEntry {
     pub code: i32,
     /// The exit code that means success. `None` if the entry does not say.
     pub expected_code: Option<i32>,
-    /// Whether and how the operation ended (`enum pcmk_exec_status`).
+    /// Whether and how the operation ended.
     pub status: i32,
     /// The executor's number of the operation. -1 while it runs.
     pub call: i32,
@@ -72,7 +72,7 @@ impl HistoryEntry {
         })
     }
 
-    /// Compares the times of two operations (`pe__is_newer_op()`). `same_node` says whether entries that do not name their node
+    /// Compares the times of two operations. `same_node` says whether entries that do not name their node
     /// are from the same one. This is no total order.
     #[must_use]
     pub fn compare(&self, other: &HistoryEntry, input: &Input, same_node: bool) -> Ordering {
@@ -174,7 +174,7 @@ impl History {
     }
 }
 
-/// Returns the indexes of the last start and the last successful stop (`calculate_active_ops()`). Without a start or
+/// Returns the indexes of the last start and the last successful stop. Without a start or
 /// `migrate_from`, the last promotion or demotion counts, or else a monitor that found the resource active.
 fn active_range(entries: &[HistoryEntry]) -> (Option<usize>, Option<usize>) {
     let (mut start, mut stop) = (None, None);

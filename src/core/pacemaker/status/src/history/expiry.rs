@@ -1,93 +1,90 @@
 //! Failures that are forgotten after a time, or because the configuration changed.
 
-use super::HistoryEntry;
-use crate::{Change, DeferredCheck, Failures, NodeId, RequiredAction, RscId, Status, Task};
-use core_agents::ocf;
+use crate::{Change, DeferredCheck, Digests, Failures, HistoryEntry, NodeId, RequiredAction, RscId, Status, Task};
+use core_agents::{ExecStatus, ocf};
 
 /// Why a fail count is reset after a change of the configuration.
 pub const PARAMETER_CHANGE: &str = "resource parameters have changed";
 
-impl Status {
-    /// Returns whether an operation's result has expired by `failure-timeout` (`check_operation_expiry()`). A probe
-    /// that found a definite state never expires. Requires that the fail count is reset if it expired, or if the
-    /// resource's parameters changed since its last failure.
-    pub(super) fn check_expiry(&mut self, rsc: RscId, node: NodeId, entry: &HistoryEntry) -> bool {
-        let now = self.input.now.timestamp();
-        let is_last_failure = entry.is_last_failure();
-        let (mut is_expired, mut reset, mut unexpired) = (false, None, 0);
-        let timeout = self[rsc].failure_timeout;
-        if let Some(changed) = entry.changed.filter(|_| timeout > 0) {
-            is_expired = now >= changed.saturating_add(timeout) && !self.ignores_timeout(rsc, entry);
-            let failures = self.fail_count(node, rsc, Failures::Effective, Some(entry));
-            unexpired = failures.count;
-            let end = failures.last.saturating_add(timeout).saturating_add(1);
-            if unexpired > 0 && now < end {
-                self.recheck_at(end);
-            }
-        }
-        if is_expired {
-            if self.fail_count(node, rsc, Failures::All, Some(entry)).count != 0 {
-                is_expired = unexpired == 0;
-                reset = is_expired.then_some("it expired");
-            } else if is_last_failure && self[rsc].reconnect_interval > 0 {
-                reset = Some("reconnect interval is set");
-            }
-        }
-        if !is_expired && is_last_failure && self.has_changed_since(rsc, node, entry) {
-            reset = Some(PARAMETER_CHANGE);
-        }
-        if let Some(reason) = reset {
-            self.note_reset(rsc, node, reason);
-            self.demand(rsc, Task::ClearFailCount, 0, node, false);
-            let remote = self.find_node(&self[rsc].id).filter(|_| self[rsc].reconnect_interval > 0);
-            if let Some(remote) = remote.filter(|_| self.options.fencing_enabled) {
-                self.demands.push(RequiredAction::AfterFencing(remote));
-            }
-        }
-        let has_useful_result = entry.is_probe()
-            && matches!(
-                entry.code,
-                ocf::OK | ocf::NOT_RUNNING | ocf::PROMOTED | ocf::DEGRADED | ocf::DEGRADED_PROMOTED
-            );
-        is_expired && !has_useful_result
-    }
+/// What `failure-timeout` makes of a result.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Age {
+    /// It counts, because it is young or a later failure keeps the fail count alive.
+    Current,
+    /// It has expired, and there is no fail count.
+    Expired,
+    /// It has expired together with the fail count.
+    ExpiredWithCount,
+}
 
-    /// Returns whether a failed connection must be remembered until its node was fenced (`should_ignore_failure_timeout()`).
-    fn ignores_timeout(&self, rsc: RscId, entry: &HistoryEntry) -> bool {
-        self[rsc].reconnect_interval > 0
-            && self.options.fencing_enabled
-            && entry.interval > 0
-            && entry.task == Task::Monitor
-            && self.find_node(&self[rsc].id).is_some_and(|remote| !self[remote].was_fenced)
+/// Returns whether a result has expired. A probe that found a definite state never does, and neither does a missing agent.
+/// Requires that the fail count is reset if it has expired, or if the resource's parameters changed since its last failure.
+pub(super) fn has_expired(status: &mut Status, rsc: RscId, node: NodeId, entry: &HistoryEntry) -> bool {
+    if entry.status == ExecStatus::NotInstalled as i32 {
+        return false;
     }
+    let age = age_of(status, rsc, node, entry);
+    let reset = match age {
+        Age::ExpiredWithCount => Some("it expired"),
+        _ if !entry.is_last_failure() => None,
+        Age::Expired => (status[rsc].reconnect_interval > 0).then_some("reconnect interval is set"),
+        Age::Current => has_changed_since(status, rsc, node, entry).then_some(PARAMETER_CHANGE),
+    };
+    if let Some(reason) = reset {
+        reset_fail_count(status, rsc, node, reason);
+    }
+    let is_definite =
+        matches!(entry.code, ocf::OK | ocf::NOT_RUNNING | ocf::PROMOTED | ocf::DEGRADED | ocf::DEGRADED_PROMOTED);
+    age != Age::Current && !(entry.is_probe() && is_definite)
+}
 
-    /// Returns whether the resource's parameters changed since a start or monitor failed
-    /// (`should_clear_for_param_change()`). If they depend on a container's node, queues a [`DeferredCheck`] and
-    /// returns false.
-    fn has_changed_since(&mut self, rsc: RscId, node: NodeId, entry: &HistoryEntry) -> bool {
-        if !matches!(entry.task, Task::Start | Task::Monitor) {
-            return false;
-        }
-        if self.needs_host_name(rsc) {
-            // its parameters depend on where the container will run
-            self.deferred_checks.push(DeferredCheck { rsc, node, entry: entry.clone(), is_failure: true });
-            return false;
-        }
-        !matches!(self.compare_digests(rsc, entry, node).change, Change::None | Change::Unknown)
+/// Returns the age of a result, and records when a fail count that is still alive will expire.
+fn age_of(status: &mut Status, rsc: RscId, node: NodeId, entry: &HistoryEntry) -> Age {
+    let timeout = status[rsc].failure_timeout;
+    let Some(changed) = entry.changed.filter(|_| timeout > 0) else { return Age::Current };
+    let alive = status.fail_count(node, rsc, Failures::Effective, Some(entry));
+    if alive.count > 0 {
+        status.recheck.add(alive.last.saturating_add(timeout).saturating_add(1));
     }
+    let is_young = status.input.now.timestamp() < changed.saturating_add(timeout);
+    if is_young || alive.count != 0 || ignores_timeout(status, rsc, entry) {
+        Age::Current
+    } else if status.recorded_failures(node, rsc).count == 0 {
+        Age::Expired
+    } else {
+        Age::ExpiredWithCount
+    }
+}
 
-    /// Records a time in seconds since 1970 at which the result may change (`pe__update_recheck_time()`). Keeps the
-    /// earliest one in the future.
-    pub fn recheck_at(&mut self, time: i64) {
-        if time > self.input.now.timestamp() {
-            self.recheck_by = Some(self.recheck_by.map_or(time, |known| known.min(time)));
-        }
+/// Requires that a fail count is reset. A connection that is then tried again waits until its remote node is fenced.
+fn reset_fail_count(status: &mut Status, rsc: RscId, node: NodeId, reason: &str) {
+    status.note_reset(rsc, node, reason);
+    status.require(rsc, Task::ClearFailCount, node);
+    let reconnects = status[rsc].reconnect_interval > 0 && status.options.fencing_enabled;
+    if let Some(remote) = status.nodes.find(&status[rsc].id).filter(|_| reconnects) {
+        status.demands.push(RequiredAction::AfterFencing(remote));
     }
+}
 
-    /// Returns the first time in seconds since 1970 at which the result may change.
-    #[must_use]
-    pub fn recheck_by(&self) -> Option<i64> {
-        let rules = self.next_change.get().map(|time| time.timestamp());
-        self.recheck_by.into_iter().chain(rules).filter(|time| *time > self.input.now.timestamp()).min()
+/// Returns whether a failed connection must be remembered until its node was fenced.
+fn ignores_timeout(status: &Status, rsc: RscId, entry: &HistoryEntry) -> bool {
+    status[rsc].reconnect_interval > 0
+        && status.options.fencing_enabled
+        && entry.interval > 0
+        && entry.task == Task::Monitor
+        && status.nodes.find(&status[rsc].id).is_some_and(|remote| !status[remote].was_fenced)
+}
+
+/// Returns whether the resource's parameters changed since a start or monitor failed. If they depend on a container's node, queues a [`DeferredCheck`] and
+/// returns false.
+fn has_changed_since(status: &mut Status, rsc: RscId, node: NodeId, entry: &HistoryEntry) -> bool {
+    if !matches!(entry.task, Task::Start | Task::Monitor) {
+        return false;
     }
+    if status.needs_host_name(rsc) {
+        // its parameters depend on where the container will run
+        status.demands.defer(DeferredCheck { rsc, node, entry: entry.clone(), is_failure: true });
+        return false;
+    }
+    !matches!(Digests::compare(status, rsc, entry, node).change, Change::None | Change::Unknown)
 }

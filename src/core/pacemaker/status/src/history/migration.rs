@@ -1,162 +1,160 @@
-//! Live migrations, whose operations are in the histories of two nodes.
+//! Finds out how far a live migration came. Its operations are in the histories of two nodes.
+//!
+//! A migration is `migrate_to` on the source, `migrate_from` on the target, and a stop on the source. Where the result of a
+//! step is not known, the resource counts as active.
 
-use super::HistoryEntry;
-use crate::{NodeId, Role, RscFlags, RscId, Status, Task};
+use super::PENDING;
+use crate::{HistoryEntry, NodeId, RscId, Status, Task};
 use core_agents::ocf;
 use std::cmp::Ordering;
 
-impl Status {
-    /// Returns the names of a migration's source and target.
-    pub(super) fn migration_nodes(&self, entry: &HistoryEntry) -> (Option<String>, Option<String>) {
-        let field = |name| self.input.cib.attribute(entry.element, name).map(str::to_owned);
-        (field("migrate_source"), field("migrate_target"))
-    }
+/// What a migration has left, as seen from the node whose history is being read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Aftermath {
+    /// The resource is active on this node, and nothing says that it is on the other one.
+    ActiveHere,
+    /// The resource runs on the target. Only the stop on the source is missing.
+    Moved,
+    /// The resource has not arrived on the target, and must be stopped on the source.
+    Stranded,
+    /// The resource may be active on the other node, too.
+    AlsoActive { on: NodeId, has_failed: bool },
+    /// The migration can continue.
+    UnderWay { source: NodeId, target: NodeId },
+    /// The target is gone, so the resource must restart.
+    Broken,
+}
 
-    /// Returns the only recorded operation with this task (`find_lrm_op()`). `peer` is the other node of a migration. With
-    /// several matches there is no result, as in the reference.
-    fn find_recorded(&self, rsc: &str, node: &str, task: &Task, peer: Option<&str>) -> Option<HistoryEntry> {
-        let is_match = |entry: &HistoryEntry| {
-            let (source, target) = self.migration_nodes(entry);
-            let other = if *task == Task::MigrateTo { target } else { source };
-            entry.task == *task && peer.is_none_or(|peer| other.as_deref() == Some(peer))
+/// One node of a migration, with the resource's history there.
+struct Side<'a> {
+    name: &'a str,
+    /// The node, if it is online.
+    node: Option<NodeId>,
+    operations: Vec<HistoryEntry>,
+}
+
+/// A migration, of which `entry` is a step.
+pub(super) struct Migration<'a> {
+    status: &'a Status,
+    entry: &'a HistoryEntry,
+    source: Side<'a>,
+    target: Side<'a>,
+}
+
+fn has_ended_with(entry: &HistoryEntry, code: i32) -> bool {
+    entry.code == code && entry.status == 0
+}
+
+impl<'a> Migration<'a> {
+    /// Returns the migration that an entry in a node's history belongs to. Returns `None` if the entry names other nodes.
+    pub(super) fn of(status: &'a Status, rsc: RscId, node: NodeId, entry: &'a HistoryEntry) -> Option<Migration<'a>> {
+        let side = |attribute| {
+            let name = status.input.cib.attribute(entry.element, attribute)?;
+            let node = status.nodes.find(name).filter(|node| status[*node].online);
+            Some(Side { name, node, operations: status.input.recorded_operations(name, &status[rsc].id) })
         };
-        let mut found = self.recorded_operations(node, rsc).into_iter().filter(is_match);
-        let first = found.next()?;
-        found.next().is_none().then_some(first)
+        let (source, target) = (side("migrate_source")?, side("migrate_target")?);
+        let here = if entry.task == Task::MigrateTo { source.name } else { target.name };
+        (here == status[node].name).then_some(Migration { status, entry, source, target })
     }
 
-    /// Returns the result of [`Status::find_recorded`] if the operation completed with the exit code `code`.
-    fn find_successful(
-        &self,
-        rsc: &str,
-        node: &str,
-        task: &Task,
-        peer: Option<&str>,
-        code: i32,
-    ) -> Option<HistoryEntry> {
-        self.find_recorded(rsc, node, task, peer).filter(|entry| entry.code == code && entry.status == 0)
-    }
-
-    /// Returns whether any operation of a resource on a node has a known exit code (the opposite of
-    /// `unknown_on_node()`).
-    fn has_result(&self, rsc: &str, node: &str) -> bool {
-        let unknown = ocf::UNKNOWN.to_string();
-        let code = |entry: &HistoryEntry| self.input.cib.attribute(entry.element, "rc-code");
-        self.recorded_operations(node, rsc).iter().any(|entry| code(entry).is_some_and(|code| code != unknown))
-    }
-
-    /// Returns whether the resource was started, stopped or migrated on a node after an operation (`non_monitor_after()`).
-    fn has_newer_action(&self, rsc: &str, node: &str, entry: &HistoryEntry, same_node: bool) -> bool {
-        self.recorded_operations(node, rsc).iter().any(|other| {
-            other.element != entry.element
-                && matches!(other.task, Task::Start | Task::Stop | Task::MigrateTo | Task::MigrateFrom)
-                && other.compare(entry, &self.input, same_node) == Ordering::Greater
+    /// Returns what a successful `migrate_to` has left. Returns `None` if later operations have replaced the migration.
+    pub(super) fn after_success(&self) -> Option<Aftermath> {
+        let arrival = self.arrival();
+        let has_source_changed = self.has_later_action(&self.source, self.entry, true);
+        let has_target_changed = self.has_later_state(&self.target, arrival);
+        // nothing migrates to where it runs, so that a start there is newer, whatever the two clocks have said
+        let is_started =
+            self.only(&self.target, &Task::Start, |_| true).is_some_and(|start| has_ended_with(start, ocf::OK));
+        if has_source_changed && (arrival.is_some() || has_target_changed || is_started) {
+            return None;
+        }
+        let target = self.target.node.filter(|_| !has_target_changed);
+        Some(match (arrival.filter(|arrival| arrival.status != PENDING), target, self.source.node) {
+            (Some(arrival), ..) if has_ended_with(arrival, ocf::OK) => Aftermath::Moved,
+            (Some(_), Some(on), _) => Aftermath::AlsoActive { on, has_failed: true },
+            (None, None, _) if has_source_changed => Aftermath::ActiveHere,
+            (_, None, _) => Aftermath::Broken,
+            // the target's history was removed, so that a probe will find out more
+            (None, Some(_), _) if !self.has_result(&self.target) => Aftermath::ActiveHere,
+            (None, Some(target), Some(source)) => Aftermath::UnderWay { source, target },
+            (None, Some(on), None) => Aftermath::AlsoActive { on, has_failed: false },
         })
     }
 
-    /// Returns whether the resource was started, stopped, migrated or found stopped on a node after a migration
-    /// (`newer_state_after_migrate()`). `to` and `from` are the migration's `migrate_to` and `migrate_from`.
-    fn has_newer_state(&self, rsc: &str, node: &str, to: Option<&HistoryEntry>, from: Option<&HistoryEntry>) -> bool {
-        let Some(known) = from.or(to) else { return false };
-        let (source, target) = self.migration_nodes(known);
-        let is_node = |name: Option<String>| name.is_some_and(|name| name.eq_ignore_ascii_case(node));
-        let (entry, same_node) = if is_node(target) {
-            (known, from.is_some())
-        } else if is_node(source) {
-            (to.unwrap_or(known), to.is_some())
+    /// Returns what a failed `migrate_to` has left.
+    pub(super) fn after_failure_on_source(&self) -> Aftermath {
+        let arrival = self.arrival().filter(|arrival| has_ended_with(arrival, ocf::OK));
+        if self.may_be_active(&self.target, arrival) {
+            self.target.node.map_or(Aftermath::ActiveHere, |on| Aftermath::AlsoActive { on, has_failed: false })
+        } else if self.has_later_action(&self.source, self.entry, true) {
+            Aftermath::ActiveHere
         } else {
-            (known, false)
-        };
-        self.has_newer_action(rsc, node, entry, same_node)
-            || self
-                .find_successful(rsc, node, &Task::Monitor, None, ocf::NOT_RUNNING)
-                .is_some_and(|monitor| monitor.compare(entry, &self.input, same_node) == Ordering::Greater)
-    }
-
-    /// Applies a successful `migrate_to` (`unpack_migrate_to_success()`). Depending on the target's `migrate_from`,
-    /// records a dangling or partial migration, marks the resource as active on the target, or requires a restart.
-    pub(super) fn apply_migration(&mut self, rsc: RscId, node: NodeId, entry: &HistoryEntry) {
-        let (Some(source), Some(target)) = self.migration_nodes(entry) else { return };
-        if source != self[node].name {
-            return;
-        }
-        let id = self[rsc].id.clone();
-        let source_is_newer = self.has_newer_action(&id, &source, entry, true);
-        let from = self.find_recorded(&id, &target, &Task::MigrateFrom, Some(&source));
-        if source_is_newer && from.is_some() {
-            return;
-        }
-        let target_is_newer = self.has_newer_state(&id, &target, Some(entry), from.as_ref());
-        // nothing migrates to where it runs, so that a start there is newer, whatever the two clocks have said
-        let is_started = || self.find_successful(&id, &target, &Task::Start, None, ocf::OK).is_some();
-        if source_is_newer && (target_is_newer || is_started()) {
-            return;
-        }
-        self[rsc].role = Role::Started;
-        let online = |name: &str| self.find_node(name).filter(|node| self[*node].online);
-        let (source, target) = (online(&source), online(&target).filter(|_| !target_is_newer));
-        let mut must_restart = false;
-        match from {
-            Some(from) if from.code == ocf::OK && from.status == 0 => {
-                // only the stop on the source is missing
-                self[rsc].role = Role::Stopped;
-                self[rsc].dangling_migrations.insert(0, node);
-            }
-            Some(from) if from.status != super::PENDING => match target {
-                Some(target) => self.add_running(rsc, target, true),
-                None => must_restart = true,
-            },
-            // the target's history was removed, so that a probe will find out more
-            _ if target.is_some_and(|target| !self.has_result(&id, &self[target].name)) => {}
-            _ => match target {
-                Some(target) => {
-                    self.add_running(rsc, target, false);
-                    if let Some(source) = source {
-                        self[rsc].partial_migration = Some((source, target));
-                    }
-                }
-                None => must_restart = !source_is_newer,
-            },
-        }
-        if must_restart {
-            self[rsc].flags |= RscFlags::FAILED | RscFlags::NEEDS_STOP;
-            self[rsc].flags.remove(RscFlags::ALLOW_MIGRATE);
+            Aftermath::Stranded
         }
     }
 
-    /// Applies a failed `migrate_to` (`unpack_migrate_to_failure()`). The resource may be active on both nodes.
-    pub(super) fn apply_failed_migration_to(&mut self, rsc: RscId, node: NodeId, entry: &HistoryEntry) {
-        let (Some(source), Some(target)) = self.migration_nodes(entry) else { return };
-        if source != self[node].name {
-            return;
-        }
-        self[rsc].role = Role::Started;
-        let id = self[rsc].id.clone();
-        let from = self.find_successful(&id, &target, &Task::MigrateFrom, Some(&source), ocf::OK);
-        if self.has_result(&id, &target) && !self.has_newer_state(&id, &target, Some(entry), from.as_ref()) {
-            if let Some(target) = self.find_node(&target).filter(|target| self[*target].online) {
-                self.add_running(rsc, target, false);
-            }
-        } else if !self.has_newer_action(&id, &source, entry, true) {
-            self[rsc].dangling_migrations.insert(0, node);
-        }
+    /// Returns what a failed `migrate_from` has left.
+    pub(super) fn after_failure_on_target(&self) -> Aftermath {
+        let is_ours = |entry: &HistoryEntry| self.attribute(entry, "migrate_target") == Some(self.target.name);
+        let departure =
+            self.only(&self.source, &Task::MigrateTo, is_ours).filter(|entry| has_ended_with(entry, ocf::OK));
+        let source = self.source.node.filter(|_| self.may_be_active(&self.source, departure));
+        source.map_or(Aftermath::ActiveHere, |on| Aftermath::AlsoActive { on, has_failed: true })
     }
 
-    /// Applies a failed `migrate_from` (`unpack_migrate_from_failure()`). The resource also counts as active on the
-    /// source if that is online and has a known state that is not newer.
-    pub(super) fn apply_failed_migration_from(&mut self, rsc: RscId, node: NodeId, entry: &HistoryEntry) {
-        let (Some(source), Some(target)) = self.migration_nodes(entry) else { return };
-        if target != self[node].name {
-            return;
-        }
-        self[rsc].role = Role::Started;
-        let id = self[rsc].id.clone();
-        let to = self.find_successful(&id, &source, &Task::MigrateTo, Some(&target), ocf::OK);
-        if self.has_result(&id, &source)
-            && !self.has_newer_state(&id, &source, to.as_ref(), Some(entry))
-            && let Some(source) = self.find_node(&source).filter(|source| self[*source].online)
-        {
-            self.add_running(rsc, source, true);
-        }
+    /// Returns the target's `migrate_from`.
+    fn arrival(&self) -> Option<&HistoryEntry> {
+        self.only(&self.target, &Task::MigrateFrom, |entry| {
+            self.attribute(entry, "migrate_source") == Some(self.source.name)
+        })
+    }
+
+    /// Returns the matching operation with a task. Returns `None` if there are several, as the reference does.
+    fn only<'s>(
+        &self,
+        side: &'s Side<'_>,
+        task: &Task,
+        is_match: impl Fn(&HistoryEntry) -> bool,
+    ) -> Option<&'s HistoryEntry> {
+        let mut found = side.operations.iter().filter(|entry| entry.task == *task && is_match(entry));
+        found.next().filter(|_| found.next().is_none())
+    }
+
+    /// Returns whether the other node has a history, and nothing in it is later than the migration.
+    fn may_be_active(&self, side: &Side<'_>, own_step: Option<&HistoryEntry>) -> bool {
+        self.has_result(side) && !self.has_later_state(side, own_step)
+    }
+
+    /// Returns whether any operation on a node has a known exit code.
+    fn has_result(&self, side: &Side<'_>) -> bool {
+        side.operations.iter().any(|entry| entry.code != ocf::UNKNOWN && self.attribute(entry, "rc-code").is_some())
+    }
+
+    /// Returns whether the resource was started, stopped, migrated or found stopped on the other node after the migration.
+    /// `own_step` is that node's part of it, which compares more reliably with its other operations.
+    fn has_later_state(&self, side: &Side<'_>, own_step: Option<&HistoryEntry>) -> bool {
+        let (step, is_same_node) = (own_step.unwrap_or(self.entry), own_step.is_some());
+        let monitor =
+            self.only(side, &Task::Monitor, |_| true).filter(|monitor| has_ended_with(monitor, ocf::NOT_RUNNING));
+        self.has_later_action(side, step, is_same_node)
+            || monitor.is_some_and(|monitor| self.is_later(monitor, step, is_same_node))
+    }
+
+    /// Returns whether the resource was started, stopped or migrated on a node after a step.
+    fn has_later_action(&self, side: &Side<'_>, step: &HistoryEntry, is_same_node: bool) -> bool {
+        side.operations.iter().any(|other| {
+            other.element != step.element
+                && matches!(other.task, Task::Start | Task::Stop | Task::MigrateTo | Task::MigrateFrom)
+                && self.is_later(other, step, is_same_node)
+        })
+    }
+
+    fn is_later(&self, entry: &HistoryEntry, step: &HistoryEntry, is_same_node: bool) -> bool {
+        entry.compare(step, &self.status.input, is_same_node) == Ordering::Greater
+    }
+
+    fn attribute(&self, entry: &HistoryEntry, name: &str) -> Option<&'a str> {
+        self.status.input.cib.attribute(entry.element, name)
     }
 }

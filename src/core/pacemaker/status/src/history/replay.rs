@@ -1,359 +1,290 @@
 //! Replays the operations of a resource on a node, oldest first.
+//!
+//! Each result changes the resource's role. A failure leaves a reaction due, until a later success resolves it.
 
-use super::{HistoryEntry, PENDING};
-use crate::{NodeId, OnFail, Role, RscFlags, RscId, Status, Task, operation::is_probe};
+use super::{
+    active::{add_running, ban_everywhere},
+    expiry::has_expired,
+    migration::{Aftermath, Migration},
+    note::Incident,
+    verdict::{Fault, Reading, Verdict},
+};
+use crate::{History, HistoryEntry, NodeId, OnFail, Resource, Role, RscFlags, RscId, Settings, Status, Task};
 use core_agents::ocf;
-use core_types::Level;
 use core_values::INFINITY;
 
-/// Numbers of statuses. The history can also have unknown ones.
-mod status {
-    use core_agents::ExecStatus;
-
-    pub(super) const DONE: i32 = ExecStatus::Done as i32;
-    pub(super) const CANCELLED: i32 = ExecStatus::Cancelled as i32;
-    pub(super) const NOT_SUPPORTED: i32 = ExecStatus::NotSupported as i32;
-    pub(super) const ERROR: i32 = ExecStatus::Error as i32;
-    pub(super) const ERROR_HARD: i32 = ExecStatus::ErrorHard as i32;
-    pub(super) const ERROR_FATAL: i32 = ExecStatus::ErrorFatal as i32;
-    pub(super) const NOT_INSTALLED: i32 = ExecStatus::NotInstalled as i32;
-    pub(super) const NOT_CONNECTED: i32 = ExecStatus::NotConnected as i32;
-    pub(super) const NO_FENCE_DEVICE: i32 = ExecStatus::NoFenceDevice as i32;
-    pub(super) const NO_SECRETS: i32 = ExecStatus::NoSecrets as i32;
-}
-
 /// The state of a replay.
-#[derive(Debug)]
-pub(super) struct Replay {
+pub(super) struct Replay<'a> {
+    status: &'a mut Status,
     rsc: RscId,
     node: NodeId,
     /// The worst reaction that is still due.
-    pub(super) on_fail: OnFail,
+    due: OnFail,
     /// Key of the last failed operation.
-    last_failure: Option<String>,
+    last_failure: Option<&'a str>,
 }
 
-impl HistoryEntry {
-    /// Returns whether the operation is a monitor without an interval.
-    pub(crate) fn is_probe(&self) -> bool {
-        is_probe(self.task.name(), self.interval)
-    }
-
-    /// Returns whether a probe shows that the resource cannot run on the node, and therefore that it is stopped
-    /// (`pcmk_xe_mask_probe_failure()`).
-    #[must_use]
-    pub fn is_impossible_probe(&self) -> bool {
-        self.is_probe()
-            && (matches!(self.code, ocf::NOT_INSTALLED | ocf::INVALID_PARAMETER)
-                || self.status == status::NOT_INSTALLED)
+/// Returns the role that a successful operation leads to. Returns `None` if it only shows that the resource is active.
+fn role_after_success(task: &Task) -> Option<Role> {
+    match task {
+        Task::Start | Task::MigrateFrom => Some(Role::Started),
+        Task::Stop => Some(Role::Stopped),
+        Task::Promote => Some(Role::Promoted),
+        Task::Demote => Some(Role::Unpromoted),
+        _ => None,
     }
 }
 
-impl Replay {
-    pub(super) fn new(rsc: RscId, node: NodeId) -> Replay {
-        Replay { rsc, node, on_fail: OnFail::Ignore, last_failure: None }
+impl<'a> Replay<'a> {
+    /// Updates a resource's role, failures and bans from its history on a node. Returns the reaction that is due.
+    pub(super) fn run(status: &'a mut Status, rsc: RscId, node: NodeId, history: &'a History) -> OnFail {
+        let mut replay = Replay { status, rsc, node, due: OnFail::Ignore, last_failure: None };
+        history.entries.iter().for_each(|entry| replay.apply(entry));
+        replay.due
     }
 
-    /// Updates the resource's role, failures and bans for one operation of its history (`unpack_rsc_op()`). Skips
-    /// notifications, `meta-data`, unknown statuses and expired failures.
-    pub(super) fn apply(&mut self, cluster: &mut Status, entry: &HistoryEntry) {
+    fn apply(&mut self, entry: &'a HistoryEntry) {
         let (rsc, node) = (self.rsc, self.node);
-        let is_known_status = (PENDING..=status::NO_SECRETS).contains(&entry.status);
-        if !is_known_status || matches!(entry.task, Task::Notify | Task::MetaData) {
+        let is_managed = self.status[rsc].is(RscFlags::MANAGED);
+        let Some(reading) = Reading::of(entry, is_managed, self.status.resources.is_bundled(rsc)) else { return };
+        let incident = Incident { rsc, node, entry, code: reading.code };
+        let is_expired = has_expired(self.status, rsc, node, entry);
+        self.apply_lasting_facts(incident, reading);
+        if is_expired && self.forget(incident, reading.verdict) {
             return;
         }
-        let banned = if cluster[rsc].is(RscFlags::UNIQUE) { rsc } else { cluster.top_level(rsc) };
-        let is_expired = entry.status != status::NOT_INSTALLED && cluster.check_expiry(rsc, node, entry);
-        let expected = entry.expected_code.unwrap_or(-1);
-        let (code, status) = self.remap_result(cluster, entry, expected);
-        let is_impossible = !cluster.is_bundled(rsc) && entry.is_impossible_probe();
-        if is_expired && is_impossible && entry.code != expected {
-            if cluster[rsc].role <= Role::Stopped {
-                cluster[rsc].role = Role::Unknown;
+        match reading.verdict {
+            Verdict::Cancelled => {}
+            Verdict::Pending => self.apply_pending(entry),
+            Verdict::Success => self.apply_success(entry, reading.code),
+            Verdict::CannotRunHere => {
+                incident.note_impossible_probe(self.status);
+                incident.record(self.status);
+                self.status.add_location(self.interchangeable(), Some(node), -INFINITY);
             }
-            return;
-        }
-        if is_expired && code != expected {
-            if entry.interval == 0 {
-                cluster.note_expired_failure(node, entry, code);
-                return;
-            }
-            if cluster[node].online && !cluster[node].unclean {
-                // the monitor must be scheduled again, which a changed digest causes
-                cluster.note_expired_failure(node, entry, code);
-                cluster.expired.insert(entry.element);
-                return;
-            }
-        }
-        if is_impossible {
-            cluster.note(Level::Notice, "unpack_rsc_op", |cluster| {
-                let (result, rsc, node) = (ocf::describe(entry.code), &cluster[rsc].id, &cluster[node].name);
-                format!("Treating probe result '{result}' for {rsc} on {node} as 'not running'")
-            });
-            self.update_role(cluster, entry, expected);
-            cluster.record_failure(rsc, node, entry);
-            cluster.add_location(banned, Some(node), -INFINITY);
-            return;
-        }
-        match status {
-            status::CANCELLED => {}
-            PENDING => self.apply_pending(cluster, entry),
-            status::DONE => self.update_role(cluster, entry, code),
-            status::NOT_INSTALLED => {
-                if self.configured_reaction(cluster, entry) == OnFail::Ignore {
-                    cluster.note(Level::Warning, "unpack_rsc_op", |cluster| {
-                        let (id, node, status) = (&cluster[rsc].id, &cluster[node].name, entry.status);
-                        format!(
-                            "Cannot ignore failed {} of {id} on {node}: Resource agent doesn't exist | status={status} \
-                             rc={code} id={}",
-                            entry.task, entry.id
-                        )
-                    });
-                    self.on_fail = OnFail::Migrate;
-                }
-                cluster.add_location(banned, Some(node), -INFINITY);
-                self.apply_failure(cluster, entry, code);
-            }
-            _ => self.apply_error(cluster, entry, (code, status, expected), banned),
+            Verdict::Failure(fault) => self.apply_fault(incident, fault),
         }
     }
 
-    /// Returns the `on-fail` of an operation.
-    fn configured_reaction(&self, cluster: &Status, entry: &HistoryEntry) -> OnFail {
-        cluster.operation_settings(self.rsc, entry.task.name(), entry.interval, &entry.task).on_fail
-    }
-
-    /// Applies an operation that failed or could not run. `expected` is the exit code that means success. Some errors ban
-    /// `banned`, the resource or its clone, from the node.
-    fn apply_error(
-        &mut self,
-        cluster: &mut Status,
-        entry: &HistoryEntry,
-        (code, status, expected): (i32, i32, i32),
-        banned: RscId,
-    ) {
-        let (rsc, node) = (self.rsc, self.node);
-        if status == status::NOT_CONNECTED
-            && let Some(connection) = cluster[node].connection.filter(|_| cluster.is_guest_or_remote(node))
-            && cluster[connection].is(RscFlags::MANAGED)
-        {
-            cluster[connection].flags |= RscFlags::FAILED | RscFlags::NEEDS_STOP;
+    /// Applies what a result says even after it has expired.
+    fn apply_lasting_facts(&mut self, incident: Incident<'_>, reading: Reading) {
+        if reading.is_degraded {
+            incident.record(self.status);
         }
-        let reaction = self.configured_reaction(cluster, entry);
-        let restarts_container = reaction == OnFail::RestartContainer;
-        if reaction == OnFail::Ignore || (restarts_container && entry.task == Task::Stop) {
-            cluster.note_ignored_failure(rsc, node, entry, code);
-            self.update_role(cluster, entry, expected);
-            cluster[rsc].flags |= RscFlags::FAILURE_IGNORED;
-            cluster.record_failure(rsc, node, entry);
-            if restarts_container && self.on_fail <= OnFail::Recover {
-                self.on_fail = reaction;
-            }
-            return;
+        if let Some(role) = reading.role {
+            self.resource().role = role;
         }
-        self.apply_failure(cluster, entry, code);
-        match status {
-            status::ERROR_HARD | status::NO_FENCE_DEVICE | status::NO_SECRETS => {
-                cluster.note_ban(banned, Some(node), entry, code);
-                cluster.add_location(banned, Some(node), -INFINITY);
-            }
-            status::ERROR_FATAL => {
-                cluster.note_ban(banned, None, entry, code);
-                cluster.add_location(banned, None, -INFINITY);
-            }
-            _ => {}
+        if reading.role == Some(Role::Stopped) {
+            self.clear_reaction();
+        }
+        let cannot_stop = reading.verdict == Verdict::Failure(Fault::Refused) && incident.entry.task == Task::Stop;
+        if cannot_stop && !self.status.can_fence(self.node) {
+            self.resource().block();
+            incident.report_unrecoverable(self.status);
         }
     }
 
-    /// Applies an operation that has not ended: a start or promotion sets the role, and a migration from an unclean
-    /// node requires a stop on its target. Records the first pending operation that is no probe.
-    fn apply_pending(&self, cluster: &mut Status, entry: &HistoryEntry) {
-        let (rsc, node) = (self.rsc, self.node);
+    /// Forgets an expired result if it is a failure, so that the operation runs again. Returns false if it still counts.
+    fn forget(&mut self, incident: Incident<'_>, verdict: Verdict) -> bool {
+        let entry = incident.entry;
+        if verdict == Verdict::CannotRunHere && entry.code != entry.expected() {
+            self.resource().role = Role::Unknown;
+            return true;
+        }
+        let can_repeat = entry.interval == 0 || (self.status[self.node].online && !self.status[self.node].unclean);
+        if incident.code == entry.expected() || !can_repeat {
+            return false;
+        }
+        incident.note_expired(self.status);
+        if entry.interval > 0 {
+            self.status.digests.outdate(entry);
+        }
+        true
+    }
+
+    /// Applies an operation that has not ended. It may have had its effect already.
+    fn apply_pending(&mut self, entry: &HistoryEntry) {
         match entry.task {
             Task::Start => {
-                cluster[rsc].flags |= RscFlags::START_PENDING;
-                cluster.set_active_role(rsc);
+                self.resource().flags |= RscFlags::START_PENDING;
+                self.resource().role = self.active_role();
             }
-            Task::Promote => cluster[rsc].role = Role::Promoted,
-            Task::MigrateTo if cluster[node].unclean => {
-                let target = cluster.migration_nodes(entry).1.and_then(|target| cluster.find_node(&target));
-                if let Some(target) = target {
-                    cluster.demand(rsc, Task::Stop, 0, target, false);
+            Task::Promote => self.resource().role = Role::Promoted,
+            Task::MigrateTo if self.status[self.node].unclean => {
+                let target = self.status.input.cib.attribute(entry.element, "migrate_target");
+                if let Some(target) = target.and_then(|target| self.status.nodes.find(target)) {
+                    self.status.require(self.rsc, Task::Stop, target);
                 }
             }
             _ => {}
         }
-        if cluster[rsc].pending.is_none() && !entry.is_probe() {
-            cluster[rsc].pending = Some((entry.task.clone(), node));
+        if !entry.is_probe() {
+            self.status[self.rsc].pending.get_or_insert_with(|| (entry.task.clone(), self.node));
         }
     }
 
-    /// Returns the exit code and status that count for the operation (`remap_operation()`). Updates the role if the
-    /// code shows it. Records a degraded monitor as a failure, and blocks the resource after a hard stop failure if its
-    /// node cannot be fenced.
-    fn remap_result(&mut self, cluster: &mut Status, entry: &HistoryEntry, expected: i32) -> (i32, i32) {
-        let (rsc, node) = (self.rsc, self.node);
-        let (mut code, mut status) = (entry.code, entry.status);
-        if entry.task == Task::Monitor && matches!(code, ocf::DEGRADED | ocf::DEGRADED_PROMOTED) {
-            if !cluster[node].shutdown || cluster[node].online {
-                cluster.record_failure(rsc, node, entry);
-            }
-            code = if code == ocf::DEGRADED { ocf::OK } else { ocf::PROMOTED };
-        }
-        if !cluster.is_bundled(rsc) && entry.is_impossible_probe() {
-            (code, status) = (ocf::NOT_RUNNING, status::DONE);
-        }
-        if !matches!(status, status::DONE | status::ERROR) {
-            return (code, status);
-        }
-        let is_probe = entry.is_probe();
-        status = if expected == code { status::DONE } else { status::ERROR };
-        match code {
-            ocf::OK if is_probe && expected == ocf::NOT_RUNNING => status = status::DONE,
-            ocf::OK => {}
-            ocf::NOT_RUNNING if is_probe || expected == code || !cluster[rsc].is(RscFlags::MANAGED) => {
-                status = status::DONE;
-                cluster[rsc].role = Role::Stopped;
-                self.on_fail = OnFail::Ignore;
-                cluster[rsc].next_role = Role::Unknown;
-            }
-            ocf::NOT_RUNNING => {}
-            ocf::PROMOTED => {
-                if is_probe {
-                    status = status::DONE;
-                }
-                cluster[rsc].role = Role::Promoted;
-            }
-            ocf::FAILED_PROMOTED | ocf::DEGRADED_PROMOTED => {
-                cluster[rsc].role = Role::Promoted;
-                status = status::ERROR;
-            }
-            ocf::NOT_CONFIGURED => status = status::ERROR_FATAL,
-            ocf::UNIMPLEMENTED if entry.interval > 0 => status = status::NOT_SUPPORTED,
-            ocf::UNIMPLEMENTED | ocf::NOT_INSTALLED | ocf::INVALID_PARAMETER | ocf::INSUFFICIENT_PRIVILEGES => {
-                // a failed stop that fencing cannot solve is left to an administrator
-                if entry.task == Task::Stop && !cluster.can_fence(node) {
-                    cluster[rsc].flags.remove(RscFlags::MANAGED);
-                    cluster[rsc].flags |= RscFlags::BLOCKED;
-                    let (id, name, time) = (&cluster[rsc].id, &cluster[node].name, cluster.time_of(entry));
-                    let text = format!(
-                        "No further recovery can be attempted for {id} because stop on {name} failed ({}) at {time} | \
-                         rc={code} id={}",
-                        entry.reason(code),
-                        entry.id
-                    );
-                    cluster.report(Level::Error, "check_recoverable", text);
-                }
-                status = status::ERROR_HARD;
-            }
-            _ => status = status::ERROR,
-        }
-        (code, status)
-    }
-
-    /// Sets the role after an operation that counts as successful (`update_resource_state()`). Clears the reaction to
-    /// earlier failures if the operation resolves them.
-    fn update_role(&mut self, cluster: &mut Status, entry: &HistoryEntry, code: i32) {
-        let rsc = self.rsc;
-        let is_impossible = !cluster.is_bundled(rsc) && entry.is_impossible_probe();
-        let mut clears_failure = true;
-        match entry.task {
-            _ if code == ocf::NOT_INSTALLED || is_impossible => {
-                cluster[rsc].role = Role::Stopped;
-                clears_failure = false;
-            }
+    /// Applies an operation that counts as successful with this exit code.
+    fn apply_success(&mut self, entry: &HistoryEntry, code: i32) {
+        let resolves_failure = match entry.task {
+            _ if code == ocf::NOT_RUNNING => true,
+            Task::Start | Task::MigrateFrom | Task::Stop | Task::Promote => true,
+            Task::Monitor => self.last_failure.is_some_and(|key| key.eq_ignore_ascii_case(&entry.key)),
+            Task::Demote => self.due == OnFail::Demote,
+            _ => false,
+        };
+        match role_after_success(&entry.task) {
             _ if code == ocf::NOT_RUNNING => {}
-            Task::Monitor => {
-                clears_failure = self.last_failure.as_ref().is_some_and(|key| key.eq_ignore_ascii_case(&entry.key));
-                if cluster[rsc].role < Role::Started {
-                    cluster.set_active_role(rsc);
-                }
-            }
-            Task::Start | Task::MigrateFrom => cluster[rsc].role = Role::Started,
-            Task::Stop => cluster[rsc].role = Role::Stopped,
-            Task::Promote => cluster[rsc].role = Role::Promoted,
-            Task::Demote => {
-                clears_failure = self.on_fail == OnFail::Demote;
-                cluster[rsc].role = Role::Unpromoted;
-            }
-            Task::MigrateTo => {
-                cluster.apply_migration(rsc, self.node, entry);
-                clears_failure = false;
-            }
-            _ => {
-                if cluster[rsc].role < Role::Started {
-                    cluster.set_active_role(rsc);
-                }
-                clears_failure = false;
-            }
+            Some(role) => self.resource().role = role,
+            None if entry.task == Task::MigrateTo => self.apply_migration(entry, |migration| migration.after_success()),
+            None => self.assume_active(),
         }
-        if clears_failure {
-            self.clear_failure(cluster);
+        let outlasts_success = match self.due {
+            OnFail::Stop | OnFail::Fence | OnFail::Migrate | OnFail::Standby => true,
+            OnFail::ResetRemote => self.status[self.rsc].reconnect_interval > 0,
+            _ => false,
+        };
+        if resolves_failure && !outlasts_success {
+            self.clear_reaction();
         }
     }
 
-    /// Resets the pending `on-fail` reaction and the next role after a success. Keeps `stop`, `fence`, `migrate` and
-    /// `standby`, and the reset of a remote node with a reconnect interval.
-    fn clear_failure(&mut self, cluster: &mut Status) {
-        match self.on_fail {
-            OnFail::Stop | OnFail::Fence | OnFail::Migrate | OnFail::Standby => return,
-            OnFail::ResetRemote if cluster[self.rsc].reconnect_interval > 0 => return,
-            _ => {}
+    /// Applies a failed operation as its `on-fail` says. A fault that will not go away also bans the resource.
+    fn apply_fault(&mut self, incident: Incident<'a>, fault: Fault) {
+        let (entry, banned) = (incident.entry, self.interchangeable());
+        if fault == Fault::Disconnected {
+            self.fail_connection();
         }
-        self.on_fail = OnFail::Ignore;
-        cluster[self.rsc].next_role = Role::Unknown;
+        let settings = self.status.operations(self.rsc).settings(entry.task.name(), entry.interval, &entry.task);
+        // the restart of its container stops the resource
+        let is_left_to_container = settings.on_fail == OnFail::RestartContainer && entry.task == Task::Stop;
+        if fault == Fault::AgentMissing {
+            if settings.on_fail == OnFail::Ignore {
+                incident.note_not_ignored(self.status);
+                self.due = OnFail::Migrate;
+            }
+            self.status.add_location(banned, Some(self.node), -INFINITY);
+        } else if settings.on_fail == OnFail::Ignore || is_left_to_container {
+            self.ignore_failure(incident);
+            if is_left_to_container && self.due <= OnFail::Recover {
+                self.due = OnFail::RestartContainer;
+            }
+            return;
+        }
+        self.apply_failure(incident, &settings);
+        let place = match fault {
+            Fault::Refused | Fault::Hard => Some(self.node),
+            Fault::Fatal => None,
+            Fault::Soft | Fault::Disconnected | Fault::AgentMissing => return,
+        };
+        incident.note_ban(self.status, banned, place);
+        self.status.add_location(banned, place, -INFINITY);
     }
 
-    /// Records a failed operation and keeps the most severe `on-fail` reaction (`unpack_rsc_op_failure()`). Sets the
-    /// role that the failure leaves. Bans the resource from the node after a failed stop, and from all nodes if it must
-    /// stay stopped.
-    fn apply_failure(&mut self, cluster: &mut Status, entry: &HistoryEntry, code: i32) {
-        let (rsc, node) = (self.rsc, self.node);
-        self.last_failure = Some(entry.key.clone());
+    /// Shows a failure to users, but assumes the expected result.
+    fn ignore_failure(&mut self, incident: Incident<'_>) {
+        incident.note_ignored(self.status);
+        self.apply_success(incident.entry, incident.entry.expected());
+        self.resource().flags |= RscFlags::FAILURE_IGNORED;
+        incident.record(self.status);
+    }
+
+    /// Makes the reaction to a failure due, and assumes the most active role that the operation may have left.
+    fn apply_failure(&mut self, incident: Incident<'a>, settings: &Settings) {
+        let Incident { rsc, node, entry, code } = incident;
+        self.last_failure = Some(&entry.key);
+        self.due = self.due.max(settings.on_fail);
         // in an asymmetric cluster, an agent need not be installed on every node
-        if cluster.options.is_symmetric || code != ocf::NOT_INSTALLED {
-            cluster.note_failure(rsc, node, entry, code);
-            cluster.record_failure(rsc, node, entry);
+        if self.status.options.is_symmetric || code != ocf::NOT_INSTALLED {
+            incident.note_failure(self.status);
+            incident.record(self.status);
         }
-        let settings = cluster.operation_settings(rsc, entry.task.name(), entry.interval, &entry.task);
-        self.on_fail = self.on_fail.max(settings.on_fail);
         match entry.task {
-            Task::Stop => cluster.add_location(rsc, Some(node), -INFINITY),
-            Task::MigrateTo => cluster.apply_failed_migration_to(rsc, node, entry),
-            Task::MigrateFrom => cluster.apply_failed_migration_from(rsc, node, entry),
-            Task::Promote => cluster[rsc].role = Role::Promoted,
+            Task::Stop => self.status.add_location(rsc, Some(node), -INFINITY),
+            Task::MigrateTo => self.apply_migration(entry, |migration| Some(migration.after_failure_on_source())),
+            Task::MigrateFrom => self.apply_migration(entry, |migration| Some(migration.after_failure_on_target())),
+            Task::Promote => self.resource().role = Role::Promoted,
             Task::Demote if settings.on_fail == OnFail::Block => {
-                cluster[rsc].role = Role::Promoted;
-                cluster[rsc].next_role = Role::Stopped;
+                self.resource().role = Role::Promoted;
+                self.resource().next_role = Role::Stopped;
             }
-            Task::Demote if code == ocf::NOT_RUNNING => cluster[rsc].role = Role::Stopped,
-            Task::Demote => cluster[rsc].role = Role::Unpromoted,
+            Task::Demote if code == ocf::NOT_RUNNING => self.resource().role = self.active_role(),
+            Task::Demote => self.resource().role = Role::Unpromoted,
             _ => {}
         }
         if entry.is_probe() && code == ocf::NOT_INSTALLED {
-            cluster[rsc].role = Role::Stopped;
-        } else if cluster[rsc].role < Role::Started {
-            cluster.set_active_role(rsc);
+            self.resource().role = Role::Stopped;
+        } else {
+            self.assume_active();
         }
-        let role = settings.role_after_failure;
-        if role != Role::Started && cluster[rsc].next_role < role {
-            cluster[rsc].next_role = role;
+        self.limit_next_role(settings.role_after_failure);
+    }
+
+    /// Applies the role that a resource gets after a failure. A stopped one is banned from all nodes.
+    fn limit_next_role(&mut self, role: Role) {
+        let resource = self.resource();
+        if role != Role::Started {
+            resource.next_role = resource.next_role.max(role);
         }
         if role == Role::Stopped {
-            let top = cluster.top_level(rsc);
-            let banned = if cluster[top].is_anonymous_clone() { top } else { rsc };
-            cluster.note(Level::Notice, "unpack_rsc_op_failure", |cluster| {
-                format!("{} will not be started under current conditions", cluster[banned].id)
-            });
-            cluster.ban_everywhere(banned);
+            let top = self.status.resources.top_level(self.rsc);
+            let banned = if self.status[top].is_anonymous_clone() { top } else { self.rsc };
+            Incident::note_kept_stopped(self.status, banned);
+            ban_everywhere(self.status, banned);
         }
     }
-}
 
-impl Status {
-    /// Sets the role of an active resource that is not known to be promoted (`set_active()`).
-    fn set_active_role(&mut self, rsc: RscId) {
-        let is_promotable = self[self.top_level(rsc)].is(RscFlags::PROMOTABLE);
-        self[rsc].role = if is_promotable { Role::Unpromoted } else { Role::Started };
+    /// Applies what `judge` finds out about the migration that an entry belongs to.
+    fn apply_migration(&mut self, entry: &HistoryEntry, judge: fn(&Migration<'_>) -> Option<Aftermath>) {
+        let (rsc, node) = (self.rsc, self.node);
+        let Some(aftermath) = Migration::of(self.status, rsc, node, entry).as_ref().and_then(judge) else { return };
+        self.resource().role = if aftermath == Aftermath::Moved { Role::Stopped } else { Role::Started };
+        match aftermath {
+            Aftermath::ActiveHere => {}
+            Aftermath::Moved | Aftermath::Stranded => self.resource().dangling_migrations.insert(0, node),
+            Aftermath::AlsoActive { on, has_failed } => add_running(self.status, rsc, on, has_failed),
+            Aftermath::UnderWay { source, target } => {
+                add_running(self.status, rsc, target, false);
+                self.resource().partial_migration = Some((source, target));
+            }
+            Aftermath::Broken => {
+                self.resource().flags |= RscFlags::FAILED | RscFlags::NEEDS_STOP;
+                self.resource().flags.remove(RscFlags::ALLOW_MIGRATE);
+            }
+        }
+    }
+
+    /// Marks the managed connection to the node as failed.
+    fn fail_connection(&mut self) {
+        let connection = self.status[self.node].connection.filter(|_| self.status.is_guest_or_remote(self.node));
+        if let Some(connection) = connection.filter(|connection| self.status[*connection].is(RscFlags::MANAGED)) {
+            self.status[connection].flags |= RscFlags::FAILED | RscFlags::NEEDS_STOP;
+        }
+    }
+
+    fn clear_reaction(&mut self) {
+        self.due = OnFail::Ignore;
+        self.resource().next_role = Role::Unknown;
+    }
+
+    /// Makes the resource active unless it is.
+    fn assume_active(&mut self) {
+        if self.status[self.rsc].role < Role::Started {
+            self.resource().role = self.active_role();
+        }
+    }
+
+    /// Returns the role of the resource while it is active but not promoted.
+    fn active_role(&self) -> Role {
+        let top = self.status.resources.top_level(self.rsc);
+        if self.status[top].is(RscFlags::PROMOTABLE) { Role::Unpromoted } else { Role::Started }
+    }
+
+    /// Returns what a ban applies to: the whole clone for an anonymous instance, or else the resource.
+    fn interchangeable(&self) -> RscId {
+        if self.status[self.rsc].is(RscFlags::UNIQUE) { self.rsc } else { self.status.resources.top_level(self.rsc) }
+    }
+
+    fn resource(&mut self) -> &mut Resource {
+        &mut self.status[self.rsc]
     }
 }

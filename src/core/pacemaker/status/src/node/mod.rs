@@ -1,16 +1,18 @@
 //! Nodes of the cluster: cluster nodes, remote nodes, and guests.
 
-mod state;
-mod unpack;
+mod table;
 
-use crate::{NodeId, RscId, Status, scores::Discovery, sort::compare_names};
+pub use table::Nodes;
+
+use crate::{NodeId, RscId, Status, scores::Discovery};
 use core_values::is_true;
 use std::collections::BTreeMap;
 
 /// The type of a node in the configuration.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum NodeKind {
     /// A cluster node, which runs corosync.
+    #[default]
     Member,
     /// A node that is reached through a resource: a remote node or a guest.
     Remote,
@@ -19,7 +21,7 @@ pub enum NodeKind {
 }
 
 /// A node of the cluster.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Node {
     /// The id in the CIB.
     pub id: String,
@@ -69,11 +71,23 @@ pub struct Node {
     pub utilization: BTreeMap<String, i32>,
     /// Sum of the priorities of its active resources.
     pub priority: i32,
-    /// Whether the node's history was unpacked.
-    pub(crate) is_unpacked: bool,
 }
 
 impl Node {
+    /// Creates a node that is offline and runs nothing.
+    pub(crate) fn new(id: &str, name: &str, kind: NodeKind, score: i32) -> Node {
+        let kind_name = if kind == NodeKind::Remote { "remote" } else { "cluster" };
+        Node {
+            id: id.to_owned(),
+            name: name.to_owned(),
+            kind,
+            probes_enabled: true,
+            score,
+            attributes: [("#kind".to_owned(), kind_name.to_owned())].into(),
+            ..Node::default()
+        }
+    }
+
     /// Returns an attribute.
     #[must_use]
     pub fn attribute(&self, name: &str) -> Option<&str> {
@@ -86,6 +100,31 @@ impl Node {
         self.attribute(name).is_some_and(is_true)
     }
 
+    /// Returns whether the node can run resources: it is online, clean, and not shutting down, in standby or in maintenance.
+    #[must_use]
+    pub fn is_usable(&self) -> bool {
+        self.online && !self.shutdown && !self.unclean && !self.standby && !self.maintenance
+    }
+
+    /// Returns the state of a node as users read it, such as `online` or `UNCLEAN (offline)`.
+    #[must_use]
+    pub fn state(&self) -> &'static str {
+        match (self.online, self.unclean) {
+            (true, true) => "UNCLEAN (online)",
+            (false, true) if self.pending => "UNCLEAN (pending)",
+            (false, true) => "UNCLEAN (offline)",
+            _ if self.pending => "pending",
+            (true, _) if self.standby_on_fail => "standby (on-fail)",
+            (true, _) if self.standby && !self.running.is_empty() => "standby (with active resources)",
+            (true, _) if self.standby => "standby",
+            (false, _) if self.standby => "OFFLINE (standby)",
+            (true, _) if self.maintenance => "maintenance",
+            (false, _) if self.maintenance => "OFFLINE (maintenance)",
+            (true, _) => "online",
+            (false, _) => "OFFLINE",
+        }
+    }
+
     /// Returns whether the node asked to be shut down (`pe__shutdown_requested()`).
     #[must_use]
     pub fn requests_shutdown(&self) -> bool {
@@ -94,29 +133,6 @@ impl Node {
 }
 
 impl Status {
-    /// Returns all nodes in the order in which they are shown.
-    pub fn nodes(&self) -> impl DoubleEndedIterator<Item = NodeId> + '_ {
-        self.node_order.iter().copied()
-    }
-
-    /// Returns whether any node is a remote node or a guest. A connection with the name of a cluster node creates none.
-    #[must_use]
-    pub fn has_remote_nodes(&self) -> bool {
-        self.has_remote_nodes
-    }
-
-    /// Returns the node with a name. Ignores case.
-    #[must_use]
-    pub fn find_node(&self, name: &str) -> Option<NodeId> {
-        self.node_names.get(&name.to_ascii_lowercase()).copied()
-    }
-
-    /// Returns the node with an id, or else with a name. Ignores case.
-    #[must_use]
-    pub fn find_node_any(&self, id: &str, name: &str) -> Option<NodeId> {
-        self.nodes().find(|node| self[*node].id.eq_ignore_ascii_case(id)).or_else(|| self.find_node(name))
-    }
-
     /// Returns the resource that contains a guest. Returns `None` for other nodes.
     #[must_use]
     pub fn guest_container(&self, node: NodeId) -> Option<RscId> {
@@ -145,7 +161,7 @@ impl Status {
     /// Returns whether a node is a bundle's replica (`pe__is_bundle_node()`).
     #[must_use]
     pub fn is_bundle_node(&self, node: NodeId) -> bool {
-        self.is_guest(node) && self[node].connection.is_some_and(|connection| self.is_bundled(connection))
+        self.is_guest(node) && self[node].connection.is_some_and(|connection| self.resources.is_bundled(connection))
     }
 
     /// Returns whether a node can be fenced (`pe_can_fence()`). A guest can if each host of its container is online or
@@ -164,16 +180,11 @@ impl Status {
             && (options.has_quorum || options.no_quorum_policy == crate::NoQuorumPolicy::Ignore || self[node].online)
     }
 
-    /// Sorts nodes by name, with numbers in names compared by value.
-    pub fn sort_nodes_by_name(&self, nodes: &mut [NodeId]) {
-        crate::sort::sort_list(nodes, |one, other| compare_names(&self[*one].name, &self[*other].name));
-    }
-
     /// Returns an attribute of a node as a resource sees it (`pe_node_attribute_calculated()`): resources in a bundle can refer to
     /// the attributes of its host.
     #[must_use]
     pub fn attribute_for(&self, rsc: RscId, node: NodeId, name: &str) -> Option<&str> {
-        let target = self.meta(rsc, "container-attribute-target");
+        let target = self.resources.meta(rsc, "container-attribute-target");
         match self.guest_container(node) {
             Some(container) if target.is_some_and(|target| target.eq_ignore_ascii_case("host")) => {
                 self[*self[container].running_on.first()?].attribute(name)

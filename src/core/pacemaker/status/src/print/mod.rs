@@ -1,7 +1,6 @@
 //! Shows the state of a cluster to users, as `crm_mon` and `crm_simulate` do.
 //!
-//! Replaces the output of `lib/pengine` (`pe_output.c` and that of each kind of resource), `pcmk__cluster_status_text()` and
-//! `cluster_status_xml()` (2.1.5). There is a text for people and XML for programs.
+//! There is a text for people and XML for programs. Scripts parse both, so their layout equals that of the reference's tools.
 
 mod failure;
 mod markup;
@@ -13,7 +12,7 @@ mod xml;
 pub use markup::Markup;
 pub use outline::Outline;
 
-use crate::{RscFlags, RscId, Status};
+use crate::{RscFlags, Status};
 
 /// Formats times in seconds since 1970 for users, in their time zone.
 #[derive(Clone, Copy, Debug)]
@@ -47,45 +46,34 @@ pub struct Counts {
 }
 
 impl Status {
-    /// Counts primitives (`pe__count_common()`).
+    /// Counts primitives.
     #[must_use]
     pub fn counts(&self) -> Counts {
         let mut counts = Counts::default();
-        for rsc in self.resource_order.iter().flat_map(|rsc| self.shown_parts(*rsc)) {
+        for rsc in self.resources.outermost().iter().flat_map(|rsc| self.resources.shown_parts(*rsc)) {
             let resource = &self[rsc];
             if !resource.is(RscFlags::ORPHAN) || resource.role > crate::Role::Stopped {
                 counts.all += 1;
-                counts.disabled += usize::from(self.is_disabled(rsc));
+                counts.disabled += usize::from(self.resources.is_disabled(rsc));
                 counts.blocked += usize::from(resource.is(RscFlags::BLOCKED));
             }
         }
         counts
     }
 
-    /// Returns the primitives in a resource in the order in which users see them.
-    #[must_use]
-    pub fn shown_parts(&self, top: RscId) -> Vec<RscId> {
-        let Some(bundle) = self[top].bundle() else { return self.primitives(top) };
-        let parts = bundle
-            .replicas
-            .iter()
-            .flat_map(|replica| [replica.ip, Some(replica.container), replica.connection, replica.child]);
-        parts.flatten().collect()
-    }
-
-    /// Adds the state of the cluster to a text (`pcmk__cluster_status_text()`).
-    pub fn print(&mut self, show: Show, outline: &mut Outline) {
-        let has_nodes = self.print_nodes(outline);
+    /// Adds the state of the cluster to a text.
+    pub fn print(&self, show: Show, outline: &mut Outline) {
+        let has_nodes = node::print_nodes(self, outline);
         if has_nodes {
             outline.blank();
         }
-        self.print_resources(show, outline);
+        resource::print_resources(self, show, outline);
         if show.attributes {
-            self.print_attributes(outline);
+            node::print_attributes(self, outline);
         }
         if let Some(format) = show.failures {
-            self.print_fail_counts(format, outline);
-            self.print_failures(format, outline);
+            failure::print_fail_counts(self, format, outline);
+            failure::print_failures(self, format, outline);
         }
     }
 }

@@ -48,155 +48,134 @@ impl ShownAttribute<'_> {
     }
 }
 
-impl Status {
-    /// Shows all nodes. Those in a special state have a line of their own. Returns false if there are none.
-    pub(super) fn print_nodes(&self, outline: &mut Outline) -> bool {
-        if self.node_order.is_empty() {
-            return false;
-        }
-        outline.begin("Node List");
-        let (special, normal): (Vec<NodeId>, Vec<NodeId>) = self.nodes().partition(|node| self.needs_own_line(*node));
-        for node in special {
-            outline.item(self.describe_node(node));
-        }
-        // guests that are offline are not worth a line, because their containers are shown
-        for (label, is_online, kind) in [
-            ("Online", true, "Node"),
-            ("OFFLINE", false, "Node"),
-            ("RemoteOnline", true, "RemoteNode"),
-            ("RemoteOFFLINE", false, "RemoteNode"),
-            ("GuestOnline", true, "GuestNode"),
-        ] {
-            let is_listed = |node: &&NodeId| self[**node].online == is_online && self.kind_name(**node) == kind;
-            let names: Vec<&str> = normal.iter().filter(is_listed).map(|node| self[*node].name.as_str()).collect();
-            if !names.is_empty() {
-                outline.labelled_item(label, format_args!("[ {} ]", names.join(" ")));
-            }
-        }
-        outline.end();
-        true
+/// Shows all nodes. Those in a special state have a line of their own. Returns false if there are none.
+pub(super) fn print_nodes(status: &Status, outline: &mut Outline) -> bool {
+    if status.nodes.count() == 0 {
+        return false;
     }
-
-    /// Returns whether a node is unclean, pending, in standby, in maintenance or not healthy.
-    fn needs_own_line(&self, id: NodeId) -> bool {
-        let node = &self[id];
-        node.unclean
-            || node.pending
-            || node.standby
-            || node.maintenance
-            || (node.standby_on_fail && node.online)
-            || self.health(id) > Health::Green
+    outline.begin("Node List");
+    let (special, normal): (Vec<NodeId>, Vec<NodeId>) =
+        status.nodes.ids().partition(|node| needs_own_line(status, *node));
+    for node in special {
+        outline.item(describe_node(status, node));
     }
-
-    /// Returns the label of a node's type: `GuestNode`, `RemoteNode` or `Node`.
-    fn kind_name(&self, node: NodeId) -> &'static str {
-        if self.is_guest(node) {
-            "GuestNode"
-        } else if self.is_guest_or_remote(node) {
-            "RemoteNode"
-        } else {
-            "Node"
+    // guests that are offline are not worth a line, because their containers are shown
+    for (label, is_online, kind) in [
+        ("Online", true, "Node"),
+        ("OFFLINE", false, "Node"),
+        ("RemoteOnline", true, "RemoteNode"),
+        ("RemoteOFFLINE", false, "RemoteNode"),
+        ("GuestOnline", true, "GuestNode"),
+    ] {
+        let is_listed = |node: &&NodeId| status[**node].online == is_online && kind_name(status, **node) == kind;
+        let names: Vec<&str> = normal.iter().filter(is_listed).map(|node| status[*node].name.as_str()).collect();
+        if !names.is_empty() {
+            outline.labelled_item(label, format_args!("[ {} ]", names.join(" ")));
         }
     }
+    outline.end();
+    true
+}
 
-    /// Returns the state of a node as users read it, such as `online` or `UNCLEAN (offline)`.
-    #[must_use]
-    pub fn node_state(&self, id: NodeId) -> &'static str {
-        let node = &self[id];
-        match (node.online, node.unclean) {
-            (true, true) => "UNCLEAN (online)",
-            (false, true) if node.pending => "UNCLEAN (pending)",
-            (false, true) => "UNCLEAN (offline)",
-            _ if node.pending => "pending",
-            (true, _) if node.standby_on_fail => "standby (on-fail)",
-            (true, _) if node.standby && !node.running.is_empty() => "standby (with active resources)",
-            (true, _) if node.standby => "standby",
-            (false, _) if node.standby => "OFFLINE (standby)",
-            (true, _) if node.maintenance => "maintenance",
-            (false, _) if node.maintenance => "OFFLINE (maintenance)",
-            (true, _) => "online",
-            (false, _) => "OFFLINE",
-        }
+/// Returns whether a node is unclean, pending, in standby, in maintenance or not healthy.
+fn needs_own_line(status: &Status, id: NodeId) -> bool {
+    let node = &status[id];
+    node.unclean
+        || node.pending
+        || node.standby
+        || node.maintenance
+        || (node.standby_on_fail && node.online)
+        || health(status, id) > Health::Green
+}
+
+/// Returns the label of a node's type: `GuestNode`, `RemoteNode` or `Node`.
+fn kind_name(status: &Status, node: NodeId) -> &'static str {
+    if status.is_guest(node) {
+        "GuestNode"
+    } else if status.is_guest_or_remote(node) {
+        "RemoteNode"
+    } else {
+        "Node"
     }
+}
 
-    /// Returns a node's line in the node list, such as `Node n1: standby (health is RED)`.
-    fn describe_node(&self, id: NodeId) -> String {
-        let (node, state) = (&self[id], self.node_state(id));
-        let health = match self.health(id) {
-            Health::Green => "",
-            Health::Yellow => " (health is YELLOW)",
-            Health::Red => " (health is RED)",
-        };
-        format!("{} {}: {state}{health}", self.kind_name(id), node.name)
+/// Returns a node's line in the node list, such as `Node n1: standby (health is RED)`.
+fn describe_node(status: &Status, id: NodeId) -> String {
+    let (node, state) = (&status[id], status[id].state());
+    let health = match health(status, id) {
+        Health::Green => "",
+        Health::Yellow => " (health is YELLOW)",
+        Health::Red => " (health is RED)",
+    };
+    format!("{} {}: {state}{health}", kind_name(status, id), node.name)
+}
+
+/// Returns the worst health that an attribute of a node reports.
+pub(super) fn health(status: &Status, node: NodeId) -> Health {
+    if status.options.health == HealthStrategy::None {
+        return Health::Green;
     }
+    let [red, yellow, green] = status.options.health_scores;
+    let attributes = status[node].attributes.iter().filter(|(name, _)| name.starts_with("#health"));
+    let health = attributes.map(|(_, value)| match status.options.score(value) {
+        // the scores of two colours can be the same
+        _ if value.eq_ignore_ascii_case("red") => Health::Red,
+        _ if value.eq_ignore_ascii_case("yellow") => Health::Yellow,
+        score if score <= red => Health::Red,
+        score if score <= yellow && yellow != green => Health::Yellow,
+        _ => Health::Green,
+    });
+    health.max().unwrap_or(Health::Green)
+}
 
-    /// Returns the worst health that an attribute of a node reports (`pe__node_health()`).
-    pub(super) fn health(&self, node: NodeId) -> Health {
-        if self.options.health == HealthStrategy::None {
-            return Health::Green;
-        }
-        let [red, yellow, green] = self.options.health_scores;
-        let attributes = self[node].attributes.iter().filter(|(name, _)| name.starts_with("#health"));
-        let health = attributes.map(|(_, value)| match self.options.score(value) {
-            // the scores of two colours can be the same
-            _ if value.eq_ignore_ascii_case("red") => Health::Red,
-            _ if value.eq_ignore_ascii_case("yellow") => Health::Yellow,
-            score if score <= red => Health::Red,
-            score if score <= yellow && yellow != green => Health::Yellow,
-            _ => Health::Green,
+/// Returns the attributes that are shown, by node. Only nodes that are online have any.
+pub(super) fn shown_attributes(status: &Status) -> Vec<(NodeId, Vec<ShownAttribute<'_>>)> {
+    let is_shown = |name: &str| !HIDDEN_ATTRIBUTES.iter().any(|start| name.starts_with(start));
+    let attributes_of = |node: NodeId| {
+        let attributes = status[node].attributes.iter().filter(|(name, _)| is_shown(name));
+        let attributes = attributes.map(|(name, value)| {
+            let expected = status[node].running.iter().find_map(|rsc| expected_connectivity(status, node, *rsc, name));
+            ShownAttribute { name, value, expected }
         });
-        health.max().unwrap_or(Health::Green)
-    }
+        (node, attributes.collect::<Vec<_>>())
+    };
+    let online = status.nodes.ids().filter(|node| status[*node].online).map(attributes_of);
+    online.filter(|(_, attributes)| !attributes.is_empty()).collect()
+}
 
-    /// Returns the attributes that are shown, by node. Only nodes that are online have any.
-    pub(super) fn shown_attributes(&self) -> Vec<(NodeId, Vec<ShownAttribute<'_>>)> {
-        let is_shown = |name: &str| !HIDDEN_ATTRIBUTES.iter().any(|start| name.starts_with(start));
-        let attributes_of = |node: NodeId| {
-            let attributes = self[node].attributes.iter().filter(|(name, _)| is_shown(name));
-            let attributes = attributes.map(|(name, value)| {
-                let expected = self[node].running.iter().find_map(|rsc| self.expected_connectivity(node, *rsc, name));
-                ShownAttribute { name, value, expected }
-            });
-            (node, attributes.collect::<Vec<_>>())
-        };
-        let online = self.nodes().filter(|node| self[*node].online).map(attributes_of);
-        online.filter(|(_, attributes)| !attributes.is_empty()).collect()
+/// Shows the attributes of nodes that are online.
+pub(super) fn print_attributes(status: &Status, outline: &mut Outline) {
+    let nodes = shown_attributes(status);
+    if nodes.is_empty() {
+        return;
     }
-
-    /// Shows the attributes of nodes that are online.
-    pub(super) fn print_attributes(&self, outline: &mut Outline) {
-        let nodes = self.shown_attributes();
-        if nodes.is_empty() {
-            return;
-        }
-        outline.blank();
-        outline.begin("Node Attributes");
-        for (node, attributes) in nodes {
-            outline.begin(format_args!("Node: {}", self[node].name));
-            for attribute in attributes {
-                let ShownAttribute { name, value, .. } = attribute;
-                outline.item(format_args!("{name:<32}\t: {value:<10}{}", attribute.remark()));
-            }
-            outline.end();
+    outline.blank();
+    outline.begin("Node Attributes");
+    for (node, attributes) in nodes {
+        outline.begin(format_args!("Node: {}", status[node].name));
+        for attribute in attributes {
+            let ShownAttribute { name, value, .. } = attribute;
+            outline.item(format_args!("{name:<32}\t: {value:<10}{}", attribute.remark()));
         }
         outline.end();
     }
+    outline.end();
+}
 
-    /// Returns the value that an attribute has if a resource reaches all hosts that it checks. Returns `None` if the resource does
-    /// not set the attribute.
-    fn expected_connectivity(&self, node: NodeId, rsc: RscId, name: &str) -> Option<i64> {
-        let agent = self.definition(rsc).agent.as_deref()?.to_ascii_lowercase();
-        if !matches!(agent.as_str(), "ping" | "pingd") {
-            return None;
-        }
-        let parameters = self.parameters(rsc, Some(node));
-        let own_name = parameters.get("name").map_or(CONNECTIVITY, String::as_str);
-        if !own_name.eq_ignore_ascii_case(name) {
-            return None;
-        }
-        let hosts = parameters.get("host_list").map_or(0, |hosts| hosts.split(' ').count());
-        let multiplier =
-            parameters.get("multiplier").and_then(|text| leading_integer(text)).map_or(1, |(number, _)| number);
-        Some(i64::try_from(hosts).unwrap_or(i64::MAX).saturating_mul(multiplier))
+/// Returns the value that an attribute has if a resource reaches all hosts that it checks. Returns `None` if the resource does
+/// not set the attribute.
+fn expected_connectivity(status: &Status, node: NodeId, rsc: RscId, name: &str) -> Option<i64> {
+    let agent = status.resources.definition(rsc).agent.as_deref()?.to_ascii_lowercase();
+    if !matches!(agent.as_str(), "ping" | "pingd") {
+        return None;
     }
+    let parameters = status.parameters(rsc, Some(node));
+    let own_name = parameters.get("name").map_or(CONNECTIVITY, String::as_str);
+    if !own_name.eq_ignore_ascii_case(name) {
+        return None;
+    }
+    let hosts = parameters.get("host_list").map_or(0, |hosts| hosts.split(' ').count());
+    let multiplier =
+        parameters.get("multiplier").and_then(|text| leading_integer(text)).map_or(1, |(number, _)| number);
+    Some(i64::try_from(hosts).unwrap_or(i64::MAX).saturating_mul(multiplier))
 }

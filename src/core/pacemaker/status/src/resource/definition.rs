@@ -1,7 +1,7 @@
 //! What the configuration says about a resource.
 
-use crate::{DefinitionId, Input, NodeId, RscId, Status};
-use core_rules::{Agent, Context, sets_among};
+use crate::{Input, NodeId, RscId, Status};
+use core_rules::{Agent, Context};
 use core_values::{parse_boolean, parse_interval};
 use core_xml::NodeId as Element;
 use std::{borrow::Cow, collections::BTreeMap};
@@ -119,7 +119,7 @@ impl Status {
     /// false.
     #[must_use]
     pub fn parameters(&self, rsc: RscId, node: Option<NodeId>) -> Cow<'_, BTreeMap<String, String>> {
-        self.parameters_of(self.definition(rsc), node)
+        self.parameters_of(self.resources.definition(rsc), node)
     }
 
     /// Returns what [`Status::parameters`] does, for a definition that may have no resource yet.
@@ -133,115 +133,8 @@ impl Status {
             return Cow::Borrowed(fixed);
         }
         let mut found = fixed.clone();
-        let context = Context {
-            node: node.map(|node| &self[node].attributes),
-            next_change: Some(&self.next_change),
-            ..Context::at(&self.input.now)
-        };
+        let context = Context { node: node.map(|node| &self[node].attributes), ..self.rule_context() };
         context.merge_sets(&self.input.cib, &definition.parameter_sets, false, &mut found);
         Cow::Owned(found)
-    }
-
-    /// Stores a definition and returns its id; `None` if there are too many.
-    pub(crate) fn add_definition(&mut self, definition: Definition) -> Option<DefinitionId> {
-        let id = DefinitionId::new(self.definitions.len())?;
-        self.definitions.push(definition);
-        Some(id)
-    }
-
-    /// Returns the id of an element's definition, and reads it on first use (`get_meta_attributes()` and others).
-    /// Instances of a clone share it. Returns `None` if it is invalid.
-    pub(crate) fn define(&mut self, element: Element, parent: Option<RscId>) -> Option<DefinitionId> {
-        if let Some(known) = self.known_definitions.get(&element) {
-            return Some(*known);
-        }
-        let definition = self.read_definition(element, parent)?;
-        let id = self.add_definition(definition)?;
-        self.known_definitions.insert(element, id);
-        Some(id)
-    }
-
-    /// Reads a resource's agent, meta-attributes, operations and utilization, with what it inherits. Returns `None` if
-    /// it has no id or names an unknown template.
-    fn read_definition(&self, element: Element, parent: Option<RscId>) -> Option<Definition> {
-        let input = &self.input;
-        let cib = &input.cib;
-        let parts = self.with_template(element)?;
-        let outer = parent.map(|parent| self.definition(parent));
-        let sets = |name| sets_among(cib, parts.children(cib), name, "");
-        let mut definition = Definition {
-            id: cib.id(element)?.to_owned(),
-            element: cib.name(element)?.to_owned(),
-            parameter_sets: sets("instance_attributes"),
-            operations: self.operations_of(&parts),
-            ..Definition::default()
-        };
-        // the template's attributes count, except for its id
-        for attribute in cib.attributes(parts.attribute_source()).filter(|attribute| attribute.name() != "id") {
-            definition.meta.insert(attribute.name().to_owned(), attribute.value().to_owned());
-        }
-        definition.meta.insert("id".to_owned(), definition.id.clone());
-        let meta = |name: &str| definition.meta.get(name).cloned();
-        (definition.class, definition.provider, definition.agent) = (meta("class"), meta("provider"), meta("type"));
-        definition.description = meta("description");
-        self.complete_definition(&mut definition, &sets("meta_attributes"), outer);
-        let mut utilization = BTreeMap::new();
-        Context { next_change: Some(&self.next_change), ..Context::at(&input.now) }.merge_sets(
-            cib,
-            &sets("utilization"),
-            false,
-            &mut utilization,
-        );
-        definition.utilization = crate::parse_utilization(&utilization);
-        Some(definition)
-    }
-
-    /// Adds meta-attributes to a definition from `meta_sets`, its parent `outer` and `rsc_defaults`. The first value
-    /// counts. Also appends the parameter sets of its parent or of the defaults.
-    pub(crate) fn complete_definition(
-        &self,
-        definition: &mut Definition,
-        meta_sets: &[Element],
-        outer: Option<&Definition>,
-    ) {
-        let cib = &self.input.cib;
-        let mut meta = std::mem::take(&mut definition.meta);
-        let mut inheritable = std::mem::take(&mut definition.inheritable);
-        let context = Context {
-            agent: Some(definition.rule_agent()),
-            next_change: Some(&self.next_change),
-            ..Context::at(&self.input.now)
-        };
-        context.merge_sets(cib, meta_sets, false, &mut meta);
-        context.merge_sets(cib, meta_sets, false, &mut inheritable);
-        if let Some(outer) = outer {
-            add_missing(&mut meta, &outer.inheritable);
-            add_missing(&mut inheritable, &outer.inheritable);
-        }
-        context.merge_sets(cib, &self.default_sets("meta_attributes"), false, &mut meta);
-        if let Some(outer) = outer {
-            add_missing(&mut meta, &outer.meta);
-        }
-        match outer {
-            Some(outer) => definition.parameter_sets.extend(&outer.parameter_sets),
-            None => definition.parameter_sets.extend(self.default_sets("instance_attributes")),
-        }
-        (definition.meta, definition.inheritable) = (meta, inheritable);
-    }
-
-    /// Returns the sets with defaults of all resources.
-    fn default_sets(&self, element: &str) -> Vec<Element> {
-        let cib = &self.input.cib;
-        let defaults = self.input.configuration.and_then(|section| cib.child(section, Some("rsc_defaults")));
-        defaults.map_or_else(Vec::new, |defaults| sets_among(cib, cib.elements(defaults), element, ""))
-    }
-}
-
-/// Copies those entries of `from` whose names are not in `table`.
-fn add_missing(table: &mut BTreeMap<String, String>, from: &BTreeMap<String, String>) {
-    for (name, value) in from {
-        if !table.contains_key(name) {
-            table.insert(name.clone(), value.clone());
-        }
     }
 }

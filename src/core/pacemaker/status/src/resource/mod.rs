@@ -1,21 +1,18 @@
 //! Resources: primitives, and collectives, which are groups, clones with their instances, and bundles.
 
-mod bundle;
-mod clone;
 mod definition;
 mod find;
-mod remote;
 mod running;
-mod template;
-mod unpack;
+mod table;
+mod tags;
 
-pub use bundle::{Bundle, Replica};
 pub use definition::{Definition, Operation};
 pub use find::without_instance;
-pub(crate) use remote::Guest;
-pub use running::{ActiveSummary, When};
+pub use running::ActiveSummary;
+pub use table::Resources;
+pub use tags::Tags;
 
-use crate::{DefinitionId, NodeId, Role, RscId, Scores, Status, Task};
+use crate::{DefinitionId, NodeId, Role, RscId, Scores, Task};
 use bitflags::bitflags;
 use smallvec::SmallVec;
 
@@ -42,46 +39,28 @@ bitflags! {
         const FENCE_DEVICE = 1 << 6;
         /// Instances can be promoted.
         const PROMOTABLE = 1 << 7;
-        /// The resource has no node yet.
-        const PROVISIONAL = 1 << 8;
-        /// The resource's node is being chosen.
-        const ASSIGNING = 1 << 9;
-        /// The resource's scores are being added to others.
-        const MERGING = 1 << 10;
-        /// The actions that are being created restart the resource.
-        const RESTARTING = 1 << 11;
         /// A failure requires that the resource stops.
-        const NEEDS_STOP = 1 << 12;
-        /// The agent will reload its parameters.
-        const RELOAD = 1 << 13;
+        const NEEDS_STOP = 1 << 8;
         /// A connection that may be established from another remote node.
-        const REMOTE_ON_REMOTE = 1 << 14;
+        const REMOTE_ON_REMOTE = 1 << 9;
         /// Colocated resources consider the preferences of this one.
-        const CRITICAL = 1 << 15;
+        const CRITICAL = 1 << 10;
         /// The resource failed.
-        const FAILED = 1 << 16;
+        const FAILED = 1 << 11;
         /// A start was in progress.
-        const START_PENDING = 1 << 17;
-        /// There is a runnable start.
-        const STARTING = 1 << 18;
-        /// There is a stop.
-        const STOPPING = 1 << 19;
-        /// Only unexpected instances of a multiply active resource stop.
-        const STOP_UNEXPECTED = 1 << 20;
+        const START_PENDING = 1 << 12;
         /// The resource can move to another node without a restart.
-        const ALLOW_MIGRATE = 1 << 21;
+        const ALLOW_MIGRATE = 1 << 13;
         /// A failure was ignored.
-        const FAILURE_IGNORED = 1 << 22;
+        const FAILURE_IGNORED = 1 << 14;
         /// The resource is in maintenance mode.
-        const MAINTENANCE = 1 << 23;
-        /// Other resources run inside this one.
-        const CONTAINER = 1 << 24;
+        const MAINTENANCE = 1 << 15;
         /// Starts need quorum.
-        const NEEDS_QUORUM = 1 << 25;
+        const NEEDS_QUORUM = 1 << 16;
         /// Starts need quorum, and that lost nodes were fenced.
-        const NEEDS_FENCING = 1 << 26;
+        const NEEDS_FENCING = 1 << 17;
         /// Starts also need that their node was unfenced.
-        const NEEDS_UNFENCING = 1 << 27;
+        const NEEDS_UNFENCING = 1 << 18;
     }
 }
 
@@ -138,6 +117,47 @@ pub struct CloneKind {
     pub created: u32,
     /// The element that is cloned.
     pub(crate) child: core_xml::NodeId,
+}
+
+/// Properties of a bundle.
+#[derive(Clone, Debug, Default)]
+pub struct Bundle {
+    /// The technology, which is also the name of the containers' agent: `docker`, `podman` or `rkt`.
+    pub technology: String,
+    /// The container image.
+    pub image: String,
+    /// The clone of the resource inside the containers.
+    pub child: Option<RscId>,
+    /// The replicas.
+    pub replicas: Vec<Replica>,
+    /// Maximum number of replicas on one node.
+    pub per_host: u32,
+}
+
+/// A replica of a bundle.
+#[derive(Clone, Debug)]
+pub struct Replica {
+    /// Number of the replica, from 0.
+    pub offset: u32,
+    /// Address of the container.
+    pub address: Option<String>,
+    /// The resource that brings up the address.
+    pub ip: Option<RscId>,
+    /// The instance of the bundle's resource.
+    pub child: Option<RscId>,
+    /// The container.
+    pub container: RscId,
+    /// The connection to the executor in the container.
+    pub connection: Option<RscId>,
+    /// The node inside the container.
+    pub node: Option<NodeId>,
+}
+
+impl Replica {
+    /// Returns the resources on the container's host in the order in which they start: address, container, connection.
+    pub fn outer_parts(&self) -> impl Iterator<Item = RscId> + use<> {
+        [self.ip, Some(self.container), self.connection].into_iter().flatten()
+    }
 }
 
 /// A resource.
@@ -212,6 +232,12 @@ impl Resource {
         self.flags.contains(flags)
     }
 
+    /// Leaves the resource to an administrator.
+    pub fn block(&mut self) {
+        self.flags.remove(RscFlags::MANAGED);
+        self.flags |= RscFlags::BLOCKED;
+    }
+
     /// Returns whether the resource is a primitive.
     #[must_use]
     pub fn is_primitive(&self) -> bool {
@@ -236,6 +262,21 @@ impl Resource {
         self.is_clone() && !self.is(RscFlags::UNIQUE)
     }
 
+    /// Returns the clone's properties. Returns `None` for other resources.
+    #[must_use]
+    pub fn clone_kind(&self) -> Option<&CloneKind> {
+        match &self.kind {
+            Kind::Clone(kind) => Some(kind),
+            _ => None,
+        }
+    }
+
+    /// Returns whether the resource is a clone or a bundle.
+    #[must_use]
+    pub fn has_instances(&self) -> bool {
+        matches!(self.kind, Kind::Clone(_) | Kind::Bundle(_))
+    }
+
     /// Returns the bundle's properties. Returns `None` for other resources.
     #[must_use]
     pub fn bundle(&self) -> Option<&Bundle> {
@@ -243,86 +284,5 @@ impl Resource {
             Kind::Bundle(bundle) => Some(bundle),
             _ => None,
         }
-    }
-
-    /// Returns a number that grows with the complexity of the kind (`variant`), for sorting.
-    #[must_use]
-    pub fn variant_rank(&self) -> u8 {
-        match self.kind {
-            Kind::Primitive => 0,
-            Kind::Group(_) => 1,
-            Kind::Clone(_) => 2,
-            Kind::Bundle(_) => 3,
-        }
-    }
-}
-
-impl Status {
-    /// Returns a resource's definition.
-    #[must_use]
-    pub fn definition(&self, rsc: RscId) -> &Definition {
-        &self.definitions[self[rsc].definition.index()]
-    }
-
-    /// Returns a meta-attribute of a resource, also one that comes from its parents, its template or the defaults.
-    #[must_use]
-    pub fn meta(&self, rsc: RscId, name: &str) -> Option<&str> {
-        self.definition(rsc).meta.get(name).map(String::as_str)
-    }
-
-    /// Returns the outermost resource that contains this one, but no bundle (`uber_parent()`).
-    #[must_use]
-    pub fn top_level(&self, rsc: RscId) -> RscId {
-        let mut top = rsc;
-        while let Some(parent) = self[top].parent.filter(|parent| self[*parent].bundle().is_none()) {
-            top = parent;
-        }
-        top
-    }
-
-    /// Returns whether a resource belongs to a bundle (`pe_rsc_is_bundled()`).
-    #[must_use]
-    pub fn is_bundled(&self, rsc: RscId) -> bool {
-        self[self.top_level(rsc)].parent.is_some()
-    }
-
-    /// Returns whether a resource is inside another one (`is_parent()`).
-    #[must_use]
-    pub fn is_inside(&self, rsc: RscId, outer: RscId) -> bool {
-        std::iter::successors(self[rsc].parent, |parent| self[*parent].parent).any(|parent| parent == outer)
-    }
-
-    /// Returns the id as users know it (`rsc_printable_id()`): without a number for anonymous instances.
-    #[must_use]
-    pub fn printable_id(&self, rsc: RscId) -> &str {
-        if self[rsc].is(RscFlags::UNIQUE) { &self[rsc].id } else { &self.definition(rsc).id }
-    }
-
-    /// Calls a function for a resource and everything inside it, parents first.
-    pub fn visit_tree(&self, rsc: RscId, visit: &mut impl FnMut(RscId)) {
-        // at most four levels: a bundle's clone of a group's primitives
-        visit(rsc);
-        for child in &self[rsc].children {
-            self.visit_tree(*child, visit);
-        }
-    }
-
-    /// Returns whether a resource or anything inside it has a flag.
-    #[must_use]
-    pub fn has_flag_inside(&self, rsc: RscId, flag: RscFlags) -> bool {
-        self.any_inside(rsc, &|resource| resource.is(flag))
-    }
-
-    /// Returns whether a condition holds for a resource or anything inside it.
-    pub fn any_inside(&self, rsc: RscId, condition: &impl Fn(&Resource) -> bool) -> bool {
-        condition(&self[rsc]) || self[rsc].children.iter().any(|child| self.any_inside(*child, condition))
-    }
-
-    /// Returns the primitives in a resource, or the resource itself.
-    #[must_use]
-    pub fn primitives(&self, rsc: RscId) -> Vec<RscId> {
-        let mut found = Vec::new();
-        self.visit_tree(rsc, &mut |rsc| found.extend(self[rsc].children.is_empty().then_some(rsc)));
-        found
     }
 }

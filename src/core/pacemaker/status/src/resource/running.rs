@@ -1,10 +1,9 @@
-//! Where resources are active, and in which role.
+//! How resources relate to nodes: where they are active, where they may run, and which nodes they connect to.
 
-use super::{Kind, Recovery, RscFlags};
-use crate::{NodeId, Role, RscId, Status};
-use core_values::INFINITY;
+use super::{Kind, RscFlags};
+use crate::{Entry, NodeId, RscId, Status};
 
-/// A resource's current node, and two counts of the nodes on which it is active (`pe__find_active_on()`).
+/// A resource's current node, and two counts of the nodes on which it is active.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ActiveSummary {
     /// The node that counts as the current one; `None` if the resource is not active.
@@ -13,15 +12,6 @@ pub struct ActiveSummary {
     pub all: usize,
     /// Number of those nodes that are online and clean.
     pub clean: usize,
-}
-
-/// Which nodes of a resource are meant.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum When {
-    /// Nodes on which the resource is active.
-    Now,
-    /// Also the node on which an operation has not ended.
-    Pending,
 }
 
 impl Status {
@@ -47,7 +37,7 @@ impl Status {
         active
     }
 
-    /// Returns the node that [`Status::summarize_active`] selects; `None` if the resource is not active (`pe__current_node()`).
+    /// Returns the node that [`Status::summarize_active`] selects; `None` if the resource is not active.
     #[must_use]
     pub fn current_node(&self, rsc: RscId) -> Option<NodeId> {
         self.summarize_active(rsc).node
@@ -55,13 +45,14 @@ impl Status {
 
     /// Returns whether a primitive is active on several nodes. Offline and unclean nodes count only if it requires
     /// fencing.
-    fn is_multiply_active(&self, rsc: RscId) -> bool {
+    #[must_use]
+    pub fn is_multiply_active(&self, rsc: RscId) -> bool {
         let active = self.summarize_active(rsc);
         let count = if self[rsc].is(RscFlags::NEEDS_FENCING) { active.all } else { active.clean };
         self[rsc].is_primitive() && count > 1
     }
 
-    /// Returns whether any part of a resource is active, or with `all` every part (`active()`). A managed primitive
+    /// Returns whether any part of a resource is active, or with `all` every part. A managed primitive
     /// does not count as active on a node that is cleanly offline.
     #[must_use]
     pub fn is_active(&self, rsc: RscId, all: bool) -> bool {
@@ -76,9 +67,7 @@ impl Status {
             Kind::Group(_) | Kind::Clone(_) if all => children.iter().all(|child| self.is_active(*child, all)),
             Kind::Group(_) | Kind::Clone(_) => children.iter().any(|child| self.is_active(*child, all)),
             Kind::Bundle(bundle) => {
-                let mut parts = bundle.replicas.iter().flat_map(|replica| {
-                    [replica.ip, replica.child, Some(replica.container), replica.connection].into_iter().flatten()
-                });
+                let mut parts = bundle.replicas.iter().flat_map(|replica| replica.outer_parts().chain(replica.child));
                 if all {
                     parts.all(|part| self.is_active(part, all))
                 } else {
@@ -88,118 +77,50 @@ impl Status {
         }
     }
 
-    /// Returns the current role, or the next one if `is_current` is false (`state()`). A group or clone has the highest
-    /// role of its parts. A bundle's role is unknown.
+    /// Returns the connection to the guest that a resource contains.
     #[must_use]
-    pub fn role(&self, rsc: RscId, is_current: bool) -> Role {
-        let resource = &self[rsc];
-        match resource.kind {
-            Kind::Primitive if is_current => resource.role,
-            Kind::Primitive => resource.next_role,
-            Kind::Bundle(_) => Role::Unknown,
-            _ => resource.children.iter().map(|child| self.role(*child, is_current)).max().unwrap_or_default(),
-        }
+    pub fn guest_connection(&self, container: RscId) -> Option<RscId> {
+        self[container].fillers.iter().copied().find(|filler| self[*filler].is_connection && self.nodes.has_remote())
     }
 
-    /// Returns the nodes on which a resource or anything inside it is active (`location()`).
+    /// Returns whether a resource is the connection to a remote node that is no guest.
     #[must_use]
-    pub fn locations(&self, rsc: RscId, when: When) -> Vec<NodeId> {
-        let mut found = Vec::new();
-        for rsc in self.primitives(rsc) {
-            let resource = &self[rsc];
-            let pending = resource.pending.as_ref().map(|(_, node)| *node).filter(|_| when == When::Pending);
-            for node in resource.running_on.iter().copied().chain(pending) {
-                if !found.contains(&node) {
-                    found.push(node);
-                }
-            }
-        }
-        found
+    pub fn is_remote_connection(&self, rsc: RscId) -> bool {
+        self[rsc].is_connection && self.nodes.find(&self[rsc].id).is_some_and(|node| self.is_remote(node))
     }
 
-    /// Returns the first node on which a resource or anything inside it is active, or where an operation has not ended.
-    pub(crate) fn first_location(&self, rsc: RscId) -> Option<NodeId> {
-        let resource = &self[rsc];
-        if resource.children.is_empty() {
-            let pending = resource.pending.as_ref().map(|(_, node)| *node);
-            return resource.running_on.first().copied().or(pending);
-        }
-        resource.children.iter().find_map(|child| self.first_location(*child))
+    /// Returns whether a connection's address is the name of the node on which its container runs.
+    #[must_use]
+    pub fn needs_host_name(&self, rsc: RscId) -> bool {
+        self.resources.definition(rsc).is_connection()
+            && self.parameters(rsc, None).get("addr").is_some_and(|address| address.eq_ignore_ascii_case("#uname"))
     }
 
-    /// Records that a resource and its parents are active on a node (`native_add_running()`). Gives an unmanaged
-    /// resource the score `INFINITY` there, and applies `multiple-active`. Unless `has_failed` is set, adds its
-    /// priority to the node.
-    pub(crate) fn add_running(&mut self, rsc: RscId, node: NodeId, has_failed: bool) {
-        let (mut rsc, mut has_failed) = (rsc, has_failed);
-        while !self[rsc].running_on.contains(&node) {
-            self[rsc].running_on.push(node);
-            if self[rsc].is_primitive() {
-                self[node].running.push(rsc);
-                self.add_node_priority(rsc, node, has_failed);
-                if self[node].maintenance {
-                    self[rsc].flags.remove(RscFlags::MANAGED);
-                }
-            }
-            let parent = self[rsc].parent;
-            if !self[rsc].is(RscFlags::MANAGED) {
-                self.add_location(rsc, Some(node), INFINITY);
-                let mut outer = parent.filter(|_| self[node].online);
-                while let Some(parent) = outer {
-                    self[parent].running_on.push(node);
-                    outer = self[parent].parent;
-                }
-                return;
-            }
-            if self.is_multiply_active(rsc) {
-                self.handle_multiply_active(rsc);
-            }
-            match parent {
-                Some(parent) => (rsc, has_failed) = (parent, false),
-                None => return,
+    /// Returns the name of the node on which a bundle's container runs or will run, if a connection needs it as its address.
+    #[must_use]
+    pub fn host_name_of(&self, connection: RscId) -> Option<String> {
+        if !self.needs_host_name(connection) {
+            return None;
+        }
+        let container = self.resources.replica_of(connection)?.container;
+        let node = self[container].assigned.or_else(|| self.current_node(container))?;
+        Some(self[node].name.clone())
+    }
+
+    /// Adds to the score of a resource and everything inside it, on one node or all.
+    pub fn add_location(&mut self, rsc: RscId, node: Option<NodeId>, score: i32) {
+        let nodes = node.map_or_else(|| self.nodes.to_vec(), |node| vec![node]);
+        for rsc in self.resources.tree(rsc) {
+            for node in &nodes {
+                let default = self.default_entry(*node);
+                self[rsc].allowed.add(*node, score, default);
             }
         }
     }
 
-    /// Stops or blocks a resource that is active on several nodes, as its `multiple-active` says.
-    fn handle_multiply_active(&mut self, rsc: RscId) {
-        match self[rsc].recovery {
-            Recovery::StopOnly => self.ban_everywhere(rsc),
-            Recovery::Block => {
-                let parent = self[rsc].parent.filter(|parent| {
-                    let parent = &self[*parent];
-                    (parent.is_group() || parent.bundle().is_some()) && parent.recovery == Recovery::Block
-                });
-                let mut blocked = parent.map_or_else(Vec::new, |parent| self[parent].children.clone());
-                blocked.push(rsc);
-                for rsc in blocked {
-                    self[rsc].flags.remove(RscFlags::MANAGED);
-                    self[rsc].flags |= RscFlags::BLOCKED;
-                }
-            }
-            Recovery::StopStart | Recovery::StopUnexpected => {}
-        }
-    }
-
-    /// Replaces a resource's scores by `-INFINITY` on every node. Does not change those of its children.
-    pub(crate) fn ban_everywhere(&mut self, rsc: RscId) {
-        let mut scores = crate::Scores::default();
-        for node in self.nodes() {
-            scores.insert(node, crate::Entry { score: -INFINITY, ..self.default_entry(node) });
-        }
-        self[rsc].allowed = scores;
-    }
-
-    /// Adds a resource's priority to its node, and to the hosts of a guest (`native_priority_to_node()`).
-    fn add_node_priority(&mut self, rsc: RscId, node: NodeId, has_failed: bool) {
-        let priority = self[rsc].priority;
-        if priority == 0 || has_failed {
-            return;
-        }
-        let priority = priority + i32::from(self[rsc].role == Role::Promoted);
-        let hosts = self.guest_container(node).map_or_else(Vec::new, |container| self[container].running_on.to_vec());
-        for node in hosts.into_iter().chain([node]) {
-            self[node].priority = self[node].priority.saturating_add(priority);
-        }
+    /// Returns the entry with which a node is added to a resource's scores.
+    #[must_use]
+    pub fn default_entry(&self, node: NodeId) -> Entry {
+        Entry { score: self[node].score, discovery: self[node].discovery, count: 0 }
     }
 }

@@ -459,7 +459,7 @@ impl Cluster {
     /// Returns whether the scheduler's last input makes it recover `db`.
     pub(crate) fn has_db_failed(&self) -> bool {
         let status = self.planned();
-        status[status.find_resource("db").expect("a resource")].is(RscFlags::FAILED)
+        status[status.resources.find("db").expect("a resource")].is(RscFlags::FAILED)
     }
 
     /// Returns whether the scheduler's last input makes it fence a node.
@@ -470,6 +470,6 @@ impl Cluster {
     /// Returns a node as the scheduler reads it from its last input.
     pub(crate) fn planned_node(&self, node: u32) -> Node {
         let status = self.planned();
-        status[status.find_node(&format!("n{node}")).expect("a known node")].clone()
+        status[status.nodes.find(&format!("n{node}")).expect("a known node")].clone()
     }
 }

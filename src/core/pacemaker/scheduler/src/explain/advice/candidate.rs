@@ -1,9 +1,10 @@
 //! Elements of the configuration that can be changed so that a resource gets to a node.
 
 use super::{ChangeKind, ProposedChange};
-use crate::Plan;
+use crate::{Colocations, explain::Explainer};
 use core_messages::attributes::{FAIL_COUNT, LAST_FAILURE};
-use core_status::{Failures, NodeId, PlacementStrategy, Role, RscId, Status, without_instance};
+use core_placement::Locations;
+use core_status::{NodeId, PlacementStrategy, Role, RscId, Status, without_instance};
 use core_values::{INFINITY, format_score};
 use core_xml::{Document, NodeId as Element};
 use std::collections::BTreeSet;
@@ -27,16 +28,27 @@ pub(super) struct Candidate {
     pub(super) limit: i32,
 }
 
-impl Plan {
+/// Finds the candidates in a configuration.
+pub(super) struct Survey<'a> {
+    status: &'a Status,
+    locations: &'a Locations,
+    colocations: &'a Colocations,
+}
+
+impl<'a> Survey<'a> {
+    pub(super) fn new(Explainer { draft, locations, colocations, .. }: Explainer<'a>) -> Survey<'a> {
+        Survey { status: &draft.status, locations, colocations }
+    }
+
     /// Returns the changes that could move a resource to a node: of roles, failures, stickiness, constraints and
     /// capacity. Covers colocated resources as well.
-    pub(super) fn candidates(&mut self, rsc: RscId, node: NodeId) -> Vec<Candidate> {
+    pub(super) fn candidates(&self, rsc: RscId, node: NodeId) -> Vec<Candidate> {
         let mut candidates = Vec::new();
         let related = self.related_resources(rsc);
         for top in &related {
-            let parts = self.status.tree(*top);
+            let parts = self.status.resources.tree(*top);
             // a constraint for a member counts for the whole group
-            let constrained = if *top == self.status.top_level(rsc) { rsc } else { *top };
+            let constrained = if *top == self.status.resources.top_level(rsc) { rsc } else { *top };
             self.add_state_candidates(&parts, node, &mut candidates);
             let id = self.status[constrained].id.clone();
             candidates.push(Candidate { limit: INFINITY, ..Candidate::new(ChangeKind::AddLocation, id, None) });
@@ -52,17 +64,17 @@ impl Plan {
     /// Returns the top-level resource of `rsc`, and those that configured colocations connect with it, the nearest
     /// first. Returns at most [`RELATED_MAX`].
     fn related_resources(&self, rsc: RscId) -> Vec<RscId> {
-        let mut related = vec![self.status.top_level(rsc)];
+        let mut related = vec![self.status.resources.top_level(rsc)];
         let mut next = 0;
         while next < related.len() && related.len() < RELATED_MAX {
-            for colocation in &self.colocations {
-                let ends = [colocation.dependent, colocation.primary].map(|end| self.status.top_level(end));
+            for colocation in self.colocations.configured() {
+                let ends = [colocation.dependent, colocation.primary].map(|end| self.status.resources.top_level(end));
                 let other = match ends {
                     [one, other] if one == related[next] => other,
                     [other, one] if one == related[next] => other,
                     _ => continue,
                 };
-                if colocation.source.is_some() && !related.contains(&other) {
+                if !related.contains(&other) {
                     related.push(other);
                 }
             }
@@ -74,11 +86,11 @@ impl Plan {
 
     /// Adds candidates for each of `parts`: a stopped `target-role`, failures on the node, and stickiness on other
     /// nodes.
-    fn add_state_candidates(&mut self, parts: &[RscId], node: NodeId, candidates: &mut Vec<Candidate>) {
+    fn add_state_candidates(&self, parts: &[RscId], node: NodeId, candidates: &mut Vec<Candidate>) {
         let candidate =
             |kind, id: &str, old, limit| Candidate { old, limit, ..Candidate::new(kind, id.to_owned(), None) };
         for part in parts.iter().copied() {
-            let id = self.status.definition(part).id.clone();
+            let id = self.status.resources.definition(part).id.clone();
             let is_new = |kind| !candidates.iter().any(|known| known.kind == kind && known.id == id);
             let (is_new_failure, is_new_role) = (is_new(ChangeKind::CleanUp), is_new(ChangeKind::Enable));
             let is_new_stickiness = is_new(ChangeKind::SetStickiness);
@@ -86,11 +98,12 @@ impl Plan {
             let stickiness = resource.stickiness;
             let is_elsewhere = !resource.running_on.is_empty() && !resource.running_on.contains(&node);
             let is_primitive = resource.is_primitive();
-            let is_stopped = self.status.meta(part, "target-role").and_then(Role::parse) == Some(Role::Stopped);
+            let is_stopped =
+                self.status.resources.meta(part, "target-role").and_then(Role::parse) == Some(Role::Stopped);
             if is_new_role && is_stopped {
                 candidates.push(candidate(ChangeKind::Enable, &id, 0, 0));
             }
-            if is_primitive && is_new_failure && self.status.fail_count(node, part, Failures::All, None).count > 0 {
+            if is_primitive && is_new_failure && self.status.recorded_failures(node, part).count > 0 {
                 candidates.push(candidate(ChangeKind::CleanUp, &id, 0, 0));
             }
             if is_primitive && is_new_stickiness && is_elsewhere && stickiness > 0 {
@@ -119,8 +132,8 @@ impl Plan {
 
     /// Adds a candidate for each configured colocation whose two resources are both in `related`.
     fn add_colocation_candidates(&self, related: &[RscId], candidates: &mut Vec<Candidate>) {
-        for colocation in &self.colocations {
-            let is_related = |end| related.contains(&self.status.top_level(end));
+        for colocation in self.colocations.configured() {
+            let is_related = |end| related.contains(&self.status.resources.top_level(end));
             let id = colocation.source.and_then(|element| self.status.input.cib.id(element));
             if let Some(id) = id.filter(|_| is_related(colocation.dependent) && is_related(colocation.primary)) {
                 self.add_constraint_candidate(id, colocation.score, 0, candidates);
@@ -148,13 +161,15 @@ impl Plan {
             let cib = &self.status.input.cib;
             cib.elements(nodes).find(|element| cib.id(*element) == Some(&self.status[node].id))
         });
-        let needed = |rsc: &RscId| self.status.definition(*rsc).utilization.keys().cloned().collect::<Vec<String>>();
-        let kinds: BTreeSet<String> = self.status.tree(self.status.top_level(rsc)).iter().flat_map(needed).collect();
-        let status = Status::read(core_status::Input::new(self.status.input.cib.clone(), self.status.input.now));
+        let needed =
+            |rsc: &RscId| self.status.resources.definition(*rsc).utilization.keys().cloned().collect::<Vec<String>>();
+        let kinds: BTreeSet<String> =
+            self.status.resources.tree(self.status.resources.top_level(rsc)).iter().flat_map(needed).collect();
+        let status = self.status;
         for id in kinds {
             let old = status[node].utilization.get(&id).copied().unwrap_or(0);
-            let all: i32 = status.resources().fold(0, |sum, rsc| {
-                sum.saturating_add(status.definition(rsc).utilization.get(&id).copied().unwrap_or(0).max(0))
+            let all: i32 = status.resources.ids().fold(0, |sum, rsc| {
+                sum.saturating_add(status.resources.definition(rsc).utilization.get(&id).copied().unwrap_or(0).max(0))
             });
             let limit = old.saturating_add(all);
             candidates.push(Candidate { old, limit, ..Candidate::new(ChangeKind::SetCapacity, id, capacity) });

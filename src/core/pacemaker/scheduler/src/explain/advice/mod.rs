@@ -7,8 +7,8 @@
 
 mod candidate;
 
-use crate::{Plan, Settings, schedule};
-use candidate::Candidate;
+use crate::{Settings, explain::Explainer, schedule};
+use candidate::{Candidate, Survey};
 use core_status::{Input, Markup, NoQuorumPolicy, NodeId, Outline, RscFlags, RscId, Status};
 use core_values::{INFINITY, format_score};
 use core_xml::Document;
@@ -105,53 +105,6 @@ pub enum Obstacle {
     },
 }
 
-impl Plan {
-    /// Finds the change of the configuration with the fewest elements that places a resource on a node.
-    ///
-    /// # Errors
-    /// See [`Obstacle`].
-    pub fn advise(&mut self, rsc: RscId, node: &str) -> Result<Advice, Obstacle> {
-        let (id, input) = (self.status[rsc].id.clone(), self.status.input.clone());
-        let target = self.status.find_node(node).ok_or_else(|| Obstacle::UnknownNode(node.to_owned()))?;
-        let node = self.status[target].name.clone();
-        if let Some(state) = unusable_state(&self.status, target) {
-            return Err(Obstacle::Node(node, state));
-        }
-        if self.status[rsc].is(RscFlags::ORPHAN) {
-            return Err(Obstacle::Orphan(id));
-        }
-        if !self.status[rsc].is(RscFlags::MANAGED) {
-            return Err(Obstacle::Unmanaged(id));
-        }
-        let options = &self.status.options;
-        if options.stop_all {
-            return Err(Obstacle::Cluster("the option stop-all-resources stops all resources"));
-        }
-        if !options.has_quorum && options.no_quorum_policy == NoQuorumPolicy::Stop {
-            return Err(Obstacle::Cluster("without quorum, the cluster stops all resources"));
-        }
-        if is_placed(self, &id, &node) {
-            return Ok(Advice { node, changes: Vec::new(), cib: input.cib.clone() });
-        }
-        let candidates = self.candidates(rsc, target);
-        let mut search = Search { input: &input, settings: self.settings, id, node, candidates, runs: 0 };
-        match search.run() {
-            Some(values) => Ok(search.advice(&values)),
-            None => {
-                let (rsc_id, node) = (search.id, search.node);
-                Err(Obstacle::Nothing { rsc: rsc_id, node, cause: self.describe_ban(rsc, target) })
-            }
-        }
-    }
-
-    /// Returns what rules a node out for a resource, in brackets. Returns an empty text if that is not known.
-    fn describe_ban(&self, rsc: RscId, node: NodeId) -> String {
-        let parts = self.explained_scores(rsc).into_iter().filter(|explained| explained.node == node);
-        let mut bans = parts.flat_map(|explained| explained.contributions).filter(|part| part.score <= -INFINITY);
-        bans.find_map(|ban| ban.cause).map_or_else(String::new, |cause| format!(" ({cause})"))
-    }
-}
-
 /// Returns the state that keeps a node from running any resource, or `None` if it has no such state.
 fn unusable_state(status: &Status, node: NodeId) -> Option<&'static str> {
     let node = &status[node];
@@ -167,11 +120,11 @@ fn unusable_state(status: &Status, node: NodeId) -> Option<&'static str> {
 }
 
 /// Returns whether a resource is placed on a node. All members of a group must be there, but only one instance of a clone.
-fn is_placed(plan: &Plan, id: &str, node: &str) -> bool {
-    let (Some(rsc), Some(node)) = (plan.status.find_constrained(id), plan.status.find_node(node)) else { return false };
-    let parts = plan.status.primitives(rsc);
-    let is_there = |part: &RscId| plan.status[*part].assigned == Some(node);
-    let is_copied = plan.status[rsc].variant_rank() > 1;
+fn is_placed(status: &Status, id: &str, node: &str) -> bool {
+    let (Some(rsc), Some(node)) = (status.resources.find_whole(id), status.nodes.find(node)) else { return false };
+    let parts = status.resources.primitives(rsc);
+    let is_there = |part: &RscId| status[*part].assigned == Some(node);
+    let is_copied = status[rsc].has_instances();
     if is_copied { parts.iter().any(is_there) } else { !parts.is_empty() && parts.iter().all(is_there) }
 }
 
@@ -282,7 +235,7 @@ impl Search<'_> {
         self.runs += 1;
         let status = Status::read(Input::new(self.changed_cib(values), self.input.now));
         let settings = Settings { explain: false, show_scores: false, show_utilization: false, ..self.settings };
-        is_placed(&schedule(status, settings), &self.id, &self.node)
+        is_placed(schedule(status, settings).status(), &self.id, &self.node)
     }
 
     /// Returns the changes for these values, with the CIB that results from them.
@@ -333,4 +286,47 @@ impl Advice {
         }
         markup.end();
     }
+}
+
+/// Finds the change of the configuration with the fewest elements that places a resource on a node.
+pub(crate) fn advise(explainer: Explainer<'_>, rsc: RscId, node: &str) -> Result<Advice, Obstacle> {
+    let status = &explainer.draft.status;
+    let (id, input) = (status[rsc].id.clone(), status.input.clone());
+    let target = status.nodes.find(node).ok_or_else(|| Obstacle::UnknownNode(node.to_owned()))?;
+    let node = status[target].name.clone();
+    if let Some(state) = unusable_state(status, target) {
+        return Err(Obstacle::Node(node, state));
+    }
+    if status[rsc].is(RscFlags::ORPHAN) {
+        return Err(Obstacle::Orphan(id));
+    }
+    if !status[rsc].is(RscFlags::MANAGED) {
+        return Err(Obstacle::Unmanaged(id));
+    }
+    let options = &status.options;
+    if options.stop_all {
+        return Err(Obstacle::Cluster("the option stop-all-resources stops all resources"));
+    }
+    if !options.has_quorum && options.no_quorum_policy == NoQuorumPolicy::Stop {
+        return Err(Obstacle::Cluster("without quorum, the cluster stops all resources"));
+    }
+    if is_placed(status, &id, &node) {
+        return Ok(Advice { node, changes: Vec::new(), cib: input.cib.clone() });
+    }
+    let candidates = Survey::new(explainer).candidates(rsc, target);
+    let mut search = Search { input: &input, settings: explainer.draft.settings(), id, node, candidates, runs: 0 };
+    match search.run() {
+        Some(values) => Ok(search.advice(&values)),
+        None => {
+            let (rsc_id, node) = (search.id, search.node);
+            Err(Obstacle::Nothing { rsc: rsc_id, node, cause: describe_ban(explainer, rsc, target) })
+        }
+    }
+}
+
+/// Returns what rules a node out for a resource, in brackets. Returns an empty text if that is not known.
+fn describe_ban(explainer: Explainer<'_>, rsc: RscId, node: NodeId) -> String {
+    let parts = explainer.scores(rsc).into_iter().filter(|explained| explained.node == node);
+    let mut bans = parts.flat_map(|explained| explained.contributions).filter(|part| part.score <= -INFINITY);
+    bans.find_map(|ban| ban.cause).map_or_else(String::new, |cause| format!(" ({cause})"))
 }

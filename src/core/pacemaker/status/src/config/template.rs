@@ -1,7 +1,6 @@
 //! Templates, from which primitives inherit.
 
-use super::Operation;
-use crate::Status;
+use crate::{Input, Operation};
 use core_rules::referenced;
 use core_xml::{Document, NodeId as Element};
 
@@ -21,33 +20,31 @@ impl Parts {
     pub(super) fn children<'a>(&self, cib: &'a Document) -> impl Iterator<Item = Element> + use<'a> {
         self.template.into_iter().chain([self.own]).flat_map(|part| cib.elements(part))
     }
-}
 
-impl Status {
-    /// Returns a resource's element together with its template, if it names one (`unpack_template()`). Returns `None`
+    /// Returns a resource's element together with its template, if it names one. Returns `None`
     /// if the named template does not exist.
-    pub(super) fn with_template(&self, element: Element) -> Option<Parts> {
-        let cib = &self.input.cib;
+    pub(super) fn of(input: &Input, element: Element) -> Option<Parts> {
+        let cib = &input.cib;
         let Some(name) = cib.attribute(element, "template") else {
             return Some(Parts { template: None, own: element });
         };
-        let resources = cib.child(self.input.configuration?, Some("resources"))?;
+        let resources = input.section("resources")?;
         let is_template = |node: &Element| cib.is_named(*node, "template") && cib.id(*node) == Some(name);
         let template = cib.elements(resources).find(is_template)?;
         Some(Parts { template: Some(template), own: element })
     }
 
     /// Returns a resource's operations. A template's operation gives way to one with the same name and role.
-    pub(super) fn operations_of(&self, parts: &Parts) -> Vec<Operation> {
-        let cib = &self.input.cib;
-        let lists: Vec<Element> = parts.children(cib).filter(|node| cib.is_named(*node, "operations")).collect();
+    pub(super) fn operations(&self, input: &Input) -> Vec<Operation> {
+        let cib = &input.cib;
+        let lists: Vec<Element> = self.children(cib).filter(|node| cib.is_named(*node, "operations")).collect();
         let read = |list: Element| {
             let list = referenced(cib, list);
             let elements = list.into_iter().flat_map(|list| cib.elements(list));
-            elements.filter(|node| cib.is_named(*node, "op")).map(|node| Operation::read(&self.input, node)).collect()
+            elements.filter(|node| cib.is_named(*node, "op")).map(|node| Operation::read(input, node)).collect()
         };
         match lists[..] {
-            [template, own, ..] if parts.template.is_some() => {
+            [template, own, ..] if self.template.is_some() => {
                 let mut operations: Vec<Operation> = read(own);
                 let keys: Vec<String> = operations.iter().map(role_key).collect();
                 operations.extend(read(template).into_iter().filter(|operation| !keys.contains(&role_key(operation))));
@@ -59,7 +56,7 @@ impl Status {
     }
 }
 
-/// Returns the key by which a resource's operation replaces its template's (`template_op_key()`).
+/// Returns the key by which a resource's operation replaces its template's.
 fn role_key(operation: &Operation) -> String {
     let role = operation
         .attribute("role")

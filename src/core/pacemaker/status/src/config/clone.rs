@@ -1,0 +1,87 @@
+//! Clones and their instances.
+
+use super::{create_configured, parse_count};
+use crate::{CloneKind, Kind, RscFlags, RscId, Status};
+use core_types::Level;
+use core_values::is_true;
+use core_xml::NodeId as Element;
+
+/// Maximum number of instances of a clone that the configuration can ask for.
+const INSTANCES_MAX: u32 = 10_000;
+
+/// Reads a clone's options and creates its instances.
+pub(super) fn read_clone(status: &mut Status, clone: RscId, element: Element) -> Option<()> {
+    let input = status.input.clone();
+    let cib = &input.cib;
+    let is_content = |child: &Element| matches!(cib.name(*child), Some("primitive" | "group"));
+    // a bundle's clone is made from the primitive alone
+    let child = if is_content(&element) { element } else { cib.elements(element).find(is_content)? };
+    create_instances(status, clone, child)
+}
+
+/// Reads a clone's limits and creates `clone-max` instances of the element `child`, at least one. Sets the default
+/// stickiness to 1.
+fn create_instances(status: &mut Status, clone: RscId, child: Element) -> Option<()> {
+    let node_count = u32::try_from(status.nodes.count()).unwrap_or(u32::MAX);
+    let is_unique = status[clone].is(RscFlags::UNIQUE);
+    let is_promotable = status[clone].is(RscFlags::PROMOTABLE);
+    let meta = |name| status.resources.meta(clone, name);
+    let limit = |name, old| if is_promotable { meta(name).or(meta(old)).map_or(1, parse_count) } else { 0 };
+    let kind = CloneKind {
+        max: meta("clone-max").map_or(node_count.max(1), parse_count).min(INSTANCES_MAX),
+        node_max: meta("clone-node-max").map_or(1, parse_count).min(if is_unique { u32::MAX } else { 1 }),
+        promoted_max: limit("promoted-max", "master-max"),
+        promoted_node_max: limit("promoted-node-max", "master-node-max"),
+        is_ordered: meta("ordered").is_some_and(is_true),
+        created: 0,
+        child,
+    };
+    status[clone].kind = Kind::Clone(kind);
+    let meta = &mut status.resources.definition_mut(clone).meta;
+    meta.entry("resource-stickiness".to_owned()).or_insert_with(|| "1".to_owned());
+    meta.entry("globally-unique".to_owned()).or_insert_with(|| is_unique.to_string());
+    if is_promotable {
+        meta.insert("promotable".to_owned(), "true".to_owned());
+    }
+    create_instance(status, clone)?;
+    while status[clone].clone_kind().is_some_and(|kind| kind.created < kind.max) {
+        create_instance(status, clone)?;
+    }
+    Some(())
+}
+
+/// Creates the next instance of a clone. Instances beyond the maximum are orphans.
+pub(crate) fn create_instance(status: &mut Status, clone: RscId) -> Option<RscId> {
+    let kind = status[clone].clone_kind()?.clone();
+    let instance = create_configured(status, kind.child, Some(clone), Some(kind.created))?;
+    if let Kind::Clone(kind) = &mut status[clone].kind {
+        kind.created += 1;
+    }
+    status[clone].children.push(instance);
+    if kind.created >= kind.max {
+        for rsc in status.resources.tree(instance) {
+            status[rsc].flags |= RscFlags::ORPHAN;
+        }
+    }
+    Some(instance)
+}
+
+/// Makes a unique clone anonymous, because the agent class of `instance` does not support unique clones. Limits it to one instance per node and reports a warning.
+pub(super) fn make_anonymous(status: &mut Status, clone: RscId, instance: RscId) {
+    let (clone_id, id) = (&status[clone].id, &status[instance].id);
+    let class = status.resources.definition(instance).class.as_deref().unwrap_or_default();
+    let text = format!(
+        "Ignoring globally-unique for {clone_id} because {class} resources such as {id} can be used only as anonymous clones"
+    );
+    status.log.report(Level::Warning, "pe__force_anon", text);
+    let node_count = u32::try_from(status.nodes.count()).unwrap_or(u32::MAX);
+    if let Kind::Clone(kind) = &mut status[clone].kind {
+        kind.node_max = 1;
+        kind.max = kind.max.min(node_count);
+    }
+    let mut rscs = status.resources.tree(clone);
+    rscs.push(instance);
+    for rsc in rscs {
+        status[rsc].flags.remove(RscFlags::UNIQUE);
+    }
+}

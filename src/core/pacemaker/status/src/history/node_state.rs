@@ -1,0 +1,104 @@
+//! Reads the state of nodes: whether they are online, and whether they must be fenced.
+
+use super::presence::{Membership, Presence};
+use crate::{NoQuorumPolicy, NodeId, NodeKind, Role, RscFlags, Status, config::add_node_attributes, parse_at_least};
+use core_types::Level;
+use core_values::{INFINITY, is_true};
+use core_xml::NodeId as Element;
+
+/// Reads the `node_state` of a node. A remote node must wait for most of it until the state of its connection is known.
+pub(super) fn read_state(status: &mut Status, id: NodeId, state: Element) {
+    let input = status.input.clone();
+    if status.is_guest_or_remote(id) {
+        status[id].was_fenced = parse_at_least(input.cib.attribute(state, "node_fenced"), 0) != 0;
+        return;
+    }
+    add_node_attributes(status, id, input.cib.child(state, Some("transient_attributes")), true);
+    let membership = Membership::read(&input, state);
+    let has_fencing = status.options.fencing_enabled;
+    let node = &mut status[id];
+    node.standby |= node.is_set("standby");
+    node.maintenance |= node.is_set("maintenance");
+    node.unclean = false;
+    node.unseen = false;
+    node.shutdown = node.requests_shutdown();
+    node.expected_up = !node.shutdown && membership.is_expected_up();
+    let is_online = node.kind == NodeKind::Member && membership.is_online(has_fencing, node.shutdown);
+    let presence = match has_fencing {
+        _ if node.shutdown || node.kind == NodeKind::Ping => Presence::Settled,
+        true => membership.with_fencing(node.attribute("terminate").is_some_and(is_request)),
+        false => membership.without_fencing(),
+    };
+    if !is_online || node.shutdown {
+        node.score = -INFINITY;
+    }
+    match presence {
+        Presence::Settled => {}
+        Presence::Joining => {
+            node.standby = true;
+            node.pending = true;
+        }
+        Presence::Lost => status.fence_node(id, "peer is no longer part of the cluster", true),
+        Presence::Faulty(reason) => status.fence_node(id, reason, false),
+    }
+    status[id].online |= is_online;
+    if status[id].unclean {
+        status.log.report(Level::Warning, "determine_online_status", format!("{} is unclean", status[id].name));
+    }
+    let options = &status.options;
+    if status[id].online && !options.has_quorum && options.no_quorum_policy == NoQuorumPolicy::Suicide {
+        status.fence_node(id, "cluster does not have quorum", false);
+    }
+}
+
+/// Returns whether the value of the attribute `terminate` requests fencing: it is true, or a time.
+fn is_request(value: &str) -> bool {
+    is_true(value) || value.starts_with(|first: char| matches!(first, '1'..='9'))
+}
+
+/// Sets from its connection and container whether a remote node or guest is online, shutting down or must be reset.
+pub(super) fn follow_connection(status: &mut Status, id: NodeId) {
+    let Some(connection) = status[id].connection.map(|connection| &status[connection]) else {
+        status[id].online = false;
+        return;
+    };
+    let container = connection.container.map(|container| &status[container]);
+    let is_started = connection.role == Role::Started;
+    let is_leaving = is_started && connection.next_role == Role::Stopped;
+    let is_stopped =
+        connection.role == Role::Stopped || container.is_some_and(|container| container.role == Role::Stopped);
+    let is_host_lost = matches!(connection.running_on[..], [host] if !status[host].online && status[host].unclean);
+    // what takes the node offline, the most important first, and whether it must then be reset
+    let outages = [
+        (container.is_some_and(|container| container.is(RscFlags::FAILED)), true),
+        (connection.is(RscFlags::FAILED), status[id].requires_reset),
+        (is_stopped, false),
+        (container.is_some() && is_host_lost, true),
+    ];
+    let outage = outages.into_iter().find_map(|(applies, requires_reset)| applies.then_some(requires_reset));
+    let node = &mut status[id];
+    node.shutdown |= is_leaving;
+    node.online = (node.online || is_started) && outage.is_none();
+    node.requires_reset = outage.unwrap_or(node.requires_reset);
+}
+
+/// Reads the attributes of a remote node or guest.
+pub(super) fn read_remote_attributes(status: &mut Status, node: NodeId, state: Element) {
+    let input = status.input.clone();
+    let cib = &input.cib;
+    status[node].knows_maintenance = parse_at_least(cib.attribute(state, "node_in_maintenance"), 0) != 0;
+    if !status[node].requires_reset {
+        status[node].unclean = false;
+        status[node].unseen = false;
+    }
+    add_node_attributes(status, node, cib.child(state, Some("transient_attributes")), true);
+    let is_unmanaged = status[node].connection.is_some_and(|connection| !status[connection].is(RscFlags::MANAGED));
+    status[node].shutdown |= status[node].requests_shutdown();
+    status[node].standby |= status[node].is_set("standby");
+    status[node].maintenance |= status[node].is_set("maintenance") || is_unmanaged;
+    let disables_probes = status[node].attribute("resource-discovery-enabled").is_some_and(|value| !is_true(value));
+    // without fencing, only a probe makes sure that a resource is not active on a remote node
+    if disables_probes && (status.options.fencing_enabled || !status.is_remote(node)) {
+        status[node].probes_enabled = false;
+    }
+}

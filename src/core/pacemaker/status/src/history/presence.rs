@@ -1,0 +1,124 @@
+//! Decides from a `node_state` whether a cluster node is online, and whether it must be fenced.
+
+use crate::Input;
+use core_values::{is_controller_online, is_member};
+use core_xml::NodeId as Element;
+
+/// How far a node's controller has joined the DC.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Join {
+    Down,
+    Pending,
+    Member,
+    Banned,
+    Unknown,
+}
+
+/// What the DC has recorded about a cluster node.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Membership {
+    /// Whether the node is in corosync's membership. `None` if it was never seen.
+    in_cluster: Option<bool>,
+    has_controller: bool,
+    join: Join,
+    expected: Join,
+}
+
+/// The state of a cluster node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Presence {
+    /// The node is online or offline as it should be.
+    Settled,
+    /// The node must not run resources yet.
+    Joining,
+    /// The node has left the membership unexpectedly. It may try to fence this partition at the same time.
+    Lost,
+    /// The node must be fenced for this reason.
+    Faulty(&'static str),
+}
+
+impl Join {
+    fn parse(text: &str) -> Join {
+        let known =
+            [("down", Join::Down), ("pending", Join::Pending), ("member", Join::Member), ("banned", Join::Banned)];
+        known.into_iter().find(|(name, _)| name.eq_ignore_ascii_case(text)).map_or(Join::Unknown, |(_, join)| join)
+    }
+}
+
+impl Membership {
+    pub(super) fn read(input: &Input, state: Element) -> Membership {
+        let text = |name| input.cib.attribute(state, name);
+        Membership {
+            in_cluster: text("in_ccm").map(is_member),
+            has_controller: text("crmd").is_some_and(is_controller_online),
+            join: text("join").map_or(Join::Unknown, Join::parse),
+            expected: text("expected").map_or(Join::Down, Join::parse),
+        }
+    }
+
+    pub(super) fn is_expected_up(self) -> bool {
+        self.expected == Join::Member
+    }
+
+    /// Returns whether the node counts as online. With fencing, every member does, because it is fenced if it is faulty.
+    /// During its shutdown, only its controller counts.
+    pub(super) fn is_online(self, has_fencing: bool, is_leaving: bool) -> bool {
+        let is_member = self.in_cluster == Some(true);
+        match (has_fencing, is_leaving) {
+            (true, true) => self.has_controller,
+            (true, false) => is_member,
+            (false, _) => is_member && self.has_controller && self.join == Join::Member,
+        }
+    }
+
+    /// Returns the state of a node that is not shutting down, in a cluster without fencing.
+    pub(super) fn without_fencing(self) -> Presence {
+        let has_crashed = self.in_cluster == Some(true) && !self.has_controller && self.is_expected_up();
+        if has_crashed { Presence::Faulty("peer is unexpectedly down") } else { Presence::Settled }
+    }
+
+    /// Returns the state of a node that is not shutting down. `must_end` says that an administrator wants it fenced.
+    pub(super) fn with_fencing(self, must_end: bool) -> Presence {
+        let Some(is_member) = self.in_cluster else { return Presence::Faulty("peer has not been seen by the cluster") };
+        let is_excused = !must_end && self.expected == Join::Down;
+        match (is_member, self.has_controller, self.join) {
+            (_, _, Join::Banned) => Presence::Faulty("peer failed Pacemaker membership criteria"),
+            (false, false, _) if is_excused => Presence::Settled,
+            _ if is_excused => Presence::Joining,
+            (false, false, Join::Down) if must_end => Presence::Settled,
+            (false, ..) => Presence::Lost,
+            (true, false, _) => Presence::Faulty("peer process is no longer available"),
+            _ if must_end => Presence::Faulty("termination was requested"),
+            (.., Join::Member) => Presence::Settled,
+            (.., Join::Pending | Join::Down) => Presence::Joining,
+            (.., Join::Unknown) => Presence::Faulty("peer was in an unknown state"),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn membership(in_cluster: bool, has_controller: bool, join: Join, expected: Join) -> Membership {
+        Membership { in_cluster: Some(in_cluster), has_controller, join, expected }
+    }
+
+    #[test]
+    fn only_a_node_that_was_expected_up_is_lost() {
+        assert_eq!(membership(false, false, Join::Down, Join::Member).with_fencing(false), Presence::Lost);
+        assert_eq!(membership(false, false, Join::Down, Join::Down).with_fencing(false), Presence::Settled);
+    }
+
+    #[test]
+    fn corosync_without_pacemaker_is_faulty_only_after_a_join() {
+        assert_eq!(membership(true, false, Join::Down, Join::Down).with_fencing(false), Presence::Joining);
+        assert!(matches!(membership(true, false, Join::Down, Join::Member).with_fencing(false), Presence::Faulty(_)));
+    }
+
+    #[test]
+    fn a_terminated_node_is_not_fenced_again() {
+        assert!(matches!(membership(true, true, Join::Member, Join::Member).with_fencing(true), Presence::Faulty(_)));
+        assert_eq!(membership(false, false, Join::Down, Join::Down).with_fencing(true), Presence::Settled);
+    }
+}

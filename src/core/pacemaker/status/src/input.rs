@@ -1,0 +1,88 @@
+//! The CIB and the time from which a cluster's state is computed. Nothing changes them meanwhile.
+
+use crate::{HistoryEntry, work::STEPS_MAX};
+use core_values::DateTime;
+use core_xml::{Document, NodeId as Element};
+use std::{collections::HashMap, sync::OnceLock};
+
+/// Histories by name of the node and id of the resource.
+type Histories = HashMap<String, HashMap<String, Vec<Element>>>;
+
+/// What a [`crate::Status`] is read from.
+#[derive(Clone, Debug)]
+pub struct Input {
+    /// The CIB in the newest schema.
+    pub cib: Document,
+    /// The time for which rules and timeouts are evaluated.
+    pub now: DateTime,
+    /// Maximum number of steps to compute the cluster's state and to plan a transition.
+    pub steps_max: u64,
+    /// Formats times as ctime(3) does, for the log. Without it, [`crate::Log::notes`] stays empty.
+    pub time_text: Option<fn(i64) -> String>,
+    configuration: Option<Element>,
+    /// Computed when it is first needed, which is only for migrations and blocking failures.
+    histories: OnceLock<Histories>,
+}
+
+impl Input {
+    /// Creates an input from a CIB.
+    #[must_use]
+    pub fn new(cib: Document, now: DateTime) -> Input {
+        let configuration = cib.child(cib.root(), Some("configuration"));
+        Input { cib, now, steps_max: STEPS_MAX, time_text: None, configuration, histories: OnceLock::new() }
+    }
+
+    /// Returns a section of the configuration, such as `constraints`; `None` if it is missing.
+    #[must_use]
+    pub fn section(&self, name: &str) -> Option<Element> {
+        self.cib.child(self.configuration?, Some(name))
+    }
+
+    /// Returns the children of the section `status` that have this name.
+    pub(crate) fn status_elements<'a>(&'a self, name: &'a str) -> impl Iterator<Item = Element> + 'a {
+        let section = self.cib.child(self.cib.root(), Some("status"));
+        section
+            .into_iter()
+            .flat_map(|section| self.cib.elements(section))
+            .filter(move |own| self.cib.is_named(*own, name))
+    }
+
+    /// Returns the histories of resources (`lrm_resource`) in a `node_state`, in document order.
+    pub(crate) fn histories_in(&self, state: Element) -> impl Iterator<Item = Element> + '_ {
+        let cib = &self.cib;
+        let list = cib.child(state, Some("lrm")).and_then(|executor| cib.child(executor, Some("lrm_resources")));
+        list.into_iter().flat_map(|list| cib.elements(list)).filter(|history| cib.is_named(*history, "lrm_resource"))
+    }
+
+    /// Returns the histories of all resources on the node with this name, in document order.
+    #[must_use]
+    pub fn recorded_resources(&self, node: &str) -> Vec<Element> {
+        let state = self.status_elements("node_state").find(|state| self.cib.attribute(*state, "uname") == Some(node));
+        state.map_or_else(Vec::new, |state| self.histories_in(state).collect())
+    }
+
+    /// Returns the recorded operations of a resource on a node in document order.
+    pub(crate) fn recorded_operations(&self, node: &str, rsc: &str) -> Vec<HistoryEntry> {
+        let histories = self.histories.get_or_init(|| self.index_histories());
+        let elements = histories.get(node).and_then(|of_node| of_node.get(rsc));
+        let operations = elements.into_iter().flatten().flat_map(|element| self.cib.elements(*element));
+        operations
+            .filter(|operation| self.cib.is_named(*operation, "lrm_rsc_op"))
+            .filter_map(|operation| HistoryEntry::read(self, operation))
+            .collect()
+    }
+
+    fn index_histories(&self) -> Histories {
+        let mut found = Histories::new();
+        for state in self.status_elements("node_state") {
+            let Some(name) = self.cib.attribute(state, "uname") else { continue };
+            let of_node = found.entry(name.to_owned()).or_default();
+            for history in self.histories_in(state) {
+                if let Some(id) = self.cib.id(history) {
+                    of_node.entry(id.to_owned()).or_default().push(history);
+                }
+            }
+        }
+        found
+    }
+}

@@ -1,0 +1,61 @@
+//! Lines for the log that tell administrators why the cluster acts as it does.
+//!
+//! Tools search the log for these lines, so they have the reference's texts and the names of its functions.
+
+use crate::{NodeId, RscId, Runnability, Status, Task, operation_key};
+use core_types::{Level, LogLine};
+
+/// The lines for the log, oldest first.
+#[derive(Clone, Debug, Default)]
+pub struct Log {
+    problems: Vec<LogLine>,
+    notes: Vec<LogLine>,
+}
+
+impl Log {
+    /// Adds a warning or an error.
+    pub fn report(&mut self, level: Level, function: &'static str, text: impl Into<String>) {
+        self.problems.push(LogLine::new(level, function, text));
+    }
+
+    /// Returns the warnings and errors. The worst one decides in which series of files the input is saved.
+    #[must_use]
+    pub fn problems(&self) -> &[LogLine] {
+        &self.problems
+    }
+
+    /// Returns the lines that do not count as problems.
+    #[must_use]
+    pub fn notes(&self) -> &[LogLine] {
+        &self.notes
+    }
+}
+
+impl Status {
+    /// Adds a line to [`Log::notes`]. Does nothing without [`crate::Input::time_text`].
+    pub fn note(&mut self, level: Level, function: &'static str, text: impl FnOnce(&Status) -> String) {
+        if self.input.time_text.is_some() {
+            let text = text(self);
+            self.log.notes.push(LogLine::new(level, function, text));
+        }
+    }
+
+    /// Notes that an action cannot run if the verdict names an offline or pending node. `action` returns the action's
+    /// key.
+    pub fn note_obstacle(&mut self, node: NodeId, verdict: Runnability, action: impl FnOnce(&Status) -> String) {
+        let Some(obstacle) = verdict.obstacle else { return };
+        self.note(Level::Warning, "update_resource_action_runnable", |status| {
+            let label = if obstacle == "pending" { "Action " } else { "" };
+            format!("{label}{} on {} is unrunnable (node is {obstacle})", action(status), status[node].name)
+        });
+    }
+
+    /// Notes that a fail count will be reset.
+    pub fn note_reset(&mut self, rsc: RscId, node: NodeId, reason: &str) {
+        self.note(Level::Notice, "pe__clear_failcount", |status| {
+            let (id, node) = (&status[rsc].id, &status[node].name);
+            let action = operation_key(id, Task::ClearFailCount.name(), 0);
+            format!("Clearing failure of {id} on {node} because {reason} | {action}")
+        });
+    }
+}

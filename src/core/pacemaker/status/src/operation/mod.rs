@@ -1,0 +1,206 @@
+//! What the configuration says about an operation: its timeout and other meta-attributes, and what happens if it fails.
+
+mod on_fail;
+
+pub use on_fail::OnFail;
+
+use crate::{DefinitionId, Operation, Role, RscId, Status, Task};
+use core_rules::{Context, sets_in};
+use core_types::leading_integer;
+use core_values::{DateTime, parse_millis};
+use on_fail::Failing;
+use rustc_hash::FxHashMap;
+use std::{cell::RefCell, collections::BTreeMap, sync::Arc};
+
+/// Timeout of operations without one, in milliseconds.
+const DEFAULT_TIMEOUT: i64 = 20_000;
+
+/// The settings of an operation.
+#[derive(Clone, Debug, Default)]
+pub struct Settings {
+    /// Meta-attributes with all defaults.
+    pub meta: Arc<BTreeMap<String, String>>,
+    /// See [`OnFail`].
+    pub on_fail: OnFail,
+    /// The role of the resource after a failure.
+    pub role_after_failure: Role,
+}
+
+/// Returns whether an operation checks once whether a resource is active.
+#[must_use]
+pub fn is_probe(task: &str, interval: u32) -> bool {
+    interval == 0 && task == "monitor"
+}
+
+/// The meta-attributes of operations by definition, name, interval and task.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Cache(RefCell<FxHashMap<(DefinitionId, String, u32, Task), Meta>>);
+
+type Meta = Arc<BTreeMap<String, String>>;
+
+/// The operations of one resource. In all methods, `name` is the name in an action's key and `interval` is in milliseconds.
+/// The name differs from the task if the operation is being cancelled.
+#[derive(Clone, Copy, Debug)]
+pub struct Operations<'a> {
+    status: &'a Status,
+    rsc: RscId,
+}
+
+impl Status {
+    /// Returns the operations of a resource.
+    #[must_use]
+    pub fn operations(&self, rsc: RscId) -> Operations<'_> {
+        Operations { status: self, rsc }
+    }
+}
+
+impl<'a> Operations<'a> {
+    /// Returns the settings of an operation.
+    #[must_use]
+    pub fn settings(self, name: &str, interval: u32, task: &Task) -> Settings {
+        let mut meta = self.meta(name, interval, task);
+        let failing =
+            Failing { status: self.status, rsc: self.rsc, task, interval, configured: self.find(name, interval, true) };
+        let wish = failing.configured_reaction(&meta);
+        if wish == Some(OnFail::Block) {
+            Arc::make_mut(&mut meta).insert("on-fail".to_owned(), "block".to_owned());
+        }
+        let on_fail = failing.reaction(wish);
+        Settings { on_fail, role_after_failure: failing.role_afterwards(on_fail, &meta), meta }
+    }
+
+    /// Returns the meta-attributes of an operation. Resources with the same definition share them.
+    pub(crate) fn meta(self, name: &str, interval: u32, task: &Task) -> Meta {
+        let key = (self.status[self.rsc].definition, name.to_owned(), interval, task.clone());
+        let mut cache = self.status.operations.0.borrow_mut();
+        cache.entry(key).or_insert_with(|| Arc::new(self.read_meta(name, interval, task))).clone()
+    }
+
+    /// Returns the configured operation with a name and an interval in milliseconds.
+    /// Falls back to `migrate` for migrations and to `notify` for notifications.
+    #[must_use]
+    pub fn find(self, name: &str, interval: u32, with_disabled: bool) -> Option<&'a Operation> {
+        let operations = &self.status.resources.definition(self.rsc).operations;
+        let find = |name: &str, interval| {
+            operations.iter().find(|operation| {
+                operation.interval == interval
+                    && operation.name.eq_ignore_ascii_case(name)
+                    && (operation.is_enabled || with_disabled)
+            })
+        };
+        find(name, interval).or_else(|| match name {
+            "migrate_to" | "migrate_from" => find("migrate", 0),
+            _ if name.contains("_notify_") => find("notify", 0),
+            _ => None,
+        })
+    }
+
+    /// Returns the enabled monitor with the shortest interval.
+    fn most_frequent_monitor(self) -> Option<&'a Operation> {
+        let operations = self.status.resources.definition(self.rsc).operations.iter();
+        let monitors = operations.filter(|operation| {
+            operation.is_enabled && operation.interval > 0 && operation.name.eq_ignore_ascii_case("monitor")
+        });
+        monitors.min_by_key(|operation| operation.interval)
+    }
+
+    /// Computes an operation's meta-attributes from `op_defaults` and its configuration, with times in milliseconds. A
+    /// probe's default timeout is that of the most frequent monitor. A fence device's start and probe prefer
+    /// `pcmk_monitor_timeout`.
+    fn read_meta(self, name: &str, interval: u32, task: &Task) -> BTreeMap<String, String> {
+        let cib = &self.status.input.cib;
+        let definition = self.status.resources.definition(self.rsc);
+        let configured = self.find(name, interval, true);
+        let is_probe = is_probe(task.name(), interval);
+        let context = Context {
+            agent: Some(definition.rule_agent()),
+            operation: Some((task.name(), interval)),
+            ..self.status.rule_context()
+        };
+        let mut meta = BTreeMap::new();
+        if let Some(defaults) = self.status.input.section("op_defaults") {
+            context.merge_sets(cib, &sets_in(cib, defaults, "meta_attributes", ""), false, &mut meta);
+        }
+        let mut set = |name: &str, value: &str| drop(meta.insert(name.to_owned(), value.to_owned()));
+        if let Some(timeout) = self.most_frequent_monitor().and_then(|monitor| monitor.attribute("timeout"))
+            && is_probe
+        {
+            set("timeout", timeout);
+        }
+        if let Some(configured) = configured {
+            if let Some(element) = configured.element {
+                context.merge_sets(cib, &sets_in(cib, element, "meta_attributes", ""), true, &mut meta);
+            }
+            meta.extend(configured.attributes.iter().cloned());
+        }
+        meta.remove("id");
+        meta.remove("interval");
+        if interval > 0 {
+            meta.insert("interval".to_owned(), interval.to_string());
+        }
+        if definition.is_of_class("stonith")
+            && (is_probe || *task == Task::Start)
+            && let Some(timeout) = self.status.parameters(self.rsc, None).get("pcmk_monitor_timeout")
+        {
+            meta.insert("timeout".to_owned(), timeout.clone());
+        }
+        let timeout = meta.get("timeout").and_then(|timeout| parse_millis(timeout)).filter(|timeout| *timeout >= 0);
+        meta.insert("timeout".to_owned(), timeout.unwrap_or(DEFAULT_TIMEOUT).to_string());
+        set_start_delay(&mut meta, interval, &self.status.input.now);
+        meta
+    }
+
+    /// Returns the parameters that only this operation gets.
+    #[must_use]
+    pub fn parameters(self, name: &str, interval: u32, node: crate::NodeId) -> BTreeMap<String, String> {
+        let mut found = BTreeMap::new();
+        let element = self.find(name, interval, true).and_then(|operation| operation.element);
+        if let Some(element) = element {
+            let cib = &self.status.input.cib;
+            let context = Context { node: Some(&self.status[node].attributes), ..self.status.rule_context() };
+            context.merge_sets(cib, &sets_in(cib, element, "instance_attributes", ""), false, &mut found);
+        }
+        found
+    }
+}
+
+/// Sets the delay before a recurring operation runs for the first time, in milliseconds. An `interval-origin` makes it run in
+/// step with a time.
+fn set_start_delay(meta: &mut BTreeMap<String, String>, interval: u32, now: &DateTime) {
+    let delay = match (meta.get("start-delay"), meta.get("interval-origin")) {
+        (Some(delay), _) => parse_millis(delay).unwrap_or(0).max(0),
+        (None, Some(origin)) if interval >= 1000 => {
+            let Some(origin) = DateTime::parse(origin, now) else { return };
+            let interval = i64::from(interval / 1000);
+            let passed = (now.timestamp() - origin.timestamp()) % interval;
+            (if passed <= 0 { -passed } else { interval - passed }) * 1000
+        }
+        _ => return,
+    };
+    meta.insert("start-delay".to_owned(), delay.to_string());
+}
+
+/// Parses a number. Returns `minimum` if the text is missing, invalid or a smaller number.
+#[must_use]
+pub fn parse_at_least(text: Option<&str>, minimum: i32) -> i32 {
+    let number = text.and_then(leading_integer).map_or(i64::from(minimum), |(number, _)| number);
+    i32::try_from(number.max(minimum.into())).unwrap_or(i32::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn operations_run_in_step_with_their_origin() {
+        let now = DateTime::from_timestamp(1_000_000);
+        for (passed, delay) in [(0, "0"), (10, "50000"), (59, "1000"), (60, "0"), (-10, "10000")] {
+            let origin = DateTime::from_timestamp(1_000_000 - passed);
+            let seconds = origin.seconds();
+            let text = format!("{} {:02}:{:02}:{:02}Z", origin.date(), seconds / 3600, seconds / 60 % 60, seconds % 60);
+            let mut meta = [("interval-origin".to_owned(), text)].into();
+            set_start_delay(&mut meta, 60_000, &now);
+            assert_eq!(meta["start-delay"], delay, "{passed} seconds");
+        }
+    }
+}

@@ -1,0 +1,39 @@
+//! The first time at which a rule or a timeout changes the cluster's state without any event.
+
+use core_rules::Context;
+use core_values::DateTime;
+use std::cell::Cell;
+
+/// The earliest of the future times that were reported. All times are in seconds since 1970.
+#[derive(Clone, Debug)]
+pub struct Recheck {
+    now: i64,
+    timeout: Option<i64>,
+    /// Rules write this while they are evaluated.
+    rules: Cell<Option<DateTime>>,
+}
+
+impl Recheck {
+    pub(crate) fn after(now: i64) -> Recheck {
+        Recheck { now, timeout: None, rules: Cell::new(None) }
+    }
+
+    /// Returns a context whose rules report when their results change.
+    pub(crate) fn rule_context<'a>(&'a self, now: &'a DateTime) -> Context<'a> {
+        Context { next_change: Some(&self.rules), ..Context::at(now) }
+    }
+
+    /// Reports a time at which the state may change. Ignores times that have passed.
+    pub fn add(&mut self, time: i64) {
+        if time > self.now {
+            self.timeout = Some(self.timeout.map_or(time, |known| known.min(time)));
+        }
+    }
+
+    /// Returns the first time at which the state may change.
+    #[must_use]
+    pub fn earliest(&self) -> Option<i64> {
+        let rules = self.rules.get().map(|time| time.timestamp()).filter(|time| *time > self.now);
+        self.timeout.into_iter().chain(rules).min()
+    }
+}
