@@ -126,7 +126,7 @@ impl Daemon {
             has_warnings: has(Level::Warning) || remarks.iter().any(|remark| remark.once.is_some()),
             has_config_errors: has_remark(Level::Error),
             has_config_warnings: has_remark(Level::Warning),
-            options: Some(plan.status().options),
+            options: Some(plan.status().options.clone()),
         }
     }
 
