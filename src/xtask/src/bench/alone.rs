@@ -22,7 +22,7 @@ const ROUNDS: usize = 3;
 /// Time limit of a program: seconds for each second of a figure.
 const TIMEOUT: u32 = 60;
 
-/// Measures both implementations, prints the table and writes it to the docs.
+/// Measures both implementations, prints the table and saves it.
 pub(super) fn measure(seconds: u32, stage: &Stage) -> Result<()> {
     let (mut reference, mut systole) = (Vec::new(), Vec::new());
     // In turns, so that other load on the machine affects both.
@@ -35,7 +35,7 @@ pub(super) fn measure(seconds: u32, stage: &Stage) -> Result<()> {
     println!("\n{rows}");
     let heading =
         format!("`make bench` (medians of {ROUNDS} rounds, {seconds} s a figure, {}):", table::describe_machine());
-    table::write_to_docs("one host", &format!("{heading}\n\n{rows}"))
+    table::save("alone", &format!("{heading}\n\n{rows}"))
 }
 
 /// Starts the corosync daemon `program` on a new host and runs the benchmark clients. Returns their figures, the

@@ -33,7 +33,7 @@ struct Figures {
     with_systole_libcib: Vec<Figure>,
 }
 
-/// Measures both implementations, prints the tables and writes them to the docs.
+/// Measures both implementations, prints the tables and saves them.
 pub(super) fn measure(seconds: u32, stage: &Stage) -> Result<()> {
     if let Some(reason) = lan::skip_reason() {
         return Err(format!("no cluster of several hosts: {reason}"));
@@ -54,7 +54,7 @@ pub(super) fn measure(seconds: u32, stage: &Stage) -> Result<()> {
         "{heading}\n\n{managers}\nThe same with Systole's libcib in the client of Systole's manager:\n\n{both}"
     );
     println!("\n{tables}");
-    table::write_to_docs("CIB managers", &tables)
+    table::save("cib", &tables)
 }
 
 /// Starts a cluster of CIB managers, runs the client `program` and appends the results to `figures`. `replacement` is

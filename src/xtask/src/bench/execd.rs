@@ -19,7 +19,7 @@ const ROUNDS: usize = 3;
 /// Time limit of the program: seconds for each second of a figure.
 const TIMEOUT: u32 = 60;
 
-/// Measures both implementations, prints the table and writes it to the docs.
+/// Measures both implementations, prints the table and saves it.
 pub(super) fn measure(seconds: u32) -> Result<()> {
     let programs = Programs { client: super::compile_program("execd")?, agent: super::compile_program("agent")? };
     let systole_path = layout::target()?.join("release/pacemaker-execd");
@@ -32,7 +32,7 @@ pub(super) fn measure(seconds: u32) -> Result<()> {
     let rows = table::format_comparison("resources", &reference, &systole);
     println!("\n{rows}");
     let heading = table::pacemaker_heading(&format!("medians of {ROUNDS} rounds, {seconds} s a figure"));
-    table::write_to_docs("executors", &format!("{heading}\n\n{rows}"))
+    table::save("execd", &format!("{heading}\n\n{rows}"))
 }
 
 /// The compiled client that requests operations, and the resource agent that the executor runs.

@@ -21,7 +21,7 @@ mkdir /run/agents
 cp \"$0\" /run/agents/fence_bench
 mount -t overlay overlay -o lowerdir=/run/agents:/usr/sbin /usr/sbin";
 
-/// Measures both implementations, prints the table and writes it to the docs.
+/// Measures both implementations, prints the table and saves it.
 pub(super) fn measure(seconds: u32) -> Result<()> {
     let (client, agent) = (super::compile_program("fencer")?, compile_static_agent()?);
     let systole_path = layout::target()?.join("release/pacemaker-fenced");
@@ -34,7 +34,7 @@ pub(super) fn measure(seconds: u32) -> Result<()> {
     let rows = table::format_comparison("devices", &reference, &systole);
     println!("\n{rows}");
     let heading = table::pacemaker_heading(&format!("medians of {ROUNDS} rounds, {seconds} s a figure"));
-    table::write_to_docs("fencers", &format!("{heading}\n\n{rows}"))
+    table::save("fenced", &format!("{heading}\n\n{rows}"))
 }
 
 /// Compiles the agent. It is linked statically: the dynamic linker takes half a millisecond, which no fencer can change.

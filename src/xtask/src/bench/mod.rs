@@ -1,4 +1,4 @@
-//! `make bench`: runs the same C programs on the reference and on Systole, and writes the tables in docs/benchmarks.md.
+//! `make bench`: runs the same C programs on the reference and on Systole, and saves the tables in `target/bench`.
 
 mod alone;
 mod cib;
@@ -28,7 +28,7 @@ pub(crate) struct Choice {
     #[arg(long)]
     only: Option<Part>,
     /// Measure only figures of rings whose kind contains this text (start, death, plain, encrypted). Prints the table without
-    /// writing it. For schedulers, `slow` measures the cases for which the reference needs minutes.
+    /// saving it. For schedulers, `slow` measures the cases for which the reference needs minutes.
     #[arg(long, default_value = "")]
     figure: String,
     /// Use the staged files without building them again.
@@ -53,7 +53,7 @@ enum Part {
     Scheduler,
 }
 
-/// Measures both implementations, prints the tables and writes them to the docs.
+/// Measures both implementations, prints the tables and saves them.
 pub(crate) fn bench(choice: &Choice) -> Result<()> {
     packages::for_check()?;
     if choice.only == Some(Part::Scheduler) {

@@ -60,7 +60,7 @@ struct Bench {
     began: Instant,
 }
 
-/// Measures the kinds of figures whose name contains `only`, and prints the table. Writes it to the docs if it is complete.
+/// Measures the kinds of figures whose name contains `only`, and prints the table. Saves it if it is complete.
 pub(super) fn measure(seconds: u32, only: &str, stage: &Stage) -> Result<()> {
     if let Some(reason) = lan::missing_bridges() {
         return Err(format!("no rings of several hosts: {reason}"));
@@ -87,7 +87,7 @@ pub(super) fn measure(seconds: u32, only: &str, stage: &Stage) -> Result<()> {
         "`make bench` (medians of {ROUNDS} rounds, {seconds} s a figure of messages, {}):",
         table::describe_machine()
     );
-    table::write_to_docs("rings", &format!("{heading}\n\n{rows}"))
+    table::save("ring", &format!("{heading}\n\n{rows}"))
 }
 
 impl Bench {

@@ -1,4 +1,4 @@
-//! Figures, their medians over several rounds, and the tables in docs/benchmarks.md.
+//! Figures, their medians over several rounds, and the tables in `target/bench`.
 
 use crate::{Result, layout};
 use core_types::{COROSYNC_VERSION, PACEMAKER_VERSION};
@@ -128,22 +128,14 @@ pub(super) fn pacemaker_heading(method: &str) -> String {
     format!("`make bench` ({method}, {}, pacemaker {PACEMAKER_VERSION}):", describe_machine())
 }
 
-/// Writes text between the comments in docs/benchmarks.md that enclose a part's table.
-pub(super) fn write_to_docs(part: &str, fresh: &str) -> Result<()> {
-    let path = layout::root().join("docs/benchmarks.md");
-    let text = fs::read_to_string(&path).map_err(|error| format!("{}: {error}", path.display()))?;
-    let fresh =
-        replace_part(&text, part, fresh).ok_or_else(|| format!("{}: no comments for {part}", path.display()))?;
-    fs::write(&path, fresh).map_err(|error| format!("{}: {error}", path.display()))
-}
-
-/// Returns `text` with `fresh` between the two comments that enclose a part's table. `None` if a comment is missing.
-fn replace_part(text: &str, part: &str, fresh: &str) -> Option<String> {
-    let begin = format!("<!-- make bench writes from here: {part} -->\n");
-    let end = format!("<!-- to here: {part} -->");
-    let from = text.find(&begin)? + begin.len();
-    let to = from + text[from..].find(&end)?;
-    Some(format!("{}{fresh}{}", &text[..from], &text[to..]))
+/// Saves a part's tables as `bench/PART.md` in the target folder, and prints the file's path.
+pub(super) fn save(part: &str, tables: &str) -> Result<()> {
+    let folder = layout::target()?.join("bench");
+    fs::create_dir_all(&folder).map_err(|error| format!("{}: {error}", folder.display()))?;
+    let path = folder.join(part).with_extension("md");
+    fs::write(&path, tables).map_err(|error| format!("{}: {error}", path.display()))?;
+    println!("saved in {}", path.display());
+    Ok(())
 }
 
 #[cfg(test)]
@@ -159,16 +151,5 @@ mod tests {
         assert_eq!(spread(&values), 3.0);
         assert_eq!(rows(&figures), [("a", 0), ("b", 0)]);
         assert_eq!(median(&sorted_values(&figures, "c", 0)), None);
-    }
-
-    #[test]
-    fn only_the_text_of_the_named_part_is_replaced() {
-        let place = |part: &str, text: &str| {
-            format!("<!-- make bench writes from here: {part} -->\n{text}<!-- to here: {part} -->\n")
-        };
-        let text = format!("a\n{}b\n{}c\n", place("one", "old\n"), place("two", "kept\n"));
-        let fresh = format!("a\n{}b\n{}c\n", place("one", "new\n"), place("two", "kept\n"));
-        assert_eq!(replace_part(&text, "one", "new\n"), Some(fresh));
-        assert_eq!(replace_part(&text, "three", "new\n"), None);
     }
 }

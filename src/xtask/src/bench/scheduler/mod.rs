@@ -36,11 +36,11 @@ const SLOW_CASES: [(&str, Cluster); 2] = [
     ("32 nodes, cold start", cluster(Kind::Primitives, 2000, 32, Situation::Cold)),
 ];
 
-/// Measures both implementations, prints the table and writes it to the docs. The figure `slow` stands for [`SLOW_CASES`].
+/// Measures both implementations, prints the table and saves it. The figure `slow` stands for [`SLOW_CASES`].
 pub(super) fn measure(figure: &str) -> Result<()> {
     let (part, cases, rounds) = match figure {
-        "slow" => ("slow schedulers", &SLOW_CASES[..], 1),
-        _ => ("schedulers", &CASES[..], ROUNDS),
+        "slow" => ("scheduler-slow", &SLOW_CASES[..], 1),
+        _ => ("scheduler", &CASES[..], ROUNDS),
     };
     let target = layout::target()?;
     let mut cargo = run::cargo();
@@ -66,7 +66,7 @@ pub(super) fn measure(figure: &str) -> Result<()> {
     let method = if rounds == 1 { "one round".to_owned() } else { format!("lowest of {rounds} rounds") };
     let heading = table::pacemaker_heading(&method);
     println!("\n{rows}");
-    table::write_to_docs(part, &format!("{heading}\n\n{rows}"))
+    table::save(part, &format!("{heading}\n\n{rows}"))
 }
 
 /// Runs the `crm_simulate` in `program` on the CIB `input`. Returns the costs that the program `meter` reports, with
