@@ -1,4 +1,4 @@
-/* The reference returns null even for valid actions; Systole's library does not (docs/quirks.md). */
+/* The reference returns null even for valid actions; Systole's library does not (docs/reference/differences.md). */
 #include "common.h"
 
 int main(void)

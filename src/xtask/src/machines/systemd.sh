@@ -3,7 +3,7 @@ systemctl daemon-reload
 systemctl start corosync pacemaker
 check "Debian's cluster runs" online
 before=$(pgrep -x corosync)
-# the commands of README.md
+# the commands of docs/guide/install.md and migrate.md
 cd /root
 apt install ./target/deb/*.deb > /run/apt 2>&1 || echo "failed: apt install: $(tail -n 3 /run/apt)"
 check "the packages are installed while it runs" '[ "$(pgrep -x corosync)" = "$before" ] && systemctl is-active pacemaker'

@@ -383,7 +383,7 @@ fn quorum_after_random_steps_matches_the_reference() {
         config,
         steps: random_steps(config.nodes, seed),
     };
-    println!("left out {UNLIKE_DAEMONS:?}: the simulator differs from the daemon, see docs/quirks.md");
+    println!("left out {UNLIKE_DAEMONS:?}: the simulator differs from the daemon, see docs/reference/differences.md");
     let all = RANDOM.into_iter().flat_map(|one| SEEDS.map(|seed| (one, seed)));
     let all = all.filter(|((name, _), seed)| (*name, *seed) != UNLIKE_DAEMONS).map(|(one, seed)| scenario(one, seed));
     compare(all.collect::<Vec<_>>().leak());

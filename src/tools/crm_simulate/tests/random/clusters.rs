@@ -169,7 +169,7 @@ impl Writer<'_> {
             0..9 => self.primitive(Instances::One, false),
             9..13 => self.group(Instances::One),
             13..18 => self.clone(),
-            // the reference takes all guests that are down for one node, which Systole does not (docs/quirks.md)
+            // the reference takes all guests that are down for one node, which Systole does not (docs/reference/differences.md)
             18 if !self.nodes.iter().any(|node| node.is_guest) => self.guest(),
             _ => self.bundle(),
         };

@@ -31,7 +31,7 @@ const REFERENCE: &str = "/usr/sbin/crm_simulate";
 /// Seeds that are compared by default.
 const SEEDS: Range<u64> = 0..60;
 
-/// Seeds below 10,000 whose results differ as intended (`docs/quirks.md`): changed cases, then generated clusters.
+/// Seeds below 10,000 whose results differ as intended (`docs/reference/differences.md`): changed cases, then generated clusters.
 const INTENDED: [&[u64]; 2] = [
     &[7567],             // a result without `operation_key`
     &[8031, 9646, 9698], // guests whose connection is down
