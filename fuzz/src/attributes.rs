@@ -5,7 +5,8 @@ use crate::{
     records::{self, Writer},
 };
 use core_attributes::{Action, Attributes, Recovered, values_in};
-use core_peers::{Host, election::Clocks};
+use core_peers::Host;
+use core_types::Now;
 use core_xml::{Document, Limits};
 use std::{collections::VecDeque, time::Duration};
 
@@ -31,39 +32,39 @@ fn host(node: u32) -> Host {
 /// of the daemon can be read.
 pub fn attributes(input: &[u8]) {
     let mut daemon = Attributes::new(host(1));
-    daemon.start(None, Clocks::default());
+    daemon.start(None, Now::default());
     let mut members = 1;
     for (seconds, record) in (0..).zip(records::read(input)) {
         let Ok(text) = std::str::from_utf8(&record.bytes[..record.bytes.len().min(MESSAGE_MAX)]) else { continue };
         let Ok(message) = Document::parse(text, Limits { depth: 32, ..Limits::default() }) else { continue };
-        let clocks = Clocks { now: Duration::from_secs(seconds), age: Duration::from_millis(seconds) };
+        let now = Now { cpu_time: Duration::from_millis(seconds), ..Now::at(Duration::from_secs(seconds)) };
         let count = 1 + u32::from(record.arg % 2);
         if count != members {
             members = count;
-            daemon.handle_members(&(1..=count).map(host).collect::<Vec<_>>(), clocks);
+            daemon.handle_members(&(1..=count).map(host).collect::<Vec<_>>(), now);
         }
         match record.selector % source::COUNT {
             source::CLIENT => {
                 let trial = daemon.access_check("alice", &message).map(|command| command.document(1, ""));
                 trial.iter().chain(&daemon.handle_request("alice", &message)).for_each(check);
             }
-            source::PEER => daemon.handle_peer("n2", &message, clocks),
-            source::STATUS => daemon.handle_status(Some(&message), Some(&message), clocks),
+            source::PEER => daemon.handle_peer("n2", &message, now),
+            source::STATUS => daemon.handle_status(Some(&message), Some(&message), now),
             _ => {
                 daemon.handle_cib_notification(&message);
                 let recovered = values_in(&message, message.root(), "n1");
                 if core_alerts::is_relevant(&message) {
-                    daemon.start(Some(Recovered::Cib(recovered)), clocks);
+                    daemon.start(Some(Recovered::Cib(recovered)), now);
                 }
             }
         }
-        daemon.tick(clocks);
-        deliver(&mut daemon, clocks);
+        daemon.tick(now);
+        deliver(&mut daemon, now);
     }
 }
 
 /// Delivers the daemon's messages to itself, and confirms its changes of the CIB.
-fn deliver(daemon: &mut Attributes, clocks: Clocks) {
+fn deliver(daemon: &mut Attributes, now: Now) {
     let mut actions: VecDeque<Action> = daemon.take_actions().into();
     for _ in 0..DELIVERIES_MAX {
         match actions.pop_front() {
@@ -71,14 +72,14 @@ fn deliver(daemon: &mut Attributes, clocks: Clocks) {
             Some(Action::Send(to, message)) => {
                 check(&message);
                 if to.is_none_or(|to| to == "n1") {
-                    daemon.handle_peer("n1", &message, clocks);
+                    daemon.handle_peer("n1", &message, now);
                 }
             }
             Some(Action::Write(command)) => {
                 check(&command.document(1, ""));
-                daemon.handle_write_result(Ok(()), clocks);
+                daemon.handle_write_result(Ok(()), now);
             }
-            Some(Action::ReadStatus) => daemon.handle_status(None, None, clocks),
+            Some(Action::ReadStatus) => daemon.handle_status(None, None, now),
             Some(_) => {}
         }
         actions.extend(daemon.take_actions());

@@ -9,6 +9,7 @@ use core_pcmk_ipc::{Flags, HEADER_SIZE, StreamDecoder, decode, encode, encode_re
 use core_peers::{Host, Kind};
 use core_values::DateTime;
 use core_xml::{Document, Limits};
+use std::time::Duration;
 use test_doubles::AnySchema;
 
 /// Maximum length of a text in bytes.
@@ -93,8 +94,8 @@ pub fn manager(input: &[u8]) {
     for (seconds, record) in (0..).zip(records::read(input)) {
         let Ok(text) = std::str::from_utf8(&record.bytes[..record.bytes.len().min(REQUEST_MAX)]) else { continue };
         let Ok(request) = Document::parse(text, Limits { depth: 32, ..Limits::default() }) else { continue };
-        let now = Now { seconds, text: "now", local: DateTime::EPOCH };
-        let system = System { now, host: &AnySchema };
+        let now = Now::at(Duration::from_secs(seconds));
+        let system = System { now, local_time: DateTime::EPOCH, time_text: "now", host: &AnySchema };
         match usize::from(record.selector) % (REMOTE + 1) {
             host if host == CLIENTS.len() => manager.receive_from_peer("n2", request, system),
             REMOTE => manager.receive_remote(ClientId(REMOTE as u64), request, system),

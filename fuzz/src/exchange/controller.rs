@@ -12,7 +12,6 @@ use core_messages::{
     fencer::{self, Call, FenceResult, Fencing, Report},
     scheduler,
 };
-use core_peers::election::Clocks;
 use core_status::{Input, Status};
 use core_values::DateTime;
 use core_xml::{Document, Form};
@@ -51,7 +50,7 @@ struct Controllers {
 /// Returns the clocks of a node. `n1` is older, and wins elections.
 fn clocks(node: usize, now: Duration) -> Now {
     let age = Duration::from_secs(10 - node as u64);
-    Now { clocks: Clocks { now, age }, epoch: EPOCH + now.as_secs().cast_signed() }
+    Now { cpu_time: age, epoch: EPOCH + now.as_secs().cast_signed(), ..Now::at(now) }
 }
 
 impl Controllers {

@@ -39,7 +39,7 @@ struct Executors {
 }
 
 fn clocks(now: Duration) -> Now {
-    Now { monotonic: now, epoch: 1_700_000_000 + now.as_secs().cast_signed() }
+    Now::new(now, Duration::from_secs(1_700_000_000) + now)
 }
 
 impl Executors {

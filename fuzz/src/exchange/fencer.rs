@@ -60,7 +60,7 @@ impl Fencers {
 
     fn clocks(&mut self, now: Duration) -> Now {
         self.readings += 1;
-        Now { monotonic: now, epoch: Duration::from_secs(1_700_000_000) + now, random: self.readings }
+        Now { random: self.readings, ..Now::new(now, Duration::from_secs(1_700_000_000) + now) }
     }
 
     fn carry_out_action(&mut self, node: usize, action: Action, wire: &mut Wire<(Sender, usize)>) {

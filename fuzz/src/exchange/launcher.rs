@@ -31,7 +31,7 @@ struct Launchers {
 }
 
 fn clocks(now: Duration) -> Now {
-    Now { monotonic: now, epoch: 1_700_000_000 + now.as_secs() }
+    Now::new(now, Duration::from_secs(1_700_000_000) + now)
 }
 
 impl Launchers {

@@ -1,4 +1,4 @@
-//! Types that all layers share: corosync's error codes, identifiers, log levels, message headers and command lines.
+//! Types that all layers share: corosync's error codes, identifiers, log levels, message headers, command lines, times and paths.
 //!
 //! Counterparts in the reference (3.1.7): `corotypes.h`, `mar_gen.h`, the common part of `ipc_*.h`, and libqb's
 //! `qbipc_common.h`. This crate does not depend on any service.
@@ -10,13 +10,16 @@ mod guarantee;
 mod ids;
 mod level;
 pub mod mar;
+mod now;
 mod number;
+pub mod paths;
 pub mod text;
 
 pub use error::CsError;
 pub use guarantee::Guarantee;
 pub use ids::{ConnId, NodeId, RingId, ServiceId};
 pub use level::{Level, LogLine};
+pub use now::Now;
 pub use number::{leading_digits, leading_integer};
 
 /// The version of corosync that Systole replaces.
@@ -25,7 +28,7 @@ pub const COROSYNC_VERSION: &str = "3.1.7";
 /// The version of pacemaker that Systole replaces.
 pub const PACEMAKER_VERSION: &str = "2.1.5";
 
-/// A time in nanoseconds on a monotonic clock. All state machines get the current time as `now`.
+/// A time in nanoseconds on a monotonic clock. Corosync's state machines get the current time as `now`.
 pub type Nanos = u64;
 
 /// One millisecond, in [`Nanos`].

@@ -14,14 +14,14 @@ use core_messages::{
     is_privileged,
 };
 use core_pcmk_ipc::{ClientId, Flags, Message, TEXT_MAX, decode, encode};
-use core_peers::{Host, Kind, election::Clocks};
-use core_types::Level;
+use core_peers::{Host, Kind};
+use core_types::{Level, Now, paths};
 use core_xml::{Document, Form, Limits};
 use std::{
     cell::{OnceCell, RefCell},
     collections::BTreeMap,
     rc::Rc,
-    time::{Duration, Instant},
+    time::Duration,
 };
 use sys_pcmk::{Alerts, Cib, Cluster, ClusterEvent, Connections, Environment, Logger, Peer, Service, exit};
 use tokio::{sync::Notify, task::spawn_local};
@@ -55,7 +55,6 @@ pub(crate) struct Daemon {
     connections: Connections,
     environment: Environment,
     logger: Rc<Logger>,
-    started: Instant,
     joined: OnceCell<Joined>,
     backup: RefCell<BackupFile>,
     /// Requests that arrived before the daemon joined the cluster.
@@ -82,7 +81,6 @@ impl Daemon {
             alerts: Alerts::new(attributes::NAME, environment.buffer as usize, logger.clone()),
             environment,
             logger,
-            started: Instant::now(),
             joined: OnceCell::new(),
             backup: RefCell::default(),
             early_requests: RefCell::default(),
@@ -95,17 +93,12 @@ impl Daemon {
         }
     }
 
-    /// Returns the time since the daemon's start, and its processor time, which is its age in elections.
-    fn clocks(&self) -> Clocks {
-        Clocks { now: self.started.elapsed(), age: sys_os::cpu_time() }
-    }
-
     /// Calls a function of the state machine and carries out the resulting actions. Returns `None` without calling it
     /// if the daemon has not joined the cluster yet.
-    fn with_attributes<T>(self: &Rc<Daemon>, call: impl FnOnce(&mut Attributes, Clocks) -> T) -> Option<T> {
+    fn with_attributes<T>(self: &Rc<Daemon>, call: impl FnOnce(&mut Attributes, Now) -> T) -> Option<T> {
         let joined = self.joined.get()?;
         let mut attributes = joined.attributes.borrow_mut();
-        let result = call(&mut attributes, self.clocks());
+        let result = call(&mut attributes, self.connections.clock().now_with_cpu_time());
         let actions = attributes.take_actions();
         drop(attributes);
         self.carry_out(joined, actions);
@@ -125,8 +118,8 @@ impl Daemon {
                     let (daemon, cib) = (self.clone(), joined.cib());
                     spawn_local(async move {
                         let result = cib.call(command).await.map(drop);
-                        daemon.with_attributes(|attributes, clocks| {
-                            attributes.handle_write_result(result, clocks);
+                        daemon.with_attributes(|attributes, now| {
+                            attributes.handle_write_result(result, now);
                         });
                     });
                 }
@@ -156,7 +149,7 @@ impl Daemon {
         if let Err(error) = self.backup.borrow_mut().change(change) {
             let text = format!(
                 "Could not write {}: {error}. After a crash, only the values in the CIB are left",
-                backup::PATH
+                paths::ATTRIBUTE_BACKUP
             );
             self.logger.log(Level::Warning, "attrd_backup", &text);
         }
@@ -193,7 +186,7 @@ impl Daemon {
         };
         let attributes = RefCell::new(Attributes::new(cluster.own()));
         let joined = self.joined.get_or_init(|| Joined { attributes, cluster, cib: RefCell::new(cib) });
-        self.with_attributes(|attributes, clocks| attributes.start(recovered, clocks));
+        self.with_attributes(|attributes, now| attributes.start(recovered, now));
         log(Level::Notice, "Pacemaker node attribute manager successfully started and accepting connections");
         let mut early_requests = self.early_requests.take();
         while let Some(request) = early_requests.pop() {
@@ -269,11 +262,11 @@ impl Daemon {
     fn handle_cluster_event(self: &Rc<Daemon>, event: ClusterEvent) {
         match event {
             ClusterEvent::Members(members) => {
-                self.with_attributes(|attributes, clocks| attributes.handle_members(&members, clocks));
+                self.with_attributes(|attributes, now| attributes.handle_members(&members, now));
             }
             ClusterEvent::Message { from, text } => match Document::parse(&text, Limits::default()) {
                 Ok(message) => {
-                    self.with_attributes(|attributes, clocks| attributes.handle_peer(&from, &message, clocks));
+                    self.with_attributes(|attributes, now| attributes.handle_peer(&from, &message, now));
                 }
                 Err(error) => {
                     let text = format!("Invalid XML in message from {from}: {error}");
@@ -313,7 +306,7 @@ impl Daemon {
             }
             if let [values, nodes] = results.as_slice() {
                 let (values, nodes) = (values.as_ref(), nodes.as_ref());
-                self.with_attributes(|attributes, clocks| attributes.handle_status(values, nodes, clocks));
+                self.with_attributes(|attributes, now| attributes.handle_status(values, nodes, now));
             }
         }
     }
@@ -334,9 +327,8 @@ impl Daemon {
         let Some(joined) = self.joined.get() else { return };
         loop {
             let deadline = joined.attributes.borrow().deadline();
-            let wait = deadline.map(|deadline| deadline.saturating_sub(self.started.elapsed()));
             tokio::select! {
-                () = sys_poll::sleep_for(wait) => {
+                () = self.connections.clock().sleep_until(deadline) => {
                     self.with_attributes(Attributes::tick);
                 }
                 () = self.rescheduled.notified() => {}

@@ -4,7 +4,7 @@ use crate::SERVICES;
 use crate::disk::Disk;
 use crate::remote::clients::Remotes;
 use crate::schemas::ThisHost;
-use core_cib::manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Exit, Manager, Now, System};
+use core_cib::manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Exit, Manager, System};
 use core_messages::cib::Login;
 use core_pcmk_ipc::{Message, TEXT_MAX, decode};
 use core_types::Level;
@@ -86,11 +86,14 @@ impl Daemon {
 
     /// Calls a function of the manager and carries out the resulting actions.
     fn with_manager(&self, call: impl FnOnce(&mut Manager, System<'_>)) {
-        let local = sys_os::local_time();
+        let now = self.connections.clock().now();
+        let local = sys_os::local_time_at(now.time_of_day().as_secs());
         let text = local.text();
-        let now = Now { seconds: self.uptime_seconds(), text: &text, local: sys_cib::to_date_time(&local) };
         let mut manager = self.manager.borrow_mut();
-        call(&mut manager, System { now, host: &self.host });
+        call(
+            &mut manager,
+            System { now, local_time: sys_cib::to_date_time(&local), time_text: &text, host: &self.host },
+        );
         let (actions, deadline) = (manager.take_actions(), manager.deadline());
         drop(manager);
         self.host.log_messages(&self.logger);
@@ -98,11 +101,6 @@ impl Daemon {
         if deadline.is_some() {
             self.rescheduled.notify_one();
         }
-    }
-
-    /// Returns the whole seconds since the daemon's start, which is the manager's clock.
-    fn uptime_seconds(&self) -> u64 {
-        self.connections.age().as_secs()
     }
 
     /// Closes all connections, accepts no new ones, and announces the shutdown to the peers. Does nothing when called
@@ -178,10 +176,9 @@ impl Daemon {
     /// Calls the manager at its deadlines.
     pub(crate) async fn run_timers(self: Rc<Daemon>) {
         loop {
-            let deadline = self.manager.borrow().deadline();
-            let wait = deadline.map(|deadline| Duration::from_secs(deadline).saturating_sub(self.connections.age()));
+            let deadline = self.manager.borrow().deadline().map(Duration::from_secs);
             tokio::select! {
-                () = sys_poll::sleep_for(wait) => {
+                () = self.connections.clock().sleep_until(deadline) => {
                     self.with_manager(Manager::tick);
                 }
                 () = self.rescheduled.notified() => {}

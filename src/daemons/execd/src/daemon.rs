@@ -13,7 +13,7 @@ use core_types::Level;
 use core_xml::{Document, Form, Limits};
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 use sys_pcmk::{Connections, Environment, Logger, Peer, Processes, Service, exit};
 use sys_process::Spawner;
 use tokio::sync::Notify;
@@ -61,12 +61,6 @@ impl Daemon {
         }
     }
 
-    /// Returns the executor's clocks: the time since the daemon's start, and the seconds since 1970.
-    fn now(&self) -> Now {
-        let epoch = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        Now { monotonic: self.connections.age(), epoch: epoch.as_secs().try_into().unwrap_or(i64::MAX) }
-    }
-
     /// Takes over what earlier executors left running. Must be called before clients are served.
     pub(crate) fn inherit_work(&self) {
         self.with_executor(|executor, now| self.records.inherit(executor, now));
@@ -75,9 +69,9 @@ impl Daemon {
     /// Calls the executor when its timers expire.
     pub(crate) async fn run_timers(self: &Rc<Daemon>) {
         loop {
-            let wait = self.executor.borrow().next_timer().map(|next| next.saturating_sub(self.connections.age()));
+            let deadline = self.executor.borrow().next_timer();
             tokio::select! {
-                () = sys_poll::sleep_for(wait) => self.with_executor(Executor::tick),
+                () = self.connections.clock().sleep_until(deadline) => self.with_executor(Executor::tick),
                 () = self.timer.notified() => {}
             }
         }
@@ -96,14 +90,14 @@ impl Daemon {
         while let Some(event) = self.events.next() {
             self.handle_event(event);
         }
-        let now = self.now();
+        let now = self.connections.clock().now();
         call(&mut self.executor.borrow_mut(), now);
         self.run_actions();
     }
 
     /// Passes an event of a process, the fencer or systemd to the executor, and carries out the resulting actions.
     fn handle_event(&self, event: Event) {
-        let now = self.now();
+        let now = self.connections.clock().now();
         let mut executor = self.executor.borrow_mut();
         match event {
             Event::Ended(id, exit) => executor.ended(id, exit, now),
@@ -172,7 +166,7 @@ impl Daemon {
         if let (Some(record), Ok(pid)) = (record, &started) {
             records::add_process(record, *pid);
         }
-        let now = self.now();
+        let now = self.connections.clock().now();
         let mut executor = self.executor.borrow_mut();
         match started {
             Ok(pid) => executor.started(id, pid, now),

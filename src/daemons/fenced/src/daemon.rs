@@ -9,7 +9,6 @@ use std::cell::{Cell, RefCell};
 use std::collections::{HashMap, VecDeque};
 use std::path::Path;
 use std::rc::Rc;
-use std::time::{SystemTime, UNIX_EPOCH};
 use sys_pcmk::{Cluster, ClusterEvent, Connections, Environment, Logger, Peer, Processes, Service, reset_host};
 use sys_process::{Input, Program, Spawner};
 use tokio::sync::Notify;
@@ -86,18 +85,12 @@ impl Daemon {
         }
     }
 
-    /// Returns the fencer's clocks, since the daemon's start and since 1970, with a new random number.
-    fn now(&self) -> Now {
-        let epoch = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        Now { monotonic: self.connections.age(), epoch, random: sys_os::random() }
-    }
-
     /// Calls the fencer when its timers expire.
     pub(crate) async fn run_timers(&self) {
         loop {
-            let wait = self.fencer.borrow().next_timer().map(|next| next.saturating_sub(self.connections.age()));
+            let deadline = self.fencer.borrow().next_timer();
             tokio::select! {
-                () = sys_poll::sleep_for(wait) => self.with_fencer(Fencer::tick),
+                () = self.connections.clock().sleep_until(deadline) => self.with_fencer(Fencer::tick),
                 () = self.timer.notified() => {}
             }
         }
@@ -117,7 +110,7 @@ impl Daemon {
     /// Calls a function of the fencer and carries out the resulting actions. Agents do not wait for the log, which may have a
     /// line for each device.
     pub(crate) fn with_fencer(&self, call: impl FnOnce(&mut Fencer, Now)) {
-        let now = self.now();
+        let now = self.connections.clock().now_with_random();
         call(&mut self.fencer.borrow_mut(), now);
         let actions = self.fencer.borrow_mut().take_actions();
         let mut lines = Vec::new();

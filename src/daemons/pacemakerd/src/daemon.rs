@@ -14,9 +14,9 @@ use std::{
     cell::{Cell, RefCell},
     collections::BTreeMap,
     rc::Rc,
-    time::{Duration, Instant, SystemTime, UNIX_EPOCH},
+    time::Duration,
 };
-use sys_pcmk::{Connections, Environment, Logger, Peer, Service, exit, option, sbd_pid};
+use sys_pcmk::{Clock, Connections, Environment, Logger, Peer, Service, exit, option, sbd_pid};
 use sys_poll::Readable;
 use sys_process::Watched;
 use tokio::{sync::Notify, task::spawn_local};
@@ -27,7 +27,7 @@ pub(crate) struct Daemon {
     environment: Environment,
     logger: Rc<Logger>,
     launcher: RefCell<Launcher>,
-    started: Instant,
+    clock: Clock,
     processes: RefCell<BTreeMap<Child, Rc<Watched>>>,
     /// Variables of the daemons.
     variables: Vec<(String, String)>,
@@ -71,13 +71,13 @@ fn read_settings(has_sbd: bool, variable: impl Fn(&str) -> Option<String>) -> Se
 impl Daemon {
     pub(crate) fn new(environment: Environment, logger: Rc<Logger>, is_standby: bool, debug: bool) -> Daemon {
         let settings = read_settings(sbd_pid().is_some(), |name| std::env::var(name).ok());
-        let started = Instant::now();
+        let clock = Clock::start();
         Daemon {
             connections: Connections::new(logger.clone()),
             environment,
             logger,
-            launcher: RefCell::new(Launcher::new(settings, now_since(started))),
-            started,
+            launcher: RefCell::new(Launcher::new(settings, clock.now())),
+            clock,
             processes: RefCell::default(),
             variables: child_environment(is_standby, debug, settings.has_sbd),
             clients: RefCell::default(),
@@ -89,7 +89,7 @@ impl Daemon {
     }
 
     fn now(&self) -> Now {
-        now_since(self.started)
+        self.clock.now()
     }
 
     /// Calls a function of the launcher, carries out actions until there are none left, and wakes the timer.
@@ -225,9 +225,9 @@ impl Daemon {
                 }
                 return code;
             }
-            let deadline = self.started + self.launcher.borrow().deadline();
+            let deadline = self.launcher.borrow().deadline();
             tokio::select! {
-                () = tokio::time::sleep_until(deadline.into()) => self.with_launcher(Launcher::tick),
+                () = self.clock.sleep_until(Some(deadline)) => self.with_launcher(Launcher::tick),
                 () = self.wake.notified() => {}
             }
         }
@@ -262,12 +262,6 @@ impl Daemon {
             (Err(error), _) => self.log(Level::Error, "pcmk__ipc_prepare_iov", &error.to_string()),
         }
     }
-}
-
-/// Returns the launcher's clocks: the time since `started`, and the seconds since 1970.
-fn now_since(started: Instant) -> Now {
-    let epoch = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |time| time.as_secs());
-    Now { monotonic: started.elapsed(), epoch }
 }
 
 impl Service for Daemon {

@@ -1,18 +1,17 @@
 //! The state that all clients share, and the handling of their requests.
 
-use crate::inputs::{ERRORS, FOLDER, Inputs, OTHERS, Saved, WARNINGS};
+use crate::inputs::{ERRORS, Inputs, OTHERS, Saved, WARNINGS};
 use core_messages::scheduler::{ACK, ACK_INVALID, NACK, Request, reply};
 use core_pcmk_ipc::{ClientId, Flags, Message, TEXT_MAX, decode, encode};
 use core_scheduler::{Settings, schedule};
 use core_schema::{Acceptance, Schemas};
 use core_status::{Input, Options, Status};
-use core_types::Level;
+use core_types::{Level, paths};
 use core_xml::{Document, Escapes, Form, Limits};
 use std::{
     cell::{Cell, RefCell},
     collections::HashSet,
     rc::Rc,
-    time::{SystemTime, UNIX_EPOCH},
 };
 use sys_pcmk::{Connections, Environment, Logger, Peer, Service};
 use sys_xml::{Folder, schema_folder};
@@ -49,7 +48,7 @@ impl Daemon {
             environment,
             logger,
             schemas,
-            inputs: RefCell::new(Inputs::new(FOLDER.into())),
+            inputs: RefCell::new(Inputs::new(paths::SCHEDULER_INPUTS.into())),
             next_transition: Cell::new(0),
             last_event: Cell::new(0),
             longest_message: Cell::new(0),
@@ -66,7 +65,7 @@ impl Daemon {
             (false, false) => (OTHERS, Level::Notice, ""),
         };
         let limit = outcome.options.as_ref().and_then(|options| options.text(series.option));
-        let time = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |time| time.as_secs());
+        let time = sys_pcmk::time_of_day().as_secs();
         let mut inputs = self.inputs.borrow_mut();
         let saved = inputs.save(&mut cib, time, series, limit);
         let place = inputs.last_file().map_or_else(String::new, |file| format!(", saving inputs in {file}"));

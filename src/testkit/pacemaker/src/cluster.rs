@@ -10,7 +10,7 @@ use crate::{
     part::Part,
 };
 use core_controller::Now;
-use core_peers::{Host, election::Clocks};
+use core_peers::Host;
 use core_types::LogLine;
 use core_xml::Document;
 use std::{collections::BTreeMap, rc::Rc, time::Duration};
@@ -110,14 +110,14 @@ impl Cluster {
         self.time_of_day(node).as_secs().cast_signed()
     }
 
-    /// Returns the election clocks of a daemon that began at `started`. Its CPU time is a thousandth of its uptime.
-    pub(crate) fn clocks(&self, started: Duration) -> Clocks {
-        Clocks { now: self.queue.now, age: (self.queue.now - started) / 1000 }
+    /// Returns a node's clocks.
+    pub(crate) fn now(&self, node: usize) -> Now {
+        Now::new(self.queue.now, self.time_of_day(node))
     }
 
-    /// Returns the election clocks and the wall clock for a controller that began at `started`.
+    /// Returns the clocks of a node's daemon that began at `started`. Its CPU time is a thousandth of its uptime.
     pub(crate) fn controller_now(&self, node: usize, started: Duration) -> Now {
-        Now { clocks: self.clocks(started), epoch: self.epoch(node) }
+        Now { cpu_time: (self.queue.now - started) / 1000, ..self.now(node) }
     }
 
     /// Returns the node id and name of the node with this index.

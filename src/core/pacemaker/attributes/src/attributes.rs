@@ -14,9 +14,9 @@ use core_messages::{
 };
 use core_peers::{
     Host,
-    election::{Clocks, Election, Standing},
+    election::{Election, Standing},
 };
-use core_types::{Level, LogLine};
+use core_types::{Level, LogLine, Now};
 use core_xml::Document;
 use std::{collections::BTreeMap, time::Duration};
 
@@ -124,7 +124,7 @@ impl Attributes {
 
     /// Announces this daemon's protocol version, reads the CIB and writes the backup. After a crash, `recovered` has
     /// the local node's former values, which are sent to all members.
-    pub fn start(&mut self, recovered: Option<Recovered>, clocks: Clocks) {
+    pub fn start(&mut self, recovered: Option<Recovered>, now: Now) {
         self.outbox.invalidate();
         if let Some(recovered) = recovered {
             let (message, values, source) = match &recovered {
@@ -133,7 +133,7 @@ impl Attributes {
             };
             let text = format!("Continuing with {} attributes of the local node from the {source}", values.len());
             self.log(Level::Notice, "attrd_cib_init", text);
-            self.use_recovered_values(values, clocks);
+            self.use_recovered_values(values, now);
             self.send(None, message);
         }
         // it comes last: a member that has it has all values of this node
@@ -198,33 +198,33 @@ impl Attributes {
     }
 
     /// Carries out what is due: steps of an election, and changes of the CIB.
-    pub fn tick(&mut self, clocks: Clocks) {
-        let step = self.election.tick(clocks);
-        self.apply_election_step(step, clocks);
-        if self.writer_due.is_some_and(|due| due <= clocks.now) {
+    pub fn tick(&mut self, now: Now) {
+        let step = self.election.tick(now);
+        self.apply_election_step(step, now);
+        if self.writer_due.is_some_and(|due| due <= now.monotonic) {
             let text = format!("{} did not become the attribute writer", self.writer.take().unwrap_or_default());
             self.log(Level::Warning, "attrd_start_election_if_needed", text);
             self.writer_due = None;
-            self.start_election_if_needed(clocks);
+            self.start_election_if_needed(now);
         }
-        self.outbox.tick(clocks.now);
-        self.update_awaited(clocks);
-        self.remove_strays(clocks);
-        for name in self.table.due_until(clocks.now) {
-            self.end_dampening(&name, clocks);
+        self.outbox.tick(now.monotonic);
+        self.update_awaited(now);
+        self.remove_strays(now);
+        for name in self.table.due_until(now.monotonic) {
+            self.end_dampening(&name, now);
         }
     }
 
     /// Stops waiting for members that have sent their values, have left or take too long. Then writes what had to wait.
     ///
     /// A node's `#attrd-protocol` never arrives before its other values, also from the reference's daemons.
-    pub(crate) fn update_awaited(&mut self, clocks: Clocks) {
+    pub(crate) fn update_awaited(&mut self, now: Now) {
         if self.awaited.is_empty() {
             return;
         }
         self.awaited.retain(|id, due| {
             let member = self.nodes.members().iter().find(|member| member.node == *id);
-            *due > clocks.now
+            *due > now.monotonic
                 && member.is_some_and(|member| self.table.current(PROTOCOL_ATTRIBUTE, &member.name).is_none())
         });
         if self.awaited.is_empty() && self.is_writer() {
@@ -234,7 +234,7 @@ impl Attributes {
 
     /// Removes the values of members that left, and starts an election if the writer was among them. The writer sends
     /// its table to new members. A member with another name or id than before counts as a new one.
-    pub fn handle_members(&mut self, members: &[Host], clocks: Clocks) {
+    pub fn handle_members(&mut self, members: &[Host], now: Now) {
         let is_same = |one: &Host, other: &Host| one.node == other.node && one.name.eq_ignore_ascii_case(&other.name);
         let before = self.nodes.set_members(members);
         let mut has_lost_writer = false;
@@ -248,26 +248,26 @@ impl Attributes {
         }
         let new: Vec<&Host> = members.iter().filter(|host| before.iter().all(|known| !is_same(known, host))).collect();
         for host in &new {
-            self.awaited.insert(host.node, clocks.now + VALUES_TIMEOUT);
+            self.awaited.insert(host.node, now.monotonic + VALUES_TIMEOUT);
             self.remotes.remove(&host.name);
             if self.former.get(&key(&host.name)).is_some_and(|former| former.id != host.node) {
                 self.former.remove(&key(&host.name));
             }
         }
-        let step = self.election.set_members(members, clocks);
-        self.apply_election_step(step, clocks);
+        let step = self.election.set_members(members, now);
+        self.apply_election_step(step, now);
         if has_lost_writer && !self.is_writer() {
             let writer = self.writer.take().unwrap_or_default();
             self.writer_due = None;
             self.log(Level::Notice, "attrd_remove_voter", format!("Lost attribute writer {writer}"));
-            self.start_election_if_needed(clocks);
+            self.start_election_if_needed(now);
         }
         if self.is_writer() {
             for host in new.iter().filter(|host| !host.name.is_empty()) {
                 self.send_table(Some(&host.name));
             }
         }
-        self.update_awaited(clocks);
+        self.update_awaited(now);
     }
 
     /// Sends all values to a member, or to all for `None`.

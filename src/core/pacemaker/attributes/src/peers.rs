@@ -9,8 +9,7 @@ use core_messages::{
     attributes::{self, Change, FAIL_COUNT, Failures, LAST_FAILURE, PROTOCOL_ATTRIBUTE, Task},
     election,
 };
-use core_peers::election::Clocks;
-use core_types::Level;
+use core_types::{Level, Now};
 use core_values::{format_millis, parse_interval};
 use core_xml::Document;
 use std::{
@@ -39,9 +38,9 @@ fn matches_failures(failures: &Failures, name: &str) -> bool {
 
 impl Attributes {
     /// Handles a message from a member of the group.
-    pub fn handle_peer(&mut self, from: &str, message: &Document, clocks: Clocks) {
+    pub fn handle_peer(&mut self, from: &str, message: &Document, now: Now) {
         if election::is_election(message) {
-            return self.handle_vote(from, message, clocks);
+            return self.handle_vote(from, message, now);
         }
         let task = match Task::of(message) {
             Ok(task) => task,
@@ -54,43 +53,43 @@ impl Attributes {
             Task::Update if attributes::is_after_restart(message) => {
                 attributes::changes_in(message)
                     .into_iter()
-                    .for_each(|change| self.handle_correction(from, change, clocks));
+                    .for_each(|change| self.handle_correction(from, change, now));
             }
             Task::Update | Task::UpdateBoth | Task::UpdateDelay => {
                 for change in attributes::changes_in(message) {
                     self.confirm_sent(from, &change);
-                    self.apply_change(from, &change, clocks);
+                    self.apply_change(from, &change, now);
                     self.mark_fresh(&change);
                 }
             }
             Task::ClearFailure => {
                 for change in self.removals_of(&Failures::of(message)) {
-                    self.apply_change(from, &change, clocks);
+                    self.apply_change(from, &change, now);
                     self.mark_fresh(&change);
                 }
             }
             Task::RemovePeer => {
                 if let Some(host) = attributes::host_of(message) {
-                    self.remove_node(from, host, clocks);
+                    self.remove_node(from, host, now);
                 }
             }
             Task::Sync => self.send_table(Some(from)),
-            Task::SyncResponse if attributes::is_after_restart(message) => self.handle_recovered(from, message, clocks),
-            Task::SyncResponse => self.handle_sync(from, message, clocks),
+            Task::SyncResponse if attributes::is_after_restart(message) => self.handle_recovered(from, message, now),
+            Task::SyncResponse => self.handle_sync(from, message, now),
             Task::Flush | Task::Query | Task::Refresh => {}
         }
-        self.update_awaited(clocks);
+        self.update_awaited(now);
         self.table.drop_removed(self.is_writer());
     }
 
     /// Removes all values of a node. A member keeps its protocol version.
-    fn remove_node(&mut self, from: &str, host: &str, clocks: Clocks) {
+    fn remove_node(&mut self, from: &str, host: &str, now: Now) {
         self.log(Level::Notice, "attrd_peer_remove", format!("Removing all {host} attributes for peer {from}"));
         let is_member = self.nodes.member(host).is_some();
         let protocol = self.table.current(PROTOCOL_ATTRIBUTE, host).filter(|_| is_member).map(str::to_owned);
         let removed = self.table.remove_host(host);
         if protocol.is_some() {
-            self.table.set(PROTOCOL_ATTRIBUTE, host, protocol.as_deref(), Source::Table, clocks.now);
+            self.table.set(PROTOCOL_ATTRIBUTE, host, protocol.as_deref(), Source::Table, now.monotonic);
         }
         self.former.remove(&key(host));
         self.remotes.count_request(host, false);
@@ -126,7 +125,7 @@ impl Attributes {
 
     /// Applies an update to the table: the value on one node or on all, the dampening, or both. Creates a missing
     /// attribute, unless only its dampening is to change.
-    fn apply_change(&mut self, from: &str, change: &Change, clocks: Clocks) {
+    fn apply_change(&mut self, from: &str, change: &Change, now: Now) {
         const FUNCTION: &str = "attrd_peer_update_one";
         let Some(name) = &change.name else {
             let text = format!("Could not update attribute: peer {from} did not specify name");
@@ -141,13 +140,13 @@ impl Attributes {
                 let text = format!("Could not update {name}: peer {from} did not specify a valid value for delay");
                 return self.log(Level::Warning, FUNCTION, text);
             };
-            self.set_dampening(name, dampening, clocks);
+            self.set_dampening(name, dampening, now);
         }
         if change.task == Some(Task::UpdateDelay) {
             return;
         }
         for host in self.hosts_of(name, change) {
-            self.set_value(from, name, &host, change, clocks);
+            self.set_value(from, name, &host, change, now);
         }
     }
 
@@ -161,27 +160,27 @@ impl Attributes {
     }
 
     /// Changes the dampening. Values that wait are written at once, so that repeated changes cannot delay them for ever.
-    fn set_dampening(&mut self, name: &str, dampening: Duration, clocks: Clocks) {
+    fn set_dampening(&mut self, name: &str, dampening: Duration, now: Now) {
         if self.table.set_dampening(name, dampening) {
             let text = format!("Update attribute {name} delay to {}ms", dampening.as_millis());
             self.log(Level::Info, "attrd_update_dampening", text);
-            self.end_dampening(name, clocks);
+            self.end_dampening(name, now);
         }
     }
 
     /// Sets a node's value in the table. Writes it to the CIB now or after the dampening.
-    fn set_value(&mut self, from: &str, name: &str, host: &str, change: &Change, clocks: Clocks) {
+    fn set_value(&mut self, from: &str, name: &str, host: &str, change: &Change, now: Now) {
         // values in a table have no task, and do not say who has set them
         let source = if change.task.is_some() { Source::Client } else { Source::Table };
         if source == Source::Client && self.nodes.member(host).is_none() {
             self.remotes.count_request(host, change.is_remote);
         }
-        let result = self.table.set(name, host, change.value.as_deref(), source, clocks.now);
+        let result = self.table.set(name, host, change.value.as_deref(), source, now.monotonic);
         let Some(value) = self.table.value_mut(name, host) else { return };
         value.is_remote |= change.is_remote || self.remotes.has(host);
         let SetResult::Changed(old) = result else {
             if source == Source::Client && value.set_user(change.user.as_deref(), false) {
-                self.write_or_elect(name, host, clocks);
+                self.write_or_elect(name, host, now);
             }
             return;
         };
@@ -198,28 +197,28 @@ impl Attributes {
         if self.is_local_node(host) {
             self.back_up(name);
         }
-        self.write_or_elect(name, host, clocks);
+        self.write_or_elect(name, host, now);
     }
 
     /// Applies the values in another member's table. For the local node, its own values win, except for unconfirmed
     /// ones from before a restart. For a remote node, the newer ones win. Sends all members the local node's values that
     /// differ, and what the writer lacks.
-    fn handle_sync(&mut self, from: &str, message: &Document, clocks: Clocks) {
-        let is_writer = self.check_writer(from, message, clocks);
+    fn handle_sync(&mut self, from: &str, message: &Document, now: Now) {
+        let is_writer = self.check_writer(from, message, now);
         if self.is_local_node(from) {
             return;
         }
         let changes = attributes::changes_in(message);
-        let newer = self.merge_remotes(from, message, &changes, clocks);
+        let newer = self.merge_remotes(from, message, &changes, now);
         let mut missing = if is_writer { self.own_values() } else { BTreeMap::new() };
         let mut answer = Vec::new();
         for change in changes {
             let (Some(name), Some(host)) = (&change.name, &change.host) else { continue };
             if self.is_local_node(host) {
                 missing.remove(name);
-                answer.extend(self.defend_own_value(from, name, &change, clocks));
+                answer.extend(self.defend_own_value(from, name, &change, now));
             } else if !newer.contains(&key(host)) {
-                self.apply_change(from, &change, clocks);
+                self.apply_change(from, &change, now);
             }
         }
         if is_writer {
@@ -239,13 +238,7 @@ impl Attributes {
 
     /// Removes the values of remote nodes that another member's newer table lacks. Returns the [`key`] of the remote nodes
     /// for which the local table is newer.
-    fn merge_remotes(
-        &mut self,
-        from: &str,
-        message: &Document,
-        changes: &[Change],
-        clocks: Clocks,
-    ) -> BTreeSet<String> {
+    fn merge_remotes(&mut self, from: &str, message: &Document, changes: &[Change], now: Now) -> BTreeSet<String> {
         let Some(mut revisions) = attributes::revisions_in(message) else {
             // each value has needed a request. Without a count, a new member's table would seem newer
             let hosts = changes.iter().filter(|change| change.is_remote).filter_map(|change| change.host.as_deref());
@@ -259,7 +252,7 @@ impl Attributes {
         let sent: BTreeSet<_> = changes.iter().map(place).collect();
         for outdated in self.table.changes(|host| theirs.contains(host)) {
             if !sent.contains(&place(&outdated)) {
-                self.apply_change(from, &Change { value: None, ..outdated }, clocks);
+                self.apply_change(from, &Change { value: None, ..outdated }, now);
             }
         }
         ours
@@ -267,12 +260,12 @@ impl Attributes {
 
     /// Applies another table's value for the local node if it is equal, or if the local one is unconfirmed. Otherwise,
     /// returns the local value for the other members.
-    fn defend_own_value(&mut self, from: &str, name: &str, change: &Change, clocks: Clocks) -> Option<Change> {
+    fn defend_own_value(&mut self, from: &str, name: &str, change: &Change, now: Now) -> Option<Change> {
         let host = self.own.name.clone();
         let value = self.table.value(name, &host);
         let current = value.and_then(Value::current).map(str::to_owned);
         if is_equal(current.as_deref(), change.value.as_deref()) || value.is_some_and(|value| value.is_unconfirmed) {
-            self.apply_change(from, change, clocks);
+            self.apply_change(from, change, now);
             return None;
         }
         let user = value.and_then(|value| value.user.clone());
@@ -281,7 +274,7 @@ impl Attributes {
         self.log(Level::Notice, "update_attr_on_host", text);
         // the attribute's settings are those of the others
         let own = Change { value: current, user, ..change.clone() };
-        self.apply_change(from, &own, clocks);
+        self.apply_change(from, &own, now);
         Some(own)
     }
 
@@ -301,12 +294,12 @@ impl Attributes {
 
     /// Stores the values that a restarted daemon has read from its backup or from the CIB. Those of the local node count as
     /// unconfirmed.
-    pub(crate) fn use_recovered_values(&mut self, recovered: &[Change], clocks: Clocks) {
+    pub(crate) fn use_recovered_values(&mut self, recovered: &[Change], now: Now) {
         for change in recovered {
             let (Some(name), Some(host)) = (&change.name, &change.host) else { continue };
             let is_unconfirmed = self.is_local_node(host);
             self.table.add(name, change);
-            self.table.set(name, host, change.value.as_deref(), Source::Table, clocks.now);
+            self.table.set(name, host, change.value.as_deref(), Source::Table, now.monotonic);
             if let Some(value) = self.table.value_mut(name, host) {
                 value.set_user(change.user.as_deref(), true);
                 value.is_unconfirmed = is_unconfirmed;
@@ -319,7 +312,7 @@ impl Attributes {
 
     /// Stores the values that another member has read from its backup or from the CIB after a restart. If this daemon
     /// knows newer ones, sends corrections to all, unless another member is the writer.
-    fn handle_recovered(&mut self, from: &str, message: &Document, clocks: Clocks) {
+    fn handle_recovered(&mut self, from: &str, message: &Document, now: Now) {
         if self.is_local_node(from) {
             return;
         }
@@ -329,7 +322,7 @@ impl Attributes {
         self.log(Level::Notice, "attrd_peer_sync_response", text);
         let is_from_backup = attributes::is_from_backup(message);
         let mut known = self.take_known_values(from, is_from_backup);
-        self.use_recovered_values(&recovered, clocks);
+        self.use_recovered_values(&recovered, now);
         known.retain(|change| {
             let value = change.name.as_deref().and_then(|name| self.table.current(name, from));
             !is_equal(value, change.value.as_deref())
@@ -350,10 +343,10 @@ impl Attributes {
 
     /// Handles the correction of a value that a restarted daemon has recovered. If a client has changed the value since the
     /// restart, the correction is too late, and that daemon undoes it.
-    fn handle_correction(&mut self, from: &str, change: Change, clocks: Clocks) {
+    fn handle_correction(&mut self, from: &str, change: Change, now: Now) {
         let (Some(name), Some(host)) = (&change.name, &change.host) else { return };
         let Some(fresh) = self.table.value(name, host).filter(|value| value.is_fresh) else {
-            return self.apply_change(from, &change, clocks);
+            return self.apply_change(from, &change, now);
         };
         let is_replaced = self.sent.contains_key(&(name.clone(), key(host)));
         if !is_replaced && !is_equal(fresh.current(), change.value.as_deref()) {

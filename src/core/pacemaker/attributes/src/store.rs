@@ -9,8 +9,7 @@ use crate::{
     outbox::{Need, Request, Slot},
 };
 use core_messages::{attributes::FEATURE_SET_ATTRIBUTE, cib::CibError};
-use core_peers::election::Clocks;
-use core_types::Level;
+use core_types::{Level, Now};
 use core_xml::Document;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -68,7 +67,7 @@ impl Attributes {
 
     /// Handles the results of [`crate::status_queries`], in their order. `None` stands for an empty result. The writer then
     /// writes the differences.
-    pub fn handle_status(&mut self, values: Option<&Document>, nodes: Option<&Document>, clocks: Clocks) {
+    pub fn handle_status(&mut self, values: Option<&Document>, nodes: Option<&Document>, now: Now) {
         self.outbox.end_read();
         self.nodes.set_states(nodes.map(cib::nodes_in).unwrap_or_default());
         // a node that was lost starts without values, also if its daemon crashes at once
@@ -80,7 +79,7 @@ impl Attributes {
         }
         let own = stored.get(self.own.node.to_string().as_str()).into_iter().flat_map(BTreeMap::keys);
         let strays = own.filter(|name| self.table.value(name, &self.own.name).is_none());
-        self.strays.set(strays.map(|name| (*name).to_owned()).collect(), clocks.now);
+        self.strays.set(strays.map(|name| (*name).to_owned()).collect(), now.monotonic);
         if self.is_writer() {
             let offline: Vec<&str> = stored.keys().copied().filter(|id| self.nodes.is_offline(id)).collect();
             for command in offline.into_iter().filter_map(cib::delete_offline) {
@@ -100,18 +99,18 @@ impl Attributes {
     }
 
     /// Queues a value if this daemon is the writer. Otherwise, starts an election if no writer is known.
-    pub(crate) fn write_or_elect(&mut self, name: &str, host: &str, clocks: Clocks) {
+    pub(crate) fn write_or_elect(&mut self, name: &str, host: &str, now: Now) {
         if !self.is_writer() {
-            self.start_election_if_needed(clocks);
+            self.start_election_if_needed(now);
         } else if self.table.attribute(name).is_some_and(|attribute| !attribute.is_private) {
             self.outbox.push(Slot::new(name, host), Need::IfChanged);
         }
     }
 
     /// Ends an attribute's dampening, and writes the values that have waited for that.
-    pub(crate) fn end_dampening(&mut self, name: &str, clocks: Clocks) {
+    pub(crate) fn end_dampening(&mut self, name: &str, now: Now) {
         for host in self.table.release(name) {
-            self.write_or_elect(name, &host, clocks);
+            self.write_or_elect(name, &host, now);
         }
     }
 
@@ -212,7 +211,7 @@ impl Attributes {
 
     /// Handles the result of [`Action::Write`]. An error is a negative errno or code of pacemaker. A failed change is repeated
     /// after a pause, unless it can never succeed.
-    pub fn handle_write_result(&mut self, result: Result<(), i32>, clocks: Clocks) {
+    pub fn handle_write_result(&mut self, result: Result<(), i32>, now: Now) {
         match (self.outbox.end_change(), result) {
             (None, _) => {}
             (Some(Request::Write { values, .. }), Ok(())) => {
@@ -233,7 +232,7 @@ impl Attributes {
                 if let Request::Purge(id) = request {
                     self.outbox.push_purge(id);
                 }
-                self.outbox.fail(clocks.now);
+                self.outbox.fail(now.monotonic);
                 let text = format!("CIB update failed and will be repeated | rc={rc}");
                 self.log(Level::Warning, "attrd_cib_callback", text);
             }
@@ -260,8 +259,8 @@ impl Attributes {
     }
 
     /// Removes the local node's values from before its start from the CIB, unless the table has got them meanwhile.
-    pub(crate) fn remove_strays(&mut self, clocks: Clocks) {
-        let mut names = self.strays.take_due(clocks.now);
+    pub(crate) fn remove_strays(&mut self, now: Now) {
+        let mut names = self.strays.take_due(now.monotonic);
         names.retain(|name| self.table.value(name, &self.own.name).is_none());
         for name in &names {
             let text = format!("Removing {name} of the local node from the CIB: its value is from before the start");

@@ -2,8 +2,8 @@
 
 use crate::{Action, Attributes};
 use core_messages::{attributes, election::Vote};
-use core_peers::election::{Clocks, Standing, Step};
-use core_types::Level;
+use core_peers::election::{Standing, Step};
+use core_types::{Level, Now};
 use core_xml::Document;
 use std::time::Duration;
 
@@ -12,18 +12,18 @@ const WRITER_TIMEOUT: Duration = Duration::from_secs(130);
 
 impl Attributes {
     /// Starts an election unless the writer is known or an election is in progress.
-    pub(crate) fn start_election_if_needed(&mut self, clocks: Clocks) {
+    pub(crate) fn start_election_if_needed(&mut self, now: Now) {
         if self.writer.is_none() && self.election.standing() != Standing::Voting {
             let text = "Starting an election to determine the writer";
             self.log(Level::Info, "attrd_start_election_if_needed", text);
-            let step = self.election.start(clocks);
-            self.apply_election_step(Some(step), clocks);
+            let step = self.election.start(now);
+            self.apply_election_step(Some(step), now);
         }
     }
 
     /// Sends the vote or no-vote that an election requires. After a win, becomes the writer, sends its table to all and
     /// reads the CIB.
-    pub(crate) fn apply_election_step(&mut self, step: Option<Step>, clocks: Clocks) {
+    pub(crate) fn apply_election_step(&mut self, step: Option<Step>, now: Now) {
         match step {
             None => {}
             Some(Step::Vote(vote)) => {
@@ -35,7 +35,7 @@ impl Attributes {
                 let message = vote.document(Some(&host.name));
                 self.add_action(Action::Send(Some(host.name), message));
                 self.writer = self.election.better_member().map(|better| better.name.clone());
-                self.writer_due = Some(clocks.now + WRITER_TIMEOUT);
+                self.writer_due = Some(now.monotonic + WRITER_TIMEOUT);
                 self.outbox.clear();
             }
             Some(Step::Won) => {
@@ -51,11 +51,11 @@ impl Attributes {
     }
 
     /// Handles a vote or no-vote of a member.
-    pub(crate) fn handle_vote(&mut self, from: &str, message: &Document, clocks: Clocks) {
+    pub(crate) fn handle_vote(&mut self, from: &str, message: &Document, now: Now) {
         match Vote::of(message) {
             Some(vote) => {
-                let step = self.election.receive(from, &vote, clocks);
-                self.apply_election_step(step, clocks);
+                let step = self.election.receive(from, &vote, now);
+                self.apply_election_step(step, now);
             }
             None => {
                 let text = format!("Ignoring election op from {from}: it is no valid vote");
@@ -66,7 +66,7 @@ impl Attributes {
 
     /// Returns whether the sender of a table claims to be the writer, and records it as such outside of elections. If
     /// this daemon is the writer as well, starts an election.
-    pub(crate) fn check_writer(&mut self, from: &str, message: &Document, clocks: Clocks) -> bool {
+    pub(crate) fn check_writer(&mut self, from: &str, message: &Document, now: Now) -> bool {
         const FUNCTION: &str = "attrd_check_for_new_writer";
         if attributes::election_state_of(message) != Some(Standing::Won as i32) {
             return false;
@@ -74,8 +74,8 @@ impl Attributes {
         if self.is_writer() && !self.is_local_node(from) {
             let text = format!("Detected another attribute writer ({from}), starting new election");
             self.log(Level::Notice, FUNCTION, text);
-            let step = self.election.start(clocks);
-            self.apply_election_step(Some(step), clocks);
+            let step = self.election.start(now);
+            self.apply_election_step(Some(step), now);
         } else if self.election.standing() != Standing::Voting {
             self.writer_due = None;
             if !self.writer.as_ref().is_some_and(|writer| writer.eq_ignore_ascii_case(from)) {

@@ -11,6 +11,7 @@ use core_values::DateTime;
 use core_xml::{Document, Escapes, Form, Limits, Version, cib_digest};
 use proptest::{collection::vec, prelude::*};
 use std::collections::{BTreeSet, VecDeque};
+use std::time::Duration;
 use test_doubles::AnySchema;
 
 const HOSTS: usize = 4;
@@ -113,8 +114,8 @@ impl SimulatedCluster {
     fn act_on(&mut self, host: usize, act: impl FnOnce(&mut Manager, System<'_>)) {
         let seconds = self.seconds;
         let Some(at) = &mut self.hosts[host] else { return };
-        let now = Now { seconds, text: "now", local: DateTime::EPOCH };
-        act(&mut at.manager, System { now, host: &AnySchema });
+        let now = Now::at(Duration::from_secs(seconds));
+        act(&mut at.manager, System { now, local_time: DateTime::EPOCH, time_text: "now", host: &AnySchema });
         for action in at.manager.take_actions() {
             self.run_action(host, action);
         }

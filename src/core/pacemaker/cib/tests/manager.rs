@@ -5,6 +5,7 @@ use core_cib::{Cib, CibError};
 use core_pcmk_ipc::{Flags, StreamDecoder, TEXT_MAX, decode};
 use core_values::DateTime;
 use core_xml::{Document, Escapes, Limits};
+use std::time::Duration;
 use test_doubles::AnySchema;
 
 struct Table {
@@ -44,16 +45,25 @@ impl Table {
 
     fn send(&mut self, from: ClientId, id: i32, flags: Flags, text: &str) -> Vec<Action> {
         let request = Document::parse(text, Limits::any_width()).unwrap();
-        let now = Now { seconds: self.seconds, text: "now", local: DateTime::EPOCH };
-        self.manager.receive(from, Envelope { id, flags }, request, System { now, host: &AnySchema });
+        let now = Now::at(Duration::from_secs(self.seconds));
+        self.manager.receive(
+            from,
+            Envelope { id, flags },
+            request,
+            System { now, local_time: DateTime::EPOCH, time_text: "now", host: &AnySchema },
+        );
         self.manager.take_actions()
     }
 
     /// Sends a message from the client on another host.
     fn send_remotely(&mut self, text: &str) -> Vec<Action> {
         let request = Document::parse(text, Limits::default()).unwrap();
-        let now = Now { seconds: self.seconds, text: "now", local: DateTime::EPOCH };
-        self.manager.receive_remote(REMOTE, request, System { now, host: &AnySchema });
+        let now = Now::at(Duration::from_secs(self.seconds));
+        self.manager.receive_remote(
+            REMOTE,
+            request,
+            System { now, local_time: DateTime::EPOCH, time_text: "now", host: &AnySchema },
+        );
         self.manager.take_actions()
     }
 

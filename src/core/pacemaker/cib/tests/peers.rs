@@ -6,11 +6,12 @@ use core_pcmk_ipc::{Flags, TEXT_MAX, decode};
 use core_types::Level;
 use core_values::DateTime;
 use core_xml::{Document, Escapes, Limits};
+use std::time::Duration;
 use test_doubles::AnySchema;
 
 const CLIENT: ClientId = ClientId(1);
-const NOW: Now<'_> = Now { seconds: 100, text: "now", local: DateTime::EPOCH };
-const SYSTEM: System<'_> = System { now: NOW, host: &AnySchema };
+const NOW: Now = Now::at(Duration::from_secs(100));
+const SYSTEM: System<'_> = System { now: NOW, local_time: DateTime::EPOCH, time_text: "now", host: &AnySchema };
 
 fn parse(text: &str) -> Document {
     Document::parse(text, Limits::default()).unwrap()
@@ -65,7 +66,12 @@ fn deliver(manager: &mut Manager, sent: &[String]) {
 }
 
 fn at(seconds: u64) -> System<'static> {
-    System { now: Now { seconds, ..NOW }, host: &AnySchema }
+    System {
+        now: Now::at(Duration::from_secs(seconds)),
+        local_time: DateTime::EPOCH,
+        time_text: "now",
+        host: &AnySchema,
+    }
 }
 
 /// Returns the messages to peers and the client, and the way in which the manager ended.
@@ -264,10 +270,10 @@ fn a_query_waits_for_two_seconds_at_most() {
     call(&mut manager, "cib_bump", 1, 0, "");
     call(&mut manager, "cib_query", 2, 0, "");
     answered(&mut manager);
-    assert_eq!(manager.deadline(), Some(NOW.seconds + 2));
-    manager.tick(at(NOW.seconds + 1));
+    assert_eq!(manager.deadline(), Some(NOW.monotonic.as_secs() + 2));
+    manager.tick(at(NOW.monotonic.as_secs() + 1));
     assert!(answered(&mut manager).is_empty());
-    manager.tick(at(NOW.seconds + 2));
+    manager.tick(at(NOW.monotonic.as_secs() + 2));
     assert_eq!(answered(&mut manager), [(2, 0)]);
 }
 
@@ -286,7 +292,7 @@ fn unanswered_calls_fail_once_before_libcib_times_out() {
         call(&mut manager, "cib_bump", 1, options, "");
         let sent = output(&mut manager);
         let due = manager.deadline().unwrap();
-        assert!(due < NOW.seconds + 120, "libcib times out after 120 s");
+        assert!(due < NOW.monotonic.as_secs() + 120, "libcib times out after 120 s");
         manager.tick(at(due - 1));
         assert!(answered(&mut manager).is_empty());
         manager.tick(at(due));

@@ -5,6 +5,7 @@ use core_cib::manager::{Action, Manager, Now, Setup, System};
 use core_cib::stored::{Digest, store, verify};
 use core_values::DateTime;
 use core_xml::{Document, Escapes, Limits, is_cib_digest, patched_digest};
+use std::time::Duration;
 use test_doubles::AnySchema;
 
 const VALUE: &str = "it's&#x09;a&#x0A;b&#x0D;&#x7F; ü &quot;&amp;&lt;&gt;'";
@@ -23,8 +24,12 @@ fn parse(text: &str) -> Document {
 fn sent_after(message: &str) -> String {
     let setup = Setup { host: "n1".to_owned(), alone: false, user: "root".to_owned(), escapes: Escapes::Standard };
     let mut manager = Manager::new(Cib::new(parse(&file())).unwrap(), None, setup, &DateTime::EPOCH);
-    let now = Now { seconds: 0, text: "now", local: DateTime::EPOCH };
-    manager.receive_from_peer("n2", parse(message), System { now, host: &AnySchema });
+    let now = Now::at(Duration::from_secs(0));
+    manager.receive_from_peer(
+        "n2",
+        parse(message),
+        System { now, local_time: DateTime::EPOCH, time_text: "now", host: &AnySchema },
+    );
     let texts = manager.take_actions().into_iter().filter_map(|action| match action {
         Action::Send(_, text) => Some(text),
         _ => None,

@@ -73,7 +73,7 @@ impl Controller {
         let mut changes = Vec::new();
         for (name, value) in values {
             if self.leads && value.is_some_and(|value| value != INCREMENT) {
-                self.awaited.add(host, name, *value, self.now.clocks.now);
+                self.awaited.add(host, name, *value, self.now.monotonic);
             }
             changes.push(Change {
                 task: Some(Task::Update),
@@ -89,13 +89,13 @@ impl Controller {
 
     /// Makes the next plan wait until the CIB has the attributes of a node that has joined.
     pub(crate) fn await_node_attributes(&mut self, node: &str) {
-        self.awaited.add(node, FEATURE_SET_ATTRIBUTE, None, self.now.clocks.now);
+        self.awaited.add(node, FEATURE_SET_ATTRIBUTE, None, self.now.monotonic);
     }
 
     /// Returns whether the scheduler's input lacks attributes that are on their way. Their arrival aborts the plan. Values that
     /// are set during the wait do not extend it.
     pub(crate) fn lacks_attributes(&mut self, cib: &Document) -> bool {
-        let now = self.now.clocks.now;
+        let now = self.now.monotonic;
         let until = self.awaited.keep_missing(cib, now);
         match until {
             None => self.stop_timer(Timer::Attributes),

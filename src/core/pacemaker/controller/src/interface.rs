@@ -4,18 +4,9 @@ use crate::{executor::Agent, remote::RemoteAction};
 use core_agents::ExecStatus;
 use core_alerts::Event;
 use core_messages::{cib::Command, executor, fencer};
-use core_peers::{Host, election::Clocks};
+use core_peers::Host;
 use core_types::{LogLine, leading_integer};
 use core_xml::Document;
-
-/// The readings of all clocks.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Now {
-    /// Clocks for timers and elections.
-    pub clocks: Clocks,
-    /// Seconds since 1970.
-    pub epoch: i64,
-}
 
 /// What the controller learns when it starts.
 #[derive(Clone, Debug, Default)]

@@ -88,7 +88,7 @@ impl Controller {
         }
         self.enter_state(State::Electing, input);
         self.forget_leader();
-        let step = self.election.start(self.now.clocks);
+        let step = self.election.start(self.now);
         self.apply_election_step(Some(step));
     }
 
@@ -97,7 +97,7 @@ impl Controller {
         let Some(vote) = Vote::of(message) else {
             return self.log(Level::Warning, "election_count_vote", format!("Ignoring invalid vote from {from}"));
         };
-        let step = self.election.receive(from, &vote, self.now.clocks);
+        let step = self.election.receive(from, &vote, self.now);
         if matches!(step, Some(Step::Vote(_))) {
             self.enter_state(State::Electing, "I_ELECTION");
             self.forget_leader();

@@ -38,8 +38,9 @@ mod timers;
 mod transition;
 
 pub use controller::Controller;
+pub use core_types::Now;
 pub use executor::Agent;
-pub use interface::{Action, Alert, Now, Settings};
+pub use interface::{Action, Alert, Settings};
 pub use load::Load;
 pub use options::metadata;
 pub use remote::{ConnectFailure, RemoteAction, SessionRequest};

@@ -25,7 +25,7 @@ impl Controller {
         self.handle_event(now, |controller| {
             let is_in = |id: u32| hosts.iter().any(|host| host.node == id);
             let left = controller.peers.ids(|peer| peer.is_online && !is_in(peer.id()));
-            let step = controller.election.set_members(hosts, now.clocks);
+            let step = controller.election.set_members(hosts, now);
             left.into_iter().for_each(|id| controller.lose_controller(id));
             let mut has_new = false;
             for host in hosts {

@@ -152,8 +152,7 @@ impl Controller {
                     controller.log(Level::Critical, "handle_disconnect", "Connection to the scheduler failed");
                 }
                 controller.request_plan("I_PE_CALC");
-                if now.clocks.now >= *controller.plan.lost_since.get_or_insert(now.clocks.now) + SCHEDULER_LOSS_TIMEOUT
-                {
+                if now.monotonic >= *controller.plan.lost_since.get_or_insert(now.monotonic) + SCHEDULER_LOSS_TIMEOUT {
                     controller.step_down("the scheduler");
                 }
             } else {

@@ -73,7 +73,7 @@ impl Controller {
 
     /// Sends this node's shutdown request to all controllers, and records the time.
     fn request_stop(&mut self) {
-        self.stop.asked = Some(self.now.clocks.now);
+        self.stop.asked = Some(self.now.monotonic);
         self.log(Level::Info, "do_shutdown_req", "Sending shutdown request to all peers");
         let message = self.new_message(task::SHUTDOWN_REQUEST, part::CONTROLLER, part::CONTROLLER, None);
         self.send(message);
@@ -83,7 +83,7 @@ impl Controller {
     /// [`REPEAT_INTERVAL`].
     pub(crate) fn repeat_stop_request(&mut self) {
         let is_new = self.state == State::Member;
-        let is_due = self.stop.asked.is_none_or(|asked| asked + REPEAT_INTERVAL <= self.now.clocks.now);
+        let is_due = self.stop.asked.is_none_or(|asked| asked + REPEAT_INTERVAL <= self.now.monotonic);
         if self.stop.is_requested && (is_new || is_due) {
             self.request_stop();
         }

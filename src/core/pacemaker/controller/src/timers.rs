@@ -76,7 +76,7 @@ pub(crate) enum ConnectionTimer {
 impl Controller {
     /// Makes a timer expire after `delay`. Restarts it if it is running.
     pub(crate) fn start_timer(&mut self, timer: Timer, delay: Duration) {
-        self.timers.insert(timer, self.now.clocks.now + delay);
+        self.timers.insert(timer, self.now.monotonic + delay);
     }
 
     pub(crate) fn stop_timer(&mut self, timer: Timer) {
@@ -96,13 +96,13 @@ impl Controller {
     /// Handles the expired timers, including those of the election.
     pub fn tick(&mut self, now: Now) {
         self.handle_event(now, |controller| {
-            let step = controller.election.tick(now.clocks);
+            let step = controller.election.tick(now);
             controller.apply_election_step(step);
-            let due = controller.timers.iter().filter(|(_, at)| **at <= now.clocks.now);
+            let due = controller.timers.iter().filter(|(_, at)| **at <= now.monotonic);
             let due: Vec<Timer> = due.map(|(timer, _)| *timer).collect();
             for timer in due {
                 // an earlier timer may have stopped or restarted this one
-                if controller.timers.get(&timer).is_some_and(|at| *at <= now.clocks.now) {
+                if controller.timers.get(&timer).is_some_and(|at| *at <= now.monotonic) {
                     controller.stop_timer(timer);
                     controller.handle_timer(timer);
                 }

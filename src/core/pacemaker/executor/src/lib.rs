@@ -21,8 +21,9 @@ mod fencer;
 mod machine;
 mod watchdog;
 
+pub use core_types::Now;
 pub use fencer::{decode_result, decode_sync_reply};
 pub use machine::{
-    Action, ClientIdentity, Executor, Now, OperationId, UnitRequest, Work, Worker, lost_reply, no_connection,
+    Action, ClientIdentity, Executor, OperationId, UnitRequest, Work, Worker, lost_reply, no_connection,
 };
 pub use watchdog::check_watchdog_timeout;

@@ -5,18 +5,6 @@ use core_agents::{ProcessExit, StartError};
 use core_messages::fencer::{Event, Options};
 use core_types::LogLine;
 use core_xml::Document;
-use std::time::Duration;
-
-/// The clocks and random bits that the daemon passes with each call.
-#[derive(Clone, Copy, Debug)]
-pub struct Now {
-    /// Time of a monotonic clock, for timers.
-    pub monotonic: Duration,
-    /// Time since 1970, for the history.
-    pub epoch: Duration,
-    /// Random bits for delays and ids.
-    pub random: u128,
-}
 
 /// The id of a process that the fencer wants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

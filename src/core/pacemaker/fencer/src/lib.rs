@@ -23,9 +23,10 @@ mod owner;
 #[cfg(test)]
 mod tests;
 
-pub use action::{Action, AgentExit, Now, RunId};
+pub use action::{Action, AgentExit, RunId};
 pub use agent::Agent;
 pub use clients::{Address, ClientIdentity};
+pub use core_types::Now;
 pub use machine::{Fencer, Settings};
 pub use metadata::metadata;
 use output::Output;

@@ -1,7 +1,7 @@
 //! The fencer as a whole: passes requests and messages to its halves, and their messages to clients.
 
 use crate::Output;
-use crate::action::{Action, AgentExit, Now, RunId};
+use crate::action::{Action, AgentExit, RunId};
 use crate::clients::{Address, ClientIdentity, Clients};
 use crate::configuration::Configuration;
 use crate::delegate::Delegate;
@@ -16,7 +16,7 @@ use core_messages::fencer::{
 };
 use core_pcmk_ipc::{ClientId, Flags};
 use core_peers::Host;
-use core_types::{Level, LogLine};
+use core_types::{Level, LogLine, Now};
 use core_values::DateTime;
 use core_xml::Document;
 use std::collections::BTreeSet;

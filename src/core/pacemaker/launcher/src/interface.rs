@@ -2,16 +2,6 @@
 
 use crate::Daemon;
 use core_types::LogLine;
-use std::time::Duration;
-
-/// The time on two clocks.
-#[derive(Clone, Copy, Debug)]
-pub struct Now {
-    /// Time of a monotonic clock, for timers.
-    pub monotonic: Duration,
-    /// Seconds since 1970, for clients.
-    pub epoch: u64,
-}
 
 /// Settings from the environment.
 #[derive(Clone, Copy, Debug, Default)]

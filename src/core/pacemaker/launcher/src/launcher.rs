@@ -181,7 +181,7 @@ impl Launcher {
     pub fn ping(&mut self, from: &str, pid: u32, now: Now) -> (State, u64) {
         // sbd compares the time with its own clock, which may have been stepped since the check
         let age = now.monotonic.saturating_sub(self.last_success);
-        let answer = (self.state, now.epoch.saturating_sub(age.as_secs()));
+        let answer = (self.state, now.time_of_day().as_secs().saturating_sub(age.as_secs()));
         if from.contains("sbd") {
             match self.state {
                 State::Stopped => self.notified_sbd = Some(pid),

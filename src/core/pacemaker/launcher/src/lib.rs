@@ -16,6 +16,7 @@ mod interface;
 mod launcher;
 mod stop;
 
+pub use core_types::Now;
 pub use daemons::{DAEMONS, Daemon, Definition};
-pub use interface::{Action, Liveness, Now, ProcessExit, Settings, Signal, State};
+pub use interface::{Action, Liveness, ProcessExit, Settings, Signal, State};
 pub use launcher::{CHECK_TIMEOUT, Launcher};

@@ -28,7 +28,7 @@ struct Node {
 
 impl Node {
     fn new(settings: Settings) -> Node {
-        let now = Now { monotonic: Duration::ZERO, epoch: 0 };
+        let now = Now::default();
         Node {
             launcher: Launcher::new(settings, now),
             seconds: 0,
@@ -52,7 +52,7 @@ impl Node {
     }
 
     fn now(&self) -> Now {
-        Now { monotonic: Duration::from_secs(self.seconds), epoch: self.seconds + self.clock }
+        Now::new(Duration::from_secs(self.seconds), Duration::from_secs(self.seconds + self.clock))
     }
 
     fn ping(&mut self, from: &str, pid: u32) -> (State, u64) {

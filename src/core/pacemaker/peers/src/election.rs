@@ -8,6 +8,7 @@
 
 use crate::Host;
 use core_messages::{cib::FEATURE_SET, election::Vote};
+use core_types::Now;
 use core_xml::compare_versions;
 use std::{cmp::Ordering, collections::BTreeSet, time::Duration};
 
@@ -42,15 +43,6 @@ pub enum Step {
     Concede(Host, Vote),
     /// The local node has won.
     Won,
-}
-
-/// The readings of two clocks.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Clocks {
-    /// Time of a monotonic clock.
-    pub now: Duration,
-    /// User CPU time of the process, which is its age in elections.
-    pub age: Duration,
 }
 
 /// The state machine of one member.
@@ -125,39 +117,39 @@ impl Election {
     }
 
     /// Starts a new round of the election. Returns the local node's vote.
-    pub fn start(&mut self, clocks: Clocks) -> Step {
-        let age = self.own_age(clocks);
+    pub fn start(&mut self, now: Now) -> Step {
+        let age = self.own_age(now);
         self.round = self.round.checked_add(1).unwrap_or(1);
         self.standing = Standing::Voting;
         self.voters.clear();
-        self.deadline = Some(clocks.now + self.timeout);
+        self.deadline = Some(now.monotonic + self.timeout);
         (self.loss, self.postponed) = (None, None);
         Step::Vote(Vote::new(self.own.node, self.round, age))
     }
 
     /// Sets the group's members. Votes of members that left no longer count, nor does a loss against one. A new member
     /// has missed the local node's vote, so an election in progress starts again.
-    pub fn set_members(&mut self, members: &[Host], clocks: Clocks) -> Option<Step> {
+    pub fn set_members(&mut self, members: &[Host], now: Now) -> Option<Step> {
         let has_new = members.iter().any(|member| self.members.iter().all(|known| known.node != member.node));
         members.clone_into(&mut self.members);
         let is_member = |node: u32| members.iter().any(|member| member.node == node);
         self.voters.retain(|voter| is_member(*voter));
         self.loss = self.loss.take().filter(|(_, winner)| is_member(winner.node));
-        if has_new && self.standing == Standing::Voting { Some(self.start(clocks)) } else { self.win_if_all_voted() }
+        if has_new && self.standing == Standing::Voting { Some(self.start(now)) } else { self.win_if_all_voted() }
     }
 
     /// Sends a postponed vote, or ends an election that takes too long: the local node wins.
-    pub fn tick(&mut self, clocks: Clocks) -> Option<Step> {
-        let is_due = |time: Option<Duration>| time.is_some_and(|time| time <= clocks.now);
+    pub fn tick(&mut self, now: Now) -> Option<Step> {
+        let is_due = |time: Option<Duration>| time.is_some_and(|time| time <= now.monotonic);
         if is_due(self.postponed) {
-            return Some(self.start(clocks));
+            return Some(self.start(now));
         }
         if is_due(self.deadline) { self.win() } else { None }
     }
 
     /// Handles a vote or no-vote. Returns a new vote if the local node beats the sender, a no-vote if it loses or has
     /// just lost, and `Won` once it has all votes. Ignores unknown members.
-    pub fn receive(&mut self, from: &str, vote: &Vote, clocks: Clocks) -> Option<Step> {
+    pub fn receive(&mut self, from: &str, vote: &Vote, now: Now) -> Option<Step> {
         let voter = self.members.iter().find(|member| member.name.eq_ignore_ascii_case(from))?.clone();
         if voter.node == self.own.node || vote.age.is_none() {
             let is_current = vote.round == self.round && vote.owner == self.own.node.to_string();
@@ -167,17 +159,17 @@ impl Election {
             self.voters.insert(voter.node);
             return self.win_if_all_voted();
         }
-        if self.can_win && self.beats(&voter, vote, clocks) {
-            let is_dampened = self.loss.as_ref().is_some_and(|(since, _)| clocks.now < *since + LOSS_DAMPENING);
+        if self.can_win && self.beats(&voter, vote, now) {
+            let is_dampened = self.loss.as_ref().is_some_and(|(since, _)| now.monotonic < *since + LOSS_DAMPENING);
             if !is_dampened {
                 if self.is_vote_under_way() {
                     return None;
                 }
-                self.postponed = self.limit_vote_rate(clocks.now);
-                return if self.postponed.is_some() { None } else { Some(self.start(clocks)) };
+                self.postponed = self.limit_vote_rate(now.monotonic);
+                return if self.postponed.is_some() { None } else { Some(self.start(now)) };
             }
         } else {
-            self.loss = Some((clocks.now, voter.clone()));
+            self.loss = Some((now.monotonic, voter.clone()));
         }
         self.standing = Standing::Lost;
         self.voters.clear();
@@ -206,15 +198,15 @@ impl Election {
     }
 
     /// Returns whether the local node is better than the sender of a vote.
-    fn beats(&mut self, voter: &Host, vote: &Vote, clocks: Clocks) -> bool {
-        let age = self.own_age(clocks);
+    fn beats(&mut self, voter: &Host, vote: &Vote, now: Now) -> bool {
+        let age = self.own_age(now);
         let by_name = || voter.name.to_ascii_lowercase().cmp(&self.own.name.to_ascii_lowercase());
         let order = compare_versions(&vote.version, FEATURE_SET).then(Some(age).cmp(&vote.age)).then_with(by_name);
         order == Ordering::Greater
     }
 
     /// Returns the age for a vote. It stays the same until the end of an election.
-    fn own_age(&mut self, Clocks { now, age }: Clocks) -> Duration {
+    fn own_age(&mut self, Now { monotonic: now, cpu_time: age, .. }: Now) -> Duration {
         let is_kept = |used: Duration| self.standing == Standing::Voting || now <= used + AGE_LIFETIME;
         let age = match self.age {
             Some((kept, used)) if is_kept(used) => kept,

@@ -4,8 +4,9 @@
 use core_messages::election::Vote;
 use core_peers::{
     Host,
-    election::{Clocks, Election, Standing, Step},
+    election::{Election, Standing, Step},
 };
+use core_types::Now;
 use proptest::prelude::*;
 use std::{collections::VecDeque, time::Duration};
 
@@ -60,9 +61,9 @@ impl Group {
         (self.random % count as u64) as usize
     }
 
-    fn clocks(&self, index: usize) -> Clocks {
+    fn now(&self, index: usize) -> Now {
         let growth = if self.is_aging { self.now / 100 } else { Duration::ZERO };
-        Clocks { now: self.now, age: self.members[index].age + growth }
+        Now { cpu_time: self.members[index].age + growth, ..Now::at(self.now) }
     }
 
     fn send(&mut self, index: usize, step: Option<Step>) {
@@ -84,8 +85,8 @@ impl Group {
 
     /// Starts an election, as a member does if it knows no winner.
     fn start(&mut self, index: usize) {
-        let clocks = self.clocks(index);
-        let step = self.members[index].election.start(clocks);
+        let now = self.now(index);
+        let step = self.members[index].election.start(now);
         self.send(index, Some(step));
     }
 
@@ -104,16 +105,16 @@ impl Group {
         let index = waiting[self.choose(waiting.len())];
         let pause = self.choose(20) as u64;
         self.now += Duration::from_millis(pause);
-        let clocks = self.clocks(index);
+        let now = self.now(index);
         let member = &mut self.members[index];
         let step = match member.inbox.pop_front().expect("an event") {
             Event::Members(hosts) => {
                 let winner = member.election.better_member().cloned();
-                let step = member.election.set_members(&hosts, clocks);
+                let step = member.election.set_members(&hosts, now);
                 let has_left = winner.is_some_and(|winner| !hosts.contains(&winner));
-                if has_left { Some(member.election.start(clocks)) } else { step }
+                if has_left { Some(member.election.start(now)) } else { step }
             }
-            Event::Vote(from, vote) => member.election.receive(&from, &vote, clocks),
+            Event::Vote(from, vote) => member.election.receive(&from, &vote, now),
         };
         self.send(index, step);
         true
@@ -129,8 +130,8 @@ impl Group {
             }
             self.now += Duration::from_secs(1);
             for index in 0..self.members.len() {
-                let clocks = self.clocks(index);
-                let step = self.members[index].election.tick(clocks);
+                let now = self.now(index);
+                let step = self.members[index].election.tick(now);
                 self.send(index, step);
             }
         }
@@ -164,14 +165,15 @@ fn the_oldest_process_wins_then_the_first_name() {
 fn a_lower_feature_set_beats_age() {
     let mut group = Group::new(&[500, 1], 1);
     let vote = Vote { version: "3.9.0".to_owned(), ..Vote::new(2, 1, Duration::ZERO) };
-    let step = group.members[0].election.receive("n2", &vote, Clocks { now: group.now, age: Duration::from_secs(9) });
+    let step =
+        group.members[0].election.receive("n2", &vote, Now { cpu_time: Duration::from_secs(9), ..Now::at(group.now) });
     assert!(matches!(step, Some(Step::Concede(to, _)) if to.node == 2));
 }
 
 #[test]
 fn members_that_lost_do_not_stand_again_at_once() {
     let mut group = Group::new(&[5, 1, 3], 1);
-    let at = |seconds: u64| Clocks { now: Duration::from_secs(100 + seconds), age: Duration::from_millis(3) };
+    let at = |seconds: u64| Now { cpu_time: Duration::from_millis(3), ..Now::at(Duration::from_secs(100 + seconds)) };
     let election = &mut group.members[2].election;
     let vote = |owner, age| Vote::new(owner, 1, Duration::from_millis(age));
     assert!(matches!(election.receive("n1", &vote(1, 5), at(0)), Some(Step::Concede(..))));
@@ -185,11 +187,11 @@ fn a_missing_vote_delays_the_result_until_the_timeout() {
     group.start(0);
     group.members[1].inbox.clear();
     group.run_until_idle();
-    let clocks = group.clocks(0);
+    let now = group.now(0);
     let election = &mut group.members[0].election;
     let deadline = election.deadline().expect("a timeout");
-    assert_eq!(election.tick(Clocks { now: deadline - Duration::from_millis(1), ..clocks }), None);
-    assert_eq!(election.tick(Clocks { now: deadline, ..clocks }), Some(Step::Won));
+    assert_eq!(election.tick(Now { monotonic: deadline - Duration::from_millis(1), ..now }), None);
+    assert_eq!(election.tick(Now { monotonic: deadline, ..now }), Some(Step::Won));
     assert_eq!(election.deadline(), None);
 }
 
@@ -219,30 +221,30 @@ fn a_node_that_may_not_win_gives_its_vote_away() {
 #[test]
 fn one_vote_answers_all_that_arrive_before_it() {
     let mut group = Group::new(&[5, 1, 1], 1);
-    let clocks = group.clocks(0);
+    let now = group.now(0);
     let election = &mut group.members[0].election;
-    let Step::Vote(own) = election.start(clocks) else { panic!("no vote") };
+    let Step::Vote(own) = election.start(now) else { panic!("no vote") };
     for other in [2, 3] {
         let vote = Vote::new(other, 1, Duration::ZERO);
-        assert_eq!(election.receive(&format!("n{other}"), &vote, clocks), None);
+        assert_eq!(election.receive(&format!("n{other}"), &vote, now), None);
     }
-    assert_eq!(election.receive("n1", &own, clocks), None);
-    assert!(matches!(election.receive("n2", &Vote::new(2, 2, Duration::ZERO), clocks), Some(Step::Vote(_))));
+    assert_eq!(election.receive("n1", &own, now), None);
+    assert!(matches!(election.receive("n2", &Vote::new(2, 2, Duration::ZERO), now), Some(Step::Vote(_))));
 }
 
 #[test]
 fn a_peer_that_always_votes_again_is_answered_less_often() {
     let mut group = Group::new(&[5, 1], 1);
-    let clocks = group.clocks(0);
+    let now = group.now(0);
     let election = &mut group.members[0].election;
     let vote = Vote::new(2, 1, Duration::ZERO);
-    let mut answer = || match election.receive("n2", &vote, clocks) {
-        Some(Step::Vote(own)) => election.receive("n1", &own, clocks).is_none(),
+    let mut answer = || match election.receive("n2", &vote, now) {
+        Some(Step::Vote(own)) => election.receive("n1", &own, now).is_none(),
         _ => false,
     };
     assert_eq!((1..100).take_while(|_| answer()).count(), 4);
-    let later = Clocks { now: election.deadline().expect("a postponed vote"), ..clocks };
-    assert!(later.now <= clocks.now + Duration::from_secs(2));
+    let later = Now { monotonic: election.deadline().expect("a postponed vote"), ..now };
+    assert!(later.monotonic <= now.monotonic + Duration::from_secs(2));
     assert!(matches!(election.tick(later), Some(Step::Vote(_))));
 }
 

@@ -10,7 +10,6 @@ use core_types::Level;
 use std::{
     cell::{Cell, RefCell},
     rc::Rc,
-    time::{SystemTime, UNIX_EPOCH},
 };
 use tokio::sync::Mutex;
 
@@ -57,7 +56,7 @@ impl Alerts {
     /// Makes the executor run each alert agent that is configured for an event. Logs failures.
     pub async fn send(&self, event: Event<'_>) {
         let alerts: Vec<Alert> = self.alerts.borrow().iter().filter(|alert| alert.is_for(event)).cloned().collect();
-        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+        let now = crate::time_of_day();
         let at = Moment { seconds: now.as_secs(), micros: now.subsec_micros() };
         for alert in alerts {
             self.logger.log(

@@ -4,16 +4,13 @@
 //! files. There is one per process, because a crash handler can only find static data.
 
 use core_log::Blackbox;
-use core_types::Level;
+use core_types::{Level, paths::BLACKBOXES};
 use std::fs::OpenOptions;
 use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Mutex, OnceLock, PoisonError};
-use std::time::{SystemTime, UNIX_EPOCH};
-
-const FOLDER: &str = "/var/lib/pacemaker/blackbox";
 
 static RECORDER: Mutex<Option<Blackbox>> = Mutex::new(None);
 /// Avoids the lock when nothing is recorded.
@@ -28,7 +25,7 @@ pub(crate) fn is_enabled() -> bool {
 
 /// Starts recording. Returns the path of the file for a crash.
 pub(crate) fn enable(daemon: &str) -> &'static Path {
-    let path = PATH.get_or_init(|| PathBuf::from(format!("{FOLDER}/{daemon}-{}", std::process::id())));
+    let path = PATH.get_or_init(|| PathBuf::from(format!("{BLACKBOXES}/{daemon}-{}", std::process::id())));
     RECORDER.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert_with(Blackbox::new);
     IS_ENABLED.store(true, Ordering::Relaxed);
     sys_os::on_crash(|| {
@@ -49,7 +46,7 @@ pub(crate) fn disable() {
 pub(crate) fn record(function: &str, level: Level, text: &str) {
     let mut recorder = RECORDER.lock().unwrap_or_else(PoisonError::into_inner);
     if let Some(recorder) = &mut *recorder {
-        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+        let now = crate::time_of_day();
         recorder.record(function, level, now, format_args!("{text}"));
     }
 }

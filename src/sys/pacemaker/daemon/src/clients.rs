@@ -1,12 +1,12 @@
 //! The connected clients, and events that they have not received yet.
 
-use crate::Logger;
+use crate::{Clock, Logger};
 use core_pcmk_ipc::{ClientId, EventQueue, Flushed, Format, HEADER_SIZE, Sent};
 use core_types::Level;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use sys_poll::AdmissionGate;
 use sys_qb::{Connection, Received, SendError};
 use tokio::sync::Notify;
@@ -28,7 +28,7 @@ struct Client {
     queue: EventQueue,
     /// Wakes the client's task, which then checks [`Client::due`] and [`Client::ended`].
     wake: Rc<Notify>,
-    /// When to send queued events again, as an age of [`Connections`].
+    /// When to send queued events again, as a time of [`Connections::clock`].
     due: Option<Duration>,
     /// Whether the connection is to end.
     ended: bool,
@@ -97,7 +97,7 @@ pub struct Connections {
     last: Cell<u64>,
     /// Pending handshakes.
     pub(crate) gate: AdmissionGate<()>,
-    started: Instant,
+    clock: Clock,
     closed: Cell<bool>,
     logger: Rc<Logger>,
 }
@@ -110,16 +110,16 @@ impl Connections {
             clients: RefCell::default(),
             last: Cell::new(0),
             gate: AdmissionGate::default(),
-            started: Instant::now(),
+            clock: Clock::start(),
             closed: Cell::new(false),
             logger,
         }
     }
 
-    /// Returns the time since this set was created.
+    /// Returns the clock that was started with this set. A daemon uses it for its state machine, too.
     #[must_use]
-    pub fn age(&self) -> Duration {
-        self.started.elapsed()
+    pub fn clock(&self) -> &Clock {
+        &self.clock
     }
 
     /// Returns whether new connections are refused.
@@ -222,7 +222,7 @@ impl Connections {
     /// Returns the time until a client's queued events are sent again, if there are any. The outer `None` means that the
     /// connection is to end.
     pub(crate) fn time_until_flush(&self, id: ClientId) -> Option<Option<Duration>> {
-        self.with_client(id, |client| client.due.map(|due| due.saturating_sub(self.age())))
+        self.with_client(id, |client| client.due.map(|due| due.saturating_sub(self.clock.monotonic())))
     }
 
     /// Sends a client the reply to its request; a failure is logged. A client that passes it on to another host gets it
@@ -238,7 +238,7 @@ impl Connections {
         if let Some(parts) = client.format.parts(message) {
             client.reply.extend(parts);
             if client.continue_reply() == Err(SendError::Full) {
-                client.due = Some(self.age() + REPLY_INTERVAL);
+                client.due = Some(self.clock.monotonic() + REPLY_INTERVAL);
                 client.wake.notify_one();
             }
         } else if let Err(error) = client.connection.respond(&[message]) {
@@ -276,7 +276,8 @@ impl Connections {
     /// disconnects the client if it is too long.
     pub(crate) fn flush(&self, id: ClientId) {
         const FUNCTION: &str = "crm_ipcs_flush_events";
-        let Some((pid, Some(slow))) = self.with_client(id, |client| (client.pid, client.flush(self.age()))) else {
+        let Some((pid, Some(slow))) = self.with_client(id, |client| (client.pid, client.flush(self.clock.monotonic())))
+        else {
             return;
         };
         match slow {

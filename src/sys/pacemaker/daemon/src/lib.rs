@@ -10,6 +10,7 @@ pub mod arguments;
 mod blackbox;
 mod cib;
 mod clients;
+mod clock;
 mod cluster;
 mod connection;
 mod environment;
@@ -23,6 +24,7 @@ mod reset;
 pub use alerts::Alerts;
 pub use cib::{Cib, CibEvent, CibQueue};
 pub use clients::Connections;
+pub use clock::{Clock, time_of_day};
 pub use cluster::{Cluster, ClusterEvent, cluster_name, configured_nodes, node_name};
 pub use connection::{CALL_TIMEOUT, CallError, Connection};
 pub use core_messages::{DAEMON_GROUP as GROUP, DAEMON_USER as USER, exit};
@@ -34,8 +36,7 @@ pub use processes::Processes;
 pub use remote::{Ended, RemoteLink};
 pub use reset::{find_process, reset_host, sbd_pid};
 
-/// The daemons' working directory, where their core dumps are stored.
-const CORES: &str = "/var/lib/pacemaker/cores";
+use core_types::{Level, paths::CORES};
 
 /// Permissions that new files do not have.
 const UMASK: u32 = 0o026;
@@ -44,6 +45,6 @@ const UMASK: u32 = 0o026;
 pub fn enter_core_dump_dir(logger: &Logger) {
     nix::sys::stat::umask(nix::sys::stat::Mode::from_bits_truncate(UMASK));
     if std::env::set_current_dir(CORES).is_ok() {
-        logger.log(core_types::Level::Info, "crm_log_init", &format!("Changed active directory to {CORES}"));
+        logger.log(Level::Info, "crm_log_init", &format!("Changed active directory to {CORES}"));
     }
 }

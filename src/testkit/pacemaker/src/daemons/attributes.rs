@@ -7,7 +7,7 @@ use core_attributes::{
 };
 use core_messages::cib::{CallOptions, CibError, Command, Kind, Notification};
 use core_pcmk_ipc::ClientId;
-use core_peers::election::Clocks;
+use core_types::Now;
 use core_xml::Document;
 use std::{collections::BTreeMap, rc::Rc, time::Duration};
 
@@ -111,8 +111,8 @@ impl Cluster {
     fn reconnect_attributes_to_cib(&mut self, node: usize) {
         let Some(own) = &mut self.nodes[node].attributes else { return };
         if std::mem::take(&mut own.has_lost_write) {
-            self.drive_attributes(node, |machine, clocks| {
-                machine.handle_write_result(Err(CibError::NotConnected.rc()), clocks);
+            self.drive_attributes(node, |machine, now| {
+                machine.handle_write_result(Err(CibError::NotConnected.rc()), now);
             });
         }
         let own = &self.nodes[node];
@@ -152,7 +152,7 @@ impl Cluster {
         let Some(own) = &mut self.nodes[node].attributes else { return };
         own.machine = Some(Machine::new(host));
         let backlog = std::mem::take(&mut own.backlog);
-        self.drive_attributes(node, |machine, clocks| machine.start(recovered, clocks));
+        self.drive_attributes(node, |machine, now| machine.start(recovered, now));
         backlog.into_iter().for_each(|input| self.handle_attributes_input(node, input));
         self.handle_attributes_input(node, Input::Outbox);
     }
@@ -177,7 +177,7 @@ impl Cluster {
             }
             Input::Corosync(Delivery::Members(members)) => {
                 let hosts = self.hosts(&members);
-                self.drive_attributes(node, |machine, clocks| machine.handle_members(&hosts, clocks));
+                self.drive_attributes(node, |machine, now| machine.handle_members(&hosts, now));
             }
             Input::Corosync(Delivery::Message(from, message)) => {
                 if from == node {
@@ -186,7 +186,7 @@ impl Cluster {
                 let from = self.nodes[from].name.clone();
                 let is_missed = self.drops_message(Mutation::MissedValues);
                 if !is_missed && message.to.as_ref().is_none_or(|to| *to == self.nodes[node].name) {
-                    self.drive_attributes(node, |machine, clocks| machine.handle_peer(&from, &message.content, clocks));
+                    self.drive_attributes(node, |machine, now| machine.handle_peer(&from, &message.content, now));
                 }
             }
             Input::Message(_, is_reply, message) if is_reply || Kind::of(&message) == Ok(Kind::Reply) => {
@@ -206,8 +206,8 @@ impl Cluster {
         match own.calls.remove(&call) {
             Some(Purpose::Wipe) => self.start_attributes_machine(node, None),
             Some(Purpose::Write) => {
-                self.drive_attributes(node, |machine, clocks| {
-                    machine.handle_write_result(result.map(drop), clocks);
+                self.drive_attributes(node, |machine, now| {
+                    machine.handle_write_result(result.map(drop), now);
                 });
             }
             Some(Purpose::Status(index)) => {
@@ -215,8 +215,8 @@ impl Cluster {
                 status[index] = Some(result.ok().flatten());
                 if let [Some(_), Some(_)] = status {
                     let [values, nodes] = own.status.take().unwrap_or_default().map(Option::flatten);
-                    self.drive_attributes(node, |machine, clocks| {
-                        machine.handle_status(values.as_ref(), nodes.as_ref(), clocks);
+                    self.drive_attributes(node, |machine, now| {
+                        machine.handle_status(values.as_ref(), nodes.as_ref(), now);
                     });
                 }
             }
@@ -233,12 +233,12 @@ impl Cluster {
 
     /// Calls `act` on the attribute daemon's state machine, carries out its actions and sets its timer. Does nothing if
     /// the state machine has not started.
-    fn drive_attributes(&mut self, node: usize, act: impl FnOnce(&mut Machine, Clocks)) {
+    fn drive_attributes(&mut self, node: usize, act: impl FnOnce(&mut Machine, Now)) {
         let Some(started) = self.nodes[node].attributes.as_ref().map(|own| own.started) else { return };
-        let clocks = self.clocks(started);
+        let now = self.controller_now(node, started);
         let own = self.nodes[node].attributes.as_mut().and_then(|own| own.machine.as_mut());
         let Some(machine) = own else { return };
-        act(machine, clocks);
+        act(machine, now);
         let (actions, deadline) = (machine.take_actions(), machine.deadline());
         self.carry_out_for_attributes(node, actions);
         self.set_timer(node, Part::Attributes, deadline);

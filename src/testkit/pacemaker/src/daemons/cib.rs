@@ -8,7 +8,7 @@ use crate::{
     part::Part,
 };
 use core_cib::{
-    manager::{Action, Channel, ClientIdentity, Envelope, Manager, Now, Setup, System},
+    manager::{Action, Channel, ClientIdentity, Envelope, Manager, Setup, System},
     stored,
 };
 use core_messages::cib::{self, CallOptions, Command, Notification, Subscription};
@@ -57,8 +57,8 @@ impl Cluster {
         let id = self.nodes[node].new_client_id();
         let uuid = format!("{node}-{}", id.0);
         let channel = Channel::Local { pid: 100 + part as u32, trusted: true, buffer: usize::MAX };
-        let (text, local) = (self.epoch(node).to_string(), self.local_time(node));
-        let now = Now { seconds: self.queue.now.as_secs(), text: &text, local };
+        let (text, local_time) = (self.epoch(node).to_string(), self.local_time(node));
+        let now = self.now(node);
         let cib = self.nodes[node].cib.as_mut().expect("a running manager");
         cib.manager.connect(id, ClientIdentity { uuid, user: "hacluster".to_owned(), writer: true, channel });
         let name = match part {
@@ -71,7 +71,7 @@ impl Cluster {
         let subscriptions = notifications.iter().map(|kind| subscription(kind).document(cib::CALLBACK));
         for message in [cib::registration(Some(name))].into_iter().chain(subscriptions) {
             let envelope = Envelope { id: 0, flags: Flags::empty() };
-            cib.manager.receive(id, envelope, message, System { now, host: &AnySchema });
+            cib.manager.receive(id, envelope, message, System { now, local_time, time_text: &text, host: &AnySchema });
         }
         cib.clients.insert(id, part);
         id
@@ -114,10 +114,10 @@ impl Cluster {
     /// Calls `act` on the CIB manager, if it runs. Then sends its replies, events and messages, and sets its timer.
     /// Ignores its requests to write the CIB or to exit.
     fn drive_cib(&mut self, node: usize, act: impl FnOnce(&mut Manager, System<'_>)) {
-        let (text, local) = (self.epoch(node).to_string(), self.local_time(node));
-        let now = Now { seconds: self.queue.now.as_secs(), text: &text, local };
+        let (text, local_time) = (self.epoch(node).to_string(), self.local_time(node));
+        let now = self.now(node);
         let Some(cib) = &mut self.nodes[node].cib else { return };
-        act(&mut cib.manager, System { now, host: &AnySchema });
+        act(&mut cib.manager, System { now, local_time, time_text: &text, host: &AnySchema });
         let (actions, deadline) = (cib.manager.take_actions(), cib.manager.deadline());
         // several clients get the same event
         let mut last_event: Option<(Rc<[u8]>, Rc<Document>)> = None;

@@ -34,7 +34,7 @@ impl Cluster {
     /// Starts a node's executor, without resources and connections. It inherits the agents of earlier ones.
     pub(super) fn start_executor(&mut self, node: usize) {
         let mut machine = Machine::new();
-        let now = Now { monotonic: self.queue.now, epoch: self.epoch(node) };
+        let now = self.now(node);
         for (_, process) in self.processes.iter_mut().filter(|((owner, _), _)| *owner == node) {
             if let (AgentAction::Resource(operation, ..), Some(record)) = (&mut process.work, &process.record) {
                 *operation = machine.inherit(record.clone(), now);
@@ -118,7 +118,7 @@ impl Cluster {
 
     /// Calls `act` on the executor, if it runs. Then carries out its actions and sets its timer.
     pub(crate) fn drive_executor(&mut self, node: usize, act: impl FnOnce(&mut Machine, Now)) {
-        let now = Now { monotonic: self.queue.now, epoch: self.epoch(node) };
+        let now = self.now(node);
         let Some(own) = &mut self.nodes[node].executor else { return };
         act(&mut own.machine, now);
         self.carry_out_for_executor(node);

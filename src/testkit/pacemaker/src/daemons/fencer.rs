@@ -108,7 +108,7 @@ impl Cluster {
     /// Calls `act` on the fencer, if it runs. Then carries out its actions and sets its timer.
     pub(crate) fn drive_fencer(&mut self, node: usize, act: impl FnOnce(&mut Machine, Now)) {
         let random = (u128::from(self.random.draw()) << 64) | u128::from(self.random.draw());
-        let now = Now { monotonic: self.queue.now, epoch: self.time_of_day(node), random };
+        let now = Now { random, ..self.now(node) };
         let Some(own) = &mut self.nodes[node].fencer else { return };
         act(&mut own.machine, now);
         let actions = own.machine.take_actions();

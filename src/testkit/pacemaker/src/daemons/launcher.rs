@@ -42,7 +42,7 @@ impl Cluster {
 
     /// Starts the launcher, which adopts the daemons that run.
     pub(super) fn start_launcher(&mut self, node: usize) {
-        let mut launcher = Launcher::new(Settings::default(), self.launcher_now(node));
+        let mut launcher = Launcher::new(Settings::default(), self.now(node));
         let own = &mut self.nodes[node];
         for daemon in DAEMONS.into_iter().filter(|daemon| own.spawned.contains(&Part::of(*daemon))) {
             launcher.adopt(daemon, process_id(Part::of(daemon), own.life(Part::of(daemon))));
@@ -83,14 +83,9 @@ impl Cluster {
         self.drive_launcher(node, |launcher, now| launcher.handle_check(daemon, liveness, now));
     }
 
-    /// Returns the launcher's clocks.
-    fn launcher_now(&self, node: usize) -> Now {
-        Now { monotonic: self.queue.now, epoch: self.epoch(node).cast_unsigned() }
-    }
-
     /// Calls `act` on the launcher, if it runs. Then carries out its actions and sets its timer.
     fn drive_launcher(&mut self, node: usize, act: impl FnOnce(&mut Launcher, Now)) {
-        let now = self.launcher_now(node);
+        let now = self.now(node);
         let Some(launcher) = &mut self.nodes[node].launcher else { return };
         act(launcher, now);
         let (actions, deadline, is_restarting) =

@@ -297,7 +297,7 @@ impl Cluster {
     /// Calls `act` on a node's fencer, if it runs. Then carries out its actions and sets its timer.
     fn drive_fencer(&mut self, node: usize, act: impl FnOnce(&mut Fencer, Now)) {
         let random = (u128::from(self.random.draw()) << 64) | u128::from(self.random.draw());
-        let now = Now { monotonic: self.queue.now, epoch: Duration::from_secs(EPOCH) + self.queue.now, random };
+        let now = Now { random, ..Now::new(self.queue.now, Duration::from_secs(EPOCH) + self.queue.now) };
         let Some(fencer) = &mut self.nodes[node].fencer else { return };
         act(fencer, now);
         for action in fencer.take_actions() {

@@ -11,7 +11,8 @@ use core_messages::{
     attributes::{self, Change, Failures, Task},
     cib::{CLIENT_NAME, CallOptions, CibError, Command, ORIGIN, Operation},
 };
-use core_peers::{Host, election::Clocks};
+use core_peers::Host;
+use core_types::Now;
 use core_xml::{Document, Form, Limits};
 use std::{collections::VecDeque, time::Duration};
 use test_doubles::{AnySchema, cib};
@@ -99,8 +100,8 @@ impl Group {
         &self.members[index].host.name
     }
 
-    fn clocks(&self, index: usize) -> Clocks {
-        Clocks { now: self.now, age: (self.now - self.members[index].started) / 50 }
+    fn now(&self, index: usize) -> Now {
+        Now { cpu_time: (self.now - self.members[index].started) / 50, ..Now::at(self.now) }
     }
 
     /// Makes a change of the CIB and notifies the daemons, as the CIB manager does.
@@ -232,7 +233,7 @@ impl Group {
         self.members[index].daemon = Some(Attributes::new(self.members[index].host.clone()));
         self.members[index].started = self.now;
         self.announce_members();
-        self.with(index, |daemon, clocks| daemon.start(recovered, clocks));
+        self.with(index, |daemon, now| daemon.start(recovered, now));
     }
 
     /// Separates members from the others.
@@ -246,10 +247,10 @@ impl Group {
         self.announce_members();
     }
 
-    fn with(&mut self, index: usize, act: impl FnOnce(&mut Attributes, Clocks)) {
-        let clocks = self.clocks(index);
+    fn with(&mut self, index: usize, act: impl FnOnce(&mut Attributes, Now)) {
+        let now = self.now(index);
         let Some(daemon) = &mut self.members[index].daemon else { return };
-        act(daemon, clocks);
+        act(daemon, now);
         for action in daemon.take_actions() {
             match action {
                 Action::Send(to, message) => self.send(index, to.as_deref(), &message),
@@ -318,20 +319,20 @@ impl Group {
                 let Some(event) = self.members[index].inbox.pop_front() else { continue };
                 is_idle = false;
                 match event {
-                    Event::Members(hosts) => self.with(index, |daemon, clocks| daemon.handle_members(&hosts, clocks)),
+                    Event::Members(hosts) => self.with(index, |daemon, now| daemon.handle_members(&hosts, now)),
                     Event::Message(from, message) => {
-                        self.with(index, |daemon, clocks| daemon.handle_peer(&from, &message, clocks));
+                        self.with(index, |daemon, now| daemon.handle_peer(&from, &message, now));
                     }
                     Event::Written(result) => {
-                        self.with(index, |daemon, clocks| daemon.handle_write_result(result, clocks));
+                        self.with(index, |daemon, now| daemon.handle_write_result(result, now));
                     }
                     Event::Notification(message) => {
                         self.with(index, |daemon, _| daemon.handle_cib_notification(&message));
                     }
                     Event::Status => {
                         let [values, nodes] = queries.each_ref().map(|command| cib::query(&self.cib, command));
-                        self.with(index, |daemon, clocks| {
-                            daemon.handle_status(values.as_ref(), nodes.as_ref(), clocks);
+                        self.with(index, |daemon, now| {
+                            daemon.handle_status(values.as_ref(), nodes.as_ref(), now);
                         });
                     }
                 }

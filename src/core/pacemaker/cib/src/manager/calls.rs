@@ -2,7 +2,7 @@
 //!
 //! A change is sent to all managers and is answered when it comes back. An asynchronous query waits for earlier changes of the
 //! same client. The reference's manager answers such a query immediately. The reference's controller then sleeps for a second if
-//! the CIB arrives while its own calls are open (`do_pe_invoke_callback()`).
+//! the CIB arrives while its own calls are open.
 //!
 //! All waits are limited. A query waits at most [`QUERY_WAIT`] seconds. A call fails if the cluster does not answer it within
 //! [`ANSWER_TIMEOUT`] seconds.
@@ -78,7 +78,7 @@ impl Calls {
 
 impl Manager {
     /// Records a client's call that is about to be sent to the cluster.
-    pub(super) fn open_call(&mut self, caller: Caller, request: &Document, now: Now<'_>) {
+    pub(super) fn open_call(&mut self, caller: Caller, request: &Document, now: Now) {
         let own = &self.setup.host;
         let of_request = |name| request.attribute(request.root(), name);
         let is_change = of_request(messages::OPERATION).and_then(Operation::named).is_some_and(Operation::modifies)
@@ -86,7 +86,7 @@ impl Manager {
         let Some(client) = self.clients.get_mut(&caller.client) else { return };
         let calls = &mut client.calls;
         calls.last += 1;
-        let (number, fails_at) = (calls.last, now.seconds + ANSWER_TIMEOUT);
+        let (number, fails_at) = (calls.last, now.monotonic.as_secs() + ANSWER_TIMEOUT);
         let request = messages::without_data(request);
         calls.sent.push_back(Sent { number, caller, request, is_change, fails_at });
         if calls.sent.len() > CALLS_MAX {
@@ -107,7 +107,7 @@ impl Manager {
 
     /// Queues an asynchronous query while earlier changes of its client are unanswered, and returns `None`. Returns any
     /// other request, which the caller must perform now.
-    pub(super) fn hold_query(&mut self, caller: Caller, request: Document, now: Now<'_>) -> Option<Document> {
+    pub(super) fn hold_query(&mut self, caller: Caller, request: Document, now: Now) -> Option<Document> {
         let options = messages::call_options(&request);
         let is_query = request.attribute(request.root(), messages::OPERATION) == Some(Operation::Query.name());
         if !is_query || options.intersects(CallOptions::SYNC_CALL | CallOptions::DISCARD_REPLY) {
@@ -119,14 +119,19 @@ impl Manager {
             return Some(request);
         }
         let request = messages::without_data(&request);
-        calls.queries.push_back(Query { caller, request, after: calls.last, due: now.seconds + QUERY_WAIT });
+        calls.queries.push_back(Query {
+            caller,
+            request,
+            after: calls.last,
+            due: now.monotonic.as_secs() + QUERY_WAIT,
+        });
         None
     }
 
     /// Answers those queries of a client that no longer have to wait.
     pub(super) fn answer_queries(&mut self, client: ClientId, system: System<'_>) {
         while let Some(query) =
-            self.clients.get_mut(&client).and_then(|client| client.calls.next_query(system.now.seconds))
+            self.clients.get_mut(&client).and_then(|client| client.calls.next_query(system.now.monotonic.as_secs()))
         {
             let answered = ReplyTargets { client: true, peer: false };
             self.perform(&query.request, Operation::Query, Some(query.caller), answered, system);
@@ -135,7 +140,7 @@ impl Manager {
 
     /// Answers queries whose wait has ended, and fails calls that the cluster did not answer in time.
     pub(super) fn expire_calls(&mut self, system: System<'_>) {
-        let now = system.now.seconds;
+        let now = system.now.monotonic.as_secs();
         let is_due = |calls: &Calls| calls.deadline().is_some_and(|due| due <= now);
         let due: Vec<ClientId> =
             self.clients.iter().filter(|(_, client)| is_due(&client.calls)).map(|(id, _)| *id).collect();

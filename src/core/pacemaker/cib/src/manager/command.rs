@@ -136,7 +136,7 @@ impl Manager {
     ) {
         let context = &RequestContext::of(request, operation, system);
         if self.options.vary {
-            self.options = Options::of(self.cib.document(), &system.now.local);
+            self.options = Options::of(self.cib.document(), &system.local_time);
         }
         let outcome = if let Some(broken) = self.broken {
             let reason =
@@ -414,7 +414,7 @@ impl Manager {
             self.actions.push(super::Action::Write(context.operation.name()));
         }
         if change.configuration || replaced.is_some() {
-            self.options = Options::of(self.cib.document(), &context.system.now.local);
+            self.options = Options::of(self.cib.document(), &context.system.local_time);
         }
         let Some(diff) = patch else { return };
         if !context.options.contains(CallOptions::INHIBIT_NOTIFY) {
@@ -551,9 +551,9 @@ fn is_format_1(diff: &Document) -> bool {
 
 /// Adds the CIB's digest to its patch if the time `due` is reached, and then sets `due` to [`DIGEST_INTERVAL`] from
 /// now.
-fn add_digest(diff: &mut Document, cib: &Document, escapes: Escapes, due: &mut u64, now: Now<'_>) {
-    if now.seconds >= *due {
-        *due = now.seconds + DIGEST_INTERVAL;
+fn add_digest(diff: &mut Document, cib: &Document, escapes: Escapes, due: &mut u64, now: Now) {
+    if now.monotonic.as_secs() >= *due {
+        *due = now.monotonic.as_secs() + DIGEST_INTERVAL;
         diff.set_attribute(diff.root(), "digest", &patched_digest(cib, escapes));
     }
 }

@@ -47,7 +47,7 @@ impl<'a> RequestContext<'a> {
                 host: self.origin,
                 client: of_request(messages::CLIENT_NAME),
                 user: of_request(messages::USER),
-                time: self.system.now.text,
+                time: self.system.time_text,
             },
             access,
             newest_schema: self.newest_schema(),

@@ -22,6 +22,7 @@ use crate::{Cib, CibError, Schemas};
 use core_messages::cib as messages;
 pub use core_pcmk_ipc::ClientId;
 use core_pcmk_ipc::Flags;
+pub use core_types::Now;
 use core_types::{Level, LogLine};
 use core_values::DateTime;
 use core_xml::{Document, Escapes, Form, Limits};
@@ -72,17 +73,6 @@ pub struct Envelope {
     pub flags: Flags,
 }
 
-/// The current time.
-#[derive(Clone, Copy, Debug)]
-pub struct Now<'a> {
-    /// Seconds of a clock with any starting point.
-    pub seconds: u64,
-    /// Local time in the format of `cib-last-written`: `Mon Nov 23 03:27:16 2026`.
-    pub text: &'a str,
-    /// Local time for rules.
-    pub local: DateTime,
-}
-
 /// Queries that need the local system.
 pub trait Host: Schemas {
     /// Returns whether a user is a member of a group.
@@ -96,7 +86,11 @@ pub trait Host: Schemas {
 #[derive(Clone, Copy)]
 pub struct System<'a> {
     /// The current time.
-    pub now: Now<'a>,
+    pub now: Now,
+    /// Local time, for rules.
+    pub local_time: DateTime,
+    /// Local time in the format of `cib-last-written`: `Mon Nov 23 03:27:16 2026`.
+    pub time_text: &'a str,
     /// The local system.
     pub host: &'a dyn Host,
 }

@@ -140,11 +140,11 @@ impl Manager {
     }
 
     /// Schedules a comparison of digests after a change.
-    pub(super) fn schedule_digest_check(&mut self, now: Now<'_>) {
-        self.peers.digests_due = Some(now.seconds + DIGEST_CHECK_DELAY);
+    pub(super) fn schedule_digest_check(&mut self, now: Now) {
+        self.peers.digests_due = Some(now.monotonic.as_secs() + DIGEST_CHECK_DELAY);
     }
 
-    /// Returns when [`Manager::tick`] is due, in seconds of [`Now`].
+    /// Returns when [`Manager::tick`] is due, in whole seconds of [`Now::monotonic`].
     #[must_use]
     pub fn deadline(&self) -> Option<u64> {
         let calls = self.clients.values().filter_map(|client| client.calls.deadline());
@@ -154,7 +154,7 @@ impl Manager {
     /// Handles the timers that are due: unanswered calls, the primary's request for digests, and the shutdown timeout.
     pub fn tick(&mut self, system: System<'_>) {
         self.expire_calls(system);
-        let is_due = |due: Option<u64>| due.is_some_and(|due| due <= system.now.seconds);
+        let is_due = |due: Option<u64>| due.is_some_and(|due| due <= system.now.monotonic.as_secs());
         if is_due(self.peers.digests_due) {
             self.peers.digests_due = None;
             if self.primary && !self.setup.alone {
@@ -178,7 +178,7 @@ impl Manager {
 
     /// Handles a node's reply to the last ping, unless the local CIB may have changed since. If the digests differ,
     /// sends the local CIB to that node. First raises the local `num_updates` if only that makes the node's CIB newer.
-    pub(super) fn handle_ping_reply(&mut self, reply: &Document, now: Now<'_>) {
+    pub(super) fn handle_ping_reply(&mut self, reply: &Document, now: Now) {
         let Some(pong) = messages::call_data(reply) else { return };
         let sequence = reply.attribute(pong, messages::PING_ID).and_then(|text| text.trim().parse::<u64>().ok());
         let Some(peer_digest) = reply.attribute(pong, messages::DIGEST) else { return };
@@ -210,13 +210,13 @@ impl Manager {
     }
 
     /// Starts the shutdown. With peers, waits for an acknowledgement. `active` is the number of nodes in the group.
-    pub fn shut_down(&mut self, active: usize, now: Now<'_>) {
+    pub fn shut_down(&mut self, active: usize, now: Now) {
         if self.setup.alone || active < 2 {
             return self.exit("initiate_exit", Exit::Done);
         }
         let text = format!("Sending disconnect notification to {active} peers...");
         self.log(Level::Info, "initiate_exit", text);
-        self.peers.shutdown_deadline = Some(now.seconds + SHUTDOWN_TIMEOUT);
+        self.peers.shutdown_deadline = Some(now.monotonic.as_secs() + SHUTDOWN_TIMEOUT);
         let leaving = messages::to_peers("exit-notification", Operation::Shutdown);
         self.send_to_peers(None, leaving);
     }

@@ -86,7 +86,7 @@ impl Controller {
         let (node, timeout) =
             (operation.resource.clone(), Duration::from_millis(operation.timeout.unsigned_abs().into()));
         let is_guest = operation.meta("container").is_some();
-        let until = self.now.clocks.now + timeout;
+        let until = self.now.monotonic + timeout;
         let connection = self.remotes.connections.entry(node).or_default();
         *connection = Connection { phase: Phase::Opening(number, until), is_guest, ..Connection::default() };
         self.try_to_connect(number);
@@ -104,7 +104,7 @@ impl Controller {
         let Some(Phase::Opening(_, until)) = self.remotes.connections.get(&node).map(|known| known.phase) else {
             return;
         };
-        let timeout = until.saturating_sub(self.now.clocks.now).min(ATTEMPT_TIMEOUT);
+        let timeout = until.saturating_sub(self.now.monotonic).min(ATTEMPT_TIMEOUT);
         self.add_action(Action::Remote(node, RemoteAction::Connect { address, port, timeout }));
     }
 
@@ -114,7 +114,7 @@ impl Controller {
         self.handle_event(now, |controller| {
             let phase = controller.remotes.connections.get(node).map(|connection| connection.phase);
             let Some(Phase::Opening(number, until)) = phase else { return };
-            let has_time = until.saturating_sub(now.clocks.now) > LEAST_TIME;
+            let has_time = until.saturating_sub(now.monotonic) > LEAST_TIME;
             match result {
                 Ok(()) => controller.finish_connecting(node, number),
                 Err(failure) if failure.is_final => {

@@ -127,7 +127,7 @@ fn a_controller_that_cannot_read_its_options_does_not_start() {
     let mut now = Now::default();
     let mut controller = Controller::new(hosts(&[2]).remove(0), Settings::default(), now);
     controller.start(now);
-    now.clocks.now = controller.deadline().unwrap();
+    now.monotonic = controller.deadline().unwrap();
     controller.tick(now);
     assert!(matches!(controller.take_actions().last(), Some(Action::Exit(1))));
 }

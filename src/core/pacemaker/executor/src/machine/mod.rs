@@ -17,7 +17,7 @@ use core_agents::{ActionQueues, Invocation};
 use core_messages::executor::{new_client, options::DROP_RECURRING};
 use core_messages::fencer::Call;
 use core_pcmk_ipc::ClientId;
-use core_types::{Level, LogLine};
+use core_types::{Level, LogLine, Now};
 use core_xml::Document;
 use fence::Device;
 pub use fence::{lost_reply, no_connection};
@@ -31,15 +31,6 @@ pub use unit::UnitRequest;
 /// The id of an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct OperationId(u64);
-
-/// The current time of two clocks.
-#[derive(Clone, Copy, Debug)]
-pub struct Now {
-    /// Time since any fixed moment. Never decreases.
-    pub monotonic: Duration,
-    /// Seconds since 1970, for the times in results.
-    pub epoch: i64,
-}
 
 /// The identity of a client.
 #[derive(Clone, Debug)]

@@ -77,7 +77,7 @@ impl Simulation {
     }
 
     fn now(&self) -> Now {
-        Now { monotonic: Duration::from_millis(self.millis), epoch: EPOCH + i64::try_from(self.millis / 1000).unwrap() }
+        Now { epoch: EPOCH + i64::try_from(self.millis / 1000).unwrap(), ..Now::at(Duration::from_millis(self.millis)) }
     }
 
     fn connect(&mut self, id: ClientId, privileged: bool) {

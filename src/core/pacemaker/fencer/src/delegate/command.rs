@@ -2,12 +2,12 @@
 
 use super::Delegate;
 use super::job::Job;
-use crate::action::{Action, AgentExit, Now, RunId};
+use crate::action::{Action, AgentExit, RunId};
 use crate::agent::agent_for;
 use crate::device::{Device, is_fencing};
 use core_agents::{Class, Ended, ExecStatus, Outcome, ProcessExit, StartError, output_lines};
 use core_messages::fencer::{FenceResult, code};
-use core_types::{Level, LogLine};
+use core_types::{Level, LogLine, Now};
 use std::collections::BTreeMap;
 use std::time::Duration;
 

@@ -1,10 +1,10 @@
 //! Reads the metadata of agents. Each agent runs once for that, and again if it fails.
 
 use super::{Delegate, RequestContext};
-use crate::action::{Action, AgentExit, Now, RunId};
+use crate::action::{Action, AgentExit, RunId};
 use crate::agent::{Agent, base_name};
 use crate::device::{Device, Features};
-use core_types::Level;
+use core_types::{Level, Now};
 use std::collections::BTreeSet;
 use std::time::Duration;
 

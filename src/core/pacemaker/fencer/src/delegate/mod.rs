@@ -13,10 +13,11 @@ mod search;
 mod watchdog;
 
 use crate::Output;
-use crate::action::{Action, AgentExit, Now, RunId};
+use crate::action::{Action, AgentExit, RunId};
 use crate::device::Device;
 use crate::nodes::Nodes;
 use command::Command;
+use core_types::Now;
 use core_xml::Document;
 use metadata::Metadata;
 use search::Search;

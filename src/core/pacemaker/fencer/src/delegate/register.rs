@@ -2,13 +2,12 @@
 //! its resource starts.
 
 use super::{Delegate, watchdog};
-use crate::action::Now;
 use crate::agent::base_name;
 use crate::device::Device;
 use core_agents::PLUGIN_AGENT;
 use core_agents::{ExecStatus, Outcome};
 use core_messages::fencer::{Device as Definition, FenceResult, code};
-use core_types::Level;
+use core_types::{Level, Now};
 use std::collections::BTreeSet;
 
 /// Maximum number of devices that clients can add.

@@ -5,12 +5,12 @@ use super::register::Source;
 use super::result::Summary;
 use super::search::Goal;
 use super::{Delegate, RequestContext};
-use crate::action::{Action, Now};
+use crate::action::Action;
 use core_agents::{ExecStatus, Outcome};
 use core_messages::fencer::{
     Event, FenceResult, Fencing, Operation, Options, Request, code, device_change, options_in, reply_to,
 };
-use core_types::Level;
+use core_types::{Level, Now};
 use core_xml::Document;
 
 /// Maximum number of actions and of searches. Further requests are refused.

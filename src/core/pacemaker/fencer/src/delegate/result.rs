@@ -4,13 +4,13 @@ use super::command::{Command, State, removed_device};
 use super::job::{Job, Order};
 use super::search::Goal;
 use super::{Delegate, RequestContext};
-use crate::action::{Action, Now, RunId};
+use crate::action::{Action, RunId};
 use crate::device::is_fencing;
 use core_agents::{ExecStatus, Outcome, output_lines};
 use core_messages::fencer::{
     Event, FenceResult, Fencing, Operation, Options, Report, client_of, fenced, notification, options_in,
 };
-use core_types::Level;
+use core_types::{Level, Now};
 use core_xml::Document;
 use std::collections::VecDeque;
 

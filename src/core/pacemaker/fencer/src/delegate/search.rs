@@ -2,11 +2,10 @@
 
 use super::job::{Job, Order, SearchId};
 use super::{Delegate, RequestContext};
-use crate::action::Now;
 use crate::device::{Answer, Task};
 use core_agents::{ExecStatus, Outcome};
 use core_messages::fencer::{FenceResult, Offers, Options, Supports, code, options_in};
-use core_types::Level;
+use core_types::{Level, Now};
 use std::collections::BTreeSet;
 use std::time::Duration;
 

@@ -3,12 +3,12 @@
 use super::Delegate;
 use super::command::Command;
 use crate::WATCHDOG_DEVICE as ID;
-use crate::action::{Action, Now, RunId};
+use crate::action::{Action, RunId};
 use crate::device::is_fencing;
 use core_agents::targets_in;
 use core_agents::{ExecStatus, Outcome};
 use core_messages::fencer::{Device as Definition, FenceResult, code};
-use core_types::Level;
+use core_types::{Level, Now};
 
 /// Agents of the device. The second one is for internal use in the reference.
 const AGENTS: [&str; 2] = ["fence_watchdog", "fence_watchdog_internal"];

@@ -64,7 +64,7 @@ pub(crate) struct EndTime {
 impl EndTime {
     /// Returns the time of an end that happens now.
     pub(super) fn witnessed(now: Now) -> EndTime {
-        EndTime { date: now.epoch, learned: now.monotonic, is_witnessed: true }
+        EndTime { date: now.time_of_day(), learned: now.monotonic, is_witnessed: true }
     }
 
     /// Returns the time of an end to which a peer's history gives this date.
@@ -85,7 +85,7 @@ impl EndTime {
     /// Returns the date for the history. By today's clock, it is not after the moment when this fencer learned of the end:
     /// dlm skips fencing if the date is later than the node's failure.
     fn date(self, now: Now) -> Duration {
-        let latest = now.epoch.saturating_sub(now.monotonic.saturating_sub(self.learned));
+        let latest = now.time_of_day().saturating_sub(now.monotonic.saturating_sub(self.learned));
         if self.date > latest + CLOCK_JITTER { latest } else { self.date }
     }
 }

@@ -144,7 +144,7 @@ impl Cluster {
     fn now(&mut self) -> Now {
         self.random += 1 << 64;
         let monotonic = Duration::from_secs_f64(self.seconds);
-        Now { monotonic, epoch: monotonic + Duration::from_secs(self.clock), random: self.random }
+        Now { random: self.random, ..Now::new(monotonic, monotonic + Duration::from_secs(self.clock)) }
     }
 
     fn owner(&mut self, node: &str) -> &mut Owner {

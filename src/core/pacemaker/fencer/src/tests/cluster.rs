@@ -76,7 +76,7 @@ impl Cluster {
 
     fn now(&mut self) -> Now {
         self.random += 1;
-        Now { monotonic: self.now, epoch: self.now, random: self.random << 64 | self.random }
+        Now { random: self.random << 64 | self.random, ..Now::new(self.now, self.now) }
     }
 
     fn change_members(&mut self) {

@@ -79,7 +79,7 @@ impl Simulation {
     }
 
     fn now(&self) -> Now {
-        Now { monotonic: self.now, epoch: self.now, random: self.random }
+        Now { random: self.random, ..Now::new(self.now, self.now) }
     }
 
     fn run_actions(&mut self) {

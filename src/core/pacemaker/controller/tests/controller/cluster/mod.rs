@@ -12,7 +12,7 @@ use core_messages::{
     controller::{Request, add_data},
     fencer::Call,
 };
-use core_peers::{Host, election::Clocks};
+use core_peers::Host;
 use core_status::{Input, Node, RscFlags, Status, split_operation_key};
 use core_types::Level;
 use core_values::DateTime;
@@ -176,7 +176,7 @@ impl Cluster {
 
     fn now(&self, node: u32) -> Now {
         let age = Duration::from_secs(u64::from(10 - node));
-        Now { clocks: Clocks { now: self.now, age }, epoch: self.now.as_secs().cast_signed() + self.clock_offset }
+        Now { cpu_time: age, epoch: self.now.as_secs().cast_signed() + self.clock_offset, ..Now::at(self.now) }
     }
 
     pub(crate) fn state(&self, node: u32) -> State {
