@@ -2,15 +2,12 @@
 
 use core_attributes::{Backup, values_in_backup};
 use core_messages::attributes::Change;
+use core_types::paths;
 use std::{
     fs::{self, File, OpenOptions},
     io::{self, Write},
     os::unix::{fs::OpenOptionsExt, process::parent_id},
 };
-
-pub(crate) const PATH: &str = "/run/crm/attrd-values";
-/// Where the next version is written.
-const NEW_PATH: &str = "/run/crm/attrd-values.new";
 
 /// Returns the backup's first line, which has the pid of pacemakerd. A backup from another run of pacemakerd is
 /// ignored, because the reference's daemon may have run since.
@@ -20,7 +17,7 @@ fn header() -> String {
 
 /// Returns the values of the daemon that has crashed, or `None` if it has left no backup.
 pub(crate) fn read() -> Option<Vec<Change>> {
-    let bytes = fs::read(PATH).ok()?;
+    let bytes = fs::read(paths::ATTRIBUTE_BACKUP).ok()?;
     String::from_utf8_lossy(&bytes).strip_prefix(&header()).map(values_in_backup)
 }
 
@@ -42,16 +39,16 @@ impl BackupFile {
     /// Closes and deletes the backup and an unfinished new version. Ignores errors.
     pub(crate) fn remove(&mut self) {
         self.0 = None;
-        let _ignored = [PATH, NEW_PATH].map(fs::remove_file); // both may be missing
+        let _ignored = [paths::ATTRIBUTE_BACKUP, paths::ATTRIBUTE_BACKUP_NEW].map(fs::remove_file); // both may be missing
     }
 }
 
 /// Replaces the backup atomically with the header and `text`. Returns the open file, for appending.
 fn replace_file(text: &str) -> io::Result<File> {
     // the folder belongs to the cluster's user, and root must not follow a link there
-    let _ignored = fs::remove_file(NEW_PATH); // it is usually missing
-    let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(NEW_PATH)?;
+    let _ignored = fs::remove_file(paths::ATTRIBUTE_BACKUP_NEW); // it is usually missing
+    let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(paths::ATTRIBUTE_BACKUP_NEW)?;
     file.write_all((header() + text).as_bytes())?;
-    fs::rename(NEW_PATH, PATH)?;
+    fs::rename(paths::ATTRIBUTE_BACKUP_NEW, paths::ATTRIBUTE_BACKUP)?;
     Ok(file)
 }

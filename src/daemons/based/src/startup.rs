@@ -11,7 +11,7 @@ use core_cib::stored::{self, LoadError};
 use core_cib::{CibError, Schemas};
 use core_messages::cib::{self, socket};
 use core_peers::Kind;
-use core_types::{Level, LogLine};
+use core_types::{Level, LogLine, paths};
 use core_xml::Document;
 use std::fs;
 use std::os::unix::fs::MetadataExt;
@@ -29,7 +29,7 @@ pub(crate) fn start(options: Options, environment: &Environment, logger: Rc<Logg
         logger.log(Level::Error, "main", "pacemaker-based is already active, aborting startup");
         return Err(exit::OK);
     }
-    let root = options.root.clone().unwrap_or_else(|| sys_cib::FOLDER.into());
+    let root = options.root.clone().unwrap_or_else(|| paths::CIB.into());
     if options.root.is_some() {
         logger.log(Level::Notice, "main", &format!("Using custom config location: {}", root.display()));
     }

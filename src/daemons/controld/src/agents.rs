@@ -1,7 +1,8 @@
 //! Reads agents' meta-data.
 
-use core_agents::{Agent as Name, Backend, Class, FENCE_AGENTS};
+use core_agents::{Agent as Name, Backend, Class};
 use core_controller::Agent;
+use core_types::paths;
 use std::{collections::BTreeMap, ffi::OsStr, path::Path, time::Duration};
 use sys_process::{Exit, Input, Program, Spawner, Stream};
 
@@ -14,7 +15,7 @@ pub(crate) fn metadata(spawner: &Spawner, agent: &Agent) -> Option<String> {
     match Class::of(&agent.class) {
         Class::Nagios => String::from_utf8(sys_agents::nagios_metadata(OsStr::new(&agent.kind)).ok()?).ok(),
         Class::Stonith => {
-            let path = Path::new(FENCE_AGENTS).join(&agent.kind);
+            let path = Path::new(paths::FENCE_AGENTS).join(&agent.kind);
             capture_output(spawner, &path, &[], &[], Input::Text(b"action=metadata\n"))
         }
         _ => {

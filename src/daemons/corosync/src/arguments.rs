@@ -1,19 +1,19 @@
 //! The command line.
 
-use crate::configuration::DEFAULT_FILE;
 use crate::startup::FEATURES;
 use core_types::{
     COROSYNC_VERSION,
     arguments::{self, Argument, OptionSpec},
+    paths,
 };
 use std::ffi::OsString;
 use std::path::PathBuf;
 
 const OPTIONS: [OptionSpec; 4] = [
-    option(b'c', "Corosync config file path."),
-    option(b'f', "Start application in foreground."),
-    option(b't', "Test configuration and exit."),
-    option(b'v', "Display version, git revision and some useful information about Corosync and exit."),
+    option(b'c', "Read this configuration file"),
+    option(b'f', "Stay in the foreground"),
+    option(b't', "Only check whether the configuration is valid"),
+    option(b'v', "Print the version and the built-in features, then exit"),
 ];
 
 /// Describes a short option. Only `-c` takes a value.
@@ -23,8 +23,8 @@ const fn option(short: u8, help: &'static str) -> OptionSpec {
 
 /// Returns the list of options, which is printed after an invalid argument.
 fn usage() -> String {
-    let options = OPTIONS.iter().map(|option| format!("        -{}     : {}\n", char::from(option.short), option.help));
-    "usage:\n".to_owned() + &options.collect::<String>()
+    let options = OPTIONS.iter().map(|option| format!("  -{}  {}\n", char::from(option.short), option.help));
+    "usage: corosync [-c FILE] [-f] [-t] [-v]\n".to_owned() + &options.collect::<String>()
 }
 
 /// The options for running the daemon: `-c`, `-f` and `-t`.
@@ -44,7 +44,7 @@ pub(crate) enum Command {
 
 /// Parses the arguments. The error is the text to print. Operands are ignored, as by the reference.
 pub(crate) fn parse(arguments: impl Iterator<Item = OsString>) -> Result<Command, String> {
-    let mut parsed = Arguments { file: DEFAULT_FILE.into(), foreground: false, test: false };
+    let mut parsed = Arguments { file: paths::COROSYNC_CONFIG.into(), foreground: false, test: false };
     for argument in arguments::Arguments::new(&OPTIONS, arguments) {
         match argument {
             Argument::Option(b'f', _) => parsed.foreground = true,
@@ -80,7 +80,7 @@ mod tests {
     fn flags_may_be_joined_and_the_file_attached() {
         let command =
             |file: &str, foreground, test| Ok(Command::Run(Arguments { file: file.into(), foreground, test }));
-        assert_eq!(parsed(&[]), command(DEFAULT_FILE, false, false));
+        assert_eq!(parsed(&[]), command(paths::COROSYNC_CONFIG, false, false));
         assert_eq!(parsed(&["-ft", "-c", "x"]), command("x", true, true));
         assert_eq!(parsed(&["operand", "-fcy"]), command("y", true, false));
         assert_eq!(parsed(&["-fv"]), Ok(Command::Version));

@@ -6,8 +6,6 @@ use std::io::{self, Read};
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
-/// The configuration file if there is no option `-c`.
-pub(crate) const DEFAULT_FILE: &str = "/etc/corosync/corosync.conf";
 /// Maximum number of bytes read from a configuration file.
 const FILE_MAX: u64 = 16 << 20;
 

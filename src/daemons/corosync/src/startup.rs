@@ -17,15 +17,10 @@ use core_engine::Engine;
 use core_icmap::Map;
 use core_service::Service;
 use core_totem::Totem;
-use core_types::{COROSYNC_VERSION, Level};
+use core_types::{COROSYNC_VERSION, Level, paths};
 use std::path::{Path, PathBuf};
 use sys_os::{LockError, LockFile};
 use sys_qb::TransportType;
-
-/// The state directory if none is configured.
-const STATE_DIR: &str = "/var/lib/corosync";
-/// The lock file that prevents a second instance.
-const LOCK_FILE: &str = "/run/corosync.pid";
 
 /// The features of this build, as the reference names them.
 pub(crate) const FEATURES: &str = "monitoring watchdog systemd";
@@ -75,7 +70,7 @@ pub(crate) fn configure(file: &Path, test: bool) -> Result<Configured, Failed> {
         logger.log("MAIN", Level::Notice, format_args!("Corosync Cluster Engine {COROSYNC_VERSION} starting up"));
         logger.log("MAIN", Level::Info, format_args!("Corosync built-in features: {FEATURES}"));
     }
-    let state_dir = PathBuf::from(map.text("system.state_dir").unwrap_or(STATE_DIR));
+    let state_dir = PathBuf::from(map.text("system.state_dir").unwrap_or(paths::COROSYNC_STATE));
     if let Err(error) = std::env::set_current_dir(&state_dir) {
         let (directory, reason) = (state_dir.display(), crate::configuration::error_without_errno(&error));
         logger.log("MAIN", Level::Error, format_args!("Cannot chdir to state directory {directory}. {reason}"));
@@ -155,7 +150,7 @@ impl Configured {
         if let Err(error) = sys_os::lock_memory() {
             self.logger.log("MAIN", Level::Warning, format_args!("{error}"));
         }
-        let lock = match LockFile::acquire(Path::new(LOCK_FILE)) {
+        let lock = match LockFile::acquire(Path::new(paths::COROSYNC_LOCK)) {
             Ok(lock) => lock,
             Err(error) => {
                 self.logger.log("MAIN", Level::Error, format_args!("{error}"));

@@ -14,9 +14,11 @@ mod records;
 mod units;
 
 use arguments::Options;
-use core_agents::OCF_AGENTS;
 use core_messages::executor;
-use core_types::Level;
+use core_types::{
+    Level,
+    paths::{AGENT_STATE, OCF_AGENTS},
+};
 use daemon::Daemon;
 use std::os::unix::fs::DirBuilderExt;
 use std::process::ExitCode;
@@ -28,8 +30,6 @@ use tokio::task::spawn_local;
 
 /// Name of the daemon.
 const NAME: &std::ffi::CStr = c"pacemaker-execd";
-/// Directory for agents' files that must not survive a reboot.
-const TEMPORARY: &str = "/run/resource-agents";
 
 fn main() -> ExitCode {
     sys_os::abort_on_panic(NAME);
@@ -68,8 +68,8 @@ fn agent_environment(environment: &Environment) -> Vec<(String, Option<String>)>
 /// Creates the agents' temporary directory, opens the socket and serves clients until SIGTERM. Returns the exit code.
 fn serve(environment: Environment, spawner: Spawner, logger: &Rc<Logger>) -> u8 {
     logger.log(Level::Notice, "main", "Starting Pacemaker local executor");
-    if let Err(error) = std::fs::DirBuilder::new().recursive(true).mode(0o755).create(TEMPORARY) {
-        let text = format!("Could not create resource agent temporary directory {TEMPORARY}: {error}");
+    if let Err(error) = std::fs::DirBuilder::new().recursive(true).mode(0o755).create(AGENT_STATE) {
+        let text = format!("Could not create resource agent temporary directory {AGENT_STATE}: {error}");
         logger.log(Level::Warning, "main", &text);
     }
     let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {

@@ -6,7 +6,7 @@
 use crate::events::{Event, Events};
 use core_agents::ProcessExit;
 use core_executor::{Executor, Now, OperationId, Work, Worker};
-use core_types::Level;
+use core_types::{Level, paths::EXECUTOR_RECORDS};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::fs::{self, DirBuilder, File};
@@ -20,8 +20,6 @@ use sys_poll::Readable;
 use sys_process::{Orphan, ProcessIdentity};
 use tokio::task::spawn_local;
 
-/// Directory of the records. It does not survive a reboot.
-const DIRECTORY: &str = "/run/pacemaker-execd";
 /// Time that an agent without a timeout is assumed to run if its process is unknown.
 const UNKNOWN_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -70,7 +68,7 @@ impl Records {
 
     /// Passes the work in the records of earlier executors to this one, and removes records of work that has ended.
     pub(crate) fn inherit(&self, executor: &mut Executor, now: Now) {
-        for path in fs::read_dir(DIRECTORY).into_iter().flatten().flatten().map(|entry| entry.path()) {
+        for path in fs::read_dir(EXECUTOR_RECORDS).into_iter().flatten().flatten().map(|entry| entry.path()) {
             let record = fs::read_to_string(&path).ok().and_then(|text| decode(&text));
             match record.and_then(|(work, process)| self.inherit_one(work, process, executor, now)) {
                 Some(id) => drop(self.files.borrow_mut().insert(id, path)),
@@ -125,9 +123,10 @@ impl Records {
         if matches!(work.worker, Worker::Job(_)) && files.contains_key(&id) {
             return None;
         }
-        let path = files.entry(id).or_insert_with(|| Path::new(DIRECTORY).join(format!("{:032x}", sys_os::random())));
+        let path =
+            files.entry(id).or_insert_with(|| Path::new(EXECUTOR_RECORDS).join(format!("{:032x}", sys_os::random())));
         let report = |error: &io::Error| {
-            let text = format!("Could not record the operation on {} in {DIRECTORY}: {error}", work.resource);
+            let text = format!("Could not record the operation on {} in {EXECUTOR_RECORDS}: {error}", work.resource);
             self.logger.log(Level::Warning, "main", &text);
         };
         create(path, &encode(work)).inspect_err(report).ok()
@@ -149,7 +148,7 @@ impl Records {
 /// Creates a file with a text, and the directory of records if it is missing.
 fn create(path: &Path, text: &str) -> io::Result<File> {
     let mut file = File::create(path).or_else(|_| {
-        DirBuilder::new().recursive(true).mode(0o700).create(DIRECTORY)?;
+        DirBuilder::new().recursive(true).mode(0o700).create(EXECUTOR_RECORDS)?;
         File::create(path)
     })?;
     file.write_all(text.as_bytes())?;

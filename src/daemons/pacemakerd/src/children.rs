@@ -2,6 +2,7 @@
 
 use core_launcher::{CHECK_TIMEOUT, Daemon, Liveness, ProcessExit, Signal};
 use core_pcmk_ipc::BUFFER_DEFAULT;
+use core_types::paths::{DAEMON_PROGRAMS, RUNTIME};
 use core_values::is_true;
 use std::time::Instant;
 use sys_pcmk::USER;
@@ -9,24 +10,23 @@ use sys_process::{Exit, Watched};
 use sys_qb::Client;
 use tokio::task::spawn_blocking;
 
-/// Folder with the daemons' programs.
-const FOLDER: &str = "/usr/lib/pacemaker";
-
 /// Folder in which servers make a folder for each client, called `qb-SERVER-CLIENT-...` after their process ids.
 const IPC_FOLDER: &str = "/dev/shm";
 
 const VALGRIND: &str = "/usr/bin/valgrind";
-/// Options for measuring where a daemon spends its time.
-const CALLGRIND: [&str; 2] = ["--tool=callgrind", "--callgrind-out-file=/run/crm/callgrind.out.%p"];
 
 /// Returns the valgrind command that runs a daemon, if `callgrind_enabled` or `valgrind_enabled` is true or names the
 /// daemon. Otherwise the list is empty.
-fn valgrind_command(daemon: &str, setting: impl Fn(&str) -> Option<String>) -> Vec<&'static str> {
+fn valgrind_command(daemon: &str, setting: impl Fn(&str) -> Option<String>) -> Vec<String> {
     let is_wanted = |name| setting(name).is_some_and(|text| is_true(&text) || text.contains(daemon));
     if is_wanted("callgrind_enabled") {
-        [&[VALGRIND], &CALLGRIND[..]].concat()
+        vec![
+            VALGRIND.to_owned(),
+            "--tool=callgrind".to_owned(),
+            format!("--callgrind-out-file={RUNTIME}/callgrind.out.%p"),
+        ]
     } else if is_wanted("valgrind_enabled") {
-        vec![VALGRIND]
+        vec![VALGRIND.to_owned()]
     } else {
         Vec::new()
     }
@@ -41,9 +41,9 @@ pub(crate) fn start(daemon: Daemon, environment: &[(String, String)]) -> std::io
         Some((user, group)) => Some((USER, user, group)),
         None => return Err(std::io::Error::other(format!("there is no user {USER}"))),
     };
-    let path = format!("{FOLDER}/{}", definition.name);
-    let mut program = valgrind_command(definition.name, sys_pcmk::option);
-    program.push(&path);
+    let path = format!("{DAEMON_PROGRAMS}/{}", definition.name);
+    let valgrind = valgrind_command(definition.name, sys_pcmk::option);
+    let program: Vec<&str> = valgrind.iter().chain([&path]).map(String::as_str).collect();
     Watched::start(&program, environment, user)
 }
 

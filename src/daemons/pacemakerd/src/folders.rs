@@ -1,6 +1,6 @@
 //! Folders that the daemons and agents need.
 
-use core_types::Level;
+use core_types::{Level, paths};
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use std::{
     fs::DirBuilder,
@@ -9,14 +9,8 @@ use std::{
 };
 use sys_pcmk::{Logger, USER};
 
-const FOLDERS: [&str; 6] = [
-    "/run/crm",
-    "/var/lib/pacemaker",
-    "/var/lib/pacemaker/cores",
-    "/var/lib/pacemaker/blackbox",
-    "/var/lib/pacemaker/pengine",
-    "/var/lib/pacemaker/cib",
-];
+const FOLDERS: [&str; 6] =
+    [paths::RUNTIME, paths::STATE, paths::CORES, paths::BLACKBOXES, paths::SCHEDULER_INPUTS, paths::CIB];
 const MODE: u32 = 0o750;
 
 /// Creates missing folders and makes the cluster's user their owner. Allows core dumps. Fails if that user does not

@@ -1,11 +1,9 @@
 //! The files in which the scheduler's inputs are saved, so that users can see later why the cluster did something.
 
 use core_status::default_option;
+use core_types::paths;
 use core_xml::{Document, cib_digest};
 use std::{fs, io, path::PathBuf};
-
-/// The folder for inputs.
-pub(crate) const FOLDER: &str = "/var/lib/pacemaker/pengine";
 
 /// A series of files, which starts again when it reaches its limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,7 +42,7 @@ pub(crate) struct Inputs {
 
 /// Checks that files can be created in the folder.
 pub(crate) fn check_folder() -> io::Result<()> {
-    let probe = PathBuf::from(FOLDER).join(".test");
+    let probe = PathBuf::from(paths::SCHEDULER_INPUTS).join(".test");
     fs::write(&probe, "")?;
     fs::remove_file(probe)
 }

@@ -9,7 +9,7 @@ mod daemon;
 mod inputs;
 
 use core_messages::scheduler;
-use core_types::Level;
+use core_types::{Level, paths};
 use daemon::Daemon;
 use std::{process::ExitCode, rc::Rc};
 use sys_pcmk::{Environment, Logger, exit};
@@ -39,7 +39,7 @@ fn serve(environment: Environment, logger: &Rc<Logger>) -> u8 {
     let log = |level, text: &str| logger.log(level, "main", text);
     log(Level::Notice, "Starting Pacemaker scheduler");
     if let Err(error) = inputs::check_folder() {
-        log(Level::Error, &format!("Terminating due to bad permissions on {}: {error}", inputs::FOLDER));
+        log(Level::Error, &format!("Terminating due to bad permissions on {}: {error}", paths::SCHEDULER_INPUTS));
         return exit::FATAL;
     }
     let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {

@@ -2,6 +2,7 @@
 
 use crate::{schema::Schema, stylesheet, tree::Tree};
 use core_schema::{Catalogue, Engine, Message, Schemas, Severity, Subject, Verdict};
+use core_types::paths::SCHEMAS;
 use core_xml::Document;
 use std::{
     cell::RefCell,
@@ -11,14 +12,11 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// The folder in which the platform installs them (`CRM_SCHEMA_DIRECTORY`).
-pub const DEFAULT_FOLDER: &str = "/usr/share/pacemaker";
-
-/// Returns the folder that the environment names (`PCMK_schema_directory`), or else [`DEFAULT_FOLDER`].
+/// Returns the folder that the environment names (`PCMK_schema_directory`), or else [`SCHEMAS`].
 #[must_use]
 pub fn schema_folder() -> PathBuf {
     let named = std::env::var_os("PCMK_schema_directory").filter(|named| !named.is_empty());
-    PathBuf::from(named.unwrap_or_else(|| DEFAULT_FOLDER.into()))
+    PathBuf::from(named.unwrap_or_else(|| SCHEMAS.into()))
 }
 
 /// A folder of schemas (`.rng`) and stylesheets (`.xsl`).

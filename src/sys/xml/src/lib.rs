@@ -15,4 +15,4 @@ mod schema;
 mod stylesheet;
 mod tree;
 
-pub use folder::{DEFAULT_FOLDER, Folder, schema_folder};
+pub use folder::{Folder, schema_folder};

@@ -5,13 +5,14 @@
 
 use core_cib::{CallOptions, Cib, CibError, Operation, Origin, Request, Versioning};
 use core_schema::{Schemas, numbered};
+use core_types::paths::SCHEMAS;
 use core_xml::{Document, Form, Limits};
 use std::{
     fs,
     path::{Path, PathBuf},
     process::{Command, Output},
 };
-use sys_xml::{DEFAULT_FOLDER, Folder};
+use sys_xml::Folder;
 
 /// Each CIB is tried with one in this many schemas, and the next CIB with others.
 const STEP: usize = 3;
@@ -19,9 +20,9 @@ const STEP: usize = 3;
 const DOES_NOT_FIT: i32 = 78;
 
 fn schemas() -> Option<Schemas<Folder>> {
-    let schemas = Folder::open(Path::new(DEFAULT_FOLDER)).ok().filter(|schemas| schemas.catalogue().latest().is_some());
+    let schemas = Folder::open(Path::new(SCHEMAS)).ok().filter(|schemas| schemas.catalogue().latest().is_some());
     if schemas.is_none() {
-        println!("skipped: no schemas in {DEFAULT_FOLDER}: apt-get install pacemaker-common");
+        println!("skipped: no schemas in {SCHEMAS}: apt-get install pacemaker-common");
     }
     let tool = Command::new("crm_verify").arg("--version").output().is_ok();
     if !tool {

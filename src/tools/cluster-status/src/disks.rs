@@ -1,6 +1,7 @@
 //! Reads the state of sbd's devices and of DRBD from their own tools, for the metrics.
 
 use crate::drbd::resources_in;
+use core_types::paths;
 use serde_json::Value;
 use std::{
     collections::HashMap,
@@ -12,9 +13,6 @@ use std::{
 };
 use tokio::{process::Command, sync::Mutex, task::JoinHandle, time::timeout};
 
-const SBD: &str = "/usr/sbin/sbd";
-/// Places of sbd's configuration: Debian's, and that of systems with rpm.
-const SBD_CONFIGURATIONS: [&str; 2] = ["/etc/default/sbd", "/etc/sysconfig/sbd"];
 const DRBDSETUP: &str = "/sbin/drbdsetup";
 /// Folder in which DRBD's handler for split-brain leaves a file for each volume, and how their names begin.
 const SPLIT_BRAINS: (&str, &str) = ("/var/run/drbd/splitbrain", "drbd-split-brain-detected-");
@@ -86,8 +84,8 @@ impl Reader {
     /// missing. The answer is empty if this user may not open a device.
     async fn read_sbd(&mut self) -> Option<Answer<Vec<Device>>> {
         let begin = Instant::now();
-        let configuration = SBD_CONFIGURATIONS.iter().find_map(|path| std::fs::read(path).ok())?;
-        if !Path::new(SBD).exists() {
+        let configuration = paths::SBD_CONFIGS.iter().find_map(|path| std::fs::read(path).ok())?;
+        if !Path::new(paths::SBD).exists() {
             return None;
         }
         let mut devices = Vec::new();
@@ -96,7 +94,7 @@ impl Reader {
                 // the device may be well
                 return Some(Answer { found: None, took: begin.elapsed() });
             }
-            let header = self.run_tool(SBD, &["-d", &path, "dump"]).await;
+            let header = self.run_tool(paths::SBD, &["-d", &path, "dump"]).await;
             devices.push(Device { path, timeouts: header.as_deref().and_then(timeouts_in) });
         }
         Some(Answer { found: Some(devices), took: begin.elapsed() })

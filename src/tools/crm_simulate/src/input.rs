@@ -2,6 +2,7 @@
 
 use crate::{Source, exit};
 use core_schema::{Acceptance, Refusal, Schemas};
+use core_types::paths;
 use core_xml::{Document, Limits};
 use std::{
     env, io,
@@ -102,7 +103,7 @@ fn read_file(path: &Path) -> Result<Document, InputError> {
 #[must_use]
 pub fn active_shadow() -> Option<PathBuf> {
     let name = env::var_os("CIB_shadow").filter(|name| !name.is_empty())?;
-    Some(shadow_file(&name, Path::new(sys_cib::FOLDER), &mut Vec::new()))
+    Some(shadow_file(&name, Path::new(paths::CIB), &mut Vec::new()))
 }
 
 /// Returns the CIB that the environment selects: a shadow CIB, a file, or by default that of the running cluster (`cib_new()`).

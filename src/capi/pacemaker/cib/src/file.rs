@@ -15,6 +15,7 @@ use core_cib::{
 };
 use core_messages::DAEMON_USER;
 use core_messages::cib::Command;
+use core_types::paths;
 use core_xml::{Document, Form};
 use std::cell::RefCell;
 use std::ffi::{CStr, c_char, c_int, c_uint};
@@ -39,7 +40,7 @@ struct LoadedCib {
 
 /// Creates a disconnected `cib_t` for a file, which is not read yet.
 pub(crate) fn new_handle(path: &Path) -> *mut CibHandle {
-    let is_cluster_cib = match (path.canonicalize(), Path::new(sys_cib::FOLDER).join("cib.xml").canonicalize()) {
+    let is_cluster_cib = match (path.canonicalize(), Path::new(paths::CIB).join("cib.xml").canonicalize()) {
         (Ok(path), Ok(cluster)) => path == cluster,
         _ => false,
     };

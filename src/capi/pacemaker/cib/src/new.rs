@@ -8,7 +8,10 @@ use crate::types::{Cib, variant};
 use crate::{native, object, remote};
 use capi_ffi::pacemaker::{functions, log, malloc_bytes};
 use core_messages::DAEMON_USER;
-use core_types::text::{from_bytes, to_bytes};
+use core_types::{
+    paths,
+    text::{from_bytes, to_bytes},
+};
 use std::ffi::{CStr, OsStr, c_char};
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
@@ -58,7 +61,7 @@ fn remote_of_environment(port: &str) -> remote::Address {
 /// Returns the path of a shadow CIB.
 fn shadow_file(name: &str) -> PathBuf {
     let mut lines = Vec::new();
-    let path = sys_cib::shadow_file(OsStr::from_bytes(&to_bytes(name)), Path::new(sys_cib::FOLDER), &mut lines);
+    let path = sys_cib::shadow_file(OsStr::from_bytes(&to_bytes(name)), Path::new(paths::CIB), &mut lines);
     log_lines(&lines, c"cib_utils.c");
     path
 }

@@ -9,8 +9,8 @@ use capi_ffi::pacemaker::{
     ActionCallback, ActionResult, ServiceAction, Source, c_text, call, copy, entries, free, functions, guarded, insert,
     log, table, text,
 };
-use core_agents::{ExecStatus, FENCE_AGENTS, FenceAction, ocf, output_lines};
-use core_types::text::from_bytes;
+use core_agents::{ExecStatus, FenceAction, ocf, output_lines};
+use core_types::{paths::FENCE_AGENTS, text::from_bytes};
 use glib_sys::GHashTable;
 use std::collections::BTreeMap;
 use std::ffi::{CStr, c_char, c_int, c_uint, c_void};

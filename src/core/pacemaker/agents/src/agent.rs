@@ -4,19 +4,11 @@ use crate::class::{ARGUMENTS_TOO_LONG, Class, NO_ENTRY};
 use crate::codes::ocf;
 use crate::outcome::{ExecStatus, Outcome, REASON_PREFIX};
 use crate::plugin::plugin_arguments;
-use core_types::text::{from_bytes, to_bytes};
+use core_types::{
+    paths::{INIT_SCRIPTS, NAGIOS_PLUGINS, OCF_AGENTS, OCF_ROOT},
+    text::{from_bytes, to_bytes},
+};
 use std::collections::BTreeMap;
-
-/// Directory of OCF agents, with a subdirectory for each provider.
-pub const OCF_AGENTS: &str = "/usr/lib/ocf/resource.d";
-/// Directory of init scripts.
-pub const INIT_SCRIPTS: &str = "/etc/init.d";
-/// Directory of Nagios plugins.
-pub const NAGIOS_PLUGINS: &str = "/usr/lib/nagios/plugins";
-/// Directory of the metadata of Nagios plugins, which do not print it themselves.
-pub const NAGIOS_METADATA: &str = "/usr/share/nagios/plugins-metadata";
-/// Root directory of OCF files.
-const OCF_ROOT: &str = "/usr/lib/ocf";
 
 /// The command line and environment of a process.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,8 +2,6 @@
 
 use std::collections::BTreeMap;
 
-/// Directory of fence agents.
-pub const FENCE_AGENTS: &str = "/usr/sbin";
 /// Beginning of their names.
 pub const FENCE_PREFIX: &str = "fence_";
 /// Agent that runs a Linux-HA plugin, which its parameter `plugin` names.

@@ -8,6 +8,7 @@
 mod agent;
 mod class;
 mod codes;
+mod description;
 mod ended;
 mod fence;
 mod fence_metadata;
@@ -20,17 +21,13 @@ mod queues;
 mod secret;
 mod units;
 
-pub use agent::{
-    Agent, Backend, INIT_SCRIPTS, Invocation, NAGIOS_METADATA, NAGIOS_PLUGINS, OCF_AGENTS, missing, ocf_variable,
-    ocf_variables, path,
-};
+pub use agent::{Agent, Backend, Invocation, missing, ocf_variable, ocf_variables, path};
 pub use class::Class;
 pub use codes::{lsb, nagios, ocf};
+pub use description::{AgentAction, AgentDescription, AgentParameter, MetadataError};
 pub use ended::Ended;
-pub use fence::{
-    FENCE_AGENTS, FENCE_PREFIX, FenceAction, HOST_ARGUMENT, PLUGIN_AGENT, is_pacemaker_parameter, targets_in,
-};
-pub use fence_metadata::{complete_fence_metadata, has_fence_parameter, host_argument};
+pub use fence::{FENCE_PREFIX, FenceAction, HOST_ARGUMENT, PLUGIN_AGENT, is_pacemaker_parameter, targets_in};
+pub use fence_metadata::complete_fence_metadata;
 pub use metadata::{plugin_metadata, script_metadata, unit_metadata};
 pub use outcome::{ExecStatus, Outcome, REASON_PREFIX, output_lines, reason_in};
 pub use plugin::plugin_arguments;

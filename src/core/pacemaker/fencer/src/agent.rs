@@ -1,9 +1,9 @@
 //! What a fence agent gets: the action, its target and the device's parameters, one per line of its standard input.
 
 use crate::device::Device;
-use core_agents::{FENCE_AGENTS, FenceAction, SECRET, StartError};
+use core_agents::{FenceAction, SECRET, StartError};
 use core_messages::fencer::Supports;
-use core_types::{Level, LogLine, text::to_bytes};
+use core_types::{Level, LogLine, paths::FENCE_AGENTS, text::to_bytes};
 
 /// A run of a fence agent.
 #[derive(Clone, Debug, PartialEq, Eq)]

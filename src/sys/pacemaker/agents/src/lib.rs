@@ -5,8 +5,11 @@
 //! `services_nagios.c`), `lib/common/cib_secrets.c`.
 #![forbid(unsafe_code)]
 
-use core_agents::{Class, FENCE_AGENTS, FENCE_PREFIX, INIT_SCRIPTS, NAGIOS_METADATA, NAGIOS_PLUGINS, OCF_AGENTS};
-use core_types::text::{from_bytes, to_bytes};
+use core_agents::{Class, FENCE_PREFIX};
+use core_types::{
+    paths,
+    text::{from_bytes, to_bytes},
+};
 use nix::errno::Errno;
 use std::ffi::{OsStr, OsString};
 use std::fs;
@@ -56,13 +59,13 @@ pub fn list_all(folders: &OsStr, filter: EntryFilter) -> Vec<OsString> {
 /// Returns the providers of OCF agents.
 #[must_use]
 pub fn ocf_providers() -> Vec<OsString> {
-    list(Path::new(OCF_AGENTS), EntryFilter::Folders)
+    list(Path::new(paths::OCF_AGENTS), EntryFilter::Folders)
 }
 
 /// Returns the OCF agents of a provider, or of all providers.
 #[must_use]
 pub fn ocf_agents(provider: Option<&OsStr>) -> Vec<OsString> {
-    let agents_of = |provider: &OsStr| list(&Path::new(OCF_AGENTS).join(provider), EntryFilter::Programs);
+    let agents_of = |provider: &OsStr| list(&Path::new(paths::OCF_AGENTS).join(provider), EntryFilter::Programs);
     match provider {
         Some(provider) if is_file_name(provider) => agents_of(provider),
         Some(_) => Vec::new(),
@@ -73,35 +76,35 @@ pub fn ocf_agents(provider: Option<&OsStr>) -> Vec<OsString> {
 /// Returns the init scripts.
 #[must_use]
 pub fn init_scripts() -> Vec<OsString> {
-    list(Path::new(INIT_SCRIPTS), EntryFilter::Programs)
+    list(Path::new(paths::INIT_SCRIPTS), EntryFilter::Programs)
 }
 
 /// Returns the Nagios plugins that have meta-data.
 #[must_use]
 pub fn nagios_plugins() -> Vec<OsString> {
-    let plugins = list(Path::new(NAGIOS_PLUGINS), EntryFilter::Programs);
+    let plugins = list(Path::new(paths::NAGIOS_PLUGINS), EntryFilter::Programs);
     plugins.into_iter().filter(|plugin| nagios_metadata_file(plugin).exists()).collect()
 }
 
 /// Returns the fence agents.
 #[must_use]
 pub fn fence_agents() -> Vec<OsString> {
-    let programs = list(Path::new(FENCE_AGENTS), EntryFilter::Files);
+    let programs = list(Path::new(paths::FENCE_AGENTS), EntryFilter::Files);
     programs.into_iter().filter(|name| name.as_bytes().starts_with(FENCE_PREFIX.as_bytes())).collect()
 }
 
 /// Returns whether a fence agent exists.
 #[must_use]
 pub fn fence_agent_exists(name: &str) -> bool {
-    let path = [FENCE_AGENTS.as_bytes(), b"/", &to_bytes(name)].concat();
+    let path = [paths::FENCE_AGENTS.as_bytes(), b"/", &to_bytes(name)].concat();
     Path::new(OsStr::from_bytes(&path)).is_file()
 }
 
-/// Returns the path of a plugin's meta-data, `PLUGIN.xml` in [`NAGIOS_METADATA`]. The file may not exist.
+/// Returns the path of a plugin's meta-data, `PLUGIN.xml` in [`paths::NAGIOS_METADATA`]. The file may not exist.
 fn nagios_metadata_file(plugin: &OsStr) -> PathBuf {
     let mut name = plugin.to_owned();
     name.push(".xml");
-    Path::new(NAGIOS_METADATA).join(name)
+    Path::new(paths::NAGIOS_METADATA).join(name)
 }
 
 /// Returns whether an agent's file exists. False for classes whose agents are not files.
@@ -138,9 +141,6 @@ pub fn nagios_metadata(kind: &OsStr) -> Result<Vec<u8>, Errno> {
     if text.is_empty() { Err(Errno::EIO) } else { Ok(text) }
 }
 
-/// The folder of secrets. It has a folder for each resource, with a file for each parameter and another for its digest.
-const SECRETS: &str = "/var/lib/pacemaker/lrm/secrets";
-
 /// The reason why a secret is not available.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SecretError {
@@ -158,7 +158,7 @@ pub fn secret(resource: &str, parameter: &str) -> Result<Vec<u8>, SecretError> {
     if [resource, parameter].iter().any(|name| name.is_empty() || !is_file_name(OsStr::new(name))) {
         return Err(SecretError::Unreadable);
     }
-    let folder = Path::new(SECRETS).join(resource);
+    let folder = Path::new(paths::SECRETS).join(resource);
     let line = |name: &str| {
         let file = read_limited(&folder.join(name)).map_err(|_| SecretError::Unreadable)?;
         let line = core_agents::secret_line(&file).to_vec();

@@ -26,8 +26,6 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// The folder of the cluster's CIB, and of privileged users' shadow CIBs (`CRM_CONFIG_DIR`).
-pub const FOLDER: &str = "/var/lib/pacemaker/cib";
 /// Maximum length of a file, in bytes. XML documents have the same limit.
 const SIZE_MAX: u64 = 256 << 20;
 

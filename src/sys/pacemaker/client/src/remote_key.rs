@@ -1,10 +1,7 @@
 //! The key that a cluster shares with its remote nodes (`lrmd__init_remote_key()`, 2.1.5).
 
-use core_messages::executor::KEY_FILE;
+use core_types::paths;
 use std::io;
-
-/// The location that is tried after the default one.
-const FALLBACK: &str = "/etc/corosync/authkey";
 
 /// A file that may have the key.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,7 +16,7 @@ pub struct KeyLocation {
 #[must_use]
 pub fn key_locations(configured: Option<&str>) -> Vec<KeyLocation> {
     let own = configured.map(|path| KeyLocation { path: path.to_owned(), kind: None });
-    let others = [(KEY_FILE, "default"), (FALLBACK, "fallback")];
+    let others = [(paths::REMOTE_KEY, "default"), (paths::COROSYNC_KEY, "fallback")];
     let others = others.into_iter().filter(|(path, _)| Some(*path) != configured);
     own.into_iter().chain(others.map(|(path, kind)| KeyLocation { path: path.to_owned(), kind: Some(kind) })).collect()
 }
@@ -60,8 +57,8 @@ mod tests {
     #[test]
     fn a_configured_location_comes_first_and_only_once() {
         let paths = |configured| key_locations(configured).into_iter().map(|found| found.path).collect::<Vec<_>>();
-        assert_eq!(paths(None), [KEY_FILE, FALLBACK]);
-        assert_eq!(paths(Some("/etc/key")), ["/etc/key", KEY_FILE, FALLBACK]);
-        assert_eq!(paths(Some(KEY_FILE)), [KEY_FILE, FALLBACK]);
+        assert_eq!(paths(None), [paths::REMOTE_KEY, paths::COROSYNC_KEY]);
+        assert_eq!(paths(Some("/etc/key")), ["/etc/key", paths::REMOTE_KEY, paths::COROSYNC_KEY]);
+        assert_eq!(paths(Some(paths::REMOTE_KEY)), [paths::REMOTE_KEY, paths::COROSYNC_KEY]);
     }
 }

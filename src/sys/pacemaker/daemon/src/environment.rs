@@ -1,12 +1,10 @@
 //! Settings from `/etc/default/pacemaker`: variables named `PCMK_*`, or `HA_*` in old files (`pcmk__env_option()`).
 
 use core_log::{Facility, Trace};
-use core_types::Level;
+use core_types::{Level, paths};
 use core_values::is_true;
 use std::path::PathBuf;
 use sys_qb::TransportType;
-
-const LOG_FILE: &str = "/var/log/pacemaker/pacemaker.log";
 
 /// A daemon's settings.
 #[derive(Clone, Debug)]
@@ -60,7 +58,7 @@ impl Environment {
         let mut unknown = Vec::new();
         let is_none = |text: &String| text.eq_ignore_ascii_case("none");
         let enabled = |name| variable(name).is_some_and(|text| is_true(&text) || text.contains(daemon));
-        let log_file = variable("logfile").unwrap_or_else(|| LOG_FILE.to_owned());
+        let log_file = variable("logfile").unwrap_or_else(|| paths::LOG.to_owned());
         let facility = variable("logfacility").unwrap_or_else(|| "daemon".to_owned());
         let transport = match variable("ipc_type").as_deref() {
             Some("socket") => TransportType::Socket,
@@ -91,7 +89,7 @@ impl Environment {
 #[must_use]
 pub fn log_variables(daemon: &str, variable: &dyn Fn(&str) -> Option<String>) -> Vec<(String, Option<String>)> {
     let mut variables = vec![("PCMK_service".to_owned(), Some(daemon.to_owned()))];
-    for (name, default) in [("logfacility", "daemon"), ("logfile", LOG_FILE)] {
+    for (name, default) in [("logfacility", "daemon"), ("logfile", paths::LOG)] {
         let value = variable(name).unwrap_or_else(|| {
             variables.extend(["PCMK_", "HA_"].map(|prefix| (format!("{prefix}{name}"), Some(default.to_owned()))));
             default.to_owned()
@@ -131,7 +129,7 @@ mod tests {
     #[test]
     fn daemons_log_to_the_common_file_and_to_syslog() {
         let plain = with(&[]);
-        assert_eq!(plain.log_file, Some(LOG_FILE.into()));
+        assert_eq!(plain.log_file, Some(paths::LOG.into()));
         assert_eq!(plain.facility, Some(Facility::DAEMON));
         assert_eq!(plain.priority, Level::Notice);
         assert!(!plain.stderr);

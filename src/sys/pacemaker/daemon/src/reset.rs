@@ -1,7 +1,7 @@
 //! Resets the host, because it must not continue (`lib/common/watchdog.c`, 2.1.5).
 
 use crate::{Logger, exit, option};
-use core_types::Level;
+use core_types::{Level, paths};
 use nix::{
     sys::{
         reboot::{RebootMode, reboot},
@@ -12,7 +12,6 @@ use nix::{
 use std::{fs, path::Path};
 
 const PID_FILE: &str = "/run/sbd.pid";
-const PROGRAM: &str = "/usr/sbin/sbd";
 /// Name of sbd's process.
 const SBD: &str = "sbd";
 /// Maximum length of a process's name in bytes. The kernel cuts longer ones.
@@ -25,7 +24,7 @@ const TRIGGER: &str = "/proc/sysrq-trigger";
 #[must_use]
 pub fn sbd_pid() -> Option<u32> {
     let is_sbd =
-        |pid: &u32| fs::read_link(format!("/proc/{pid}/exe")).is_ok_and(|program| program == Path::new(PROGRAM));
+        |pid: &u32| fs::read_link(format!("/proc/{pid}/exe")).is_ok_and(|program| program == Path::new(paths::SBD));
     let written = fs::read_to_string(PID_FILE).ok().and_then(|text| text.trim().parse().ok());
     written.filter(is_sbd).or_else(|| find_process(SBD))
 }

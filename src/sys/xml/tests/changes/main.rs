@@ -5,14 +5,15 @@ mod parts;
 mod simplified;
 
 use core_schema::Schemas;
+use core_types::paths::SCHEMAS;
 use std::path::Path;
-use sys_xml::{DEFAULT_FOLDER, Folder};
+use sys_xml::Folder;
 
 /// Returns the installed schemas.
 fn installed() -> Option<Schemas<Folder>> {
-    let schemas = Folder::open(Path::new(DEFAULT_FOLDER)).ok().filter(|schemas| schemas.catalogue().latest().is_some());
+    let schemas = Folder::open(Path::new(SCHEMAS)).ok().filter(|schemas| schemas.catalogue().latest().is_some());
     if schemas.is_none() {
-        println!("skipped: no schemas in {DEFAULT_FOLDER}: apt-get install pacemaker-common");
+        println!("skipped: no schemas in {SCHEMAS}: apt-get install pacemaker-common");
     }
     schemas
 }

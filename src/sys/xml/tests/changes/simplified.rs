@@ -5,6 +5,7 @@ use crate::{
     installed, sorted_messages,
 };
 use core_schema::{NONE, simplified};
+use core_types::paths;
 use core_xml::{Document, Limits};
 use proptest::{prelude::*, sample::Index};
 use std::{
@@ -12,7 +13,7 @@ use std::{
     os::unix::fs::symlink,
     path::{Path, PathBuf},
 };
-use sys_xml::{DEFAULT_FOLDER, Folder};
+use sys_xml::Folder;
 
 /// A namespace that the simplification does not know: such a schema is left to libxml2.
 const LEFT: (&str, &str) = ("<grammar ", "<grammar xmlns:left=\"left\" left:name=\"\" ");
@@ -28,7 +29,7 @@ impl Folders {
         let folders = Folders { top };
         fs::create_dir_all(folders.of_files()).expect("a temporary folder");
         fs::create_dir_all(folders.simplified()).expect("a temporary folder");
-        for entry in fs::read_dir(DEFAULT_FOLDER).expect("the schemas' folder") {
+        for entry in fs::read_dir(paths::SCHEMAS).expect("the schemas' folder") {
             let path = entry.expect("an entry").path();
             let name = path.file_name().expect("a name");
             symlink(&path, folders.of_files().join(name)).expect("a link");
@@ -39,7 +40,7 @@ impl Folders {
         }
         for schema in schemas {
             let file = format!("{schema}.rng");
-            let read = |file: &str| fs::read_to_string(Path::new(DEFAULT_FOLDER).join(file)).ok();
+            let read = |file: &str| fs::read_to_string(Path::new(paths::SCHEMAS).join(file)).ok();
             let text = simplified(schema, &read).unwrap_or_else(|| panic!("{schema} is left as it is"));
             fs::write(folders.simplified().join(&file), text).expect("a temporary file");
             let text = read(&file).expect("a schema").replacen(LEFT.0, LEFT.1, 1);

@@ -3,6 +3,7 @@
 use crate::error::Error;
 use crate::system_info::{KeyError, SystemInfo};
 use core_icmap::{Map, Type};
+use core_types::paths::COROSYNC_KEY;
 use std::fmt;
 
 /// Minimum length of a key in bytes (`KNET_MIN_KEY_LEN`).
@@ -11,8 +12,6 @@ const KEY_MIN: usize = 128;
 const KEY_MAX: usize = 4096;
 /// The settings that decide whether frames are encrypted and authenticated.
 pub(super) const CRYPTO_KEYS: [&str; 3] = ["totem.crypto_hash", "totem.crypto_cipher", "totem.secauth"];
-/// The key file if none is configured.
-const KEY_FILE: &str = "/etc/corosync/authkey";
 
 /// The crypto settings.
 #[derive(Clone, PartialEq, Eq)]
@@ -77,13 +76,13 @@ impl Crypto {
     }
 }
 
-/// Returns the key from `totem.keyfile`, else from `totem.key`, else from [`KEY_FILE`]. A string in `totem.key`
+/// Returns the key from `totem.keyfile`, else from `totem.key`, else from [`COROSYNC_KEY`]. A string in `totem.key`
 /// includes its NUL. Fails if the key is unreadable or has an invalid length.
 fn read_key(map: &Map, system: &dyn SystemInfo) -> Result<Vec<u8>, Error> {
     if let Some(path) = map.text("totem.keyfile") {
         return read_key_file(path, system);
     }
-    let Some(value) = map.get("totem.key") else { return read_key_file(KEY_FILE, system) };
+    let Some(value) = map.get("totem.key") else { return read_key_file(COROSYNC_KEY, system) };
     let mut key = value.with_bytes(<[u8]>::to_vec);
     if value.kind() == Type::String {
         key.push(0);

@@ -23,8 +23,6 @@ use core_xml::Document;
 pub const NAME: &str = "lrmd";
 /// Protocol version of requests and replies (`LRMD_PROTOCOL_VERSION`).
 pub const VERSION: &str = "1.1";
-/// Default location of the key that a cluster shares with its remote nodes.
-pub const KEY_FILE: &str = "/etc/pacemaker/authkey";
 /// Default TCP port of the executors on remote nodes.
 pub const REMOTE_PORT: u16 = 3121;
 /// The oldest protocol version that a client may use.

@@ -2,15 +2,14 @@
 //!
 //! A changed parameter restarts a container, so they equal the reference's, blank for blank.
 
-use core_messages::executor::{KEY_FILE, REMOTE_PORT};
+use core_messages::executor::REMOTE_PORT;
+use core_types::paths;
 use core_values::parse_boolean;
 use core_xml::{Document, NodeId as Element};
 use std::{collections::BTreeMap, fmt::Write as _};
 
 use super::{parse_count, to_map};
 
-const LOG_FOLDER: &str = "/var/log/pacemaker/bundles";
-const EXECUTOR: &str = "/usr/sbin/pacemaker-remoted";
 /// Maximum number of replicas that the configuration can ask for.
 const REPLICAS_MAX: u32 = 1000;
 
@@ -113,7 +112,7 @@ impl Containers {
             self.control_port.as_ref()?;
             self.per_host = 1;
         }
-        self.command.get_or_insert_with(|| EXECUTOR.to_owned());
+        self.command.get_or_insert_with(|| paths::REMOTE_EXECUTOR.to_owned());
         let has_log = self.mounts.iter().any(|mount| mount.target == "/var/log");
         let mount = |source: &str, target: &str, has_subfolders| Mount {
             source: source.to_owned(),
@@ -121,9 +120,9 @@ impl Containers {
             options: None,
             has_subfolders,
         };
-        self.mounts.push(mount(KEY_FILE, KEY_FILE, false));
+        self.mounts.push(mount(paths::REMOTE_KEY, paths::REMOTE_KEY, false));
         if !has_log {
-            self.mounts.push(mount(LOG_FOLDER, "/var/log", true));
+            self.mounts.push(mount(paths::BUNDLE_LOGS, "/var/log", true));
         }
         let port = self.port();
         self.ports.push((port.clone(), port));
