@@ -1,5 +1,7 @@
 //! Creates metadata for agents without their own: init scripts, units and Linux-HA plugins.
 
+use core_xml::{escape_entities, escape_legacy};
+
 /// Version of agents that do not state one.
 const VERSION: &str = "0.1";
 /// Maximum length of a header line in bytes.
@@ -84,7 +86,8 @@ fn truncate_line(line: &str) -> &str {
 #[must_use]
 pub fn script_metadata(name: &str, script: &str) -> String {
     let Header { values, short, long } = Header::read(script);
-    let text_or_name = |text: Option<String>| text.map_or_else(|| name.to_owned(), |text| escape_text(&text));
+    let text_or_name =
+        |text: Option<String>| text.map_or_else(|| name.to_owned(), |text| escaped(&text, escape_entities));
     let mut text = format!(
         "<?xml version='1.0'?>\n\
          <!DOCTYPE resource-agent SYSTEM 'ra-api-1.dtd'>\n\
@@ -103,7 +106,7 @@ pub fn script_metadata(name: &str, script: &str) -> String {
     }
     text += "  </actions>\n  <special tag='LSB'>\n";
     for ((_, tag), value) in HEADER.into_iter().zip(values) {
-        text += &format!("    <{tag}>{}</{tag}>\n", escape_text(&value.unwrap_or_default()));
+        text += &format!("    <{tag}>{}</{tag}>\n", escaped(&value.unwrap_or_default(), escape_entities));
     }
     text + "  </special>\n</resource-agent>\n"
 }
@@ -111,7 +114,7 @@ pub fn script_metadata(name: &str, script: &str) -> String {
 /// Returns the metadata of a unit with this description (`systemd_unit_metadata()`).
 #[must_use]
 pub fn unit_metadata(name: &str, description: &str) -> String {
-    let description = escape_value(description);
+    let description = escaped(description, escape_legacy);
     format!(
         "<?xml version=\"1.0\"?>\n\
          <!DOCTYPE resource-agent SYSTEM \"ra-api-1.dtd\">\n\
@@ -140,7 +143,8 @@ pub fn plugin_metadata(
     short_description: Option<&str>,
     parameters: Option<&str>,
 ) -> String {
-    let [long, short] = [long_description, short_description].map(|text| escape_text(text.unwrap_or(NO_VALUE)));
+    let [long, short] =
+        [long_description, short_description].map(|text| escaped(text.unwrap_or(NO_VALUE), escape_entities));
     let parameters = parameters.unwrap_or(NO_VALUE);
     format!(
         "<?xml version=\"1.0\"?>\n\
@@ -159,41 +163,11 @@ pub fn plugin_metadata(
     )
 }
 
-/// Escapes an element's text as libxml2 does (`xmlEncodeEntitiesReentrant()`).
-fn escape_text(text: &str) -> String {
-    let mut escaped = String::with_capacity(text.len());
-    for character in text.chars() {
-        match character {
-            '<' => escaped.push_str("&lt;"),
-            '>' => escaped.push_str("&gt;"),
-            '&' => escaped.push_str("&amp;"),
-            '\r' => escaped.push_str("&#13;"),
-            '\n' | '\t' | ' '..='\u{7f}' => escaped.push(character),
-            '\u{80}'.. => escaped += &format!("&#x{:X};", u32::from(character)),
-            _ => {}
-        }
-    }
-    escaped
-}
-
-/// Escapes text as the reference does when it writes XML without libxml2 (`crm_xml_escape()`).
-fn escape_value(text: &str) -> String {
-    let mut escaped = String::with_capacity(text.len());
-    for character in text.chars() {
-        match character {
-            '<' => escaped.push_str("&lt;"),
-            '>' => escaped.push_str("&gt;"),
-            '"' => escaped.push_str("&quot;"),
-            '\'' => escaped.push_str("&apos;"),
-            '&' => escaped.push_str("&amp;"),
-            '\t' => escaped.push_str("    "),
-            '\n' => escaped.push_str("\\n"),
-            '\r' => escaped.push_str("\\r"),
-            '\0'..='\u{1f}' | '\u{7f}' => escaped += &format!("\\{:03o}", u32::from(character)),
-            _ => escaped.push(character),
-        }
-    }
-    escaped
+/// Returns a text as an escape function of `core_xml` writes it.
+fn escaped(value: &str, escape: fn(&str, &mut String)) -> String {
+    let mut text = String::with_capacity(value.len());
+    escape(value, &mut text);
+    text
 }
 
 #[cfg(test)]

@@ -6,8 +6,9 @@
 use crate::{
     compare_versions,
     document::Document,
+    escape::Escape,
     node::NodeId,
-    text::{Attributes, Escape, Escapes, Form},
+    text::{Attributes, Escapes, Form},
 };
 use md5::{Digest, Md5};
 use std::cmp::Ordering;

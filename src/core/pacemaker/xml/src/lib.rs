@@ -14,6 +14,7 @@ mod compare;
 mod digest;
 mod document;
 mod encoding;
+mod escape;
 mod excerpt;
 mod journal;
 mod node;
@@ -37,12 +38,13 @@ pub use digest::{
     cib_digest, disk_digest, disk_digests, is_cib_digest, is_disk_digest, operation_digest, patched_digest,
 };
 pub use document::{Document, parse_integer};
+pub use escape::{escape_entities, escape_legacy, escape_output_attribute, escape_output_text, escaped, relayable};
 pub use excerpt::{ChildSelection, Excerpt};
 pub use journal::Deletion;
 pub use node::{Attribute, Kind, NodeId};
 pub use parse::ParseError;
 pub use patchset::{DIFFERENCE_MARKER, PatchError, Patchset, Version, patch_versions, v1_changes_configuration};
-pub use text::{Escapes, Form, escaped, relayable};
+pub use text::{Escapes, Form};
 pub use version::compare_versions;
 pub use walk::{Children, Step, Walk};
 pub use xpath::{XPath, XPathError};

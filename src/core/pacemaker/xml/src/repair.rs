@@ -15,8 +15,8 @@
 use crate::{
     builder::{Builder, Limits, Tag, is_name},
     document::Document,
+    escape::split_at_non_ascii,
     storage::{Entry, Span},
-    text::split_at_non_ascii,
     unescape::{normalize_spaces, resolve_references},
 };
 use core_types::text::resolve_stand_ins;

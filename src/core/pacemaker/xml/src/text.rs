@@ -11,11 +11,15 @@
 use crate::{
     compare_versions,
     document::Document,
+    escape::{
+        Escape, escape_for_any_parser, escape_for_old_digest, escape_for_relay, escape_standard,
+        escape_standard_with_stand_ins,
+    },
     node::{Kind, NodeId},
     walk::Step,
 };
-use core_types::text::{push_stand_in, to_bytes};
-use std::{borrow::Cow, fmt::Write};
+use core_types::text::to_bytes;
+use std::borrow::Cow;
 
 /// The layout of a tree's text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -219,120 +223,6 @@ pub(crate) fn plain_length(text: &[u8]) -> usize {
         }
     }
     8 * words.len() + rest.iter().take_while(|byte| is_plain(**byte)).count()
-}
-
-/// A function that appends an escaped attribute value.
-pub(crate) type Escape = fn(value: &str, text: &mut String);
-
-/// Returns a value in a form that the reference's libraries can store, because they escape only ASCII when they write it.
-#[must_use]
-pub fn relayable(value: &str) -> Cow<'_, str> {
-    let (ascii, rest) = split_at_non_ascii(value);
-    if rest.is_empty() {
-        return Cow::Borrowed(value);
-    }
-    let mut text = ascii.to_owned();
-    push_relayable(rest, &mut text);
-    Cow::Owned(text)
-}
-
-/// Escapes a value so that the reference can read it and write it again.
-fn escape_for_relay(value: &str, text: &mut String) {
-    let rest = escape_ascii(value, text);
-    // the reference does not escape these, and every parser reads them as spaces
-    push_relayable(&rest.replace(['\t', '\n', '\r'], " "), text);
-}
-
-/// Appends a text with stand-ins for quotation marks, `&`, `<` and the characters that are invalid in XML.
-fn push_relayable(rest: &str, text: &mut String) {
-    for character in rest.chars() {
-        match character {
-            '"' | '&' | '<' | '\0'..='\u{8}' | '\u{b}' | '\u{c}' | '\u{e}'..='\u{1f}' | '\u{fffe}' | '\u{ffff}' => {
-                push_stand_in(character, text);
-            }
-            _ => text.push(character),
-        }
-    }
-}
-
-/// Escapes a value as the reference does for digests.
-fn escape_for_old_digest(value: &str, text: &mut String) {
-    let rest = escape_ascii(value, text);
-    text.push_str(rest);
-}
-
-/// Escapes a value as the reference does since 2.1.8. Characters that XML forbids become stand-ins.
-fn escape_standard(value: &str, text: &mut String) {
-    for character in value.chars() {
-        match character {
-            '<' => text.push_str("&lt;"),
-            '>' => text.push_str("&gt;"),
-            '"' => text.push_str("&quot;"),
-            '&' => text.push_str("&amp;"),
-            '\t' => text.push_str("&#x09;"),
-            '\n' => text.push_str("&#x0A;"),
-            '\r' => text.push_str("&#x0D;"),
-            '\u{7f}' => text.push_str("&#x7F;"),
-            '\0'..='\u{1f}' | '\u{fffe}' | '\u{ffff}' => push_stand_in(character, text),
-            _ => text.push(character),
-        }
-    }
-}
-
-/// Escapes a value as the reference does since 2.1.8 after it received the value with stand-ins.
-fn escape_standard_with_stand_ins(value: &str, text: &mut String) {
-    escape_standard(&relayable(value), text);
-}
-
-/// Appends a value to `text` with XML's standard escapes. Replaces characters that XML forbids by similar ones.
-fn escape_for_any_parser(value: &str, text: &mut String) {
-    for character in value.chars() {
-        match character {
-            '<' => text.push_str("&lt;"),
-            '>' => text.push_str("&gt;"),
-            '"' => text.push_str("&quot;"),
-            '\'' => text.push_str("&apos;"),
-            '&' => text.push_str("&amp;"),
-            '\t' => text.push_str("&#9;"),
-            '\n' => text.push_str("&#10;"),
-            '\r' => text.push_str("&#13;"),
-            '\0'..='\u{1f}' | '\u{fffe}' | '\u{ffff}' => push_stand_in(character, text),
-            _ => text.push(character),
-        }
-    }
-}
-
-/// Returns a value with XML's escapes up to its first non-ASCII character, as the reference does (`crm_xml_escape()`).
-#[must_use]
-pub fn escaped(value: &str) -> String {
-    let mut text = String::with_capacity(value.len());
-    let rest = escape_ascii(value, &mut text);
-    text + rest
-}
-
-/// Escapes a value up to its first non-ASCII character as the reference does (`crm_xml_escape()`). Returns the rest.
-fn escape_ascii<'a>(value: &'a str, text: &mut String) -> &'a str {
-    let (plain, rest) = split_at_non_ascii(value);
-    for character in plain.chars() {
-        match character {
-            '<' => text.push_str("&lt;"),
-            '>' => text.push_str("&gt;"),
-            '"' => text.push_str("&quot;"),
-            '\'' => text.push_str("&apos;"),
-            '&' => text.push_str("&amp;"),
-            '\t' => text.push_str("    "),
-            '\n' => text.push_str("\\n"),
-            '\r' => text.push_str("\\r"),
-            ' '..='~' => text.push(character),
-            _ => write!(text, "\\{:03o}", u32::from(character)).expect("a string takes everything"),
-        }
-    }
-    rest
-}
-
-/// Splits a value before its first non-ASCII character. The second part is empty if there is none.
-pub(crate) fn split_at_non_ascii(value: &str) -> (&str, &str) {
-    value.split_at(value.bytes().position(|byte| !byte.is_ascii()).unwrap_or(value.len()))
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! XML as pacemaker's tools print it (`lib/common/output_xml.c`, 2.1.5).
 
-use std::fmt::{Display, Write as _};
+use core_xml::{escape_output_attribute, escape_output_text};
+use std::fmt::Display;
 
 /// XML that is written from top to bottom, with one line for each element.
 #[derive(Clone, Debug, Default)]
@@ -31,7 +32,7 @@ impl Markup {
     /// Adds an attribute to the element that was begun last.
     pub fn attribute(&mut self, name: &str, value: impl Display) -> &mut Markup {
         self.text.extend([" ", name, "=\""]);
-        self.write_escaped(&value.to_string(), true);
+        escape_output_attribute(&value.to_string(), &mut self.text);
         self.text.push('"');
         self
     }
@@ -60,7 +61,7 @@ impl Markup {
     pub fn text_element(&mut self, name: &str, content: impl Display) {
         self.begin_line();
         self.text.extend(["<", name, ">"]);
-        self.write_escaped(&content.to_string(), false);
+        escape_output_text(&content.to_string(), &mut self.text);
         self.text.extend(["</", name, ">\n"]);
     }
 
@@ -80,30 +81,6 @@ impl Markup {
             self.is_in_tag = false;
         }
         self.text.extend(std::iter::repeat_n("  ", self.open.len()));
-    }
-
-    /// Appends a value with XML escapes in ASCII, as libxml2 does for documents without an encoding. Drops characters
-    /// that XML does not allow.
-    fn write_escaped(&mut self, value: &str, is_attribute: bool) {
-        for character in value.chars() {
-            match character {
-                '"' | '\t' | '\n' if !is_attribute => self.text.push(character),
-                '<' => self.text.push_str("&lt;"),
-                '>' => self.text.push_str("&gt;"),
-                '&' => self.text.push_str("&amp;"),
-                '"' => self.text.push_str("&quot;"),
-                '\t' | '\n' | '\r' => self.write(format_args!("&#{};", u32::from(character))),
-                ' '..='~' => self.text.push(character),
-                // XML does not allow other control characters
-                '\0'..='\u{1f}' | '\u{fffe}' | '\u{ffff}' => {}
-                _ => self.write(format_args!("&#x{:X};", u32::from(character))),
-            }
-        }
-    }
-
-    /// Appends formatted text without escaping it.
-    fn write(&mut self, text: std::fmt::Arguments<'_>) {
-        self.text.write_fmt(text).expect("writing to a string cannot fail");
     }
 }
 
