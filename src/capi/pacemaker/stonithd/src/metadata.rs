@@ -12,9 +12,9 @@ use crate::types::Stonith;
 use capi_ffi::pacemaker::{
     ActionCallback, call, free, functions, log, malloc_text, parse, results::legacy_to_rc, text,
 };
-use core_agents::{ExecStatus, Outcome, complete_fence_metadata, has_fence_parameter};
+use core_agents::{AgentDescription, ExecStatus, Outcome, complete_fence_metadata};
 use core_messages::fencer::{FenceResult, Supports, code};
-use core_xml::Document;
+use core_xml::{Document, Form};
 use std::ffi::{CStr, c_char, c_int, c_void};
 use std::ptr::{null, null_mut};
 use sys_xml::node::{self, XmlNode};
@@ -57,6 +57,11 @@ pub(crate) fn program_metadata(agent: &str, timeout: c_int) -> Result<Document, 
     })?;
     complete_fence_metadata(&mut metadata);
     Ok(metadata)
+}
+
+/// Returns what a tree of metadata says about the agent.
+pub(crate) fn describe(metadata: &Document) -> AgentDescription {
+    AgentDescription::parse(&metadata.text(metadata.root(), Form::Compact)).unwrap_or_default()
 }
 
 /// Returns metadata as text for people. The caller frees it with free(3). Returns null if libxml2 can't handle it.
@@ -163,8 +168,9 @@ functions! {
     ) -> (), or () => {
         // SAFETY: the caller's contract, passed on
         let (Some(flags), Some(metadata)) = (unsafe { (flags.as_mut(), node::read(metadata)) }) else { return };
+        let description = describe(&metadata);
         for (name, supported) in [("plug", Supports::PLUG), ("port", Supports::PORT)] {
-            if has_fence_parameter(&metadata, name) {
+            if description.has_parameter(name) {
                 *flags |= supported.bits().cast_unsigned();
             }
         }

@@ -11,7 +11,7 @@ use crate::results::legacy_code_of_agent;
 use crate::types::Stonith;
 use capi_ffi::pacemaker::{KeyValue, free, functions, log, malloc_text, text};
 use capi_ffi::set;
-use core_agents::{FenceAction, HOST_ARGUMENT, SECRET, host_argument, is_pacemaker_parameter};
+use core_agents::{FenceAction, HOST_ARGUMENT, SECRET, is_pacemaker_parameter};
 use core_types::text::from_vec;
 use std::collections::BTreeMap;
 use std::ffi::{CStr, c_char, c_int};
@@ -42,7 +42,7 @@ fn run_validate_all(agent: &str, device: &BTreeMap<String, String>, timeout: c_i
         "port"
     } else {
         match metadata::program_metadata(agent, timeout) {
-            Ok(metadata) => host_argument(&metadata),
+            Ok(metadata) => metadata::describe(&metadata).host_argument(),
             Err(code) if code == -libc::ETIME => return (code, [null_mut(); 2]),
             Err(_) => "port",
         }

@@ -1,4 +1,4 @@
-//! Metadata of fence agents (`st_rhcs.c`, `stonith__device_parameter_flags()`).
+//! Completes the metadata of fence agents for users (`st_rhcs.c`). This edits a tree, because all else in it must stay.
 
 use core_xml::{Document, NodeId};
 
@@ -35,22 +35,6 @@ pub fn complete_fence_metadata(metadata: &mut Document) {
     }
 }
 
-/// Returns whether an agent has a parameter. Names are compared without regard to case.
-#[must_use]
-pub fn has_fence_parameter(metadata: &Document, name: &str) -> bool {
-    metadata.walk(metadata.root()).nodes().any(|node| {
-        metadata.name(node) == Some("parameter")
-            && metadata.attribute(node, "name").is_some_and(|own| own.eq_ignore_ascii_case(name))
-    })
-}
-
-/// Returns the parameter by which an agent gets its target: `plug` if it has that but no `port`, or else `port`.
-#[must_use]
-pub fn host_argument(metadata: &Document) -> &'static str {
-    let has = |name| has_fence_parameter(metadata, name);
-    if has("plug") && !has("port") { "plug" } else { "port" }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -79,12 +63,5 @@ mod tests {
         let mut bare = parse("<a/>");
         complete_fence_metadata(&mut bare);
         assert_eq!(bare.text(bare.root(), Form::Compact), "<a/>");
-    }
-
-    #[test]
-    fn port_is_preferred_to_plug() {
-        assert_eq!(host_argument(&parse("<a><parameter name='Plug'/></a>")), "plug");
-        assert_eq!(host_argument(&parse("<a><parameter name='plug'/><parameter name='port'/></a>")), "port");
-        assert_eq!(host_argument(&parse("<a/>")), "port");
     }
 }

@@ -1,23 +1,15 @@
 //! What the history records about an agent's parameters (`controld_metadata.c`, `build_parameter_list()`, 2.1.5). The scheduler
 //! reads from it whether changed parameters require a restart, and which parameters `crm_report` must hide.
 
+use core_agents::{AgentDescription, AgentParameter, MetadataError};
 use core_status::{digested_parameters, escapes_of_dc, parameters_digest};
-use core_xml::{Document, Kind, Limits, NodeId as Element, ParseError, compare_versions};
+use core_xml::compare_versions;
 use std::{cmp::Ordering, collections::BTreeMap};
 
 /// First version of the OCF standard with the action `reload-agent`.
 const RELOADS_AGENT: &str = "1.1";
 /// Names of private parameters of agents that do not mark any.
 const PRIVATE: [&str; 3] = ["password", "passwd", "user"];
-
-/// A parameter that the agent describes.
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct Parameter {
-    name: String,
-    is_reloadable: bool,
-    is_unique: bool,
-    is_private: bool,
-}
 
 /// How an agent can use changed parameters without a restart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,7 +25,7 @@ enum Reload {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AgentMetadata {
     reload: Reload,
-    parameters: Vec<Parameter>,
+    parameters: Vec<AgentParameter>,
 }
 
 impl AgentMetadata {
@@ -41,34 +33,17 @@ impl AgentMetadata {
     ///
     /// # Errors
     /// The text is not XML.
-    pub fn parse(text: &str) -> Result<AgentMetadata, ParseError> {
-        let document = &Document::parse(text.trim_start(), Limits::default())?;
-        let root = document.root();
-        let named = |parent: &str, name: &str| -> Vec<Element> {
-            let children = document.child(root, Some(parent)).into_iter().flat_map(|parent| document.elements(parent));
-            children.filter(|node| document.name(*node) == Some(name)).collect()
-        };
-        let version = document.child(root, Some("version")).map(|version| text_in(document, version));
-        let is_current = version.is_some_and(|version| compare_versions(&version, RELOADS_AGENT) != Ordering::Less);
-        let actions = named("actions", "action");
-        let has_action = |action| actions.iter().any(|node| document.attribute(*node, "name") == Some(action));
+    pub fn parse(text: &str) -> Result<AgentMetadata, MetadataError> {
+        let AgentDescription { standard, mut parameters, actions } = AgentDescription::parse(text)?;
+        let is_current = standard.is_some_and(|version| compare_versions(&version, RELOADS_AGENT) != Ordering::Less);
+        let has_action = |name| actions.iter().any(|action| action.is_listed && action.name == name);
         let reload = match is_current {
             true if has_action("reload-agent") => Reload::Agent,
             false if has_action("reload") => Reload::Legacy,
             _ => Reload::No,
         };
-        let parameter = |node: Element| {
-            let is_set = |name| document.attribute(node, name).is_some_and(core_values::is_true);
-            Some(Parameter {
-                name: document.attribute(node, "name")?.to_owned(),
-                is_reloadable: is_set("reloadable"),
-                is_unique: is_set("unique"),
-                is_private: is_set("private"),
-            })
-        };
+        parameters.retain(|parameter| parameter.is_listed);
         // the reference writes its lists in this order
-        let mut parameters: Vec<Parameter> =
-            named("parameters", "parameter").into_iter().filter_map(parameter).collect();
         parameters.reverse();
         if !parameters.iter().any(|parameter| parameter.is_private) {
             parameters.iter_mut().for_each(|parameter| parameter.is_private = PRIVATE.contains(&&*parameter.name));
@@ -90,7 +65,7 @@ impl AgentMetadata {
         parameters: &BTreeMap<String, String>,
     ) -> Vec<(&'static str, String)> {
         let mut attributes = Vec::new();
-        let requires_restart = |parameter: &Parameter| match self.reload {
+        let requires_restart = |parameter: &AgentParameter| match self.reload {
             Reload::No => false,
             Reload::Legacy => parameter.is_unique,
             Reload::Agent => !parameter.is_reloadable,
@@ -113,21 +88,12 @@ impl AgentMetadata {
     }
 
     /// Returns the names of some parameters, as a text and as a list. The scheduler searches the text for names between spaces.
-    fn parameter_names(&self, is_listed: impl Fn(&Parameter) -> bool) -> (String, Vec<&str>) {
+    fn parameter_names(&self, is_listed: impl Fn(&AgentParameter) -> bool) -> (String, Vec<&str>) {
         let listed = self.parameters.iter().filter(|parameter| is_listed(parameter));
         let names: Vec<&str> = listed.map(|parameter| parameter.name.as_str()).collect();
         let text = if names.is_empty() { String::new() } else { format!("  {}  ", names.join(" ")) };
         (text, names)
     }
-}
-
-/// Returns the text in an element.
-fn text_in(document: &Document, node: Element) -> String {
-    let text = |node| match document.kind(node) {
-        Kind::Text(text) | Kind::Cdata(text) => Some(text),
-        _ => None,
-    };
-    document.children(node).filter_map(text).collect::<String>().trim().to_owned()
 }
 
 #[cfg(test)]

@@ -1,8 +1,7 @@
 //! What a fence agent can do, according to its metadata.
 
+use core_agents::AgentDescription;
 use core_messages::fencer::Supports;
-use core_values::is_true;
-use core_xml::{Document, Limits};
 use std::collections::BTreeMap;
 
 /// What an agent supports. Nothing, until its metadata is known.
@@ -23,43 +22,26 @@ pub(crate) struct Features {
 }
 
 impl Features {
-    /// Reads an agent's metadata (`read_action_metadata()`, `stonith__device_parameter_flags()`). Returns the reason if it is no
-    /// XML.
+    /// Reads an agent's metadata. Returns the reason if it is no XML.
     pub(crate) fn of(metadata: &str) -> Result<Features, String> {
-        let metadata = Document::parse(metadata, Limits::default()).map_err(|error| error.to_string())?;
-        let mut features = Features { is_known: true, ..Features::default() };
-        for node in metadata.walk(metadata.root()).nodes() {
-            let Some(name) = metadata.attribute(node, "name") else { continue };
-            let has = |attribute| metadata.attribute(node, attribute).is_some_and(is_true);
-            match metadata.name(node) {
-                Some("action") => {
-                    features.supports |= match name {
-                        "list" => Supports::LIST,
-                        "status" => Supports::STATUS,
-                        "reboot" => Supports::REBOOT,
-                        "on" => Supports::ON,
-                        _ => Supports::empty(),
-                    };
-                    features.unfences |= name == "on" && (has("automatic") || has("required"));
-                    if has("on_target") {
-                        features.on_target.push(name.to_owned());
-                    }
-                }
-                Some("parameter") => {
-                    features.takes_node_id |= name == "nodeid";
-                    features
-                        .old_names
-                        .extend(metadata.attribute(node, "obsoletes").map(|old| (old.to_owned(), name.to_owned())));
-                    features.supports |= match name.to_ascii_lowercase().as_str() {
-                        "port" => Supports::PORT,
-                        "plug" => Supports::PLUG,
-                        _ => Supports::empty(),
-                    };
-                }
-                _ => {}
-            }
-        }
-        Ok(features)
+        let description = AgentDescription::parse(metadata).map_err(|error| error.to_string())?;
+        let AgentDescription { parameters, actions, .. } = &description;
+        let has_action = |name: &str| actions.iter().any(|action| action.name == name);
+        let mut supports = Supports::empty();
+        supports.set(Supports::LIST, has_action("list"));
+        supports.set(Supports::STATUS, has_action("status"));
+        supports.set(Supports::REBOOT, has_action("reboot"));
+        supports.set(Supports::ON, has_action("on"));
+        supports.set(Supports::PORT, description.has_parameter("port"));
+        supports.set(Supports::PLUG, description.has_parameter("plug"));
+        Ok(Features {
+            is_known: true,
+            supports,
+            unfences: actions.iter().any(|action| action.name == "on" && action.is_automatic),
+            on_target: actions.iter().filter(|action| action.is_on_target).map(|action| action.name.clone()).collect(),
+            takes_node_id: parameters.iter().any(|parameter| parameter.name == "nodeid"),
+            old_names: parameters.iter().filter_map(|new| Some((new.obsoletes.clone()?, new.name.clone()))).collect(),
+        })
     }
 }
 
