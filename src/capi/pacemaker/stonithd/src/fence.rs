@@ -8,7 +8,7 @@ use core_messages::fencer::{Options, Request};
 use std::ffi::{c_char, c_int};
 
 functions! {
-    /// Requests fencing like `fence_with_delay()`, with a delay of 0.
+    /// Requests fencing like the next function, without a delay.
     ///
     /// # Safety
     /// `st` is null or of this library. The texts are null or strings.

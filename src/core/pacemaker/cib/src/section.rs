@@ -33,8 +33,8 @@ pub(crate) fn find(cib: &Document, section: Option<&str>) -> Option<NodeId> {
     path(section).into_iter().try_fold(top, |node, name| cib.child(node, Some(name)))
 }
 
-/// Returns the section's part of a request's data if the data is a whole CIB (`cib_prepare_common()`). Returns `None` unless
-/// there is exactly one.
+/// Returns the section's part of a request's data if the data is a whole CIB, because clients may send either. Returns
+/// `None` unless there is exactly one.
 #[must_use]
 pub fn part_of(document: &Document, data: NodeId, section: Option<&str>) -> Option<NodeId> {
     let path = path(section);

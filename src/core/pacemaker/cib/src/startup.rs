@@ -1,6 +1,11 @@
 //! Selects the CIB that a node starts with: `cib.xml`, its newest valid backup, or an empty CIB.
 //!
-//! Replaces `readCibXmlFile()` and `retrieveCib()` of `based_io.c` (2.1.5). The daemon reads the files and archives unusable ones.
+//! What must hold:
+//! - The node starts with the newest configuration that is known to be intact.
+//! - An unusable `cib.xml` is never overwritten: it may be the only copy of an administrator's changes.
+//! - The log shows each file that was tried, in the lines that administrators know from the reference.
+//!
+//! The daemon reads the files and archives unusable ones.
 
 use crate::stored::{self, LIVE, LoadError};
 use crate::{Cib, CibError};
@@ -38,60 +43,138 @@ pub struct Selected {
 /// # Errors
 /// [`CibError::Invalid`] if the selected file is not a CIB.
 pub fn select_cib(folder: &mut impl Folder, discard_status: bool, latest: &str) -> Result<Selected, CibError> {
-    let mut can_write = true;
-    log_read(folder, "retrieveCib", LIVE);
-    let live = match folder.read(LIVE) {
-        Some(Ok(document)) => Some(document),
-        Some(Err(reason)) => {
-            let name = folder.path().join(LIVE).display().to_string();
-            folder.log(Level::Warning, "retrieveCib", format!("Continuing but {name} will NOT be used."));
-            can_write = folder.archive();
-            if !can_write {
-                let text = format!("Disabling disk writes and continuing: {name} {reason}");
-                folder.log(Level::Error, "cib_rename", text);
-            }
-            None
-        }
-        None => None,
-    };
-    let mut document = live.or_else(|| newest_backup(folder)).unwrap_or_else(|| {
-        folder.log(Level::Warning, "readCibXmlFile", "Continuing with an empty configuration.".to_owned());
+    let mut search = Search { folder, can_write: true };
+    let found = search.read(Source::Live).or_else(|| search.read_newest_backup());
+    let mut document = found.unwrap_or_else(|| {
+        search.report(Finding::NothingUsable);
         Cib::empty(latest, 0).into_document()
     });
     if stored::prepare_for_start(&mut document, discard_status) {
-        for text in [
-            "No value for admin_epoch was specified in the configuration.",
-            "The recommended course of action is to shutdown, run crm_verify and fix any errors it reports.",
-            "We will default to zero and continue but may get confused about which configuration to use if \
-             multiple nodes are powered up at the same time.",
-        ] {
-            folder.log(Level::Warning, "readCibXmlFile", text.to_owned());
-        }
+        search.report(Finding::NoAdminEpoch);
     }
-    let cib = Cib::new(document).inspect_err(|_| {
-        let text = format!("Invalid CIB in {}: the root element is not <cib>", folder.path().join(LIVE).display());
-        folder.log(Level::Error, "readCibXmlFile", text);
-    })?;
-    Ok(Selected { cib, can_write })
+    let cib = Cib::new(document).inspect_err(|_| search.report(Finding::NoCib))?;
+    Ok(Selected { cib, can_write: search.can_write })
 }
 
-/// Reads the newest backup that is usable, and logs each attempt. Returns `None` if there is none.
-fn newest_backup(folder: &mut impl Folder) -> Option<Document> {
-    const FUNCTION: &str = "readCibXmlFile";
-    let text = format!("Primary configuration corrupt or unusable, trying backups in {}", folder.path().display());
-    folder.log(Level::Warning, FUNCTION, text);
-    for name in list_backups(folder) {
-        log_read(folder, FUNCTION, &name);
-        let path = folder.path().join(&name).display().to_string();
-        if let Some(Ok(document)) = folder.read(&name) {
-            let text = format!("Continuing with last valid configuration archive: {path}");
-            folder.log(Level::Notice, FUNCTION, text);
-            return Some(document);
-        }
-        folder.log(Level::Warning, FUNCTION, format!("Continuing but {path} will NOT be used."));
-    }
-    None
+/// A file that may have the CIB.
+#[derive(Clone, Copy)]
+enum Source<'a> {
+    Live,
+    Backup(&'a str),
 }
+
+impl<'a> Source<'a> {
+    fn name(self) -> &'a str {
+        match self {
+            Source::Live => LIVE,
+            Source::Backup(name) => name,
+        }
+    }
+}
+
+/// The search for a usable file.
+struct Search<'a, F> {
+    folder: &'a mut F,
+    /// False once an unusable `cib.xml` has to stay where it is.
+    can_write: bool,
+}
+
+impl<F: Folder> Search<'_, F> {
+    /// Returns the content of a file if it is usable. Moves an unusable `cib.xml` out of the way.
+    fn read(&mut self, source: Source<'_>) -> Option<Document> {
+        self.report(Finding::Trying(source));
+        match (self.folder.read(source.name()), source) {
+            (Some(Ok(document)), Source::Live) => return Some(document),
+            (Some(Ok(document)), Source::Backup(name)) => {
+                self.report(Finding::UsableBackup(name));
+                return Some(document);
+            }
+            (Some(Err(reason)), Source::Live) => self.protect_live_file(reason),
+            (None, Source::Live) => {}
+            (_, Source::Backup(_)) => self.report(Finding::Unusable(source)),
+        }
+        None
+    }
+
+    /// Keeps an unusable `cib.xml` from being overwritten: archives it, or else forbids writes.
+    fn protect_live_file(&mut self, reason: LoadError) {
+        self.report(Finding::Unusable(Source::Live));
+        self.can_write = self.folder.archive();
+        if !self.can_write {
+            self.report(Finding::NotArchived(reason));
+        }
+    }
+
+    /// Returns the newest usable backup, or `None` if there is none.
+    fn read_newest_backup(&mut self) -> Option<Document> {
+        self.report(Finding::NoLiveFile);
+        list_backups(self.folder).iter().find_map(|name| self.read(Source::Backup(name)))
+    }
+
+    fn report(&mut self, finding: Finding<'_>) {
+        let function = finding.function();
+        let (level, lines) = finding.into_lines(self.folder.path());
+        lines.into_iter().for_each(|line| self.folder.log(level, function, line));
+    }
+}
+
+/// What the search logs.
+enum Finding<'a> {
+    Trying(Source<'a>),
+    Unusable(Source<'a>),
+    NotArchived(LoadError),
+    NoLiveFile,
+    UsableBackup(&'a str),
+    NothingUsable,
+    NoAdminEpoch,
+    NoCib,
+}
+
+impl Finding<'_> {
+    /// Returns the function's name that the log has before the finding.
+    fn function(&self) -> &'static str {
+        match self {
+            Finding::Trying(Source::Live) | Finding::Unusable(Source::Live) => "retrieveCib",
+            Finding::NotArchived(_) => "cib_rename",
+            _ => "readCibXmlFile",
+        }
+    }
+
+    /// Returns the level and the lines for the log.
+    fn into_lines(self, folder: &Path) -> (Level, Vec<String>) {
+        let path = |name: &str| folder.join(name).display().to_string();
+        let (level, line) = match self {
+            Finding::Trying(source) => {
+                (Level::Info, format!("Reading cluster configuration file {0} (digest: {0}.sig)", path(source.name())))
+            }
+            Finding::Unusable(source) => {
+                (Level::Warning, format!("Continuing but {} will NOT be used.", path(source.name())))
+            }
+            Finding::NotArchived(reason) => {
+                (Level::Error, format!("Disabling disk writes and continuing: {} {reason}", path(LIVE)))
+            }
+            Finding::NoLiveFile => (
+                Level::Warning,
+                format!("Primary configuration corrupt or unusable, trying backups in {}", folder.display()),
+            ),
+            Finding::UsableBackup(name) => {
+                (Level::Notice, format!("Continuing with last valid configuration archive: {}", path(name)))
+            }
+            Finding::NothingUsable => (Level::Warning, "Continuing with an empty configuration.".to_owned()),
+            Finding::NoAdminEpoch => return (Level::Warning, NO_ADMIN_EPOCH.map(str::to_owned).into()),
+            Finding::NoCib => (Level::Error, format!("Invalid CIB in {}: the root element is not <cib>", path(LIVE))),
+        };
+        (level, vec![line])
+    }
+}
+
+/// The log lines about a CIB without `admin_epoch`.
+const NO_ADMIN_EPOCH: [&str; 3] = [
+    "No value for admin_epoch was specified in the configuration.",
+    "The recommended course of action is to shutdown, run crm_verify and fix any errors it reports.",
+    "We will default to zero and continue but may get confused about which configuration to use if multiple nodes are \
+     powered up at the same time.",
+];
 
 /// Returns the names of the backups, newest first. The clock may have been set back, so numbered backups are in the order
 /// of their numbers. Other files have the places that their times give them.
@@ -106,13 +189,6 @@ fn list_backups(folder: &impl Folder) -> Vec<String> {
     numbered.sort_by_key(|name| age(name));
     let mut numbered = numbered.into_iter();
     names.iter().filter_map(|name| if age(name).is_some() { numbered.next() } else { Some(name) }).cloned().collect()
-}
-
-/// Logs that the CIB file `name` is about to be read.
-fn log_read(folder: &mut impl Folder, function: &'static str, name: &str) {
-    let path = folder.path().join(name).display().to_string();
-    let text = format!("Reading cluster configuration file {path} (digest: {path}.sig)");
-    folder.log(Level::Info, function, text);
 }
 
 #[cfg(test)]
@@ -213,6 +289,23 @@ mod tests {
         assert!(!selected.can_write);
         let text = "Disabling disk writes and continuing: /cib/cib.xml does not match its digest";
         assert!(folder.log.iter().any(|line| line == text), "{:?}", folder.log);
+    }
+
+    #[test]
+    fn the_log_shows_each_file_that_was_tried() {
+        let files = vec![("cib-0.raw", cib(1)), ("cib-1.raw", "<".to_owned()), (LIVE, "modified".to_owned())];
+        let mut folder = Files { files, ..Files::default() };
+        select_cib(&mut folder, true, "none").unwrap();
+        let expected = [
+            "Reading cluster configuration file /cib/cib.xml (digest: /cib/cib.xml.sig)",
+            "Continuing but /cib/cib.xml will NOT be used.",
+            "Primary configuration corrupt or unusable, trying backups in /cib",
+            "Reading cluster configuration file /cib/cib-1.raw (digest: /cib/cib-1.raw.sig)",
+            "Continuing but /cib/cib-1.raw will NOT be used.",
+            "Reading cluster configuration file /cib/cib-0.raw (digest: /cib/cib-0.raw.sig)",
+            "Continuing with last valid configuration archive: /cib/cib-0.raw",
+        ];
+        assert_eq!(folder.log, expected);
     }
 
     #[test]

@@ -1,8 +1,12 @@
-//! Routes messages: selects the node that performs a request and the node that replies (`parse_local_options_v2()`,
-//! `parse_peer_options_v2()`).
+//! Routes messages: selects the nodes that perform a request and the nodes that reply.
 //!
-//! A request that changes the CIB is sent to all nodes. Each performs it when it arrives in the group's order. The node that
-//! received it from the client replies. A query is answered immediately, unless it is for another node.
+//! What must hold, also in a cluster with the reference's managers:
+//! - All nodes perform a change in the group's order, so no node performs a client's change before it has come back.
+//! - A request that changes nothing is performed where it arrives, unless it names another node.
+//! - Only the node that has the client replies to it. A change needs no reply between nodes, because that node performs it, too.
+//! - A node ignores messages for other nodes.
+//!
+//! A peer's message has a [`Kind`], which determines the nodes that it is for and what they do with it.
 
 use super::messages;
 use crate::Operation;
@@ -64,6 +68,11 @@ impl<'a> RoutingFields<'a> {
             is_update: messages::is_true(message, messages::UPDATE),
         }
     }
+
+    /// Returns whether the message names the node `own`, or no node.
+    fn includes(self, own: &str) -> bool {
+        self.host.is_none() || is_local_node(self.host, own)
+    }
 }
 
 /// Returns whether `name` is `own`, the name of this node. Ignores case.
@@ -71,44 +80,104 @@ fn is_local_node(name: Option<&str>, own: &str) -> bool {
     name.is_some_and(|name| name.eq_ignore_ascii_case(own))
 }
 
+/// What a peer's message means to this node.
+#[derive(Clone, Copy, Debug)]
+enum Kind {
+    /// A request to change the CIB.
+    Change,
+    /// A whole CIB. It may be the reply to a request for one.
+    WholeCib,
+    /// A request for an upgrade whose schema is not chosen yet. The primary chooses it, so that all nodes use the same one.
+    UpgradeProposal,
+    /// The primary's reason not to upgrade.
+    UpgradeRefusal,
+    /// A request that changes nothing.
+    Question,
+    /// The reply to a question of this node's client.
+    Answer,
+    /// A request for the digest of each node's CIB.
+    Ping,
+    /// The reply to this node's ping.
+    Digest,
+    /// A node's announcement that it leaves.
+    Leave,
+    /// The confirmation of such an announcement.
+    LeaveConfirmation,
+    /// The reply to a change. It is redundant: the node that has the client has its own result.
+    ChangeResult,
+    /// The result of a change that only its sender has performed.
+    LegacyUpdate,
+}
+
+impl Kind {
+    /// Classifies a message that the node `own` has received.
+    fn of(operation: Operation, fields: RoutingFields<'_>, own: &str) -> Kind {
+        let is_awaited = is_local_node(fields.reply_to, own);
+        match (operation, fields) {
+            (Operation::Shutdown, RoutingFields { reply_to: None, .. }) => Kind::Leave,
+            (Operation::Shutdown, _) => Kind::LeaveConfirmation,
+            (Operation::Upgrade, RoutingFields { has_refusal: true, .. }) => Kind::UpgradeRefusal,
+            (Operation::Upgrade, RoutingFields { has_schema: false, .. }) => Kind::UpgradeProposal,
+            (Operation::Upgrade, _) => Kind::Change,
+            (Operation::Replace, _) => Kind::WholeCib,
+            (Operation::Ping, _) if is_awaited => Kind::Digest,
+            (_, RoutingFields { is_update: true, .. }) => Kind::LegacyUpdate,
+            (Operation::Ping, _) => Kind::Ping,
+            _ => match (operation.modifies(), is_awaited) {
+                (true, false) => Kind::Change,
+                (true, true) => Kind::ChangeResult,
+                (false, false) => Kind::Question,
+                (false, true) => Kind::Answer,
+            },
+        }
+    }
+
+    /// Returns whether a message of this kind is for the node `own`.
+    fn is_for(self, fields: RoutingFields<'_>, own: &str, is_primary: bool) -> bool {
+        match self {
+            Kind::Change | Kind::WholeCib | Kind::Question | Kind::Ping => fields.includes(own),
+            Kind::UpgradeProposal => fields.includes(own) && is_primary,
+            Kind::Answer | Kind::ChangeResult | Kind::Digest | Kind::UpgradeRefusal | Kind::LeaveConfirmation => {
+                is_local_node(fields.reply_to, own)
+            }
+            Kind::Leave | Kind::LegacyUpdate => true,
+        }
+    }
+
+    /// Returns what the node `own` does with a message of this kind that is for it.
+    fn route(self, fields: RoutingFields<'_>, own: &str) -> Route {
+        let perform =
+            |node_of_client, peer| Route::Perform(ReplyTargets { client: is_local_node(node_of_client, own), peer });
+        match self {
+            Kind::Change | Kind::UpgradeProposal => perform(fields.delegated, false),
+            Kind::WholeCib => perform(fields.reply_to.or(fields.delegated), false),
+            Kind::Question => perform(fields.delegated, fields.host.is_some()),
+            Kind::Ping => perform(fields.delegated, true),
+            Kind::Leave => perform(None, true),
+            Kind::LeaveConfirmation => perform(None, false),
+            Kind::Answer | Kind::UpgradeRefusal => Route::PassOn,
+            Kind::Digest => Route::Pong,
+            Kind::LegacyUpdate => Route::Legacy,
+            Kind::ChangeResult => Route::Ignore,
+        }
+    }
+}
+
 /// Returns the route of a client's message.
 pub(super) fn of_client(operation: Operation, fields: RoutingFields<'_>, own: &str) -> Route {
-    let is_for_all = operation.modifies() && operation != Operation::Primary;
-    let is_for_peer = operation != Operation::Primary && fields.host.is_some() && !is_local_node(fields.host, own);
-    if is_for_all || is_for_peer {
-        return Route::Forward;
+    let needs_no_peer = !operation.modifies() && fields.includes(own);
+    // a client can only make its own node the primary
+    if needs_no_peer || operation == Operation::Primary {
+        Route::Perform(ReplyTargets { client: true, peer: false })
+    } else {
+        Route::Forward
     }
-    Route::Perform(ReplyTargets { client: true, peer: false })
 }
 
 /// Returns the route of a message from a node, including this one.
 pub(super) fn of_peer(operation: Operation, fields: RoutingFields<'_>, own: &str, primary: bool) -> Route {
-    let is_reply = is_local_node(fields.reply_to, own);
-    let mut delegated = fields.delegated;
-    match operation {
-        // a whole CIB: the node that requested it replies to its client
-        Operation::Replace => delegated = fields.reply_to.or(delegated),
-        Operation::Ping if is_reply => return Route::Pong,
-        // only the primary tries an upgrade first
-        Operation::Upgrade if fields.has_refusal => return if is_reply { Route::PassOn } else { Route::Ignore },
-        Operation::Upgrade if !fields.has_schema && !primary => return Route::Ignore,
-        Operation::Upgrade => {}
-        Operation::Shutdown if fields.reply_to.is_some() && !is_reply => return Route::Ignore,
-        Operation::Shutdown => {
-            return Route::Perform(ReplyTargets { client: false, peer: fields.reply_to.is_none() });
-        }
-        _ if fields.is_update => return Route::Legacy,
-        _ if is_reply && operation.modifies() => return Route::Ignore,
-        _ if is_reply => return Route::PassOn,
-        _ => {}
-    }
-    let client = is_local_node(delegated, own);
-    let peer = match fields.host {
-        Some(host) if !is_local_node(Some(host), own) => return Route::Ignore,
-        Some(_) => true,
-        None => operation == Operation::Ping,
-    };
-    Route::Perform(ReplyTargets { client, peer: peer && !operation.modifies() })
+    let kind = Kind::of(operation, fields, own);
+    if kind.is_for(fields, own, primary) { kind.route(fields, own) } else { Route::Ignore }
 }
 
 #[cfg(test)]

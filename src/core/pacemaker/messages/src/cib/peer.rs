@@ -32,7 +32,8 @@ pub fn is_repair(message: &Document) -> bool {
     message.attribute(message.root(), ANSWERED_OPERATION) == Some(Operation::Ping.name())
 }
 
-/// Attributes that a message with a whole CIB copies from the request that it answers (`cib_msg_copy()`).
+/// Attributes that a message with a whole CIB copies from the request that it answers. The receiver needs them to reply to the
+/// request's client.
 const COPIED_ATTRIBUTES: [&str; 17] = [
     TYPE,
     CLIENT_ID,

@@ -7,7 +7,7 @@ use super::{
 };
 use core_xml::Document;
 
-/// Creates the reply to a request (`fenced_construct_reply()`).
+/// Creates the reply to a request: the result, and the attributes by which the requester recognizes its call.
 #[must_use]
 pub fn reply_to(request: &Document, result: &FenceResult) -> Document {
     let mut reply = Document::new(REPLY);
