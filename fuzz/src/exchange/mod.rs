@@ -1,7 +1,7 @@
 //! Targets for daemons that exchange messages: the controller, the fencer, the executor and pacemakerd.
 //!
 //! Messages to these daemons only count if they name the current election, join, transition or operation. The daemons therefore
-//! run as usual, and an input decides what happens to the messages on their way: it [edits](crate::edit), drops and repeats them,
+//! run as usual, and an input decides what happens to the messages on their way: it edits, drops and repeats them,
 //! adds requests of clients, and lets time pass.
 //!
 //! Besides panics, a target finds messages of a daemon that are not XML, and timers that stay due.

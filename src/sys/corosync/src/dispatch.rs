@@ -101,7 +101,7 @@ type Handler<'a> = dyn FnMut(i32, &mut [u8]) -> Result<Flow, CsError> + 'a;
 
 /// Receives at most one event into `buffer` and passes its id and bytes to `handle`. Returns `Ok(None)` if there was
 /// none, `Flow::Stop(Ok(()))` if the connection is lost, else the result of `handle`. Flags that wait do so for
-/// [`TAKE_TIMEOUT`] only. The event's notification is read, too, because the caller may never call again.
+/// `TAKE_TIMEOUT` only. The event's notification is read, too, because the caller may never call again.
 pub fn dispatch_next(
     client: &Client,
     buffer: &mut [u8],

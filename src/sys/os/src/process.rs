@@ -68,7 +68,7 @@ pub fn trim_heap() {
     }
 }
 
-/// Makes the C library return blocks of [`LARGE`] bytes and more as soon as they are freed, and use one heap for all threads.
+/// Makes the C library return blocks of `LARGE` bytes and more as soon as they are freed, and use one heap for all threads.
 /// This suits processes with occasional large messages whose threads rarely allocate at the same time. Call it before there are
 /// threads.
 pub fn limit_malloc_retention() {

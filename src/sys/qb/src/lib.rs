@@ -4,7 +4,7 @@
 //! driven by polling and never blocks; the client side blocks in its callers' threads.
 //!
 //! A client trusts the server that it connects to. The server trusts no client: it keeps its own positions and sizes, copies a
-//! message before it checks it, and survives a client that truncates the files under its mappings (see [`mapping`]).
+//! message before it checks it, and survives a client that truncates the files under its mappings (see `mapping`).
 
 mod address;
 mod client;

@@ -2,7 +2,7 @@
 //! simulated resources, fence devices and networks. One seed determines everything.
 //!
 //! A cluster has random faults and must then recover, or follows the steps of a scenario ([`Kind`]). [`fencing`] simulates only
-//! fencers. The [`judge`] sees only what a user could see: what runs where, which nodes have power, and the CIB.
+//! fencers. The `judge` sees only what a user could see: what runs where, which nodes have power, and the CIB.
 
 mod administration;
 mod agents;

@@ -34,6 +34,37 @@ use timers::Timers;
 const STATISTICS_INTERVAL: Nanos = 1500 * MILLIS;
 
 /// A corosync node. Every method that may need I/O has a [`Shell`] parameter.
+///
+/// The calls, in order:
+/// 1. [`Engine::new`], [`Engine::load`] with the services, and [`Engine::start`].
+/// 2. Any number of events: [`Engine::handle_frame`], [`Engine::client_connected`], [`Engine::client_request`],
+///    [`Engine::client_disconnected`] and others.
+/// 3. [`Engine::run`], which carries out their consequences through the shell.
+/// 4. Wait for an event or for [`Engine::next_deadline`], and continue with 2.
+/// 5. At the end [`Engine::stop`], further rounds while [`Engine::is_sending`], and [`Engine::leave`].
+///
+/// # Example
+/// A node without services forms a ring of one.
+/// ```
+/// use core_engine::Engine;
+/// use core_icmap::Map;
+/// use core_totem::{Config, Totem};
+/// use core_types::{MILLIS, NodeId};
+/// # use test_doubles::null_shell::NullShell;
+///
+/// let mut shell = NullShell::at(MILLIS);
+/// let totem = Totem::new(Config::new(NodeId(1)), shell.now);
+/// let mut engine = Engine::new(NodeId(1), Map::new(), totem);
+/// engine.load(&mut shell, Vec::new()).unwrap();
+/// engine.start(&mut shell);
+/// for _ in 0..10 {
+///     shell.now = shell.now.max(engine.next_deadline().unwrap());
+///     engine.run(&mut shell);
+/// }
+/// assert_eq!(engine.map().text("runtime.members.1.status"), Some("joined"));
+/// engine.stop(&mut shell);
+/// engine.leave(&mut shell);
+/// ```
 pub struct Engine {
     services: [Option<Box<dyn Service>>; ServiceId::ALL.len()],
     state: State,

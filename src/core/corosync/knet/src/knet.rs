@@ -49,6 +49,42 @@ pub struct LinkStatus {
 }
 
 /// All links to all nodes.
+///
+/// The calls, in order:
+/// 1. [`Knet::new`]. For encryption, [`Knet::set_keys`] and [`Knet::use_keys`].
+/// 2. For each node [`Knet::add_node`], and for each of its links [`Knet::add_link`] and [`Knet::enable_link`].
+/// 3. [`Knet::send`] for each frame, and [`Knet::receive`] for each packet. Packets leave through the [`Shell`] at once.
+/// 4. [`Knet::handle_timeout`] at [`Knet::next_timeout`], and continue with 3.
+///
+/// # Example
+/// A new link is pinged. Its node is unreachable as long as it does not answer.
+/// ```
+/// use core_knet::{Endpoints, Knet, Policy, SendError, Shell};
+/// use core_types::{Level, MILLIS, Nanos, NodeId};
+///
+/// struct Destinations(Vec<std::net::SocketAddr>);
+///
+/// impl Shell for Destinations {
+///     fn send(&mut self, endpoints: &Endpoints, _packets: &[u8], _size: usize) -> Result<(), SendError> {
+///         self.0.push(endpoints.remote);
+///         Ok(())
+///     }
+///     // ...
+/// #   fn randomise(&mut self, _: &mut [u8]) {}
+/// #   fn clock(&mut self) -> Nanos { 0 }
+/// #   fn log(&mut self, _: Level, _: &'static str, _: std::fmt::Arguments<'_>) {}
+/// }
+///
+/// let (local, remote) = ("192.0.2.1:5405".parse().unwrap(), "192.0.2.2:5405".parse().unwrap());
+/// let mut shell = Destinations(Vec::new());
+/// let mut knet = Knet::new(1);
+/// knet.add_node(NodeId(2), Policy::Passive).unwrap();
+/// knet.add_link(NodeId(2), 0, Endpoints { local, remote }, 0).unwrap();
+/// knet.enable_link(NodeId(2), 0, true, &mut shell).unwrap();
+/// knet.handle_timeout(2000 * MILLIS, &mut shell);
+/// assert_eq!(shell.0, [remote]);
+/// assert_eq!(knet.is_reachable(NodeId(2)), Some(false));
+/// ```
 #[derive(Debug)]
 pub struct Knet {
     pub(crate) local: u16,

@@ -57,7 +57,7 @@ pub enum Action {
     Configuration(Configuration),
     /// Report that the token was passed on, as requested with [`Totem::notify_token`](crate::Totem::notify_token).
     TokenSent,
-    /// Check whether the network interface is still up, since the token was lost (see [`Watch`](crate::Watch)).
+    /// Check whether the network interface is still up, since the token was lost (see [`crate::InterfaceMonitor`]).
     CheckInterface,
     /// Discard all unread frames, which are outdated because the process was paused.
     DiscardReceived,

@@ -36,7 +36,7 @@ pub struct Config {
     pub consensus: u32,
     /// Idle time after which the ring announces itself to other rings (`merge`).
     pub merge: u32,
-    /// Interval between checks of the interface with UDP, see [`Watch`](crate::Watch). Only logged here (`downcheck`).
+    /// Interval between checks of the interface with UDP, see [`crate::InterfaceMonitor`]. Only logged here (`downcheck`).
     pub downcheck: u32,
     /// Token rotations without progress after which a node counts as unable to receive (`fail_recv_const`).
     pub fail_recv_const: u32,

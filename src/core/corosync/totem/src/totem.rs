@@ -24,6 +24,39 @@ pub enum QueueLevel {
 }
 
 /// The state of totem on one node.
+///
+/// The calls, in order:
+/// 1. [`Totem::new`] and [`Totem::start`].
+/// 2. Any number of inputs: [`Totem::handle_frame`], [`Totem::multicast`] and [`Totem::handle_timeout`].
+/// 3. [`Totem::next_action`] until it returns `None`. When the services have synced in a new ring,
+///    [`Totem::finish_sync`].
+/// 4. Wait for an input or for [`Totem::next_timeout`], and continue with 2.
+/// 5. At the end [`Totem::leave`], and 3 once more.
+///
+/// # Example
+/// A node forms a ring of one and receives its own message.
+/// ```
+/// use core_totem::{Action, Config, Group, Totem};
+/// use core_types::{Guarantee, NodeId};
+///
+/// let mut now = 0;
+/// let mut totem = Totem::new(Config::new(NodeId(1)), now);
+/// totem.start(now);
+/// while totem.next_action(now).is_some() {}
+/// assert_eq!(totem.members(), [NodeId(1)]);
+/// totem.finish_sync(now);
+///
+/// totem.multicast(now, Group::Services, Guarantee::Agreed, &[b"hello"]).unwrap();
+/// let mut delivered = 0;
+/// for _ in 0..3 {
+///     while let Some(action) = totem.next_action(now) {
+///         delivered += usize::from(matches!(action, Action::Deliver(_)));
+///     }
+///     now = totem.next_timeout().unwrap();
+///     totem.handle_timeout(now);
+/// }
+/// assert_eq!(delivered, 1);
+/// ```
 #[derive(Debug)]
 pub struct Totem {
     srp: Srp,

@@ -3,7 +3,7 @@
 //! Counterpart: `exec/votequorum.c`, `ipc_votequorum.h` (3.1.7). This is the quorum provider: the host passes its
 //! decision on to the quorum service. [`votes`] contains the calculation alone.
 //!
-//! Invariant: messages cannot make the service store more nodes than the limit in [`nodes`].
+//! Invariant: messages cannot make the service store more nodes than the limit in `nodes`.
 #![forbid(unsafe_code)]
 
 mod config;

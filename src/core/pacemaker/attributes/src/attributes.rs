@@ -72,7 +72,42 @@ pub(crate) struct Former {
     pub(crate) values: Vec<Removed>,
 }
 
-/// The state machine. After each call, carry out [`Attributes::take_actions`] and wait until [`Attributes::deadline`].
+/// The state machine of the attribute manager.
+///
+/// The calls, in order:
+/// 1. [`Attributes::new`] and [`Attributes::start`].
+/// 2. One event, or [`Attributes::tick`] at [`Attributes::deadline`]:
+///    - of clients: [`Attributes::access_check`], then [`Attributes::handle_request`];
+///    - of the cluster: [`Attributes::handle_members`], [`Attributes::handle_peer`];
+///    - of the CIB: [`Attributes::handle_cib_connection`], [`Attributes::handle_cib_notification`],
+///      [`Attributes::handle_status`] after [`Action::ReadStatus`], [`Attributes::handle_write_result`] after
+///      [`Action::Write`].
+/// 3. [`Attributes::take_actions`]. A message to all members comes back to its sender, too. Continue with 2.
+///
+/// # Example
+/// The only member elects itself as the writer.
+/// ```
+/// use core_attributes::{Action, Attributes};
+/// use core_peers::Host;
+/// use core_types::Now;
+///
+/// let (own, now) = (Host { node: 1, name: "n1".into() }, Now::default());
+/// let mut attributes = Attributes::new(own.clone());
+/// attributes.start(None, now);
+/// attributes.handle_members(&[own], now);
+/// loop {
+///     let actions = attributes.take_actions();
+///     if actions.is_empty() {
+///         break;
+///     }
+///     for action in actions {
+///         if let Action::Send(_, message) = action {
+///             attributes.handle_peer("n1", &message, now);
+///         }
+///     }
+/// }
+/// assert!(attributes.is_writer());
+/// ```
 #[derive(Debug)]
 pub struct Attributes {
     pub(crate) own: Host,

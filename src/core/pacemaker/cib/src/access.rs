@@ -110,7 +110,7 @@ impl Access {
         }
     }
 
-    /// Returns and clears the decisions for the trace, at most [`DECISIONS_MAX`].
+    /// Returns and clears the decisions for the trace, at most `DECISIONS_MAX`.
     pub fn take_decisions(&self) -> Vec<Decision> {
         self.decisions.take()
     }

@@ -36,6 +36,34 @@ pub struct Settings {
 }
 
 /// The fencer of one node.
+///
+/// The calls, in order:
+/// 1. [`Fencer::new`].
+/// 2. One event, or [`Fencer::tick`] at [`Fencer::next_timer`]:
+///    - of clients: [`Fencer::connect`], [`Fencer::receive`], [`Fencer::disconnect`];
+///    - of the cluster: [`Fencer::set_members`], [`Fencer::receive_from_peer`];
+///    - of the CIB: [`Fencer::replace_cib`], [`Fencer::follow_cib`];
+///    - of agents: [`Fencer::handle_agent_exit`], once for each [`Action::Run`].
+/// 3. [`Fencer::take_actions`]. [`Fencer::reply_address`], [`Fencer::client_address`] and [`Fencer::subscribers`] return
+///    the receivers of messages. Continue with 2.
+///
+/// # Example
+/// A client registers a device. The fencer runs its agent to learn what the device can do.
+/// ```
+/// use core_fencer::{Action, ClientIdentity, Fencer, Now, Settings};
+/// use core_pcmk_ipc::{ClientId, Flags};
+/// use core_xml::{Document, Limits};
+///
+/// let mut fencer = Fencer::new(Settings { node: "n1".into(), is_alone: true, ..Settings::default() });
+/// fencer.connect(ClientId(1), ClientIdentity { uuid: "a".into(), pid: 7, is_privileged: true });
+/// let request = r#"<stonith_command st_op="st_device_register" st_callid="1"><st_calldata>
+///     <st_device_id id="power" agent="fence_ipmilan"><attributes pcmk_host_list="n2"/></st_device_id>
+///     </st_calldata></stonith_command>"#;
+/// let request = Document::parse(request, Limits::default()).unwrap();
+/// fencer.receive(ClientId(1), (1, Flags::empty()), request, Now::default());
+/// let actions = fencer.take_actions();
+/// assert!(actions.iter().any(|action| matches!(action, Action::Run(_, agent) if agent.action() == "metadata")));
+/// ```
 #[derive(Debug)]
 pub struct Fencer {
     settings: Settings,

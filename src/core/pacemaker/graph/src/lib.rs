@@ -96,6 +96,32 @@ struct Synapse {
 type Place = (u32, usize);
 
 /// A running transition.
+///
+/// The calls, in order:
+/// 1. [`Transition::read`].
+/// 2. [`Transition::start_next`] or [`Transition::start_allowed`] until it returns `None`. Run these actions.
+/// 3. [`Transition::finish`] when an action has ended, and [`Transition::abort`] if the plan is obsolete. Continue with 2.
+/// 4. [`Transition::end`] once no action runs and none can start.
+///
+/// # Example
+/// A start waits for a stop.
+/// ```
+/// use core_graph::{End, Outcome, Transition};
+/// use core_xml::{Document, Limits};
+///
+/// let graph = r#"<transition_graph>
+///     <synapse><action_set><rsc_op id="2" operation="start"/></action_set>
+///         <inputs><trigger><rsc_op id="1"/></trigger></inputs></synapse>
+///     <synapse><action_set><rsc_op id="1" operation="stop"/></action_set></synapse>
+/// </transition_graph>"#;
+/// let mut transition = Transition::read(&Document::parse(graph, Limits::default()).unwrap());
+/// for id in [1, 2] {
+///     let action = transition.start_next().unwrap();
+///     assert_eq!((action.id, transition.start_next()), (id, None));
+///     transition.finish(&action, Outcome::Done);
+/// }
+/// assert_eq!(transition.end(), End::Complete);
+/// ```
 #[derive(Clone, Debug)]
 pub struct Transition {
     synapses: Vec<Synapse>,

@@ -50,6 +50,31 @@ struct Process {
 }
 
 /// The state machine of pacemakerd.
+///
+/// The calls, in order:
+/// 1. [`Launcher::new`], [`Launcher::adopt`] for each daemon that already runs, and [`Launcher::start`].
+/// 2. [`Launcher::take_actions`] until there are none. Answer [`Action::Start`] with [`Launcher::handle_start`], and
+///    [`Action::Check`] with [`Launcher::handle_check`].
+/// 3. One event: [`Launcher::handle_exit`], [`Launcher::ping`], [`Launcher::client_left`], or [`Launcher::tick`] at
+///    [`Launcher::deadline`]. Continue with 2.
+/// 4. At the end [`Launcher::stop`], and further rounds until [`Action::Exit`].
+///
+/// # Example
+/// Pacemaker runs once all its daemons have a process.
+/// ```
+/// use core_launcher::{Action, Launcher, Now, Settings, State};
+///
+/// let now = Now::default();
+/// let mut launcher = Launcher::new(Settings::default(), now);
+/// launcher.start();
+/// assert_eq!(launcher.ping("crmadmin", 7, now).0, State::Starting);
+/// for (pid, action) in (100..).zip(launcher.take_actions()) {
+///     if let Action::Start(daemon) = action {
+///         launcher.handle_start(daemon, Some(pid), now);
+///     }
+/// }
+/// assert_eq!(launcher.ping("crmadmin", 7, now).0, State::Running);
+/// ```
 #[derive(Debug)]
 pub struct Launcher {
     settings: Settings,

@@ -46,6 +46,32 @@ pub enum Step {
 }
 
 /// The state machine of one member.
+///
+/// The calls, in order:
+/// 1. [`Election::new`], and [`Election::set_members`] now and at each change of the group.
+/// 2. [`Election::start`] when the group needs a leader.
+/// 3. [`Election::receive`] for each vote and no-vote, and [`Election::tick`] at [`Election::deadline`].
+///
+/// Carry out the [`Step`] that a call returns. A vote goes to all members, including its sender.
+///
+/// # Example
+/// The member with more CPU time is older, and wins.
+/// ```
+/// use core_peers::{Host, election::{Election, Step}};
+/// use core_types::Now;
+/// use std::time::Duration;
+///
+/// let hosts = [1, 2].map(|node| Host { node, name: format!("n{node}") });
+/// let [old, young] = [9, 1].map(|seconds| Now { cpu_time: Duration::from_secs(seconds), ..Now::default() });
+/// let [mut first, mut second] = hosts.clone().map(Election::new);
+/// first.set_members(&hosts, old);
+/// second.set_members(&hosts, young);
+///
+/// let Step::Vote(vote) = first.start(old) else { panic!("no vote") };
+/// first.receive("n1", &vote, old);
+/// let Some(Step::Concede(_, no_vote)) = second.receive("n1", &vote, young) else { panic!("no concession") };
+/// assert_eq!(first.receive("n2", &no_vote, old), Some(Step::Won));
+/// ```
 #[derive(Clone, Debug)]
 pub struct Election {
     own: Host,

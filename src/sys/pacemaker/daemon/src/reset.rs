@@ -30,7 +30,7 @@ pub fn sbd_pid() -> Option<u32> {
 }
 
 /// Returns the id of a process with this name; `None` if there is none. Ignores case, and compares only the first
-/// [`PROCESS_NAME_MAX`] bytes.
+/// `PROCESS_NAME_MAX` bytes.
 #[must_use]
 pub fn find_process(name: &str) -> Option<u32> {
     let name = &name[..name.len().min(PROCESS_NAME_MAX)];

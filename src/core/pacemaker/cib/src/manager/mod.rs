@@ -157,6 +157,38 @@ struct Caller {
 }
 
 /// The CIB manager.
+///
+/// The calls, in order:
+/// 1. [`Manager::new`] with the stored CIB.
+/// 2. One event: [`Manager::connect`], [`Manager::receive`], [`Manager::receive_remote`], [`Manager::disconnect`],
+///    [`Manager::receive_from_peer`], or [`Manager::tick`] at [`Manager::deadline`].
+/// 3. [`Manager::take_actions`]. Carry them out in order, and continue with 2.
+/// 4. At the end [`Manager::shut_down`], and further events until [`Action::Exit`].
+///
+/// # Example
+/// A client adds a node. The manager replies, and requests a write to disk.
+/// ```
+/// use core_cib::Cib;
+/// use core_cib::manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Manager, Now, Setup, System};
+/// use core_pcmk_ipc::Flags;
+/// use core_values::DateTime;
+/// use core_xml::{Document, Escapes, Limits};
+/// # use test_doubles::AnySchema;
+///
+/// let setup = Setup { host: "n1".into(), alone: true, user: "hacluster".into(), escapes: Escapes::Legacy };
+/// let mut manager = Manager::new(Cib::empty("none", 0), None, setup, &DateTime::EPOCH);
+/// let channel = Channel::Local { pid: 7, trusted: true, buffer: 128 << 10 };
+/// manager.connect(ClientId(1), ClientIdentity { uuid: "a".into(), user: "root".into(), writer: true, channel });
+///
+/// let request = r#"<cib_command cib_op="cib_create" cib_callid="1" cib_callopt="4096" cib_section="nodes">
+///     <cib_calldata><node id="1" uname="n1"/></cib_calldata></cib_command>"#;
+/// let request = Document::parse(request, Limits::default()).unwrap();
+/// let system = System { now: Now::default(), local_time: DateTime::EPOCH, time_text: "now", host: &AnySchema };
+/// manager.receive(ClientId(1), Envelope { id: 1, flags: Flags::CLIENT_RESPONSE }, request, system);
+/// let actions = manager.take_actions();
+/// assert!(actions.iter().any(|action| matches!(action, Action::Reply(ClientId(1), _))));
+/// assert!(actions.iter().any(|action| matches!(action, Action::Write(_))));
+/// ```
 #[derive(Debug)]
 pub struct Manager {
     cib: Cib,

@@ -112,6 +112,46 @@ impl Resource {
 }
 
 /// The executor's state machine.
+///
+/// The calls, in order:
+/// 1. [`Executor::new`], and [`Executor::inherit`] for the work that an earlier executor left running.
+/// 2. One event: [`Executor::connect`], [`Executor::receive`], [`Executor::disconnect`], [`Executor::ended`], an answer
+///    of systemd or the fencer, or [`Executor::tick`] at [`Executor::next_timer`].
+/// 3. [`Executor::take_actions`] until there are none. Answer each [`Action::Start`] with [`Executor::started`] or
+///    [`Executor::not_started`]. Continue with 2.
+/// 4. At the end [`Executor::shut_down`], and further events while there are [`Executor::alerts_to_await`].
+///
+/// # Example
+/// A client signs on, registers a resource and starts it.
+/// ```
+/// use core_executor::{Action, ClientIdentity, Executor, Now};
+/// use core_pcmk_ipc::ClientId;
+/// use core_xml::{Document, Limits};
+///
+/// let (client, now) = (ClientId(1), Now::default());
+/// let mut executor = Executor::new();
+/// executor.connect(client, ClientIdentity { uuid: "a".into(), pid: 7, privileged: true });
+/// let requests = [
+///     r#"<lrmd_command lrmd_op="register" lrmd_clientname="example" lrmd_protocol_version="1.1"/>"#,
+///     r#"<lrmd_command lrmd_op="lrmd_rsc_register"><lrmd_calldata>
+///          <lrmd_rsc lrmd_rsc_id="ip" lrmd_class="ocf" lrmd_provider="heartbeat" lrmd_type="IPaddr2"/>
+///        </lrmd_calldata></lrmd_command>"#,
+///     r#"<lrmd_command lrmd_op="lrmd_rsc_exec"><lrmd_calldata>
+///          <lrmd_rsc lrmd_rsc_id="ip" lrmd_rsc_action="start" lrmd_timeout="20000"><attributes/></lrmd_rsc>
+///        </lrmd_calldata></lrmd_command>"#,
+/// ];
+/// for (id, request) in (1..).zip(requests) {
+///     executor.receive(client, id, &Document::parse(request, Limits::default()).unwrap(), now);
+/// }
+/// let mut agents = Vec::new();
+/// for action in executor.take_actions() {
+///     if let Action::Start(operation, invocation) = action {
+///         agents.push(invocation.path);
+///         executor.started(operation, 4711, now);
+///     }
+/// }
+/// assert_eq!(agents, ["/usr/lib/ocf/resource.d/heartbeat/IPaddr2"]);
+/// ```
 #[derive(Debug, Default)]
 pub struct Executor {
     clients: BTreeMap<ClientId, Client>,

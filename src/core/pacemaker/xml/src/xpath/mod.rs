@@ -1,4 +1,4 @@
-//! XPath 1.0 for queries of a CIB and for access rules (https://www.w3.org/TR/xpath-10/).
+//! XPath 1.0 for queries of a CIB and for access rules (<https://www.w3.org/TR/xpath-10/>).
 //!
 //! Replaces libxml2's `xpath.c`, which pacemaker's `lib/common/xpath.c` uses. Supports the whole language except for features
 //! without a use here: namespaces, variables, `lang()`, and `id()`, which would need a DTD.
