@@ -8,6 +8,34 @@ static const char *const sections[] = {
 	"acls", "tags", "fencing-topology", "alerts", "tickets", "all", "no-such", "", NULL,
 };
 
+/* Prints the meta-data without the words of its descriptions, which are each library's own. */
+static void metadata(void)
+{
+	FILE *file = tmpfile();
+	int output = dup(STDOUT_FILENO);
+	char line[1024];
+
+	fflush(stdout);
+	dup2(fileno(file), STDOUT_FILENO);
+	cib_metadata();
+	fflush(stdout);
+	dup2(output, STDOUT_FILENO);
+	close(output);
+	rewind(file);
+	while (fgets(line, sizeof(line), file)) {
+		char *words = strstr(line, "desc lang=\"en\">");
+		char *end = strstr(line, "</");
+
+		if (words && end) {
+			words = strchr(words, '>') + 1;
+			printf("%.*s%s%s", (int) (words - line), line, words < end ? "..." : "", end);
+		} else {
+			printf("%s", line);
+		}
+	}
+	fclose(file);
+}
+
 static void places(void)
 {
 	xmlNode *cib = string2xml("<cib>" CONFIGURATION "<status/></cib>");
@@ -83,7 +111,7 @@ int main(void)
 		g_hash_table_insert(set, "no-such", "here");
 	}
 	g_hash_table_destroy(set);
-	cib_metadata();
+	metadata();
 	shadows();
 	kinds();
 	return T_END();

@@ -5,7 +5,7 @@ use sys_pcmk::arguments::{Command, CommandLine, VERBOSE, VERSION};
 
 const COMMAND_LINE: CommandLine = CommandLine {
     program: "pacemaker-attrd",
-    description: "daemon for managing Pacemaker node attributes",
+    description: "Keeps the transient attributes of nodes, and writes them to the CIB.",
     options: &[VERSION, VERBOSE],
 };
 

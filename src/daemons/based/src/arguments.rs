@@ -7,12 +7,13 @@ use sys_pcmk::arguments::{Command, CommandLine, VERBOSE, option, option_with_val
 
 const COMMAND_LINE: CommandLine = CommandLine {
     program: "pacemaker-based",
-    description: "daemon for managing the configuration of a Pacemaker cluster",
+    description: "Keeps the cluster's configuration and status (the CIB) equal on all nodes.\n\
+                  With the argument `metadata`, it describes its cluster options as XML and exits.",
     options: &[
         VERBOSE,
-        option(b's', "stand-alone", "Advanced use only"),
-        option(b'w', "disk-writes", "Advanced use only"),
-        option_with_value(b'r', "cib-root", "Advanced use only"),
+        option(b's', "stand-alone", "Run without a cluster and write nothing to disk, for tests"),
+        option(b'w', "disk-writes", "After --stand-alone: write to disk nevertheless"),
+        option_with_value(b'r', "cib-root", "Keep the CIB's files in this folder"),
     ],
 };
 

@@ -5,7 +5,8 @@ use sys_pcmk::arguments::{Command, CommandLine, VERBOSE, VERSION, version};
 
 const COMMAND_LINE: CommandLine = CommandLine {
     program: "pacemaker-controld",
-    description: "daemon for coordinating a Pacemaker cluster's response to events",
+    description: "Elects the DC, lets nodes join, and carries out what the scheduler plans.\n\
+                  With the argument `metadata`, it describes its cluster options as XML and exits.",
     options: &[VERSION, VERBOSE],
 };
 
@@ -21,7 +22,7 @@ pub(crate) fn parse(arguments: impl Iterator<Item = OsString>) -> Command<u8> {
         // crmsh reads this
         [one] if one.eq_ignore_ascii_case("version") => Command::Print(format!("CRM Version: {}\n", version())),
         [] => parsed.mistakes.map_or(Command::Run(verbose), Command::Refuse),
-        _ => Command::Refuse(format!("Unsupported extra command line parameters\n{}", COMMAND_LINE.help())),
+        operands => COMMAND_LINE.refuse_operands(operands),
     }
 }
 

@@ -2,12 +2,12 @@
 
 use std::ffi::OsString;
 use std::path::PathBuf;
-use sys_pcmk::arguments::{Command, CommandLine, VERBOSE, VERSION, option_with_value};
+use sys_pcmk::arguments::{Command, CommandLine, LOG_FILE, VERBOSE, VERSION};
 
 const COMMAND_LINE: CommandLine = CommandLine {
     program: "pacemaker-execd",
-    description: "resource agent executor daemon for Pacemaker cluster nodes",
-    options: &[VERSION, VERBOSE, option_with_value(b'l', "logfile", "Send logs to the additional named logfile")],
+    description: "Starts, stops and monitors the resources of this node.",
+    options: &[VERSION, VERBOSE, LOG_FILE],
 };
 
 /// Options for running the daemon.

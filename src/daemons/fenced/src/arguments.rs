@@ -2,15 +2,16 @@
 
 use std::ffi::OsString;
 use std::path::PathBuf;
-use sys_pcmk::arguments::{Command, CommandLine, VERBOSE, VERSION, option, option_with_value};
+use sys_pcmk::arguments::{Command, CommandLine, LOG_FILE, VERBOSE, VERSION, option};
 
 const COMMAND_LINE: CommandLine = CommandLine {
     program: "pacemaker-fenced",
-    description: "daemon for executing fencing devices in a Pacemaker cluster",
+    description: "Turns off or restarts nodes that the cluster has lost.\n\
+                  With the argument `metadata`, it describes the parameters of all devices as XML and exits.",
     options: &[
         option(b's', "stand-alone", "Fence without a cluster (deprecated)"),
         option(b'c', "stand-alone-w-cpg", "Run without the CIB manager, for tests"),
-        option_with_value(b'l', "logfile", "Send logs to the additional named logfile"),
+        LOG_FILE,
         VERBOSE,
         VERSION,
     ],
@@ -45,7 +46,7 @@ pub(crate) fn parse(arguments: impl Iterator<Item = OsString>) -> Command<Option
     match parsed.operands.as_slice() {
         [one] if one.eq_ignore_ascii_case("metadata") => Command::Print(core_fencer::metadata()),
         [] => parsed.mistakes.map_or(Command::Run(options), Command::Refuse),
-        _ => Command::Refuse(COMMAND_LINE.help()),
+        operands => COMMAND_LINE.refuse_operands(operands),
     }
 }
 

@@ -9,16 +9,16 @@ const OUTPUT: u8 = 1;
 
 const COMMAND_LINE: CommandLine = CommandLine {
     program: "pacemakerd",
-    description: "primary Pacemaker daemon that launches and monitors all subsidiary Pacemaker daemons",
+    description: "Starts, watches and stops the daemons that manage resources on this node.",
     options: &[
         VERSION,
         VERBOSE,
-        option(b'F', "features", "Display full version and list of features Pacemaker was built with"),
-        option(b'f', "foreground", "(Ignored) Pacemaker always runs in the foreground"),
-        option_with_value(b'p', "pid-file", "(Ignored) Daemon pid file location"),
-        option(b'S', "shutdown", "Instruct Pacemaker to shutdown on this machine"),
-        option(b's', "standby", "Start node in standby state"),
-        option_with_value(OUTPUT, "output-as", "Specify output format as one of: text (default), xml"),
+        option(b'F', "features", "Print the version and the built-in features, then exit"),
+        option(b'f', "foreground", "No effect: pacemakerd never moves to the background"),
+        option_with_value(b'p', "pid-file", "No effect: pacemakerd writes no such file"),
+        option(b'S', "shutdown", "Stop the pacemakerd that runs on this node"),
+        option(b's', "standby", "Join in standby, so that the node gets no resources"),
+        option_with_value(OUTPUT, "output-as", "Print the features as text (the default) or xml"),
     ],
 };
 

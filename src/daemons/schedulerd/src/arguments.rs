@@ -5,7 +5,8 @@ use sys_pcmk::arguments::{Command, CommandLine, VERBOSE, VERSION};
 
 const COMMAND_LINE: CommandLine = CommandLine {
     program: "pacemaker-schedulerd",
-    description: "daemon for calculating a Pacemaker cluster's response to events",
+    description: "Plans the actions that bring the cluster to its configured state.\n\
+                  With the argument `metadata`, it describes its cluster options as XML and exits.",
     options: &[VERSION, VERBOSE],
 };
 
@@ -19,7 +20,7 @@ pub(crate) fn parse(arguments: impl Iterator<Item = OsString>) -> Command<u8> {
     match parsed.operands.as_slice() {
         [one] if one.eq_ignore_ascii_case("metadata") => Command::Print(core_status::metadata()),
         [] => parsed.mistakes.map_or(Command::Run(verbose), Command::Refuse),
-        _ => Command::Refuse(format!("Unsupported extra command line parameters\n{}", COMMAND_LINE.help())),
+        operands => COMMAND_LINE.refuse_operands(operands),
     }
 }
 
@@ -29,6 +30,20 @@ mod tests {
 
     fn parsed(arguments: &[&str]) -> Command<u8> {
         parse(arguments.iter().map(OsString::from))
+    }
+
+    #[test]
+    fn the_manual_page_has_each_cluster_option_with_its_default() {
+        let page = include_str!("../../../../man/pacemaker-schedulerd.7").replace('\\', "");
+        let metadata = core_status::metadata();
+        let parameters: Vec<&str> = metadata.split("<parameter name=\"").skip(1).collect();
+        assert!(!parameters.is_empty());
+        for parameter in parameters {
+            let (name, rest) = parameter.split_once('"').expect("a name");
+            let default = rest.split("default=\"").nth(1).and_then(|rest| rest.split('"').next()).expect("a default");
+            let entry = page.split(".TP\n").find(|entry| entry.starts_with(&format!(".B {name}\n"))).expect(name);
+            assert!(entry.contains(&format!("The default is {default}.")), "{entry}");
+        }
     }
 
     #[test]

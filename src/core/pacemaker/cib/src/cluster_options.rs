@@ -24,17 +24,13 @@ impl ClusterOption {
     }
 }
 
-const ACL: &str = "Enable Access Control Lists (ACLs) for the CIB";
-const LIMIT: &str = "Raise this if log has &quot;Evicting client&quot; messages for cluster daemon PIDs (a good value \
-is the number of resources in the cluster multiplied by the number of nodes).";
-
 /// Whether access rules are enabled.
 pub const ENABLE_ACL: ClusterOption = ClusterOption {
     name: "enable-acl",
     kind: "boolean",
     default: c"false",
-    short: ACL,
-    long: ACL,
+    short: "Whether access rules limit what users may read and change",
+    long: "The rules are in the section acls of the CIB. They never limit root and hacluster.",
     is_valid: |value| parse_boolean(value).is_some(),
 };
 /// Maximum number of queued events for another daemon of the cluster.
@@ -42,8 +38,9 @@ pub const IPC_LIMIT: ClusterOption = ClusterOption {
     name: "cluster-ipc-limit",
     kind: "integer",
     default: c"500",
-    short: "Maximum IPC message backlog before disconnecting a cluster daemon",
-    long: LIMIT,
+    short: "How many unread events another daemon may have before it is disconnected",
+    long: "Large clusters may need more, about one for each resource on each node. The log line &quot;Evicting client&quot; \
+           with the process id of a daemon shows that the limit is too low.",
     is_valid: is_positive,
 };
 /// All options of the CIB manager.
@@ -62,8 +59,8 @@ pub fn metadata() -> String {
         long,
         words: &[],
     });
-    let purpose = "Cluster options used by Pacemaker&apos;s Cluster Information Base manager";
-    core_values::metadata("pacemaker-based", "Cluster Information Base manager options", purpose, options)
+    let purpose = "Options that decide who may use the CIB, and how far its clients may fall behind";
+    core_values::metadata("pacemaker-based", "Cluster options of the CIB manager", purpose, options)
 }
 
 #[cfg(test)]

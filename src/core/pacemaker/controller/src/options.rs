@@ -20,7 +20,7 @@ const SECTION: &str = "crm_config";
 
 /// Name, type, default, and what the option does.
 const OPTIONS: [(&str, &str, &str, &str); 17] = [
-    ("dc-version", "string", "none", "Version of Pacemaker on the cluster's Designated Controller (DC)"),
+    ("dc-version", "string", "none", "Which version the elected controller (DC) runs; the DC sets it"),
     ("cluster-infrastructure", "string", "corosync", "The messaging layer that the cluster runs on"),
     ("cluster-name", "string", "", "A name for the cluster, which rules can use as #cluster-name"),
     ("dc-deadtime", "time", "20s", "How long a starting node waits for a DC before it votes"),
@@ -68,8 +68,8 @@ pub fn metadata() -> String {
         long: text,
         words: if kind == "select" { &POLICIES } else { &[] },
     });
-    let purpose = "Cluster options used by Pacemaker&apos;s controller";
-    core_values::metadata("pacemaker-controld", "Pacemaker controller options", purpose, options)
+    let purpose = "Options for elections, joining nodes, transitions and reactions to fencing";
+    core_values::metadata("pacemaker-controld", "Cluster options of the controller", purpose, options)
 }
 
 /// The options that this controller uses.

@@ -57,18 +57,22 @@ const GENERAL: [(&str, &str, &str, &str, &str); 7] = [
         "-1 means without limit. To fence several nodes at the same time, also set the cluster option concurrent-fencing.",
     ),
 ];
+/// The beginning of short descriptions by which pcs recognizes parameters that it shows only on request.
+const ADVANCED: &str = "Advanced use only: ";
 /// Actions that have parameters of their own.
 const ACTIONS: [&str; 6] = ["reboot", "off", "on", "list", "monitor", "status"];
 
 /// Returns the metadata of the parameters that all fence devices have, in the format of resource agents.
 #[must_use]
 pub fn metadata() -> String {
-    let general = GENERAL
-        .into_iter()
-        .map(|(name, kind, default, short, long)| (name.to_owned(), kind, default, short.to_owned(), long));
+    let general = GENERAL.into_iter().map(|(name, kind, default, short, long)| {
+        let mark = if name == core_agents::HOST_ARGUMENT { ADVANCED } else { "" };
+        (name.to_owned(), kind, default, format!("{mark}{short}"), long)
+    });
     let of_actions = ACTIONS.iter().flat_map(|action| {
-        let row =
-            |what: &str, kind, default, short, long| (format!("pcmk_{action}_{what}"), kind, default, short, long);
+        let row = |what: &str, kind, default, short: String, long| {
+            (format!("pcmk_{action}_{what}"), kind, default, format!("{ADVANCED}{short}"), long)
+        };
         [
             row("action", "string", *action, format!("Action of the agent that the cluster uses for {action}"), ""),
             row(
@@ -109,6 +113,7 @@ mod tests {
         let metadata = metadata();
         assert_eq!(metadata.matches("<parameter name=").count(), GENERAL.len() + 3 * ACTIONS.len());
         assert!(metadata.contains("<parameter name=\"pcmk_monitor_retries\">"), "{metadata}");
+        assert_eq!(metadata.matches(&format!("<shortdesc lang=\"en\">{ADVANCED}")).count(), 1 + 3 * ACTIONS.len());
         assert!(core_xml::Document::parse(&metadata, core_xml::Limits::default()).is_ok());
     }
 }

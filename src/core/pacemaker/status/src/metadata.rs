@@ -96,8 +96,8 @@ pub fn metadata() -> String {
             words,
         }
     });
-    let purpose = "Cluster options used by Pacemaker&apos;s scheduler";
-    core_values::metadata("pacemaker-schedulerd", "Pacemaker scheduler options", purpose, options)
+    let purpose = "Options that decide where resources run and when nodes are fenced";
+    core_values::metadata("pacemaker-schedulerd", "Cluster options of the scheduler", purpose, options)
 }
 
 #[cfg(test)]

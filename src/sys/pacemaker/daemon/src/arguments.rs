@@ -9,13 +9,15 @@ use std::ffi::OsString;
 use std::process::ExitCode;
 
 /// `--help`, which every daemon has.
-const HELP: OptionSpec = option(0, "help", "This text");
-/// The help text also shows `-?`, but it counts as a mistake: getopt(3) returns it for all mistakes.
+const HELP: OptionSpec = option(0, "help", "Describe the options and exit");
+/// `-?` prints the help text, but counts as a mistake: getopt(3) returns it for all mistakes.
 const QUESTION_MARK: OptionSpec = OptionSpec { short: b'?', long: None, takes_value: false, help: "" };
 /// `--version`
-pub const VERSION: OptionSpec = option(b'$', "version", "Version information");
+pub const VERSION: OptionSpec = option(b'$', "version", "Print the version and exit");
 /// `--verbose`
-pub const VERBOSE: OptionSpec = option(b'V', "verbose", "Increase debug output");
+pub const VERBOSE: OptionSpec = option(b'V', "verbose", "Log more; repeat it for more details");
+/// `--logfile`
+pub const LOG_FILE: OptionSpec = option_with_value(b'l', "logfile", "Also log to this file");
 
 /// Returns the versions of pacemaker and Systole. Scripts read from it which version of pacemaker a daemon is compatible with.
 #[must_use]
@@ -40,7 +42,7 @@ pub const fn option_with_value(short: u8, long: &'static str, help: &'static str
 pub struct CommandLine {
     /// Name of the program.
     pub program: &'static str,
-    /// What the program does.
+    /// What the program does, in sentences.
     pub description: &'static str,
     /// Options in the order of the help text, without `--help`.
     pub options: &'static [OptionSpec],
@@ -73,13 +75,22 @@ impl CommandLine {
     #[must_use]
     pub fn help(&self) -> String {
         let CommandLine { program, description, .. } = self;
-        let mut text =
-            format!("{program} - {description}\nUsage: {program} [options]\nOptions:\n -?, --help\t\t{}\n", HELP.help);
-        for option in self.options {
-            let (long, value) = (option.long.unwrap_or_default(), if option.takes_value { "=value" } else { "" });
-            text += &format!(" -{}, --{long}{value}\t\t{}\n", char::from(option.short), option.help);
+        let mut text = format!("Usage: {program} [OPTION]...\n\n{description}\n\n");
+        for option in self.options.iter().chain([&HELP]) {
+            let letter = char::from(option.short);
+            let short = if letter.is_ascii_graphic() { format!("-{letter},") } else { String::new() };
+            let value = if option.takes_value { "=VALUE" } else { "" };
+            let long = format!("--{}{value}", option.long.unwrap_or_default());
+            text += &format!("  {short:3} {long:19}  {}\n", option.help);
         }
-        text
+        text + &format!("\nMore: man {program}\n")
+    }
+
+    /// Refuses a command line because of its operands.
+    #[must_use]
+    pub fn refuse_operands<O>(&self, operands: &[OsString]) -> Command<O> {
+        let words: Vec<_> = operands.iter().map(|operand| operand.to_string_lossy()).collect();
+        Command::Refuse(format!("{}: unexpected arguments: {}\n{}", self.program, words.join(" "), self.help()))
     }
 
     /// Parses arguments.
@@ -133,8 +144,8 @@ mod tests {
 
     const COMMAND_LINE: CommandLine = CommandLine {
         program: "it",
-        description: "a test",
-        options: &[VERSION, VERBOSE, option_with_value(b'l', "logfile", "Log there")],
+        description: "Tests.",
+        options: &[VERSION, VERBOSE, LOG_FILE, option(1, "long", "No letter")],
     };
 
     fn parsed(arguments: &[&str]) -> Result<Parsed, String> {
@@ -144,9 +155,19 @@ mod tests {
     #[test]
     fn help_lists_all_options() {
         let help = parsed(&["-V", "--help"]).unwrap_err();
-        let expected = "it - a test\nUsage: it [options]\nOptions:\n -?, --help\t\tThis text\n \
-                        -$, --version\t\tVersion information\n -V, --verbose\t\tIncrease debug output\n \
-                        -l, --logfile=value\t\tLog there\n";
+        let expected = "\
+Usage: it [OPTION]...
+
+Tests.
+
+  -$, --version            Print the version and exit
+  -V, --verbose            Log more; repeat it for more details
+  -l, --logfile=VALUE      Also log to this file
+      --long               No letter
+      --help               Describe the options and exit
+
+More: man it
+";
         assert_eq!(help, expected);
     }
 
