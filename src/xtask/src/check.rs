@@ -182,7 +182,7 @@ fn check_prototypes(tally: &mut Tally) {
     }
 }
 
-/// Checks that groff reports no errors in the manual pages, and that none of the reference's pages is missing.
+/// Checks that groff reports no errors in the manual pages, and that no page of a program or of the reference is missing.
 fn check_manual_pages(tally: &mut Tally) {
     let root = match pages::install_all() {
         Ok(root) => root,
@@ -193,6 +193,7 @@ fn check_manual_pages(tally: &mut Tally) {
         Ok((_, faults)) => faults.iter().for_each(|reason| tally.fail(reason)),
         Err(reason) => count_not_run(tally, &format!("manual pages: {reason}")),
     }
+    tally.record("a manual page for each program", pages::check_programs(&root));
     match pages::missing(&root) {
         Ok(missing) if missing.is_empty() => tally.pass("a manual page for each of the reference's"),
         Ok(missing) => tally.fail(&format!("missing manual pages of the reference: {}", missing.join(" "))),

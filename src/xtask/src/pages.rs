@@ -1,4 +1,4 @@
-//! Checks the manual pages: groff reports no errors, and none of the reference's pages is missing.
+//! Checks the manual pages: groff reports no errors, each program has a page, and none of the reference's pages is missing.
 
 use crate::{
     Result, install,
@@ -22,6 +22,46 @@ const PACKAGES: [&str; 8] = [
     "libsam-dev",
     "libcorosync-common-dev",
 ];
+
+/// The manual page of a program.
+pub(crate) struct ProgramPage {
+    program: &'static str,
+    section: u8,
+}
+
+impl ProgramPage {
+    /// Finds a program's page in the folder `man`. It is in section 8, or in section 7 where the reference has it there.
+    pub(crate) fn find(program: &'static str) -> Result<ProgramPage> {
+        let mut pages = [8, 7].into_iter().map(|section| ProgramPage { program, section });
+        pages.find(|page| page.source().is_file()).ok_or_else(|| format!("{program} has no manual page in man/"))
+    }
+
+    fn source(&self) -> PathBuf {
+        layout::root().join(format!("man/{}.{}", self.program, self.section))
+    }
+
+    /// Returns the page's text.
+    pub(crate) fn read(&self) -> Result<String> {
+        fs::read_to_string(self.source()).map_err(|error| format!("{}: {error}", self.source().display()))
+    }
+
+    /// Returns the page's path on Debian before it is compressed. `suffix` follows the program's name.
+    pub(crate) fn installed_path(&self, suffix: &str) -> String {
+        let ProgramPage { program, section } = self;
+        format!("{}/man{section}/{program}{suffix}.{section}", Layout::default().mandir())
+    }
+}
+
+/// Checks that each program has its page below `root`. The error names the first program without one.
+pub(crate) fn check_programs(root: &Path) -> Result<()> {
+    for program in layout::programs() {
+        let path = Layout::below(root).with_destdir(&ProgramPage::find(program)?.installed_path(""));
+        if !path.is_file() {
+            return Err(format!("the manual page of {program} is not installed as {}", path.display()));
+        }
+    }
+    Ok(())
+}
 
 /// Installs all pages in a separate folder. Returns the folder that stands for `/`.
 pub(crate) fn install_all() -> Result<PathBuf> {
@@ -61,4 +101,20 @@ pub(crate) fn missing(root: &Path) -> Result<Vec<String>> {
         !tool && !path.ends_with("/corosync.xml.5")
     };
     Ok(pages.filter(is_replaced).filter(|path| !root.join(path).exists()).map(str::to_owned).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_program_has_an_installed_page_and_a_missing_one_is_named() {
+        let root = std::env::temp_dir().join(format!("xtask-pages-{}", std::process::id()));
+        install::install_manuals(&Layout::below(&root)).expect("installed pages");
+        assert_eq!(check_programs(&root), Ok(()));
+        fs::remove_file(root.join("usr/share/man/man8/pacemakerd.8")).expect("a page");
+        assert!(check_programs(&root).is_err_and(|reason| reason.contains("pacemakerd")));
+        fs::remove_dir_all(root).expect("the test's folder");
+        assert!(ProgramPage::find("no-such-program").is_err());
+    }
 }

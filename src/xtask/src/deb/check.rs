@@ -5,6 +5,7 @@ use super::{QUICK, pack, run_script};
 use crate::{
     Result,
     layout::{self, LIBRARY_FOLDER, Layout},
+    pages::ProgramPage,
     run,
     stage::Stage,
     tally::Tally,
@@ -160,6 +161,13 @@ fn check_installed(tally: &mut Tally, host: &Host, packages: &[PathBuf]) -> Resu
     run_on(host, INSTALL, packages)?;
     verify()?;
     tally.pass("packages install over Debian's");
+    for program in layout::programs() {
+        let page = ProgramPage::find(program)?;
+        if run_on(host, "zcat \"$0.gz\"", &[page.installed_path("").into()])? != page.read()? {
+            return Err(format!("the installed manual page of {program} is not Systole's"));
+        }
+    }
+    tally.pass("each program's package has its manual page");
     let mut daemons = start_daemons(host).map_err(|error| format!("installed daemons: {error}"))?;
     use_tools(host)?;
     tally.pass("installed daemons and Debian's tools work together");

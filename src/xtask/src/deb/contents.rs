@@ -1,8 +1,10 @@
 //! The packages: one for each program, and one for the C libraries of corosync and of pacemaker each.
 
 use crate::{
+    Result,
     install::{Content, Item},
     layout::{self, LIBRARIES, LIBRARY_FOLDER, Layout, PACEMAKER_LIBRARIES, TOOLS, VIEWER},
+    pages::ProgramPage,
     stage::Stage,
 };
 use core_types::{COROSYNC_VERSION, PACEMAKER_VERSION};
@@ -22,6 +24,13 @@ const PACEMAKER_3: Family = Family { before: "3.1~", ..PACEMAKER };
 /// Debian has pacemaker's command-line programs in a package of their own.
 const PACEMAKER_TOOLS: Family = Family { name: "pacemaker-cli-utils", ..PACEMAKER };
 
+/// The last paragraph of each package's description.
+const CREDIT: &str = " .
+ Systole reimplements the interfaces and algorithms of Corosync, Pacemaker,
+ libqb and kronosnet. The package's copyright file names their authors and
+ licences.
+";
+
 /// A Debian package.
 pub(super) struct Package {
     pub(super) name: String,
@@ -33,7 +42,7 @@ pub(super) struct Package {
 pub(super) enum Part {
     /// Libraries, by name and version. They are in a folder of their own, which the loader searches first.
     Libraries(&'static [(&'static str, &'static str)]),
-    /// A daemon or command-line program, by its name. It takes the place of Debian's, which is diverted.
+    /// A daemon or command-line program, by its name. It and its manual page take the place of Debian's, which are diverted.
     Program(&'static str),
     /// [`VIEWER`], which replaces nothing.
     Viewer,
@@ -68,7 +77,7 @@ fn library_folder() -> String {
 
 impl Package {
     /// Returns the package's program, or its libraries with the loader's setting, to be installed below the folder
-    /// `tree`. The viewer also has a unit and a manual page.
+    /// `tree`. The viewer also has a unit.
     pub(super) fn items(&self, stage: &Stage, tree: &Path) -> Vec<Item> {
         let layout = Layout::below(tree);
         match self.part {
@@ -89,8 +98,6 @@ impl Package {
             }
             Part::Viewer => {
                 let unit = Layout::default().fill(include_str!("../../../../conf/cluster-status.service.in"));
-                let manual = include_str!("../../../../man/cluster-status.8").to_owned();
-                let manual_path = layout.with_destdir(&format!("{}/man8/{VIEWER}.8", layout.mandir()));
                 vec![
                     Item::new(
                         layout.with_destdir(&layout.program(VIEWER)),
@@ -98,9 +105,17 @@ impl Package {
                         0o755,
                     ),
                     Item::new(layout.with_destdir(&layout.viewer_unit()), Content::Text(unit), 0o644),
-                    Item::new(manual_path, Content::Text(manual), 0o644),
                 ]
             }
+        }
+    }
+
+    /// Returns the manual page of the package's program, or `None` for libraries. Fails if the program has no page.
+    pub(super) fn page(&self) -> Result<Option<ProgramPage>> {
+        match self.part {
+            Part::Libraries(_) => Ok(None),
+            Part::Program(name) => ProgramPage::find(name).map(Some),
+            Part::Viewer => ProgramPage::find(VIEWER).map(Some),
         }
     }
 
@@ -119,7 +134,7 @@ impl Package {
             return format!(
                 "Package: {}\nArchitecture: any\nDepends: ${{shlibs:Depends}}\nDescription: shows the state of a cluster, by Systole\n \
                  In a terminal, as a web page, as metrics for Prometheus, and as events. It\n only reads, and also works with \
-                 Debian's own corosync and pacemaker.\n .\n The service is disabled: systemctl enable --now {VIEWER}\n",
+                 Debian's own corosync and pacemaker.\n .\n The service is disabled: systemctl enable --now {VIEWER}\n{CREDIT}",
                 self.name
             );
         }
@@ -144,7 +159,7 @@ impl Package {
         format!(
             "Package: {}\nArchitecture: any\nDepends: ${{shlibs:Depends}}\n{fields} .\n \
              Installing, updating and removing this package restarts nothing.\n \
-             systole-migration(7) has the commands to migrate a running cluster, and back.\n",
+             systole-migration(7) has the commands to migrate a running cluster, and back.\n{CREDIT}",
             self.name,
         )
     }

@@ -1,4 +1,5 @@
-//! The copyright file of a package: Systole's licence, and the licences of all crates that are linked into its files.
+//! The copyright file of a package: Systole's licence, the projects that it reimplements, and the licences of all crates that
+//! are linked into its files.
 
 use crate::{Result, crates::Crate};
 use std::{
@@ -7,6 +8,9 @@ use std::{
     fs,
     path::{Path, PathBuf},
 };
+
+/// The authors and licences of Systole and of the projects that it reimplements.
+const CREDITS: &str = include_str!("../../../../COPYRIGHT");
 
 /// Beginnings of the names of files with licences, in lower case.
 const NAMES: [&str; 5] = ["license", "licence", "copying", "copyright", "unlicense"];
@@ -30,9 +34,10 @@ const DEPTH: usize = 2;
 pub(super) fn copyright(linked: &[&Crate]) -> Result<String> {
     let own: BTreeSet<String> = linked.iter().filter(|found| found.is_own).map(|found| found.license.clone()).collect();
     let mut text = format!(
-        "Format: https://www.debian.org/doc/packaging-manuals/copyright-format/1.0/\nUpstream-Name: Systole\n\n\
+        "Format: https://www.debian.org/doc/packaging-manuals/copyright-format/1.0/\nUpstream-Name: Systole\nComment:\n{}\n\
          Files: *\nCopyright: the authors of Systole\nLicense: {}\n {}\n\n\
          Files: rust/library/*\nCopyright: the Rust Project's contributors\nLicense: MIT or Apache-2.0\n {}\n",
+        indent(CREDITS),
         own.iter().cloned().collect::<Vec<_>>().join(" and "),
         common_license_note("GPL-2 and /usr/share/common-licenses/LGPL-2.1"),
         common_license_note("Apache-2.0"),
@@ -128,7 +133,22 @@ fn indent(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::{indent, to_debian_license};
+    use super::{copyright, indent, to_debian_license};
+
+    #[test]
+    fn the_header_names_the_reimplemented_projects_with_authors_and_licences() {
+        let text = copyright(&[]).expect("a text");
+        let (header, _) = text.split_once("\n\n").expect("several paragraphs");
+        for (project, author, license) in [
+            ("Corosync", "MontaVista Software", "BSD-3-Clause"),
+            ("Pacemaker", "the Pacemaker project contributors", "GPL-2.0-or-later"),
+            ("libqb", "Red Hat", "LGPL-2.1-or-later"),
+            ("kronosnet", "Red Hat", "LGPL-2.1-or-later"),
+        ] {
+            let credit = header.split("\n .\n ").find(|part| part.starts_with(project)).expect(project);
+            assert!(credit.contains(author) && credit.contains(license), "{credit}");
+        }
+    }
 
     #[test]
     fn empty_lines_of_a_field_are_dots() {

@@ -1,8 +1,8 @@
 //! `make deb`: Debian packages whose files lie over those of Debian's corosync and pacemaker.
 //!
-//! Debian's packages stay installed, so that all dependencies on them are met. Daemons take the place of Debian's, which
-//! dpkg-divert(1) renames. Libraries have a folder of their own, which the loader searches first. Removing a package restores
-//! Debian's files.
+//! Debian's packages stay installed, so that all dependencies on them are met. Programs and their manual pages take the place of
+//! Debian's, which dpkg-divert(1) renames. Libraries have a folder of their own, which the loader searches first. Removing a
+//! package restores Debian's files.
 
 pub(crate) mod check;
 mod contents;
@@ -14,7 +14,8 @@ use crate::{
     Result,
     crates::Crates,
     install::{self, Content, Item},
-    layout, packages, pool, run,
+    layout::{self, Layout},
+    packages, pool, run,
     stage::{self, Stage},
     version::Version,
 };
@@ -105,7 +106,7 @@ impl Build<'_> {
         );
         let sources = [("control", control), ("changelog", self.changelog()?)]
             .map(|(name, text)| Item::new(work.join("debian").join(name), Content::Text(text), 0o644));
-        let other = scripts::items(package, &tree).into_iter().chain(self.documents(package, &tree)?).chain(sources);
+        let other = scripts::items(package, &tree)?.into_iter().chain(self.documents(package, &tree)?).chain(sources);
         programs.iter().chain(&other.collect::<Vec<_>>()).try_for_each(install::install_item)?;
         let mut command = Command::new("sh");
         command.args(["-ec", PACK]).arg(self.folder).current_dir(&work);
@@ -115,7 +116,7 @@ impl Build<'_> {
         fs::remove_dir_all(&work).map_err(|error| format!("{}: {error}", work.display()))
     }
 
-    /// Returns the manual page, the changes and the licences.
+    /// Returns the manual pages, the changes and the licences.
     fn documents(&self, package: &Package, tree: &Path) -> Result<Vec<Item>> {
         let page = layout::root().join("man").join(MANUAL).with_extension("7");
         let page = fs::read_to_string(&page).map_err(|error| format!("{}: {error}", page.display()))?;
@@ -124,13 +125,15 @@ impl Build<'_> {
         let page = page.replacen(&title, &format!("{title}, {}", package.name.replace('-', "\\-")), 1);
         let copyright = copyright::copyright(&self.crates.linked_into(&package.products()))?;
         let doc = tree.join("usr/share/doc").join(&package.name);
-        Ok([
+        let mut documents = vec![
             (tree.join(format!("usr/share/man/man7/{}.7", package.name)), page),
             (doc.join("changelog"), self.changelog()?),
             (doc.join("copyright"), copyright),
-        ]
-        .map(|(path, text)| Item::new(path, Content::Text(text), 0o644))
-        .into())
+        ];
+        if let Some(page) = package.page()? {
+            documents.push((Layout::below(tree).with_destdir(&page.installed_path("")), page.read()?));
+        }
+        Ok(documents.into_iter().map(|(path, text)| Item::new(path, Content::Text(text), 0o644)).collect())
     }
 
     /// Returns a Debian changelog with one entry, which has the commit's version, committer and time.

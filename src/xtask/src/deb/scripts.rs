@@ -2,8 +2,10 @@
 
 use super::contents::{Package, Part};
 use crate::{
+    Result,
     install::{Content, Item},
     layout::{self, Layout, VIEWER},
+    pages::ProgramPage,
 };
 use std::path::Path;
 
@@ -26,12 +28,6 @@ const LIBRARY_OVERRIDES: &str = "\
 @PACKAGE@: distant-prerequisite-in-shlibs *
 ";
 
-/// What lintian reports about programs that are commands.
-const COMMAND_OVERRIDES: &str = "\
-# The manual page belongs to Debian's package, which may be installed, too.
-@PACKAGE@: no-manual-page *
-";
-
 /// What lintian reports about the programs' packages.
 const PROGRAM_OVERRIDES: &str = "\
 # A dependency would bring pacemaker to nodes that do not need it, and dpkg would not keep to it.
@@ -45,7 +41,7 @@ const VIEWER_OVERRIDES: &str = "\
 ";
 
 /// Returns the package's settings and control files, to be installed below the folder `tree`.
-pub(super) fn items(package: &Package, tree: &Path) -> Vec<Item> {
+pub(super) fn items(package: &Package, tree: &Path) -> Result<Vec<Item>> {
     let text = |path: &str, template: &str, mode| {
         let text = template.replace("@PACKAGE@", &package.name);
         Item::new(tree.join(path), Content::Text(text), mode)
@@ -55,11 +51,11 @@ pub(super) fn items(package: &Package, tree: &Path) -> Vec<Item> {
     };
     if matches!(package.part, Part::Viewer) {
         let unit = format!("{VIEWER}.service");
-        return vec![
+        return Ok(vec![
             text("DEBIAN/postinst", &include_str!("viewer-postinst").replace("@UNIT@", &unit), 0o755),
             text("DEBIAN/prerm", &include_str!("viewer-prerm").replace("@UNIT@", &unit), 0o755),
             overrides(VIEWER_OVERRIDES),
-        ];
+        ]);
     }
     let mut items = vec![text(&format!("etc/needrestart/conf.d/{}.conf", package.name), NEEDRESTART, 0o644)];
     match package.part {
@@ -75,15 +71,21 @@ pub(super) fn items(package: &Package, tree: &Path) -> Vec<Item> {
         Part::Viewer => {}
         Part::Program(name) => {
             let file = Layout::default().program(name);
-            let command = if file.starts_with(&Layout::default().sbindir()) { COMMAND_OVERRIDES } else { "" };
+            let page = ProgramPage::find(name)?;
+            let fill = |script: &str| {
+                script
+                    .replace("@FILE@", &file)
+                    .replace("@PAGE@", &page.installed_path(""))
+                    .replace("@DEBIAN_PAGE@", &page.installed_path(".debian"))
+            };
             items.extend([
-                text("DEBIAN/preinst", &include_str!("preinst").replace("@FILE@", &file), 0o755),
-                text("DEBIAN/postrm", &include_str!("postrm").replace("@FILE@", &file), 0o755),
-                overrides(&format!("{command}{PROGRAM_OVERRIDES}")),
+                text("DEBIAN/preinst", &fill(include_str!("preinst")), 0o755),
+                text("DEBIAN/postrm", &fill(include_str!("postrm")), 0o755),
+                overrides(PROGRAM_OVERRIDES),
             ]);
         }
     }
-    items
+    Ok(items)
 }
 
 /// Returns the line from which dpkg-shlibdeps learns which package a program needs: Debian's.
