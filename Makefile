@@ -24,12 +24,12 @@
 #   make repeats         repeats a fault on clusters of two nodes (as root); ROUNDS=50
 #                        ONLY=split: they lose contact, and one must survive; ONLY=failover: the one with the address loses power
 #   make browser         opens the page of cluster-status in Chromium during a failover (as root)
-#   make bench           compares the reference with Systole and writes docs/benchmarks.md
+#   make bench           compares the reference with Systole and saves the tables in target/bench
 #                        ONLY=alone: corosync on one node; ONLY=ring: rings (as root); ONLY=cib: CIB managers;
 #                        ONLY=execd: executors (as root); ONLY=fenced: fencers (as root); ONLY=scheduler: schedulers
-#                        FIGURE=start, death, plain or encrypted: only these figures of rings; the table is printed, not written
+#                        FIGURE=start, death, plain or encrypted: only these figures of rings; the table is printed, not saved
 #                        ONLY=scheduler FIGURE=slow: only the cases for which the reference needs ten minutes
-#   make deb             builds Debian packages in target/deb; see man/systole-migration.7
+#   make deb             builds Debian packages in target/deb; see docs/guide/install.md
 #   make tarball         packs the sources and those of all crates in target/tarball
 #   make install         installs; DESTDIR= prefix= libdir= sbindir= includedir= sysconfdir= localstatedir= mandir= unitdir=
 #   make uninstall       removes the installed files; needs the same settings as make install
@@ -55,8 +55,9 @@ FIGURES ?=
 MINUTES ?= 30
 
 CARGO ?= cargo
+PROFILE = dev
 XTASK = @command -v $(CARGO) >/dev/null || { echo "cargo is missing: install Rust 1.90 or later, https://rustup.rs" >&2; exit 1; }; \
-	$(CARGO) run --quiet --package xtask --
+	$(CARGO) run --quiet --profile $(PROFILE) --package xtask --
 LAYOUT = --destdir "$(DESTDIR)" --prefix "$(prefix)" --libdir "$(libdir)" --sbindir "$(sbindir)" \
 	--includedir "$(includedir)" --sysconfdir "$(sysconfdir)" --localstatedir "$(localstatedir)" \
 	--mandir "$(mandir)" --unitdir "$(unitdir)"
@@ -64,6 +65,7 @@ LAYOUT = --destdir "$(DESTDIR)" --prefix "$(prefix)" --libdir "$(libdir)" --sbin
 all:
 	$(XTASK) build
 
+demo: PROFILE = demo
 demo clusters deb tarball:
 	$(XTASK) $@
 

@@ -1,4 +1,4 @@
-//! The release build: all libraries and programs with one command.
+//! Builds the libraries and programs: all of them for release, or those of the demo.
 
 use crate::{Result, crates::Crates, layout, packages, run};
 use std::{env, path::PathBuf, process::Command};
@@ -7,23 +7,26 @@ use std::{env, path::PathBuf, process::Command};
 pub(crate) fn build() -> Result<PathBuf> {
     packages::for_build()?;
     println!("building libraries and daemons for release");
-    let mut cargo = run::cargo();
-    cargo.args([
-        "build",
-        "--release",
-        "--workspace",
-        "--exclude",
-        "xtask",
-        "--exclude",
-        "testkit",
-        "--exclude",
-        "test-doubles",
-        "--exclude",
-        "fuzz",
-    ]);
+    let mut cargo = cargo_build("release", layout::libraries().map(|(name, _)| name).chain(layout::programs()))?;
     remap_source_paths(&mut cargo)?;
-    run::run(cargo.arg("--target-dir").arg(layout::target()?))?;
+    run::run(&mut cargo)?;
     Ok(layout::target()?.join("release"))
+}
+
+/// Builds only what the demo runs, without optimisation: the daemons and corosync's libraries. Returns the folder with the results.
+pub(crate) fn build_for_demo() -> Result<PathBuf> {
+    run::run(&mut cargo_build("demo", layout::LIBRARIES.into_iter().map(|(name, _)| name).chain(layout::DAEMONS))?)?;
+    Ok(layout::target()?.join("demo"))
+}
+
+/// Returns the command that builds these programs and C libraries, and nothing else.
+fn cargo_build<'a>(profile: &str, products: impl Iterator<Item = &'a str>) -> Result<Command> {
+    let mut cargo = run::cargo();
+    cargo.args(["build", "--profile", profile, "--target-dir"]).arg(layout::target()?);
+    for (_, found) in Crates::read()?.making(&products.collect::<Vec<_>>()) {
+        cargo.args(["--package", &found.name]);
+    }
+    Ok(cargo)
 }
 
 /// Passes options to rustc that replace the paths of this machine in messages of panics. The same sources give the same files in

@@ -1,7 +1,7 @@
 //! `make check`: runs all tests and prints a summary.
 
 use crate::{
-    Result, clusters,
+    Result, abi, clusters,
     combinations::{self, Suite},
     cts_cli, deb, drill, headers, layout, packages, pages, prototypes, requirements, run,
     stage::{self, Stage},
@@ -11,8 +11,6 @@ use crate::{
 };
 use std::{
     cmp::Reverse,
-    path::PathBuf,
-    process::Command,
     thread,
     time::{Duration, Instant},
 };
@@ -51,6 +49,9 @@ pub(crate) fn check(only: &str) -> Result<()> {
             Ok(times) => parts.set_details(times),
             Err(reason) => tally.fail(&reason),
         }
+    }
+    if parts.begin("documentation") {
+        check_documentation(&mut tally);
     }
     if parts.begin("header parity") {
         check_headers(&mut tally);
@@ -93,6 +94,12 @@ fn check_staged(tally: &mut Tally, parts: &mut Parts, stage: &Stage) {
         if parts.begin("Debian packages") {
             deb::check::check(tally, stage);
         }
+        if parts.begin("the guide to the first cluster") {
+            match lan::skip_reason() {
+                Some(reason) => tally.skip(&format!("the guide: {reason}")),
+                None => tally.record("the commands of the guide", deb::guide::follow(stage)),
+            }
+        }
         if parts.begin("C programs and tools in all combinations") {
             compare_with_reference(tally, stage, None);
         }
@@ -124,6 +131,10 @@ pub(crate) fn compare_only(folder: Option<&str>) -> Result<()> {
 
 /// Builds and runs the crates' tests and counts their results. Returns the time of the build and of the slowest programs.
 fn run_tests(tally: &mut Tally) -> Result<Vec<(String, Duration)>> {
+    // they have the scheduler's cases
+    if let Err(reason) = packages::pacemaker_source() {
+        tally.fail(&format!("pacemaker's sources: {reason}"));
+    }
     let begin = Instant::now();
     let programs = test_programs::build()?;
     let build = ("build".to_owned(), begin.elapsed());
@@ -147,6 +158,17 @@ fn count_results(tally: &mut Tally, outcome: &test_programs::Outcome) {
         tally.failed += failed.saturating_sub(1);
         tally.fail(&format!("{}: {status}", outcome.name));
     }
+}
+
+/// Builds the crates' documentation with warnings denied, and runs its examples. Both commands name the whole workspace,
+/// so that they reuse what clippy and the tests have built.
+fn check_documentation(tally: &mut Tally) {
+    let mut doc = run::cargo();
+    doc.args(["doc", "--workspace", "--no-deps"]).env("RUSTDOCFLAGS", "-D warnings");
+    tally.record("cargo doc", run::run(&mut doc));
+    let mut examples = run::cargo();
+    examples.args(["test", "--workspace", "--doc", "--no-fail-fast", "--quiet"]);
+    tally.record("the examples in the documentation", run::run(&mut examples));
 }
 
 /// Counts a test that could not run: as skipped if one of the packages for tests is missing, otherwise as failed.
@@ -201,39 +223,17 @@ fn check_manual_pages(tally: &mut Tally) {
     }
 }
 
-/// Checks the dependencies of corosync's libraries. Runs `abi-check` on all libraries, if it lies beside the project.
+/// Compares the symbols of all libraries with Debian's, and checks the dependencies of corosync's libraries.
 fn check_abi(tally: &mut Tally, stage: &Stage) {
-    for (library, _) in layout::LIBRARIES {
-        tally.record(&format!("dependencies of lib{library}"), check_dependencies(stage, library));
-    }
-    let checker: PathBuf = layout::root().join("../shared/abi/abi-check");
-    if !checker.exists() {
-        return tally.skip("abi-check: not found beside the project");
-    }
-    let mut corosync = Command::new(&checker);
-    corosync.arg(&stage.libdir).arg("--include").arg(&stage.includedir);
     for (name, _) in layout::LIBRARIES {
-        corosync.arg("--lib").arg(format!("lib{name}"));
+        tally.record(&format!("dependencies of lib{name}"), abi::check_dependencies(stage, name));
     }
-    tally.record("abi-check, corosync's libraries", run::run(&mut corosync));
-    let mut pacemaker = Command::new(&checker);
-    // Systole's headers include some of libcrmcommon's, which are the reference's
-    pacemaker.arg(&stage.libdir).arg("--strict-internal").arg("--include").arg(&stage.includedir).arg("/usr/include");
-    for (name, _) in layout::PACEMAKER_LIBRARIES {
-        pacemaker.arg("--lib").arg(format!("lib{name}"));
+    for library in layout::libraries() {
+        match abi::check_symbols(stage, library) {
+            Ok(()) => tally.pass(&format!("symbols of lib{}", library.0)),
+            Err(reason) => count_not_run(tally, &format!("symbols of lib{}: {reason}", library.0)),
+        }
     }
-    tally.record("abi-check, pacemaker's libraries", run::run(&mut pacemaker));
-}
-
-/// Checks that a staged library needs only libc, libgcc and the loader. The error names the other dependencies.
-fn check_dependencies(stage: &Stage, library: &str) -> Result<()> {
-    let mut readelf = Command::new("readelf");
-    let output = run::output(readelf.arg("--dynamic").arg(stage.libdir.join(format!("lib{library}.so"))))?;
-    let needed =
-        output.lines().filter(|line| line.contains("(NEEDED)")).filter_map(|line| line.split(['[', ']']).nth(1));
-    let foreign: Vec<&str> =
-        needed.filter(|name| !["libc.so", "libgcc_s.so", "ld-linux"].iter().any(|own| name.starts_with(own))).collect();
-    if foreign.is_empty() { Ok(()) } else { Err(format!("needs {}", foreign.join(", "))) }
 }
 
 /// Runs the C programs and Debian's tools in each combination of libraries and daemons. The results must equal those of

@@ -72,11 +72,15 @@ impl Crates {
         foreign.filter_map(|found| found.folder.parent().map(Path::to_owned)).collect()
     }
 
+    /// Returns the workspace's crates that have these programs and C libraries, with their ids.
+    pub(crate) fn making(&self, products: &[&str]) -> impl Iterator<Item = (&String, &Crate)> {
+        let has_product = |found: &Crate| found.products.iter().any(|name| products.contains(&name.as_str()));
+        self.0.iter().filter(move |(_, found)| found.is_own && has_product(found))
+    }
+
     /// Returns the crates whose code is in these programs and C libraries of the workspace, sorted by name and version.
     pub(crate) fn linked_into(&self, products: &[&str]) -> Vec<&Crate> {
-        let is_root =
-            |found: &Crate| found.is_own && found.products.iter().any(|name| products.contains(&name.as_str()));
-        let mut waiting: Vec<&String> = self.0.iter().filter(|(_, found)| is_root(found)).map(|(id, _)| id).collect();
+        let mut waiting: Vec<&String> = self.making(products).map(|(id, _)| id).collect();
         let mut seen = BTreeSet::new();
         while let Some(id) = waiting.pop() {
             let Some(found) = self.0.get(id).filter(|found| !found.is_macro) else { continue };

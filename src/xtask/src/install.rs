@@ -68,6 +68,14 @@ pub(crate) fn install_from(layout: &Layout, built: &Path) -> Result<usize> {
     Ok(items.len())
 }
 
+/// Does the same as [`install_from`], but leaves out the libraries and programs that are not in `built`.
+pub(crate) fn install_built(layout: &Layout, built: &Path) -> Result<usize> {
+    let mut items = all_items(layout, built)?;
+    items.retain(|item| !matches!(&item.content, Content::Copy(from) if from.starts_with(built) && !from.exists()));
+    items.iter().try_for_each(install_item)?;
+    Ok(items.len())
+}
+
 /// Returns everything to install, folders first. Libraries and programs are copied from the folder `built`.
 fn all_items(layout: &Layout, built: &Path) -> Result<Vec<Item>> {
     let mut items = folder_items(layout);

@@ -18,6 +18,7 @@ macro_rules! eprintln {
     }};
 }
 
+mod abi;
 mod arm64;
 mod bench;
 mod browser;
@@ -145,7 +146,7 @@ enum Task {
     },
     /// Runs pacemaker's own CTS lab on clusters of virtual hosts.
     Lab(lab::Choice),
-    /// Measures the reference and Systole side by side and writes docs/benchmarks.md.
+    /// Measures the reference and Systole side by side and saves the tables in target/bench.
     Bench(bench::Choice),
     /// Opens the page of cluster-status in Chromium while a node loses its power.
     Browser {

@@ -37,7 +37,8 @@ pub(crate) const BUILD: [Requirement; 12] = [
 pub(crate) const DEB: [Requirement; 2] = [require("dpkg-shlibdeps", "dpkg-dev"), require("strip", "binutils")];
 
 /// What tests and benchmarks need.
-pub(crate) const CHECK: [Requirement; 23] = [
+pub(crate) const CHECK: [Requirement; 24] = [
+    require("init", "systemd-sysv"),
     require("corosync", "corosync"),
     require("ip", "iproute2"),
     require("unshare", "util-linux"),

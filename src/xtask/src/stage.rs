@@ -70,20 +70,25 @@ impl Stage {
 
 /// Builds everything for release and fills the stage again.
 pub(crate) fn build_and_stage() -> Result<Stage> {
-    reinstall(Stage::for_release()?, &build::build()?)
+    reinstall(Stage::for_release()?, &build::build()?, install::install_from)
 }
 
 /// Fills a stage of its own with the libraries and daemons that were built for the tests.
 pub(crate) fn stage_for_tests() -> Result<Stage> {
-    reinstall(Stage::for_tests()?, &layout::target()?.join("debug"))
+    reinstall(Stage::for_tests()?, &layout::target()?.join("debug"), install::install_from)
 }
 
-/// Empties a stage and installs everything into it, with the libraries and programs from the folder `built`.
-fn reinstall(stage: Stage, built: &Path) -> Result<Stage> {
+/// Builds what the demo runs and fills a stage of its own.
+pub(crate) fn build_and_stage_for_demo() -> Result<Stage> {
+    reinstall(Stage::in_target("stage-for-demo")?, &build::build_for_demo()?, install::install_built)
+}
+
+/// Empties a stage and fills it with `install`, which takes the libraries and programs from the folder `built`.
+fn reinstall(stage: Stage, built: &Path, install: fn(&Layout, &Path) -> Result<usize>) -> Result<Stage> {
     if stage.root.exists() {
         fs::remove_dir_all(&stage.root).map_err(|error| format!("{}: {error}", stage.root.display()))?;
     }
-    install::install_from(&Layout::below(&stage.root), built)?;
+    install(&Layout::below(&stage.root), built)?;
     stage.link_corosync_libraries().map_err(|error| format!("{}: {error}", stage.root.display()))?;
     Ok(stage)
 }

@@ -99,7 +99,7 @@ fn replies_are_the_references() {
 fn replies_to_the_references_own_cases_are_the_references() {
     match scheduler_cases(env!("CARGO_TARGET_TMPDIR")) {
         Some(folder) => assert_same_replies(&folder.join("xml")),
-        None => println!("skipped: the reference's cases, which are not in ../shared"),
+        None => println!("skipped: the reference's cases: {}", testkit::scheduler_cases::MISSING),
     }
 }
 

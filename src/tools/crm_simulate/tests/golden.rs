@@ -1,7 +1,8 @@
 //! Plans transitions and compares them with the reference's results.
 //!
 //! The cases in `cases` are small, and each is about one rule that is easy to miss. Those of the reference's own regression test are
-//! in the folder `shared` beside the repository; without it they are skipped. To see why cases fail, name them:
+//! in pacemaker's sources, which `make check` downloads; without them they are skipped.
+//! To see why cases fail, name them:
 //! `cargo test -p crm_simulate --test golden -- NAME...`. An asterisk at the end stands for any text. `SYSTOLE_CASES` can name a
 //! folder with more cases like those in `cases`.
 //!
@@ -37,7 +38,7 @@ fn main() -> ExitCode {
     let own = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cases");
     let shared = scheduler_cases(env!("CARGO_TARGET_TMPDIR"));
     if shared.is_none() {
-        println!("skipped: the reference's cases, which are not in ../shared");
+        println!("skipped: the reference's cases: {}", testkit::scheduler_cases::MISSING);
     }
     let wanted: Vec<String> = std::env::args().skip(1).filter(|argument| !argument.starts_with('-')).collect();
     let is_wanted = |name: &str| {

@@ -149,7 +149,7 @@ fn await_online(machines: &[Machine]) -> Result<()> {
 }
 
 /// Repeats a step until it succeeds. Returns its last error after [`TIMEOUT`].
-fn retry_until_ok<T>(step: impl Fn() -> Result<T>) -> Result<()> {
+pub(super) fn retry_until_ok<T>(step: impl Fn() -> Result<T>) -> Result<()> {
     let end = Instant::now() + TIMEOUT;
     loop {
         match step() {
@@ -161,7 +161,7 @@ fn retry_until_ok<T>(step: impl Fn() -> Result<T>) -> Result<()> {
 }
 
 /// Runs a shell script on a machine and returns its output. The first argument is `$0`.
-fn run_on(machine: &Machine, script: &str, arguments: &[PathBuf]) -> Result<String> {
+pub(super) fn run_on(machine: &Machine, script: &str, arguments: &[PathBuf]) -> Result<String> {
     run_script(machine.command("sh"), script, arguments)
 }
 
@@ -194,6 +194,6 @@ fn end_ping(ping: Child) -> Result<(u32, u32)> {
     }
 }
 
-fn to_text(error: io::Error) -> String {
+pub(super) fn to_text(error: io::Error) -> String {
     error.to_string()
 }

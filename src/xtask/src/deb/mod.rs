@@ -7,6 +7,7 @@
 pub(crate) mod check;
 mod contents;
 mod copyright;
+pub(crate) mod guide;
 pub(crate) mod migration;
 mod scripts;
 

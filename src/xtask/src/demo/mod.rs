@@ -43,8 +43,10 @@ pub(crate) fn demo() -> Result<()> {
     if let Some(reason) = lan::skip_reason() {
         return Err(format!("can't start virtual hosts: {reason}"));
     }
-    println!("all packages are installed\n\n2. Building Systole's libraries and daemons");
-    let stage = stage::build_and_stage()?;
+    println!(
+        "all packages are installed\n\n2. Building Systole's daemons and corosync's libraries, without optimisation"
+    );
+    let stage = stage::build_and_stage_for_demo()?;
     println!("\n3. Building a C program as its author would, with Systole's headers and pkg-config");
     let chat = build_chat(&stage)?;
     println!(
@@ -70,7 +72,7 @@ pub(crate) fn demo() -> Result<()> {
 /// yet.
 fn start_cluster(stage: &Stage) -> Result<Stack> {
     let build = builds::systole(stage)?;
-    let folder = layout::target()?.join("demo");
+    let folder = layout::target()?.join("demo-hosts");
     let stack = Stack::start(&[build.clone(), build], WIRE, TWO_NODES, &folder);
     let mut stack = stack.map_err(|error| format!("no virtual hosts: {error}"))?;
     for host in MEMBERS {
