@@ -13,17 +13,16 @@ use core_messages::{
     cib::{CibError, Notification},
     is_privileged,
 };
-use core_pcmk_ipc::{ClientId, Flags, Message, TEXT_MAX, decode, encode};
+use core_pcmk_ipc::Flags;
 use core_peers::{Host, Kind};
 use core_types::{Level, Now, paths};
 use core_xml::{Document, Form, Limits};
 use std::{
     cell::{OnceCell, RefCell},
-    collections::BTreeMap,
     rc::Rc,
     time::Duration,
 };
-use sys_pcmk::{Alerts, Cib, Cluster, ClusterEvent, Connections, Environment, Logger, Peer, Service, exit};
+use sys_pcmk::{Alerts, Cib, Cluster, ClusterEvent, Connections, Delivery, Environment, Logger, Service, exit};
 use tokio::{sync::Notify, task::spawn_local};
 
 /// Maximum number of attempts to connect to the CIB manager, which take about 5 minutes.
@@ -53,7 +52,6 @@ impl Joined {
 /// The attribute daemon.
 pub(crate) struct Daemon {
     connections: Connections,
-    environment: Environment,
     logger: Rc<Logger>,
     joined: OnceCell<Joined>,
     backup: RefCell<BackupFile>,
@@ -63,8 +61,6 @@ pub(crate) struct Daemon {
     unchecked_requests: RefCell<Backlog>,
     /// Wakes the task that checks them.
     request_queued: Notify,
-    /// Names of the clients' users.
-    users: RefCell<BTreeMap<ClientId, String>>,
     alerts: Alerts,
     /// Wakes the timer after each change.
     rescheduled: Notify,
@@ -77,16 +73,14 @@ pub(crate) struct Daemon {
 impl Daemon {
     pub(crate) fn new(environment: Environment, logger: Rc<Logger>) -> Daemon {
         Daemon {
-            connections: Connections::new(logger.clone()),
             alerts: Alerts::new(attributes::NAME, environment.buffer as usize, logger.clone()),
-            environment,
+            connections: Connections::new(environment, logger.clone()),
             logger,
             joined: OnceCell::new(),
             backup: RefCell::default(),
             early_requests: RefCell::default(),
             unchecked_requests: RefCell::default(),
             request_queued: Notify::new(),
-            users: RefCell::default(),
             rescheduled: Notify::new(),
             status_changed: Notify::new(),
             alerts_changed: Notify::new(),
@@ -221,7 +215,7 @@ impl Daemon {
     /// failed attempts.
     async fn connect_to_cib(&self) -> Option<Cib> {
         for attempt in 0..CIB_ATTEMPTS {
-            if let Some(cib) = Cib::connect(attributes::NAME, self.environment.buffer as usize).await
+            if let Some(cib) = Cib::connect(attributes::NAME, self.environment().buffer as usize).await
                 && cib.subscribe(Notification::Diff).await.is_ok()
                 && cib.subscribe(Notification::Replace).await.is_ok()
             {
@@ -411,56 +405,29 @@ impl Daemon {
         if !request.is_awaited {
             return;
         }
-        let text = reply.text(reply.root(), Form::Compact);
-        match encode(text, request.id, Flags::SERVER_FREE, self.connections.max_message(request.client)) {
-            Ok(bytes) => self.connections.respond(request.client, &bytes),
-            // the client has gone
-            Err(_) if self.connections.max_message(request.client) == 0 => {}
-            Err(error) => {
-                self.log(Level::Error, "pcmk__ipc_prepare_iov", &error.to_string());
-                self.connections.disconnect(request.client);
-            }
+        if let Err(error) = self.connections.try_send(request.client, Delivery::Reply(request.id), reply)
+            && self.connections.peer(request.client).is_some()
+        {
+            self.connections.log_too_long(error);
+            self.connections.disconnect(request.client);
         }
     }
 }
 
 impl Service for Daemon {
+    const ACCEPT_FUNCTION: &'static str = "attrd_ipc_accept";
+
     fn connections(&self) -> &Connections {
         &self.connections
     }
 
-    fn environment(&self) -> &Environment {
-        &self.environment
-    }
-
-    fn log(&self, level: Level, function: &str, text: &str) {
-        self.logger.log(level, function, text);
-    }
-
-    fn accept_function(&self) -> &'static str {
-        "attrd_ipc_accept"
-    }
-
-    fn connected(self: &Rc<Daemon>, id: ClientId, peer: Peer, _socket: usize) {
-        self.users.borrow_mut().insert(id, peer.user);
-    }
-
-    fn client_disconnected(self: &Rc<Daemon>, id: ClientId) {
-        self.users.borrow_mut().remove(&id);
-    }
-
-    fn handle_request(self: &Rc<Daemon>, from: ClientId, bytes: &[u8]) {
-        let (id, flags, text) = match decode(bytes, TEXT_MAX) {
-            Ok(Message { id, flags, text }) => (id, flags, text),
-            Err((_, header)) => {
-                let (id, flags) = header.unwrap_or((0, Flags::CLIENT_RESPONSE));
-                (id, flags, Default::default())
-            }
-        };
-        let user = self.users.borrow().get(&from).cloned().unwrap_or_default();
+    fn handle_request(self: &Rc<Daemon>, request: sys_pcmk::Request) {
+        let sys_pcmk::Request { client, header, size, message } = request;
+        let (id, flags) = header.unwrap_or((0, Flags::CLIENT_RESPONSE));
+        let user = self.connections.peer(client).map(|peer| peer.user.clone()).unwrap_or_default();
         let is_awaited = flags.contains(Flags::CLIENT_RESPONSE);
-        let request = |message| Request { client: from, user, id, is_awaited, message, size: text.len() };
-        if let Ok(message) = Document::parse(&text, Limits::default()) {
+        let request = |message| Request { client, user, id, is_awaited, message, size };
+        if let Ok(message) = message {
             self.route_request(Rc::new(request(message)));
         } else {
             self.log(Level::Error, "attrd_ipc_dispatch", "Refusing an unreadable message");

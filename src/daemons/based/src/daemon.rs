@@ -6,13 +6,12 @@ use crate::remote::clients::Remotes;
 use crate::schemas::ThisHost;
 use core_cib::manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Exit, Manager, System};
 use core_messages::cib::Login;
-use core_pcmk_ipc::{Message, TEXT_MAX, decode};
 use core_types::Level;
 use core_xml::{Document, Limits};
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::time::Duration;
-use sys_pcmk::{Cluster, ClusterEvent, Connections, Environment, Logger, Peer, Service, exit};
+use sys_pcmk::{Cluster, ClusterEvent, Connections, Environment, Logger, Peer, Request, Service, Unreadable, exit};
 use tokio::sync::Notify;
 
 /// The CIB manager's daemon.
@@ -31,7 +30,6 @@ pub(crate) struct Daemon {
     shutting_down: Cell<bool>,
     logger: Rc<Logger>,
     disk: Rc<Disk>,
-    pub(crate) environment: Environment,
 }
 
 impl Daemon {
@@ -46,7 +44,7 @@ impl Daemon {
         Daemon {
             manager: RefCell::new(manager),
             host,
-            connections: Connections::new(logger.clone()),
+            connections: Connections::new(environment, logger.clone()),
             remotes: Remotes::new(logger.clone()),
             cluster,
             exit: Cell::new(None),
@@ -55,7 +53,6 @@ impl Daemon {
             shutting_down: Cell::new(false),
             logger,
             disk: Rc::new(disk),
-            environment,
         }
     }
 
@@ -240,54 +237,45 @@ impl Daemon {
 }
 
 impl Service for Daemon {
+    const ACCEPT_FUNCTION: &'static str = "cib_ipc_accept";
+
     fn connections(&self) -> &Connections {
         &self.connections
     }
 
-    fn environment(&self) -> &Environment {
-        &self.environment
-    }
-
-    fn log(&self, level: Level, function: &str, text: &str) {
-        self.logger.log(level, function, text);
+    fn request_limits() -> Limits {
+        Limits::any_width()
     }
 
     fn longest_message(&self) -> usize {
         self.manager.borrow().longest()
     }
 
-    fn accept_function(&self) -> &'static str {
-        "cib_ipc_accept"
-    }
-
-    fn connected(self: &Rc<Daemon>, id: ClientId, peer: Peer, socket: usize) {
+    fn handle_connect(self: &Rc<Daemon>, id: ClientId, peer: &Peer, socket: usize) {
         let writer = SERVICES.get(socket).is_some_and(|service| service.1);
         let buffer = self.connections.max_message(id);
-        let Peer { uuid, pid, user, is_privileged: trusted } = peer;
+        let Peer { uuid, pid, user, is_privileged: trusted } = peer.clone();
         let channel = Channel::Local { pid, trusted, buffer };
         self.manager.borrow_mut().connect(id, ClientIdentity { uuid, user, writer, channel });
     }
 
-    fn client_disconnected(self: &Rc<Daemon>, id: ClientId) {
+    fn handle_disconnect(self: &Rc<Daemon>, id: ClientId, _peer: &Peer) {
         self.manager.borrow_mut().disconnect(id);
     }
 
-    fn handle_request(self: &Rc<Daemon>, from: ClientId, bytes: &[u8]) {
-        let envelope = |id, flags| Envelope { id, flags };
-        match decode(bytes, TEXT_MAX) {
-            Ok(Message { id, flags, text }) => match Document::parse(&text, Limits::any_width()) {
-                Ok(request) => {
-                    self.with_manager(|manager, system| manager.receive(from, envelope(id, flags), request, system));
-                }
-                Err(error) => {
-                    let text = format!("Invalid XML in message from client {from:?}: {error}");
-                    self.log(Level::Error, "cib_common_callback", &text);
-                    self.with_manager(|manager, _| manager.refuse(from, Some(envelope(id, flags))));
-                }
-            },
-            Err((error, header)) => {
-                self.log(Level::Error, "pcmk__client_data2xml", &error.to_string());
-                self.with_manager(|manager, _| manager.refuse(from, header.map(|(id, flags)| envelope(id, flags))));
+    fn handle_request(self: &Rc<Daemon>, request: Request) {
+        let from = request.client;
+        let envelope = request.header.map(|(id, flags)| Envelope { id, flags });
+        match (request.message, envelope) {
+            (Ok(message), Some(envelope)) => {
+                self.with_manager(|manager, system| manager.receive(from, envelope, message, system));
+            }
+            (Ok(_), None) => {}
+            (Err(error), _) => {
+                let function =
+                    if matches!(error, Unreadable::Xml(..)) { "cib_common_callback" } else { "pcmk__client_data2xml" };
+                self.log(Level::Error, function, &error.to_string());
+                self.with_manager(|manager, _| manager.refuse(from, envelope));
             }
         }
     }

@@ -83,7 +83,7 @@ fn serve(options: Options, environment: &Environment, logger: &Rc<Logger>) -> Re
 
 /// Opens the sockets and starts to accept clients. Returns the exit code if this fails.
 fn open_sockets(daemon: &Rc<Daemon>) -> Result<(), u8> {
-    let sockets = sys_pcmk::bind(&SERVICES.map(|service| service.0), &daemon.environment).map_err(|error| {
+    let sockets = sys_pcmk::bind(&SERVICES.map(|service| service.0), daemon.environment()).map_err(|error| {
         let lines = [
             (Level::Error, format!("Could not start IPC server: {error}")),
             (Level::Error, "Failed to create the CIB manager: exiting and inhibiting respawn".to_owned()),

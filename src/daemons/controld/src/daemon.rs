@@ -18,21 +18,19 @@ use core_messages::{
     controller::{self, ACK, NACK, user_of},
     executor::Command,
 };
-use core_pcmk_ipc::{ClientId, Flags, Message, TEXT_MAX, decode, encode};
 use core_peers::Kind;
 use core_types::Level;
 use core_xml::{Document, Form, Limits};
 use std::{
-    cell::{Cell, RefCell},
-    collections::BTreeMap,
+    cell::Cell,
     rc::Rc,
     sync::Arc,
     time::{Duration, Instant},
 };
 use sys_client::quorum::Quorum;
 use sys_pcmk::{
-    Alerts, CibEvent, CibQueue, Cluster, ClusterEvent, Connections, Environment, Logger, Peer, Service, USER, exit,
-    option,
+    Alerts, CibEvent, CibQueue, Cluster, ClusterEvent, Connections, Delivery, Environment, Logger, Request, Service,
+    USER, exit, option,
 };
 use sys_process::Spawner;
 use tokio::{
@@ -58,7 +56,6 @@ struct Exit {
 /// The controller.
 pub(crate) struct Daemon {
     connections: Connections,
-    environment: Environment,
     machine: Rc<Machine>,
     cluster: Cluster,
     quorum: Cell<Option<Quorum>>,
@@ -74,8 +71,6 @@ pub(crate) struct Daemon {
     fencer: Rc<Fencer>,
     attributes: Worker<Document>,
     scheduler: Worker<PlanRequest>,
-    clients: RefCell<BTreeMap<ClientId, Peer>>,
-    last_event: Cell<i32>,
     exit: Cell<Option<Exit>>,
     /// Wakes the task that reads alerts from the CIB.
     alerts_changed: Notify,
@@ -140,10 +135,9 @@ impl Daemon {
         let machine = |now| Controller::new(cluster.own(), settings, now);
         let machine = Rc::new(Machine::new(machine, logger.clone(), buffer));
         Ok(Daemon {
-            connections: Connections::new(logger),
+            connections: Connections::new(environment, logger),
             alerts,
             alerts_cib,
-            environment,
             cluster,
             quorum: Cell::new(quorum),
             cib,
@@ -155,16 +149,9 @@ impl Daemon {
             attributes: Worker::start(|changes| attributes::serve(machine.clone(), changes)),
             scheduler: Worker::start(|questions| scheduler::serve(machine.clone(), questions)),
             machine,
-            clients: RefCell::default(),
-            last_event: Cell::new(0),
             exit: Cell::new(None),
             alerts_changed: Notify::new(),
         })
-    }
-
-    /// Returns the options that were read from environment variables at the start.
-    pub(crate) fn settings(&self) -> &Environment {
-        &self.environment
     }
 
     /// Carries out one action of the controller without waiting. Requests to other daemons are queued; their results
@@ -324,66 +311,30 @@ impl Daemon {
 
     /// Sends a message as an event to the client with the UUID `to`. Logs and drops it if there is no such client.
     fn respond(&self, to: &str, message: &Document) {
-        let clients = self.clients.borrow();
-        match clients.iter().find(|(_, client)| client.uuid == to) {
-            Some((client, _)) => self.send(*client, None, message),
+        match self.connections.find(to) {
+            Some(client) => self.connections.send(client, Delivery::Event, message),
             None => {
                 let text = format!("Received invalid request: unknown subsystem '{to}'");
                 self.log(Level::Info, "send_msg_via_ipc", &text);
             }
         }
     }
-
-    /// Sends a client the acknowledgement of its message with this id, or an event.
-    fn send(&self, to: ClientId, acknowledged: Option<i32>, message: &Document) {
-        let flags = if acknowledged.is_some() { Flags::SERVER_FREE } else { Flags::SERVER_EVENT | Flags::SERVER_FREE };
-        let id = acknowledged.unwrap_or_else(|| self.last_event.replace(self.last_event.get().wrapping_add(1)));
-        let text = message.text(message.root(), Form::Compact);
-        match (encode(text, id, flags, self.connections.max_message(to)), acknowledged) {
-            (Ok(bytes), Some(_)) => self.connections.respond(to, &bytes),
-            (Ok(bytes), None) => self.connections.event(to, bytes.into()),
-            (Err(error), _) => self.log(Level::Error, "pcmk__ipc_prepare_iov", &error.to_string()),
-        }
-    }
 }
 
 impl Service for Daemon {
+    const ACCEPT_FUNCTION: &'static str = "accept_controller_client";
+
     fn connections(&self) -> &Connections {
         &self.connections
     }
 
-    fn environment(&self) -> &Environment {
-        &self.environment
-    }
-
-    fn log(&self, level: Level, function: &str, text: &str) {
-        self.machine.log(level, function, text);
-    }
-
-    fn accept_function(&self) -> &'static str {
-        "accept_controller_client"
-    }
-
-    fn connected(self: &Rc<Daemon>, id: ClientId, peer: Peer, _socket: usize) {
-        self.clients.borrow_mut().insert(id, peer);
-    }
-
-    fn client_disconnected(self: &Rc<Daemon>, id: ClientId) {
-        self.clients.borrow_mut().remove(&id);
-    }
-
-    fn handle_request(self: &Rc<Daemon>, from: ClientId, bytes: &[u8]) {
-        let (header, message) = match decode(bytes, TEXT_MAX) {
-            Ok(Message { id, flags, text }) => (Some((id, flags)), Document::parse(&text, Limits::default()).ok()),
-            Err((_, header)) => (header, None),
-        };
-        let ack = if message.is_some() { ACK } else { NACK };
-        if let Some((id, _)) = header.filter(|(_, flags)| flags.contains(Flags::CLIENT_RESPONSE)) {
-            self.send(from, Some(id), &ack.document());
+    fn handle_request(self: &Rc<Daemon>, request: Request) {
+        if let Some(id) = request.awaited_id() {
+            let ack = if request.message.is_ok() { ACK } else { NACK };
+            self.connections.send(request.client, Delivery::Reply(id), &ack.document());
         }
-        let client = self.clients.borrow().get(&from).map(|client| (client.uuid.clone(), client.user.clone()));
-        let (Some(message), Some((id, peer))) = (message, client) else { return };
-        let user = acting_user(USER, &peer, user_of(&message)).to_owned();
-        self.machine.handle(|controller, now| controller.handle_client(&id, &user, message, now));
+        let (Ok(message), Some(peer)) = (request.message, self.connections.peer(request.client)) else { return };
+        let user = acting_user(USER, &peer.user, user_of(&message)).to_owned();
+        self.machine.handle(|controller, now| controller.handle_client(&peer.uuid, &user, message, now));
     }
 }

@@ -23,7 +23,7 @@ use core_messages::controller;
 use core_types::Level;
 use daemon::Daemon;
 use std::{process::ExitCode, rc::Rc};
-use sys_pcmk::{Environment, Logger, exit};
+use sys_pcmk::{Environment, Logger, Service, exit};
 use sys_process::Spawner;
 use tokio::signal::unix::{SignalKind, signal};
 
@@ -82,7 +82,7 @@ async fn serve(environment: Environment, spawner: Spawner, logger: &Rc<Logger>) 
         Ok(daemon) => Rc::new(daemon),
         Err(code) => return code,
     };
-    let sockets = match sys_pcmk::bind(&[controller::NAME], daemon.settings()) {
+    let sockets = match sys_pcmk::bind(&[controller::NAME], daemon.environment()) {
         Ok(sockets) => sockets,
         Err(error) => {
             log(Level::Error, &format!("Could not start {} IPC server: {error}", controller::NAME));

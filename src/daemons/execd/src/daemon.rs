@@ -8,13 +8,13 @@ use crate::units::{self, Systemd};
 use core_agents::Invocation;
 use core_executor::{Action, ClientIdentity, Executor, Now, OperationId, check_watchdog_timeout};
 use core_messages::executor::without_output;
-use core_pcmk_ipc::{ClientId, Flags, Message, TEXT_MAX, decode, encode};
+use core_pcmk_ipc::ClientId;
 use core_types::Level;
-use core_xml::{Document, Form, Limits};
-use std::cell::{Cell, RefCell};
+use core_xml::Document;
+use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
-use sys_pcmk::{Connections, Environment, Logger, Peer, Processes, Service, exit};
+use sys_pcmk::{Connections, Delivery, Environment, Logger, Peer, Processes, Request, Service, Unreadable, exit};
 use sys_process::Spawner;
 use tokio::sync::Notify;
 use tokio::task::spawn_local;
@@ -26,7 +26,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 pub(crate) struct Daemon {
     executor: RefCell<Executor>,
     connections: Connections,
-    environment: Environment,
     logger: Rc<Logger>,
     processes: Rc<Processes<OperationId>>,
     fencer: Rc<Fencer>,
@@ -36,8 +35,6 @@ pub(crate) struct Daemon {
     events: Rc<Events>,
     /// Notified when the executor's next timer may have changed.
     timer: Notify,
-    /// Id of the last message with an event. Clients ignore it.
-    last_event: Cell<i32>,
 }
 
 impl Daemon {
@@ -48,8 +45,7 @@ impl Daemon {
         let fencer = Fencer::new(environment.buffer as usize, events.clone(), logger.clone());
         Daemon {
             executor: RefCell::new(Executor::new()),
-            connections: Connections::new(logger.clone()),
-            environment,
+            connections: Connections::new(environment, logger.clone()).with_configured_limit(),
             processes: Rc::new(Processes::new(spawner, logger.clone(), on_end)),
             fencer: Rc::new(fencer),
             systemd: Rc::new(Systemd::new(events.clone(), logger.clone())),
@@ -57,7 +53,6 @@ impl Daemon {
             events,
             logger,
             timer: Notify::new(),
-            last_event: Cell::new(0),
         }
     }
 
@@ -123,7 +118,7 @@ impl Daemon {
             }
             for action in actions {
                 match action {
-                    Action::Reply(to, message, reply) => self.reply(to, message, &reply),
+                    Action::Reply(to, message, reply) => self.connections.send(to, Delivery::Reply(message), &reply),
                     Action::Notify(to, notice) => to.into_iter().for_each(|to| self.notify(to, &notice)),
                     Action::Start(id, invocation) => self.start_agent(id, &invocation),
                     Action::Kill(id, group) => {
@@ -174,37 +169,11 @@ impl Daemon {
         }
     }
 
-    /// Returns the maximum size of an encoded message in bytes, which is the configured IPC buffer's.
-    fn max_message(&self) -> usize {
-        self.environment.buffer as usize
-    }
-
-    /// Sends the reply to a client's request with the id `message`. Logs and drops a reply that is too long.
-    fn reply(&self, to: ClientId, message: i32, reply: &Document) {
-        match encode(reply.text(reply.root(), Form::Compact), message, Flags::SERVER_FREE, self.max_message()) {
-            Ok(bytes) => self.connections.respond(to, &bytes),
-            Err(error) => self.log(Level::Error, "pcmk__ipc_prepare_iov", &error.to_string()),
-        }
-    }
-
     /// Sends an event. If it is too long, leaves out the agent's output, so that the result arrives.
     fn notify(&self, to: ClientId, notice: &Document) {
-        self.last_event.set(self.last_event.get().wrapping_add(1));
-        let flags = Flags::SERVER_EVENT | Flags::SERVER_FREE;
-        let encoded = |notice: &Document| {
-            encode(notice.text(notice.root(), Form::Compact), self.last_event.get(), flags, self.max_message())
-        };
-        let bytes = encoded(notice).or_else(|error| {
-            let shorter = without_output(notice).ok_or(error)?;
-            self.log(Level::Warning, "pcmk__ipc_prepare_iov", &format!("{error}: sent without the agent's output"));
-            encoded(&shorter)
-        });
-        match bytes {
-            Ok(bytes) => self.connections.event(to, bytes.into()),
-            Err(error) => {
-                self.log(Level::Error, "pcmk__ipc_prepare_iov", &error.to_string());
-                self.log(Level::Warning, "send_client_notify", "Could not notify client: Message too long | rc=90");
-            }
+        if let Err(error) = self.connections.try_send_result(to, Delivery::Event, notice, without_output) {
+            self.connections.log_too_long(error);
+            self.log(Level::Warning, "send_client_notify", "Could not notify client: Message too long | rc=90");
         }
     }
 
@@ -230,54 +199,32 @@ impl Daemon {
 
 /// Interface of the daemon for the tasks that serve clients.
 impl Service for Daemon {
+    const ACCEPT_FUNCTION: &'static str = "lrmd_ipc_accept";
+
     fn connections(&self) -> &Connections {
         &self.connections
     }
 
-    fn environment(&self) -> &Environment {
-        &self.environment
+    fn handle_connect(self: &Rc<Daemon>, id: ClientId, peer: &Peer, _socket: usize) {
+        let identity = ClientIdentity { uuid: peer.uuid.clone(), pid: peer.pid, privileged: peer.is_privileged };
+        self.with_executor(|executor, _| executor.connect(id, identity));
     }
 
-    fn log(&self, level: Level, function: &str, text: &str) {
-        self.logger.log(level, function, text);
-    }
-
-    fn accept_function(&self) -> &'static str {
-        "lrmd_ipc_accept"
-    }
-
-    fn connected(self: &Rc<Daemon>, id: ClientId, peer: Peer, _socket: usize) {
-        let Peer { uuid, pid, is_privileged: privileged, .. } = peer;
-        self.with_executor(|executor, _| executor.connect(id, ClientIdentity { uuid, pid, privileged }));
-    }
-
-    fn client_disconnected(self: &Rc<Daemon>, id: ClientId) {
+    fn handle_disconnect(self: &Rc<Daemon>, id: ClientId, _peer: &Peer) {
         self.with_executor(|executor, now| executor.disconnect(id, now));
     }
 
-    fn handle_request(self: &Rc<Daemon>, from: ClientId, bytes: &[u8]) {
-        let awaits_reply = |flags: Flags| flags.contains(Flags::CLIENT_RESPONSE);
-        let (message, request) = match decode(bytes, TEXT_MAX) {
-            Ok(Message { flags, .. }) if !awaits_reply(flags) => {
-                return self.log(Level::Error, "lrmd_ipc_dispatch", &format!("Invalid client request: {from:?}"));
+    fn handle_request(self: &Rc<Daemon>, request: Request) {
+        let from = request.client;
+        match (request.awaited_id(), request.message) {
+            (Some(id), Ok(message)) => self.with_executor(|executor, now| executor.receive(from, id, &message, now)),
+            (None, Ok(_) | Err(Unreadable::Xml(..))) => {
+                self.log(Level::Error, "lrmd_ipc_dispatch", &format!("Invalid client request: {from:?}"));
             }
-            Ok(Message { id, text, .. }) => {
-                let request = Document::parse(&text, Limits::default());
-                (Some(id), request.map_err(|error| format!("Invalid XML in message from client {from:?}: {error}")))
-            }
-            Err((error, header)) => {
-                let id = header.filter(|(_, flags)| awaits_reply(*flags)).map(|(id, _)| id);
-                (id, Err(error.to_string()))
-            }
-        };
-        match (message, request) {
-            (Some(message), Ok(request)) => {
-                self.with_executor(|executor, now| executor.receive(from, message, &request, now));
-            }
-            (message, request) => {
-                self.log(Level::Error, "pcmk__client_data2xml", &request.err().unwrap_or_default());
-                if let Some(message) = message {
-                    self.with_executor(|executor, _| executor.refuse(from, message));
+            (id, Err(error)) => {
+                self.log(Level::Error, "pcmk__client_data2xml", &error.to_string());
+                if let Some(id) = id {
+                    self.with_executor(|executor, _| executor.refuse(from, id));
                 }
             }
         }

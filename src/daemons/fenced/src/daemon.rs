@@ -2,14 +2,16 @@
 
 use core_fencer::{Action, Address, Agent, AgentExit, ClientIdentity, Fencer, Now, RunId, Settings};
 use core_messages::fencer::{NACK, without_output};
-use core_pcmk_ipc::{ClientId, Flags, Message, TEXT_MAX, decode, encode};
+use core_pcmk_ipc::ClientId;
 use core_types::Level;
 use core_xml::{Document, Form, Limits};
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::collections::{HashMap, VecDeque};
 use std::path::Path;
 use std::rc::Rc;
-use sys_pcmk::{Cluster, ClusterEvent, Connections, Environment, Logger, Peer, Processes, Service, reset_host};
+use sys_pcmk::{
+    Cluster, ClusterEvent, Connections, Delivery, Environment, Logger, Peer, Processes, Request, Service, reset_host,
+};
 use sys_process::{Input, Program, Spawner};
 use tokio::sync::Notify;
 
@@ -37,7 +39,6 @@ impl ProcessExits {
 pub(crate) struct Daemon {
     fencer: RefCell<Fencer>,
     connections: Connections,
-    environment: Environment,
     pub(crate) logger: Rc<Logger>,
     processes: Rc<Processes<RunId>>,
     exits: Rc<ProcessExits>,
@@ -47,8 +48,6 @@ pub(crate) struct Daemon {
     pub(crate) cib_requested: Notify,
     /// Notified when the fencer's next timer may have changed.
     timer: Notify,
-    /// Id of the last event. Clients ignore it.
-    last_event: Cell<i32>,
 }
 
 impl Daemon {
@@ -73,15 +72,13 @@ impl Daemon {
         };
         Daemon {
             fencer: RefCell::new(Fencer::new(settings)),
-            connections: Connections::new(logger.clone()),
-            environment,
+            connections: Connections::new(environment, logger.clone()),
             logger,
             processes: Rc::new(processes),
             exits,
             cluster,
             cib_requested: Notify::new(),
             timer: Notify::new(),
-            last_event: Cell::new(0),
         }
     }
 
@@ -163,30 +160,11 @@ impl Daemon {
     /// Sends a message to clients. If it is too long, leaves out the agent's output, so that the result arrives. If it
     /// is still too long, sends a refusal.
     fn send(&self, to: impl IntoIterator<Item = Address>, message: &Document) {
-        const FUNCTION: &str = "pcmk__ipc_prepare_iov";
         for Address { client, request } in to {
-            let (id, flags) = match request {
-                Some(id) => (id, Flags::SERVER_FREE),
-                None => (self.last_event.get().wrapping_add(1), Flags::SERVER_EVENT | Flags::SERVER_FREE),
-            };
-            let limit = self.connections.max_message(client);
-            let encoded = |message: &Document| encode(message.text(message.root(), Form::Compact), id, flags, limit);
-            let bytes = encoded(message).or_else(|error| {
-                let shorter = without_output(message).ok_or(error)?;
-                self.log(Level::Warning, FUNCTION, &format!("{error}: sent without the agent's output"));
-                encoded(&shorter)
-            });
-            let bytes = bytes.or_else(|error| {
-                self.log(Level::Error, FUNCTION, &error.to_string());
-                encoded(&NACK.document())
-            });
-            match (bytes, request) {
-                (Ok(bytes), Some(_)) => self.connections.respond(client, &bytes),
-                (Ok(bytes), None) => {
-                    self.last_event.set(id);
-                    self.connections.event(client, bytes.into());
-                }
-                (Err(error), _) => self.log(Level::Error, FUNCTION, &error.to_string()),
+            let delivery = request.map_or(Delivery::Event, Delivery::Reply);
+            if let Err(error) = self.connections.try_send_result(client, delivery, message, without_output) {
+                self.connections.log_too_long(error);
+                self.connections.send(client, delivery, &NACK.document());
             }
         }
     }
@@ -224,47 +202,29 @@ impl Daemon {
 }
 
 impl Service for Daemon {
+    const ACCEPT_FUNCTION: &'static str = "st_ipc_accept";
+
     fn connections(&self) -> &Connections {
         &self.connections
     }
 
-    fn environment(&self) -> &Environment {
-        &self.environment
+    fn handle_connect(self: &Rc<Daemon>, id: ClientId, peer: &Peer, _socket: usize) {
+        let identity = ClientIdentity { uuid: peer.uuid.clone(), pid: peer.pid, is_privileged: peer.is_privileged };
+        self.fencer.borrow_mut().connect(id, identity);
     }
 
-    fn log(&self, level: Level, function: &str, text: &str) {
-        self.logger.log(level, function, text);
-    }
-
-    fn accept_function(&self) -> &'static str {
-        "st_ipc_accept"
-    }
-
-    fn connected(self: &Rc<Daemon>, id: ClientId, peer: Peer, _socket: usize) {
-        let Peer { uuid, pid, is_privileged, .. } = peer;
-        self.fencer.borrow_mut().connect(id, ClientIdentity { uuid, pid, is_privileged });
-    }
-
-    fn client_disconnected(self: &Rc<Daemon>, id: ClientId) {
+    fn handle_disconnect(self: &Rc<Daemon>, id: ClientId, _peer: &Peer) {
         self.fencer.borrow_mut().disconnect(id);
     }
 
-    fn handle_request(self: &Rc<Daemon>, from: ClientId, bytes: &[u8]) {
-        let (header, request) = match decode(bytes, TEXT_MAX) {
-            Ok(Message { id, flags, text }) => {
-                let request = Document::parse(&text, Limits::default());
-                (Some((id, flags)), request.map_err(|error| format!("Invalid XML in message from {from:?}: {error}")))
-            }
-            Err((error, header)) => (header, Err(error.to_string())),
-        };
-        match (header, request) {
-            (Some(header), Ok(request)) => self.with_fencer(|fencer, now| fencer.receive(from, header, request, now)),
-            (header, request) => {
-                self.log(Level::Error, "pcmk__client_data2xml", &request.err().unwrap_or_default());
-                if let Some(header) = header {
-                    self.with_fencer(|fencer, _| fencer.reject(from, header));
-                }
-            }
+    fn handle_request(self: &Rc<Daemon>, request: Request) {
+        if let Err(error) = &request.message {
+            self.log(Level::Error, "pcmk__client_data2xml", &error.to_string());
+        }
+        let Some(header) = request.header else { return };
+        match request.message {
+            Ok(message) => self.with_fencer(|fencer, now| fencer.receive(request.client, header, message, now)),
+            Err(_) => self.with_fencer(|fencer, _| fencer.reject(request.client, header)),
         }
     }
 }

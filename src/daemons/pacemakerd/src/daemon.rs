@@ -6,17 +6,16 @@ use core_messages::{
     cib::Acknowledgement,
     launcher::{ACK, ACK_INVALID, ACK_PENDING, NACK, Request, pong, stopping},
 };
-use core_pcmk_ipc::{ClientId, Flags, Message, TEXT_MAX, decode, encode};
+use core_pcmk_ipc::ClientId;
 use core_types::Level;
 use core_values::{is_true, parse_millis};
-use core_xml::{Document, Form, Limits};
 use std::{
     cell::{Cell, RefCell},
     collections::BTreeMap,
     rc::Rc,
     time::Duration,
 };
-use sys_pcmk::{Clock, Connections, Environment, Logger, Peer, Service, exit, option, sbd_pid};
+use sys_pcmk::{Clock, Connections, Delivery, Environment, Logger, Peer, Service, exit, option, sbd_pid};
 use sys_poll::Readable;
 use sys_process::Watched;
 use tokio::{sync::Notify, task::spawn_local};
@@ -24,15 +23,12 @@ use tokio::{sync::Notify, task::spawn_local};
 /// The launcher's state machine, with its child daemons and its clients.
 pub(crate) struct Daemon {
     connections: Connections,
-    environment: Environment,
     logger: Rc<Logger>,
     launcher: RefCell<Launcher>,
     clock: Clock,
     processes: RefCell<BTreeMap<Child, Rc<Watched>>>,
     /// Variables of the daemons.
     variables: Vec<(String, String)>,
-    clients: RefCell<BTreeMap<ClientId, Peer>>,
-    last_event: Cell<i32>,
     exit_code: Cell<Option<u8>>,
     /// Whether corosync stops, too.
     stops_corosync: Cell<bool>,
@@ -73,28 +69,21 @@ impl Daemon {
         let settings = read_settings(sbd_pid().is_some(), |name| std::env::var(name).ok());
         let clock = Clock::start();
         Daemon {
-            connections: Connections::new(logger.clone()),
-            environment,
+            connections: Connections::new(environment, logger.clone()),
             logger,
             launcher: RefCell::new(Launcher::new(settings, clock.now())),
             clock,
             processes: RefCell::default(),
             variables: child_environment(is_standby, debug, settings.has_sbd),
-            clients: RefCell::default(),
-            last_event: Cell::new(0),
             exit_code: Cell::new(None),
             stops_corosync: Cell::new(false),
             wake: Notify::new(),
         }
     }
 
-    fn now(&self) -> Now {
-        self.clock.now()
-    }
-
     /// Calls a function of the launcher, carries out actions until there are none left, and wakes the timer.
     fn with_launcher(self: &Rc<Daemon>, call: impl FnOnce(&mut Launcher, Now)) {
-        call(&mut self.launcher.borrow_mut(), self.now());
+        call(&mut self.launcher.borrow_mut(), self.clock.now());
         loop {
             let actions = self.launcher.borrow_mut().take_actions();
             if actions.is_empty() {
@@ -119,7 +108,7 @@ impl Daemon {
                     self.log(Level::Critical, "start_child", &text);
                 }
                 let pid = started.ok().map(|process| self.watch(child, process));
-                self.launcher.borrow_mut().handle_start(child, pid, self.now());
+                self.launcher.borrow_mut().handle_start(child, pid, self.clock.now());
             }
             Action::Signal(child, signal) => {
                 if let Some(process) = self.processes.borrow().get(&child) {
@@ -248,60 +237,30 @@ impl Daemon {
 
     /// Sends an acknowledgement or refusal as the reply to a client's message with this id.
     fn acknowledge(&self, to: ClientId, id: i32, ack: &Acknowledgement) {
-        self.send(to, Some(id), &ack.document());
-    }
-
-    /// Sends a client an answer to its message with this id, or an event.
-    fn send(&self, to: ClientId, answered: Option<i32>, message: &Document) {
-        let flags = if answered.is_some() { Flags::SERVER_FREE } else { Flags::SERVER_EVENT | Flags::SERVER_FREE };
-        let id = answered.unwrap_or_else(|| self.last_event.replace(self.last_event.get().wrapping_add(1)));
-        let text = message.text(message.root(), Form::Compact);
-        match (encode(text, id, flags, self.connections.max_message(to)), answered) {
-            (Ok(bytes), Some(_)) => self.connections.respond(to, &bytes),
-            (Ok(bytes), None) => self.connections.event(to, bytes.into()),
-            (Err(error), _) => self.log(Level::Error, "pcmk__ipc_prepare_iov", &error.to_string()),
-        }
+        self.connections.send(to, Delivery::Reply(id), &ack.document());
     }
 }
 
 impl Service for Daemon {
+    const ACCEPT_FUNCTION: &'static str = "pcmk_ipc_accept";
+
     fn connections(&self) -> &Connections {
         &self.connections
     }
 
-    fn environment(&self) -> &Environment {
-        &self.environment
+    fn handle_disconnect(self: &Rc<Daemon>, _id: ClientId, peer: &Peer) {
+        self.with_launcher(|launcher, _| launcher.client_left(peer.pid));
     }
 
-    fn log(&self, level: Level, function: &str, text: &str) {
-        self.logger.log(level, function, text);
-    }
-
-    fn accept_function(&self) -> &'static str {
-        "pcmk_ipc_accept"
-    }
-
-    fn connected(self: &Rc<Daemon>, id: ClientId, peer: Peer, _socket: usize) {
-        self.clients.borrow_mut().insert(id, peer);
-    }
-
-    fn client_disconnected(self: &Rc<Daemon>, id: ClientId) {
-        let client = self.clients.borrow_mut().remove(&id);
-        if let Some(client) = client {
-            self.with_launcher(|launcher, _| launcher.client_left(client.pid));
-        }
-    }
-
-    fn handle_request(self: &Rc<Daemon>, from: ClientId, bytes: &[u8]) {
+    fn handle_request(self: &Rc<Daemon>, request: sys_pcmk::Request) {
         const FUNCTION: &str = "pcmk_ipc_dispatch";
-        let Some(client) = self.clients.borrow().get(&from).cloned() else { return };
-        let (id, message) = match decode(bytes, TEXT_MAX) {
-            Ok(Message { id, text, .. }) => (id, Document::parse(&text, Limits::default()).ok()),
-            Err((_, header)) => (header.map_or(0, |(id, _)| id), None),
-        };
-        let Some(message) = message else {
+        let from = request.client;
+        let Some(client) = self.connections.peer(from) else { return };
+        let id = request.header.map_or(0, |(id, _)| id);
+        let Ok(message) = request.message else {
             self.log(Level::Error, FUNCTION, &format!("Invalid message from process {}", client.pid));
-            return self.acknowledge(from, id, &NACK);
+            self.acknowledge(from, id, &NACK);
+            return;
         };
         match Request::of(&message) {
             Request::Ping(name) => {
@@ -309,12 +268,12 @@ impl Service for Daemon {
                 let mut answer = None;
                 self.with_launcher(|launcher, now| answer = Some(launcher.ping(name, client.pid, now)));
                 if let Some((state, last_success)) = answer {
-                    self.send(from, None, &pong(&message, state.name(), last_success));
+                    self.connections.send(from, Delivery::Event, &pong(&message, state.name(), last_success));
                 }
             }
             Request::Stop => {
                 self.acknowledge(from, id, &ACK_PENDING);
-                self.send(from, None, &stopping(&message, client.is_privileged));
+                self.connections.send(from, Delivery::Event, &stopping(&message, client.is_privileged));
                 let text = format!("Shutting down in response to IPC request from process {}", client.pid);
                 if client.is_privileged {
                     self.log(Level::Notice, "handle_shutdown_request", &text);

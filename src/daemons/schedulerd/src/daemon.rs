@@ -2,18 +2,18 @@
 
 use crate::inputs::{ERRORS, Inputs, OTHERS, Saved, WARNINGS};
 use core_messages::scheduler::{ACK, ACK_INVALID, NACK, Request, reply};
-use core_pcmk_ipc::{ClientId, Flags, Message, TEXT_MAX, decode, encode};
+use core_pcmk_ipc::ClientId;
 use core_scheduler::{Settings, schedule};
 use core_schema::{Acceptance, Schemas};
 use core_status::{Input, Options, Status};
 use core_types::{Level, paths};
-use core_xml::{Document, Escapes, Form, Limits};
+use core_xml::{Document, Escapes, Form};
 use std::{
     cell::{Cell, RefCell},
     collections::HashSet,
     rc::Rc,
 };
-use sys_pcmk::{Connections, Environment, Logger, Peer, Service};
+use sys_pcmk::{Connections, Delivery, Environment, Logger, Service};
 use sys_xml::{Folder, schema_folder};
 
 /// The reference's function that plans transitions.
@@ -22,14 +22,11 @@ const PLAN: &str = "handle_pecalc_request";
 /// The scheduler's daemon.
 pub(crate) struct Daemon {
     connections: Connections,
-    environment: Environment,
     logger: Rc<Logger>,
     schemas: Schemas<Folder>,
     inputs: RefCell<Inputs>,
     /// Number of the next transition.
     next_transition: Cell<u32>,
-    /// Id of the last event. Clients ignore it.
-    last_event: Cell<i32>,
     longest_message: Cell<usize>,
     /// Names of remarks that were logged and are not logged again.
     reported: RefCell<HashSet<&'static str>>,
@@ -44,13 +41,11 @@ impl Daemon {
             Folder::empty(&folder)
         });
         Daemon {
-            connections: Connections::new(logger.clone()),
-            environment,
+            connections: Connections::new(environment, logger.clone()),
             logger,
             schemas,
             inputs: RefCell::new(Inputs::new(paths::SCHEDULER_INPUTS.into())),
             next_transition: Cell::new(0),
-            last_event: Cell::new(0),
             longest_message: Cell::new(0),
             reported: RefCell::default(),
         }
@@ -129,22 +124,12 @@ impl Daemon {
         }
     }
 
-    /// Sends a message to a client: an answer to its message with this id, or an event.
-    fn send(&self, to: ClientId, answered: Option<i32>, message: &Document, escapes: Escapes) {
-        let limit = self.connections.max_message(to);
+    /// Sends a message to a client with the escapes of its release, and records the message's length.
+    fn send(&self, to: ClientId, delivery: Delivery, message: &Document, escapes: Escapes) {
         let text = message.text_with(message.root(), Form::Compact, escapes);
-        let (id, flags) = match answered {
-            Some(id) => (id, Flags::SERVER_FREE),
-            None => (self.last_event.get().wrapping_add(1), Flags::SERVER_EVENT | Flags::SERVER_FREE),
-        };
         self.longest_message.set(self.longest_message.get().max(text.len()));
-        match (encode(text, id, flags, limit), answered) {
-            (Ok(bytes), Some(_)) => self.connections.respond(to, &bytes),
-            (Ok(bytes), None) => {
-                self.last_event.set(id);
-                self.connections.event(to, bytes.into());
-            }
-            (Err(error), _) => self.log(Level::Error, "pcmk__ipc_prepare_iov", &error.to_string()),
+        if let Err(error) = self.connections.try_send_text(to, delivery, &text) {
+            self.connections.log_too_long(error);
         }
     }
 }
@@ -181,52 +166,32 @@ impl Outcome {
 }
 
 impl Service for Daemon {
+    const ACCEPT_FUNCTION: &'static str = "pe_ipc_accept";
+
     fn connections(&self) -> &Connections {
         &self.connections
-    }
-
-    fn environment(&self) -> &Environment {
-        &self.environment
     }
 
     fn longest_message(&self) -> usize {
         self.longest_message.get()
     }
 
-    fn log(&self, level: Level, function: &str, text: &str) {
-        self.logger.log(level, function, text);
-    }
-
-    fn accept_function(&self) -> &'static str {
-        "pe_ipc_accept"
-    }
-
-    fn connected(self: &Rc<Daemon>, _id: ClientId, _peer: Peer, _socket: usize) {}
-
-    fn client_disconnected(self: &Rc<Daemon>, _id: ClientId) {}
-
-    fn handle_request(self: &Rc<Daemon>, from: ClientId, bytes: &[u8]) {
-        let (header, message) = match decode(bytes, TEXT_MAX) {
-            Ok(Message { id, flags, text }) => {
-                let message = Document::parse_owned(text, Limits::default());
-                (Some((id, flags)), message.map_err(|error| format!("Invalid XML in message from {from:?}: {error}")))
-            }
-            Err((error, header)) => (header, Err(error.to_string())),
-        };
+    fn handle_request(self: &Rc<Daemon>, received: sys_pcmk::Request) {
+        let (from, message) = (received.client, &received.message);
         let request = message.as_ref().map(Request::of);
         let ack = match request {
             Err(_) => NACK,
             Ok(Request::Unknown(_)) => ACK_INVALID,
             Ok(_) => ACK,
         };
-        if let Some((id, _)) = header.filter(|(_, flags)| flags.contains(Flags::CLIENT_RESPONSE)) {
-            self.send(from, Some(id), &ack.document(), Escapes::Legacy);
+        if let Some(id) = received.awaited_id() {
+            self.send(from, Delivery::Reply(id), &ack.document(), Escapes::Legacy);
         }
-        match (&message, request) {
+        match (message, request) {
             (Ok(message), Ok(Request::Plan(cib))) => {
                 let cib = message.extract(cib);
                 let escapes = Escapes::of_cib(&cib);
-                self.send(from, None, &self.reply_with_transition(message, cib), escapes);
+                self.send(from, Delivery::Event, &self.reply_with_transition(message, cib), escapes);
             }
             (_, Ok(Request::Hello | Request::Plan(_))) => {}
             (_, Ok(Request::Reply)) => self.log(Level::Info, "pe_ipc_dispatch", "Ignoring IPC reply"),
@@ -240,7 +205,7 @@ impl Service for Daemon {
             (_, Ok(Request::Unknown(task))) => {
                 self.log(Level::Warning, "pe_ipc_dispatch", &format!("Unknown IPC request type '{task}'"));
             }
-            (_, Err(reason)) => self.log(Level::Error, "pcmk__client_data2xml", reason),
+            (_, Err(reason)) => self.log(Level::Error, "pcmk__client_data2xml", &reason.to_string()),
         }
     }
 }

@@ -1,8 +1,9 @@
-//! The connected clients, and events that they have not received yet.
+//! The connected clients: their identities, the replies and events for them, and events that they have not received yet.
 
-use crate::{Clock, Logger};
-use core_pcmk_ipc::{ClientId, EventQueue, Flushed, Format, HEADER_SIZE, Sent};
+use crate::{Clock, Environment, Logger};
+use core_pcmk_ipc::{ClientId, EncodeError, EventQueue, Flags, Flushed, Format, HEADER_SIZE, Sent, encode};
 use core_types::Level;
+use core_xml::{Document, Form};
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
@@ -17,9 +18,34 @@ const TRACED_MAX: usize = 200;
 /// Interval at which the rest of a long reply is sent. libqb does not report when a client has read.
 const REPLY_INTERVAL: Duration = Duration::from_millis(1);
 
+/// The reference's function that encodes messages.
+const ENCODE_FUNCTION: &str = "pcmk__ipc_prepare_iov";
+
+/// A client's process and user.
+#[derive(Clone, Debug)]
+pub struct Peer {
+    /// Globally unique id.
+    pub uuid: String,
+    /// Process id.
+    pub pid: u32,
+    /// Name of the user.
+    pub user: String,
+    /// Whether the user is root or the cluster's.
+    pub is_privileged: bool,
+}
+
+/// The way in which a message reaches a client.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Delivery {
+    /// As the reply to the client's message with this id.
+    Reply(i32),
+    /// As an event, after the earlier ones.
+    Event,
+}
+
 /// One connected client.
 struct Client {
-    pid: u32,
+    peer: Rc<Peer>,
     uid: u32,
     connection: Connection,
     format: Format,
@@ -99,21 +125,52 @@ pub struct Connections {
     pub(crate) gate: AdmissionGate<()>,
     clock: Clock,
     closed: Cell<bool>,
+    /// Id of the last event. Clients ignore it.
+    last_event: Cell<i32>,
+    /// Maximum length of encoded messages in bytes; `None` if each client's buffer is the limit.
+    message_limit: Option<usize>,
+    environment: Environment,
     logger: Rc<Logger>,
 }
 
 impl Connections {
     /// Returns an empty set. Slow clients are reported to `logger`.
     #[must_use]
-    pub fn new(logger: Rc<Logger>) -> Connections {
+    pub fn new(environment: Environment, logger: Rc<Logger>) -> Connections {
         Connections {
             clients: RefCell::default(),
             last: Cell::new(0),
             gate: AdmissionGate::default(),
             clock: Clock::start(),
             closed: Cell::new(false),
+            last_event: Cell::new(0),
+            message_limit: None,
+            environment,
             logger,
         }
+    }
+
+    /// Limits the messages for all clients to the configured buffer size, even if a client has larger buffers.
+    #[must_use]
+    pub fn with_configured_limit(self) -> Connections {
+        Connections { message_limit: Some(self.environment.buffer as usize), ..self }
+    }
+
+    /// Returns the daemon's settings.
+    pub(crate) fn environment(&self) -> &Environment {
+        &self.environment
+    }
+
+    /// Returns the identity of a client, or `None` if it has gone.
+    #[must_use]
+    pub fn peer(&self, id: ClientId) -> Option<Rc<Peer>> {
+        self.clients.borrow().get(&id).map(|client| client.peer.clone())
+    }
+
+    /// Returns the client with a UUID.
+    #[must_use]
+    pub fn find(&self, uuid: &str) -> Option<ClientId> {
+        self.clients.borrow().iter().find(|(_, client)| client.peer.uuid == uuid).map(|(id, _)| *id)
     }
 
     /// Returns the clock that was started with this set. A daemon uses it for its state machine, too.
@@ -148,12 +205,12 @@ impl Connections {
     }
 
     /// Adds a client. Returns its new id, and the signal that wakes its task for a new timer or the connection's end.
-    pub(crate) fn insert(&self, pid: u32, uid: u32, connection: Connection) -> (ClientId, Rc<Notify>) {
+    pub(crate) fn insert(&self, peer: Rc<Peer>, uid: u32, connection: Connection) -> (ClientId, Rc<Notify>) {
         let id = self.next_id();
         let wake = Rc::new(Notify::new());
         let queue = EventQueue::default();
         let client = Client {
-            pid,
+            peer,
             uid,
             connection,
             format: Format::default(),
@@ -225,8 +282,64 @@ impl Connections {
         self.with_client(id, |client| client.due.map(|due| due.saturating_sub(self.clock.monotonic())))
     }
 
-    /// Sends a client the reply to its request; a failure is logged. A client that passes it on to another host gets it
-    /// as an event.
+    /// Sends a message to a client. Logs and drops a message that is too long.
+    pub fn send(&self, to: ClientId, delivery: Delivery, message: &Document) {
+        if let Err(error) = self.try_send(to, delivery, message) {
+            self.log_too_long(error);
+        }
+    }
+
+    /// Sends a message to a client.
+    ///
+    /// # Errors
+    /// As [`Connections::try_send_text`].
+    pub fn try_send(&self, to: ClientId, delivery: Delivery, message: &Document) -> Result<(), EncodeError> {
+        self.try_send_text(to, delivery, &message.text(message.root(), Form::Compact))
+    }
+
+    /// Sends an agent's result to a client. If it is too long, sends what `without_output` makes of it.
+    ///
+    /// # Errors
+    /// As [`Connections::try_send_text`].
+    pub fn try_send_result(
+        &self,
+        to: ClientId,
+        delivery: Delivery,
+        message: &Document,
+        without_output: fn(&Document) -> Option<Document>,
+    ) -> Result<(), EncodeError> {
+        self.try_send(to, delivery, message).or_else(|error| {
+            let shorter = without_output(message).ok_or(error)?;
+            self.logger.log(Level::Warning, ENCODE_FUNCTION, &format!("{error}: sent without the agent's output"));
+            self.try_send(to, delivery, &shorter)
+        })
+    }
+
+    /// Encodes the text of a message and sends it to a client.
+    ///
+    /// # Errors
+    /// [`EncodeError`] if the text is too long even with compression. A client that has gone has no room for any text.
+    pub fn try_send_text(&self, to: ClientId, delivery: Delivery, text: &str) -> Result<(), EncodeError> {
+        let limit = self.message_limit.unwrap_or_else(|| self.max_message(to));
+        match delivery {
+            Delivery::Reply(id) => self.respond(to, &encode(text, id, Flags::SERVER_FREE, limit)?),
+            Delivery::Event => {
+                let id = self.last_event.get().wrapping_add(1);
+                let bytes = encode(text, id, Flags::SERVER_EVENT | Flags::SERVER_FREE, limit)?;
+                self.last_event.set(id);
+                self.event(to, bytes.into());
+            }
+        }
+        Ok(())
+    }
+
+    /// Logs that a message was too long to be sent.
+    pub fn log_too_long(&self, error: EncodeError) {
+        self.logger.log(Level::Error, ENCODE_FUNCTION, &error.to_string());
+    }
+
+    /// Sends a client the encoded reply to its request; a failure is logged. A client that passes it on to another host
+    /// gets it as an event.
     pub fn respond(&self, to: ClientId, message: &[u8]) {
         self.trace("pcmk__ipc_send_iov", "Response", to, message);
         let mut clients = self.clients.borrow_mut();
@@ -242,12 +355,12 @@ impl Connections {
                 client.wake.notify_one();
             }
         } else if let Err(error) = client.connection.respond(&[message]) {
-            let text = format!("Response to pid {} failed: {error}", client.pid);
+            let text = format!("Response to pid {} failed: {error}", client.peer.pid);
             self.logger.log(Level::Notice, "pcmk__ipc_send_iov", &text);
         }
     }
 
-    /// Sends a client an event, or queues it while there is no room.
+    /// Sends a client an encoded event, or queues it while there is no room.
     pub fn event(&self, to: ClientId, message: Rc<[u8]>) {
         self.trace("crm_ipcs_flush_events", "Event", to, &message);
         if let Some(client) = self.clients.borrow_mut().get_mut(&to) {
@@ -276,7 +389,8 @@ impl Connections {
     /// disconnects the client if it is too long.
     pub(crate) fn flush(&self, id: ClientId) {
         const FUNCTION: &str = "crm_ipcs_flush_events";
-        let Some((pid, Some(slow))) = self.with_client(id, |client| (client.pid, client.flush(self.clock.monotonic())))
+        let Some((pid, Some(slow))) =
+            self.with_client(id, |client| (client.peer.pid, client.flush(self.clock.monotonic())))
         else {
             return;
         };

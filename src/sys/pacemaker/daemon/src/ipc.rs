@@ -1,8 +1,9 @@
 //! The IPC sockets: their permissions, and one task for each connection.
 
-use crate::{Connections, Environment, GROUP, USER};
+use crate::{Connections, Environment, GROUP, Peer, Request, USER};
 use core_pcmk_ipc::{ClientId, HEADER_SIZE};
 use core_types::Level;
+use core_xml::Limits;
 use std::rc::Rc;
 use std::time::Duration;
 use sys_poll::{HandshakeSlot, Readable};
@@ -27,40 +28,44 @@ const UNCHANGED: u32 = u32::MAX;
 /// Number of requests of one client that are handled before other clients are served.
 const REQUESTS_MAX: usize = 10;
 
-/// A client's process and user.
-#[derive(Clone, Debug)]
-pub struct Peer {
-    /// Globally unique id.
-    pub uuid: String,
-    /// Process id.
-    pub pid: u32,
-    /// Name of the user.
-    pub user: String,
-    /// Whether the user is root or the cluster's.
-    pub is_privileged: bool,
-}
-
-/// A daemon that serves clients.
+/// A daemon that serves clients. [`serve`] accepts and identifies them, and reads their requests.
 pub trait Service: Sized + 'static {
+    /// Name of the reference's function that accepts clients, for the log.
+    const ACCEPT_FUNCTION: &'static str;
+
     /// Returns the daemon's clients.
     fn connections(&self) -> &Connections;
-    /// Returns the daemon's settings.
-    fn environment(&self) -> &Environment;
+
+    /// Handles a client's request.
+    fn handle_request(self: &Rc<Self>, request: Request);
+
+    /// Handles a new client. `socket` is the index of its socket in the names for [`bind`].
+    fn handle_connect(self: &Rc<Self>, _id: ClientId, _peer: &Peer, _socket: usize) {}
+
+    /// Handles the end of a client's connection.
+    fn handle_disconnect(self: &Rc<Self>, _id: ClientId, _peer: &Peer) {}
+
+    /// Returns the limits for the XML of a request.
+    #[must_use]
+    fn request_limits() -> Limits {
+        Limits::default()
+    }
+
     /// Returns the length of the daemon's longest message in bytes, or 0 if it is unknown. As long as there is room, new
     /// connections get buffers that hold such a message uncompressed.
     fn longest_message(&self) -> usize {
         0
     }
+
+    /// Returns the daemon's settings.
+    fn environment(&self) -> &Environment {
+        self.connections().environment()
+    }
+
     /// Logs a line. `function` is the name of the reference's function.
-    fn log(&self, level: Level, function: &str, text: &str);
-    /// Returns the name of the reference's function that accepts clients.
-    fn accept_function(&self) -> &'static str;
-    /// Handles a new client of one of the sockets.
-    fn connected(self: &Rc<Self>, id: ClientId, peer: Peer, socket: usize);
-    /// Handles the end of a client's connection.
-    fn client_disconnected(self: &Rc<Self>, id: ClientId);
-    /// Handles a client's request.
-    fn handle_request(self: &Rc<Self>, from: ClientId, bytes: &[u8]);
+    fn log(&self, level: Level, function: &str, text: &str) {
+        self.connections().logger().log(level, function, text);
+    }
 }
 
 /// Opens a listening IPC socket for each name, in this order. [`serve`] accepts their clients.
@@ -99,14 +104,14 @@ pub fn serve<S: Service>(service: &Rc<S>, sockets: Vec<Server>) {
         spawn_local(async move {
             if let Err(error) = accept_clients(&service, server, index).await {
                 let text = format!("An IPC socket failed: {error}");
-                service.log(Level::Error, service.accept_function(), &text);
+                service.log(Level::Error, S::ACCEPT_FUNCTION, &text);
             }
         });
     }
 }
 
 /// Accepts the clients of a socket and starts a task for each. `index` is the socket's number for
-/// [`Service::connected`]. Returns only if the socket can't be polled.
+/// [`Service::handle_connect`]. Returns only if the socket can't be polled.
 async fn accept_clients<S: Service>(service: &Rc<S>, server: Server, index: usize) -> std::io::Result<()> {
     let listener = Readable::of(server.fd())?;
     loop {
@@ -141,7 +146,9 @@ async fn handle_connection<S: Service>(
     // setting up a connection takes a while: other tasks run before the next one
     yield_now().await;
     serve_client(&service, id, &socket, &wake).await;
-    service.client_disconnected(id);
+    if let Some(peer) = service.connections().peer(id) {
+        service.handle_disconnect(id, &peer);
+    }
     service.connections().remove(id);
 }
 
@@ -170,13 +177,13 @@ fn admit<S: Service>(
     let connections = service.connections();
     if connections.is_closed() {
         let text = format!("Ignoring new IPC client [{}] during shutdown", hello.pid);
-        service.log(Level::Info, service.accept_function(), &text);
+        service.log(Level::Info, S::ACCEPT_FUNCTION, &text);
         handshake.refuse(nix::errno::Errno::EPERM as i32);
         return None;
     }
     if hello.uid != 0 && connections.count_of_user(hello.uid) >= CONNECTIONS_MAX {
         let text = format!("Refusing IPC client [{}]: user {} has {CONNECTIONS_MAX} connections", hello.pid, hello.uid);
-        service.log(Level::Warning, service.accept_function(), &text);
+        service.log(Level::Warning, S::ACCEPT_FUNCTION, &text);
         handshake.refuse(nix::errno::Errno::EAGAIN as i32);
         return None;
     }
@@ -189,9 +196,9 @@ fn admit<S: Service>(
     };
     let connection = handshake.accept(accept).ok()?;
     let socket = Readable::shared(connection.shared_fd()).ok()?;
-    let peer = identify(service, hello)?;
-    let (id, wake) = connections.insert(hello.pid, hello.uid, connection);
-    service.connected(id, peer, index);
+    let peer = Rc::new(identify(service, hello)?);
+    let (id, wake) = connections.insert(peer.clone(), hello.uid, connection);
+    service.handle_connect(id, &peer, index);
     Some((id, socket, wake))
 }
 
@@ -237,7 +244,7 @@ fn handle_requests<S: Service>(service: &Rc<S>, id: ClientId) -> Remaining {
     let mut bytes = Vec::new();
     for _ in 0..REQUESTS_MAX {
         match service.connections().receive(id, &mut bytes) {
-            Some(Received::Message) => service.handle_request(id, &bytes),
+            Some(Received::Message) => service.handle_request(Request::read(id, &bytes, S::request_limits())),
             Some(Received::Empty) => return Remaining::Nothing,
             Some(Received::Again) => return Remaining::More,
             Some(Received::Closed) | None => return Remaining::Disconnected,
@@ -272,22 +279,16 @@ mod tests {
     use crate::Logger;
     use std::collections::BTreeSet;
 
-    struct Idle(Connections, Environment);
+    struct Idle(Connections);
 
     impl Service for Idle {
+        const ACCEPT_FUNCTION: &'static str = "";
+
         fn connections(&self) -> &Connections {
             &self.0
         }
-        fn environment(&self) -> &Environment {
-            &self.1
-        }
-        fn log(&self, _: Level, _: &str, _: &str) {}
-        fn accept_function(&self) -> &'static str {
-            ""
-        }
-        fn connected(self: &Rc<Self>, _: ClientId, _: Peer, _: usize) {}
-        fn client_disconnected(self: &Rc<Self>, _: ClientId) {}
-        fn handle_request(self: &Rc<Self>, _: ClientId, _: &[u8]) {}
+
+        fn handle_request(self: &Rc<Self>, _: Request) {}
     }
 
     /// Returns the number of this process's descriptors for a socket that has another one.
@@ -304,7 +305,7 @@ mod tests {
         let logger = Rc::new(Logger::open(c"test", &environment, &[], 0));
         let name = format!("systole-descriptors-{}", std::process::id());
         let sockets = bind(&[&name], &environment).unwrap();
-        let service = Rc::new(Idle(Connections::new(logger), environment));
+        let service = Rc::new(Idle(Connections::new(environment, logger)));
         let test = async {
             serve(&service, sockets);
             let connect = move || (0..CLIENTS).map(|_| sys_qb::Client::connect(&name, 1 << 16).unwrap()).collect();

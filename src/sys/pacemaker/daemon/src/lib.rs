@@ -2,7 +2,8 @@
 //! connection to the same daemon on other nodes.
 //!
 //! Counterparts (2.1.5): `lib/common/{cmdline,options,logging,ipc_client,ipc_server,watchdog}.c`,
-//! `lib/cluster/{corosync,cpg}.c`. Each daemon is a [`Service`] and interprets the messages itself.
+//! `lib/cluster/{corosync,cpg}.c`. Each daemon is a [`Service`]: it gets each [`Request`] as XML, and answers
+//! through its [`Connections`].
 #![forbid(unsafe_code)]
 
 mod alerts;
@@ -19,21 +20,23 @@ mod ipc;
 mod logger;
 mod processes;
 mod remote;
+mod request;
 mod reset;
 
 pub use alerts::Alerts;
 pub use cib::{Cib, CibEvent, CibQueue};
-pub use clients::Connections;
+pub use clients::{Connections, Delivery, Peer};
 pub use clock::{Clock, time_of_day};
 pub use cluster::{Cluster, ClusterEvent, cluster_name, configured_nodes, node_name};
 pub use connection::{CALL_TIMEOUT, CallError, Connection};
 pub use core_messages::{DAEMON_GROUP as GROUP, DAEMON_USER as USER, exit};
 pub use environment::{Environment, is_respawned, log_variables, option};
 pub use features::feature_set;
-pub use ipc::{Peer, Service, bind, serve};
+pub use ipc::{Service, bind, serve};
 pub use logger::Logger;
 pub use processes::Processes;
 pub use remote::{Ended, RemoteLink};
+pub use request::{Request, Unreadable};
 pub use reset::{find_process, reset_host, sbd_pid};
 
 use core_types::{Level, paths::CORES};
