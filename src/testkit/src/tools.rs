@@ -59,9 +59,12 @@ fn without_counters(outcome: Outcome) -> Outcome {
 }
 
 /// Replaces the value in one of cmapctl's lines with `N` if it is a counter, and pid and address in its key. `None` if
-/// the line is not `key (type) = value`.
+/// the line is not `key (type) = value`, or has a link's port, which corosync publishes only since 3.1.10.
 fn without_counter(line: &str) -> Option<String> {
     let (key, rest) = line.split_once(" (")?;
+    if key.starts_with("runtime.config.") && key.ends_with(".mcastport") {
+        return None;
+    }
     let (kind, value) = rest.split_once(") = ")?;
     let changing = key.starts_with("stats.") || key.starts_with("runtime.");
     let steady = ["runtime.config.", "runtime.votequorum.", "runtime.members.", "runtime.force_gather"];

@@ -80,7 +80,7 @@ fn run(arguments: &Arguments) -> i32 {
             return log_exit(&mut configured.logger, exit::FATAL);
         }
     };
-    match configured.prepare() {
+    match configured.prepare(&arguments.lock_file) {
         Ok(ready) => serve(ready, &runtime, signals),
         Err(failed) => {
             let (Failed(code), mut logger) = *failed;

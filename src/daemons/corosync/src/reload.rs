@@ -4,7 +4,7 @@ use crate::configuration::{Machine, read_files};
 use crate::network::Lines;
 use crate::shell::DaemonShell;
 use crate::totem_config::totem_config;
-use core_config::{TotemConfig, TransportChange, setting_changes, transport_changes};
+use core_config::{TotemConfig, TransportChange, set_reload_error, setting_changes, transport_changes};
 use core_engine::Engine;
 use core_types::{CsError, Level};
 
@@ -15,9 +15,12 @@ pub(crate) struct RunningConfig {
 }
 
 /// Reads the files again and applies what changed. New keys are only loaded; `cfg` makes the ring switch to them.
+/// Publishes the reason in the map if the files are refused, or if the transport fails to apply them.
 pub(crate) fn reload(engine: &mut Engine, shell: &mut DaemonShell, running: &mut RunningConfig) -> Result<(), CsError> {
     let files = read_files(&running.machine.file).map_err(|reason| {
-        shell.log("CFG", Level::Error, format_args!("Unable to reload config file: {reason}"));
+        let line = format!("Unable to reload config file: {reason}");
+        shell.log("CFG", Level::Error, format_args!("{line}"));
+        set_reload_error(engine.map(), &line);
         CsError::InvalidParam
     })?;
     let reload = core_config::reload(&files, &running.machine, engine.map(), &running.totem);
@@ -31,20 +34,24 @@ pub(crate) fn reload(engine: &mut Engine, shell: &mut DaemonShell, running: &mut
     engine.reconfigure_totem(&totem_config(&new, 0, 0));
     let changes = transport_changes(Some(&running.totem), &new);
     running.totem = new;
-    apply_transport_changes(shell, running, &changes);
+    let lines = apply_transport_changes(shell, running, &changes);
+    if let Some((_, reason)) = lines.iter().find(|(level, _)| *level == Level::Error) {
+        set_reload_error(engine.map(), reason);
+    }
+    log_lines(shell, lines);
     if changes.contains(&TransportChange::Crypto) {
         engine.crypto_loaded(shell);
     }
     Ok(())
 }
 
-/// Applies changes to the transport and logs the outcome. Errors are only logged.
-fn apply_transport_changes(shell: &mut DaemonShell, running: &mut RunningConfig, changes: &[TransportChange]) {
+/// Applies changes to the transport. Returns the lines to log, which include the errors.
+fn apply_transport_changes(shell: &mut DaemonShell, running: &RunningConfig, changes: &[TransportChange]) -> Lines {
     let mut lines = Vec::new();
     if let Err(reason) = shell.io.network.apply_changes(&running.totem, changes, &mut lines) {
         lines.push((Level::Error, reason));
     }
-    log_lines(shell, lines);
+    lines
 }
 
 /// Writes lines to the log under the subsystem `TOTEM`.
@@ -81,6 +88,7 @@ pub(crate) fn apply_settings(engine: &mut Engine, shell: &mut DaemonShell, runni
             Err(error) => shell.log("TOTEM", Level::Error, format_args!("{error}")),
         }
         let changes = setting_changes(&old, &running.totem);
-        apply_transport_changes(shell, running, &changes);
+        let lines = apply_transport_changes(shell, running, &changes);
+        log_lines(shell, lines);
     }
 }

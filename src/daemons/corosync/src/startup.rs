@@ -70,7 +70,7 @@ pub(crate) fn configure(file: &Path, test: bool) -> Result<Configured, Failed> {
         logger.log("MAIN", Level::Notice, format_args!("Corosync Cluster Engine {COROSYNC_VERSION} starting up"));
         logger.log("MAIN", Level::Info, format_args!("Corosync built-in features: {FEATURES}"));
     }
-    let state_dir = PathBuf::from(map.text("system.state_dir").unwrap_or(paths::COROSYNC_STATE));
+    let state_dir = choose_state_dir(&map, &mut logger);
     if let Err(error) = std::env::set_current_dir(&state_dir) {
         let (directory, reason) = (state_dir.display(), crate::configuration::error_without_errno(&error));
         logger.log("MAIN", Level::Error, format_args!("Cannot chdir to state directory {directory}. {reason}"));
@@ -79,6 +79,22 @@ pub(crate) fn configure(file: &Path, test: bool) -> Result<Configured, Failed> {
     blackbox::install_crash_hooks(&state_dir);
     let (totem, options) = read_totem(&machine, &mut map, &sources, &mut logger)?;
     Ok(Configured { machine, map, totem, options, logger, state_dir, links: Vec::new() })
+}
+
+/// Returns `system.state_dir`, else systemd's `STATE_DIRECTORY`, else the default. Ignores the variable with a warning
+/// unless it is the absolute path of one directory, because corosync 3.1.7 starts with any value.
+fn choose_state_dir(map: &Map, logger: &mut Logger) -> PathBuf {
+    if let Some(configured) = map.text("system.state_dir") {
+        return configured.into();
+    }
+    if let Some(directory) = std::env::var_os("STATE_DIRECTORY").map(PathBuf::from) {
+        if directory.is_absolute() && directory.is_dir() {
+            return directory;
+        }
+        let line = format_args!("Ignoring STATE_DIRECTORY {directory:?}: not the absolute path of a directory");
+        logger.log("MAIN", Level::Warning, line);
+    }
+    paths::COROSYNC_STATE.into()
 }
 
 /// Reads the configuration files into `map`. Returns where each key came from. Writes an error to standard error and
@@ -111,6 +127,9 @@ fn read_totem(
         logger.log("MAIN", Level::Warning, format_args!("{line}"));
     }
     totem.validate(map, machine).map_err(|error| failed(error, logger))?;
+    for line in totem.advice(map) {
+        logger.log("MAIN", Level::Warning, format_args!("{line}"));
+    }
     let options = ProcessOptions::read(map).map_err(|error| failed(error, logger))?;
     Ok((totem, options))
 }
@@ -146,11 +165,11 @@ impl Configured {
     }
 
     /// Locks memory, acquires the lock file, opens the transport and creates the engine.
-    pub(crate) fn prepare(mut self) -> Result<Ready, Box<(Failed, Logger)>> {
+    pub(crate) fn prepare(mut self, lock_file: &Path) -> Result<Ready, Box<(Failed, Logger)>> {
         if let Err(error) = sys_os::lock_memory() {
             self.logger.log("MAIN", Level::Warning, format_args!("{error}"));
         }
-        let lock = match LockFile::acquire(Path::new(paths::COROSYNC_LOCK)) {
+        let lock = match LockFile::acquire(lock_file) {
             Ok(lock) => lock,
             Err(error) => {
                 self.logger.log("MAIN", Level::Error, format_args!("{error}"));

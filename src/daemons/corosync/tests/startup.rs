@@ -17,6 +17,8 @@ mod logs;
 mod machine;
 #[path = "startup/manual.rs"]
 mod manual;
+#[path = "startup/newer.rs"]
+mod newer;
 #[path = "startup/refused.rs"]
 mod refused;
 #[path = "startup/senders.rs"]

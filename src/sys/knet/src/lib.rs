@@ -80,6 +80,8 @@ pub trait Links {
 
     /// Sets whether packets from unknown addresses are dropped.
     fn set_access_lists(&mut self, on: bool) -> io::Result<()>;
+    /// Marks the packets of links that are added later with a code point, 1 to 63. `ENOTSUP` with libknet.
+    fn set_dscp(&mut self, dscp: u8) -> io::Result<()>;
     /// Sets the time between path MTU discoveries, in seconds.
     fn set_mtu_interval(&mut self, interval: u32) -> io::Result<()>;
     /// Sets a fixed MTU. 0 selects discovery.

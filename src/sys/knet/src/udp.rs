@@ -58,6 +58,8 @@ pub(crate) struct UdpLinks {
     network: Network,
     /// Whether sockets must have large buffers.
     force: bool,
+    /// The code point for new sockets, or 0.
+    dscp: u8,
     poll: Epoll,
     timer: TimerFd,
     /// The time at which the timer fires.
@@ -84,6 +86,7 @@ impl UdpLinks {
             machine: Knet::new(node_id(local)?),
             network: Network::default(),
             force,
+            dscp: 0,
             poll,
             timer,
             armed: Nanos::MAX,
@@ -163,6 +166,7 @@ impl UdpLinks {
             return Ok(());
         }
         let socket = SegmentedSocket::bind(local, self.force)?;
+        socket.set_dscp(self.dscp)?;
         let index = self.network.sockets.len() as u64;
         self.poll.add(&socket, EpollEvent::new(EpollFlags::EPOLLIN, index))?;
         self.network.sockets.push(BoundSocket { local, socket });
@@ -215,6 +219,11 @@ impl Links for UdpLinks {
 
     fn set_access_lists(&mut self, _on: bool) -> io::Result<()> {
         // every link has a fixed address, which is always checked
+        Ok(())
+    }
+
+    fn set_dscp(&mut self, dscp: u8) -> io::Result<()> {
+        self.dscp = dscp;
         Ok(())
     }
 

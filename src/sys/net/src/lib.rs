@@ -1,6 +1,7 @@
 //! Sockets for totem's transports.
 #![forbid(unsafe_code)]
 
+mod dscp;
 mod segmented;
 mod udp;
 mod udpu;

@@ -140,6 +140,11 @@ impl SegmentedSocket {
         })
     }
 
+    /// Marks all packets with a code point, 1 to 63, instead of the request for low delay. 0 changes nothing.
+    pub fn set_dscp(&self, dscp: u8) -> io::Result<()> {
+        crate::dscp::set_dscp(&self.socket, dscp)
+    }
+
     /// Sends `datagrams`, each `size` bytes long; the last one may be shorter. Waits some milliseconds at most if the
     /// socket is full. After an error, some datagrams may have been sent.
     pub fn send(&self, to: SocketAddr, datagrams: &[u8], size: usize) -> Result<(), SendError> {

@@ -39,14 +39,15 @@ struct Sockets {
 #[derive(Debug)]
 pub struct Udp {
     to: Group,
+    dscp: u8,
     poll: Epoll,
     sockets: Option<Sockets>,
 }
 
 impl Udp {
-    /// Returns a transport that is not bound yet.
-    pub fn new(to: Group) -> io::Result<Udp> {
-        Ok(Udp { to, poll: Epoll::new(EpollCreateFlags::EPOLL_CLOEXEC)?, sockets: None })
+    /// Returns a transport that is not bound yet. It marks all packets with the code point `dscp`, 0 to 63.
+    pub fn new(to: Group, dscp: u8) -> io::Result<Udp> {
+        Ok(Udp { to, dscp, poll: Epoll::new(EpollCreateFlags::EPOLL_CLOEXEC)?, sockets: None })
     }
 
     /// Opens new sockets on the device `index` with the address `own`. After an error, there are none.
@@ -57,6 +58,7 @@ impl Udp {
         let send = open_socket(own)?;
         send.bind(&SocketAddr::new(own, send_port).into())?;
         send.set_send_buffer_size(SOCKET_BUFFER)?;
+        crate::dscp::set_dscp(&send, self.dscp)?;
         let token = open_socket(own)?;
         token.bind(&SocketAddr::new(own, self.to.port).into())?;
         token.set_priority(PRIORITY)?;
@@ -176,7 +178,7 @@ mod tests {
         let port = UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
         let (one, two) = (IpAddr::from([127, 0, 0, 1]), IpAddr::from([127, 0, 0, 2]));
         let group = Group { address: IpAddr::from([239, 255, 7, 7]), port, ttl: 1, broadcast: false };
-        let mut sockets = [one, two].map(|own| (own, Udp::new(group).unwrap()));
+        let mut sockets = [one, two].map(|own| (own, Udp::new(group, 0).unwrap()));
         for (own, socket) in &mut sockets {
             socket.bind(*own, 1).unwrap();
             socket.bind(*own, 1).unwrap();
@@ -191,8 +193,19 @@ mod tests {
     }
 
     #[test]
+    fn the_sending_socket_has_the_code_point_after_each_bind() {
+        let port = UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+        let group = Group { address: IpAddr::from([239, 255, 7, 8]), port, ttl: 1, broadcast: false };
+        let mut socket = Udp::new(group, 46).unwrap();
+        for _ in 0..2 {
+            socket.bind(IpAddr::from([127, 0, 0, 1]), 1).unwrap();
+            assert_eq!(socket2::SockRef::from(&socket.sockets().unwrap().send).tos_v4().unwrap(), 0xb8);
+        }
+    }
+
+    #[test]
     fn unbound_sockets_send_and_receive_nothing() {
-        let mut socket = Udp::new(Group::broadcast(0, 1)).unwrap();
+        let mut socket = Udp::new(Group::broadcast(0, 1), 0).unwrap();
         assert!(socket.bind(IpAddr::from([127, 0, 0, 1]), 1).is_err());
         assert_eq!(socket.receive(&mut [0; 1]).unwrap(), None);
         assert_eq!(socket.send_all(b"x").unwrap_err().kind(), io::ErrorKind::NotConnected);

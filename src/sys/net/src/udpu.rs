@@ -32,6 +32,11 @@ impl Udpu {
         Ok(Udpu { socket, port: local.port(), peers: BTreeMap::new(), block_unlisted })
     }
 
+    /// Marks all packets with a code point, 1 to 63. 0 changes nothing.
+    pub fn set_dscp(&self, dscp: u8) -> io::Result<()> {
+        crate::dscp::set_dscp(&self.socket, dscp)
+    }
+
     /// Adds a peer, which must not be the local node.
     pub fn add_peer(&mut self, node: NodeId, address: IpAddr) {
         self.peers.insert(node, SocketAddr::new(address, self.port));

@@ -6,7 +6,7 @@ use crate::logging::Logger;
 use crate::sources::Sources;
 use crate::store::{parse_integer, store};
 use crate::system_info::SystemInfo;
-use crate::uidgid;
+use crate::{dscp, uidgid};
 use core_icmap::{Map, Type, Value};
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -139,7 +139,8 @@ fn is_checked(section: Section, item: &Item<'_>) -> bool {
     let is_address = section == Section::Node && item.key.ends_with("_addr");
     let has_known_values = match section {
         Section::Totem => {
-            let others = ["totem.crypto_model", "totem.knet_compression_model", "totem.transport", "totem.link_mode"];
+            let others =
+                ["totem.crypto_model", "totem.knet_compression_model", "totem.transport", "totem.link_mode", dscp::KEY];
             allowed_totem_values(item.path).is_some() || others.contains(&item.path)
         }
         Section::System => allowed_system_values(item.path).is_some(),
@@ -202,8 +203,10 @@ impl MainFileSink<'_> {
             Section::Node => format!("nodelist.node.{}.{}", self.node, item.key),
             _ => item.path.to_owned(),
         };
+        let text = || Value::String(item.value.to_vec());
         let value = match key_type(section, item) {
-            Type::String => Value::String(item.value.to_vec()),
+            _ if key == dscp::KEY => dscp::parse(item.value).map_or_else(text, Value::U8),
+            Type::String => text(),
             kind => parse_integer(&key, item.value, kind)?,
         };
         check_value(section, item, self.system)?;

@@ -5,10 +5,11 @@
 //! and a [`SystemInfo`] for queries.
 //!
 //! At start, call [`set_read_only_keys`], [`parse`], logging's configuration, [`TotemConfig::read`],
-//! [`TotemConfig::validate`] and [`ProcessOptions::read`]. Later, call [`TotemConfig::map_changed`] and [`reload`], and
-//! apply the [`transport_changes`] to the transport.
+//! [`TotemConfig::validate`], [`TotemConfig::advice`] and [`ProcessOptions::read`]. Later, call
+//! [`TotemConfig::map_changed`] and [`reload`], and apply the [`transport_changes`] to the transport.
 #![forbid(unsafe_code)]
 
+mod dscp;
 mod error;
 mod interface;
 mod items;
@@ -27,7 +28,7 @@ mod uidgid;
 pub use error::{Error, Place};
 pub use parse::{Files, parse};
 pub use process::{CgroupMove, Priority, ProcessOptions, set_read_only_keys};
-pub use reload::{Reload, reload, without_reloads};
+pub use reload::{Reload, reload, set_reload_error, without_reloads};
 pub use sources::Sources;
 pub use system_info::{IpVersion, KeyError, SystemInfo};
 pub use totem::{Crypto, KnetProtocol, Link, Member, Timers, TotemConfig, TransportChange, TransportKind, Warning};

@@ -14,7 +14,7 @@ pub fn set_read_only_keys(map: &mut Map) {
         "system.",
         "nodelist.",
     ];
-    const KEYS: [&str; 17] = [
+    const KEYS: [&str; 18] = [
         "totem.crypto_cipher",
         "totem.crypto_hash",
         "totem.crypto_model",
@@ -22,6 +22,7 @@ pub fn set_read_only_keys(map: &mut Map) {
         "totem.key",
         "totem.secauth",
         "totem.ip_version",
+        crate::dscp::KEY,
         "totem.rrp_mode",
         "totem.transport",
         "totem.cluster_name",

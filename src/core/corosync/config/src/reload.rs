@@ -11,10 +11,11 @@ use core_icmap::{Change, Map, Value};
 use core_types::{CsError, Level};
 
 /// Keys that keep their value until a restart (`remove_ro_entries`).
-const FIXED: [&str; 20] = [
+const FIXED: [&str; 21] = [
     "totem.version",
     "totem.threads",
     "totem.ip_version",
+    crate::dscp::KEY,
     "totem.rrp_mode",
     "totem.netmtu",
     "totem.interface.ringnumber",
@@ -48,6 +49,21 @@ pub struct Reload {
 /// The key that is 1 while a reload changes the map.
 const IN_PROGRESS: &str = "config.reload_in_progress";
 
+/// The key with the reason why the last reload failed. `corosync-cfgtool -R` prints it since 3.1.9.
+const ERROR_MESSAGE: &str = "config.reload_error_message";
+
+/// Publishes why a reload, or a part of it, failed. The next [`reload`] removes the text.
+pub fn set_reload_error(map: &mut Map, reason: &str) {
+    let _ignored = map.set(ERROR_MESSAGE, reason); // the log has the reason, too
+}
+
+/// Publishes the first error among a reload's log lines, if there is one.
+fn publish_first_error(map: &mut Map, lines: &[(&'static str, Level, String)]) {
+    if let Some((.., reason)) = lines.iter().find(|(_, level, _)| *level == Level::Error) {
+        set_reload_error(map, reason);
+    }
+}
+
 /// Returns the changes that clients made, without those of reloads, which are applied already.
 pub fn without_reloads(changes: &[Change]) -> impl Iterator<Item = &Change> {
     let mut reloading = false;
@@ -62,6 +78,7 @@ pub fn without_reloads(changes: &[Change]) -> impl Iterator<Item = &Change> {
 /// Reloads the files into the live map. `running` is totem's current configuration.
 pub fn reload(files: &Files, system: &dyn SystemInfo, map: &mut Map, running: &TotemConfig) -> Reload {
     let mut lines = Vec::new();
+    let _ignored = map.delete(ERROR_MESSAGE); // it exists only after a failure
     let _ignored = map.set("config.totemconfig_reload_in_progress", 1u8); // the name is valid
     let mut new = Map::new();
     let sources = match parse(files, system, &mut new) {
@@ -69,6 +86,7 @@ pub fn reload(files: &Files, system: &dyn SystemInfo, map: &mut Map, running: &T
         Err(error) => {
             // As in the reference, config.totemconfig_reload_in_progress stays set.
             lines.push(("CFG", Level::Error, format!("Unable to reload config file: {error}")));
+            publish_first_error(map, &lines);
             return Reload { result: Err(CsError::InvalidParam), lines, sources: Sources::default() };
         }
     };
@@ -78,6 +96,7 @@ pub fn reload(files: &Files, system: &dyn SystemInfo, map: &mut Map, running: &T
     }
     drop_changed_fixed_keys(map, &mut new, &mut lines);
     let result = validate_and_apply(system, map, &mut new, running, &sources, &mut lines);
+    publish_first_error(map, &lines);
     let status = result.as_ref().err().map_or(CS_OK, |&error| error as i32);
     let _ignored = map.set("config.reload_status", status); // the name is valid
     let _ignored = map.set("config.totemconfig_reload_in_progress", 0u8); // the name is valid
@@ -139,6 +158,13 @@ fn validate_and_apply(
     config.crypto = crate::totem::Crypto::read(new, system)
         .map_err(|error| refuse(lines, "Crypto configuration is not valid", error))?;
     config.validate_timers(new).map_err(|error| refuse(lines, "Configuration is not valid", error))?;
+    // Other nodes apply the rest of the file, so this is no reason to refuse it.
+    if let Err(error) = config.validate_pings() {
+        lines.push(("TOTEM", Level::Error, sources.locate(error).to_string()));
+        config.keep_pings_of(running);
+        config.derive_ping_timers(map);
+    }
+    lines.extend(config.advice(new).into_iter().map(|line| ("MAIN", Level::Warning, line)));
     for (key, value) in new.iter("") {
         let _ignored = map.set(key, value.clone()); // the name is valid
     }

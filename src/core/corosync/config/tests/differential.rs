@@ -177,8 +177,10 @@ fn the_map_matches_the_reference() {
         let systole = systole_map(&contents);
         // Services of the running reference add keys under `resources.`.
         let reference: Vec<&str> = reference.lines().filter(|line| !line.starts_with("resources.")).collect();
-        let systole: Vec<&str> =
-            systole.iter().map(String::as_str).filter(|line| !line.starts_with("resources.")).collect();
+        // corosync publishes the links' ports since 3.1.10.
+        let is_newer = |line: &str| line.starts_with("runtime.config.") && line.contains(".mcastport ");
+        let systole = systole.iter().map(String::as_str);
+        let systole: Vec<&str> = systole.filter(|line| !line.starts_with("resources.") && !is_newer(line)).collect();
         let only_reference: Vec<_> = reference.iter().filter(|line| !systole.contains(line)).collect();
         let only_systole: Vec<_> = systole.iter().filter(|line| !reference.contains(line)).collect();
         assert!(!reference.is_empty(), "{case} has no map");

@@ -37,6 +37,9 @@ impl Knet {
         let mut knet = Knet { links, local: config.nodeid, policy, crypto_index: FIRST_CRYPTO };
         knet.set_access_lists(config, lines);
         knet.set_path_mtu(config, lines);
+        if config.dscp != 0 {
+            log_if_failed(lines, Level::Warning, "Cannot apply totem.ip_dscp", knet.links.set_dscp(config.dscp));
+        }
         if config.crypto.is_used() {
             let crypto = &config.crypto;
             knet.links
@@ -105,7 +108,8 @@ impl Knet {
     /// Sets a link's priority, ping timers and pong count. Logs each error and continues.
     fn apply_link_settings(&mut self, node: NodeId, number: u8, link: &Link, lines: &mut Lines) {
         let pings = Pings { interval: link.ping_interval, timeout: link.ping_timeout, precision: link.ping_precision };
-        let pongs = u8::try_from(link.pong_count).unwrap_or(u8::MAX);
+        // As in the reference, only the low byte counts. knet refuses 0 and keeps its count.
+        let pongs = link.pong_count as u8;
         let results = [
             ("knet_link_set_priority", self.links.set_priority(node, number, link.priority)),
             ("knet_link_set_ping_timers", self.links.set_pings(node, number, pings)),
@@ -175,7 +179,9 @@ impl Knet {
             );
         }
         let what = format!("knet_handle_crypto_set_config (index {index}) failed");
-        log_if_failed(lines, Level::Error, &what, self.links.set_crypto(&knet_crypto(crypto), index));
+        if !log_if_failed(lines, Level::Error, &what, self.links.set_crypto(&knet_crypto(crypto), index)) {
+            return;
+        }
         let (model, cipher, hash) = (&crypto.model, &crypto.cipher, &crypto.hash);
         let line = format!("kronosnet crypto reconfigured on index {index}: {model}/{cipher}/{hash}");
         lines.push((Level::Info, line));

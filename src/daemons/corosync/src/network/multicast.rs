@@ -29,7 +29,7 @@ impl Multicast {
         let network = link.bindnet.or(link.local).ok_or("the local node has no address on link 0")?;
         let group = Group { address, port: link.port, ttl: link.ttl, broadcast: config.broadcast };
         let failed = |error: io::Error| format!("Unable to create sockets, exiting: {}", error_with_errno(&error));
-        let socket = Udp::new(group).map_err(failed)?;
+        let socket = Udp::new(group, config.dscp).map_err(failed)?;
         let mut multicast = Multicast { socket, watch: InterfaceMonitor::new(network) };
         let rebind = multicast.watch.check(&interfaces(), true).ok_or("this host has no network interface")?;
         let mut tries = 0;

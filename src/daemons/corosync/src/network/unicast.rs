@@ -28,6 +28,9 @@ impl Unicast {
         let local = SocketAddr::new(own, link.port);
         let socket = Udpu::bind(local, config.timers.block_unlisted_ips)
             .map_err(|error| format!("bind token socket failed: {} on {local}", error_with_errno(&error)))?;
+        if let Err(error) = socket.set_dscp(config.dscp) {
+            lines.push((Level::Warning, format!("Cannot apply totem.ip_dscp: {}", error_with_errno(&error))));
+        }
         let mut unicast = Unicast { socket, watch: InterfaceMonitor::new(own) };
         unicast.check(true, true, lines);
         if unicast.is_bound_to_network() {

@@ -14,7 +14,7 @@ use sys_qb::Client;
 const CMAPCTL: &str = "/usr/sbin/corosync-cmapctl";
 
 /// Returns a command that uses the installed client libraries instead of those that cargo may have built.
-fn cmapctl() -> Command {
+pub(crate) fn cmapctl() -> Command {
     let mut command = Command::new(CMAPCTL);
     command.env_remove("LD_LIBRARY_PATH");
     command

@@ -8,20 +8,20 @@ use std::path::Path;
 use std::process::Command;
 
 /// A tool of the reference, as distributions install it.
-const CFGTOOL: &str = "/usr/sbin/corosync-cfgtool";
+pub(crate) const CFGTOOL: &str = "/usr/sbin/corosync-cfgtool";
 /// The exit code of `corosync-cfgtool` if its request is refused as invalid.
-const INVALID: i32 = 7;
+pub(crate) const INVALID: i32 = 7;
 const DEBUG: &str = "debug: on";
 
 /// Writes a configuration and reloads it. Returns the tool's exit code.
-fn reload(text: &str) -> Option<i32> {
+pub(crate) fn reload(text: &str) -> Option<i32> {
     std::fs::write(CONF, text).expect("a configuration file");
     let status = Command::new(CFGTOOL).arg("-R").env_remove("LD_LIBRARY_PATH").status();
     status.expect("the tool runs").code()
 }
 
 /// Returns the configuration with a second node.
-fn with_peer(conf: Conf, address: &str) -> String {
+pub(crate) fn with_peer(conf: Conf, address: &str) -> String {
     let peer = format!("nodelist {{\n node {{\n ring0_addr: {address}\n name: n2\n nodeid: 2\n }}\n");
     conf.text().replace("nodelist {\n", &peer)
 }

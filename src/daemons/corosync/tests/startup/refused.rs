@@ -178,7 +178,7 @@ fn arguments_are_checked_before_the_start() {
     // This needs no namespaces, as the daemon ends before it opens anything.
     let cases: [(&[&str], i32, &str); 4] = [
         (&["-x"], 1, "invalid option -- 'x'"),
-        (&["-x"], 1, "-f     : Start application in foreground."),
+        (&["-x"], 1, "-f  Stay in the foreground"),
         (&["-c"], 1, "option requires an argument -- 'c'"),
         (&["-v"], 0, "Corosync Cluster Engine, version '3.1.7'"),
     ];

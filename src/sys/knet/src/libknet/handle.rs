@@ -112,6 +112,11 @@ impl Links for Handle {
         check(unsafe { ffi::knet_handle_enable_access_lists(self.raw.as_ptr(), on.into()) })
     }
 
+    fn set_dscp(&mut self, _dscp: u8) -> io::Result<()> {
+        // libknet 1.25 and 1.31 have no function for this
+        Err(Errno::ENOTSUP.into())
+    }
+
     fn set_mtu_interval(&mut self, interval: u32) -> io::Result<()> {
         // SAFETY: knet_handle_pmtud_setfreq(3): a live handle
         check(unsafe { ffi::knet_handle_pmtud_setfreq(self.raw.as_ptr(), interval) })

@@ -1,9 +1,11 @@
 //! Derives totem's parameters from the map, like `totemconfig.c`.
 
+mod advice;
 mod crypto;
 mod describe;
 mod links;
 mod nodes;
+mod pings;
 mod plan;
 mod timers;
 mod validate;
@@ -135,6 +137,8 @@ pub struct TotemConfig {
     pub net_mtu: u32,
     /// The allowed and preferred address families of names.
     pub ip_version: IpVersion,
+    /// The code point in the IP header of each packet, 1 to 63. With 0, the transport chooses.
+    pub dscp: u8,
     /// Whether transport udp broadcasts instead of multicasting.
     pub broadcast: bool,
     /// The links.
@@ -168,6 +172,9 @@ impl TotemConfig {
             config.read_local_node(map, system)?;
             config.read_members(map, system)?;
         }
+        if config.transport == TransportKind::Knet {
+            config.publish_ports(map);
+        }
         config.read_timers(map);
         config.derive_ping_timers(map);
         warnings.sort();
@@ -197,6 +204,7 @@ impl TotemConfig {
             threads: map.u32("totem.threads").unwrap_or(0),
             net_mtu: map.u32("totem.netmtu").unwrap_or(0),
             ip_version: read_ip_version(map, transport),
+            dscp: map.u8(crate::dscp::KEY).unwrap_or(0),
             broadcast: false,
             links: Default::default(),
             timers: Timers::default(),
@@ -214,6 +222,15 @@ impl TotemConfig {
             if map.u16(&key).is_none() {
                 let _ignored = map.set(&key, link.port); // the name is valid
             }
+        }
+    }
+
+    /// Sets `runtime.config.totem.interface.N.mcastport` for each link. A reload does not change these keys, because
+    /// running links keep their ports.
+    fn publish_ports(&self, map: &mut Map) {
+        for (number, link) in self.links.iter().enumerate().filter(|(_, link)| link.configured) {
+            let key = format!("runtime.config.totem.interface.{number}.mcastport");
+            let _ignored = map.set(&key, link.port); // the name is valid
         }
     }
 

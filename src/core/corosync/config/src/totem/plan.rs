@@ -121,6 +121,7 @@ mod tests {
             threads: 0,
             net_mtu: 0,
             ip_version: IpVersion::V4,
+            dscp: 0,
             broadcast: false,
             links: Default::default(),
             timers: Timers::default(),

@@ -56,6 +56,7 @@ impl TotemConfig {
             return Err(key_error("totem.link_mode", reason));
         }
         self.validate_for_transport(configured)?;
+        self.validate_pings()?;
         if self.net_mtu == 0 {
             self.net_mtu = if self.transport == TransportKind::Knet { KNET_MTU } else { UDP_MTU };
         }

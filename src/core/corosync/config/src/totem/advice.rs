@@ -1,0 +1,29 @@
+//! Finds settings that are accepted but should be changed.
+
+use super::{KnetProtocol, TotemConfig, TransportKind};
+use crate::dscp;
+use core_icmap::Map;
+
+impl TotemConfig {
+    /// Returns warnings for the log, at start and after a reload.
+    pub fn advice(&self, map: &Map) -> Vec<String> {
+        let mut lines = Vec::new();
+        if let Some(text) = map.text(dscp::KEY) {
+            lines.push(format!("Ignoring {} \"{text}\": use 0 to 63, cs0 to cs7, af11 to af43, or ef", dscp::KEY));
+        }
+        let is_knet = self.transport == TransportKind::Knet;
+        for (number, link) in self.links.iter().enumerate().filter(|(_, link)| is_knet && link.configured) {
+            if link.protocol == KnetProtocol::Sctp {
+                lines.push(format!("Link {number} uses SCTP, which is deprecated. Replace it with a link over UDP"));
+            }
+            if link.times_out_between_pings() {
+                let (timeout, interval) = (link.ping_timeout, link.ping_interval);
+                lines.push(format!(
+                    "Link {number} will fail between pings: knet_ping_timeout ({timeout} ms) is not longer than \
+                     knet_ping_interval ({interval} ms)"
+                ));
+            }
+        }
+        lines
+    }
+}
