@@ -51,7 +51,10 @@ fn limit_instances(request: &mut Document) {
 
 /// Returns the transition graph for a CIB. Also creates the daemon's log lines.
 fn plan(cib: Document) -> Document {
-    let mut plan = schedule(Status::read(Input::new(cib, DateTime::from_timestamp(EPOCH))), Settings::default());
+    let mut plan = schedule(
+        Status::read(Input::new(cib, DateTime::from_timestamp(EPOCH), core_types::Release::OLDEST)),
+        Settings::default(),
+    );
     let graph = plan.write_graph(0);
     let remarks = plan.audit();
     let _lines = plan.log(&remarks);

@@ -101,7 +101,8 @@ impl Controllers {
             Action::Fencer(id, call) => answer_as_fencer(node, id, &call, wire),
             Action::Plan(reference, cib) => {
                 self.last_number += 1;
-                let status = Status::read(Input::new(cib, DateTime::from_timestamp(now.epoch)));
+                let status =
+                    Status::read(Input::new(cib, DateTime::from_timestamp(now.epoch), core_types::Release::OLDEST));
                 let mut plan = core_scheduler::schedule(status, core_scheduler::Settings::default());
                 let request = scheduler::plan(&reference, &Document::new("cib"));
                 let graph = plan.write_graph(self.last_number.cast_unsigned());

@@ -13,6 +13,7 @@ pub mod mar;
 mod now;
 mod number;
 pub mod paths;
+mod release;
 pub mod text;
 
 pub use error::CsError;
@@ -21,6 +22,7 @@ pub use ids::{ConnId, NodeId, RingId, ServiceId};
 pub use level::{Level, LogLine};
 pub use now::Now;
 pub use number::{leading_digits, leading_integer};
+pub use release::{Change, Release, UnknownRelease, Version};
 
 /// The version of corosync that Systole replaces.
 pub const COROSYNC_VERSION: &str = "3.1.7";

@@ -101,7 +101,7 @@ impl Daemon {
                 return Outcome::of_refused(self.next_transition.get());
             }
         };
-        let mut input = Input::new(accepted, sys_cib::now());
+        let mut input = Input::new(accepted, sys_cib::now(), core_types::Release::OLDEST);
         input.time_text = Some(sys_os::text_of_time);
         let mut plan = schedule(Status::read(input), Settings::default());
         let number = self.next_transition.replace(self.next_transition.get().wrapping_add(1));

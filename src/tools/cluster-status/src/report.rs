@@ -130,7 +130,7 @@ impl Report {
     /// the fencing history and corosync's state.
     pub(crate) fn of(cib: Document, now: DateTime) -> Report {
         let cib_size = cib.text(cib.root(), Form::Compact).len();
-        let status = Status::read(Input::new(cib, now));
+        let status = Status::read(Input::new(cib, now, core_types::Release::OLDEST));
         let input = status.input.clone();
         let cib = &input.cib;
         let mut markup = Markup::new();
@@ -363,7 +363,7 @@ fn read_locations(cib: &Document) -> Vec<Location> {
 /// Runs the scheduler, and explains a resource's scores and actions as text. Returns `None` if there is no such resource.
 pub(crate) fn explain(cib: Document, now: DateTime, name: &str) -> Option<String> {
     let settings = Settings { show_scores: true, explain: true, sort_names: true, ..Settings::default() };
-    let mut plan = schedule(Status::read(Input::new(cib, now)), settings);
+    let mut plan = schedule(Status::read(Input::new(cib, now, core_types::Release::OLDEST)), settings);
     let _ignored = plan.write_graph(0); // it decides which actions are necessary
     let resource = plan.status().resources.find_for_user(name)?;
     let mut outline = Outline::new();

@@ -42,9 +42,9 @@ fn main() -> ExitCode {
 /// Fails before any output if the input cannot be read or the output CIB cannot be created.
 fn run(options: &Options, request: &str) -> Result<u8, Failure> {
     let reader = Reader::open().map_err(|error| (exit::ERROR, format!("Could not read the schemas: {error}")))?;
-    let clock = sys_cib::now();
+    let host = crm_simulate::Host { clock: sys_cib::now(), release: core_types::Release::OLDEST };
     if let Some(folder) = &options.profile {
-        let output = profile(folder, options, &reader, &clock, request)
+        let output = profile(folder, options, &reader, &host, request)
             .map_err(|error| (exit::NO_SUCH_OBJECT, format!("Could not read {}: {error}", folder.display())))?;
         return Ok(print_output(output, exit::OK, options));
     }
@@ -60,7 +60,7 @@ fn run(options: &Options, request: &str) -> Result<u8, Failure> {
     // events and simulated actions change a shadow CIB, also without --in-place
     let shadow = if options.source == Source::Live { active_shadow() } else { None };
     let shadow = shadow.map(|path| (path, cib_digest(&cib, cib.root())));
-    let report = report(cib, options, &clock, request);
+    let report = report(cib, options, &host, request);
     if options.verbosity == 0 && env::var("PCMK_stderr").is_ok_and(|value| core_values::is_true(&value)) {
         print_log(&report.option_errors, 1);
     }

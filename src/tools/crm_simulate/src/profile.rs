@@ -1,13 +1,12 @@
 //! Measures how long it takes to plan transitions (`pcmk__profile_dir()`).
 
 use crate::{
-    Options, Reader, Source,
+    Host, Options, Reader, Source,
     output::{Item, Output},
-    plan_status, time_of,
+    plan_status,
 };
 use core_scheduler::Settings;
-use core_status::{Input, Status};
-use core_values::DateTime;
+use core_status::Status;
 use std::{
     fs, io,
     path::{Path, PathBuf},
@@ -18,13 +17,7 @@ use std::{
 ///
 /// # Errors
 /// The folder cannot be read.
-pub fn profile(
-    folder: &Path,
-    options: &Options,
-    reader: &Reader,
-    clock: &DateTime,
-    request: &str,
-) -> io::Result<Output> {
+pub fn profile(folder: &Path, options: &Options, reader: &Reader, host: &Host, request: &str) -> io::Result<Output> {
     let mut output = Output::new(options, request);
     let settings = Settings {
         show_scores: options.sections.scores,
@@ -45,10 +38,10 @@ pub fn profile(
         if let Some(date) = date {
             output.add(Item::Time(&format!("Setting effective cluster time: {date}")));
         }
-        let (now, _) = time_of(&cib, date, clock);
+        let (input, _) = host.input(cib, date);
         let mut last = None;
         for _ in 0..options.repeat {
-            last = Some(plan_status(Status::read(Input::new(cib.clone(), now)), settings));
+            last = Some(plan_status(Status::read(input.clone()), settings));
         }
         output.add(Item::Timing(&file, last.as_ref(), start.elapsed().as_secs_f32()));
     }

@@ -1,14 +1,13 @@
 //! Shows the state and the future of a cluster (`pcmk__simulate()`).
 
 use crate::{
-    Depth, Options, Source, exit,
+    Depth, Host, Options, Source, exit,
     output::{Item, Output, Phase},
-    plan_status, time_of,
+    plan_status,
 };
 use core_scheduler::{Plan, Settings, inject, option_errors};
 use core_status::{Input, Status};
 use core_types::LogLine;
-use core_values::DateTime;
 use core_xml::Document;
 use std::sync::Arc;
 
@@ -35,9 +34,9 @@ pub struct Report {
     pub plan: Option<Plan>,
 }
 
-/// Shows the state and the future of a cluster. `clock` is the current time, and `request` the command line.
+/// Shows the state and the future of a cluster. `request` is the command line.
 #[must_use]
-pub fn report(cib: Document, options: &Options, clock: &DateTime, request: &str) -> Report {
+pub fn report(cib: Document, options: &Options, host: &Host, request: &str) -> Report {
     let mut output = Output::new(options, request);
     if cib.attribute(cib.root(), "validate-with") == Some("none") {
         let text = "Schema validation of configuration is disabled (enabling is encouraged and prevents common misconfigurations)";
@@ -45,7 +44,7 @@ pub fn report(cib: Document, options: &Options, clock: &DateTime, request: &str)
     }
     let mut run = Run {
         options,
-        clock,
+        host,
         output,
         log: Vec::new(),
         option_errors: Vec::new(),
@@ -63,7 +62,7 @@ pub fn report(cib: Document, options: &Options, clock: &DateTime, request: &str)
 /// A run of the program.
 struct Run<'a> {
     options: &'a Options,
-    clock: &'a DateTime,
+    host: &'a Host,
     output: Output,
     log: Vec<LogLine>,
     option_errors: Vec<LogLine>,
@@ -82,7 +81,7 @@ impl Run<'_> {
         let mut status = self.read_status(cib);
         self.output.add(Item::Status(Phase::Current, &status));
         if options.events != Default::default() {
-            match inject(&status, status.input.cib.clone(), &options.events, self.clock.timestamp()) {
+            match inject(&status, status.input.cib.clone(), &options.events, self.host.clock.timestamp()) {
                 Ok((cib, steps)) => {
                     self.output.add(Item::Events(&steps));
                     self.output.add_errors(&steps);
@@ -136,7 +135,8 @@ impl Run<'_> {
         self.output.add(Item::Summary(&plan));
         let mut output = plan.status().input.clone();
         if sections.depth == Depth::Simulation {
-            let simulation = plan.simulate(&graph, output.cib.clone(), &self.options.failing, self.clock.timestamp());
+            let simulation =
+                plan.simulate(&graph, output.cib.clone(), &self.options.failing, self.host.clock.timestamp());
             self.output.add(Item::Transition(&simulation.steps));
             self.output.add_errors(&simulation.steps);
             if !simulation.is_complete {
@@ -166,18 +166,17 @@ impl Run<'_> {
     /// Reads the state of the cluster, and shows the time for which it is evaluated unless that is now.
     fn read_status(&mut self, cib: Document) -> Status {
         let date = self.options.date.as_deref();
-        let (now, is_recorded) = time_of(&cib, date, self.clock);
+        let (mut input, is_recorded) = self.host.input(cib, date);
         if let Some(date) = date {
             self.output.add(Item::Time(&format!("Setting effective cluster time: {date}")));
         } else if is_recorded {
-            let (date, seconds) = (now.date(), now.seconds());
+            let (date, seconds) = (input.now.date(), input.now.seconds());
             let (hours, minutes) = (seconds / 3600, seconds / 60 % 60);
             self.output.add(Item::Time(&format!(
                 "Using the original execution date of: {date} {hours:02}:{minutes:02}:{:02}Z",
                 seconds % 60
             )));
         }
-        let mut input = Input::new(cib, now);
         if self.options.verbosity > 0 {
             input.time_text = Some(sys_os::text_of_time);
         }

@@ -15,7 +15,12 @@ const SHARE: usize = 6;
 const RESOURCES_MAX: usize = 40;
 
 fn plan_at(cib: Document) -> Plan {
-    plan(cib, None, &DateTime::from_timestamp(1_700_000_000), false)
+    plan(
+        cib,
+        None,
+        &crm_simulate::Host { clock: DateTime::from_timestamp(1_700_000_000), release: core_types::Release::OLDEST },
+        false,
+    )
 }
 
 /// Returns whether a primitive is placed on a node.

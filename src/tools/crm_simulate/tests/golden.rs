@@ -12,7 +12,7 @@ use core_scheduler::Plan;
 use core_status::Outline;
 use core_values::{DateTime, add_scores, format_score};
 use core_xml::Form;
-use crm_simulate::{Depth, Options, Reader, Sections, Source, exit, plan, plan_explained, report};
+use crm_simulate::{Depth, Host, Options, Reader, Sections, Source, exit, plan, plan_explained, report};
 use std::{
     collections::BTreeMap,
     fs,
@@ -130,13 +130,13 @@ impl Case {
         let read = |kind: &str| fs::read_to_string(self.file(kind)).unwrap_or_default();
         let cib = reader.read(&Source::File(self.file("xml"))).expect("the case is a CIB");
         let date = DATES.iter().find(|(case, _)| *case == self.name).map(|(_, date)| *date);
-        let clock = DateTime::from_timestamp(1_700_000_000);
+        let host = Host { clock: DateTime::from_timestamp(1_700_000_000), release: core_types::Release::OLDEST };
         let depth = if self.is_sorted { Depth::Simulation } else { Depth::Plan };
         let options = Options { sections: Sections { depth, ..Sections::default() }, ..Options::default() };
-        let text = report(cib.clone(), &options, &clock, "").text.finish(exit::OK);
+        let text = report(cib.clone(), &options, &host, "").text.finish(exit::OK);
         let summary = with_new_words(&(text.errors + &text.output));
-        let explained = plan_explained(cib.clone(), date, &clock);
-        let mut plan = plan(cib, date, &clock, true);
+        let explained = plan_explained(cib.clone(), date, &host);
+        let mut plan = plan(cib, date, &host, true);
         let graph = plan.write_graph(0);
         let dot = plan.write_dot(false, false);
         let mut outline = Outline::plain();

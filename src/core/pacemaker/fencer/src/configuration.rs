@@ -59,7 +59,7 @@ impl Configuration {
         sbd_timeout: Option<&str>,
         lines: &mut Vec<LogLine>,
     ) -> Configuration {
-        let mut status = Status::read(Input::new(without_status(cib, local_node), now));
+        let mut status = Status::read(Input::new(without_status(cib, local_node), now, core_types::Release::OLDEST));
         let mut locations = Locations::default();
         locations.add_health(&mut status);
         let input = status.input.clone();

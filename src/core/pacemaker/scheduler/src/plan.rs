@@ -41,7 +41,7 @@ pub struct Settings {
 /// let cib = "<cib have-quorum='1'><configuration><nodes><node id='1' uname='n1'/></nodes><resources>\
 ///     <primitive id='power' class='stonith' type='fence_ipmilan'/></resources></configuration>\
 ///     <status><node_state id='1' uname='n1' in_ccm='true' crmd='online' join='member' expected='member'/></status></cib>";
-/// let input = Input::new(Document::parse(cib, Limits::default()).unwrap(), DateTime::from_timestamp(0));
+/// let input = Input::new(Document::parse(cib, Limits::default()).unwrap(), DateTime::from_timestamp(0), core_types::Release::OLDEST);
 /// let mut plan = schedule(Status::read(input), Settings::default());
 /// let graph = plan.write_graph(0);
 /// assert_eq!(graph.elements(graph.root()).count(), 2, "a probe and a start");

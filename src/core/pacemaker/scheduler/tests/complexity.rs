@@ -32,7 +32,7 @@ fn primitives(count: usize) -> String {
 
 /// Plans a transition. `steps_max` replaces the default limit.
 fn plan(cib: Document, steps_max: Option<u64>) -> Plan {
-    let mut input = Input::new(cib, DateTime::from_timestamp(0));
+    let mut input = Input::new(cib, DateTime::from_timestamp(0), core_types::Release::OLDEST);
     input.steps_max = steps_max.unwrap_or(input.steps_max);
     schedule(Status::read(input), Settings::default())
 }

@@ -40,7 +40,7 @@ const CIB: &str = "\
 #[test]
 fn a_group_starts_on_one_guest() {
     let cib = Document::parse(CIB, Limits::default()).unwrap();
-    let status = Status::read(Input::new(cib, DateTime::from_timestamp(0)));
+    let status = Status::read(Input::new(cib, DateTime::from_timestamp(0), core_types::Release::OLDEST));
     let summary = schedule(status, Settings::default()).summary();
     let place = |name: &str| {
         let line = summary.iter().find(|line| line.split_whitespace().nth(1) == Some(name));

@@ -40,7 +40,10 @@ fn actions(nodes: &str, state: &str, history: &str) -> String {
 
 fn summarize(cib: &str) -> String {
     let cib = Document::parse(cib, Limits::default()).unwrap();
-    let mut plan = schedule(Status::read(Input::new(cib, DateTime::from_timestamp(NOW))), Settings::default());
+    let mut plan = schedule(
+        Status::read(Input::new(cib, DateTime::from_timestamp(NOW), core_types::Release::OLDEST)),
+        Settings::default(),
+    );
     let _graph = plan.write_graph(0);
     plan.summary().join("\n")
 }
@@ -140,7 +143,10 @@ fn times_at_the_end_of_the_range_do_not_expire() {
         start(DIGESTS[0])
     );
     let cib = Document::parse(&cib, Limits::default()).unwrap();
-    let plan = schedule(Status::read(Input::new(cib, DateTime::from_timestamp(NOW))), Settings::default());
+    let plan = schedule(
+        Status::read(Input::new(cib, DateTime::from_timestamp(NOW), core_types::Release::OLDEST)),
+        Settings::default(),
+    );
     let web = &plan.status()[plan.status().resources.find("web").unwrap()];
     assert!(web.is(core_status::RscFlags::FAILED));
     assert_eq!(web.lock.map(|(_, time)| time), Some(end));

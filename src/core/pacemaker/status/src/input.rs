@@ -1,6 +1,7 @@
 //! The CIB and the time from which a cluster's state is computed. Nothing changes them meanwhile.
 
 use crate::{HistoryEntry, work::STEPS_MAX};
+use core_types::Release;
 use core_values::DateTime;
 use core_xml::{Document, NodeId as Element};
 use std::{collections::HashMap, sync::OnceLock};
@@ -15,6 +16,8 @@ pub struct Input {
     pub cib: Document,
     /// The time for which rules and timeouts are evaluated.
     pub now: DateTime,
+    /// The release of pacemaker whose rules apply.
+    pub release: Release,
     /// Maximum number of steps to compute the cluster's state and to plan a transition.
     pub steps_max: u64,
     /// Formats times as ctime(3) does, for the log. Without it, [`crate::Log::notes`] stays empty.
@@ -27,9 +30,9 @@ pub struct Input {
 impl Input {
     /// Creates an input from a CIB.
     #[must_use]
-    pub fn new(cib: Document, now: DateTime) -> Input {
+    pub fn new(cib: Document, now: DateTime, release: Release) -> Input {
         let configuration = cib.child(cib.root(), Some("configuration"));
-        Input { cib, now, steps_max: STEPS_MAX, time_text: None, configuration, histories: OnceLock::new() }
+        Input { cib, now, release, steps_max: STEPS_MAX, time_text: None, configuration, histories: OnceLock::new() }
     }
 
     /// Returns a section of the configuration, such as `constraints`; `None` if it is missing.

@@ -60,6 +60,7 @@ pub use task::{Task, operation_key, split_operation_key};
 pub use ticket::Ticket;
 
 use core_rules::Context;
+use core_types::Change;
 use std::{
     collections::BTreeMap,
     ops::{Index, IndexMut},
@@ -75,7 +76,7 @@ use std::{
 ///
 /// let cib = "<cib have-quorum='1'><configuration><nodes><node id='1' uname='n1'/></nodes></configuration>\
 ///     <status><node_state id='1' uname='n1' in_ccm='true' crmd='online' join='member' expected='member'/></status></cib>";
-/// let status = Status::read(Input::new(Document::parse(cib, Limits::default()).unwrap(), DateTime::from_timestamp(0)));
+/// let status = Status::read(Input::new(Document::parse(cib, Limits::default()).unwrap(), DateTime::from_timestamp(0), core_types::Release::OLDEST));
 /// assert!(status[status.nodes.find("n1").unwrap()].online);
 /// ```
 #[derive(Clone, Debug)]
@@ -131,6 +132,12 @@ impl Status {
         config::read(&mut status);
         history::read(&mut status);
         status
+    }
+
+    /// Returns whether the release whose rules apply has a change.
+    #[must_use]
+    pub fn has(&self, change: Change) -> bool {
+        self.input.release.has(change)
     }
 
     /// Returns the context in which rules are evaluated, without a node or an agent.

@@ -323,7 +323,7 @@ mod tests {
         let text = format!("<cib><configuration><crm_config>{sets}</crm_config></configuration></cib>");
         let mut cib = Document::parse(&text, Limits::default()).unwrap();
         set_cluster_option(&mut cib, "have-watchdog", "false");
-        let status = Status::read(Input::new(cib, DateTime::from_timestamp(0)));
+        let status = Status::read(Input::new(cib, DateTime::from_timestamp(0), core_types::Release::OLDEST));
         assert_eq!(status.options.text("have-watchdog"), Some("false"));
     }
 }

@@ -208,7 +208,7 @@ mod tests {
             states.concat()
         );
         let cib = Document::parse(&text, Limits::default()).unwrap();
-        let status = Status::read(Input::new(cib, DateTime::from_timestamp(0)));
+        let status = Status::read(Input::new(cib, DateTime::from_timestamp(0), core_types::Release::OLDEST));
         let mut trace = Trace::new(&status, Settings::default());
         let mut draft = Draft::new(status, Settings::default());
         let (_, colocations, _) = constraint::read(&mut draft, &mut trace);

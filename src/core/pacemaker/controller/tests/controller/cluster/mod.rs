@@ -453,7 +453,7 @@ impl Cluster {
     /// Returns the state of the cluster as the scheduler reads it from its last input.
     pub(crate) fn planned(&self) -> Status {
         let (_, input) = self.plan_request.clone().expect("a request to the scheduler");
-        Status::read(Input::new(input, DateTime::from_timestamp(self.now(1).epoch)))
+        Status::read(Input::new(input, DateTime::from_timestamp(self.now(1).epoch), core_types::Release::OLDEST))
     }
 
     /// Returns whether the scheduler's last input makes it recover `db`.

@@ -233,7 +233,7 @@ impl Search<'_> {
     /// Plans the transition with changed values. Returns whether the resource is placed on the node.
     fn is_sufficient(&mut self, values: &Values) -> bool {
         self.runs += 1;
-        let status = Status::read(Input::new(self.changed_cib(values), self.input.now));
+        let status = Status::read(Input::new(self.changed_cib(values), self.input.now, self.input.release));
         let settings = Settings { explain: false, show_scores: false, show_utilization: false, ..self.settings };
         is_placed(schedule(status, settings).status(), &self.id, &self.node)
     }

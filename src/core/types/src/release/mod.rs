@@ -1,0 +1,202 @@
+//! The release of pacemaker that Systole behaves as.
+//!
+//! Nodes of one cluster must make the same decisions, and a node must be able to go back to its distribution's programs. Each
+//! program therefore gets a [`Release`] at its start. Code asks it for a named [`Change`], and never compares version numbers.
+
+mod change;
+
+pub use change::Change;
+
+use std::{fmt, str::FromStr};
+
+/// A version of pacemaker or a feature set: three numbers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Version([u16; 3]);
+
+impl Version {
+    /// Reads the three numbers at the start of a text, such as `3.0.0-2`.
+    fn parse(text: &str) -> Option<Version> {
+        let mut numbers = text.split(|character: char| !character.is_ascii_digit()).map(|number| number.parse().ok());
+        Some(Version([numbers.next()??, numbers.next()??, numbers.next()??]))
+    }
+
+    /// Returns whether the first two numbers are equal.
+    fn is_in_series_of(self, other: Version) -> bool {
+        self.0[..2] == other.0[..2]
+    }
+}
+
+impl fmt::Display for Version {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let [major, minor, patch] = self.0;
+        write!(formatter, "{major}.{minor}.{patch}")
+    }
+}
+
+/// Why Systole cannot behave as a release.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("Systole does not know pacemaker {0}; it can replace {first} to 2.1.11, and 3.0", first = Release::OLDEST.version)]
+pub struct UnknownRelease(String);
+
+/// A release of pacemaker, as a distribution has built it.
+///
+/// ```
+/// use core_types::{Change, Release};
+///
+/// let release: Release = "3.0.0".parse().unwrap();
+/// assert_eq!(release.feature_set().to_string(), "3.20.0");
+/// assert!(release.has(Change::TimesInNodeState) && !Release::OLDEST.has(Change::TimesInNodeState));
+/// ```
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct Release {
+    version: Version,
+    feature_set: Version,
+    /// The default of `concurrent-fencing`, if the distribution has chosen another one than upstream.
+    concurrent_fencing: Option<bool>,
+}
+
+const fn known(version: [u16; 3], feature_set: [u16; 3]) -> Release {
+    Release { version: Version(version), feature_set: Version(feature_set), concurrent_fencing: None }
+}
+
+impl Release {
+    /// All releases that Systole knows, the oldest first.
+    pub const KNOWN: [Release; 11] = [
+        known([2, 1, 5], [3, 16, 1]),
+        known([2, 1, 6], [3, 17, 4]),
+        known([2, 1, 7], [3, 19, 0]),
+        known([2, 1, 8], [3, 19, 5]),
+        known([2, 1, 9], [3, 19, 6]),
+        known([2, 1, 10], [3, 19, 6]),
+        known([2, 1, 11], [3, 19, 6]),
+        known([3, 0, 0], [3, 20, 0]),
+        known([3, 0, 1], [3, 20, 1]),
+        known([3, 0, 2], [3, 20, 5]),
+        known([3, 0, 3], [3, 20, 5]),
+    ];
+
+    /// 2.1.5, the release of Debian 12.
+    pub const OLDEST: Release = Release::KNOWN[0];
+
+    const NEWEST: Release = Release::KNOWN[Release::KNOWN.len() - 1];
+
+    /// Reads the output of a distribution's `pacemakerd --features`.
+    ///
+    /// # Errors
+    /// If the text names no release that Systole knows. A later one counts as known if its feature set is compatible with the newest.
+    pub fn from_features(text: &str) -> Result<Release, UnknownRelease> {
+        let mut words = text.split_whitespace();
+        let version = words.find(|word| *word == "Pacemaker").and_then(|_| words.next()).unwrap_or_default();
+        let feature_set = words.find(|word| *word == "Supporting").and_then(|_| words.next()?.strip_prefix('v'));
+        let concurrent_fencing = words.find_map(|word| match word {
+            "default-concurrent-fencing" => Some(true),
+            "concurrent-fencing-default-false" => Some(false),
+            _ => None,
+        });
+        let read = Version::parse(version).zip(feature_set.and_then(Version::parse));
+        let is_later = |release: &Release| {
+            release.version > Release::NEWEST.version
+                && release.feature_set.is_in_series_of(Release::NEWEST.feature_set)
+        };
+        read.map(|(version, feature_set)| Release { version, feature_set, concurrent_fencing })
+            .filter(|release| is_later(release) || Release::KNOWN.iter().any(|known| known.version == release.version))
+            .ok_or_else(|| UnknownRelease(version.to_owned()))
+    }
+
+    /// Returns the oldest release that accepts a CIB with this feature set, but no older one than this. Returns the newest one if
+    /// none does.
+    #[must_use]
+    pub fn for_feature_set(self, feature_set: &str) -> Release {
+        let needed = Version::parse(feature_set).unwrap_or(self.feature_set);
+        let newer = Release::KNOWN.into_iter().filter(|known| known.version > self.version);
+        let mut candidates = std::iter::once(self).chain(newer);
+        let newest = candidates.clone().last().unwrap_or(self);
+        candidates.find(|release| release.feature_set >= needed).unwrap_or(newest)
+    }
+
+    /// Returns the version of pacemaker, such as 3.0.0.
+    #[must_use]
+    pub fn version(self) -> Version {
+        self.version
+    }
+
+    /// Returns the version of the protocol between nodes and of the CIB's content (`crm_feature_set`), such as 3.20.0.
+    #[must_use]
+    pub fn feature_set(self) -> Version {
+        self.feature_set
+    }
+
+    /// Returns whether upstream made a change in this release or before it.
+    #[must_use]
+    pub fn has(self, change: Change) -> bool {
+        // a change may have reached two series at different times
+        let firsts = change.first_releases().iter().copied().map(Version);
+        let first = firsts.clone().find(|first| first.is_in_series_of(self.version)).or_else(|| firsts.max());
+        first.is_some_and(|first| self.version >= first)
+    }
+
+    /// Returns the default of `concurrent-fencing`.
+    #[must_use]
+    pub fn fences_concurrently(self) -> bool {
+        self.concurrent_fencing.unwrap_or_else(|| self.has(Change::ConcurrentFencing))
+    }
+}
+
+impl FromStr for Release {
+    type Err = UnknownRelease;
+
+    /// Reads the version of a known release, such as `3.0.0`.
+    fn from_str(text: &str) -> Result<Release, UnknownRelease> {
+        let version = Version::parse(text.trim());
+        let found = Release::KNOWN.into_iter().find(|known| Some(known.version) == version);
+        found.ok_or_else(|| UnknownRelease(text.to_owned()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn release(version: &str) -> Release {
+        version.parse().unwrap()
+    }
+
+    fn features(version: &str, feature_set: &str, words: &str) -> Result<Release, UnknownRelease> {
+        Release::from_features(&format!("Pacemaker {version} (Build: abc)\n Supporting v{feature_set}: lha {words}\n"))
+    }
+
+    #[test]
+    fn a_change_in_two_series_is_missing_in_the_releases_between() {
+        let has = |version| release(version).has(Change::FenceRemoteWithoutQuorum);
+        assert_eq!(["2.1.9", "2.1.10", "3.0.0", "3.0.1"].map(has), [false, true, false, true]);
+    }
+
+    #[test]
+    fn the_features_of_a_distribution_count() {
+        assert_eq!(features("3.0.0", "3.20.0", ""), Ok(release("3.0.0")));
+        let patched = features("2.1.7-5.el9", "3.19.1", "default-concurrent-fencing").unwrap();
+        assert_eq!(patched.feature_set().to_string(), "3.19.1");
+        assert!(patched.fences_concurrently() && !release("2.1.7").fences_concurrently());
+        assert!(!features("3.0.0", "3.20.0", "concurrent-fencing-default-false").unwrap().fences_concurrently());
+    }
+
+    #[test]
+    fn a_later_release_is_accepted_only_with_a_compatible_feature_set() {
+        assert!(features("3.0.9", "3.20.8", "").unwrap().has(Change::FenceRemoteWithoutQuorum));
+        for (version, feature_set) in [("3.1.0", "3.21.0"), ("2.1.4", "3.15.0"), ("", ""), ("99999.0.0", "3.20.0")] {
+            assert_eq!(features(version, feature_set, "").ok(), None, "{version}");
+        }
+    }
+
+    #[test]
+    fn a_newer_cib_selects_a_newer_release() {
+        for (own, cib, used) in [
+            ("2.1.5", "3.0.9", "2.1.5"),
+            ("2.1.5", "3.20.0", "3.0.0"),
+            ("3.0.1", "3.19.0", "3.0.1"),
+            ("2.1.5", "9.0.0", "3.0.3"),
+        ] {
+            assert_eq!(release(own).for_feature_set(cib), release(used), "{own} with {cib}");
+        }
+    }
+}
