@@ -58,12 +58,12 @@ pub struct Reader {
 }
 
 impl Reader {
-    /// Opens the schemas of the platform.
+    /// Opens the schemas in a folder.
     ///
     /// # Errors
     /// The folder cannot be read.
-    pub fn open() -> io::Result<Reader> {
-        Ok(Reader { schemas: Folder::open(&sys_xml::schema_folder())? })
+    pub fn open(schemas: &Path) -> io::Result<Reader> {
+        Ok(Reader { schemas: Folder::open(schemas)? })
     }
 
     /// Reads a CIB from a source, upgrades it if its schema is old, and validates it.

@@ -41,7 +41,8 @@ fn main() -> ExitCode {
 /// Profiles a folder or simulates one CIB, writes the requested files, and prints the output. Returns the exit code.
 /// Fails before any output if the input cannot be read or the output CIB cannot be created.
 fn run(options: &Options, request: &str) -> Result<u8, Failure> {
-    let reader = Reader::open().map_err(|error| (exit::ERROR, format!("Could not read the schemas: {error}")))?;
+    let reader = Reader::open(&sys_xml::schema_folder())
+        .map_err(|error| (exit::ERROR, format!("Could not read the schemas: {error}")))?;
     let host = crm_simulate::Host { clock: sys_cib::now(), release: core_types::Release::OLDEST };
     if let Some(folder) = &options.profile {
         let output = profile(folder, options, &reader, &host, request)

@@ -5,9 +5,9 @@ use crate::{
     output::{Item, Output, Phase},
     plan_status,
 };
-use core_scheduler::{Plan, Settings, inject, option_errors};
+use core_scheduler::{Plan, Settings, first_transition, inject, option_errors};
 use core_status::{Input, Status};
-use core_types::LogLine;
+use core_types::{Change, LogLine};
 use core_xml::Document;
 use std::sync::Arc;
 
@@ -39,8 +39,11 @@ pub struct Report {
 pub fn report(cib: Document, options: &Options, host: &Host, request: &str) -> Report {
     let mut output = Output::new(options, request);
     if cib.attribute(cib.root(), "validate-with") == Some("none") {
-        let text = "Schema validation of configuration is disabled (enabling is encouraged and prevents common misconfigurations)";
-        output.add_warning(text);
+        let remark = match host.release.has(Change::NewWording) {
+            true => "support for validate-with set to \"none\" is deprecated and will be removed in a future release",
+            false => "enabling is encouraged and prevents common misconfigurations",
+        };
+        output.add_warning(&format!("Schema validation of configuration is disabled ({remark})"));
     }
     let mut run = Run {
         options,
@@ -114,7 +117,7 @@ impl Run<'_> {
             ..Settings::default()
         };
         let mut plan = plan_status(status, settings);
-        let graph = plan.write_graph(0);
+        let graph = plan.write_graph(first_transition(plan.status().input.release));
         if sections.scores || sections.utilization {
             self.output.add(Item::Placement(&plan));
         }

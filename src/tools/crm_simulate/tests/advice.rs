@@ -7,7 +7,7 @@ use core_values::{DateTime, parse_score};
 use core_xml::{Document, Limits, NodeId as Element};
 use crm_simulate::{Reader, Source, plan};
 use std::fs;
-use testkit::scheduler_cases::scheduler_cases;
+use testkit::scheduler_cases::Sources;
 
 /// One of so many golden cases is checked.
 const SHARE: usize = 6;
@@ -52,14 +52,14 @@ fn assert_minimal(advice: &Advice, id: &str) {
 
 #[test]
 fn proposed_changes_place_resources_in_golden_cases() {
-    let Some(folder) = scheduler_cases(env!("CARGO_TARGET_TMPDIR")) else {
+    let Some(sources) = Sources::find(env!("CARGO_TARGET_TMPDIR"), "2.1.5") else {
         println!("skipped: there are no golden cases");
         return;
     };
-    let files = fs::read_dir(folder.join("xml")).expect("the folder can be read");
+    let files = fs::read_dir(sources.cases().join("xml")).expect("the folder can be read");
     let mut files: Vec<_> = files.map(|file| file.expect("the folder can be read").path()).collect();
     files.sort();
-    let reader = Reader::open().expect("the schemas are installed");
+    let reader = Reader::open(&sources.schemas()).expect("the schemas are installed");
     let (mut placed, mut impossible) = (0, Vec::new());
     for file in files.into_iter().step_by(SHARE) {
         let Ok(cib) = reader.read(&Source::File(file.clone())) else { continue };

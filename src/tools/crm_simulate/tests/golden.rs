@@ -1,26 +1,31 @@
 //! Plans transitions and compares them with the reference's results.
 //!
-//! The cases in `cases` are small, and each is about one rule that is easy to miss. Those of the reference's own regression test are
-//! in pacemaker's sources, which `make check` downloads; without them they are skipped.
-//! To see why cases fail, name them:
-//! `cargo test -p crm_simulate --test golden -- NAME...`. An asterisk at the end stands for any text. `SYSTOLE_CASES` can name a
-//! folder with more cases like those in `cases`.
+//! The cases in `cases` are small, and each is about one rule of 2.1.5 that is easy to miss. Those of the reference's own regression
+//! test are in the sources of Debian's two releases, which `make check` downloads; without them they are skipped. To see why cases
+//! fail, name them: `cargo test -p crm_simulate --test golden -- 3.0.0/NAME...`. An asterisk at the end stands for any text.
 //!
-//! With `--record`, the installed `crm_simulate` of the reference writes the expected results of the cases in `cases` anew.
+//! `SYSTOLE_RELEASES` can list other versions, such as `2.1.7`. Their sources must be in the target folder like Debian's. Only
+//! the actions of their cases and the order between them are compared.
+//!
+//! With `--record`, the reference's `crm_simulate` writes the expected results of the cases in `cases` anew.
 
-use core_scheduler::Plan;
+use core_scheduler::{Plan, first_transition};
 use core_status::Outline;
+use core_types::Release;
 use core_values::{DateTime, add_scores, format_score};
-use core_xml::Form;
+use core_xml::{Document, Form, Limits};
 use crm_simulate::{Depth, Host, Options, Reader, Sections, Source, exit, plan, plan_explained, report};
 use std::{
     collections::BTreeMap,
-    fs,
+    env, fs,
     panic::{AssertUnwindSafe, catch_unwind},
     path::{Path, PathBuf},
     process::{Command, ExitCode},
+    thread,
 };
-use testkit::scheduler_cases::{scheduler_cases, without_attribute};
+use testkit::scheduler_cases::{DEBIAN, MISSING, Sources, without_attribute};
+
+const TEMPORARY: &str = env!("CARGO_TARGET_TMPDIR");
 
 /// Times for which cases are planned.
 const DATES: [(&str, &str); 4] = [
@@ -29,115 +34,180 @@ const DATES: [(&str, &str); 4] = [
     ("date-3", "2005-020T11:30"),
     ("origin", "2014-05-07 00:28:00"),
 ];
-/// A case whose expected results are older than the reference, which gives others. Those of the installed one count.
-const OUTDATED: &str = "bundle-order-partial";
-const REFERENCE: &str = "/usr/sbin/crm_simulate";
+/// Cases that upstream does not run, because their expected results are out of date.
+const OUTDATED: [&str; 2] = ["bundle-interleave-down", "bundle-order-partial"];
+/// The cases of 2.1.5 that show a fault which Systole has fixed for all releases. They are equal with [`Release::exact`].
+const FIXED: &[&str] = &[
+    "bug-lf-2422",
+    "bundle-nested-colocation",
+    "bundle-order-startup-clone-2",
+    "bundle-probe-remotes",
+    "bundle-replicas-change",
+    "clone-order-16instances",
+    "group-fail",
+    "guest-host-not-fenceable",
+    "inc4",
+    "order-clone",
+    "unfence-definition",
+    "unfence-parameters",
+    "unmanaged-block-restart",
+    "utilization-complex",
+];
 const PARTS: [&str; 5] = ["scores", "dot", "graph", "summary", "explanations"];
 
 fn main() -> ExitCode {
-    let own = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cases");
-    let shared = scheduler_cases(env!("CARGO_TARGET_TMPDIR"));
-    if shared.is_none() {
-        println!("skipped: the reference's cases: {}", testkit::scheduler_cases::MISSING);
-    }
-    let wanted: Vec<String> = std::env::args().skip(1).filter(|argument| !argument.starts_with('-')).collect();
-    let is_wanted = |name: &str| {
-        wanted.is_empty()
-            || wanted
-                .iter()
-                .any(|wanted| wanted.strip_suffix('*').map_or(wanted == name, |start| name.starts_with(start)))
+    let wanted: Vec<String> = env::args().skip(1).filter(|argument| !argument.starts_with('-')).collect();
+    let is_wanted = |case: &Case<'_>| {
+        let label = case.label();
+        let names = |name: &String| name.strip_suffix('*').map_or(*name == label, |start| label.starts_with(start));
+        wanted.is_empty() || wanted.iter().any(names)
     };
-    let mut cases: Vec<Case> = Case::list(&own, false);
-    if std::env::args().any(|argument| argument == "--record") {
-        cases.iter().filter(|case| is_wanted(&case.name)).for_each(Case::record);
-        return ExitCode::SUCCESS;
-    }
-    cases.extend(shared.iter().flat_map(|folder| Case::list(folder, true)));
-    cases
-        .extend(std::env::var_os("SYSTOLE_CASES").into_iter().flat_map(|folder| Case::list(Path::new(&folder), false)));
-    cases.retain(|case| is_wanted(&case.name));
-    if let Some(outdated) = cases.iter().position(|case| case.name == OUTDATED) {
-        if Path::new(REFERENCE).exists() {
-            cases[outdated].record();
-        } else {
-            println!("skipped: {}, because {REFERENCE} is missing", cases.remove(outdated).name);
+    let others = env::var("SYSTOLE_RELEASES").unwrap_or_default();
+    let (mut passed, mut failed) = (0, 0);
+    for version in DEBIAN.map(|(version, _)| version).into_iter().chain(others.split_whitespace()) {
+        let Some(sources) = Sources::find(TEMPORARY, version) else {
+            println!("skipped: the cases of {version}: {MISSING}");
+            continue;
+        };
+        let mut cases = Case::list(&sources, sources.cases(), true);
+        if sources.release == Release::OLDEST {
+            cases.extend(Case::list(&sources, Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cases"), false));
         }
-    }
-    let reader = Reader::open().expect("the schemas are installed");
-    let mut failures = [0; PARTS.len()];
-    let mut failed_cases = 0;
-    for case in &cases {
-        let result = catch_unwind(AssertUnwindSafe(|| case.run(&reader)));
-        let differences = result.unwrap_or_else(|_| PARTS.map(|_| Some("panicked".to_owned())));
-        failed_cases += usize::from(differences.iter().any(Option::is_some));
-        for (index, difference) in differences.into_iter().enumerate() {
-            if let Some(difference) = difference {
-                failures[index] += 1;
-                let details = if wanted.is_empty() { String::new() } else { format!(":\n{difference}") };
-                println!("{} {}{details}", case.name, PARTS[index]);
-            }
+        cases.retain(is_wanted);
+        if env::args().any(|argument| argument == "--record") {
+            cases.iter().filter(|case| !case.is_upstream).for_each(Case::record);
+            continue;
         }
+        let failures = run_all(&sources, &cases, !wanted.is_empty());
+        println!("{version}: {} of {} pass", cases.len() - failures, cases.len());
+        (passed, failed) = (passed + cases.len() - failures, failed + failures);
     }
-    for (part, failures) in PARTS.into_iter().zip(failures) {
-        println!("{part}: {} of {} pass", cases.len() - failures, cases.len());
-    }
-    let verdict = if failed_cases == 0 { "ok" } else { "FAILED" };
+    let verdict = if failed == 0 { "ok" } else { "FAILED" };
     // `make check` counts tests by this line of Rust's own test programs
-    println!("test result: {verdict}. {} passed; {failed_cases} failed; 0 ignored", cases.len() - failed_cases);
-    if failed_cases == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    println!("test result: {verdict}. {passed} passed; {failed} failed; 0 ignored");
+    if failed == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
+
+/// Runs cases on all processors and prints those that fail. Returns their number.
+fn run_all(sources: &Sources, cases: &[Case<'_>], has_details: bool) -> usize {
+    let workers = thread::available_parallelism().map_or(1, usize::from);
+    let work = |first: usize| {
+        let reader = Reader::open(&sources.schemas()).expect("the sources have schemas");
+        let fails = |case: &&Case<'_>| {
+            let faults = catch_unwind(AssertUnwindSafe(|| case.faults(&reader)));
+            let faults = faults.unwrap_or_else(|_| vec![("panicked", String::new())]);
+            for (part, details) in &faults {
+                println!(
+                    "{} {part}{}",
+                    case.label(),
+                    if has_details { format!(":\n{details}") } else { String::new() }
+                );
+            }
+            !faults.is_empty()
+        };
+        cases.iter().skip(first).step_by(workers).filter(fails).count()
+    };
+    thread::scope(|scope| {
+        let workers: Vec<_> = (0..workers).map(|first| scope.spawn(move || work(first))).collect();
+        workers.into_iter().map(|worker| worker.join().expect("panics are caught")).sum()
+    })
 }
 
 /// An input with the expected results.
-struct Case {
+struct Case<'a> {
+    sources: &'a Sources,
     name: String,
     folder: PathBuf,
-    /// Whether each kind of file has its own folder.
-    is_sorted: bool,
+    /// Whether it is upstream's. Then each kind of file has its own folder.
+    is_upstream: bool,
 }
 
-impl Case {
-    fn list(folder: &Path, is_sorted: bool) -> Vec<Case> {
-        let inputs = if is_sorted { folder.join("xml") } else { folder.to_owned() };
+impl<'a> Case<'a> {
+    fn list(sources: &'a Sources, folder: PathBuf, is_upstream: bool) -> Vec<Case<'a>> {
+        let inputs = if is_upstream { folder.join("xml") } else { folder.clone() };
         let files = fs::read_dir(inputs).expect("the folder has inputs").filter_map(Result::ok);
         let mut names: Vec<String> =
             files.filter_map(|file| Some(file.file_name().to_str()?.strip_suffix(".xml")?.to_owned())).collect();
+        names.retain(|name| !OUTDATED.contains(&name.as_str()));
         names.sort();
-        names.into_iter().map(|name| Case { name, folder: folder.to_owned(), is_sorted }).collect()
+        names.into_iter().map(|name| Case { sources, name, folder: folder.clone(), is_upstream }).collect()
+    }
+
+    fn label(&self) -> String {
+        format!("{}/{}", self.sources.release.version(), self.name)
     }
 
     fn file(&self, kind: &str) -> PathBuf {
-        let folder = if self.is_sorted { self.folder.join(kind) } else { self.folder.clone() };
+        let folder = if self.is_upstream { self.folder.join(kind) } else { self.folder.clone() };
         folder.join(format!("{}.{kind}", self.name))
     }
 
     /// Writes what the reference's program gives.
     fn record(&self) {
+        let words = self.sources.simulator().expect("the reference's crm_simulate is installed");
         let simulate = |arguments: &[&str], output: &str| {
-            let mut command = Command::new(REFERENCE);
-            command.arg("-x").arg(self.file("xml")).args(arguments).env("LC_ALL", "C");
+            let mut command = Command::new(&words[0]);
+            command.args(&words[1..]).arg("-x").arg(self.file("xml")).args(arguments).env("LC_ALL", "C");
             if arguments.contains(&"-Q") {
                 command.arg("-G").arg(self.file("exp")).arg("-D").arg(self.file("dot"));
             }
-            let result = command.output().expect("the reference's crm_simulate is installed");
+            let result = command.output().expect("the reference's crm_simulate starts");
             fs::write(self.file(output), result.stdout).expect("the result can be written");
         };
         simulate(&["-s", "-Q"], "scores");
-        simulate(&[if self.is_sorted { "-S" } else { "-R" }], "summary");
+        simulate(&["-R"], "summary");
+    }
+
+    /// Returns the CIB in the newest schema. Upgrades take most of the time, so that those of upstream's cases are kept.
+    fn read(&self, reader: &Reader) -> Document {
+        let kept = Path::new(TEMPORARY).join("upgraded").join(self.label());
+        if let Ok(text) = fs::read_to_string(&kept) {
+            return Document::parse(&text, Limits::default()).expect("the kept CIB is XML");
+        }
+        let cib = reader.read(&Source::File(self.file("xml"))).expect("the case is a CIB");
+        if self.is_upstream {
+            let draft = kept.with_file_name(format!("{}.new", self.name));
+            fs::create_dir_all(kept.with_file_name("")).expect("the folder can be created");
+            fs::write(&draft, cib.text(cib.root(), Form::Formatted)).expect("the CIB can be kept");
+            fs::rename(draft, kept).expect("the CIB can be kept");
+        }
+        cib
+    }
+
+    /// Returns what is wrong, each with the part that it concerns.
+    fn faults(&self, reader: &Reader) -> Vec<(&'static str, String)> {
+        let (cib, release) = (self.read(reader), self.sources.release);
+        let is_debians = DEBIAN.iter().any(|(version, _)| *version == release.version().to_string());
+        let differences = |release| -> Vec<(&str, String)> {
+            let all = PARTS.into_iter().zip(self.compare(cib.clone(), release));
+            all.filter_map(|(part, found)| Some((part, found.filter(|_| is_debians || part == "dot")?))).collect()
+        };
+        if !is_debians {
+            return differences(release.exact());
+        }
+        let mut faults = differences(release);
+        if release == Release::OLDEST && FIXED.contains(&self.name.as_str()) {
+            let is_fixed = !faults.is_empty();
+            faults = differences(release.exact());
+            faults.extend((!is_fixed).then(|| ("is not fixed", String::new())));
+        }
+        faults
     }
 
     /// Plans the transition. Returns the differences in each of [`PARTS`].
-    fn run(&self, reader: &Reader) -> [Option<String>; PARTS.len()] {
+    fn compare(&self, cib: Document, release: Release) -> [Option<String>; PARTS.len()] {
         let read = |kind: &str| fs::read_to_string(self.file(kind)).unwrap_or_default();
-        let cib = reader.read(&Source::File(self.file("xml"))).expect("the case is a CIB");
         let date = DATES.iter().find(|(case, _)| *case == self.name).map(|(_, date)| *date);
-        let host = Host { clock: DateTime::from_timestamp(1_700_000_000), release: core_types::Release::OLDEST };
-        let depth = if self.is_sorted { Depth::Simulation } else { Depth::Plan };
-        let options = Options { sections: Sections { depth, ..Sections::default() }, ..Options::default() };
+        let host = Host { clock: DateTime::from_timestamp(1_700_000_000), release };
+        let depth = if self.is_upstream { Depth::Simulation } else { Depth::Plan };
+        let mut options = Options { sections: Sections { depth, ..Sections::default() }, ..Options::default() };
+        // 2.1.5 has no date in the run for its summaries
+        options.date = date.filter(|_| read("summary").contains("Setting effective")).map(str::to_owned);
         let text = report(cib.clone(), &options, &host, "").text.finish(exit::OK);
         let summary = with_new_words(&(text.errors + &text.output));
         let explained = plan_explained(cib.clone(), date, &host);
         let mut plan = plan(cib, date, &host, true);
-        let graph = plan.write_graph(0);
+        let graph = plan.write_graph(first_transition(release));
         let dot = plan.write_dot(false, false);
         let mut outline = Outline::plain();
         plan.print_placement_details(true, &mut outline);

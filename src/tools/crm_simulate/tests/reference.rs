@@ -9,7 +9,7 @@ use std::{
     process::{Command, Stdio},
     thread,
 };
-use testkit::scheduler_cases::scheduler_cases;
+use testkit::scheduler_cases::Sources;
 
 const REFERENCE: &str = "/usr/sbin/crm_simulate";
 const SYSTOLE: &str = env!("CARGO_BIN_EXE_crm_simulate");
@@ -137,11 +137,11 @@ fn mistakes_have_the_same_consequences() {
 /// Calls `check` with some of the golden cases and a folder for files.
 fn with_golden_cases(test: &str, check: impl Fn(&str, &Path) + Sync) {
     let Some(folder) = folder(test) else { return };
-    let Some(cases) = scheduler_cases(env!("CARGO_TARGET_TMPDIR")) else {
+    let Some(sources) = Sources::of_installed(env!("CARGO_TARGET_TMPDIR")) else {
         println!("skipped: there are no golden cases");
         return;
     };
-    let files = fs::read_dir(cases.join("xml")).expect("the folder can be read");
+    let files = fs::read_dir(sources.cases().join("xml")).expect("the folder can be read");
     let mut files: Vec<PathBuf> = files.map(|file| file.expect("the folder can be read").path()).collect();
     files.retain(|file| !EXCEPTIONS.iter().any(|name| file.file_stem().is_some_and(|stem| stem == *name)));
     files.sort();

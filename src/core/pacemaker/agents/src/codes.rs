@@ -49,6 +49,27 @@ pub mod ocf {
         }
     }
 
+    /// Returns the words that a release's status has for an exit code.
+    #[must_use]
+    pub fn describe_in(release: core_types::Release, code: i32) -> &'static str {
+        match code {
+            _ if !release.has(core_types::Change::NewExitWords) => describe(code),
+            OK => "OK",
+            UNKNOWN_ERROR => "Error occurred",
+            INVALID_PARAMETER => "Invalid parameter",
+            UNIMPLEMENTED => "Unimplemented",
+            INSUFFICIENT_PRIVILEGES => "Insufficient privileges",
+            NOT_INSTALLED => "Not installed",
+            NOT_CONFIGURED => "Not configured",
+            NOT_RUNNING => "Not running",
+            PROMOTED => "Promoted",
+            FAILED_PROMOTED => "Failed in promoted role",
+            DEGRADED => "Service is active but might fail soon",
+            DEGRADED_PROMOTED => "Service is promoted but might fail soon",
+            _ => "Unknown exit status",
+        }
+    }
+
     /// Returns a known OCF exit code unchanged, and [`UNKNOWN_ERROR`] for any other, including [`UNKNOWN`].
     #[must_use]
     pub fn of_ocf(code: i32) -> i32 {

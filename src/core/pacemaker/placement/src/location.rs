@@ -2,7 +2,8 @@
 
 use crate::{Criterion, Target, resolve, sets_of};
 use core_rules::{Context, Location as RuleLocation, expand_captures, referenced};
-use core_status::{Discovery, Entry, HealthStrategy, Kind, NodeId, Role, RscId, Status};
+use core_status::{Discovery, Entry, HealthStrategy, Kind, NodeId, Role, RscId, Scores, Status};
+use core_types::Change;
 use core_values::{INFINITY, add_scores, is_true};
 use core_xml::NodeId as Element;
 use regex::Regex;
@@ -21,6 +22,13 @@ pub struct Location {
     pub discovery: Discovery,
     /// Scores of nodes.
     pub nodes: Vec<(NodeId, i32)>,
+}
+
+impl Location {
+    /// Returns whether the constraint is for all roles, or for the next one of a resource.
+    fn applies_to(&self, status: &Status, rsc: RscId) -> bool {
+        [Role::Unknown, status[rsc].next_role].contains(&self.role)
+    }
 }
 
 /// All location constraints.
@@ -100,6 +108,16 @@ impl Locations {
     /// Returns the constraints of a resource, the newest first.
     pub fn of(&self, rsc: RscId) -> impl Iterator<Item = &Location> {
         self.of_resource.get(&rsc).into_iter().flatten().rev().map(Rc::as_ref)
+    }
+
+    /// Returns the scores of a member with those of its group's constraints, which otherwise only the first member gets.
+    #[must_use]
+    pub fn scores_with_group(&self, status: &Status, member: RscId, group: RscId) -> Scores {
+        let mut scores = status[member].allowed.clone();
+        for location in self.of(group).filter(|location| location.applies_to(status, member)) {
+            location.nodes.iter().for_each(|(node, score)| scores.add(*node, *score, Entry::default()));
+        }
+        scores
     }
 
     /// Adds a constraint for each resource that an `rsc_location` names by id, tag, set or pattern
@@ -220,6 +238,7 @@ impl Locations {
             return;
         };
         let is_any = field("boolean-op").is_some_and(|word| word.eq_ignore_ascii_case("or"));
+        let is_plain = status.has(Change::RulesGiveOnlyTheirScores);
         let attribute = field("score").is_none().then(|| field("score-attribute")).flatten();
         let attribute =
             attribute.map(|name| expand_captures(name, settings.captures).unwrap_or_else(|| name.to_owned()));
@@ -244,15 +263,16 @@ impl Locations {
                 continue;
             }
             let score = match &attribute {
-                Some(name) => {
-                    status.attribute_for(rsc, node, name).map_or(-INFINITY, |score| status.options.score(score))
-                }
+                Some(name) => match status.attribute_for(rsc, node, name) {
+                    score if !score.is_some_and(is_score) && status.has(Change::MissingScoresAreIgnored) => continue,
+                    score => score.map_or(-INFINITY, |score| status.options.score(score)),
+                },
                 None => field("score").map_or(0, |score| status.options.score(score)),
             };
             // with `or`, the reference adds the node's own score
-            nodes.push((node, if is_any { add_scores(status[node].score, score) } else { score }));
+            nodes.push((node, if is_any && !is_plain { add_scores(status[node].score, score) } else { score }));
         }
-        if !is_any {
+        if !is_any && !is_plain {
             // nodes enter the resource's table in this order
             nodes.reverse();
         }
@@ -311,10 +331,16 @@ impl Locations {
     }
 }
 
+/// Returns whether a text is a number, an infinite one, or a colour of health.
+fn is_score(text: &str) -> bool {
+    let is_colour = ["red", "yellow", "green"].iter().any(|colour| colour.eq_ignore_ascii_case(text));
+    is_colour || text.trim_start_matches(['+', '-']) == "INFINITY" || core_types::leading_integer(text).is_some()
+}
+
 /// Adds the scores in `nodes` to one resource, and applies the constraint's discovery where it is stricter. Does
 /// nothing if the constraint is for a role other than the resource's next role.
 fn add_to_scores(status: &mut Status, rsc: RscId, location: &Location, nodes: &[(NodeId, i32)]) {
-    if location.role > Role::Unknown && location.role != status[rsc].next_role {
+    if !location.applies_to(status, rsc) {
         return;
     }
     for (node, score) in nodes {

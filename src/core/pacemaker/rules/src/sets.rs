@@ -1,6 +1,7 @@
 //! Sets of name-value pairs, which may have rules (`pe_unpack_nvpairs()`).
 
 use crate::{Context, referenced};
+use core_types::{Change, Release};
 use core_values::{DateTime, parse_score};
 use core_xml::{Document, NodeId};
 use std::cmp::Reverse;
@@ -32,9 +33,13 @@ pub fn sets_among(
     sets.reverse();
     sets.sort_by_key(|set| {
         let is_first = document.id(*set).is_some_and(|id| id.eq_ignore_ascii_case(first));
-        (!is_first, Reverse(document.attribute(*set, "score").map_or(0, parse_score)))
+        (!is_first, Reverse(score_of(document, *set)))
     });
     sets
+}
+
+fn score_of(document: &Document, set: NodeId) -> i32 {
+    document.attribute(set, "score").map_or(0, parse_score)
 }
 
 /// Returns the values in those sets that are in effect at a time. Earlier sets take precedence over later ones.
@@ -46,6 +51,25 @@ pub fn effective_values(document: &Document, sets: &[NodeId], now: &DateTime) ->
 }
 
 impl Context<'_> {
+    /// Lets the values of sets from [`sets_in`] replace those in `found`. Releases differ in which set wins.
+    pub fn override_with_sets(
+        &self,
+        document: &Document,
+        mut sets: Vec<NodeId>,
+        release: Release,
+        found: &mut BTreeMap<String, String>,
+    ) {
+        if release.has(Change::FirstValueWins) {
+            let mut new = BTreeMap::new();
+            self.merge_sets(document, &sets, false, &mut new);
+            return found.extend(new);
+        }
+        if release.has(Change::HighestSetWins) {
+            sets.sort_by_key(|set| score_of(document, *set));
+        }
+        self.merge_sets(document, &sets, true, found);
+    }
+
     /// Adds the values of those sets that are in effect to `found` (`pe_eval_nvpairs()`). Known values are kept unless
     /// `overwrite` is set. The value `#default` always removes a known one.
     pub fn merge_sets(

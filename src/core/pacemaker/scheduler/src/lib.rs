@@ -36,7 +36,7 @@ pub use audit::{Remark, option_errors};
 pub use explain::{
     Advice, ChangeKind, Contribution, ExplainedAction, ExplainedResource, ExplainedScore, Obstacle, ProposedChange,
 };
-pub use plan::{Plan, Settings, schedule};
+pub use plan::{Plan, Settings, first_transition, schedule};
 pub use simulate::{Events, NodeEvent, Simulation, Step, TicketEvent, UnknownNode, inject};
 
 use action::{Action, ActionFlags, ActionId, ActionIds, Actions, Key, Reason};

@@ -10,7 +10,7 @@ use crate::{
 };
 use core_placement::Locations;
 use core_status::{Markup, Outline, RscId, Status};
-use core_types::{Level, LogLine};
+use core_types::{Change, Level, LogLine, Release};
 use core_xml::Document;
 
 /// How a transition is planned.
@@ -56,6 +56,12 @@ pub struct Plan {
     trace: Trace,
 }
 
+/// Returns the number of a scheduler's first transition.
+#[must_use]
+pub fn first_transition(release: Release) -> u32 {
+    release.has(Change::TransitionsCountFromOne).into()
+}
+
 /// Plans the transition from a cluster's state to the desired one.
 #[must_use]
 pub fn schedule(status: Status, settings: Settings) -> Plan {
@@ -69,8 +75,14 @@ pub fn schedule(status: Status, settings: Settings) -> Plan {
 
     let mut assignments = Assignments::new(&draft.status);
     let status = &mut draft.status;
-    let placing = Placing { status, colocations: &mut colocations, assignments: &mut assignments, trace: &mut trace };
-    assign::assign_all(placing, &locations, &tickets);
+    let placing = Placing {
+        status,
+        colocations: &mut colocations,
+        locations: &locations,
+        assignments: &mut assignments,
+        trace: &mut trace,
+    };
+    assign::assign_all(placing, &tickets);
     action::stop_unassigned(&mut draft, &mut assignments);
 
     let notifications = action::create_all(&mut draft);

@@ -6,7 +6,7 @@ use std::fmt;
 
 /// What happens to a resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Change {
+enum Difference {
     /// It starts.
     Start,
     /// It stops.
@@ -29,26 +29,26 @@ enum Change {
     RePromote,
 }
 
-impl fmt::Display for Change {
+impl fmt::Display for Difference {
     fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
         to.pad(match self {
-            Change::Start => "Start",
-            Change::Stop => "Stop",
-            Change::Restart => "Restart",
-            Change::Recover => "Recover",
-            Change::Move => "Move",
-            Change::Migrate => "Migrate",
-            Change::Reload => "Reload",
-            Change::Promote => "Promote",
-            Change::Demote => "Demote",
-            Change::RePromote => "Re-promote",
+            Difference::Start => "Start",
+            Difference::Stop => "Stop",
+            Difference::Restart => "Restart",
+            Difference::Recover => "Recover",
+            Difference::Move => "Move",
+            Difference::Migrate => "Migrate",
+            Difference::Reload => "Reload",
+            Difference::Promote => "Promote",
+            Difference::Demote => "Demote",
+            Difference::RePromote => "Re-promote",
         })
     }
 }
 
 /// A change of a resource.
 struct ResourceChange {
-    change: Change,
+    change: Difference,
     rsc: RscId,
     /// The node on which it is active.
     origin: Option<NodeId>,
@@ -76,6 +76,7 @@ pub(crate) fn reason_of(draft: &Draft, action: &Action) -> Option<String> {
         Reason::Text(text) => return Some(text.clone().into_owned()),
         Reason::Required(origin) => ("required", &draft[origin.action]),
         Reason::Unrunnable(origin) => ("unrunnable", &draft[origin.action]),
+        Reason::Unmigratable(origin) => ("unmigrateable", &draft[origin.action]),
     };
     Some(match other.rsc {
         Some(rsc) => format!("{word} {} {}", draft.status[rsc].id, other.task),
@@ -154,7 +155,7 @@ struct Outlook<'a> {
 }
 
 /// A change, with the action that makes it and the one that has its reason.
-type Finding<'a> = (Change, Option<&'a Action>, Option<&'a Action>);
+type Finding<'a> = (Difference, Option<&'a Action>, Option<&'a Action>);
 
 fn is_required(action: Option<&Action>) -> bool {
     action.is_some_and(Action::is_required)
@@ -204,7 +205,7 @@ impl<'a> Outlook<'a> {
         let finding = if keeps_role { self.in_same_role() } else { self.in_new_role() };
         let describe = |finding: Finding<'a>| {
             let shows_next =
-                finding.0 != Change::Stop && (finding.0 != Change::Recover || self.is_moving() || !keeps_role);
+                finding.0 != Difference::Stop && (finding.0 != Difference::Recover || self.is_moving() || !keeps_role);
             self.describe(finding, self.current, self.next.filter(|_| shows_next))
         };
         finding.and_then(describe).into_iter().collect()
@@ -212,7 +213,7 @@ impl<'a> Outlook<'a> {
 
     /// Returns a stop, which may be there because the start is impossible.
     fn stopping(&self, stop: Option<&'a Action>) -> Finding<'a> {
-        (Change::Stop, stop, stop.filter(|stop| stop.reason.is_some()).or(self.start))
+        (Difference::Stop, stop, stop.filter(|stop| stop.reason.is_some()).or(self.start))
     }
 
     /// Returns the first change that applies to a primitive that keeps its role.
@@ -224,13 +225,13 @@ impl<'a> Outlook<'a> {
             self.current.is_some() && self.find(Task::MigrateFrom, self.next).is_some_and(Action::is_runnable);
         let restarts = is_required(start);
         first_that_applies([
-            (migrates, (Change::Migrate, start, None)),
-            (self.reloads(), (Change::Reload, start, None)),
-            (!restarts && is_required(demote) && is_required(promote), (Change::RePromote, promote, demote)),
+            (migrates, (Difference::Migrate, start, None)),
+            (self.reloads(), (Difference::Reload, start, None)),
+            (!restarts && is_required(demote) && is_required(promote), (Difference::RePromote, promote, demote)),
             (restarts && !self.can_start(), self.stopping(stop)),
-            (restarts && self.draft.status[self.rsc].is(RscFlags::FAILED), (Change::Recover, stop, None)),
-            (restarts && self.is_moving(), (Change::Move, stop, None)),
-            (restarts, (Change::Restart, start, None)),
+            (restarts && self.draft.status[self.rsc].is(RscFlags::FAILED), (Difference::Recover, stop, None)),
+            (restarts && self.is_moving(), (Difference::Move, stop, None)),
+            (restarts, (Difference::Restart, start, None)),
         ])
     }
 
@@ -238,13 +239,16 @@ impl<'a> Outlook<'a> {
     fn in_new_role(&self) -> Option<Finding<'a>> {
         let (resource, start, stop) = (&self.draft.status[self.rsc], self.start, self.stop);
         first_that_applies([
-            (stop.is_some() && resource.is(RscFlags::FAILED | RscFlags::NEEDS_STOP), (Change::Recover, stop, start)),
-            (self.is_moving(), (Change::Move, stop, None)),
-            (self.reloads(), (Change::Reload, start, None)),
-            (is_required(stop), (Change::Restart, start, None)),
-            (resource.role == Role::Promoted, (Change::Demote, self.find(Task::Demote, self.next), None)),
-            (resource.next_role == Role::Promoted, (Change::Promote, self.find(Task::Promote, self.next), None)),
-            (resource.role == Role::Stopped && resource.next_role > Role::Stopped, (Change::Start, start, None)),
+            (
+                stop.is_some() && resource.is(RscFlags::FAILED | RscFlags::NEEDS_STOP),
+                (Difference::Recover, stop, start),
+            ),
+            (self.is_moving(), (Difference::Move, stop, None)),
+            (self.reloads(), (Difference::Reload, start, None)),
+            (is_required(stop), (Difference::Restart, start, None)),
+            (resource.role == Role::Promoted, (Difference::Demote, self.find(Task::Demote, self.next), None)),
+            (resource.next_role == Role::Promoted, (Difference::Promote, self.find(Task::Promote, self.next), None)),
+            (resource.role == Role::Stopped && resource.next_role > Role::Stopped, (Difference::Start, start, None)),
         ])
     }
 

@@ -17,7 +17,7 @@ const SECURE_WITH_META: &str = "3.16.0";
 
 /// The result of a comparison with the configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Change {
+pub enum Difference {
     /// The parameters are the same.
     None,
     /// A parameter changed that requires a restart.
@@ -32,7 +32,7 @@ pub enum Change {
 #[derive(Clone, Debug)]
 pub struct Digests {
     /// The result of the last comparison. Later ones depend on it, as in the reference.
-    pub change: Change,
+    pub change: Difference,
     /// Digest of all parameters.
     pub all: Digest,
     /// Digest without private parameters.
@@ -170,13 +170,13 @@ impl Digests {
         };
         let differs = |known: &Digest| restart_digest.is_some_and(|recorded| !known.matches(recorded));
         digests.change = if digests.restart.as_ref().is_some_and(differs) {
-            Change::Restart
+            Difference::Restart
         } else {
             match field("op-digest") {
-                None => Change::Unknown,
-                Some(recorded) if digests.all.matches(recorded) => Change::None,
-                Some(_) if entry.interval == 0 && digests.change == Change::Restart => Change::Restart,
-                Some(_) => Change::Any,
+                None => Difference::Unknown,
+                Some(recorded) if digests.all.matches(recorded) => Difference::None,
+                Some(_) if entry.interval == 0 && digests.change == Difference::Restart => Difference::Restart,
+                Some(_) => Difference::Any,
             }
         };
         status.digests.by_operation.insert(key, digests.clone());
@@ -250,7 +250,7 @@ impl Digests {
             }
             status.digests.digest_of(restart, &input.cib)
         });
-        let change = if interval == 0 && !extra.is_empty() { Change::Restart } else { Change::None };
+        let change = if interval == 0 && !extra.is_empty() { Difference::Restart } else { Difference::None };
         let [all, public] = [all, public].map(|parameters| status.digests.digest_of(parameters, &input.cib));
         Digests { change, all, public, restart }
     }

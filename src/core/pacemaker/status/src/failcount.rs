@@ -2,7 +2,7 @@
 
 use crate::{NodeId, RscFlags, RscId, Status, history::HistoryEntry, operation_key, without_instance};
 use core_messages::attributes::{FAIL_COUNT, LAST_FAILURE};
-use core_types::{Level, leading_integer};
+use core_types::{Change, Level, leading_integer};
 use core_values::{add_scores, parse_score};
 use core_xml::compare_versions;
 use std::{cmp::Ordering, collections::BTreeMap};
@@ -67,7 +67,7 @@ impl Status {
         let is_old = {
             let cib = &self.input.cib;
             let version = cib.attribute(cib.root(), "crm_feature_set").unwrap_or_default();
-            compare_versions(version, PER_OPERATION) == Ordering::Less
+            compare_versions(version, PER_OPERATION) == Ordering::Less && !self.has(Change::FailCountsAlwaysByOperation)
         };
         // in the reference's pattern, a point matches every character
         let prefix = name.split('.').next().unwrap_or_default();

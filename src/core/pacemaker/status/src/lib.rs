@@ -37,7 +37,7 @@ mod work;
 
 pub use core_messages::cib::FEATURE_SET;
 pub use demand::{DeferredCheck, Demands, Request, RequiredAction, Runnability, StartRequirement};
-pub use digest::{Change, Digest, Digests, digested_parameters, escapes_of_dc, parameters_digest, recorded_digest};
+pub use digest::{Difference, Digest, Digests, digested_parameters, escapes_of_dc, parameters_digest, recorded_digest};
 pub use failcount::{FailCount, Failures};
 pub use history::{Failure, History, HistoryEntry, PARAMETER_CHANGE};
 pub use ids::{DefinitionId, NodeId, RscId};
@@ -46,7 +46,10 @@ pub use log::Log;
 pub use metadata::metadata;
 pub use node::{Node, NodeKind, Nodes};
 pub use operation::{OnFail, Operations, Settings, is_probe, parse_at_least};
-pub use options::{HealthStrategy, NoQuorumPolicy, Options, PlacementStrategy, default_option, set_cluster_option};
+pub use options::{
+    HealthStrategy, NoQuorumPolicy, Options, PlacementStrategy, default_option, resolve_option_names,
+    set_cluster_option,
+};
 pub use print::{Counts, Markup, Outline, Show, TimeFormat};
 pub use recheck::Recheck;
 pub use resource::{
@@ -114,7 +117,7 @@ impl Status {
     pub fn read(input: Input) -> Status {
         let recheck = Recheck::after(input.now.timestamp());
         let mut status = Status {
-            options: Options::read(&input.cib, input.section("crm_config"), &recheck.rule_context(&input.now)),
+            options: Options::read(&input, &recheck.rule_context(&input.now)),
             nodes: Nodes::default(),
             dc: None,
             resources: Resources::default(),

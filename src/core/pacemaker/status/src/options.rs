@@ -1,7 +1,8 @@
 //! Cluster options that the scheduler knows (`pe_opts`), with their defaults.
 
+use crate::Input;
 use core_rules::{Context, FIRST_OPTION_SET, sets_in};
-use core_types::leading_integer;
+use core_types::{Change, Release, leading_integer};
 use core_values::{INFINITY, is_true, parse_boolean, parse_interval, parse_score};
 use core_xml::{Document, NodeId};
 use std::collections::BTreeMap;
@@ -75,6 +76,10 @@ pub struct Options {
     pub fence_action: String,
     /// Delay in seconds for fencing the node with the most important resources.
     pub priority_fencing_delay: i32,
+    /// Seconds after which a member without a controller is fenced. 0 means never.
+    pub node_pending_timeout: i64,
+    /// Whether a partition without quorum may fence a remote node that other nodes could reach, too.
+    pub fences_remote_without_quorum: bool,
     /// Whether all resources must stop.
     pub stop_all: bool,
     /// Whether resources that are no longer configured are stopped.
@@ -113,9 +118,9 @@ pub(crate) enum Kind {
 
 const STRATEGIES: &[&str] = &["default", "utilization", "minimal", "balanced"];
 const HEALTH: &[&str] = &["none", "migrate-on-red", "only-green", "progressive", "custom"];
-const POLICIES: &[&str] = &["stop", "freeze", "ignore", "demote", "suicide"];
+const POLICIES: &[&str] = &["stop", "freeze", "ignore", "demote", "suicide", "fence"];
 
-/// All options, with their defaults.
+/// The options of all releases, with their defaults.
 pub(crate) const KNOWN: [(&str, Kind, &str); 30] = [
     ("no-quorum-policy", Kind::Word(POLICIES), "stop"),
     ("symmetric-cluster", Kind::Boolean, "true"),
@@ -149,6 +154,43 @@ pub(crate) const KNOWN: [(&str, Kind, &str); 30] = [
     ("placement-strategy", Kind::Word(STRATEGIES), "default"),
 ];
 
+/// The options that have a new name with [`Change::NewOptionNames`]: the old one, and the new one.
+const RENAMED: [(&str, &str); 8] = [
+    ("stonith-enabled", "fencing-enabled"),
+    ("stonith-action", "fencing-action"),
+    ("stonith-timeout", "fencing-timeout"),
+    ("stonith-watchdog-timeout", "fencing-watchdog-timeout"),
+    ("stonith-max-attempts", "fencing-max-attempts"),
+    ("fence-reaction", "fencing-reaction"),
+    ("stop-orphan-resources", "stop-removed-resources"),
+    ("stop-orphan-actions", "cancel-removed-actions"),
+];
+
+/// Gives the old names of cluster options the values of the new names, if the release knows those. All code uses the old names.
+pub fn resolve_option_names(values: &mut BTreeMap<String, String>, release: Release) {
+    for (old, new) in RENAMED.into_iter().filter(|_| release.has(Change::NewOptionNames)) {
+        if let Some(value) = values.get(new).cloned() {
+            values.insert(old.to_owned(), value);
+        }
+    }
+}
+
+/// Returns the options of a release, with their types and defaults.
+pub(crate) fn options_of(release: Release) -> impl Iterator<Item = (&'static str, Kind, &'static str)> {
+    let text = |value: bool| if value { "true" } else { "false" };
+    let changed = KNOWN.into_iter().map(move |(name, kind, default)| match name {
+        "concurrent-fencing" => (name, kind, text(release.fences_concurrently())),
+        "no-quorum-policy" if !release.has(Change::QuorumPolicyFence) => (name, Kind::Word(&POLICIES[..5]), default),
+        _ => (name, kind, default),
+    });
+    let fences_remote = text(!release.has(Change::RemoteFencingNeedsQuorum));
+    let added = [
+        (Change::NodePendingTimeout, ("node-pending-timeout", Kind::Time, "0")),
+        (Change::FenceRemoteWithoutQuorum, ("fence-remote-without-quorum", Kind::Boolean, fences_remote)),
+    ];
+    changed.chain(added.into_iter().filter(move |(change, _)| release.has(*change)).map(|(_, option)| option))
+}
+
 /// Returns whether a value has the syntax of an option's type. A number may be followed by other text.
 fn is_valid(kind: Kind, value: &str) -> bool {
     match kind {
@@ -161,14 +203,16 @@ fn is_valid(kind: Kind, value: &str) -> bool {
 
 impl Options {
     /// Reads the options in a CIB (`unpack_config()`). Invalid values are replaced by defaults.
-    pub(crate) fn read(cib: &Document, section: Option<NodeId>, context: &Context<'_>) -> Options {
+    pub(crate) fn read(input: &Input, context: &Context<'_>) -> Options {
+        let (cib, release) = (&input.cib, input.release);
         let mut values = BTreeMap::new();
-        if let Some(section) = section {
+        if let Some(section) = input.section("crm_config") {
             let sets = sets_in(cib, section, "cluster_property_set", FIRST_OPTION_SET);
             context.merge_sets(cib, &sets, false, &mut values);
         }
+        resolve_option_names(&mut values, release);
         let mut invalid = Vec::new();
-        for (name, kind, default) in KNOWN {
+        for (name, kind, default) in options_of(release) {
             if !values.get(name).is_some_and(|value| is_valid(kind, value)) {
                 let replaced = values.insert(name.to_owned(), default.to_owned());
                 invalid.extend(replaced.map(|value| (name, value)));
@@ -184,7 +228,7 @@ impl Options {
             "ignore" => NoQuorumPolicy::Ignore,
             "freeze" => NoQuorumPolicy::Freeze,
             "demote" => NoQuorumPolicy::Demote,
-            "suicide" if fencing_enabled && (panics || has_quorum) => NoQuorumPolicy::Suicide,
+            "suicide" | "fence" if fencing_enabled && (panics || has_quorum) => NoQuorumPolicy::Suicide,
             _ => NoQuorumPolicy::Stop,
         };
         let health = match text("node-health-strategy").to_ascii_lowercase().as_str() {
@@ -214,6 +258,13 @@ impl Options {
             unfencing: uses_unfencing(cib),
             fence_action: text("stonith-action").replace("poweroff", "off"),
             priority_fencing_delay: i32::try_from(seconds("priority-fencing-delay")).unwrap_or(i32::MAX),
+            node_pending_timeout: if release.has(Change::NodePendingTimeout) {
+                seconds("node-pending-timeout")
+            } else {
+                0
+            },
+            fences_remote_without_quorum: !release.has(Change::FenceRemoteWithoutQuorum)
+                || flag("fence-remote-without-quorum"),
             stop_all: flag("stop-all-resources"),
             stop_orphans: flag("stop-orphan-resources"),
             cancel_orphan_operations: flag("stop-orphan-actions"),

@@ -25,10 +25,138 @@ changes! {
     /// `in_ccm` and `crmd` of a node's state hold the time at which it joined, or 0.
     TimesInNodeState: [2, 1, 7];
 
-    // the scheduler's options
+    // the scheduler: fixes for all releases, see `Change::is_for_all`
 
+    /// A monitor that is still recorded as pending after a stop does not stop other instances of its clone.
+    LeftoverMonitorsAreHarmless: [2, 1, 6];
+    /// A result that has expired does not change the state of its resource.
+    ExpiredResultsAreIgnored: [2, 1, 6];
+    /// A group's member starts only after an active later one has stopped.
+    MembersStartAfterLaterStops: [2, 1, 6];
+    /// Interleaved bundles order the resource inside a container where it is meant, and not the container.
+    InterleavingFindsContent: [2, 1, 6];
+    /// A node that has a state but no name yet counts as seen, and is not fenced.
+    NamelessNodesAreSeen: [2, 1, 7];
+    /// Each instance of an ordered clone waits for all earlier ones, and not only for its neighbour.
+    OrderedInstancesWaitForAll: [2, 1, 7];
+
+    // the scheduler: placement
+
+    /// Members and instances have their collectives' colocations before they are assigned.
+    InheritedColocations: [2, 1, 6];
+    /// In a chain of colocations, the scores of all links weaken a preference.
+    ChainsWeakenPreferences: [2, 1, 6];
+    /// Mandatory colocations are applied before optional ones.
+    MandatoryColocationsFirst: [2, 1, 6];
+    /// A resource that is not sticky makes way for one that avoids it and can run on one node only.
+    AntiColocationsBeatStickiness: [2, 1, 7];
+    /// The colocations of a group's inner members count for the whole group.
+    InnerMembersCount: [2, 1, 7];
+    /// A part that has colocations already inherits only the first one of its collective, once for each.
+    FirstInheritedColocationRepeats: [2, 1, 7];
+    /// A running instance moves only if the others leave a better node free. Instances inherit all colocations.
+    InstancesDoNotShuffle: [2, 1, 7];
+    /// A negative colocation with a role applies to that role, and not to the other ones.
+    AntiColocationsMatchRoles: [2, 1, 7];
+    /// Colocations with roles apply to the resources inside bundles.
+    BundlesHaveRoles: [2, 1, 7];
+    /// A promotion score on a container's host is that of the host where it will run.
+    PromotionScoresFromNextHost: [2, 1, 7];
+    /// The preferences of a colocated inner member include its group's locations.
+    InnerMembersHaveGroupLocations: [2, 1, 8];
+    /// A colocation counts once for the promotion of an instance, also if that is a group.
+    PromotionColocationsCountOnce: [2, 1, 8];
+    /// An inactive instance has the promotion score `-INFINITY`.
+    InactiveInstancesRankLast: [2, 1, 8];
+    /// A location rule with `or` no longer adds the node's own score.
+    RulesGiveOnlyTheirScores: [2, 1, 8];
+    /// A location rule leaves a node alone whose `score-attribute` is missing or no score, instead of banning it.
+    MissingScoresAreIgnored: [3, 0, 0];
+    /// A colocation of two promoted roles uses its `node-attribute`.
+    PromotedRolesMeetByAttribute: [3, 0, 2];
+
+    // the scheduler: actions
+
+    /// A cloned fence device waits for the probes of all instances, as other clones do.
+    ClonedDevicesAreProbedAlike: [2, 1, 6];
+    /// The kind of an order between sets follows from the first set's action.
+    SetsOrderByFirstAction: [2, 1, 6];
+    /// An asymmetric order blocks a required stop even if the resource seems stopped.
+    AsymmetricOrdersBlockRequiredStops: [2, 1, 6];
+    /// A clone with exclusive discovery is not probed on nodes for which it has no score.
+    ExclusiveClonesSkipOtherNodes: [2, 1, 7];
+    /// An action carries the `on-fail` that applies to it, and not the configured one.
+    EffectiveOnFailIsPassed: [2, 1, 7];
+    /// What the scheduler sets for an action, such as `record-pending`, replaces the configured value.
+    ActionsOverrideMeta: [2, 1, 8];
+    /// Fence actions no longer carry the node's attributes.
+    FencingWithoutAttributes: [3, 0, 0];
+
+    // the scheduler: options and history
+
+    /// A node's utilization can be in its state, too.
+    TransientUtilization: [2, 1, 6];
+    /// The codes for a degraded resource mean success in all operations, and not only in monitors.
+    DegradedAlwaysSucceeds: [2, 1, 6];
+    /// A pending operation does not count if it has failed since.
+    FailuresEndPending: [2, 1, 6];
+    /// Where later sets of attributes replace earlier ones, the highest score wins.
+    HighestSetWins: [2, 1, 7];
+    /// The option `node-pending-timeout` exists.
+    NodePendingTimeout: [2, 1, 7];
+    /// The attribute `terminate` comes before all other reasons to fence a node.
+    TerminateComesFirst: [2, 1, 7];
+    /// An operation's timeout of 0 means the default.
+    ZeroTimeoutIsDefault: [2, 1, 8];
+    /// `no-quorum-policy` knows `fence`, the new name of `suicide`.
+    QuorumPolicyFence: [2, 1, 9];
+    /// The collectives of an unmanaged resource count as active on its node even if that is offline.
+    UnmanagedParentsAreActive: [2, 1, 10], [3, 0, 1];
     /// The option `fence-remote-without-quorum` exists.
     FenceRemoteWithoutQuorum: [2, 1, 10], [3, 0, 1];
     /// `concurrent-fencing` is true by default.
     ConcurrentFencing: [3, 0, 0];
+    /// Among the meta-attributes of an operation and the attributes in a node's state, the first value counts.
+    FirstValueWins: [3, 0, 0];
+    /// `globally-unique` is true by default if `clone-node-max` is above 1.
+    ManyPerNodeMeansUnique: [3, 0, 0];
+    /// A negative `migration-threshold` means the default, and not 1.
+    NegativeThresholdIsDefault: [3, 0, 0];
+    /// Only the results of known operations with valid codes change the state of a resource.
+    OnlyKnownResultsCount: [3, 0, 0];
+    /// Fail counts are read by operation, whichever feature set the CIB has.
+    FailCountsAlwaysByOperation: [3, 0, 0];
+    /// `fence-remote-without-quorum` is false by default.
+    RemoteFencingNeedsQuorum: [3, 0, 1];
+    /// Options have `fencing` in place of `stonith`, and `removed` in place of `orphan`. The old names still count.
+    NewOptionNames: [3, 0, 2];
+
+    // the scheduler: wording
+
+    /// Resources in maintenance are shown as such, and not as unmanaged.
+    MaintenanceIsShown: [2, 1, 6];
+    /// Scores, summaries and simulations have the words of 3.0.
+    NewWording: [2, 1, 8];
+    /// The first transition has the number 1.
+    TransitionsCountFromOne: [2, 1, 9];
+    /// The exit codes of agents have the words of pacemaker's own exit codes.
+    NewExitWords: [3, 0, 0];
+    /// A simulation records the node of each result, and an infinite fail count after a fatal failure.
+    SimulationsRecordAsControllers: [3, 0, 0];
+}
+
+impl Change {
+    /// Returns whether Systole has a fix in older releases, too. Such a fix only adds an order or leaves out a harmful action, so
+    /// that no resource moves when another node becomes the DC.
+    pub(super) const fn is_for_all(self) -> bool {
+        matches!(
+            self,
+            Change::LeftoverMonitorsAreHarmless
+                | Change::ExpiredResultsAreIgnored
+                | Change::MembersStartAfterLaterStops
+                | Change::InterleavingFindsContent
+                | Change::NamelessNodesAreSeen
+                | Change::OrderedInstancesWaitForAll
+        )
+    }
 }

@@ -53,10 +53,12 @@ pub struct Release {
     feature_set: Version,
     /// The default of `concurrent-fencing`, if the distribution has chosen another one than upstream.
     concurrent_fencing: Option<bool>,
+    /// Whether faults that later releases fixed are kept, too.
+    is_exact: bool,
 }
 
 const fn known(version: [u16; 3], feature_set: [u16; 3]) -> Release {
-    Release { version: Version(version), feature_set: Version(feature_set), concurrent_fencing: None }
+    Release { version: Version(version), feature_set: Version(feature_set), concurrent_fencing: None, is_exact: false }
 }
 
 impl Release {
@@ -98,7 +100,7 @@ impl Release {
             release.version > Release::NEWEST.version
                 && release.feature_set.is_in_series_of(Release::NEWEST.feature_set)
         };
-        read.map(|(version, feature_set)| Release { version, feature_set, concurrent_fencing })
+        read.map(|(version, feature_set)| Release { version, feature_set, concurrent_fencing, is_exact: false })
             .filter(|release| is_later(release) || Release::KNOWN.iter().any(|known| known.version == release.version))
             .ok_or_else(|| UnknownRelease(version.to_owned()))
     }
@@ -126,13 +128,19 @@ impl Release {
         self.feature_set
     }
 
-    /// Returns whether upstream made a change in this release or before it.
+    /// Returns this release without the fixes that Systole has for all releases. It then plans exactly as upstream's does.
+    #[must_use]
+    pub fn exact(self) -> Release {
+        Release { is_exact: true, ..self }
+    }
+
+    /// Returns whether upstream made a change in this release or before it, or whether it is a fix for all releases.
     #[must_use]
     pub fn has(self, change: Change) -> bool {
         // a change may have reached two series at different times
         let firsts = change.first_releases().iter().copied().map(Version);
         let first = firsts.clone().find(|first| first.is_in_series_of(self.version)).or_else(|| firsts.max());
-        first.is_some_and(|first| self.version >= first)
+        first.is_some_and(|first| self.version >= first) || (change.is_for_all() && !self.is_exact)
     }
 
     /// Returns the default of `concurrent-fencing`.
@@ -145,10 +153,11 @@ impl Release {
 impl FromStr for Release {
     type Err = UnknownRelease;
 
-    /// Reads the version of a known release, such as `3.0.0`.
+    /// Reads the version of a known release, such as `3.0.0`. For `3.0.0-exact`, see [`Release::exact`].
     fn from_str(text: &str) -> Result<Release, UnknownRelease> {
         let version = Version::parse(text.trim());
         let found = Release::KNOWN.into_iter().find(|known| Some(known.version) == version);
+        let found = found.map(|release| Release { is_exact: text.trim().ends_with("-exact"), ..release });
         found.ok_or_else(|| UnknownRelease(text.to_owned()))
     }
 }
@@ -169,6 +178,12 @@ mod tests {
     fn a_change_in_two_series_is_missing_in_the_releases_between() {
         let has = |version| release(version).has(Change::FenceRemoteWithoutQuorum);
         assert_eq!(["2.1.9", "2.1.10", "3.0.0", "3.0.1"].map(has), [false, true, false, true]);
+    }
+
+    #[test]
+    fn a_fix_for_all_is_only_missing_in_an_older_exact_release() {
+        let has = |version| release(version).has(Change::OrderedInstancesWaitForAll);
+        assert_eq!(["2.1.5", "2.1.6-exact", "2.1.7-exact"].map(has), [true, false, true]);
     }
 
     #[test]

@@ -5,6 +5,7 @@
 //! gives one input. `SEEDS=1000..11000 cargo test --release -p crm_simulate --test random` compares that many of each kind. Inputs
 //! with different results stay in the folder that the test names.
 //!
+//! The inputs go to both of Debian's releases, or to the one that `RELEASE` names. Systole plans without its fixes for all releases.
 //! Without Debian's program or the regression test, a test is skipped.
 
 mod changes;
@@ -13,7 +14,7 @@ mod histories;
 
 use core_values::DateTime;
 use core_xml::Form;
-use crm_simulate::{Command as Request, Reader, parse, report};
+use crm_simulate::{Command as Request, Host, Reader, parse, report};
 use std::{
     env, fs,
     ops::Range,
@@ -23,10 +24,10 @@ use std::{
     sync::atomic::{AtomicU64, AtomicUsize, Ordering},
     thread,
 };
-use testkit::random::Random;
-use testkit::scheduler_cases::scheduler_cases;
-
-const REFERENCE: &str = "/usr/sbin/crm_simulate";
+use testkit::{
+    random::Random,
+    scheduler_cases::{DEBIAN, Sources},
+};
 
 /// Seeds that are compared by default.
 const SEEDS: Range<u64> = 0..60;
@@ -71,26 +72,39 @@ impl Outcome {
 
 /// Compares both programs with inputs of one kind.
 struct Comparison {
+    sources: Sources,
+    /// The command line of the reference.
+    reference: Vec<PathBuf>,
     folder: PathBuf,
 }
 
 impl Comparison {
-    /// Returns `None` if the reference is not installed.
-    fn new(kind: &str) -> Option<Comparison> {
-        if !Path::new(REFERENCE).exists() {
-            println!("skipped: {REFERENCE} is not installed");
+    /// Returns a comparison with each wanted release whose program and sources are there.
+    fn all(kind: &str) -> impl Iterator<Item = Comparison> {
+        let is_wanted = |version: &&str| env::var("RELEASE").ok().is_none_or(|wanted| wanted == *version);
+        DEBIAN
+            .map(|(version, _)| version)
+            .into_iter()
+            .filter(is_wanted)
+            .filter_map(|version| Comparison::new(version, kind))
+    }
+
+    fn new(version: &str, kind: &str) -> Option<Comparison> {
+        let sources = Sources::find(env!("CARGO_TARGET_TMPDIR"), version);
+        let Some((reference, sources)) = sources.as_ref().and_then(Sources::simulator).zip(sources) else {
+            println!("skipped: the sources or the crm_simulate of pacemaker {version} are missing");
             return None;
-        }
-        let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("random").join(kind);
+        };
+        let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("random").join(version).join(kind);
         let _ignored = fs::remove_dir_all(&folder); // it only exists after an earlier run
         fs::create_dir_all(&folder).expect("the folder can be created");
-        Some(Comparison { folder })
+        Some(Comparison { sources, reference, folder })
     }
 
     /// Returns the reference's outcome. Returns `None` if it crashes or does not finish.
     fn run_reference(&self, input: &Path, graph: &Path) -> Option<Outcome> {
         let mut command = Command::new("timeout");
-        command.args([REFERENCE_TIMEOUT, REFERENCE, "-x"]).arg(input).arg("-sSU").arg("-G").arg(graph);
+        command.arg(REFERENCE_TIMEOUT).args(&self.reference).arg("-x").arg(input).arg("-sSU").arg("-G").arg(graph);
         command.env("LC_ALL", "C").env("CIB_shadow_dir", &self.folder).current_dir(&self.folder);
         let output = command.output().expect("timeout is installed");
         let code = output.status.code().filter(|code| *code < TIMED_OUT)?;
@@ -101,7 +115,7 @@ impl Comparison {
         })
     }
 
-    fn run_systole(reader: &Reader, input: &Path) -> Outcome {
+    fn run_systole(&self, reader: &Reader, input: &Path) -> Outcome {
         let arguments = ["-x".into(), input.into(), "-sSU".into()].into_iter();
         let Request::Show(options) = parse(arguments) else { panic!("valid arguments") };
         let refused = |code: u8| Outcome { refusal: Some(code.into()), text: String::new(), graph: String::new() };
@@ -109,7 +123,8 @@ impl Comparison {
             Ok(cib) => cib,
             Err(error) => return refused(error.code()),
         };
-        let result = report(cib, &options, &DateTime::from_timestamp(1_700_000_000), "");
+        let host = Host { clock: DateTime::from_timestamp(1_700_000_000), release: self.sources.release.exact() };
+        let result = report(cib, &options, &host, "");
         if result.code != 0 {
             return refused(result.code);
         }
@@ -126,7 +141,7 @@ impl Comparison {
         let _ignored = fs::remove_file(&graph); // there is none if the input was refused
         counts.add(expected.as_ref());
         let difference = expected.and_then(|expected| {
-            let found = catch_unwind(AssertUnwindSafe(|| Comparison::run_systole(reader, &input)));
+            let found = catch_unwind(AssertUnwindSafe(|| self.run_systole(reader, &input)));
             found.map_or_else(|_| Some("Systole panicked".to_owned()), |found| expected.difference(&found))
         });
         if difference.is_none() {
@@ -141,7 +156,7 @@ impl Comparison {
         let (next, counts) = (AtomicU64::new(seeds.start), Counts::default());
         let workers = thread::available_parallelism().map_or(1, usize::from);
         let work = || {
-            let reader = Reader::open().expect("the schemas are installed");
+            let reader = Reader::open(&self.sources.schemas()).expect("the sources have schemas");
             let mut differences = Vec::new();
             loop {
                 let seed = next.fetch_add(1, Ordering::Relaxed);
@@ -214,17 +229,15 @@ fn index(random: &mut Random, length: usize) -> usize {
 
 #[test]
 fn changed_cases_give_the_same_results() {
-    let Some(comparison) = Comparison::new("changed") else { return };
-    let Some(cases) = scheduler_cases(env!("CARGO_TARGET_TMPDIR")) else {
-        println!("skipped: there are no golden cases");
-        return;
-    };
-    let cases = changes::Cases::list(&cases.join("xml"));
-    comparison.compare_all(INTENDED[0], |seed| cases.change_one(&mut Random::new(seed)));
+    for comparison in Comparison::all("changed") {
+        let cases = changes::Cases::list(&comparison.sources.cases().join("xml"));
+        comparison.compare_all(INTENDED[0], |seed| cases.change_one(&mut Random::new(seed)));
+    }
 }
 
 #[test]
 fn generated_clusters_give_the_same_results() {
-    let Some(comparison) = Comparison::new("generated") else { return };
-    comparison.compare_all(INTENDED[1], |seed| clusters::generate(&mut Random::new(seed)));
+    for comparison in Comparison::all("generated") {
+        comparison.compare_all(INTENDED[1], |seed| clusters::generate(&mut Random::new(seed)));
+    }
 }

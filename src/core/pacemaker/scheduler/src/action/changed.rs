@@ -6,8 +6,8 @@ use super::{
 };
 use crate::{ActionFlags, Draft, Key, OrderFlags, Reason};
 use core_status::{
-    Change, DeferredCheck, DefinitionId, Digests, Failures, History, HistoryEntry, NodeId, PARAMETER_CHANGE, RscFlags,
-    RscId, Status, Task,
+    DeferredCheck, DefinitionId, Difference, Digests, Failures, History, HistoryEntry, NodeId, PARAMETER_CHANGE,
+    RscFlags, RscId, Status, Task,
 };
 use core_values::format_millis;
 use core_xml::NodeId as Element;
@@ -79,8 +79,10 @@ pub(super) fn apply_deferred_checks(draft: &mut Draft) {
     for DeferredCheck { rsc, node, entry, is_failure } in draft.status.demands.take_deferred().into_iter().rev() {
         if !is_failure {
             Recorded { draft, rsc, node }.check_operation(&entry);
-        } else if matches!(Digests::compare(&mut draft.status, rsc, &entry, node).change, Change::Restart | Change::Any)
-        {
+        } else if matches!(
+            Digests::compare(&mut draft.status, rsc, &entry, node).change,
+            Difference::Restart | Difference::Any
+        ) {
             reset_fail_count(draft, rsc, node, PARAMETER_CHANGE);
         }
     }
@@ -194,11 +196,11 @@ impl Recorded<'_> {
         let digests = Digests::compare(status, self.rsc, entry, self.node);
         let recorded = |name| status.input.cib.attribute(entry.element, name);
         match digests.change {
-            Change::None => Remedy::Unchanged,
+            Difference::None => Remedy::Unchanged,
             _ if lacks_private && recorded("op-secure-digest").is_some_and(|own| digests.public.matches(own)) => {
                 Remedy::Unverifiable
             }
-            Change::Restart => Remedy::Repeat,
+            Difference::Restart => Remedy::Repeat,
             _ if entry.interval > 0 => Remedy::Reschedule,
             _ if recorded("op-restart-digest").is_some() => Remedy::Reload,
             _ => Remedy::Repeat,

@@ -4,6 +4,7 @@
 use super::{notify::Notifications, primitive};
 use crate::{Action, ActionFlags, ActionId, Draft, OrderFlags, assign::sort_by_number};
 use core_status::{Kind, RscFlags, RscId, Task};
+use core_types::Change;
 use core_values::{INFINITY, is_true};
 
 /// Creates the actions of a resource and of everything inside it.
@@ -38,7 +39,8 @@ impl Collective<'_> {
     fn create_clone(&mut self) {
         let clone = self.rsc;
         self.create_instances(&self.draft.status[clone].children.clone());
-        if self.draft.status[clone].clone_kind().is_some_and(|kind| kind.is_ordered) {
+        let is_ordered = self.draft.status[clone].clone_kind().is_some_and(|kind| kind.is_ordered);
+        if is_ordered && !self.draft.status.has(Change::InstancesDoNotShuffle) {
             self.order_instances();
         }
         if !self.draft.status[clone].is(RscFlags::PROMOTABLE) {
@@ -87,6 +89,11 @@ impl Collective<'_> {
         }
         let is_active = |instance: &RscId| !self.draft.status.resources.active_nodes(*instance).is_empty();
         let will_run = any_starts || instances.iter().any(is_active);
+        if self.draft.status.has(Change::NewWording) {
+            // the numbers of actions follow from the order in which they are created
+            self.create_span(Task::Start, any_starts);
+            self.create_span(Task::Stop, any_stops);
+        }
         self.create_announced_span(Task::Start, any_starts, will_run);
         let stop = self.create_announced_span(Task::Stop, any_stops, true);
         if !any_restarts {

@@ -79,6 +79,8 @@ pub(crate) enum Reason {
     Required(Origin),
     /// A link with another action has made this one unrunnable.
     Unrunnable(Origin),
+    /// A link with another action keeps this one from being part of a migration.
+    Unmigratable(Origin),
 }
 
 /// The other end of the link that has changed an action.

@@ -4,6 +4,7 @@ use super::{fence::order_after_unfencing, remote::has_lost_connection};
 use crate::{Draft, Key, OrderFlags, assign::sort_by_number};
 use core_agents::ocf;
 use core_status::{Discovery, Kind, NodeId, Role, RscFlags, RscId, Status, Task};
+use core_types::Change;
 use core_values::is_true;
 
 /// Creates the probes that are needed on all nodes. Fences a remote node that cannot be probed any more.
@@ -127,10 +128,13 @@ impl Prober<'_> {
             draft.actions[probe].expect_code(ocf::PROMOTED);
         }
         // any instance may be found, so the whole clone waits; but an unfencing device must start before others are probed
-        let is_device = resource.is(RscFlags::FENCE_DEVICE) && draft.status.options.unfencing;
+        let is_device = resource.is(RscFlags::FENCE_DEVICE)
+            && draft.status.options.unfencing
+            && !draft.status.has(Change::ClonedDevicesAreProbedAlike);
         let waiting = if draft.status[top].is_clone() && !is_device { top } else { rsc };
         let mut kinds = OrderFlags::OPTIONAL;
-        kinds.set(OrderFlags::NEEDS_FIRST, !draft[probe].is_runnable() && resource.running_on.is_empty());
+        let judged = if draft.status.has(Change::LeftoverMonitorsAreHarmless) { waiting } else { rsc };
+        kinds.set(OrderFlags::NEEDS_FIRST, !draft[probe].is_runnable() && draft.status[judged].running_on.is_empty());
         draft.order(probe, (waiting, Task::Start), kinds);
         if waiting == rsc {
             draft.order(probe, (rsc, Task::ReloadAgent), OrderFlags::OPTIONAL);
@@ -143,9 +147,10 @@ impl Prober<'_> {
     fn probe_clone(&mut self, clone: RscId) -> bool {
         let (status, node) = (&mut self.draft.status, self.node);
         sort_by_number(status, clone);
+        let skips_others = status.has(Change::ExclusiveClonesSkipOtherNodes);
         let resource = &mut status[clone];
         if resource.exclusive_discovery
-            && resource.allowed.get(node).is_some_and(|entry| entry.discovery != Discovery::Exclusive)
+            && resource.allowed.get(node).map_or(skips_others, |entry| entry.discovery != Discovery::Exclusive)
         {
             resource.allowed.remove(node);
             return false;

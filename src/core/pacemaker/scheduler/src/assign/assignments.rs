@@ -20,13 +20,15 @@ pub(crate) struct Assignments {
     scores: Vec<Option<i32>>,
     /// Primitives that have got no node.
     stopped: Vec<RscId>,
+    /// Instances that are being assigned to see whether they would keep their node. They get another turn if they get none.
+    trials: Vec<RscId>,
 }
 
 impl Assignments {
     pub(crate) fn new(status: &Status) -> Assignments {
         let mut loads = vec![Load::default(); status.nodes.count()];
         status.nodes.ids().for_each(|node| loads[node.index()].free = Capacity::from(status[node].utilization.clone()));
-        Assignments { loads, scores: vec![None; status.resources.ids().len()], stopped: Vec::new() }
+        Assignments { loads, scores: vec![None; status.resources.ids().len()], stopped: Vec::new(), trials: Vec::new() }
     }
 
     /// Returns whether it is not decided yet where a resource runs.
@@ -34,7 +36,7 @@ impl Assignments {
         self.scores[rsc.index()].is_none()
     }
 
-    /// Records that all parts of a collective are decided.
+    /// Records that all parts of a collective are decided, or that a primitive has no node.
     pub(super) fn close(&mut self, collective: RscId) {
         self.scores[collective.index()] = Some(0);
     }
@@ -61,6 +63,25 @@ impl Assignments {
             load.primitives -= 1;
             load.free.add(&status.resources.definition(rsc).utilization);
         }
+    }
+
+    /// Makes a resource open again. Its parts stay as they are.
+    pub(super) fn reopen(&mut self, status: &mut Status, rsc: RscId) {
+        self.unassign(status, rsc);
+        self.scores[rsc.index()] = None;
+    }
+
+    pub(super) fn begin_trial(&mut self, instance: RscId) {
+        self.trials.push(instance);
+    }
+
+    pub(super) fn end_trial(&mut self) {
+        self.trials.pop();
+    }
+
+    /// Returns whether a primitive is an instance on trial, or a member of one.
+    pub(super) fn is_on_trial(&self, status: &Status, rsc: RscId) -> bool {
+        self.trials.iter().any(|instance| *instance == rsc || status[rsc].parent == Some(*instance))
     }
 
     /// Assigns all primitives in a resource to no node, so that they stop. Returns whether any had a node before.
@@ -137,6 +158,18 @@ impl Assignments {
         role: Role,
         is_current: bool,
     ) -> Option<RscId> {
+        self.find_partner_by(status, [near, outer], role, is_current, Some)
+    }
+
+    /// Does the same as [`Assignments::find_partner`], with `place` in place of each node of `near`.
+    pub(super) fn find_partner_by(
+        &self,
+        status: &Status,
+        [near, outer]: [RscId; 2],
+        role: Role,
+        is_current: bool,
+        place: impl Fn(NodeId) -> Option<NodeId>,
+    ) -> Option<RscId> {
         let resources = &status.resources;
         let only_node = |rsc: RscId| match is_current {
             true => <[NodeId; 1]>::try_from(resources.active_nodes(rsc)).ok().map(|[node]| node),
@@ -152,6 +185,7 @@ impl Assignments {
             only_node(near).map_or_else(|| self.rank_nodes(status, &status[near].allowed, None), |node| vec![node]);
         nodes
             .into_iter()
+            .filter_map(place)
             .find_map(|node| places.iter().find(|(place, _)| *place == Some(node)))
             .map(|(_, instance)| *instance)
     }

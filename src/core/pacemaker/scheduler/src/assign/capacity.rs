@@ -1,7 +1,7 @@
 //! Capacity of nodes, which limits what can run there.
 
 use super::{Placing, decides_node};
-use crate::{Cause, Colocation};
+use crate::{Cause, Colocation, constraint::Side};
 use core_status::{Kind, NodeId, PlacementStrategy, RscId, Status};
 use core_values::INFINITY;
 use std::{
@@ -103,11 +103,12 @@ fn companions(placing: &Placing<'_>, rsc: RscId) -> HashSet<RscId> {
             continue;
         }
         left.extend(members_together(status, next));
-        let followed = colocations.of_dependent(next).iter().map(|id| &colocations[*id]);
+        let [followed, followers] = [Side::Dependent, Side::Primary].map(|side| colocations.of(status, next, side));
+        let followed = followed.iter().map(|id| &colocations[*id]);
         left.extend(followed.filter(|own| binds(own, [next, own.primary])).map(|own| own.primary));
         // it is not known with which instance of a clone another resource will run
         let is_certain = |own: &&Colocation| !status[next].is_clone() || status[own.dependent].is_clone();
-        let followers = colocations.of_primary(next).iter().map(|id| &colocations[*id]).filter(is_certain);
+        let followers = followers.iter().map(|id| &colocations[*id]).filter(is_certain);
         left.extend(followers.filter(|own| binds(own, [own.dependent, next])).map(|own| own.dependent));
     }
     found

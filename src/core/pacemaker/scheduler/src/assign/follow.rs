@@ -3,14 +3,15 @@
 //! A collective stands for some of its parts. Which ones depends on its kind, and on whether the colocation is mandatory.
 
 use super::{Assignments, Placing, has_usable_node};
-use crate::{Colocation, ColocationId};
+use crate::{Colocation, ColocationId, constraint::Place};
 use core_status::{Entry, Kind, NodeId, Role, RscFlags, RscId, Status, parse_at_least};
+use core_types::Change;
 use core_values::{INFINITY, add_scores, is_true};
 
 /// Applies a colocation to its dependent, or to a member or instance that has taken it over.
 pub(super) fn follow(placing: &mut Placing<'_>, dependent: RscId, id: ColocationId) {
     let colocation = &placing.colocations[id];
-    Follower { status: placing.status, assignments: placing.assignments, colocation }
+    Follower { status: placing.status, assignments: placing.assignments, colocation, priority_change: 0 }
         .follow(dependent, colocation.primary);
 }
 
@@ -19,10 +20,19 @@ pub(super) fn may_be_undone(colocation: &Colocation) -> bool {
     colocation.dependent_role == Role::Promoted || (-INFINITY < colocation.score && colocation.score < 0)
 }
 
+/// Returns the resource whose role counts in a colocation. For a bundle's container, that is its content.
+fn role_holder(status: &Status, rsc: RscId) -> RscId {
+    let bundle =
+        status[rsc].parent.and_then(|parent| status[parent].bundle()).filter(|_| status.has(Change::BundlesHaveRoles));
+    bundle.and_then(|bundle| bundle.replicas.iter().find(|replica| replica.container == rsc)?.child).unwrap_or(rsc)
+}
+
 /// Returns whether a colocation decides the role of an assigned instance, and no longer its node.
 fn decides_role(status: &Status, assignments: &Assignments, colocation: &Colocation, dependent: RscId) -> bool {
-    let is_instance = status[dependent].parent.is_some_and(|parent| status[parent].is(RscFlags::PROMOTABLE));
-    colocation.dependent_role >= Role::Unpromoted && is_instance && !assignments.is_open(dependent)
+    let is_assigned_instance = |rsc: RscId| {
+        status[rsc].parent.is_some_and(|parent| status[parent].is(RscFlags::PROMOTABLE)) && !assignments.is_open(rsc)
+    };
+    colocation.dependent_role >= Role::Unpromoted && is_assigned_instance(role_holder(status, dependent))
 }
 
 /// Returns whether a colocation decides where `dependent` runs, given the next roles of the two resources.
@@ -32,9 +42,10 @@ pub(super) fn decides_node(
     colocation: &Colocation,
     [dependent, primary]: [RscId; 2],
 ) -> bool {
-    // a negative colocation with a role applies to the other roles, as in the reference
-    let applies =
-        |role: Role, rsc: RscId| role == Role::Unknown || (colocation.score > 0) == (role == status[rsc].next_role);
+    let needs_match = colocation.score > 0 || status.has(Change::AntiColocationsMatchRoles);
+    let applies = |role: Role, rsc: RscId| {
+        role == Role::Unknown || needs_match == (role == status[role_holder(status, rsc)].next_role)
+    };
     !decides_role(status, assignments, colocation, dependent)
         && applies(colocation.dependent_role, dependent)
         && applies(colocation.primary_role, primary)
@@ -59,6 +70,8 @@ struct Follower<'a> {
     status: &'a mut Status,
     assignments: &'a mut Assignments,
     colocation: &'a Colocation,
+    /// What was added to the priorities of the dependent's members.
+    priority_change: i32,
 }
 
 impl Follower<'_> {
@@ -79,6 +92,9 @@ impl Follower<'_> {
             .into_iter()
             .take(count)
             .for_each(|member| self.follow_any(member, primary));
+        if self.status.has(Change::PromotionColocationsCountOnce) {
+            self.status[dependent].priority = add_scores(self.status[dependent].priority, self.priority_change);
+        }
     }
 
     /// Applies the colocation as the kind of `primary` requires. Does nothing if that is not assigned, as in a cycle.
@@ -122,8 +138,20 @@ impl Follower<'_> {
         if names_role && self.assignments.is_open(dependent) {
             self.follow_role(dependent, clone);
         } else if names_role && colocation.dependent_role == Role::Promoted {
-            let is_near =
-                self.assignments.find_partner(status, dependent, clone, colocation.primary_role, false).is_some();
+            let role = colocation.primary_role;
+            let is_near = match status
+                .resources
+                .assigned_node(dependent)
+                .filter(|_| status.has(Change::PromotedRolesMeetByAttribute))
+            {
+                Some(own) => status[clone].children.iter().any(|other| {
+                    let place = |node: NodeId| colocation.place(status, *other, node);
+                    status.resources.role(*other, false) == role
+                        && !status.resources.has_flag_inside(*other, RscFlags::BLOCKED)
+                        && status.resources.assigned_node(*other).map(place) == Some(place(own))
+                }),
+                None => self.assignments.find_partner(status, dependent, clone, role, false).is_some(),
+            };
             self.change_priority(dependent, is_near);
         } else if is_interleaved {
             self.follow_partner(dependent, clone);
@@ -145,7 +173,14 @@ impl Follower<'_> {
 
     /// Follows the instance that suits the dependent best. Without one, a mandatory colocation stops the dependent.
     fn follow_partner(&mut self, dependent: RscId, outer: RscId) {
-        match self.assignments.find_partner(self.status, dependent, outer, Role::Unknown, false) {
+        let status = &*self.status;
+        let meets_on_hosts = status[outer].bundle().is_some() && status.has(Change::BundlesHaveRoles);
+        let host = |node: NodeId| {
+            let container =
+                status.guest_container(node).filter(|own| meets_on_hosts && status.resources.is_bundled(*own));
+            container.map_or(Some(node), |container| status[container].assigned)
+        };
+        match self.assignments.find_partner_by(status, [dependent, outer], Role::Unknown, false, host) {
             Some(instance) => self.follow(dependent, instance),
             None if self.colocation.is_mandatory() => drop(self.assignments.assign_nowhere(self.status, dependent)),
             None => {}
@@ -163,7 +198,10 @@ impl Follower<'_> {
         if !colocation.is_mandatory() {
             for (place, _) in places {
                 let mut scores = self.status[dependent].allowed.clone();
-                for (_, entry) in scores.iter_mut().filter(|(node, _)| self.is_same_place(*node, place)) {
+                let place = colocation.place(self.status, clone, place);
+                for (_, entry) in
+                    scores.iter_mut().filter(|(node, _)| colocation.place(self.status, dependent, *node) == place)
+                {
                     entry.score = add_scores(entry.score, colocation.score);
                 }
                 self.status[dependent].allowed = scores;
@@ -176,33 +214,44 @@ impl Follower<'_> {
     fn follow_primitive(&mut self, dependent: RscId, primary: RscId) {
         let (status, colocation) = (&*self.status, self.colocation);
         if decides_role(status, self.assignments, colocation, dependent) {
-            let Some((own, other)) = status[dependent].assigned.zip(status[primary].assigned) else { return };
-            let is_near = self.is_same_place(own, other);
-            if !is_near || [Role::Unknown, status[primary].next_role].contains(&colocation.primary_role) {
+            let Some(own) = status[dependent].assigned else { return };
+            let other = status[primary].assigned.map(|node| colocation.place(status, primary, node));
+            let has_role =
+                [Role::Unknown, status[role_holder(status, primary)].next_role].contains(&colocation.primary_role);
+            let is_near = colocation.place(status, dependent, own) == *other.as_ref().unwrap_or(&Place::Unknown);
+            let counts = match status.has(Change::PromotionColocationsCountOnce) {
+                true => other.is_none() || has_role,
+                false => other.is_some() && (!is_near || has_role),
+            };
+            if counts {
                 self.change_priority(dependent, is_near);
             }
         } else if self.assignments.is_open(dependent)
             && decides_node(status, self.assignments, colocation, [dependent, primary])
         {
-            self.change_scores(dependent, status[primary].assigned);
+            self.change_scores(dependent, primary);
         }
     }
 
     /// Changes the priority with which an instance is promoted, by whether it runs next to the primary.
     fn change_priority(&mut self, instance: RscId, is_near: bool) {
         let Colocation { score, dependent_role, .. } = *self.colocation;
-        let priority = &mut self.status[instance].priority;
-        if is_near {
-            *priority = add_scores(*priority, if dependent_role == Role::Unpromoted { -score } else { score });
-        } else if self.colocation.is_mandatory() && dependent_role == Role::Promoted {
-            *priority = -INFINITY;
-        }
+        let change = match dependent_role {
+            Role::Unpromoted if is_near => -score,
+            _ if is_near => score,
+            Role::Promoted if self.colocation.is_mandatory() => -INFINITY,
+            _ => return,
+        };
+        self.status[instance].priority = add_scores(self.status[instance].priority, change);
+        self.priority_change = add_scores(self.priority_change, change);
     }
 
-    /// Changes the dependent's scores for a primary that runs on `place`, or nowhere. An optional colocation changes nothing if
+    /// Changes the dependent's scores for a primary that has a node, or none. An optional colocation changes nothing if
     /// it would leave no usable node.
-    fn change_scores(&mut self, dependent: RscId, place: Option<NodeId>) {
+    fn change_scores(&mut self, dependent: RscId, primary: RscId) {
         let score = self.colocation.score;
+        let place_of = |rsc: RscId, node: NodeId| self.colocation.place(self.status, rsc, node);
+        let place = self.status[primary].assigned.map(|node| place_of(primary, node));
         let (there, elsewhere) = match place {
             None if score < 0 => return,
             None => (0, -score),
@@ -211,7 +260,8 @@ impl Follower<'_> {
         };
         let mut scores = self.status[dependent].allowed.copy_without_counts();
         for (node, entry) in scores.iter_mut() {
-            let change = if place.is_some_and(|place| self.is_same_place(node, place)) { there } else { elsewhere };
+            let change =
+                if place.as_ref().is_some_and(|place| place_of(dependent, node) == *place) { there } else { elsewhere };
             entry.score = add_scores(entry.score, change);
         }
         if score.abs() >= INFINITY || has_usable_node(self.status, &scores) {
@@ -219,28 +269,18 @@ impl Follower<'_> {
         }
     }
 
-    /// Bans a resource from all nodes except `places`, and adds their scores to its own. Places that it was not allowed on are
-    /// added as banned.
+    /// Bans a resource from all nodes except `places`, and adds their scores to its own. The old wording shows places that it was
+    /// not allowed on as banned.
     fn restrict_to(&mut self, rsc: RscId, places: &[Location]) {
         for (node, entry) in self.status[rsc].allowed.iter_mut() {
             let score = places.iter().rfind(|(place, _)| *place == node).map_or(-INFINITY, |(_, score)| *score);
             entry.score = add_scores(entry.score, score);
         }
         for (node, _) in places {
-            if self.status[rsc].allowed.get(*node).is_none() {
+            if self.status[rsc].allowed.get(*node).is_none() && !self.status.has(Change::NewWording) {
                 let entry = Entry { score: -INFINITY, ..self.status.default_entry(*node) };
                 self.status[rsc].allowed.insert(*node, entry);
             }
-        }
-    }
-
-    /// Returns whether two nodes are the same, or have the same value of the colocation's `node-attribute`. Nodes without it
-    /// match each other.
-    fn is_same_place(&self, one: NodeId, other: NodeId) -> bool {
-        let Some(name) = self.colocation.attribute.as_deref() else { return one == other };
-        match (self.status[one].attribute(name), self.status[other].attribute(name)) {
-            (Some(one), Some(other)) => one.eq_ignore_ascii_case(other),
-            (one, other) => one.is_none() && other.is_none(),
         }
     }
 }

@@ -2,13 +2,17 @@
 //!
 //! Active instances come first, and stay on their nodes as long as that leaves an even share for the other nodes. The remaining
 //! ones then get the best nodes that have room.
+//!
+//! An active instance may find a better node than its own. Since 2.1.7, that node is then reserved for one of the remaining
+//! instances, and the active one tries again. It only moves if there are more better nodes than such instances.
 
 use super::{
     Placing, instances,
     preference::{MergeOptions, Preferences},
 };
-use crate::{Cause, Colocations};
+use crate::{Cause, Colocations, constraint::Side};
 use core_status::{Entry, Kind, NodeId, RscFlags, RscId, Scores, Status, sort::sort_list};
+use core_types::Change;
 use core_values::INFINITY;
 use std::{cmp::Ordering, collections::HashMap};
 
@@ -32,8 +36,10 @@ pub(super) struct Distribution {
 struct Attempt {
     instance: RscId,
     prefer: Option<NodeId>,
-    /// The scores, in case that the instance does not get the preferred node.
-    backup: Scores,
+    /// The scores of the instance and of its members, in case that it does not get the preferred node.
+    backup: Vec<(RscId, Scores)>,
+    /// Better nodes that the instance has left to others.
+    reserved: Vec<NodeId>,
 }
 
 impl Distribution {
@@ -74,8 +80,15 @@ impl Distribution {
     /// Returns the next instance to assign, with the node that it should keep. The caller assigns it before the next call. Bans
     /// the instances beyond the maximum, and skips those that are `in_progress`.
     pub(super) fn next(&mut self, placing: &mut Placing<'_>, in_progress: &[bool]) -> Option<(RscId, Option<NodeId>)> {
-        if let Some(attempt) = self.attempt.take() {
-            self.confirm(placing, attempt);
+        let has_trials = placing.status.has(Change::InstancesDoNotShuffle);
+        match self.attempt.take() {
+            Some(attempt) if has_trials && attempt.prefer.is_some() => self.judge_trial(placing, attempt),
+            Some(attempt) => self.confirm(placing, attempt),
+            None => {}
+        }
+        if let Some(Attempt { instance, prefer, .. }) = self.attempt {
+            self.ban_full_nodes(placing, instance);
+            return Some((instance, prefer));
         }
         while self.turns < 2 * self.instances.len() {
             let (instance, must_stay) =
@@ -91,13 +104,24 @@ impl Distribution {
             if self.vacancies == 0 || (must_stay && prefer.is_none()) || in_progress[instance.index()] {
                 continue;
             }
-            self.pass_colocations(placing.status, placing.colocations, instance);
-            if prefer.is_none_or(|node| placing.status[instance].allowed.score(node).is_some_and(|score| score >= 0)) {
-                self.ban_full_nodes(placing, instance);
-                self.attempt =
-                    Some(Attempt { instance, prefer, backup: placing.status[instance].allowed.copy_without_counts() });
-                return Some((instance, prefer));
+            if !has_trials {
+                self.pass_colocations(placing.status, placing.colocations, instance);
             }
+            if prefer.is_some_and(|node| placing.status[instance].allowed.score(node).is_none_or(|score| score < 0)) {
+                continue;
+            }
+            let save = |status: &Status, rsc: RscId| (rsc, status[rsc].allowed.copy_without_counts());
+            let mut backup = Vec::new();
+            if has_trials && must_stay {
+                backup.extend(placing.status.resources.tree(instance).into_iter().map(|rsc| save(placing.status, rsc)));
+                placing.assignments.begin_trial(instance);
+            }
+            self.ban_full_nodes(placing, instance);
+            if !has_trials {
+                backup.push(save(placing.status, instance));
+            }
+            self.attempt = Some(Attempt { instance, prefer, backup, reserved: Vec::new() });
+            return Some((instance, prefer));
         }
         None
     }
@@ -111,14 +135,20 @@ impl Distribution {
 
     /// Makes an instance consider its clone's colocations.
     fn pass_colocations(&self, status: &Status, colocations: &mut Colocations, instance: RscId) {
-        for id in colocations.of_dependent(self.outer).to_vec() {
-            if self.counts_all || colocations[id].score < 0 || colocations[id].is_mandatory() {
-                colocations.add_dependent(status, id, instance);
-            }
-        }
-        for id in colocations.of_primary(self.outer).to_vec() {
-            if colocations[id].influences(status, instance) && (self.counts_all || colocations[id].score < 0) {
-                colocations.add_primary(status, id, instance);
+        for side in [Side::Dependent, Side::Primary] {
+            for id in colocations.own(self.outer, side).to_vec() {
+                let colocation = &colocations[id];
+                let counts = match side {
+                    Side::Dependent => self.counts_all || colocation.score < 0 || colocation.is_mandatory(),
+                    Side::Primary => {
+                        colocation.influences(status, instance) && (self.counts_all || colocation.score < 0)
+                    }
+                };
+                let is_known =
+                    status.has(Change::InheritedColocations) && colocations.own(instance, side).contains(&id);
+                if counts && !is_known {
+                    colocations.hand_to(status, instance, id, side);
+                }
             }
         }
     }
@@ -143,23 +173,56 @@ impl Distribution {
     }
 
     /// Counts an assigned instance on its node. Undoes the assignment of one that should have stayed, but has not.
-    fn confirm(&mut self, placing: &mut Placing<'_>, Attempt { instance, prefer, backup }: Attempt) {
-        let status = &mut *placing.status;
-        let is_scattered = matches!(status[instance].kind, Kind::Group(group) if !group.is_colocated);
-        let Some(node) = status.resources.assigned_nodes(instance).first().copied().filter(|_| !is_scattered) else {
-            return;
-        };
-        if prefer.is_some_and(|prefer| prefer != node) {
-            status[instance].allowed = backup;
-            placing.assignments.unassign(status, instance);
-            placing.record(instance, &Cause::Restored);
+    fn confirm(&mut self, placing: &mut Placing<'_>, attempt: Attempt) {
+        let Some(node) = chosen_node(placing.status, attempt.instance) else { return };
+        if attempt.prefer.is_some_and(|prefer| prefer != node) {
+            attempt.backup.into_iter().for_each(|(rsc, scores)| placing.status[rsc].allowed = scores);
+            placing.assignments.unassign(placing.status, attempt.instance);
+            placing.record(attempt.instance, &Cause::Restored);
             return;
         }
         self.vacancies -= 1;
+        self.count(placing.status, node, 1);
+    }
+
+    /// Counts an instance that has kept its node. If it has found a better one, reserves that, and keeps the attempt for another
+    /// try while other instances can take such nodes.
+    fn judge_trial(&mut self, placing: &mut Placing<'_>, mut attempt: Attempt) {
+        let (instance, chosen) = (attempt.instance, chosen_node(placing.status, attempt.instance));
+        if chosen != attempt.prefer {
+            attempt.backup.iter().for_each(|(rsc, scores)| placing.status[*rsc].allowed = scores.copy_without_counts());
+            placing.record(instance, &Cause::Restored);
+            let parts = if chosen.is_some() { placing.status.resources.tree(instance) } else { vec![instance] };
+            parts.into_iter().for_each(|part| placing.assignments.reopen(placing.status, part));
+        }
+        if let Some(node) = chosen {
+            self.count(placing.status, node, 1);
+            if chosen == attempt.prefer {
+                self.vacancies -= 1;
+            } else {
+                attempt.reserved.push(node);
+                if attempt.reserved.len() < self.vacancies as usize {
+                    self.attempt = Some(attempt);
+                    return;
+                }
+            }
+        }
+        attempt.reserved.into_iter().for_each(|node| self.count(placing.status, node, -1));
+        placing.assignments.end_trial();
+    }
+
+    /// Changes the number of instances on a node.
+    fn count(&self, status: &mut Status, node: NodeId, change: i32) {
         if let Some(entry) = status[self.outer].allowed.get_mut(node) {
-            entry.count += 1;
+            entry.count = entry.count.saturating_add_signed(change);
         }
     }
+}
+
+/// Returns the node that an instance has got. A group whose members are not colocated has none.
+fn chosen_node(status: &Status, instance: RscId) -> Option<NodeId> {
+    let is_scattered = matches!(status[instance].kind, Kind::Group(group) if !group.is_colocated);
+    status.resources.assigned_nodes(instance).first().copied().filter(|_| !is_scattered)
 }
 
 /// Returns the number after the last `:` in an id, or else after the last `-`. Returns 0 if there is none.
@@ -232,13 +295,15 @@ impl<'a> InstanceOrder<'a> {
         let Some((node, parent)) = status.current_node(instance).zip(status[instance].parent) else { return 0 };
         *self.colocated.entry(instance).or_insert_with(|| {
             let mut scores: Scores = [(node, status.default_entry(node))].into_iter().collect();
-            for id in colocations.of_dependent(parent) {
-                scores = preferences.add(&scores, colocations[*id].primary, *id, MergeOptions::default());
+            let owner = if status.has(Change::InstancesDoNotShuffle) { instance } else { parent };
+            let [followed, followers] =
+                [Side::Dependent, Side::Primary].map(|side| colocations.of(status, owner, side));
+            for id in followed.iter() {
+                scores = preferences.add((instance, &scores), colocations[*id].primary, *id, MergeOptions::default());
             }
-            for id in colocations.of_primary(parent).iter().filter(|id| colocations[**id].influences(status, instance))
-            {
+            for id in followers.iter().filter(|id| colocations[**id].influences(status, instance)) {
                 let select = MergeOptions { nonnegative: true, ..MergeOptions::default() };
-                scores = preferences.add(&scores, colocations[*id].dependent, *id, select);
+                scores = preferences.add((instance, &scores), colocations[*id].dependent, *id, select);
             }
             scores.score(node).unwrap_or(0)
         })

@@ -15,9 +15,13 @@ mod sort;
 
 pub(crate) use assignments::Assignments;
 
-use crate::{Cause, Colocation, ColocationId, Colocations, Trace, constraint::Tickets};
+use crate::{
+    Cause, Colocation, ColocationId, Colocations, Trace,
+    constraint::{Side, Tickets},
+};
 use core_placement::Locations;
 use core_status::{Kind, NodeId, PlacementStrategy, Replica, RscFlags, RscId, Scores, Status};
+use core_types::Change;
 use core_values::INFINITY;
 use follow::decides_node;
 use instance::Distribution;
@@ -28,6 +32,7 @@ use promotable::Promotions;
 pub(crate) struct Placing<'a> {
     pub(crate) status: &'a mut Status,
     pub(crate) colocations: &'a mut Colocations,
+    pub(crate) locations: &'a Locations,
     pub(crate) assignments: &'a mut Assignments,
     pub(crate) trace: &'a mut Trace,
 }
@@ -44,16 +49,40 @@ impl Placing<'_> {
     }
 
     fn preferences(&self) -> Preferences<'_> {
-        Preferences::new(self.status, self.colocations)
+        Preferences::new(self.status, self.colocations, self.locations)
     }
 
     /// Adds the scores of a resource's dependents, and of theirs, to its own.
-    fn add_dependents_scores(&mut self, rsc: RscId, select: MergeOptions) {
-        for id in self.colocations.influencing(self.status, rsc) {
-            let scores = self.preferences().add(&self.status[rsc].allowed, self.colocations[id].dependent, id, select);
+    fn add_dependents_scores(&mut self, rsc: RscId, round: Round) {
+        let select = MergeOptions { this_with: false, active: true, nonnegative: self.status[rsc].is_clone() };
+        let mut ids = self.colocations.influencing(self.status, rsc);
+        ids.retain(|id| round.includes(&self.colocations[*id]));
+        for id in ids {
+            let scores =
+                self.preferences().add((rsc, &self.status[rsc].allowed), self.colocations[id].dependent, id, select);
             self.status[rsc].allowed = scores;
             self.record(rsc, &Cause::Preferences(id));
         }
+    }
+}
+
+/// The colocations of a resource that are applied together.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Round {
+    All,
+    /// Those with the score `INFINITY` or `-INFINITY`.
+    Mandatory,
+    Optional,
+}
+
+impl Round {
+    /// Returns the rounds for a primitive.
+    fn all(status: &Status) -> &'static [Round] {
+        if status.has(Change::MandatoryColocationsFirst) { &[Round::Mandatory, Round::Optional] } else { &[Round::All] }
+    }
+
+    fn includes(self, colocation: &Colocation) -> bool {
+        self == Round::All || (self == Round::Mandatory) == (colocation.score.abs() >= INFINITY)
     }
 }
 
@@ -84,7 +113,7 @@ fn has_usable_node(status: &Status, scores: &Scores) -> bool {
 
 /// Chooses a node for each resource. Connections to remote nodes come first, because other resources may run on those nodes.
 /// Connections stay stopped if all of them have the names of cluster nodes.
-pub(crate) fn assign_all(mut placing: Placing<'_>, locations: &Locations, tickets: &Tickets) {
+pub(crate) fn assign_all(mut placing: Placing<'_>, tickets: &Tickets) {
     if placing.status.options.placement != PlacementStrategy::Default {
         sort::sort_resources(&mut placing);
     }
@@ -94,8 +123,7 @@ pub(crate) fn assign_all(mut placing: Placing<'_>, locations: &Locations, ticket
         status.resources.outermost().iter().partition(|rsc| status[**rsc].is_connection);
     connections.retain(|_| status.nodes.has_remote());
     let in_progress = vec![false; status.resources.ids().len()];
-    let mut placer =
-        Placer { placing, promotions: Promotions::new(locations, tickets), steps: Vec::new(), in_progress };
+    let mut placer = Placer { placing, promotions: Promotions::new(tickets), steps: Vec::new(), in_progress };
     for connection in connections {
         let target = placer.placing.status[connection].partial_migration.map(|(_, target)| target);
         placer.run(connection, target);
@@ -114,6 +142,8 @@ enum Step {
     Follow(RscId, ColocationId),
     /// Apply a colocation whose primary is assigned. The scores are restored if the colocation leaves no usable node.
     Apply(RscId, ColocationId, Option<Scores>),
+    /// Add the scores of the dependents of a primitive.
+    Consider(RscId, Round),
     /// Choose a node for a primitive whose scores are complete.
     Choose(RscId, Option<NodeId>),
     /// Assign the instances of a clone whose primaries are assigned.
@@ -124,7 +154,7 @@ enum Step {
     Connection(Replica, Option<NodeId>),
     /// Assign the content of a replica.
     Content(Replica),
-    /// One instance of this clone in a bundle is assigned.
+    /// The content of a replica is assigned.
     EndContent(RscId),
     /// Assign the clone of a bundle's contents.
     Contents(RscId, Option<NodeId>),
@@ -159,15 +189,25 @@ impl Placer<'_> {
             Step::Place(rsc, prefer) => self.place(rsc, prefer),
             Step::Primitive(rsc, prefer) if self.begin(rsc) => {
                 self.steps.push(Step::Choose(rsc, prefer));
-                self.steps
-                    .extend(self.placing.colocations.of_dependent(rsc).iter().rev().map(|id| Step::Follow(rsc, *id)));
+                let Placing { status, colocations, .. } = &self.placing;
+                let followed = colocations.of(status, rsc, Side::Dependent);
+                for round in Round::all(status).iter().rev() {
+                    self.steps.push(Step::Consider(rsc, *round));
+                    let ids = followed.iter().rev().filter(|id| round.includes(&colocations[**id]));
+                    self.steps.extend(ids.map(|id| Step::Follow(rsc, *id)));
+                }
             }
             Step::Primitive(..) => {}
             Step::Follow(rsc, id) => {
                 let colocation = &self.placing.colocations[id];
                 let backup =
                     follow::may_be_undone(colocation).then(|| self.placing.status[rsc].allowed.copy_without_counts());
-                self.steps.extend([Step::Apply(rsc, id, backup), Step::Place(colocation.primary, None)]);
+                self.steps.push(Step::Apply(rsc, id, backup));
+                if self.placing.assignments.is_open(colocation.primary)
+                    || !self.placing.status.has(Change::MandatoryColocationsFirst)
+                {
+                    self.steps.push(Step::Place(colocation.primary, None));
+                }
             }
             Step::Apply(rsc, id, backup) => {
                 follow::follow(&mut self.placing, rsc, id);
@@ -177,14 +217,14 @@ impl Placer<'_> {
                 }
                 self.placing.record(rsc, &Cause::Colocation(id));
             }
+            Step::Consider(rsc, round) => self.placing.add_dependents_scores(rsc, round),
             Step::Choose(rsc, prefer) => {
                 primitive::choose_node(&mut self.placing, rsc, prefer);
                 self.in_progress[rsc.index()] = false;
             }
             Step::Instances(clone) => {
-                self.placing
-                    .add_dependents_scores(clone, MergeOptions { this_with: false, active: true, nonnegative: true });
-                self.placing.trace.show_scores(self.placing.status, "pcmk__clone_allocate", clone);
+                self.placing.add_dependents_scores(clone, Round::All);
+                self.placing.trace.show_scores(self.placing.status, clone);
                 self.steps.extend([
                     Step::End(clone),
                     Step::Distribute(Box::new(Distribution::new(&mut self.placing, clone))),
@@ -197,7 +237,10 @@ impl Placer<'_> {
             }
             Step::Connection(replica, prefer) => self.place_connection(&replica, prefer),
             Step::Content(replica) => self.place_content(&replica),
-            Step::EndContent(clone) => self.in_progress[clone.index()] = false,
+            Step::EndContent(content) => {
+                self.in_progress[self.placing.status.resources.top_level(content).index()] = false;
+                self.placing.colocations.begin_promotion(self.placing.status, content);
+            }
             Step::Contents(bundle, prefer) => self.place_contents(bundle, prefer),
             Step::End(collective) => self.end(collective),
         }
@@ -239,10 +282,14 @@ impl Placer<'_> {
             if self.placing.status[rsc].is(RscFlags::PROMOTABLE) {
                 self.promotions.add_scores(&mut self.placing, rsc);
             }
-            let colocations = &*self.placing.colocations;
+            let Placing { status, colocations, .. } = &self.placing;
             self.steps.push(Step::Instances(rsc));
             self.steps.extend(
-                colocations.of_dependent(rsc).iter().rev().map(|id| Step::Place(colocations[*id].primary, prefer)),
+                colocations
+                    .of(status, rsc, Side::Dependent)
+                    .iter()
+                    .rev()
+                    .map(|id| Step::Place(colocations[*id].primary, prefer)),
             );
         }
     }
@@ -252,15 +299,17 @@ impl Placer<'_> {
         self.steps.push(Step::End(group));
         let Some(first) = status[group].children.first() else { return };
         status[group].role = status[*first].role;
-        colocations.move_to_members(status, group);
-        trace.show_scores(status, "pcmk__group_assign", group);
+        if !status.has(Change::InheritedColocations) {
+            colocations.move_to_members(status, group);
+        }
+        trace.show_scores(status, group);
         self.steps.extend(status[group].children.iter().rev().map(|member| Step::Place(*member, prefer)));
     }
 
     /// Adds the steps for a bundle: first all containers, then what belongs to each, then the clone of its contents.
     fn place_bundle(&mut self, rsc: RscId, prefer: Option<NodeId>) {
         self.in_progress[rsc.index()] = true;
-        self.placing.trace.show_scores(self.placing.status, "pcmk__bundle_allocate", rsc);
+        self.placing.trace.show_scores(self.placing.status, rsc);
         self.steps.extend([Step::End(rsc), Step::Contents(rsc, prefer)]);
         for replica in self.placing.status[rsc].bundle().into_iter().flat_map(|bundle| &bundle.replicas).rev() {
             self.steps.extend([Step::Content(replica.clone()), Step::Connection(replica.clone(), prefer)]);
@@ -294,7 +343,7 @@ impl Placer<'_> {
         self.placing.record(content, &Cause::Container);
         let Some(clone) = self.placing.status[content].parent else { return };
         self.in_progress[clone.index()] = true;
-        self.steps.extend([Step::EndContent(clone), Step::Place(content, Some(node))]);
+        self.steps.extend([Step::EndContent(content), Step::Place(content, Some(node))]);
     }
 
     /// Restricts the clone of a bundle's contents to the bundle's nodes, and adds the step that assigns it.

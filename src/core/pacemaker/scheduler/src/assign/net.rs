@@ -2,8 +2,9 @@
 //!
 //! The sums for each resource are computed once. See `preference` for what "reachable" means.
 
-use super::preference::{MergeInput, MergeOptions, Preferences};
+use super::preference::{Link, MergeInput, Preferences};
 use core_status::{RscId, Scores};
+use core_types::Change;
 use core_values::INFINITY;
 use std::{
     collections::{HashMap, hash_map::Entry},
@@ -45,8 +46,8 @@ fn add_all(sums: &mut Sums, next: &[Sum]) {
     sums.iter_mut().zip(next).for_each(|(sum, next)| sum.add(next));
 }
 
-/// A resource, and whether the scores of the resources that are reachable from it count with the opposite sign.
-type Source = (RscId, bool);
+/// A resource, and the bits of the factor that it passes on to the resources that are reachable from it.
+type Source = (RscId, u32);
 
 /// A resource for which the scores of reachable resources are being summed.
 struct PendingSum {
@@ -62,12 +63,11 @@ impl Preferences<'_> {
     /// `None` if the result could differ, for example in a cycle of colocations or if the order of additions matters.
     pub(super) fn merge_by_sums(&self, request: &MergeInput) -> Option<Scores> {
         let mut scores = request.scores.clone()?;
-        let is_inverse = request.factor < 0.0;
-        let (own, sources) = self.addends_of(request.rsc, request.attribute.as_deref(), request.factor, is_inverse);
+        let (own, sources) = self.addends_of(request.rsc, request.link);
         let mut known: HashMap<Source, Option<Rc<Sums>>> = HashMap::new();
         let mut sums = own;
         for source in sources {
-            self.sum_reachable(source, request.select, &mut known)?;
+            self.sum_reachable(source, request, &mut known)?;
             add_all(&mut sums, known.get(&source)?.as_ref()?);
         }
         // with such a node, no part is left out
@@ -99,16 +99,20 @@ impl Preferences<'_> {
 
     /// Returns a resource's own weighted scores as sums, and the resources whose colocations must be summed as well.
     /// The first member stands for a group.
-    fn addends_of(&self, rsc: RscId, attribute: Option<&str>, factor: f32, is_inverse: bool) -> (Sums, Vec<Source>) {
-        let mut sources = vec![(rsc, is_inverse)];
+    fn addends_of(&self, rsc: RscId, link: Link) -> (Sums, Vec<Source>) {
+        let factor = self.passed_on(link.factor).to_bits();
+        let mut sources = vec![(rsc, factor)];
         let mut member = rsc;
         while self.status()[member].is_group()
             && let Some(first) = self.status()[member].children.first()
         {
             member = *first;
-            sources.insert(0, (member, is_inverse));
+            if self.status().has(Change::InheritedColocations) {
+                sources.clear();
+            }
+            sources.insert(0, (member, factor));
         }
-        let own = self.weighted_scores(member, attribute, factor).into_iter().map(Sum::of).collect();
+        let own = self.weighted_scores(member, link).into_iter().map(Sum::of).collect();
         (own, sources)
     }
 
@@ -117,13 +121,13 @@ impl Preferences<'_> {
     fn sum_reachable(
         &self,
         source: Source,
-        select: MergeOptions,
+        request: &MergeInput,
         known: &mut HashMap<Source, Option<Rc<Sums>>>,
     ) -> Option<()> {
         let mut open = Vec::new();
         if let Entry::Vacant(entry) = known.entry(source) {
             entry.insert(None);
-            open.push(self.begin_sum(source, select)?);
+            open.push(self.begin_sum(source, request)?);
         }
         while let Some(mut current) = open.pop() {
             let mut needed = current.parts.iter().flat_map(|(_, sources)| sources).skip(current.next);
@@ -146,40 +150,44 @@ impl Preferences<'_> {
                 return None;
             }
             open.push(current);
-            open.push(self.begin_sum(source, select)?);
+            open.push(self.begin_sum(source, request)?);
         }
         Some(())
     }
 
     /// Lists the addends for each colocation of a resource. Returns `None` if the resource's scores are being merged
     /// already, or if planning exceeded its limit of steps.
-    fn begin_sum(&self, (rsc, is_inverse): Source, select: MergeOptions) -> Option<PendingSum> {
+    fn begin_sum(&self, (rsc, factor): Source, request: &MergeInput) -> Option<PendingSum> {
+        let (link, select) = (Link { factor: f32::from_bits(factor), ..request.link }, request.select);
         let work = (1 + self.colocations_to_merge(rsc, select).len()) * (50 + 10 * self.status().nodes.count());
         if self.is_on_chain(rsc) || !self.status().count_steps(rsc, work) {
             return None;
         }
-        let sign = if is_inverse { -1.0 } else { 1.0 };
         let parts = self.colocations_to_merge(rsc, select).into_iter().map(|id| {
-            let colocation = &self.colocations()[id];
-            let other = if select.this_with { colocation.primary } else { colocation.dependent };
-            let factor = sign * colocation.factor();
-            self.addends_of(other, colocation.attribute.as_deref(), factor, factor < 0.0)
+            let (other, link) = self.extend(link, id, select);
+            self.addends_of(other, link)
         });
-        Some(PendingSum { source: (rsc, is_inverse), parts: parts.collect(), next: 0 })
+        Some(PendingSum { source: (rsc, factor), parts: parts.collect(), next: 0 })
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Colocations, Draft, Settings, Trace, constraint};
+    use crate::{
+        Colocations, Draft, Settings, Trace,
+        assign::preference::MergeOptions,
+        constraint::{self, Side},
+    };
+    use core_placement::Locations;
     use core_status::{Input, Status};
+    use core_types::Release;
     use core_values::DateTime;
     use core_xml::{Document, Limits};
     use std::fmt::Write as _;
 
     /// Returns the state and the colocations for layers of two resources, each colocated with both of the layer before.
-    fn layers_of(layers: usize, scores: &[i32]) -> (Status, Colocations) {
+    fn layers_of(layers: usize, scores: &[i32], release: Release) -> (Status, Colocations) {
         let (mut resources, mut constraints) = (String::new(), String::new());
         let mut scores = scores.iter().cycle();
         for layer in 0..layers {
@@ -208,19 +216,20 @@ mod tests {
             states.concat()
         );
         let cib = Document::parse(&text, Limits::default()).unwrap();
-        let status = Status::read(Input::new(cib, DateTime::from_timestamp(0), core_types::Release::OLDEST));
+        let status = Status::read(Input::new(cib, DateTime::from_timestamp(0), release));
         let mut trace = Trace::new(&status, Settings::default());
         let mut draft = Draft::new(status, Settings::default());
         let (_, colocations, _) = constraint::read(&mut draft, &mut trace);
         (draft.status, colocations)
     }
 
-    fn request(status: &Status) -> MergeInput {
+    fn request(status: &Status, colocations: &Colocations) -> MergeInput {
         let rsc = status.resources.find("a1").unwrap();
         let first = status.resources.find("a0").unwrap();
         let scores = Some(status[first].allowed.clone());
         let select = MergeOptions { active: true, ..MergeOptions::default() };
-        MergeInput { rsc, scores, attribute: None, factor: 0.5, select }
+        let link = Link { target: first, colocation: Some(colocations.own(rsc, Side::Dependent)[0]), factor: 0.5 };
+        MergeInput { rsc, scores, link, select }
     }
 
     #[test]
@@ -229,10 +238,11 @@ mod tests {
         for scores in
             [[10, 700, -300, 40].as_slice(), &[5, -5, 999_999, 3, 200], &[1, 1_000_000, 20], &[-7, 100, -1_000_000]]
         {
-            for layers in 2..9 {
-                let (status, colocations) = layers_of(layers, scores);
-                let mut preferences = Preferences::new(&status, &colocations);
-                let request = request(&status);
+            for (layers, release) in (2..9).zip(Release::KNOWN.into_iter().step_by(7).cycle()) {
+                let (status, colocations) = layers_of(layers, scores, release);
+                let locations = Locations::default();
+                let mut preferences = Preferences::new(&status, &colocations, &locations);
+                let request = request(&status, &colocations);
                 let Some(sums) = preferences.merge_by_sums(&request) else { continue };
                 assert_eq!(
                     preferences.merge_along_paths(request, usize::MAX),
@@ -247,8 +257,10 @@ mod tests {
 
     #[test]
     fn many_paths_take_little_time() {
-        let (status, colocations) = layers_of(60, &[10, 700, 300, 40]);
-        let request = request(&status);
-        assert!(Preferences::new(&status, &colocations).merge_colocated_scores(request).is_some());
+        let (status, colocations) = layers_of(60, &[10, 700, 300, 40], Release::OLDEST);
+        let request = request(&status, &colocations);
+        assert!(
+            Preferences::new(&status, &colocations, &Locations::default()).merge_colocated_scores(request).is_some()
+        );
     }
 }

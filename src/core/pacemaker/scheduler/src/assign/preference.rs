@@ -4,11 +4,16 @@
 //! primary to dependent, or all go the other way.
 
 use super::has_usable_node;
-use crate::{ColocationId, Colocations};
-use core_status::{NodeId, RscId, Scores, Status};
+use crate::{
+    ColocationId, Colocations,
+    constraint::{Place, Side},
+};
+use core_placement::Locations;
+use core_status::{RscId, Scores, Status};
+use core_types::Change;
 use core_values::{INFINITY, add_scores};
 use rustc_hash::FxHashSet;
-use std::{collections::HashMap, sync::Arc};
+use std::collections::HashMap;
 
 /// Score of a node that colocated resources would forbid but must not. It becomes 1 at the end.
 const SPARED: i32 = -100 * INFINITY;
@@ -27,22 +32,31 @@ pub(super) struct MergeOptions {
     pub(super) nonnegative: bool,
 }
 
-/// A resource whose node scores are to be multiplied by `factor` and added to `scores`.
+/// A resource whose node scores are to be multiplied by a factor and added to `scores`.
 #[derive(Clone)]
 pub(super) struct MergeInput {
     pub(super) rsc: RscId,
     /// The scores so far. `None` before the first ones.
     pub(super) scores: Option<Scores>,
-    pub(super) attribute: Option<Arc<str>>,
-    pub(super) factor: f32,
+    pub(super) link: Link,
     pub(super) select: MergeOptions,
+}
+
+/// How the scores of a resource reach those of another one.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Link {
+    /// The resource that gets the scores in the end.
+    pub(super) target: RscId,
+    /// The last colocation of the chain. `None` for the target itself.
+    pub(super) colocation: Option<ColocationId>,
+    pub(super) factor: f32,
 }
 
 /// A resource whose node scores are being added, with those of the resources that are reachable from it.
 struct Visit {
     rsc: RscId,
     select: MergeOptions,
-    sign: f32,
+    link: Link,
     scores: Option<Scores>,
     /// For groups: the request for the member that stands for them, until it is made.
     member: Option<MergeInput>,
@@ -54,13 +68,14 @@ struct Visit {
 pub(super) struct Preferences<'a> {
     status: &'a Status,
     colocations: &'a Colocations,
+    locations: &'a Locations,
     /// The resources on the current chain. A cycle ends at them.
     chain: FxHashSet<RscId>,
 }
 
 impl<'a> Preferences<'a> {
-    pub(super) fn new(status: &'a Status, colocations: &'a Colocations) -> Preferences<'a> {
-        Preferences { status, colocations, chain: FxHashSet::default() }
+    pub(super) fn new(status: &'a Status, colocations: &'a Colocations, locations: &'a Locations) -> Preferences<'a> {
+        Preferences { status, colocations, locations, chain: FxHashSet::default() }
     }
 
     /// Leaves out the scores of one resource, and of those that are only reachable through it.
@@ -81,12 +96,18 @@ impl<'a> Preferences<'a> {
         self.chain.contains(&rsc)
     }
 
-    /// Returns `scores` plus those of `other` and of the resources that are reachable from it. The scores of `other` are
+    /// Returns the `scores` of `target` plus those of `other` and of the resources that are reachable from it. The scores of `other` are
     /// multiplied by the colocation's score divided by `INFINITY`. Returns `scores` unchanged if
     /// [`Preferences::merge_colocated_scores`] returns `None`.
-    pub(super) fn add(&mut self, scores: &Scores, other: RscId, id: ColocationId, select: MergeOptions) -> Scores {
-        let (attribute, factor) = (self.colocations[id].attribute.clone(), self.colocations[id].factor());
-        let request = MergeInput { rsc: other, scores: Some(scores.clone()), attribute, factor, select };
+    pub(super) fn add(
+        &mut self,
+        (target, scores): (RscId, &Scores),
+        other: RscId,
+        id: ColocationId,
+        select: MergeOptions,
+    ) -> Scores {
+        let link = Link { target, colocation: Some(id), factor: self.colocations[id].factor() };
+        let request = MergeInput { rsc: other, scores: Some(scores.clone()), link, select };
         self.merge_colocated_scores(request).unwrap_or_else(|| scores.clone())
     }
 
@@ -94,7 +115,8 @@ impl<'a> Preferences<'a> {
     /// empty group.
     pub(super) fn with_primaries(&mut self, rsc: RscId) -> Option<Scores> {
         let select = MergeOptions { this_with: true, ..MergeOptions::default() };
-        self.merge_colocated_scores(MergeInput { rsc, scores: None, attribute: None, factor: 1.0, select })
+        let link = Link { target: rsc, colocation: None, factor: 1.0 };
+        self.merge_colocated_scores(MergeInput { rsc, scores: None, link, select })
     }
 
     /// Returns the given scores plus those of a resource and of all that are reachable from it. Returns `None` if the resource is being merged already or is an empty
@@ -150,23 +172,26 @@ impl<'a> Preferences<'a> {
     /// Marks a resource as being merged, and adds its own weighted scores; for a group, a member's are added later.
     /// Returns `None` if it is being merged already or is an empty group.
     fn begin_visit(&mut self, request: MergeInput) -> Option<Visit> {
-        let MergeInput { rsc, scores, attribute, factor, select } = request;
+        let MergeInput { rsc, scores, link, select } = request;
         let resource = &self.status[rsc];
         let is_first = scores.is_none();
         if self.is_on_chain(rsc) || (resource.is_group() && resource.children.is_empty()) {
             return None;
         }
-        let sign = if factor < 0.0 { -1.0 } else { 1.0 };
         let scores = scores.map(|scores| scores.copy_without_counts());
-        let mut visit = Visit { rsc, select, sign, scores, member: None, left: None };
+        let mut visit = Visit { rsc, select, link, scores, member: None, left: None };
         if resource.is_group() {
             let member = if is_first { resource.children.last() } else { resource.children.first() };
             let scores = visit.scores.clone();
-            visit.member = member.map(|member| MergeInput { rsc: *member, scores, attribute, factor, select });
+            if self.status.has(Change::InheritedColocations) {
+                // the member has the group's colocations
+                (visit.scores, visit.left) = (None, Some(Vec::new()));
+            }
+            visit.member = member.map(|member| MergeInput { rsc: *member, scores, link, select });
         } else {
             match &mut visit.scores {
                 Some(scores) => {
-                    let weighted = self.weighted_scores(rsc, attribute.as_deref(), factor);
+                    let weighted = self.weighted_scores(rsc, link);
                     add_weighted(scores, &weighted, select.nonnegative);
                 }
                 None => visit.scores = Some(resource.allowed.copy_without_counts()),
@@ -192,53 +217,80 @@ impl<'a> Preferences<'a> {
                 visit.scores = None;
             }
         }
-        let colocation = &self.colocations[visit.left.as_mut()?.pop()?];
-        let other = if visit.select.this_with { colocation.primary } else { colocation.dependent };
+        let (rsc, link) = self.extend(visit.link, visit.left.as_mut()?.pop()?, visit.select);
         Some(MergeInput {
-            rsc: other,
+            rsc,
             scores: visit.scores.clone(),
-            attribute: colocation.attribute.clone(),
-            factor: visit.sign * colocation.factor(),
+            link,
             select: MergeOptions { active: true, ..visit.select },
         })
+    }
+
+    /// Extends a chain by a colocation. Returns the resource that it then leads to, and its link.
+    #[expect(clippy::cast_precision_loss, reason = "scores are less than 2^24")]
+    pub(super) fn extend(&self, link: Link, id: ColocationId, select: MergeOptions) -> (RscId, Link) {
+        let colocation = &self.colocations[id];
+        let factor = self.passed_on(link.factor) * colocation.score as f32 / INFINITY as f32;
+        let other = if select.this_with { colocation.primary } else { colocation.dependent };
+        (other, Link { colocation: Some(id), factor, ..link })
+    }
+
+    /// Returns what is left of a factor for the next colocation of a chain. In 2.1.5, that is only its sign.
+    pub(super) fn passed_on(&self, factor: f32) -> f32 {
+        if self.status.has(Change::ChainsWeakenPreferences) { factor } else { factor.signum() }
     }
 
     /// Returns a resource's colocations with its primaries if `this_with` is selected, or else those with dependents
     /// that have influence. For dependents, the last member stands for a group.
     pub(super) fn colocations_to_merge(&self, rsc: RscId, select: MergeOptions) -> Vec<ColocationId> {
         if select.this_with {
-            return self.colocations.of_dependent(rsc).to_vec();
+            return self.colocations.of(self.status, rsc, Side::Dependent).into_owned();
         }
         let resource = &self.status[rsc];
         let last = resource.children.last().filter(|_| resource.is_group());
         self.colocations.influencing(self.status, last.copied().unwrap_or(rsc))
     }
 
-    /// Returns what a resource adds to the score of each node, by the node's index. With an
-    /// attribute, a node gets the best score among all nodes with the same value.
-    pub(super) fn weighted_scores(&self, rsc: RscId, attribute: Option<&str>, factor: f32) -> Vec<i32> {
-        let allowed = &self.status[rsc].allowed;
-        let value =
-            |node: NodeId| attribute.and_then(|name| self.status[node].attribute(name)).map(str::to_ascii_lowercase);
-        let mut best: HashMap<Option<String>, i32> = HashMap::new();
-        if attribute.is_some() {
-            for (node, entry) in allowed.iter().filter(|(node, _)| self.status[*node].is_usable()) {
-                let known = best.entry(value(node)).or_insert(-INFINITY);
+    /// Returns what a resource adds to the score of each node, by the node's index. A node gets the best score among all nodes
+    /// that are the same [`Place`].
+    pub(super) fn weighted_scores(&self, rsc: RscId, link: Link) -> Vec<i32> {
+        let status = self.status;
+        let Some(colocation) = link.colocation.map(|id| &self.colocations[id]) else { return Vec::new() };
+        let is_inner = |group: &RscId| status[*group].is_group() && status[*group].children.first() != Some(&rsc);
+        let is_named = colocation.dependent == rsc && colocation.source.is_some();
+        let group = status[rsc]
+            .parent
+            .filter(is_inner)
+            .filter(|_| is_named && status.has(Change::InnerMembersHaveGroupLocations));
+        let with_group = group.map(|group| self.locations.scores_with_group(status, rsc, group));
+        let allowed = with_group.as_ref().unwrap_or(&status[rsc].allowed);
+        let usable = allowed.iter().filter(|(node, _)| status[*node].is_usable());
+        let mut scores = vec![-INFINITY; status.nodes.count()];
+        let sees_hosts = |rsc: RscId| status.resources.is_content(rsc) || status.resources.refers_to_host(rsc);
+        if colocation.attribute.is_some() || (status.nodes.has_remote() && (sees_hosts(rsc) || sees_hosts(link.target)))
+        {
+            let mut best: HashMap<Place, i32> = HashMap::new();
+            for (node, entry) in usable {
+                let known = best.entry(colocation.place(status, rsc, node)).or_insert(-INFINITY);
                 *known = entry.score.max(*known);
             }
-        }
-        let mut weighted = vec![0; self.status.nodes.count()];
-        for node in self.status.nodes.ids() {
-            let score = match attribute {
-                Some(_) => best.get(&value(node)).copied(),
-                None => allowed.score(node).filter(|_| self.status[node].is_usable()),
-            };
-            let score = score.unwrap_or(-INFINITY).max(-INFINITY);
-            if factor >= 0.0 || score >= 0 {
-                weighted[node.index()] = scale_score(score, factor);
+            for node in status.nodes.ids() {
+                scores[node.index()] = *best.get(&colocation.place(status, link.target, node)).unwrap_or(&-INFINITY);
             }
+        } else {
+            usable.for_each(|(node, entry)| scores[node.index()] = entry.score.max(-INFINITY));
         }
-        weighted
+        // that the dependent avoids a node is no reason to go there, unless it could not run otherwise
+        let makes_way = link.factor < 0.0
+            && status.has(Change::AntiColocationsBeatStickiness)
+            && colocation.influences(status, colocation.primary)
+            && status[colocation.dependent].allowed.iter().filter(|(_, entry)| entry.score >= 0).count() == 1;
+        for score in &mut scores {
+            let counts =
+                link.factor >= 0.0 || *score >= 0 || (makes_way && -*score > status[colocation.primary].stickiness);
+            *score = if counts { scale_score(*score, link.factor) } else { 0 };
+        }
+        scores
     }
 }
 

@@ -1,17 +1,16 @@
 //! Chooses a node for a primitive whose primaries are assigned.
 
-use super::{Placing, capacity::ban_full_nodes, preference::MergeOptions};
+use super::{Placing, capacity::ban_full_nodes};
 use crate::Cause;
 use core_status::{NoQuorumPolicy, NodeId, Role, RscFlags, RscId, Status};
 use core_values::INFINITY;
 
-/// Adds the scores of a primitive's dependents to its own, and assigns it to a node or to none.
+/// Assigns a primitive to a node or to none.
 pub(super) fn choose_node(placing: &mut Placing<'_>, rsc: RscId, prefer: Option<NodeId>) {
-    placing.add_dependents_scores(rsc, MergeOptions { active: true, ..MergeOptions::default() });
     if placing.status[rsc].next_role == Role::Stopped {
         placing.ban_everywhere(rsc, &Cause::Stopped);
     }
-    placing.trace.show_scores(placing.status, "pcmk__primitive_assign", rsc);
+    placing.trace.show_scores(placing.status, rsc);
     limit_next_role(placing.status, rsc);
     let status = &*placing.status;
     let choice = if !status[rsc].is(RscFlags::MANAGED) {
@@ -27,6 +26,7 @@ pub(super) fn choose_node(placing: &mut Placing<'_>, rsc: RscId, prefer: Option<
             placing.assignments.assign(placing.status, rsc, node, score);
             placing.trace.show_utilization(rsc, node);
         }
+        None if placing.assignments.is_on_trial(placing.status, rsc) => placing.assignments.close(rsc),
         None => drop(placing.assignments.assign_nowhere(placing.status, rsc)),
     }
     if placing.status[rsc].is_connection {

@@ -3,16 +3,18 @@
 //! Each assigned instance gets a rank from its agent's promotion score, and from the constraints for the promoted role. The best
 //! ones with a rank of at least 0 are promoted, up to `promoted-max`.
 
-use super::{Placing, follow::follow, instance::InstanceOrder, preference::MergeOptions};
-use crate::{Cause, ColocationId, constraint::Tickets};
-use core_placement::Locations;
+use super::{Assignments, Placing, follow::follow, instance::InstanceOrder, preference::MergeOptions};
+use crate::{
+    Cause, ColocationId,
+    constraint::{Side, Tickets},
+};
 use core_status::{NoQuorumPolicy, NodeId, Role, RscFlags, RscId, Status, sort::sort_list, without_instance};
+use core_types::Change;
 use core_values::{INFINITY, add_scores};
 use std::collections::{HashMap, HashSet};
 
 /// The choice of roles for all promotable clones.
 pub(super) struct Promotions<'a> {
-    locations: &'a Locations,
     tickets: &'a Tickets,
     ranks: HashMap<RscId, i32>,
     /// Clones whose promotion scores count for their nodes. The clone in a bundle may be assigned more than once.
@@ -22,8 +24,8 @@ pub(super) struct Promotions<'a> {
 }
 
 impl<'a> Promotions<'a> {
-    pub(super) fn new(locations: &'a Locations, tickets: &'a Tickets) -> Promotions<'a> {
-        Promotions { locations, tickets, ranks: HashMap::new(), scored: HashSet::new(), ranked: HashSet::new() }
+    pub(super) fn new(tickets: &'a Tickets) -> Promotions<'a> {
+        Promotions { tickets, ranks: HashMap::new(), scored: HashSet::new(), ranked: HashSet::new() }
     }
 
     fn rank(&self, instance: RscId) -> i32 {
@@ -39,7 +41,7 @@ impl<'a> Promotions<'a> {
             let nodes: Vec<NodeId> =
                 status[instance].allowed.nodes().filter(|node| status[*node].is_usable()).collect();
             for node in nodes {
-                let score = promotion_score(status, instance, node).unwrap_or(0);
+                let score = promotion_score(status, placing.assignments, instance, node).unwrap_or(0);
                 let resource = &mut status[instance];
                 if let Some(entry) = resource.allowed.get_mut(node).filter(|_| score > 0) {
                     entry.score = add_scores(entry.score, score);
@@ -61,6 +63,7 @@ impl<'a> Promotions<'a> {
             }
         }
         if self.ranked.insert(clone) {
+            placing.colocations.begin_promotion(placing.status, clone);
             self.add_clone_constraints(placing, clone);
             self.sort_instances(placing, clone);
         }
@@ -87,18 +90,19 @@ impl<'a> Promotions<'a> {
         let status = &mut *placing.status;
         let next_role = status.resources.role(instance, false);
         let base = match next_role {
-            Role::Started | Role::Unknown => promotion_score(status, instance, node).unwrap_or(-1),
+            Role::Started | Role::Unknown => promotion_score(status, placing.assignments, instance, node).unwrap_or(-1),
             Role::Unpromoted | Role::Stopped => -INFINITY,
             Role::Promoted => status[instance].priority,
         };
-        let locations = self
+        let locations = placing
             .locations
             .of(instance)
-            .chain(self.locations.of(clone))
+            .chain(placing.locations.of(clone))
             .filter(|location| location.role == Role::Promoted);
         let scores = locations.filter_map(|location| location.nodes.iter().rfind(|(place, _)| *place == node));
         status[instance].priority = scores.fold(base, |sum, (_, score)| add_scores(sum, *score));
-        placing.colocations.of_dependent(instance).to_vec().into_iter().for_each(|id| follow(placing, instance, id));
+        let followed = placing.colocations.of(status, instance, Side::Dependent).into_owned();
+        followed.into_iter().for_each(|id| follow(placing, instance, id));
         if next_role == Role::Promoted { INFINITY } else { placing.status[instance].priority }
     }
 
@@ -115,7 +119,8 @@ impl<'a> Promotions<'a> {
             }
         }
         for (id, other, select) in promotion_colocations(placing, clone) {
-            let scores = placing.preferences().without(clone).add(&placing.status[clone].allowed, other, id, select);
+            let scores =
+                placing.preferences().without(clone).add((clone, &placing.status[clone].allowed), other, id, select);
             placing.status[clone].allowed = scores;
             placing.record(clone, &Cause::Preferences(id));
         }
@@ -129,7 +134,8 @@ impl<'a> Promotions<'a> {
             let score = node_of(status, instance)
                 .and_then(|node| status[clone].allowed.score(node))
                 .filter(|_| self.rank(instance) >= 0);
-            if let Some(rank) = stays_promoted.then_some(INFINITY).or(score) {
+            let is_last = node_of(status, instance).is_none() && status.has(Change::InactiveInstancesRankLast);
+            if let Some(rank) = stays_promoted.then_some(INFINITY).or(is_last.then_some(-INFINITY)).or(score) {
                 self.ranks.insert(instance, rank);
             }
         }
@@ -150,9 +156,11 @@ impl<'a> Promotions<'a> {
 /// Returns the colocations of a clone's promoted role, each with the resource at its other end and how that one's scores count.
 fn promotion_colocations(placing: &Placing<'_>, clone: RscId) -> Vec<(ColocationId, RscId, MergeOptions)> {
     let colocations = &*placing.colocations;
-    let followed =
-        colocations.of_dependent(clone).iter().copied().filter(|id| colocations[*id].dependent_role == Role::Promoted);
-    let followed = followed.map(|id| {
+    let mut followed = colocations.of(placing.status, clone, Side::Dependent).into_owned();
+    // they are in the instances' own ranks already
+    let counts_again = !placing.status.has(Change::PromotionColocationsCountOnce);
+    followed.retain(|id| counts_again && colocations[*id].dependent_role == Role::Promoted);
+    let followed = followed.into_iter().map(|id| {
         (
             id,
             colocations[id].primary,
@@ -218,13 +226,16 @@ fn node_for_promotion(status: &Status, instance: RscId, clone: RscId) -> Option<
 }
 
 /// Returns the promotion score that an instance's agents set on a node. `None` if there is none.
-fn promotion_score(status: &Status, instance: RscId, node: NodeId) -> Option<i32> {
+fn promotion_score(status: &Status, assignments: &Assignments, instance: RscId, node: NodeId) -> Option<i32> {
     let scores = status.resources.primitives(instance).into_iter().filter_map(|rsc| {
         let resource = &status[rsc];
         if !can_use_promotion_score(status, rsc, node) {
             return None;
         }
         let name = resource.history_name.as_ref().unwrap_or(&resource.id);
+        let follows_host = status.has(Change::PromotionScoresFromNextHost) && !assignments.is_open(rsc);
+        let container = status.guest_container(node).filter(|_| follows_host && status.resources.refers_to_host(rsc));
+        let node = container.map_or(Some(node), |container| status[container].assigned)?;
         let value = |name: &str| status.attribute_for(rsc, node, &format!("master-{name}"));
         let base =
             Some(without_instance(&resource.id)).filter(|base| !resource.is(RscFlags::UNIQUE) && *base != resource.id);

@@ -1,13 +1,32 @@
 //! Colocations, and the order in which they count for each resource.
 
-use core_status::{Kind, Role, RscFlags, RscId, Status, sort::insert_sorted};
+use core_status::{Kind, NodeId, Role, RscFlags, RscId, Status, sort::insert_sorted};
+use core_types::Change;
 use core_values::INFINITY;
 use core_xml::NodeId as Element;
+use rustc_hash::FxHashSet;
 use std::{cmp::Reverse, ops::Index, sync::Arc};
 
 /// A colocation constraint.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct ColocationId(u32);
+
+/// The part that a resource has in a colocation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Side {
+    Dependent,
+    Primary,
+}
+
+/// What two nodes must have in common to be one place for a colocation.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum Place {
+    Node(NodeId),
+    /// The value of the colocation's `node-attribute`, in lower case.
+    Value(String),
+    /// The attribute is missing, or a guest has no host.
+    Unknown,
+}
 
 /// A constraint that places a resource with or without another one.
 #[derive(Clone, Debug)]
@@ -52,6 +71,26 @@ impl Colocation {
         !is_indifferent && (self.has_influence || primary.running_on.is_empty())
     }
 
+    /// Returns the place that a node is for one of the colocation's resources, or for a part of it.
+    pub(crate) fn place(&self, status: &Status, rsc: RscId, node: NodeId) -> Place {
+        let container = status.guest_container(node).filter(|container| {
+            let is_content = status.resources.is_content(rsc) && status.resources.is_bundled(*container);
+            status.has(Change::BundlesHaveRoles) && (is_content || status.resources.refers_to_host(rsc))
+        });
+        match (container.map_or(Some(node), |container| status[container].assigned), &self.attribute) {
+            (None, _) => Place::Unknown,
+            (Some(node), None) => Place::Node(node),
+            (Some(node), Some(name)) => {
+                status[node].attribute(name).map_or(Place::Unknown, |value| Place::Value(value.to_ascii_lowercase()))
+            }
+        }
+    }
+
+    /// Returns the resource on a side.
+    pub(crate) fn end(&self, side: Side) -> RscId {
+        if side == Side::Dependent { self.dependent } else { self.primary }
+    }
+
     /// Returns the score divided by `INFINITY`, from -1 to 1. Scores of colocated resources are multiplied by it.
     #[expect(clippy::cast_precision_loss, reason = "scores are less than 2^24")]
     pub(crate) fn factor(&self) -> f32 {
@@ -64,12 +103,20 @@ impl Colocation {
     }
 }
 
-/// All colocations. Members and instances take over those of their collectives when they are assigned.
+impl Side {
+    pub(crate) fn opposite(self) -> Side {
+        if self == Side::Dependent { Side::Primary } else { Side::Dependent }
+    }
+}
+
+/// All colocations.
 #[derive(Clone, Debug)]
 pub(crate) struct Colocations {
     all: Vec<Colocation>,
-    by_dependent: Vec<Vec<ColocationId>>,
-    by_primary: Vec<Vec<ColocationId>>,
+    /// The colocations of each resource, for each [`Side`].
+    lists: Vec<[Vec<ColocationId>; 2]>,
+    /// The contents of bundles, and their clones, whose roles are being chosen.
+    being_promoted: FxHashSet<RscId>,
 }
 
 /// Returns a key by which the colocations with a resource are sorted. Higher priority comes first, then bundles before clones,
@@ -88,69 +135,69 @@ fn precedence(status: &Status, rsc: RscId) -> (Reverse<i32>, u8, &str) {
 
 impl Colocations {
     pub(crate) fn new(status: &Status) -> Colocations {
-        let lists = vec![Vec::new(); status.resources.ids().len()];
-        Colocations { all: Vec::new(), by_dependent: lists.clone(), by_primary: lists }
+        let lists = vec![Default::default(); status.resources.ids().len()];
+        Colocations { all: Vec::new(), lists, being_promoted: FxHashSet::default() }
     }
 
     /// Adds a colocation to both of its resources. Ignores a score of 0.
     pub(crate) fn add(&mut self, status: &Status, colocation: Colocation) {
         let Colocation { dependent, primary, score, .. } = colocation;
-        if score == 0
-            || !status.count_steps(dependent, 500 + self.of_primary(primary).len() + self.of_dependent(dependent).len())
-        {
+        let known = self.own(primary, Side::Primary).len() + self.own(dependent, Side::Dependent).len();
+        if score == 0 || !status.count_steps(dependent, 500 + known) {
             return;
         }
         let id = ColocationId(u32::try_from(self.all.len()).expect("fewer than 2^32 constraints fit into memory"));
         self.all.push(colocation);
-        self.add_dependent(status, id, dependent);
-        self.add_primary(status, id, primary);
+        self.hand_to(status, dependent, id, Side::Dependent);
+        self.hand_to(status, primary, id, Side::Primary);
     }
 
-    /// Makes `rsc` follow the primary of a colocation.
-    pub(crate) fn add_dependent(&mut self, status: &Status, id: ColocationId, rsc: RscId) {
-        let key = |id: &ColocationId| precedence(status, self.all[id.0 as usize].primary);
-        insert_sorted(&mut self.by_dependent[rsc.index()], id, |one, other| key(one).cmp(&key(other)));
+    /// Makes `rsc` take one side of a colocation.
+    pub(crate) fn hand_to(&mut self, status: &Status, rsc: RscId, id: ColocationId, side: Side) {
+        let mut list = std::mem::take(&mut self.lists[rsc.index()][side as usize]);
+        self.insert(status, &mut list, id, side);
+        self.lists[rsc.index()][side as usize] = list;
     }
 
-    /// Makes `rsc` consider the dependent of a colocation.
-    pub(crate) fn add_primary(&mut self, status: &Status, id: ColocationId, rsc: RscId) {
-        let key = |id: &ColocationId| precedence(status, self.all[id.0 as usize].dependent);
-        insert_sorted(&mut self.by_primary[rsc.index()], id, |one, other| key(one).cmp(&key(other)));
+    /// Inserts a colocation into a list of those in which one resource is on this side.
+    pub(super) fn insert(&self, status: &Status, list: &mut Vec<ColocationId>, id: ColocationId, side: Side) {
+        let key = |id: &ColocationId| precedence(status, self[*id].end(side.opposite()));
+        insert_sorted(list, id, |one, other| key(one).cmp(&key(other)));
+    }
+
+    /// Lets the colocations of a bundle count for its promotable content, or for the clone of that.
+    pub(crate) fn begin_promotion(&mut self, status: &Status, rsc: RscId) {
+        if status[status.resources.top_level(rsc)].is(RscFlags::PROMOTABLE) {
+            self.being_promoted.insert(rsc);
+        }
+    }
+
+    pub(super) fn is_being_promoted(&self, rsc: RscId) -> bool {
+        self.being_promoted.contains(&rsc)
     }
 
     /// Moves a group's colocations to its members. The first one follows other resources, and others follow the last one.
     /// Members do not follow an unmanaged member, so those after it get the group's mandatory colocations.
     pub(crate) fn move_to_members(&mut self, status: &Status, group: RscId) {
-        let followed = std::mem::take(&mut self.by_dependent[group.index()]);
-        let followers = std::mem::take(&mut self.by_primary[group.index()]);
+        let [followed, followers] = std::mem::take(&mut self.lists[group.index()]);
         let members = &status[group].children;
         let unmanaged =
             members.iter().position(|member| !status[*member].is(RscFlags::MANAGED)).unwrap_or(members.len());
         for (index, member) in members.iter().enumerate() {
             for id in &followed {
                 if index == 0 || (index > unmanaged && self[*id].is_mandatory()) {
-                    self.add_dependent(status, *id, *member);
+                    self.hand_to(status, *member, *id, Side::Dependent);
                 }
             }
         }
         if let Some(last) = members.last() {
-            followers.into_iter().for_each(|id| self.add_primary(status, id, *last));
+            followers.into_iter().for_each(|id| self.hand_to(status, *last, id, Side::Primary));
         }
     }
 
-    /// Returns the colocations in which a resource follows another one, in the order in which they count.
-    pub(crate) fn of_dependent(&self, rsc: RscId) -> &[ColocationId] {
-        &self.by_dependent[rsc.index()]
-    }
-
-    /// Returns the colocations in which another resource follows this one, in the order in which they count.
-    pub(crate) fn of_primary(&self, rsc: RscId) -> &[ColocationId] {
-        &self.by_primary[rsc.index()]
-    }
-
-    /// Returns those of [`Colocations::of_primary`] whose dependents' preferences count.
-    pub(crate) fn influencing(&self, status: &Status, rsc: RscId) -> Vec<ColocationId> {
-        self.of_primary(rsc).iter().copied().filter(|id| self[*id].influences(status, self[*id].primary)).collect()
+    /// Returns the colocations that name a resource on this side, or that were handed to it.
+    pub(crate) fn own(&self, rsc: RscId, side: Side) -> &[ColocationId] {
+        &self.lists[rsc.index()][side as usize]
     }
 
     /// Returns the colocations that users have configured.

@@ -9,6 +9,7 @@ use core_status::{
         self, DeleteHistory, Demote, Demoted, MigrateTo, Monitor, Promote, Promoted, Start, Started, Stop, Stopped,
     },
 };
+use core_types::Change;
 use core_values::INFINITY;
 
 /// Preference of a connection for the node of its container, if it may run behind another connection.
@@ -238,6 +239,11 @@ impl Internal<'_> {
     fn order_neighbours(&mut self, previous: RscId, member: RscId) {
         self.order_rise(previous, member, DEPENDS);
         self.order_same(Stop, member, previous, OPTIONAL | OrderFlags::RESTART);
+        let status = &self.draft.status;
+        let is_ahead = status[previous].running_on.is_empty() && !status[member].running_on.is_empty();
+        if is_ahead && status.has(Change::MembersStartAfterLaterStops) {
+            self.draft.order((member, Stop), (previous, Start), OrderFlags::INVERSE | NEEDS_FIRST);
+        }
         if self.is_promotable(member) {
             self.order_same(Demote, member, previous, OPTIONAL);
         }
@@ -256,9 +262,15 @@ impl Internal<'_> {
         }
         let instances = self.draft.status[rsc].children.clone();
         let before = |index: usize| index.checked_sub(1).filter(|_| is_ordered).map(|index| instances[index]);
+        let waits_for_all = is_ordered && self.draft.status.has(Change::OrderedInstancesWaitForAll);
         for (index, instance) in instances.iter().enumerate() {
             self.constrain(*instance);
-            self.enclose_instance(Start, rsc, (before(index), *instance), [NEEDS_FIRST | SHOWS_FIRST, SHOWS_THEN]);
+            let previous = before(index).filter(|_| !waits_for_all);
+            self.enclose_instance(Start, rsc, (previous, *instance), [NEEDS_FIRST | SHOWS_FIRST, SHOWS_THEN]);
+            for later in instances[index + 1..].iter().take_while(|_| waits_for_all) {
+                self.order_same(Start, *instance, *later, OPTIONAL);
+                self.order_same(Stop, *later, *instance, OPTIONAL);
+            }
         }
         if !is_promotable {
             return;

@@ -2,11 +2,12 @@
 
 mod colocation;
 mod configured;
+mod inherit;
 mod internal;
 mod order;
 mod ticket;
 
-pub(crate) use colocation::{Colocation, ColocationId, Colocations};
+pub(crate) use colocation::{Colocation, ColocationId, Colocations, Place, Side};
 pub(crate) use order::{End, Order, Orders};
 pub(crate) use ticket::Tickets;
 

@@ -1,11 +1,26 @@
 //! The numbers behind the choice of nodes, as users see them: scores of resources, and capacity.
 
-use core_status::{Markup, NodeId, Outline, RscId, Status, in_hash_order};
+use core_status::{Kind, Markup, NodeId, Outline, RscId, Status, in_hash_order};
+use core_types::Change;
 use core_values::format_score;
 use std::collections::BTreeMap;
 
-/// The step in which a resource gets its node, as the reference names it.
-const FINAL_STEP: &str = "pcmk__finalize_assignment";
+/// Returns the reference's name for the step in which the scores of a resource are used.
+pub(super) fn scoring_step(status: &Status, rsc: RscId) -> &'static str {
+    match (&status[rsc].kind, status.has(Change::NewWording)) {
+        (Kind::Primitive, _) => "pcmk__primitive_assign",
+        (Kind::Group(_), _) => "pcmk__group_assign",
+        (Kind::Clone(_), false) => "pcmk__clone_allocate",
+        (Kind::Clone(_), true) => "pcmk__clone_assign",
+        (Kind::Bundle(_), false) => "pcmk__bundle_allocate",
+        (Kind::Bundle(_), true) => "pcmk__bundle_assign",
+    }
+}
+
+/// Returns the reference's name for the step in which a resource gets its node.
+fn final_step(status: &Status) -> &'static str {
+    if status.has(Change::NewWording) { "pcmk__assign_resource" } else { "pcmk__finalize_assignment" }
+}
 
 /// A number, or a group of numbers, that was used to choose nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -65,15 +80,19 @@ impl PlacementDetail {
                 format!("{step}: {id} allocation score on {node}: {score}")
             }
             PlacementDetail::PromotionScore { rsc, node, score } => {
-                let node = node.map_or("none", |node| node_name(node));
-                format!("{} promotion score on {node}: {}", rsc_id(*rsc), format_score(*score))
+                let place = match node {
+                    Some(node) => format!("on {}", node_name(*node)),
+                    None if status.has(Change::NewWording) => "(inactive)".to_owned(),
+                    None => "on none".to_owned(),
+                };
+                format!("{} promotion score {place}: {}", rsc_id(*rsc), format_score(*score))
             }
             PlacementDetail::Capacity { time, node, values } => {
                 format!("{time}: {} capacity:{}", node_name(*node), join(values))
             }
             PlacementDetail::Utilization { rsc, node } => {
                 let used = join(&status.resources.definition(*rsc).utilization);
-                format!("{FINAL_STEP}: {} utilization on {}:{used}", rsc_id(*rsc), node_name(*node))
+                format!("{}: {} utilization on {}:{used}", final_step(status), rsc_id(*rsc), node_name(*node))
             }
         });
     }
@@ -100,7 +119,7 @@ impl PlacementDetail {
             }
             PlacementDetail::Utilization { rsc, node } => {
                 markup.begin("utilization").attribute("resource", rsc_id(*rsc));
-                markup.attribute("node", node_name(*node)).attribute("function", FINAL_STEP);
+                markup.attribute("node", node_name(*node)).attribute("function", final_step(status));
                 write_all(markup, &status.resources.definition(*rsc).utilization);
             }
         }

@@ -171,7 +171,8 @@ impl Trace {
 
     /// Records the scores of a resource and of everything inside it as those that users see. `step` is the reference's name
     /// for this moment. Skips orphans.
-    pub(crate) fn show_scores(&mut self, status: &Status, step: &'static str, rsc: RscId) {
+    pub(crate) fn show_scores(&mut self, status: &Status, rsc: RscId) {
+        let step = detail::scoring_step(status, rsc);
         if !self.settings.explain && !self.settings.show_scores {
             return;
         }

@@ -121,7 +121,9 @@ impl Explainer<'_> {
     fn reason_with_order(&self, action: &Action) -> Option<String> {
         let reason = reason_of(self.draft, action)?;
         let constraint = match action.reason {
-            Some(Reason::Required(origin) | Reason::Unrunnable(origin)) => origin.constraint,
+            Some(Reason::Required(origin) | Reason::Unrunnable(origin) | Reason::Unmigratable(origin)) => {
+                origin.constraint
+            }
             _ => None,
         };
         Some(match constraint.and_then(|element| self.draft.status.input.cib.id(element)) {

@@ -2,7 +2,8 @@
 
 use crate::{ActionFlags, ActionId, Draft, Key, action::connection_host};
 use core_messages::controller::task::MAINTENANCE;
-use core_status::{FEATURE_SET, NodeId, RscFlags, RscId, Status, Task, operation_key};
+use core_status::{NodeId, RscFlags, RscId, Status, Task, operation_key};
+use core_types::Change;
 use core_xml::{Document, NodeId as Element};
 use std::ops::Range;
 
@@ -214,11 +215,13 @@ fn write_primitive(draft: &Draft, graph: &mut Document, element: Element, id: Ac
 fn attributes_of(draft: &Draft, id: ActionId, shown_node: Option<NodeId>) -> Attributes {
     let action = &draft[id];
     let mut attributes = Attributes::new();
-    attributes.add("crm_feature_set", FEATURE_SET);
+    attributes.add("crm_feature_set", &draft.status.input.release.feature_set().to_string());
     let Some(rsc) = action.rsc else {
         action.meta.iter().for_each(|(name, value)| attributes.add_meta(name, value));
         add_node_meta(draft, &mut attributes, shown_node);
-        if let Some(node) = action.node.filter(|_| action.task == Task::Fence) {
+        if let Some(node) =
+            action.node.filter(|_| action.task == Task::Fence && !draft.status.has(Change::FencingWithoutAttributes))
+        {
             draft.status[node].attributes.iter().for_each(|(name, value)| attributes.add_meta(name, value));
         }
         return attributes;
@@ -243,6 +246,9 @@ fn attributes_of(draft: &Draft, id: ActionId, shown_node: Option<NodeId>) -> Att
     }
     add_node_meta(draft, &mut attributes, shown_node);
     let settings = draft.status.operations(rsc).settings(&name, interval, task);
+    if draft.status.has(Change::ActionsOverrideMeta) {
+        action.meta.iter().for_each(|(name, value)| attributes.add_meta(name, value));
+    }
     settings.meta.iter().for_each(|(name, value)| attributes.add_meta(name, value));
     action.meta.iter().for_each(|(name, value)| attributes.add_meta(name, value));
     let parents = std::iter::successors(Some(rsc), |rsc| draft.status[*rsc].parent);

@@ -11,7 +11,7 @@ use crate::{ActionFlags, ActionId, Draft, action::Notifications, link::Summaries
 use action::{nodes_with_changed_maintenance, write_action};
 use core_messages::controller::task::MAINTENANCE;
 use core_status::{Kind, RscId, Status};
-use core_types::leading_integer;
+use core_types::{Change, leading_integer};
 use core_xml::Document;
 
 /// Returns the transition graph, with `transition` as its number. Also creates notifications and marks the actions that are in
@@ -44,7 +44,10 @@ fn empty_graph(status: &Status, transition: u32) -> Document {
     let failed_start = if options.start_failure_is_fatal { "INFINITY" } else { "1" };
     for (name, value) in [
         ("cluster-delay", Some(option("cluster-delay"))),
-        ("stonith-timeout", Some(option("stonith-timeout"))),
+        (
+            if status.has(Change::NewOptionNames) { "fencing-timeout" } else { "stonith-timeout" },
+            Some(option("stonith-timeout")),
+        ),
         ("failed-stop-offset", Some("INFINITY")),
         ("failed-start-offset", Some(failed_start)),
         ("batch-limit", Some(option("batch-limit"))),

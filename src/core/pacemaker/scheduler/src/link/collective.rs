@@ -2,7 +2,8 @@
 
 use super::rule::Pair;
 use crate::{ActionFlags, ActionId, Draft, Key, assign::instances};
-use core_status::{Kind, NodeId, RscFlags, RscId, Task};
+use core_status::{NodeId, RscFlags, RscId, Task};
+use core_types::Change;
 use rustc_hash::FxHashMap;
 
 /// Sums up the flags of the parts' actions.
@@ -139,17 +140,18 @@ pub(super) fn end_action(draft: &Draft, first: ActionId, then: ActionId) -> Acti
 /// Returns the actions of two interleaved instances that correspond to a pair of actions of their clones or bundles.
 pub(super) fn instance_actions(draft: &Draft, pair: Pair, first: RscId, then: RscId) -> Option<(ActionId, ActionId)> {
     let (first_action, then_action) = (&draft[pair.first], &draft[pair.then]);
-    let content = |outer: RscId, container: RscId| {
-        let Kind::Bundle(bundle) = &draft.status[outer].kind else { return container };
-        let replica = bundle.replicas.iter().find(|replica| replica.container == container);
-        replica
-            .filter(|replica| pair.node.is_some() && replica.node == pair.node)
-            .and_then(|replica| replica.child)
-            .unwrap_or(container)
+    let is_fixed = draft.status.has(Change::InterleavingFindsContent);
+    let find = |outer: RscId, instance: RscId, is_content_meant: bool, task: &Task| {
+        let mut replicas = draft.status[outer].bundle().into_iter().flat_map(|bundle| &bundle.replicas);
+        let replica = replicas.find(|replica| is_content_meant && replica.container == instance);
+        match replica.and_then(|replica| Some((replica.child?, replica.node))) {
+            Some((content, _)) if is_fixed => draft.actions.newest(content, task, None),
+            Some((content, node)) if node.is_some() && node == pair.node => draft.actions.newest(content, task, node),
+            _ => draft.actions.newest(instance, task, pair.node),
+        }
     };
-    // a container stops after its content, and only content changes its role
-    let first = if first_action.task.beginning() == Task::Stop { content(first_action.rsc?, first) } else { first };
-    let then = if then_action.task.is_role_change() { content(then_action.rsc?, then) } else { then };
+    // a container starts before its content and stops after it, and only content changes its role
     let first_task = task_of_parts(draft, pair.first, first_action.rsc?);
-    draft.actions.newest(first, &first_task, pair.node).zip(draft.actions.newest(then, &then_action.task, pair.node))
+    let first = find(first_action.rsc?, first, (first_action.task.beginning() == Task::Stop) != is_fixed, &first_task);
+    first.zip(find(then_action.rsc?, then, then_action.task.is_role_change(), &then_action.task))
 }

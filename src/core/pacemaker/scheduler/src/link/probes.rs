@@ -5,6 +5,7 @@
 
 use crate::{Action, ActionFlags, ActionId, Assignments, Draft, Link, Order, OrderFlags};
 use core_status::{Role, RscId, Task};
+use core_types::Change;
 use core_values::is_true;
 
 /// Marks actions that were visited. Each visit has its own number, so that nothing must be cleared.
@@ -32,12 +33,36 @@ pub(super) fn order_probes(draft: &mut Draft, assignments: &Assignments, orders:
         for probe in draft.actions.with_task(rsc, Task::Monitor) {
             for link in draft.links.after(probe).to_vec().into_iter().rev() {
                 marks.current += 1;
+                hold_inactive_instances(draft, probe, draft.links[link]);
                 let start = draft.links[link].then;
                 Search { draft, assignments, probe, probed: rsc }.order_before_restarts(start, &mut marks);
             }
         }
     }
     orders.iter().for_each(|order| order_like_stop(draft, order));
+}
+
+/// Keeps the inactive instances of a clone from starting if a probe of it cannot run. `link` leads from that probe to the start
+/// of the clone, which stays possible for the sake of the active instances.
+fn hold_inactive_instances(draft: &mut Draft, probe: ActionId, link: Link) {
+    let status = &draft.status;
+    let starts_in = |action: &Action| {
+        action.rsc.filter(|_| action.task == Task::Start).map(|rsc| (rsc, status.resources.top_level(rsc)))
+    };
+    let clone = draft[probe].rsc.map(|rsc| status.resources.top_level(rsc)).filter(|top| status[*top].has_instances());
+    let Some(clone) = clone.filter(|clone| starts_in(&draft[link.then]) == Some((*clone, *clone))) else { return };
+    if draft[probe].is_runnable()
+        || link.original.contains(OrderFlags::NEEDS_FIRST)
+        || !status.has(Change::LeftoverMonitorsAreHarmless)
+    {
+        return;
+    }
+    let mut starts: Vec<ActionId> =
+        draft.links.after(link.then).iter().rev().map(|link| draft.links[*link].then).collect();
+    starts.retain(|start| {
+        starts_in(&draft[*start]).is_some_and(|(rsc, top)| top == clone && status[rsc].running_on.is_empty())
+    });
+    starts.into_iter().for_each(|start| draft.link(probe, start, OrderFlags::OPTIONAL | OrderFlags::NEEDS_FIRST));
 }
 
 /// The search for the resources that restart if a probed one starts.

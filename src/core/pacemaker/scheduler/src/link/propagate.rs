@@ -353,7 +353,7 @@ impl<'a> Propagation<'a> {
         let outer = draft.status[top].parent.unwrap_or(top);
         let can_run =
             |part: &RscId| draft.actions.newest(*part, &action.task, None).is_none_or(|own| draft[own].is_runnable());
-        let colocations = self.colocations.of_primary(outer);
+        let colocations = self.colocations.of(&draft.status, outer, crate::constraint::Side::Primary);
         if colocations.is_empty() || draft.status[outer].children.iter().any(can_run) {
             return;
         }

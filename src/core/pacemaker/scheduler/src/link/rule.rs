@@ -8,6 +8,7 @@ use crate::{Action, ActionFlags, ActionId, Draft, LinkId, OrderFlags, Reason, ac
 use Consequence::{Block, Cancel, DropLink, EndMigration, MakeReal, Require, Show};
 use Side::{First, Then};
 use core_status::{NodeId, Resource, Role, RscFlags, Status, Task};
+use core_types::Change;
 
 /// The kinds that have an effect on the parts of collectives, in the order in which they apply. `OPTIONAL` has no rules, but
 /// orders interleaved instances.
@@ -182,12 +183,14 @@ impl Table {
             return;
         }
         let origin = Origin { action: other, constraint: draft.links[pair.link].source };
+        let is_new = draft.status.has(Change::NewWording);
         let reason = &mut draft[changed].reason;
         match consequence {
             Require(_) if reason.is_none() => *reason = Some(Reason::Required(origin)),
             Block(_) if reason.is_none() => *reason = Some(Reason::Unrunnable(origin)),
             // that a resource restarts instead of migrating matters more than why it moves
-            EndMigration(_) => *reason = Some(Reason::Unrunnable(origin)),
+            EndMigration(_) if !is_new => *reason = Some(Reason::Unrunnable(origin)),
+            EndMigration(_) if reason.is_none() => *reason = Some(Reason::Unmigratable(origin)),
             _ => {}
         }
     }
@@ -251,7 +254,10 @@ impl Ends<'_> {
         let role = self.status.resources.role(rsc, true);
         let runs_there = self.then.node.is_some_and(|node| self.status[rsc].running_on[..] == [node]);
         match self.then.task {
-            Task::Stop => role == Role::Stopped,
+            Task::Stop => {
+                role == Role::Stopped
+                    && !(self.then.is_required() && self.status.has(Change::AsymmetricOrdersBlockRequiredStops))
+            }
             Task::Start => role >= Role::Started && !self.then.is_required() && runs_there,
             _ => false,
         }

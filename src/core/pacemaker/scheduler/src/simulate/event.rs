@@ -53,7 +53,8 @@ pub struct UnknownNode {
 /// [`UnknownNode`]. Nothing was changed then.
 pub fn inject(status: &Status, cib: Document, events: &Events, now: i64) -> Result<(Document, Vec<Step>), UnknownNode> {
     events.check_nodes(status)?;
-    let mut injector = Injector { status, section: StatusSection::new(cib), steps: Vec::new(), now };
+    let mut injector =
+        Injector { status, section: StatusSection::new(cib, status.input.release), steps: Vec::new(), now };
     for (name, value) in [("quorum", &events.quorum), ("watchdog", &events.watchdog)] {
         injector.steps.extend(value.clone().map(|value| Step::ClusterState { name, value }));
     }
@@ -198,7 +199,7 @@ impl Injector<'_> {
         };
         let state = self.section.ensure_node_state(specification.node, &self.node_id(specification.node));
         let operation = (rsc, task, interval);
-        record_failure(&mut self.section, &mut self.steps, state, operation, specification.code, self.now);
+        record_failure(self.status, &mut self.section, &mut self.steps, state, operation, specification.code, self.now);
         let history = self.section.ensure_history(specification.node, [rsc, rsc], agent)?;
         let name = self.section.cib.id(history).unwrap_or(rsc).to_owned();
         let record = Record {
@@ -215,7 +216,7 @@ impl Injector<'_> {
             origin: ORIGIN,
             run: None,
         };
-        self.section.record(history, &record);
+        self.section.record(specification.node, history, &record);
         Ok(())
     }
 }

@@ -43,7 +43,7 @@ impl Plan {
     /// `web_start_0@node1=1`. `now` is the time that the history will show, in seconds since 1970.
     #[must_use]
     pub fn simulate(&self, graph: &Document, cib: Document, failing: &[String], now: i64) -> Simulation {
-        let section = StatusSection::new(cib);
+        let section = StatusSection::new(cib, self.status().input.release);
         let mut simulator = Simulator { status: self.status(), graph, section, steps: Vec::new(), failing, now };
         let mut transition = Transition::read(graph);
         while let Some(action) = transition.start_next() {
@@ -142,7 +142,7 @@ impl Simulator<'_> {
         if let Some((name, code)) = failure {
             self.steps.push(Step::Failure { action: action.id, code });
             let operation = (name, task, interval);
-            record_failure(&mut self.section, &mut self.steps, state, operation, code, self.now);
+            record_failure(self.status, &mut self.section, &mut self.steps, state, operation, code, self.now);
         }
         let record = Record {
             rsc: id,
@@ -158,7 +158,7 @@ impl Simulator<'_> {
             origin: ORIGIN,
             run: None,
         };
-        self.section.record(history, &record);
+        self.section.record(node, history, &record);
         if failure.is_some() { Outcome::Failed } else { Outcome::Done }
     }
 
@@ -190,6 +190,7 @@ impl Simulator<'_> {
 /// Increments the fail count and sets the time of the last failure (`pcmk__inject_failcount()`). Does nothing for exit
 /// code 0, or for 7 (not running) from a non-recurring operation.
 pub(super) fn record_failure(
+    status: &Status,
     section: &mut StatusSection,
     steps: &mut Vec<Step>,
     state: Element,
@@ -201,8 +202,9 @@ pub(super) fn record_failure(
         return;
     }
     let node = section.cib.id(state).unwrap_or_default().to_owned();
-    for (start, value) in [(FAIL_COUNT, "value++".to_owned()), (LAST_FAILURE, now.to_string())] {
-        let name = format!("{start}{rsc}#{task}_{interval}");
+    let [count, last] = [FAIL_COUNT, LAST_FAILURE].map(|start| format!("{start}{rsc}#{task}_{interval}"));
+    let is_fatal = task == "stop" || (task == "start" && status.options.start_failure_is_fatal);
+    for (value, name) in [(section.next_fail_count(state, &count, is_fatal), count), (now.to_string(), last)] {
         section.set_attribute(state, &name, &value);
         steps.push(Step::Attribute { name, value, node: node.clone() });
     }

@@ -3,6 +3,7 @@
 use super::ORIGIN;
 use core_agents::Class;
 use core_history::Record;
+use core_types::{Change, Release};
 use core_values::evaluate_increment;
 use core_xml::{Document, NodeId as Element};
 use std::collections::HashMap;
@@ -31,6 +32,7 @@ pub(super) struct StatusSection {
     nodes: HashMap<String, NodeState>,
     /// Number of changes, by which the CIB's version rises.
     changes: u32,
+    release: Release,
 }
 
 /// Returns the first child with a name. Adds it if it is missing.
@@ -40,7 +42,7 @@ fn child_or_new(cib: &mut Document, parent: Element, name: &str) -> Element {
 
 impl StatusSection {
     /// Indexes the node states and resource histories of a CIB. Adds the section `status` if it is missing.
-    pub(super) fn new(mut cib: Document) -> StatusSection {
+    pub(super) fn new(mut cib: Document, release: Release) -> StatusSection {
         let root = cib.root();
         let section = child_or_new(&mut cib, root, "status");
         let mut nodes = HashMap::new();
@@ -51,7 +53,7 @@ impl StatusSection {
             let histories = histories.filter_map(|rsc| Some((cib.id(rsc)?.to_owned(), rsc))).collect();
             nodes.entry(name.to_owned()).or_insert(NodeState { element, histories });
         }
-        StatusSection { cib, section, nodes, changes: 0 }
+        StatusSection { cib, section, nodes, changes: 0, release }
     }
 
     /// Returns the changed CIB, with `num_updates` increased by the number of changes.
@@ -83,7 +85,11 @@ impl StatusSection {
         if let Some(known) = self.nodes.get(name) {
             return known.element;
         }
-        let element = self.cib.append_element(self.section, "node_state");
+        // a node that is still joining may have a state without a name
+        let is_meant =
+            |state: &Element| self.cib.id(*state) == Some(id) && self.cib.attribute(*state, "uname").is_none();
+        let nameless = self.cib.elements(self.section).find(is_meant);
+        let element = nameless.unwrap_or_else(|| self.cib.append_element(self.section, "node_state"));
         self.cib.set_attribute(element, "id", id);
         self.cib.set_attribute(element, "uname", name);
         self.changes += 1;
@@ -162,11 +168,29 @@ impl StatusSection {
     }
 
     /// Records an operation as the newest one of a resource.
-    pub(super) fn record(&mut self, history: Element, record: &Record<'_>) {
+    pub(super) fn record(&mut self, node: &str, history: Element, record: &Record<'_>) {
         let calls = self.cib.elements(history).filter_map(|entry| self.cib.integer(entry, "call-id"));
         let call = calls.max().unwrap_or(0).max(0).saturating_add(1);
         Record { call, ..record.clone() }.write(&mut self.cib, history);
+        if self.release.has(Change::SimulationsRecordAsControllers) {
+            let written: Vec<Element> =
+                self.cib.elements(history).filter(|entry| self.cib.integer(*entry, "call-id") == Some(call)).collect();
+            written.into_iter().for_each(|entry| self.cib.set_attribute(entry, "on_node", node));
+        }
         self.changes += 1;
+    }
+
+    /// Returns the value that a fail count gets with another failure.
+    pub(super) fn next_fail_count(&self, state: Element, name: &str, is_fatal: bool) -> String {
+        if is_fatal && self.release.has(Change::SimulationsRecordAsControllers) {
+            return "INFINITY".to_owned();
+        } else if !self.release.has(Change::NewWording) {
+            return "value++".to_owned();
+        }
+        let attributes = self.cib.child(state, Some("transient_attributes")).into_iter();
+        let mut pairs = attributes.flat_map(|sets| self.cib.elements(sets)).flat_map(|set| self.cib.elements(set));
+        let known = pairs.find(|pair| self.cib.attribute(*pair, "name") == Some(name));
+        known.and_then(|pair| self.cib.integer(pair, "value")).unwrap_or(0).saturating_add(1).to_string()
     }
 
     /// Sets a transient attribute of a node. The value can be an increment, `value++`.

@@ -3,6 +3,7 @@
 use super::parse_utilization;
 use crate::{Node, NodeId, NodeKind, Status};
 use core_rules::sets_in;
+use core_types::Change;
 use core_values::parse_score;
 use core_xml::NodeId as Element;
 use std::collections::BTreeMap;
@@ -26,10 +27,16 @@ pub(super) fn read_nodes(status: &mut Status) {
         };
         mark_unseen(status, node);
         add_node_attributes(status, node, Some(element), false);
-        let context = status.rule_context();
-        let mut utilization = BTreeMap::new();
-        context.merge_sets(cib, &sets_in(cib, element, "utilization", ""), false, &mut utilization);
-        status[node].utilization = parse_utilization(&utilization);
+        add_utilization(status, node, element);
+    }
+}
+
+/// Adds those kinds of capacity in `element` that a node does not have yet.
+fn add_utilization(status: &mut Status, node: NodeId, element: Element) {
+    let (cib, mut found) = (&status.input.cib, BTreeMap::new());
+    status.rule_context().merge_sets(cib, &sets_in(cib, element, "utilization", ""), false, &mut found);
+    for (kind, amount) in parse_utilization(&found) {
+        status[node].utilization.entry(kind).or_insert(amount);
     }
 }
 
@@ -62,7 +69,14 @@ pub(crate) fn add_node_attributes(status: &mut Status, node: NodeId, element: Op
     if let Some(element) = element {
         let sets = sets_in(&input.cib, element, "instance_attributes", "");
         let context = status.rule_context();
-        context.merge_sets(&input.cib, &sets, overwrite, &mut attributes);
+        if overwrite {
+            context.override_with_sets(&input.cib, sets, input.release, &mut attributes);
+        } else {
+            context.merge_sets(&input.cib, &sets, false, &mut attributes);
+        }
+        if overwrite && status.has(Change::TransientUtilization) {
+            add_utilization(status, node, element);
+        }
     }
     if !attributes.contains_key("#site-name") {
         let site = attributes.get("site-name").cloned().or(cluster_name);

@@ -6,8 +6,9 @@ use super::{
 };
 use crate::{
     Definition, DefinitionId, Discovery, Entry, Group, Kind, NoQuorumPolicy, NodeId, NodeIds, Recovery, Resource, Role,
-    RscFlags, RscId, Scores, Status,
+    RscFlags, RscId, Scores, Status, parse_at_least,
 };
+use core_types::Change;
 use core_values::{INFINITY, is_true, parse_boolean, parse_interval, parse_score};
 use core_xml::NodeId as Element;
 
@@ -126,7 +127,8 @@ fn new_resource(status: &Status, definition: DefinitionId, parent: Option<RscId>
     flags.set(RscFlags::MANAGED, !in_maintenance && managed.is_none_or(is_true));
     let is_clone = matches!(from.element.as_str(), "clone" | "master");
     if is_clone || parent.is_some_and(|parent| status[status.resources.top_level(parent)].is_clone()) {
-        flags.set(RscFlags::UNIQUE, is_set("globally-unique"));
+        let shares_nodes = status.has(Change::ManyPerNodeMeansUnique) && parse_at_least(meta("clone-node-max"), 0) > 1;
+        flags.set(RscFlags::UNIQUE, meta("globally-unique").map_or(shares_nodes, is_true));
         flags.set(RscFlags::PROMOTABLE, is_set("promotable") || from.element == "master");
     } else {
         flags |= RscFlags::UNIQUE;
@@ -164,6 +166,7 @@ fn new_resource(status: &Status, definition: DefinitionId, parent: Option<RscId>
         priority: meta("priority").map_or(0, parse_score),
         stickiness: number("resource-stickiness").unwrap_or(0),
         migration_threshold: match number("migration-threshold") {
+            Some(..0) if status.has(Change::NegativeThresholdIsDefault) => INFINITY,
             Some(..0) => 1,
             Some(threshold) => threshold,
             None => INFINITY,

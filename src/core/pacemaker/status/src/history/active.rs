@@ -1,6 +1,7 @@
 //! Records that a resource is active on a node.
 
 use crate::{Entry, NodeId, Recovery, Role, RscFlags, RscId, Status};
+use core_types::Change;
 use core_values::INFINITY;
 
 /// Records that a resource and its parents are active on a node. Gives an unmanaged
@@ -15,12 +16,15 @@ pub(super) fn add_running(status: &mut Status, rsc: RscId, node: NodeId, has_fai
             add_node_priority(status, rsc, node, has_failed);
             if status[node].maintenance {
                 status[rsc].flags.remove(RscFlags::MANAGED);
+                if status.has(Change::MaintenanceIsShown) {
+                    status[rsc].flags |= RscFlags::MAINTENANCE;
+                }
             }
         }
         let parent = status[rsc].parent;
         if !status[rsc].is(RscFlags::MANAGED) {
             status.add_location(rsc, Some(node), INFINITY);
-            let mut outer = parent.filter(|_| status[node].online);
+            let mut outer = parent.filter(|_| status[node].online || status.has(Change::UnmanagedParentsAreActive));
             while let Some(parent) = outer {
                 status[parent].running_on.push(node);
                 outer = status[parent].parent;

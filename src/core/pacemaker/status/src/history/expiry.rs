@@ -1,6 +1,6 @@
 //! Failures that are forgotten after a time, or because the configuration changed.
 
-use crate::{Change, DeferredCheck, Digests, Failures, HistoryEntry, NodeId, RequiredAction, RscId, Status, Task};
+use crate::{DeferredCheck, Difference, Digests, Failures, HistoryEntry, NodeId, RequiredAction, RscId, Status, Task};
 use core_agents::{ExecStatus, ocf};
 
 /// Why a fail count is reset after a change of the configuration.
@@ -86,5 +86,5 @@ fn has_changed_since(status: &mut Status, rsc: RscId, node: NodeId, entry: &Hist
         status.demands.defer(DeferredCheck { rsc, node, entry: entry.clone(), is_failure: true });
         return false;
     }
-    !matches!(Digests::compare(status, rsc, entry, node).change, Change::None | Change::Unknown)
+    !matches!(Digests::compare(status, rsc, entry, node).change, Difference::None | Difference::Unknown)
 }

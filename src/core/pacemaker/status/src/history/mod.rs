@@ -20,7 +20,7 @@ pub use entry::{History, HistoryEntry};
 pub use expiry::PARAMETER_CHANGE;
 
 use crate::{NodeId, Role, RscFlags, RscId, Status, Task};
-use core_types::leading_integer;
+use core_types::{Change, leading_integer};
 use core_xml::NodeId as Element;
 use replay::Replay;
 use std::collections::HashSet;
@@ -67,7 +67,8 @@ pub(crate) fn read(status: &mut Status) {
 /// Returns the node that a `node_state` is about.
 fn node_of(status: &Status, state: Element) -> Option<NodeId> {
     let cib = &status.input.cib;
-    status.nodes.find_any(cib.id(state)?, cib.attribute(state, "uname")?)
+    let name = cib.attribute(state, "uname").or_else(|| status.has(Change::NamelessNodesAreSeen).then_some(""));
+    status.nodes.find_any(cib.id(state)?, name?)
 }
 
 /// Reads the history of each node once.

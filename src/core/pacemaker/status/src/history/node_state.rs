@@ -26,17 +26,23 @@ pub(super) fn read_state(status: &mut Status, id: NodeId, state: Element) {
     let is_online = node.kind == NodeKind::Member && membership.is_online(has_fencing, node.shutdown);
     let presence = match has_fencing {
         _ if node.shutdown || node.kind == NodeKind::Ping => Presence::Settled,
-        true => membership.with_fencing(node.attribute("terminate").is_some_and(is_request)),
+        true => membership.with_fencing(node.attribute("terminate").is_some_and(is_request), input.release),
         false => membership.without_fencing(),
     };
     if !is_online || node.shutdown {
         node.score = -INFINITY;
     }
+    let timeout = status.options.node_pending_timeout;
+    let deadline = membership.pending_since().filter(|_| timeout > 0).map(|since| since.saturating_add(timeout));
     match presence {
         Presence::Settled => {}
+        Presence::Joining if deadline.is_some_and(|deadline| input.now.timestamp() >= deadline) => {
+            status.fence_node(id, "peer pending timed out on joining the process group", false);
+        }
         Presence::Joining => {
-            node.standby = true;
-            node.pending = true;
+            deadline.into_iter().for_each(|deadline| status.recheck.add(deadline));
+            status[id].standby = true;
+            status[id].pending = true;
         }
         Presence::Lost => status.fence_node(id, "peer is no longer part of the cluster", true),
         Presence::Faulty(reason) => status.fence_node(id, reason, false),

@@ -3,7 +3,7 @@
 use super::Failure;
 use crate::{HistoryEntry, NodeId, RscId, Status};
 use core_agents::ocf;
-use core_types::Level;
+use core_types::{Change, Level};
 
 /// The reference's functions that log these lines.
 const RESULT: &str = "unpack_rsc_op";
@@ -22,9 +22,13 @@ impl Incident<'_> {
     /// Adds the operation to [`Status::failures`], unless its node is offline or already has a failure with the same key.
     pub(super) fn record(self, status: &mut Status) {
         let Incident { rsc, node, entry, .. } = self;
-        // old entries have no key and count as the same operation
-        let key = |entry: &HistoryEntry| status.input.cib.attribute(entry.element, "operation_key").unwrap_or_default();
-        let is_same = |known: &Failure| known.node == node && key(&known.entry).eq_ignore_ascii_case(key(entry));
+        let key = |entry: &HistoryEntry| status.input.cib.attribute(entry.element, "operation_key");
+        let is_same = |known: &Failure| match (key(&known.entry), key(entry)) {
+            _ if known.node != node => false,
+            // in the old wording, all entries without a key are one failure
+            (None, None) if !status.has(Change::NewWording) => true,
+            _ => known.entry.key.eq_ignore_ascii_case(&entry.key),
+        };
         if status[node].online && !status.failures.iter().any(is_same) {
             status.failures.push(Failure { entry: entry.clone(), node, rsc });
         }
@@ -34,7 +38,7 @@ impl Incident<'_> {
     pub(super) fn note_failure(self, status: &mut Status) {
         let task = if self.entry.is_probe() { "probe" } else { self.entry.task.name() };
         status.note(Level::Warning, FAILURE, |status| {
-            let (reason, place, time) = (self.reason(), self.place(status), self.time(status));
+            let (reason, place, time) = (self.reason(status), self.place(status), self.time(status));
             format!("Unexpected result ({reason}) was recorded for {task} of {place} at {time} | {}", self.details())
         });
         if self.entry.is_probe() && !matches!(self.code, ocf::OK | ocf::NOT_RUNNING | ocf::PROMOTED) {
@@ -50,7 +54,8 @@ impl Incident<'_> {
     /// Notes a failure that `on-fail` ignores.
     pub(super) fn note_ignored(self, status: &mut Status) {
         status.note(Level::Warning, RESULT, |status| {
-            let (task, reason, place, time) = (&self.entry.task, self.reason(), self.place(status), self.time(status));
+            let (task, reason, place, time) =
+                (&self.entry.task, self.reason(status), self.place(status), self.time(status));
             format!("Pretending failed {task} ({reason}) of {place} at {time} succeeded | {}", self.details())
         });
     }
@@ -71,7 +76,7 @@ impl Incident<'_> {
         status.note(Level::Notice, RESULT, |status| {
             format!(
                 "Treating probe result '{}' for {} as 'not running'",
-                ocf::describe(self.entry.code),
+                ocf::describe_in(status.input.release, self.entry.code),
                 self.place(status)
             )
         });
@@ -85,7 +90,7 @@ impl Incident<'_> {
                 Some(node) => (format!("on {}", status[node].name), "hard"),
                 None => ("anywhere".to_owned(), "fatal"),
             };
-            let (id, reason) = (&status[banned].id, self.reason());
+            let (id, reason) = (&status[banned].id, self.reason(status));
             format!("Preventing {id} from restarting {place} because of {kind} failure ({reason})| {}", self.details())
         });
     }
@@ -113,7 +118,7 @@ impl Incident<'_> {
     /// Reports a failed stop that fencing cannot solve.
     pub(super) fn report_unrecoverable(self, status: &mut Status) {
         let (id, node, reason, time) =
-            (&status[self.rsc].id, &status[self.node].name, self.reason(), self.time(status));
+            (&status[self.rsc].id, &status[self.node].name, self.reason(status), self.time(status));
         let details = self.details();
         let text = format!(
             "No further recovery can be attempted for {id} because stop on {node} failed ({reason}) at {time} | {details}"
@@ -130,9 +135,9 @@ impl Incident<'_> {
     }
 
     /// Describes the exit code, with the agent's own reason.
-    fn reason(self) -> String {
+    fn reason(self, status: &Status) -> String {
         let separator = if self.entry.exit_reason.is_empty() { "" } else { ": " };
-        format!("{}{separator}{}", ocf::describe(self.code), self.entry.exit_reason)
+        format!("{}{separator}{}", ocf::describe_in(status.input.release, self.code), self.entry.exit_reason)
     }
 
     /// Returns the time of the operation without the day of the week, or `unknown time`.

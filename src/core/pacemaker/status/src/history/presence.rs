@@ -1,6 +1,7 @@
 //! Decides from a `node_state` whether a cluster node is online, and whether it must be fenced.
 
 use crate::Input;
+use core_types::{Change, Release};
 use core_values::{is_controller_online, is_member};
 use core_xml::NodeId as Element;
 
@@ -19,6 +20,8 @@ enum Join {
 pub(super) struct Membership {
     /// Whether the node is in corosync's membership. `None` if it was never seen.
     in_cluster: Option<bool>,
+    /// When it became a member, if the DC records that.
+    member_since: Option<i64>,
     has_controller: bool,
     join: Join,
     expected: Join,
@@ -50,6 +53,7 @@ impl Membership {
         let text = |name| input.cib.attribute(state, name);
         Membership {
             in_cluster: text("in_ccm").map(is_member),
+            member_since: text("in_ccm").and_then(|text| text.parse().ok()).filter(|time| *time > 1),
             has_controller: text("crmd").is_some_and(is_controller_online),
             join: text("join").map_or(Join::Unknown, Join::parse),
             expected: text("expected").map_or(Join::Down, Join::parse),
@@ -58,6 +62,11 @@ impl Membership {
 
     pub(super) fn is_expected_up(self) -> bool {
         self.expected == Join::Member
+    }
+
+    /// Returns since when a node is a member without having started its controller. Returns `None` for other nodes.
+    pub(super) fn pending_since(self) -> Option<i64> {
+        self.member_since.filter(|_| !self.has_controller)
     }
 
     /// Returns whether the node counts as online. With fencing, every member does, because it is fenced if it is faulty.
@@ -78,7 +87,7 @@ impl Membership {
     }
 
     /// Returns the state of a node that is not shutting down. `must_end` says that an administrator wants it fenced.
-    pub(super) fn with_fencing(self, must_end: bool) -> Presence {
+    pub(super) fn with_fencing(self, must_end: bool, release: Release) -> Presence {
         let Some(is_member) = self.in_cluster else { return Presence::Faulty("peer has not been seen by the cluster") };
         let is_excused = !must_end && self.expected == Join::Down;
         match (is_member, self.has_controller, self.join) {
@@ -86,6 +95,7 @@ impl Membership {
             (false, false, _) if is_excused => Presence::Settled,
             _ if is_excused => Presence::Joining,
             (false, false, Join::Down) if must_end => Presence::Settled,
+            _ if must_end && release.has(Change::TerminateComesFirst) => Presence::Faulty("fencing was requested"),
             (false, ..) => Presence::Lost,
             (true, false, _) => Presence::Faulty("peer process is no longer available"),
             _ if must_end => Presence::Faulty("termination was requested"),
@@ -101,24 +111,42 @@ mod tests {
     use super::*;
 
     fn membership(in_cluster: bool, has_controller: bool, join: Join, expected: Join) -> Membership {
-        Membership { in_cluster: Some(in_cluster), has_controller, join, expected }
+        Membership { in_cluster: Some(in_cluster), member_since: None, has_controller, join, expected }
     }
 
     #[test]
     fn only_a_node_that_was_expected_up_is_lost() {
-        assert_eq!(membership(false, false, Join::Down, Join::Member).with_fencing(false), Presence::Lost);
-        assert_eq!(membership(false, false, Join::Down, Join::Down).with_fencing(false), Presence::Settled);
+        assert_eq!(
+            membership(false, false, Join::Down, Join::Member).with_fencing(false, Release::OLDEST),
+            Presence::Lost
+        );
+        assert_eq!(
+            membership(false, false, Join::Down, Join::Down).with_fencing(false, Release::OLDEST),
+            Presence::Settled
+        );
     }
 
     #[test]
     fn corosync_without_pacemaker_is_faulty_only_after_a_join() {
-        assert_eq!(membership(true, false, Join::Down, Join::Down).with_fencing(false), Presence::Joining);
-        assert!(matches!(membership(true, false, Join::Down, Join::Member).with_fencing(false), Presence::Faulty(_)));
+        assert_eq!(
+            membership(true, false, Join::Down, Join::Down).with_fencing(false, Release::OLDEST),
+            Presence::Joining
+        );
+        assert!(matches!(
+            membership(true, false, Join::Down, Join::Member).with_fencing(false, Release::OLDEST),
+            Presence::Faulty(_)
+        ));
     }
 
     #[test]
     fn a_terminated_node_is_not_fenced_again() {
-        assert!(matches!(membership(true, true, Join::Member, Join::Member).with_fencing(true), Presence::Faulty(_)));
-        assert_eq!(membership(false, false, Join::Down, Join::Down).with_fencing(true), Presence::Settled);
+        assert!(matches!(
+            membership(true, true, Join::Member, Join::Member).with_fencing(true, Release::OLDEST),
+            Presence::Faulty(_)
+        ));
+        assert_eq!(
+            membership(false, false, Join::Down, Join::Down).with_fencing(true, Release::OLDEST),
+            Presence::Settled
+        );
     }
 }

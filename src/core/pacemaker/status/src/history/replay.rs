@@ -11,6 +11,7 @@ use super::{
 };
 use crate::{History, HistoryEntry, NodeId, OnFail, Resource, Role, RscFlags, RscId, Settings, Status, Task};
 use core_agents::ocf;
+use core_types::Change;
 use core_values::INFINITY;
 
 /// The state of a replay.
@@ -20,8 +21,7 @@ pub(super) struct Replay<'a> {
     node: NodeId,
     /// The worst reaction that is still due.
     due: OnFail,
-    /// Key of the last failed operation.
-    last_failure: Option<&'a str>,
+    last_failure: Option<&'a HistoryEntry>,
 }
 
 /// Returns the role that a successful operation leads to. Returns `None` if it only shows that the resource is active.
@@ -46,10 +46,14 @@ impl<'a> Replay<'a> {
     fn apply(&mut self, entry: &'a HistoryEntry) {
         let (rsc, node) = (self.rsc, self.node);
         let is_managed = self.status[rsc].is(RscFlags::MANAGED);
-        let Some(reading) = Reading::of(entry, is_managed, self.status.resources.is_bundled(rsc)) else { return };
+        let Some(reading) =
+            Reading::of(entry, self.status.input.release, is_managed, self.status.resources.is_bundled(rsc))
+        else {
+            return;
+        };
         let incident = Incident { rsc, node, entry, code: reading.code };
         let is_expired = has_expired(self.status, rsc, node, entry);
-        self.apply_lasting_facts(incident, reading);
+        self.apply_facts(incident, reading, is_expired && self.status.has(Change::ExpiredResultsAreIgnored));
         if is_expired && self.forget(incident, reading.verdict) {
             return;
         }
@@ -66,19 +70,20 @@ impl<'a> Replay<'a> {
         }
     }
 
-    /// Applies what a result says even after it has expired.
-    fn apply_lasting_facts(&mut self, incident: Incident<'_>, reading: Reading) {
-        if reading.is_degraded {
+    /// Applies what a result says apart from its verdict. If it `is_outdated`, only an expected role and a stop count.
+    fn apply_facts(&mut self, incident: Incident<'_>, reading: Reading, is_outdated: bool) {
+        if reading.is_degraded && !is_outdated {
             incident.record(self.status);
         }
-        if let Some(role) = reading.role {
+        let is_expected = reading.code == incident.entry.expected();
+        if let Some(role) = reading.role.filter(|role| !is_outdated || is_expected || *role == Role::Stopped) {
             self.resource().role = role;
         }
         if reading.role == Some(Role::Stopped) {
             self.clear_reaction();
         }
         let cannot_stop = reading.verdict == Verdict::Failure(Fault::Refused) && incident.entry.task == Task::Stop;
-        if cannot_stop && !self.status.can_fence(self.node) {
+        if cannot_stop && !is_outdated && !self.status.can_fence(self.node) {
             self.resource().block();
             incident.report_unrecoverable(self.status);
         }
@@ -104,6 +109,13 @@ impl<'a> Replay<'a> {
 
     /// Applies an operation that has not ended. It may have had its effect already.
     fn apply_pending(&mut self, entry: &HistoryEntry) {
+        let has_failed = self.last_failure.is_some_and(|failure| {
+            (&failure.task, failure.interval) == (&entry.task, entry.interval)
+                && failure.changed.unwrap_or(0) >= entry.changed.unwrap_or(0)
+        });
+        if has_failed && self.status.has(Change::FailuresEndPending) {
+            return;
+        }
         match entry.task {
             Task::Start => {
                 self.resource().flags |= RscFlags::START_PENDING;
@@ -128,7 +140,7 @@ impl<'a> Replay<'a> {
         let resolves_failure = match entry.task {
             _ if code == ocf::NOT_RUNNING => true,
             Task::Start | Task::MigrateFrom | Task::Stop | Task::Promote => true,
-            Task::Monitor => self.last_failure.is_some_and(|key| key.eq_ignore_ascii_case(&entry.key)),
+            Task::Monitor => self.last_failure.is_some_and(|failure| failure.key.eq_ignore_ascii_case(&entry.key)),
             Task::Demote => self.due == OnFail::Demote,
             _ => false,
         };
@@ -191,7 +203,7 @@ impl<'a> Replay<'a> {
     /// Makes the reaction to a failure due, and assumes the most active role that the operation may have left.
     fn apply_failure(&mut self, incident: Incident<'a>, settings: &Settings) {
         let Incident { rsc, node, entry, code } = incident;
-        self.last_failure = Some(&entry.key);
+        self.last_failure = Some(entry);
         self.due = self.due.max(settings.on_fail);
         // in an asymmetric cluster, an agent need not be installed on every node
         if self.status.options.is_symmetric || code != ocf::NOT_INSTALLED {

@@ -2,6 +2,7 @@
 
 use crate::{HistoryEntry, Role, Task, is_probe};
 use core_agents::{ExecStatus, ocf};
+use core_types::{Change, Release};
 
 /// What an operation says about its resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,6 +60,14 @@ impl HistoryEntry {
                 || self.status == ExecStatus::NotInstalled as i32)
     }
 
+    /// Returns whether the operation is one that changes or checks a resource's state, and has a result that an agent can have.
+    fn is_about_state(&self) -> bool {
+        let is_known = self.task.is_role_change()
+            || matches!(self.task, Task::Monitor | Task::Start | Task::Stop | Task::MigrateTo | Task::MigrateFrom)
+            || self.task.name() == "asyncmon";
+        is_known && u8::try_from(self.code).is_ok() && self.status != ExecStatus::Cancelled as i32
+    }
+
     /// Returns the exit code that means success, or -1 if the entry does not say.
     pub(crate) fn expected(&self) -> i32 {
         self.expected_code.unwrap_or(-1)
@@ -67,14 +76,17 @@ impl HistoryEntry {
 
 impl Reading {
     /// Interprets an entry. Returns `None` for notifications, `meta-data` and unknown statuses, which say nothing.
-    pub(super) fn of(entry: &HistoryEntry, is_managed: bool, is_bundled: bool) -> Option<Reading> {
+    pub(super) fn of(entry: &HistoryEntry, release: Release, is_managed: bool, is_bundled: bool) -> Option<Reading> {
         let is_known = (ExecStatus::Pending as i32..=ExecStatus::NoSecrets as i32).contains(&entry.status);
         if !is_known || matches!(entry.task, Task::Notify | Task::MetaData) {
             return None;
         }
-        let code = match (&entry.task, entry.code) {
-            (Task::Monitor, ocf::DEGRADED) => ocf::OK,
-            (Task::Monitor, ocf::DEGRADED_PROMOTED) => ocf::PROMOTED,
+        if release.has(Change::OnlyKnownResultsCount) && !entry.is_about_state() {
+            return None;
+        }
+        let code = match (entry.task == Task::Monitor || release.has(Change::DegradedAlwaysSucceeds), entry.code) {
+            (true, ocf::DEGRADED) => ocf::OK,
+            (true, ocf::DEGRADED_PROMOTED) => ocf::PROMOTED,
             (_, code) => code,
         };
         let is_degraded = code != entry.code;

@@ -175,18 +175,23 @@ impl Status {
             return self[container].running_on.iter().all(|host| is_fencible(*host));
         }
         let options = &self.options;
+        // without quorum, another partition may have taken over a remote node
+        let is_contested = self[node]
+            .connection
+            .filter(|_| !options.fences_remote_without_quorum)
+            .is_some_and(|connection| self[connection].allowed.nodes().any(|host| !self[host].online));
+        let is_ours = self[node].online && !is_contested;
         options.fencing_enabled
             && options.has_fence_device
-            && (options.has_quorum || options.no_quorum_policy == crate::NoQuorumPolicy::Ignore || self[node].online)
+            && (options.has_quorum || options.no_quorum_policy == crate::NoQuorumPolicy::Ignore || is_ours)
     }
 
     /// Returns an attribute of a node as a resource sees it (`pe_node_attribute_calculated()`): resources in a bundle can refer to
     /// the attributes of its host.
     #[must_use]
     pub fn attribute_for(&self, rsc: RscId, node: NodeId, name: &str) -> Option<&str> {
-        let target = self.resources.meta(rsc, "container-attribute-target");
         match self.guest_container(node) {
-            Some(container) if target.is_some_and(|target| target.eq_ignore_ascii_case("host")) => {
+            Some(container) if self.resources.refers_to_host(rsc) => {
                 self[*self[container].running_on.first()?].attribute(name)
             }
             _ => self[node].attribute(name),

@@ -6,7 +6,7 @@ pub use on_fail::OnFail;
 
 use crate::{DefinitionId, Operation, Role, RscId, Status, Task};
 use core_rules::{Context, sets_in};
-use core_types::leading_integer;
+use core_types::{Change, leading_integer};
 use core_values::{DateTime, parse_millis};
 use on_fail::Failing;
 use rustc_hash::FxHashMap;
@@ -62,8 +62,16 @@ impl<'a> Operations<'a> {
         let failing =
             Failing { status: self.status, rsc: self.rsc, task, interval, configured: self.find(name, interval, true) };
         let wish = failing.configured_reaction(&meta);
-        if wish == Some(OnFail::Block) {
-            Arc::make_mut(&mut meta).insert("on-fail".to_owned(), "block".to_owned());
+        let passed = match self.status.has(Change::EffectiveOnFailIsPassed) {
+            true => failing.effective_text(&meta),
+            false if wish == Some(OnFail::Block) => Some("block"),
+            false => meta.get("on-fail").map(String::as_str),
+        };
+        if passed != meta.get("on-fail").map(String::as_str) {
+            match passed.map(str::to_owned) {
+                Some(text) => Arc::make_mut(&mut meta).insert("on-fail".to_owned(), text),
+                None => Arc::make_mut(&mut meta).remove("on-fail"),
+            };
         }
         let on_fail = failing.reaction(wish);
         Settings { on_fail, role_after_failure: failing.role_afterwards(on_fail, &meta), meta }
@@ -129,7 +137,8 @@ impl<'a> Operations<'a> {
         }
         if let Some(configured) = configured {
             if let Some(element) = configured.element {
-                context.merge_sets(cib, &sets_in(cib, element, "meta_attributes", ""), true, &mut meta);
+                let sets = sets_in(cib, element, "meta_attributes", "");
+                context.override_with_sets(cib, sets, self.status.input.release, &mut meta);
             }
             meta.extend(configured.attributes.iter().cloned());
         }
@@ -144,7 +153,8 @@ impl<'a> Operations<'a> {
         {
             meta.insert("timeout".to_owned(), timeout.clone());
         }
-        let timeout = meta.get("timeout").and_then(|timeout| parse_millis(timeout)).filter(|timeout| *timeout >= 0);
+        let least = i64::from(self.status.has(Change::ZeroTimeoutIsDefault));
+        let timeout = meta.get("timeout").and_then(|timeout| parse_millis(timeout)).filter(|timeout| *timeout >= least);
         meta.insert("timeout".to_owned(), timeout.unwrap_or(DEFAULT_TIMEOUT).to_string());
         set_start_delay(&mut meta, interval, &self.status.input.now);
         meta

@@ -1,6 +1,7 @@
 //! Decides how the cluster reacts if an operation fails.
 
 use crate::{Operation, Role, RscFlags, RscId, Status, Task, is_probe};
+use core_types::Change;
 use std::collections::BTreeMap;
 
 /// The reaction to a failed operation, from the least to the most severe.
@@ -63,20 +64,26 @@ pub(super) struct Failing<'a> {
 }
 
 impl Failing<'_> {
-    /// Returns the reaction that the configuration asks for. Returns `None` if there is none, or if it makes no sense for
-    /// this operation.
-    pub(super) fn configured_reaction(&self, meta: &BTreeMap<String, String>) -> Option<OnFail> {
-        let wish = match (self.task, meta.get("on-fail")) {
-            (Task::DeleteHistory, _) => return Some(OnFail::Ignore),
-            (_, Some(text)) => parse(text)?,
-            (Task::Demote, None) => parse(self.text_of_promoted_monitor()?)?,
+    /// Returns the `on-fail` that applies. Returns `None` if there is none, or if it makes no sense for this operation.
+    pub(super) fn effective_text<'b>(&'b self, meta: &'b BTreeMap<String, String>) -> Option<&'b str> {
+        let text = match (self.task, meta.get("on-fail")) {
+            (Task::DeleteHistory, _) => "ignore",
+            (_, Some(text)) => text,
+            (Task::Demote, None) => self.text_of_promoted_monitor()?,
             (_, None) => return None,
         };
         let is_about_promotion =
             |own: &Operation| own.name.eq_ignore_ascii_case("promote") || monitors_promoted_role(own);
-        match wish {
-            OnFail::Standby | OnFail::Demote | OnFail::Stop if *self.task == Task::Stop => None,
-            OnFail::Demote if !self.configured.is_some_and(is_about_promotion) => None,
+        match parse(text) {
+            Some(OnFail::Standby | OnFail::Demote | OnFail::Stop) if *self.task == Task::Stop => None,
+            Some(OnFail::Demote) if !self.configured.is_some_and(is_about_promotion) => None,
+            _ => Some(text),
+        }
+    }
+
+    /// Returns the reaction that the configuration asks for, if any.
+    pub(super) fn configured_reaction(&self, meta: &BTreeMap<String, String>) -> Option<OnFail> {
+        match parse(self.effective_text(meta)?)? {
             OnFail::RestartContainer if self.status[self.rsc].container.is_none() => None,
             OnFail::Fence if !self.status.options.fencing_enabled => Some(OnFail::Stop),
             wish => Some(wish),
@@ -87,7 +94,10 @@ impl Failing<'_> {
     fn text_of_promoted_monitor(&self) -> Option<&str> {
         let operations = self.status.resources.definition(self.rsc).operations.iter();
         let monitors = operations.filter(|operation| operation.is_enabled && monitors_promoted_role(operation));
-        monitors.filter_map(|monitor| monitor.attribute("on-fail")).find(|text| parse(text) != Some(OnFail::Demote))
+        let mut texts = monitors
+            .filter_map(|monitor| monitor.attribute("on-fail"))
+            .filter(|text| parse(text) != Some(OnFail::Demote));
+        if self.status.has(Change::EffectiveOnFailIsPassed) { texts.next_back() } else { texts.next() }
     }
 
     /// Returns the reaction: the configured `wish`, or the default for the resource and the task.

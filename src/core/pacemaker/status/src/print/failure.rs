@@ -79,7 +79,7 @@ pub(super) fn print_failures(status: &Status, format: TimeFormat, outline: &mut 
             "{} on {} '{}' ({}): call={}, status='{}'",
             entry.key,
             status[failure.node].name,
-            ocf::describe(entry.code),
+            ocf::describe_in(status.input.release, entry.code),
             entry.code,
             field("call-id").unwrap_or("unknown"),
             ExecStatus::of(entry.status).name()

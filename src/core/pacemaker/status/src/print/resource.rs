@@ -3,6 +3,7 @@
 use super::{Outline, Show};
 use crate::{Kind, NodeId, Role, RscFlags, RscId, Status, Task, sort::compare_names};
 use core_agents::{Class, ocf};
+use core_types::Change;
 use std::collections::BTreeMap;
 
 /// How an instance of a clone is shown.
@@ -105,9 +106,20 @@ fn print_group(status: &Status, rsc: RscId, show: Show, outline: &mut Outline) -
 /// an empty text if there are none.
 fn collective_remarks(status: &Status, rsc: RscId, remarks: &[&'static str]) -> String {
     let mut remarks = remarks.to_vec();
-    remarks.extend((!status[rsc].is(RscFlags::MANAGED)).then_some("unmanaged"));
-    remarks.extend(status.resources.is_disabled(rsc).then_some("disabled"));
+    let mut own = [lack_of_management(status, rsc), status.resources.is_disabled(rsc).then_some("disabled")];
+    if status.has(Change::MaintenanceIsShown) {
+        own.reverse();
+    }
+    remarks.extend(own.into_iter().flatten());
     in_brackets(&remarks)
+}
+
+/// Returns the word for why the cluster does not manage a resource. Returns `None` if it does.
+fn lack_of_management(status: &Status, rsc: RscId) -> Option<&'static str> {
+    if status[rsc].is(RscFlags::MAINTENANCE) && status.has(Change::MaintenanceIsShown) {
+        return Some("maintenance");
+    }
+    (!status[rsc].is(RscFlags::MANAGED)).then_some("unmanaged")
 }
 
 /// Shows a clone. Instances in an unusual state have a line of their own. The others are listed by their nodes.
@@ -199,7 +211,7 @@ fn inactive_nodes(status: &Status, clone: RscId) -> Vec<NodeId> {
 /// `disabled` if that applies.
 fn stopped_state(status: &Status, clone: RscId, node: NodeId) -> String {
     match failed_probe(status, clone, Some(node)) {
-        Some(code) => format!("Stopped ({})", ocf::describe(code)),
+        Some(code) => format!("Stopped ({})", ocf::describe_in(status.input.release, code)),
         None if configured_role(status, clone) == Some(Role::Stopped) => "Stopped (disabled)".to_owned(),
         None => "Stopped".to_owned(),
     }
@@ -226,7 +238,7 @@ fn print_bundle(status: &Status, rsc: RscId, show: Show, outline: &mut Outline) 
     }
     let set = if bundle.replicas.len() > 1 { " set" } else { "" };
     let unique = if status[rsc].is(RscFlags::UNIQUE) { " (unique)" } else { "" };
-    let unmanaged = if status[rsc].is(RscFlags::MANAGED) { "" } else { " (unmanaged)" };
+    let unmanaged = in_brackets(lack_of_management(status, rsc).as_slice());
     let (id, image) = (&status[rsc].id, &bundle.image);
     outline.begin(format_args!("Container bundle{set}: {id} [{image}]{unique}{unmanaged}"));
     for replica in replicas {
@@ -288,7 +300,7 @@ fn describe_primitive(status: &Status, rsc: RscId, name: &str, node: Option<Node
     if role == Role::Stopped
         && let Some(code) = failed_probe(status, rsc, node)
     {
-        text += &format!(" ({}) ", ocf::describe(code));
+        text += &format!(" ({}) ", ocf::describe_in(status.input.release, code));
     }
     text += &primitive_remarks(status, rsc, node, show);
     if has_several_nodes {
@@ -318,11 +330,7 @@ fn primitive_remarks(status: &Status, rsc: RscId, node: Option<NodeId>, show: Sh
     remarks.extend(node.filter(|node| resource.lock.is_some_and(|(lock, _)| lock == *node)).map(|_| "LOCKED"));
     remarks.extend(is_monitored.then_some("Monitoring"));
     remarks.extend(target_role.as_deref());
-    if resource.is(RscFlags::BLOCKED) {
-        remarks.push("blocked");
-    } else if !resource.is(RscFlags::MANAGED) {
-        remarks.push("unmanaged");
-    }
+    remarks.extend(if resource.is(RscFlags::BLOCKED) { Some("blocked") } else { lack_of_management(status, rsc) });
     remarks.extend(resource.is(RscFlags::FAILURE_IGNORED).then_some("failure ignored"));
     in_brackets(&remarks)
 }

@@ -8,6 +8,7 @@ use super::{
 };
 use crate::{Kind, NodeId, NodeKind, RscFlags, RscId, Status, Task};
 use core_agents::{ExecStatus, ocf};
+use core_types::Change;
 use core_xml::escaped;
 
 /// The attribute in which a node's controller writes its version.
@@ -79,6 +80,7 @@ fn write_resources(status: &Status, show: Show, markup: &mut Markup) {
 fn write_resource(status: &Status, rsc: RscId, show: Show, markup: &mut Markup) {
     let resource = &status[rsc];
     let is = |flag| resource.is(flag);
+    let maintenance = status.has(Change::MaintenanceIsShown).then(|| is(RscFlags::MAINTENANCE));
     let visible = |children: &[RscId]| -> Vec<RscId> {
         children.iter().copied().filter(|child| !is_active_without_node(status, *child)).collect()
     };
@@ -90,6 +92,7 @@ fn write_resource(status: &Status, rsc: RscId, show: Show, markup: &mut Markup) 
                 .begin("group")
                 .attribute("id", &resource.id)
                 .attribute("number_resources", resource.children.len())
+                .optional("maintenance", maintenance)
                 .attribute("managed", is(RscFlags::MANAGED))
                 .attribute("disabled", status.resources.is_disabled(rsc));
             resource.children.iter().for_each(|member| write_resource(status, *member, show, markup));
@@ -105,6 +108,7 @@ fn write_resource(status: &Status, rsc: RscId, show: Show, markup: &mut Markup) 
                 .attribute("id", &resource.id)
                 .attribute("multi_state", is(RscFlags::PROMOTABLE))
                 .attribute("unique", is(RscFlags::UNIQUE))
+                .optional("maintenance", maintenance)
                 .attribute("managed", is(RscFlags::MANAGED))
                 .attribute("disabled", status.resources.is_disabled(rsc))
                 .attribute("failed", is(RscFlags::FAILED))
@@ -125,6 +129,7 @@ fn write_resource(status: &Status, rsc: RscId, show: Show, markup: &mut Markup) 
                 .attribute("type", &bundle.technology)
                 .attribute("image", &bundle.image)
                 .attribute("unique", is(RscFlags::UNIQUE))
+                .optional("maintenance", maintenance)
                 .attribute("managed", is(RscFlags::MANAGED))
                 .attribute("failed", is(RscFlags::FAILED));
             for replica in replicas {
@@ -157,11 +162,14 @@ fn write_primitive(status: &Status, rsc: RscId, show: Show, markup: &mut Markup)
     for (name, flag) in [
         ("orphaned", RscFlags::ORPHAN),
         ("blocked", RscFlags::BLOCKED),
+        ("maintenance", RscFlags::MAINTENANCE),
         ("managed", RscFlags::MANAGED),
         ("failed", RscFlags::FAILED),
         ("failure_ignored", RscFlags::FAILURE_IGNORED),
     ] {
-        markup.attribute(name, resource.is(flag));
+        if flag != RscFlags::MAINTENANCE || status.has(Change::MaintenanceIsShown) {
+            markup.attribute(name, resource.is(flag));
+        }
     }
     markup
         .attribute("nodes_running_on", resource.running_on.len())
@@ -231,7 +239,7 @@ fn write_failures(status: &Status, format: TimeFormat, markup: &mut Markup) {
             .begin("failure")
             .attribute(key, &entry.key)
             .attribute("node", &status[failure.node].name)
-            .attribute("exitstatus", ocf::describe(entry.code))
+            .attribute("exitstatus", ocf::describe_in(status.input.release, entry.code))
             // the reference escapes this twice
             .attribute("exitreason", escaped(field("exit-reason").unwrap_or("none")))
             .attribute("exitcode", entry.code)

@@ -127,6 +127,18 @@ impl Resources {
         top
     }
 
+    /// Returns whether a resource runs inside a bundle's container, or is the clone of those that do.
+    #[must_use]
+    pub fn is_content(&self, rsc: RscId) -> bool {
+        self.is_bundled(rsc) && self[self.top_level(rsc)].is_clone()
+    }
+
+    /// Returns whether a resource on a guest uses the node attributes of the guest's host.
+    #[must_use]
+    pub fn refers_to_host(&self, rsc: RscId) -> bool {
+        self.meta(rsc, "container-attribute-target").is_some_and(|target| target.eq_ignore_ascii_case("host"))
+    }
+
     /// Returns whether a resource belongs to a bundle (`pe_rsc_is_bundled()`).
     #[must_use]
     pub fn is_bundled(&self, rsc: RscId) -> bool {

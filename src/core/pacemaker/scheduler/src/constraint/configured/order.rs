@@ -4,6 +4,7 @@ use super::{Constraint, Subjects};
 use crate::{ActionId, OrderFlags};
 use core_placement::ResourceSet;
 use core_status::{RscId, Task, parse_at_least};
+use core_types::Change;
 use core_values::{is_true, parse_boolean, parse_score};
 
 /// The `kind` of an ordering constraint.
@@ -186,7 +187,8 @@ impl Constraint<'_> {
         let is_inverse = symmetry == Symmetry::Inverse;
         let task = |set| if is_inverse { task_of(set).opposite() } else { Some(task_of(set)) };
         let (first_task, then_task) = (task(first)?, task(then)?);
-        let kinds = strictness.kinds(&then_task, symmetry);
+        let judged = if self.draft.status.has(Change::SetsOrderByFirstAction) { &first_task } else { &then_task };
+        let kinds = strictness.kinds(judged, symmetry);
         if first.flag("require-all") == Some(false) && !matches!(first_task, Task::Stop | Task::Demote) {
             let gate = self.create_gate(&format!("one-or-more:{}", first.id), 1);
             for rsc in &first.members {
