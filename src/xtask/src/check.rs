@@ -3,7 +3,7 @@
 use crate::{
     Result, abi, clusters,
     combinations::{self, Suite},
-    cts_cli, deb, drill, headers, layout, packages, pages, prototypes, requirements, run,
+    cts_cli, deb, debian_13, drill, headers, layout, packages, pages, prototypes, requirements, run,
     stage::{self, Stage},
     tally::{Parts, Tally},
     test_counts::Counts,
@@ -18,6 +18,7 @@ use testkit::{
     cluster::trials::{self, Step},
     differential::{self, Line, Verdict},
     lan,
+    scheduler_cases::DEBIAN,
 };
 
 /// Number of failed comparisons whose differences are shown.
@@ -132,8 +133,12 @@ pub(crate) fn compare_only(folder: Option<&str>) -> Result<()> {
 /// Builds and runs the crates' tests and counts their results. Returns the time of the build and of the slowest programs.
 fn run_tests(tally: &mut Tally) -> Result<Vec<(String, Duration)>> {
     // they have the scheduler's cases
-    if let Err(reason) = packages::pacemaker_source() {
+    for reason in DEBIAN.into_iter().filter_map(|release| packages::pacemaker_source_of(release).err()) {
         tally.fail(&format!("pacemaker's sources: {reason}"));
+    }
+    // its scheduler is the second reference. Without it, those tests are skipped
+    if let Err(reason) = debian_13::system() {
+        println!("{reason}");
     }
     let begin = Instant::now();
     let programs = test_programs::build()?;

@@ -6,6 +6,7 @@ use crate::requirements::{
 };
 use crate::{Result, layout, run};
 use std::{path::PathBuf, process::Command};
+use testkit::scheduler_cases::DEBIAN;
 
 /// Checks that all packages for a build are installed. Installs missing ones as root; otherwise the error names them.
 pub(crate) fn for_build() -> Result<()> {
@@ -91,32 +92,25 @@ fn unpack(requirement: &Requirement) -> Result<()> {
     run::run(&mut command)
 }
 
-/// Downloads the sources of this Debian release's pacemaker, unless they are in the target folder. Returns their folder.
+/// Returns the folder with the sources of the pacemaker that this machine has installed. See [`pacemaker_source_of`].
 pub(crate) fn pacemaker_source() -> Result<PathBuf> {
-    let folder = layout::target()?.join("pacemaker-source");
-    if !folder.join("cts").exists() {
-        println!("downloading: pacemaker's sources");
-        run::run(Command::new("sh").args(["-ec", DOWNLOAD_SOURCE, "sh"]).arg(&folder))?;
+    let installed =
+        run::output(Command::new("dpkg-query").args(["--show", "--showformat=${Version}", "pacemaker-common"]))?;
+    let found = DEBIAN.into_iter().find(|(version, _)| installed.starts_with(version));
+    pacemaker_source_of(found.ok_or_else(|| format!("pacemaker {installed} is not that of Debian 12 or 13"))?)
+}
+
+/// Returns the folder with the sources and schemas of a version that is in one of Debian's suites. Downloads them the first time.
+pub(crate) fn pacemaker_source_of((version, suite): (&str, &str)) -> Result<PathBuf> {
+    let folder = layout::target()?.join(format!("pacemaker-{version}"));
+    if !folder.exists() {
+        println!("downloading: the sources of pacemaker {version}");
+        run::output(
+            Command::new("sh").args(["-ec", include_str!("download-pacemaker.sh"), "sh"]).arg(&folder).arg(suite),
+        )?;
     }
     Ok(folder)
 }
-
-/// Puts pacemaker's sources into the folder `$1`. Debian's archives may be configured for binary packages only.
-const DOWNLOAD_SOURCE: &str = r#"
-rm -rf "$1.new"
-mkdir -p "$1.new/sources" "$1.new/lists/partial"
-cd "$1.new"
-for list in $(grep -lsE '^(URIs:|deb ).*/debian' /etc/apt/sources.list /etc/apt/sources.list.d/*); do
-  sed -e 's/^Types:.*/Types: deb-src/' -e 's/^deb /deb-src /' "$list" > "sources/$(basename "$list")"
-done
-apt="apt-get -q -o Dir::Etc::sourcelist=/dev/null -o Dir::Etc::sourceparts=$PWD/sources -o Dir::State::lists=$PWD/lists"
-$apt update
-$apt source pacemaker
-mv pacemaker-*/ source
-rm -rf "$1"
-mv source "$1"
-cd /
-rm -rf "$1.new""#;
 
 /// Runs `$0 $@` so that packages can't start their daemons: the tools that they use for this do nothing.
 const WITHOUT_DAEMON_STARTS: &str = "set -e

@@ -12,7 +12,7 @@ use sys_qb::Client;
 use testkit::{
     host::{Host, Outcome},
     pacemaker::Running,
-    scheduler_cases::{scheduler_cases, without_attribute},
+    scheduler_cases::{Sources, without_attribute},
 };
 
 const SYSTOLE: &str = env!("CARGO_BIN_EXE_pacemaker-schedulerd");
@@ -97,8 +97,8 @@ fn replies_are_the_references() {
 
 #[test]
 fn replies_to_the_references_own_cases_are_the_references() {
-    match scheduler_cases(env!("CARGO_TARGET_TMPDIR")) {
-        Some(folder) => assert_same_replies(&folder.join("xml")),
+    match Sources::of_installed(env!("CARGO_TARGET_TMPDIR")) {
+        Some(sources) => assert_same_replies(&sources.cases().join("xml")),
         None => println!("skipped: the reference's cases: {}", testkit::scheduler_cases::MISSING),
     }
 }

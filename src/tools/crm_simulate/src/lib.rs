@@ -41,8 +41,12 @@ impl Host {
             Some(date) => (date, false),
             None => (recorded.unwrap_or(self.clock), recorded.is_some()),
         };
-        let release = self.release.for_feature_set(cib.attribute(cib.root(), "crm_feature_set").unwrap_or_default());
+        let release = self.release_for(&cib);
         (Input::new(cib, now, release), is_recorded)
+    }
+
+    fn release_for(&self, cib: &Document) -> Release {
+        self.release.for_feature_set(cib.attribute(cib.root(), "crm_feature_set").unwrap_or_default())
     }
 }
 

@@ -2,6 +2,7 @@
 #![forbid(unsafe_code)]
 
 use core_log::level_name;
+use core_types::Release;
 use core_types::{Level, LogLine};
 use core_xml::{Document, Escapes, Form, cib_digest};
 use crm_simulate::{
@@ -20,6 +21,7 @@ type Failure = (u8, String);
 
 fn main() -> ExitCode {
     let request = quote(env::args_os());
+    let release = Release::OLDEST;
     let code = match parse(env::args_os().skip(1)) {
         Command::Print(text) => {
             sys_os::print(&text);
@@ -29,10 +31,10 @@ fn main() -> ExitCode {
             sys_os::print_error(format_args!("{refusal}\n"));
             if matches!(refusal, Refusal::Format(_)) { exit::NO_SUCH_OBJECT } else { exit::USAGE }
         }
-        Command::Version(options) => print_output(version(&options, &request), exit::OK, &options),
-        Command::Show(options) => run(&options, &request).unwrap_or_else(|(code, reason)| {
+        Command::Version(options) => print_output(version(&options, release, &request), exit::OK, &options),
+        Command::Show(options) => run(&options, release, &request).unwrap_or_else(|(code, reason)| {
             sys_os::print_error(format_args!("crm_simulate: {reason}\n"));
-            print_output(Output::new(&options, &request), code, &options)
+            print_output(Output::new(&options, release, &request), code, &options)
         }),
     };
     ExitCode::from(code)
@@ -40,10 +42,10 @@ fn main() -> ExitCode {
 
 /// Profiles a folder or simulates one CIB, writes the requested files, and prints the output. Returns the exit code.
 /// Fails before any output if the input cannot be read or the output CIB cannot be created.
-fn run(options: &Options, request: &str) -> Result<u8, Failure> {
+fn run(options: &Options, release: Release, request: &str) -> Result<u8, Failure> {
     let reader = Reader::open(&sys_xml::schema_folder())
         .map_err(|error| (exit::ERROR, format!("Could not read the schemas: {error}")))?;
-    let host = crm_simulate::Host { clock: sys_cib::now(), release: core_types::Release::OLDEST };
+    let host = crm_simulate::Host { clock: sys_cib::now(), release };
     if let Some(folder) = &options.profile {
         let output = profile(folder, options, &reader, &host, request)
             .map_err(|error| (exit::NO_SUCH_OBJECT, format!("Could not read {}: {error}", folder.display())))?;

@@ -18,7 +18,7 @@ use std::{
 /// # Errors
 /// The folder cannot be read.
 pub fn profile(folder: &Path, options: &Options, reader: &Reader, host: &Host, request: &str) -> io::Result<Output> {
-    let mut output = Output::new(options, request);
+    let mut output = Output::new(options, host.release, request);
     let settings = Settings {
         show_scores: options.sections.scores,
         show_utilization: options.sections.utilization,

@@ -37,9 +37,10 @@ pub struct Report {
 /// Shows the state and the future of a cluster. `request` is the command line.
 #[must_use]
 pub fn report(cib: Document, options: &Options, host: &Host, request: &str) -> Report {
-    let mut output = Output::new(options, request);
+    let release = host.release_for(&cib);
+    let mut output = Output::new(options, release, request);
     if cib.attribute(cib.root(), "validate-with") == Some("none") {
-        let remark = match host.release.has(Change::NewWording) {
+        let remark = match release.has(Change::NewWording) {
             true => "support for validate-with set to \"none\" is deprecated and will be removed in a future release",
             false => "enabling is encouraged and prevents common misconfigurations",
         };

@@ -68,6 +68,8 @@ changes! {
     PromotionColocationsCountOnce: [2, 1, 8];
     /// An inactive instance has the promotion score `-INFINITY`.
     InactiveInstancesRankLast: [2, 1, 8];
+    /// A kind of capacity that a node does not have becomes negative at its first use, and not 0.
+    MissingCapacityIsZero: [2, 1, 9];
     /// A location rule with `or` no longer adds the node's own score.
     RulesGiveOnlyTheirScores: [2, 1, 8];
     /// A location rule leaves a node alone whose `score-attribute` is missing or no score, instead of banning it.
@@ -124,6 +126,10 @@ changes! {
     NegativeThresholdIsDefault: [3, 0, 0];
     /// Only the results of known operations with valid codes change the state of a resource.
     OnlyKnownResultsCount: [3, 0, 0];
+    /// A result that names no node is only from the same node as another one that names none.
+    ResultsNameTheirNodes: [3, 0, 0];
+    /// The attribute `probe_complete` of very old clusters is ignored.
+    ProbeCompleteIsIgnored: [3, 0, 0];
     /// Fail counts are read by operation, whichever feature set the CIB has.
     FailCountsAlwaysByOperation: [3, 0, 0];
     /// `fence-remote-without-quorum` is false by default.

@@ -143,6 +143,19 @@ impl Release {
         first.is_some_and(|first| self.version >= first) || (change.is_for_all() && !self.is_exact)
     }
 
+    /// Returns the version of the schema of XML output (`api-version`), such as 2.38.
+    #[must_use]
+    pub fn output_schema(self) -> &'static str {
+        match self.version.0 {
+            [2, 1, ..=5] => "2.25",
+            [2, 1, 6] => "2.30",
+            [2, 1, 7] => "2.32",
+            [2, 1, 8] => "2.37",
+            [2, ..] | [3, 0, ..=1] => "2.38",
+            _ => "2.42",
+        }
+    }
+
     /// Returns the default of `concurrent-fencing`.
     #[must_use]
     pub fn fences_concurrently(self) -> bool {

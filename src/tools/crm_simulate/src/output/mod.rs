@@ -6,6 +6,7 @@ mod xml;
 use crate::{Format, Options, Sections};
 use core_scheduler::{Advice, Obstacle, Plan, Step};
 use core_status::{RscId, Show, Status, TimeFormat};
+use core_types::{Change, Release};
 use std::path::Path;
 use text::TextWriter;
 use xml::XmlWriter;
@@ -68,11 +69,17 @@ enum Writer {
 impl Output {
     /// Begins an output. `request` is the command line.
     #[must_use]
-    pub fn new(options: &Options, request: &str) -> Output {
+    pub fn new(options: &Options, release: Release, request: &str) -> Output {
         let writer = match options.format {
-            Format::Xml => Writer::Xml(XmlWriter::new(options.sections, request)),
+            Format::Xml => Writer::Xml(XmlWriter::new(options.sections, release, request)),
             Format::Text | Format::PlainText => {
-                Writer::Text(TextWriter::new(options.sections, options.format == Format::Text))
+                let is_for_programs =
+                    !release.has(Change::NewWording) || (options.sections.scores && options.sections.is_quiet);
+                Writer::Text(TextWriter::new(
+                    options.sections,
+                    release,
+                    options.format == Format::Text || !is_for_programs,
+                ))
             }
         };
         Output { writer, warnings: String::new() }
@@ -122,8 +129,8 @@ impl Output {
 
 /// Returns an output that only has the program's version.
 #[must_use]
-pub fn version(options: &Options, request: &str) -> Output {
-    let mut output = Output::new(options, request);
+pub fn version(options: &Options, release: Release, request: &str) -> Output {
+    let mut output = Output::new(options, release, request);
     output.add(Item::Version);
     output
 }

@@ -4,11 +4,12 @@ use super::{Item, Phase, SYSTOLE_VERSION, status_options};
 use crate::Sections;
 use core_scheduler::Step;
 use core_status::{Outline, Status};
-use core_types::PACEMAKER_VERSION;
+use core_types::{Change, Release};
 
 #[derive(Clone, Debug)]
 pub(super) struct TextWriter {
     sections: Sections,
+    release: Release,
     outline: Outline,
     /// Whether an empty line separates the next section from the one before.
     has_section: bool,
@@ -16,9 +17,9 @@ pub(super) struct TextWriter {
 
 impl TextWriter {
     /// Creates an empty text. Without `is_fancy`, it has no titles and no indentation.
-    pub(super) fn new(sections: Sections, is_fancy: bool) -> TextWriter {
+    pub(super) fn new(sections: Sections, release: Release, is_fancy: bool) -> TextWriter {
         let outline = if is_fancy { Outline::new() } else { Outline::plain() };
-        TextWriter { sections, outline, has_section: false }
+        TextWriter { sections, release, outline, has_section: false }
     }
 
     /// Adds an item. With `--quiet`, leaves out the time, the status, the summary and the steps.
@@ -30,10 +31,11 @@ impl TextWriter {
             Item::Events(steps) => self.add_steps("Performing Requested Modifications", steps),
             Item::Placement(plan) => {
                 self.begin_section();
+                let word = if self.release.has(Change::NewWording) { "Assignment" } else { "Allocation" };
                 self.outline.begin(match (scores, utilization) {
-                    (true, true) => "Allocation Scores and Utilization Information",
-                    (true, false) => "Allocation Scores",
-                    _ => "Utilization Information",
+                    (true, true) => format!("{word} Scores and Utilization Information"),
+                    (true, false) => format!("{word} Scores"),
+                    _ => "Utilization Information".to_owned(),
                 });
                 plan.print_placement_details(is_quiet, &mut self.outline);
                 self.outline.end();
@@ -65,7 +67,7 @@ impl TextWriter {
                 }
             }
             Item::Version => {
-                self.outline.line(format_args!("Pacemaker {PACEMAKER_VERSION} (Systole {SYSTOLE_VERSION})"));
+                self.outline.line(format_args!("Pacemaker {} (Systole {SYSTOLE_VERSION})", self.release.version()));
             }
             Item::Time(_) | Item::Status(..) | Item::Summary(_) => {}
         }

@@ -3,14 +3,12 @@
 use super::{Item, Phase, SYSTOLE_VERSION, status_options};
 use crate::{Sections, exit};
 use core_status::Markup;
-use core_types::PACEMAKER_VERSION;
-
-/// The version of the schemas (`PCMK__API_VERSION`).
-const API_VERSION: &str = "2.25";
+use core_types::Release;
 
 #[derive(Clone, Debug)]
 pub(super) struct XmlWriter {
     sections: Sections,
+    release: Release,
     markup: Markup,
     errors: Vec<String>,
     has_timings: bool,
@@ -18,10 +16,13 @@ pub(super) struct XmlWriter {
 
 impl XmlWriter {
     /// Opens the root element `pacemaker-result`. `request` is the command line.
-    pub(super) fn new(sections: Sections, request: &str) -> XmlWriter {
+    pub(super) fn new(sections: Sections, release: Release, request: &str) -> XmlWriter {
         let mut markup = Markup::new();
-        markup.begin("pacemaker-result").attribute("api-version", API_VERSION).attribute("request", request);
-        XmlWriter { sections, markup, errors: Vec::new(), has_timings: false }
+        markup
+            .begin("pacemaker-result")
+            .attribute("api-version", release.output_schema())
+            .attribute("request", request);
+        XmlWriter { sections, release, markup, errors: Vec::new(), has_timings: false }
     }
 
     /// Adds an item. What only helps people to read the text is left out. Nothing is left out for `--quiet`.
@@ -76,7 +77,7 @@ impl XmlWriter {
                 }
             }
             Item::Version => {
-                markup.begin("version").attribute("program", "Pacemaker").attribute("version", PACEMAKER_VERSION);
+                markup.begin("version").attribute("program", "Pacemaker").attribute("version", self.release.version());
                 markup.attribute("author", "Systole").attribute("build", SYSTOLE_VERSION).attribute("features", "");
             }
         }

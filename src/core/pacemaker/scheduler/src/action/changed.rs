@@ -9,6 +9,7 @@ use core_status::{
     DeferredCheck, DefinitionId, Difference, Digests, Failures, History, HistoryEntry, NodeId, PARAMETER_CHANGE,
     RscFlags, RscId, Status, Task,
 };
+use core_types::Change;
 use core_values::format_millis;
 use core_xml::NodeId as Element;
 use rustc_hash::FxHashMap;
@@ -238,8 +239,10 @@ impl Recorded<'_> {
     /// Schedules the cancellation of a recorded recurring operation, after any stop of its resource.
     fn cancel(&mut self, entry: &HistoryEntry) {
         let action = cancel(self.draft, self.rsc, &entry.task, entry.interval, self.node);
-        if let Some(call) = self.draft.status.input.cib.attribute(entry.element, "call-id") {
-            self.draft.actions[action].add_meta("call-id", call);
+        let is_wanted =
+            self.draft.status.has(Change::ActionsOverrideMeta) || self.draft[action].meta("call-id").is_none();
+        if let Some(call) = self.draft.status.input.cib.attribute(entry.element, "call-id").filter(|_| is_wanted) {
+            self.draft.actions[action].set_meta("call-id", call);
         }
         self.draft.order((self.rsc, Task::Stop), action, OrderFlags::OPTIONAL);
     }

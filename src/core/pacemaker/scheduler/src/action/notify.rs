@@ -5,6 +5,7 @@
 
 use crate::{Action, ActionFlags, ActionId, Draft, Key, OrderFlags};
 use core_status::{NodeId, Role, RscFlags, RscId, Status, Task};
+use core_types::Change;
 use core_values::INFINITY;
 use rustc_hash::FxHashMap;
 
@@ -229,9 +230,10 @@ impl Notifier<'_> {
     }
 
     fn pass_variables(&mut self, action: ActionId) {
+        let overrides = self.draft.status.has(Change::ActionsOverrideMeta);
         for (name, value) in &self.variables {
-            if self.draft[action].meta(name).is_none() {
-                self.draft[action].meta.push((name.clone().into(), value.clone()));
+            if overrides || self.draft[action].meta(name).is_none() {
+                self.draft[action].set_meta(name.clone(), value);
             }
         }
     }

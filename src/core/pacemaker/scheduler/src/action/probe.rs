@@ -15,7 +15,9 @@ pub(super) fn schedule_probes(draft: &mut Draft) {
             draft.fence_node(node, "the connection is unrecoverable");
         } else if !state.online || state.unclean || !state.probes_enabled {
             // nothing can be probed there
-        } else if state.attribute("probe_complete").is_some_and(|value| !is_true(value)) {
+        } else if state.attribute("probe_complete").is_some_and(|value| !is_true(value))
+            && !draft.status.has(Change::ProbeCompleteIsIgnored)
+        {
             let reprobe =
                 draft.actions.ensure_for_cluster(&format!("probe_again-{}", state.name), Task::Reprobe, Some(node));
             draft[reprobe].require();

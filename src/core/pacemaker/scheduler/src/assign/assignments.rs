@@ -52,7 +52,7 @@ impl Assignments {
         self.scores[rsc.index()] = Some(score);
         let load = &mut self.loads[node.index()];
         load.primitives += 1;
-        load.free.consume(&status.resources.definition(rsc).utilization);
+        load.free.consume(status, &status.resources.definition(rsc).utilization);
     }
 
     /// Undoes a primitive's assignment, if any.

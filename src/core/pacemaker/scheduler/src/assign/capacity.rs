@@ -3,6 +3,7 @@
 use super::{Placing, decides_node};
 use crate::{Cause, Colocation, constraint::Side};
 use core_status::{Kind, NodeId, PlacementStrategy, RscId, Status};
+use core_types::Change;
 use core_values::INFINITY;
 use std::{
     cmp::Ordering,
@@ -32,10 +33,11 @@ impl Capacity {
         }
     }
 
-    /// Subtracts amounts. A kind that is missing becomes 0.
-    pub(super) fn consume(&mut self, amounts: &Amounts) {
+    /// Subtracts amounts.
+    pub(super) fn consume(&mut self, status: &Status, amounts: &Amounts) {
         for (kind, amount) in amounts {
-            self.0.insert(kind.clone(), self.0.get(kind).map_or(0, |free| free.saturating_sub(*amount)));
+            let counts = self.0.contains_key(kind) || status.has(Change::MissingCapacityIsZero);
+            self.0.insert(kind.clone(), if counts { self.get(kind).saturating_sub(*amount) } else { 0 });
         }
     }
 

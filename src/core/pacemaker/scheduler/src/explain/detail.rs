@@ -74,7 +74,7 @@ impl PlacementDetail {
         };
         outline.item(match self {
             PlacementDetail::Remark(_) if is_quiet => return,
-            PlacementDetail::Remark(text) => text.clone(),
+            PlacementDetail::Remark(text) => return outline.line(text),
             PlacementDetail::Score { step, rsc, node, score } => {
                 let (id, node, score) = (rsc_id(*rsc), node_name(*node), format_score(*score));
                 format!("{step}: {id} allocation score on {node}: {score}")

@@ -2,7 +2,7 @@
 
 use crate::{Input, Task, sort::sort_list};
 use core_messages::controller::TransitionKey;
-use core_types::leading_integer;
+use core_types::{Change, leading_integer};
 use core_xml::{Document, NodeId as Element, parse_integer};
 use std::cmp::Ordering;
 
@@ -80,6 +80,7 @@ impl HistoryEntry {
         let node = |entry: &HistoryEntry| cib.attribute(entry.element, "on_node");
         let same_node = match (node(self), node(other)) {
             (Some(one), Some(other)) => one.eq_ignore_ascii_case(other),
+            (one, other) if input.release.has(Change::ResultsNameTheirNodes) => one == other,
             _ => same_node,
         };
         let calls = (self.call, other.call);
