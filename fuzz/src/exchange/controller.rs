@@ -60,8 +60,8 @@ impl Controllers {
             let (id, fencer_client) = (format!("{node:036}"), format!("controller.{node}"));
             let settings = Settings { id, fencer_client, nodes: hosts(3), cores: 8, ..Settings::default() };
             let mut machine = Controller::new(host(node), settings, now);
-            machine.start(now);
-            machine.fencer_connected(now);
+            machine.handle_start(now);
+            machine.handle_fencer_connected(now);
             machine.handle_quorum(&hosts(2), true, now);
             machine.handle_group(&hosts(2), now);
             machine
@@ -80,9 +80,9 @@ impl Controllers {
             }
             Action::Cib(number, command) => {
                 let result = self.call_cib(&command, wire);
-                self.machines[node].cib_answered(number, result, now);
+                self.machines[node].handle_cib_reply(number, result, now);
             }
-            Action::Execute(remote, number, command) => {
+            Action::Execute { remote, number, command } => {
                 self.last_number += 1;
                 let is_operation = command.operation() == executor::Operation::Execute;
                 if is_operation {
@@ -91,7 +91,7 @@ impl Controllers {
                         result_of(&command.document(""), self.last_number, now),
                     );
                 }
-                self.machines[node].executor_answered(
+                self.machines[node].handle_executor_reply(
                     number,
                     Some(if is_operation { self.last_number } else { 0 }),
                     now,
@@ -109,7 +109,7 @@ impl Controllers {
                 wire.send((Sender::Scheduler, node), scheduler::reply(&request, &graph));
             }
             Action::Remote(name, RemoteAction::Connect { .. }) => {
-                self.machines[node].remote_connected(&name, Ok(()), now);
+                self.machines[node].handle_remote_connected(&name, Ok(()), now);
             }
             Action::Respond(_, message)
             | Action::SetAttributes(message)
@@ -221,14 +221,14 @@ impl Daemons for Controllers {
     fn deliver(&mut self, (sender, node): (Sender, usize), message: Document, now: Duration) {
         let (machine, now) = (&mut self.machines[node], clocks(node, now));
         match sender {
-            Sender::Peer(from) => machine.handle_peer(&host(from).name, message, now),
+            Sender::Peer(from) => machine.handle_peer_message(&host(from).name, message, now),
             Sender::Client if executor::is_relayed(&message) || executor::Event::of(&message).is_some() => {
                 machine.handle_executor_event(Some(REMOTE), &message, now);
             }
             Sender::Client => machine.handle_client("tool", "root", message, now),
             Sender::Executor(remote) => machine.handle_executor_event(remote.as_deref(), &message, now),
             Sender::Metadata(agent) => {
-                machine.metadata_read(&agent, Some(&message.text(message.root(), Form::Compact)), now);
+                machine.handle_metadata(&agent, Some(&message.text(message.root(), Form::Compact)), now);
             }
             Sender::Fencer => machine.handle_fencer_message(&message, now),
             Sender::Scheduler => {
@@ -248,18 +248,18 @@ impl Daemons for Controllers {
             1 => (vec![host(node)], true),
             2 => (hosts(2), true),
             3 => (hosts(3), true),
-            4 => return machine.stop(now),
-            5 => return machine.remote_lost(REMOTE, now),
+            4 => return machine.handle_stop(now),
+            5 => return machine.handle_remote_lost(REMOTE, now),
             6 => {
-                return machine.remote_connected(
+                return machine.handle_remote_connected(
                     REMOTE,
                     Err(ConnectFailure { reason: String::new(), is_final: true }),
                     now,
                 );
             }
-            7 => return machine.fencer_lost(now),
-            8 => return machine.fencer_connected(now),
-            _ => return machine.scheduler_lost(now),
+            7 => return machine.handle_fencer_lost(now),
+            8 => return machine.handle_fencer_connected(now),
+            _ => return machine.handle_scheduler_lost(now),
         };
         machine.handle_quorum(&members, is_quorate, now);
         machine.handle_group(&members, now);

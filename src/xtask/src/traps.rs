@@ -32,9 +32,9 @@ struct Trap {
 const FAULT_TRAPS: [Trap; 12] = [
     Trap {
         name: "the controller forgets nodes that left",
-        file: "controller/src/membership.rs",
-        place: "«controller.lose_controller(id)»",
-        wrong: "controller.lose_controller(id); controller.peers.remove(id);",
+        file: "controller/src/controller/inputs.rs",
+        place: "«controller.step(|parts, context| lose_controller(id, &parts.leadership, context))»",
+        wrong: "controller.step(|parts, context| lose_controller(id, &parts.leadership, context)); controller.peers.remove(id);",
     },
     Trap {
         name: "a node does not count its own vote",
@@ -45,7 +45,7 @@ const FAULT_TRAPS: [Trap; 12] = [
     Trap {
         name: "a node that is lost before it has joined is not fenced",
         file: "controller/src/peers.rs",
-        place: "«!self.is_unaccounted() && (self.is_member || self.is_online || self.expected == Some(\"down\"))»",
+        place: "«!self.is_unaccounted() && (self.is_member || self.is_online || self.expected == Expected::Down)»",
         wrong: "true",
     },
     Trap {
@@ -57,8 +57,8 @@ const FAULT_TRAPS: [Trap; 12] = [
     Trap {
         name: "the scheduler gets the quorum of an earlier time",
         file: "controller/src/plan.rs",
-        place: "\"have-quorum\", if «self.has_quorum»",
-        wrong: "self.had_quorum",
+        place: "\"have-quorum\", if «quorum.has_quorum()»",
+        wrong: "quorum.had_quorum()",
     },
     Trap {
         name: "a node whose corosync runs without pacemaker counts as unclean",
@@ -81,8 +81,8 @@ const FAULT_TRAPS: [Trap; 12] = [
     Trap {
         name: "requests stay open when the fencer dies",
         file: "controller/src/fencing/requests.rs",
-        place: "«controller.end_request(number, &lost)»",
-        wrong: "controller.stop_timer(Timer::Fencing(FencingTimer::Result(number)))",
+        place: "«self.end_request(number, &lost, context)»",
+        wrong: "context.stop_timer(Timer::Fencing(FencingTimer::Result(number)))",
     },
     Trap {
         name: "the history is not ordered by the numbers of calls",
@@ -93,14 +93,14 @@ const FAULT_TRAPS: [Trap; 12] = [
     Trap {
         name: "a join writes a node's history without deleting the former one",
         file: "controller/src/join/leader.rs",
-        place: "«self.former_history_path(&path, may_have_forgotten)»",
+        place: "«former_history_path(&path, keep, context)»",
         wrong: "format!(\"{path}/nothing\")",
     },
     Trap {
         name: "a join misses the results from an election",
         file: "controller/src/executor/results.rs",
         place: "if «is_known && finished.operation.task != \"notify\"» {",
-        wrong: "is_known && !matches!(self.state, State::Electing | State::Pending)",
+        wrong: "is_known && !matches!(context.state, crate::State::Electing | crate::State::Pending)",
     },
 ];
 
@@ -133,7 +133,7 @@ const ADMINISTRATION_TRAPS: [Trap; 5] = [
     Trap {
         name: "the former id of a rebuilt node stays in the CIB",
         file: "controller/src/node_entries.rs",
-        place: "«self.delete_former_identities(cib)»",
+        place: "«delete_former_identities(cib, context)»",
         wrong: "false",
     },
 ];

@@ -34,7 +34,7 @@ pub(crate) async fn serve(machine: Rc<Machine>, changes: Rc<Queue<Document>>) {
                 break;
             }
             if Instant::now() >= deadline {
-                machine.handle(Controller::attributes_unreachable);
+                machine.handle(Controller::handle_attributes_unreachable);
                 deadline = Instant::now() + TIMEOUT;
             }
             tokio::time::sleep(RETRY_DELAY).await;

@@ -163,10 +163,10 @@ impl Daemon {
             }
             Action::Respond(to, message) => self.respond(&to, &message),
             Action::Cib(number, command) => self.cib.post(number, command),
-            Action::Execute(None, number, command) => self.commands.push((number, command)),
-            Action::Execute(Some(node), number, command) => {
+            Action::Execute { remote: None, number, command } => self.commands.push((number, command)),
+            Action::Execute { remote: Some(node), number, command } => {
                 if !self.remotes.execute(&node, number, command) {
-                    self.machine.handle(|controller, now| controller.executor_answered(number, None, now));
+                    self.machine.handle(|controller, now| controller.handle_executor_reply(number, None, now));
                 }
             }
             Action::Remote(node, action) => self.remotes.carry_out(&self.machine, node, action),
@@ -175,13 +175,13 @@ impl Daemon {
                 spawn_local(async move {
                     let name = agent.clone();
                     let text = spawn_blocking(move || agents::metadata(&spawner, &name)).await.ok().flatten();
-                    machine.handle(|controller, now| controller.metadata_read(&agent, text.as_deref(), now));
+                    machine.handle(|controller, now| controller.handle_metadata(&agent, text.as_deref(), now));
                 });
             }
             Action::Fencer(id, call) => self.fencer.send(id, call),
             Action::FindSbd => {
                 if sys_pcmk::sbd_pid().is_some() {
-                    self.machine.handle(Controller::sbd_found);
+                    self.machine.handle(Controller::handle_sbd_found);
                 }
             }
             Action::Plan(reference, cib) => self.scheduler.push((reference, cib)),
@@ -201,7 +201,7 @@ impl Daemon {
     pub(crate) async fn run(self: Rc<Daemon>) -> u8 {
         spawn_local(self.clone().follow_alerts());
         spawn_local(self.clone().measure_load());
-        self.machine.handle(Controller::start);
+        self.machine.handle(Controller::handle_start);
         spawn_local(self.fencer.clone().serve(self.machine.clone()));
         let follow_quorum = async {
             if let Some(quorum) = self.quorum.take() {
@@ -232,7 +232,9 @@ impl Daemon {
                 self.machine.handle(|controller, now| controller.handle_group(&members, now));
             }
             ClusterEvent::Message { from, text } => match Document::parse(&text, Limits::default()) {
-                Ok(message) => self.machine.handle(|controller, now| controller.handle_peer(&from, message, now)),
+                Ok(message) => {
+                    self.machine.handle(|controller, now| controller.handle_peer_message(&from, message, now))
+                }
                 Err(error) => {
                     let text = format!("Invalid XML in message from {from}: {error}");
                     self.log(Level::Error, "crmd_cs_dispatch", &text);
@@ -246,7 +248,7 @@ impl Daemon {
     fn handle_cib_event(self: &Rc<Daemon>, event: CibEvent) {
         match event {
             CibEvent::Answer(number, result) => {
-                self.machine.handle(|controller, now| controller.cib_answered(number, result, now));
+                self.machine.handle(|controller, now| controller.handle_cib_reply(number, result, now));
             }
             CibEvent::Notification(message) => {
                 if core_alerts::is_relevant(&message) {
@@ -297,7 +299,7 @@ impl Daemon {
 
     /// Requests the controller's shutdown (SIGTERM). [`Daemon::run`] returns once it is complete.
     pub(crate) fn stop(self: &Rc<Daemon>) {
-        self.machine.handle(Controller::stop);
+        self.machine.handle(Controller::handle_stop);
     }
 
     /// Closes all client connections. Leaves the CPG group only at an orderly exit: after an error, the peers must see that

@@ -53,7 +53,7 @@ impl Executor {
             loop {
                 let (number, command) = commands.next().await;
                 let result = self.call(&command).await;
-                machine.handle(|controller, now| controller.executor_answered(number, result, now));
+                machine.handle(|controller, now| controller.handle_executor_reply(number, result, now));
             }
         };
         let receive = self
@@ -64,7 +64,7 @@ impl Executor {
             () = send => {}
         }
         let mut code = exit::ERROR;
-        machine.handle(|controller, _| code = controller.lose_executor(self.has_inheritance));
+        machine.handle(|controller, _| code = controller.handle_executor_lost(self.has_inheritance));
         code
     }
 }

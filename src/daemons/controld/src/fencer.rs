@@ -44,7 +44,7 @@ impl Fencer {
             machine.log(Level::Notice, "te_connect_stonith", "Fencer successfully connected");
             // the controller has given up the requests for the former connection
             self.0.take_latest();
-            machine.handle(Controller::fencer_connected);
+            machine.handle(Controller::handle_fencer_connected);
             let send = async {
                 loop {
                     let (id, call) = self.0.next().await;
@@ -61,7 +61,7 @@ impl Fencer {
             }
             machine.logger().log_closed(fencer::NAME);
             machine.log(Level::Critical, "tengine_stonith_connection_destroy", "Fencing daemon connection failed");
-            machine.handle(Controller::fencer_lost);
+            machine.handle(Controller::handle_fencer_lost);
         }
     }
 }

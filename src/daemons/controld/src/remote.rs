@@ -120,21 +120,21 @@ async fn serve(
             remotes.forget(&node);
             let text = format!("Could not connect to Pacemaker Remote at {host}:{port}: {}", failure.reason);
             machine.log(Level::Info, "lrmd_tcp_connect_cb", &text);
-            return machine.handle(|controller, now| controller.remote_connected(&node, Err(failure), now));
+            return machine.handle(|controller, now| controller.handle_remote_connected(&node, Err(failure), now));
         }
     };
     let text = format!("TLS connection to Pacemaker Remote server {host}:{port} succeeded");
     machine.log(Level::Info, "lrmd_tcp_connect_cb", &text);
-    machine.handle(|controller, now| controller.remote_connected(&node, Ok(()), now));
+    machine.handle(|controller, now| controller.handle_remote_connected(&node, Ok(()), now));
     let reason = channel.serve(&machine, &node, &outgoing).await;
     remotes.forget(&node);
     machine.log(Level::Info, "lrmd_tls_dispatch", &format!("Lost {node} executor connection: {reason}"));
     // requests without a reply
     let waiting: Vec<u32> = channel.unanswered.take().into_values().collect();
     for number in waiting {
-        machine.handle(|controller, now| controller.executor_answered(number, None, now));
+        machine.handle(|controller, now| controller.handle_executor_reply(number, None, now));
     }
-    machine.handle(|controller, now| controller.remote_lost(&node, now));
+    machine.handle(|controller, now| controller.handle_remote_lost(&node, now));
 }
 
 /// Returns a failure to connect after which another attempt may succeed.
@@ -268,7 +268,7 @@ impl Channel {
         let answered = message.integer(root, REMOTE_ID).and_then(|id| self.unanswered.borrow_mut().remove(&id));
         if let Some(number) = answered {
             let result = rc_of(message);
-            machine.handle(|controller, now| controller.executor_answered(number, result, now));
+            machine.handle(|controller, now| controller.handle_executor_reply(number, result, now));
         }
     }
 }

@@ -38,12 +38,12 @@ pub(crate) async fn serve(machine: Rc<Machine>, requests: Rc<Queue<PlanRequest>>
                 let (machine, new) = (machine.clone(), new.clone());
                 spawn_local(async move {
                     new.listen(|message| handle_plan(&machine, &message)).await;
-                    machine.handle(Controller::scheduler_lost);
+                    machine.handle(Controller::handle_scheduler_lost);
                 });
             }
             None => {
                 tokio::time::sleep(RETRY_DELAY).await;
-                machine.handle(Controller::scheduler_lost);
+                machine.handle(Controller::handle_scheduler_lost);
             }
         }
     }

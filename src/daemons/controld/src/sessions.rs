@@ -85,5 +85,5 @@ async fn serve(
             () = relay => {}
         }
     }
-    machine.handle(|controller, now| controller.session_ended(&session, now));
+    machine.handle(|controller, now| controller.handle_session_ended(&session, now));
 }

@@ -4,12 +4,10 @@
 //! rules need an attribute, ignore a failure count, or unfence a node again.
 
 use crate::{
-    Action, Controller, Now,
+    Context,
     cib::{STATUS, descendants, elements_at, is_online},
     timers::Timer,
 };
-use core_messages::attributes::{self, Change, FEATURE_SET_ATTRIBUTE, Task};
-use core_types::Level;
 use core_xml::Document;
 use std::{collections::BTreeMap, time::Duration};
 
@@ -33,9 +31,10 @@ struct Value {
 pub(crate) struct Awaited(BTreeMap<String, BTreeMap<String, Value>>);
 
 impl Awaited {
-    fn add(&mut self, node: &str, name: &str, text: Option<&str>, now: Duration) {
-        let value = Value { text: text.map(str::to_owned), until: now + WRITE_TIMEOUT };
-        self.0.entry(node.to_ascii_lowercase()).or_default().insert(name.to_owned(), value);
+    /// Waits for an attribute of a node. `None` stands for any value.
+    pub(crate) fn add(&mut self, node: &str, name: String, text: Option<String>, now: Duration) {
+        let value = Value { text, until: now + WRITE_TIMEOUT };
+        self.0.entry(node.to_ascii_lowercase()).or_default().insert(name, value);
     }
 
     /// Keeps only the values that a CIB lacks and that may still come: their nodes are online, and their time is not over.
@@ -59,66 +58,17 @@ impl Awaited {
         }
         self.0.values().flat_map(BTreeMap::values).map(|value| value.until).max()
     }
-}
-
-impl Controller {
-    /// Sets a node's transient attribute through the attribute daemon. `None` removes it.
-    pub(crate) fn set_node_attribute(&mut self, host: &str, name: &str, value: Option<&str>) {
-        self.set_node_attributes(host, &[(name, value)]);
-    }
-
-    /// Sets several transient attributes of a node with one request to the attribute daemon. `None` removes a value. The DC's
-    /// next plan waits for the new values.
-    pub(crate) fn set_node_attributes(&mut self, host: &str, values: &[(&str, Option<&str>)]) {
-        let mut changes = Vec::new();
-        for (name, value) in values {
-            if self.leads && value.is_some_and(|value| value != INCREMENT) {
-                self.awaited.add(host, name, *value, self.now.monotonic);
-            }
-            changes.push(Change {
-                task: Some(Task::Update),
-                name: Some((*name).to_owned()),
-                value: value.map(str::to_owned),
-                host: Some(host.to_owned()),
-                is_remote: self.remote_name(host).is_some(),
-                ..Change::default()
-            });
-        }
-        self.add_action(Action::SetAttributes(attributes::update(&changes)));
-    }
-
-    /// Makes the next plan wait until the CIB has the attributes of a node that has joined.
-    pub(crate) fn await_node_attributes(&mut self, node: &str) {
-        self.awaited.add(node, FEATURE_SET_ATTRIBUTE, None, self.now.monotonic);
-    }
 
     /// Returns whether the scheduler's input lacks attributes that are on their way. Their arrival aborts the plan. Values that
     /// are set during the wait do not extend it.
-    pub(crate) fn lacks_attributes(&mut self, cib: &Document) -> bool {
-        let now = self.now.monotonic;
-        let until = self.awaited.keep_missing(cib, now);
+    pub(crate) fn lacks_attributes(&mut self, cib: &Document, context: &mut Context) -> bool {
+        let now = context.now.monotonic;
+        let until = self.keep_missing(cib, now);
         match until {
-            None => self.stop_timer(Timer::Attributes),
-            Some(_) if self.is_timer_running(Timer::Attributes) => {}
-            Some(until) => self.start_timer(Timer::Attributes, until - now),
+            None => context.stop_timer(Timer::Attributes),
+            Some(_) if context.timers.is_running(Timer::Attributes) => {}
+            Some(until) => context.start_timer(Timer::Attributes, until - now),
         }
         until.is_some()
-    }
-
-    /// Plans without the attributes that have not arrived.
-    pub(crate) fn stop_awaiting_attributes(&mut self) {
-        self.awaited = Awaited::default();
-        if self.plan.is_held() {
-            self.log(Level::Notice, "do_pe_invoke", "Calling the scheduler although node attributes are missing");
-            self.request_plan("I_PE_CALC");
-        }
-    }
-
-    /// Handles an attribute daemon that has accepted no change for a long time. A DC cannot count failures or stop nodes then.
-    pub fn attributes_unreachable(&mut self, now: Now) {
-        self.handle_event(now, |controller| {
-            controller.log(Level::Error, "update_attrd", "Could not update attributes: no connection to their daemon");
-            controller.step_down("the attribute daemon");
-        });
     }
 }

@@ -6,7 +6,7 @@
 //! failed probe. The scheduler then stops the resource first.
 
 use crate::{
-    Controller,
+    Context,
     cib::{AS_DC, STATUS, descendants, elements_at, is_online, modify},
     executor::{Agent, REPEATED, status_for},
     node_entries::read_entry,
@@ -25,6 +25,15 @@ use std::collections::{BTreeMap, BTreeSet};
 const IS_INACTIVE: &str = "not(lrm_rsc_op[@call-id='-1']) and lrm_rsc_op[not(../lrm_rsc_op/@call-id > @call-id)]\
                            [(@operation='stop' and @rc-code='0') or (@operation='monitor' and @interval='0' and \
                            (@rc-code='5' or @rc-code='6' or @rc-code='7'))]";
+
+/// The resources whose elements stay when a node's history is deleted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Keep {
+    /// Those that are locked to the node.
+    Locked,
+    /// Those, and the ones that may be active.
+    Active,
+}
 
 /// The forgotten resources in the scheduler's input, by the id of their node and their own.
 #[derive(Clone, Debug, Default)]
@@ -77,62 +86,68 @@ impl Forgotten {
             }
         }
     }
-}
-
-impl Controller {
-    /// Returns the XPath of the history that is no longer valid, in the `node_state` at the path `state`. The elements of locked
-    /// resources stay, and with `keeps_active` those of resources that may be active.
-    pub(crate) fn former_history_path(&self, state: &str, keeps_active: bool) -> String {
-        let is_unlocked = self.options.locks_at_shutdown.then_some("not(@shutdown-lock != '0')");
-        let conditions: Vec<&str> = is_unlocked.into_iter().chain(keeps_active.then_some(IS_INACTIVE)).collect();
-        if conditions.is_empty() {
-            return format!("{state}/lrm");
-        }
-        format!("{state}//lrm_rsc_op|{state}//lrm_resource[{}]", conditions.join(" and "))
-    }
 
     /// Looks for forgotten resources in the scheduler's input, and turns probes on there if there are any. The whole status may
     /// have been lost, so a restarted controller is reason enough.
-    pub(crate) fn find_forgotten_resources(&mut self, cib: &mut Document) {
-        self.forgotten = Forgotten::read(cib);
-        let is_any_restarted = self.peers.iter().any(|peer| peer.is_restarted);
-        if !self.options.has_probes && (is_any_restarted || !self.forgotten.0.is_empty()) {
+    pub(crate) fn find_forgotten_resources(&mut self, cib: &mut Document, context: &Context) {
+        *self = Forgotten::read(cib);
+        let is_any_restarted = context.peers.iter().any(|peer| peer.is_restarted());
+        if !context.options.has_probes && (is_any_restarted || !self.0.is_empty()) {
             set_cluster_option(cib, "enable-startup-probes", "true");
         }
     }
 
     /// Records a failed probe for each forgotten resource that a new transition does not probe. Returns whether there were any;
     /// the transition must not run then.
-    pub(crate) fn record_unprobed_resources(&mut self, graph: &Document) -> bool {
-        self.forgotten.drop_probed(graph);
-        let Forgotten(unprobed) = std::mem::take(&mut self.forgotten);
+    pub(crate) fn record_unprobed_resources(&mut self, graph: &Document, context: &mut Context) -> bool {
+        self.drop_probed(graph);
+        let Forgotten(unprobed) = std::mem::take(self);
         for ((_, id), (node, agent)) in &unprobed {
-            self.record_unknown_state(node, id, agent);
+            record_unknown_state(node, id, agent, context);
         }
         !unprobed.is_empty()
     }
+}
 
-    /// Writes a failed probe into a node's history. It precedes all of the executor's results, and does not count as a failure.
-    fn record_unknown_state(&mut self, node: &Entry, id: &str, agent: &Agent) {
-        const REASON: &str = "State is unknown after a restart of the controller, and it is not probed";
-        let key = operation_key(id, "monitor", 0);
-        self.log(Level::Warning, "do_dc_join_ack", format!("Recording {key} on {} as failed: {REASON}", node.name));
-        let (mut status, resource) = status_for(node, id, agent);
-        let record = Record {
-            rsc: id,
-            task: "monitor",
-            interval: 0,
-            status: ExecStatus::Done,
-            code: ocf::UNKNOWN_ERROR,
-            expected_code: ocf::NOT_RUNNING,
-            exit_reason: REASON,
-            call: 0,
-            time: self.now.epoch,
-            parameters: None,
-            origin: REPEATED,
-            run: None,
-        };
-        record.write(&mut status, resource);
-        self.write_cib(format!("the result of {key}"), modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));
+/// Deletes a node's resource history and transient attributes in the CIB. [`former_history_path`] says
+/// what stays.
+pub(crate) fn delete_state(host: &str, keep: Keep, options: CallOptions, context: &mut Context) {
+    let path = context.state_path(host);
+    let all = format!("{}|{path}/transient_attributes", former_history_path(&path, keep, context));
+    context.delete_from_cib(format!("all state for node {host}"), all, options);
+}
+
+/// Returns the XPath of the history that is no longer valid, in the `node_state` at the path `state`. `keep` says which
+/// elements of resources stay.
+pub(crate) fn former_history_path(state: &str, keep: Keep, context: &Context) -> String {
+    let is_unlocked = context.options.locks_at_shutdown.then_some("not(@shutdown-lock != '0')");
+    let conditions: Vec<&str> = is_unlocked.into_iter().chain((keep == Keep::Active).then_some(IS_INACTIVE)).collect();
+    if conditions.is_empty() {
+        return format!("{state}/lrm");
     }
+    format!("{state}//lrm_rsc_op|{state}//lrm_resource[{}]", conditions.join(" and "))
+}
+
+/// Writes a failed probe into a node's history. It precedes all of the executor's results, and does not count as a failure.
+fn record_unknown_state(node: &Entry, id: &str, agent: &Agent, context: &mut Context) {
+    const REASON: &str = "State is unknown after a restart of the controller, and it is not probed";
+    let key = operation_key(id, "monitor", 0);
+    context.log(Level::Warning, "do_dc_join_ack", format!("Recording {key} on {} as failed: {REASON}", node.name));
+    let (mut status, resource) = status_for(node, id, agent);
+    let record = Record {
+        rsc: id,
+        task: "monitor",
+        interval: 0,
+        status: ExecStatus::Done,
+        code: ocf::UNKNOWN_ERROR,
+        expected_code: ocf::NOT_RUNNING,
+        exit_reason: REASON,
+        call: 0,
+        time: context.now.epoch,
+        parameters: None,
+        origin: REPEATED,
+        run: None,
+    };
+    record.write(&mut status, resource);
+    context.write_cib(format!("the result of {key}"), modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));
 }

@@ -114,18 +114,25 @@ pub enum Action {
     Send(Option<String>, Document),
     /// Send a message to the local client with this id.
     Respond(String, Document),
-    /// Send a request to the CIB manager, after all earlier ones. [`crate::Controller::cib_answered`] with this number follows.
+    /// Send a request to the CIB manager, after all earlier ones. [`crate::Controller::handle_cib_reply`] with this number follows.
     Cib(u32, Command),
-    /// Send a request to this node's executor, or to that of the remote node with this name, after all earlier ones.
-    /// [`crate::Controller::executor_answered`] with this number follows.
-    Execute(Option<String>, u32, executor::Command),
+    /// Send a request to an executor, after all earlier ones.
+    /// [`crate::Controller::handle_executor_reply`] with this number follows.
+    Execute {
+        /// Name of the remote node; `None` for this node.
+        remote: Option<String>,
+        /// Number of the request.
+        number: u32,
+        /// The request.
+        command: executor::Command,
+    },
     /// Deal with the remote node with this name.
     Remote(String, RemoteAction),
-    /// Read an agent's meta-data. [`crate::Controller::metadata_read`] follows.
+    /// Read an agent's meta-data. [`crate::Controller::handle_metadata`] follows.
     ReadMetadata(Agent),
     /// Send a request with this call id to the fencer, or drop it if the connection is lost. The ids begin above 100.
     Fencer(i32, fencer::Call),
-    /// Look for sbd, which may have started after this daemon. Call [`crate::Controller::sbd_found`] if it runs.
+    /// Look for sbd, which may have started after this daemon. Call [`crate::Controller::handle_sbd_found`] if it runs.
     FindSbd,
     /// Send this CIB to the scheduler. [`crate::Controller::handle_graph`] with this reference follows.
     Plan(String, Document),

@@ -1,17 +1,22 @@
 //! Elections of the DC, and what a controller does when it gains or loses that role.
 
 use crate::{
-    Action, Controller, State,
+    Action, Context, Decision, JoinDecision, Now, State,
     cib::{self, AS_DC},
+    message::Message,
+    peers::Expected,
     timers::Timer,
 };
 use core_messages::{
     cib::{CallOptions, FEATURE_SET, Operation},
-    controller::{part, task},
+    controller::{Header, part, task},
     election::Vote,
     exit,
 };
-use core_peers::election::{Standing, Step};
+use core_peers::{
+    Host,
+    election::{Election, Standing, Step},
+};
 use core_types::Level;
 use core_xml::Document;
 use std::time::Duration;
@@ -19,165 +24,233 @@ use std::time::Duration;
 /// Time in which a DC answers a node that announces itself. Without an answer, and if all nodes are there, there is no DC.
 const ANSWER_GRACE: Duration = Duration::from_millis(500);
 
-impl Controller {
-    /// Allows this node to win elections and starts to look for a DC. Called when the first query for the options is
-    /// answered.
-    pub(crate) fn finish_startup(&mut self) {
-        self.election.set_can_win(true);
-        self.log(Level::Notice, "do_started", "Pacemaker controller successfully started and accepting connections");
-        self.look_for_leader("I_PENDING");
+/// The DC, as a member knows it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Dc {
+    pub(crate) name: String,
+    pub(crate) feature_set: String,
+}
+
+impl Dc {
+    /// Returns the sender of a message.
+    pub(crate) fn of(header: &Header<'_>) -> Dc {
+        Dc { name: header.sender.to_owned(), feature_set: header.version.to_owned() }
     }
 
-    /// Enters `S_PENDING`, forgets the DC and announces this node. An election starts if no offer arrives in time.
-    /// `input` names the reason in the log.
-    pub(crate) fn look_for_leader(&mut self, input: &str) {
-        self.enter_state(State::Pending, input);
-        self.forget_leader();
-        self.start_timer(Timer::Leader, self.options.leader_timeout);
-        let message = self.new_message(task::ANNOUNCE, part::LEADER, part::CONTROLLER, None);
-        self.send(message);
-        self.update_no_leader_timer();
+    /// Returns whether the DC has this name, ignoring case.
+    pub(crate) fn is_named(&self, name: &str) -> bool {
+        self.name.eq_ignore_ascii_case(name)
+    }
+}
+
+/// What a controller knows about the DC role.
+#[derive(Debug)]
+pub(crate) struct Leadership {
+    election: Election,
+    /// Whether this controller is the DC. It remains so during an election.
+    leads: bool,
+    /// The DC whose offer this node has accepted. That can be its own.
+    dc: Option<Dc>,
+}
+
+impl Leadership {
+    /// Creates the state of a node that knows no DC, and cannot win an election yet.
+    pub(crate) fn new(own: Host) -> Leadership {
+        let mut election = Election::new(own);
+        election.set_can_win(false);
+        Leadership { election, leads: false, dc: None }
     }
 
-    /// Starts a short timer for an election if this node waits for a DC and all configured nodes are active. A DC would
-    /// answer within that time. Otherwise, stops the timer.
-    pub(crate) fn update_no_leader_timer(&mut self) {
-        let are_there = self.peers.iter().filter(|peer| peer.is_configured).all(|peer| peer.is_active());
-        if self.state == State::Pending && self.leader.is_none() && are_there && !self.settings.nodes.is_empty() {
-            self.start_timer(Timer::NoLeader, ANSWER_GRACE);
-        } else {
-            self.stop_timer(Timer::NoLeader);
-        }
+    /// Returns whether this controller is the DC.
+    pub(crate) fn leads(&self) -> bool {
+        self.leads
     }
 
-    /// Unsets the known DC, and refuses its operations that still wait.
-    pub(crate) fn forget_leader(&mut self) {
-        self.join.withdraw_confirmation();
-        if let Some((name, _)) = self.leader.take() {
-            self.log(Level::Info, "update_dc", format!("Unset DC (was {name})"));
-            self.refuse_waiting(|_| true, "Ordered by a former DC");
-        }
-    }
-
-    /// Records a node as the DC, with its feature set `version`. Returns false if another node is known as the DC.
-    pub(crate) fn accept_leader(&mut self, name: &str, version: &str) -> bool {
-        let known = match &self.leader {
-            _ if self.leads => Some(self.own.name.clone()),
-            known => known.as_ref().map(|(known, _)| known.clone()),
-        };
-        if let Some(known) = known.filter(|known| !known.eq_ignore_ascii_case(name)) {
-            self.log(Level::Warning, "update_dc", format!("New DC {name} is not {known}"));
-            return false;
-        }
-        if self.leader.is_none() {
-            self.log(Level::Info, "update_dc", format!("Set DC to {name} ({version})"));
-        }
-        self.leader = Some((name.to_owned(), version.to_owned()));
-        self.stop_timer(Timer::NoLeader);
-        if let Some(peer) = self.peers.find_mut(name) {
-            peer.expected = Some("member");
-        }
-        true
-    }
-
-    /// Starts an election and forgets the DC, unless this controller is starting or stopping. `input` names the reason
-    /// in the log.
-    pub(crate) fn call_election(&mut self, input: &str) {
-        if matches!(self.state, State::Starting | State::Stopping) {
-            return;
-        }
-        self.enter_state(State::Electing, input);
-        self.forget_leader();
-        let step = self.election.start(self.now);
-        self.apply_election_step(Some(step));
-    }
-
-    /// Passes a vote or no-vote to the election. Enters `S_ELECTION` if this node answers with its own vote.
-    pub(crate) fn handle_vote(&mut self, from: &str, message: &Document) {
-        let Some(vote) = Vote::of(message) else {
-            return self.log(Level::Warning, "election_count_vote", format!("Ignoring invalid vote from {from}"));
-        };
-        let step = self.election.receive(from, &vote, self.now);
-        if matches!(step, Some(Step::Vote(_))) {
-            self.enter_state(State::Electing, "I_ELECTION");
-            self.forget_leader();
-        }
-        self.apply_election_step(step);
-    }
-
-    /// Sends the vote or no-vote that an election requires. After a no-vote, gives up the DC role and waits for an
-    /// offer. After a win, becomes the DC.
-    pub(crate) fn apply_election_step(&mut self, step: Option<Step>) {
-        match step {
-            None => {}
-            Some(Step::Vote(vote)) => self.add_action(Action::Send(None, vote.document(None))),
-            Some(Step::Concede(host, vote)) => {
-                let message = vote.document(Some(&host.name));
-                self.add_action(Action::Send(Some(host.name), message));
-                if matches!(self.state, State::Starting | State::Stopping) {
-                    return;
-                }
-                self.release_leadership();
-                self.forget_leader();
-                self.enter_state(State::Pending, "I_PENDING");
-                self.start_timer(Timer::Leader, self.options.leader_timeout);
-            }
-            Some(Step::Won) if self.state == State::Electing => self.become_dc(),
-            Some(Step::Won) => {}
-        }
-    }
-
-    /// Makes the local CIB manager the primary, writes the DC's properties, cleans up after lost nodes and starts a
-    /// join round.
-    fn become_dc(&mut self) {
-        self.log(Level::Info, "do_dc_takeover", "Taking over DC status for this partition");
-        self.leads = true;
-        self.write_cib("the role of the CIB manager", cib::request(Operation::Primary, CallOptions::SCOPE_LOCAL));
-        let mut root = Document::new("cib");
-        let node = root.root();
-        root.set_attribute(node, "crm_feature_set", FEATURE_SET);
-        self.write_cib("the feature set", cib::modify("cib", root, AS_DC));
-        self.write_properties();
-        // rules in the options may have another result by now
-        self.read_options();
-        self.delete_attributes_of_lost_nodes();
-        self.record_fenced_former_leaders();
-        self.start_join("I_ELECTION_DC");
-    }
-
-    /// Gives up the DC role, if this node has it: makes the CIB manager a secondary and drops the transition.
-    pub(crate) fn release_leadership(&mut self) {
-        if !std::mem::take(&mut self.leads) {
-            return;
-        }
-        self.log(Level::Info, "do_dc_release", "DC role released");
-        self.write_cib("the role of the CIB manager", cib::request(Operation::Secondary, CallOptions::SCOPE_LOCAL));
-        self.run.drop_all();
-        self.plan.cancel();
-        self.drop_fencing_requests();
-        self.timers.retain(|timer, _| !matches!(timer, Timer::Action(_) | Timer::Ready(_) | Timer::Scheduler));
-    }
-
-    /// Makes another node the DC, because this one cannot use a daemon that a DC needs. The controller exits, and its successor
-    /// is too young to win an election. Does nothing if there is no other node.
-    pub(crate) fn step_down(&mut self, daemon: &str) {
-        if self.leads && self.peers.active_count() > 1 {
-            self.log(Level::Critical, "do_dc_release", format!("Giving up the DC role: {daemon} does not answer"));
-            self.exit(exit::ERROR);
-        }
-    }
-
-    /// Starts a new join, which writes this node's state and history to the CIB again. On the DC, all nodes join again.
-    pub(crate) fn join_again(&mut self) {
-        if self.leads {
-            self.call_election("I_ELECTION");
-        } else if self.state == State::Member {
-            self.look_for_leader("I_PENDING");
-        }
+    /// Returns the DC whose offer this node has accepted.
+    pub(crate) fn dc(&self) -> Option<&Dc> {
+        self.dc.as_ref()
     }
 
     /// Returns whether this node has sent its vote and waits for those of the others.
     pub(crate) fn is_voting(&self) -> bool {
         self.election.standing() == Standing::Voting
+    }
+
+    /// Returns when the election times out.
+    pub(crate) fn deadline(&self) -> Option<Duration> {
+        self.election.deadline()
+    }
+
+    /// Sets the time after which an election ends without the missing votes.
+    pub(crate) fn set_election_timeout(&mut self, timeout: Duration) {
+        self.election.set_timeout(timeout);
+    }
+
+    /// Sets the nodes that vote. The result is for [`Leadership::apply_election_step`], after the other parts know them.
+    pub(crate) fn set_voters(&mut self, hosts: &[Host], now: Now) -> Option<Step> {
+        self.election.set_members(hosts, now)
+    }
+
+    /// Unsets the known DC without further consequences, because this node starts a join round.
+    pub(crate) fn clear_dc(&mut self) {
+        self.dc = None;
+    }
+
+    /// Forgets the DC and announces this node, in `S_PENDING`. An election starts if no offer arrives in time.
+    pub(crate) fn announce(&mut self, context: &mut Context) {
+        self.forget_leader(context);
+        context.start_timer(Timer::Leader, context.options.leader_timeout);
+        context.send(Message::new(task::ANNOUNCE, part::LEADER, part::CONTROLLER, None));
+        self.update_no_leader_timer(context);
+    }
+
+    /// Forgets the DC and sends this node's vote, in `S_ELECTION`.
+    pub(crate) fn start_election(&mut self, context: &mut Context) {
+        self.forget_leader(context);
+        let step = self.election.start(context.now);
+        self.apply_election_step(Some(step), context);
+    }
+
+    /// Ends an election whose time is over.
+    pub(crate) fn tick_election(&mut self, context: &mut Context) {
+        let step = self.election.tick(context.now);
+        self.apply_election_step(step, context);
+    }
+
+    /// Returns whether this node is the DC and a message is from another DC. Starts an election then.
+    pub(crate) fn handle_rival(&self, header: &Header<'_>, context: &mut Context) -> bool {
+        if !self.leads || header.from != part::LEADER || context.is_local_node(header.sender) {
+            return false;
+        }
+        let text = format!("Another DC detected: {} (op={})", header.sender, header.task);
+        context.log(Level::Warning, "crmd_ha_msg_filter", text);
+        if context.state != State::Electing {
+            context.decide(Decision::CallElection { input: "I_ELECTION" });
+        }
+        true
+    }
+
+    /// Allows this node to win elections and starts to look for a DC. Called when the first query for the options is
+    /// answered.
+    pub(crate) fn finish_startup(&mut self, context: &mut Context) {
+        self.election.set_can_win(true);
+        context.log(Level::Notice, "do_started", "Pacemaker controller successfully started and accepting connections");
+        context.decide(Decision::LookForLeader { input: "I_PENDING" });
+    }
+
+    /// Starts a short timer for an election if this node waits for a DC and all configured nodes are active. A DC would
+    /// answer within that time. Otherwise, stops the timer.
+    pub(crate) fn update_no_leader_timer(&self, context: &mut Context) {
+        let are_there = context.peers.iter().filter(|peer| peer.is_configured()).all(|peer| peer.is_active());
+        if context.state == State::Pending && self.dc.is_none() && are_there && !context.settings.nodes.is_empty() {
+            context.start_timer(Timer::NoLeader, ANSWER_GRACE);
+        } else {
+            context.stop_timer(Timer::NoLeader);
+        }
+    }
+
+    /// Unsets the known DC, and refuses its operations that still wait.
+    fn forget_leader(&mut self, context: &mut Context) {
+        context.decide(JoinDecision::WithdrawConfirmation);
+        if let Some(Dc { name, .. }) = self.dc.take() {
+            context.log(Level::Info, "update_dc", format!("Unset DC (was {name})"));
+            context.decide(Decision::RefuseWaitingOperations);
+        }
+    }
+
+    /// Records a node as the DC. Returns false if another node is known as the DC.
+    pub(crate) fn accept_leader(&mut self, dc: &Dc, context: &mut Context) -> bool {
+        let Dc { name, feature_set } = dc;
+        let known = if self.leads { Some(&context.own.name) } else { self.dc.as_ref().map(|known| &known.name) };
+        if let Some(known) = known.filter(|known| !known.eq_ignore_ascii_case(name)) {
+            context.log(Level::Warning, "update_dc", format!("New DC {name} is not {known}"));
+            return false;
+        }
+        if self.dc.is_none() {
+            context.log(Level::Info, "update_dc", format!("Set DC to {name} ({feature_set})"));
+        }
+        self.dc = Some(dc.clone());
+        context.stop_timer(Timer::NoLeader);
+        if let Some(peer) = context.peers.find_mut(name) {
+            peer.set_expected(Expected::Member);
+        }
+        true
+    }
+
+    /// Passes a vote or no-vote to the election. Enters `S_ELECTION` if this node answers with its own vote. `None` stands
+    /// for an invalid message.
+    pub(crate) fn handle_vote(&mut self, from: &str, vote: Option<Vote>, context: &mut Context) {
+        let Some(vote) = vote else {
+            context.log(Level::Warning, "election_count_vote", format!("Ignoring invalid vote from {from}"));
+            return;
+        };
+        let step = self.election.receive(from, &vote, context.now);
+        if matches!(step, Some(Step::Vote(_))) {
+            context.decide(Decision::EnterState { state: State::Electing, input: "I_ELECTION" });
+            self.forget_leader(context);
+        }
+        self.apply_election_step(step, context);
+    }
+
+    /// Sends the vote or no-vote that an election requires. After a no-vote, gives up the DC role and waits for an
+    /// offer. After a win, becomes the DC.
+    pub(crate) fn apply_election_step(&mut self, step: Option<Step>, context: &mut Context) {
+        match step {
+            None => {}
+            Some(Step::Vote(vote)) => context.add_action(Action::Send(None, vote.document(None))),
+            Some(Step::Concede(host, vote)) => {
+                let message = vote.document(Some(&host.name));
+                context.add_action(Action::Send(Some(host.name), message));
+                if matches!(context.state, State::Starting | State::Stopping) {
+                    return;
+                }
+                self.release_leadership(context);
+                self.forget_leader(context);
+                context.decide(Decision::EnterState { state: State::Pending, input: "I_PENDING" });
+                context.start_timer(Timer::Leader, context.options.leader_timeout);
+            }
+            Some(Step::Won) if context.state == State::Electing => self.become_dc(context),
+            Some(Step::Won) => {}
+        }
+    }
+
+    /// Takes the DC role, and makes the local CIB manager the primary.
+    fn become_dc(&mut self, context: &mut Context) {
+        context.log(Level::Info, "do_dc_takeover", "Taking over DC status for this partition");
+        self.leads = true;
+        context.write_cib("the role of the CIB manager", cib::request(Operation::Primary, CallOptions::SCOPE_LOCAL));
+        let mut root = Document::new("cib");
+        let node = root.root();
+        root.set_attribute(node, "crm_feature_set", FEATURE_SET);
+        context.write_cib("the feature set", cib::modify("cib", root, AS_DC));
+        context.decide(Decision::BeginDcWork);
+    }
+
+    /// Gives up the DC role, if this node has it: makes the CIB manager a secondary and drops the transition.
+    pub(crate) fn release_leadership(&mut self, context: &mut Context) {
+        if !std::mem::take(&mut self.leads) {
+            return;
+        }
+        context.log(Level::Info, "do_dc_release", "DC role released");
+        context.write_cib("the role of the CIB manager", cib::request(Operation::Secondary, CallOptions::SCOPE_LOCAL));
+        context.decide(Decision::EndDcWork);
+    }
+}
+
+/// Makes another node the DC, because this one cannot use a daemon that a DC needs. The controller exits, and its successor
+/// is too young to win an election. Does nothing if there is no other node.
+pub(crate) fn step_down(daemon: &str, context: &mut Context) {
+    if context.leads && context.peers.active_count() > 1 {
+        context.log(Level::Critical, "do_dc_release", format!("Giving up the DC role: {daemon} does not answer"));
+        context.decide(Decision::Exit(exit::ERROR));
+    }
+}
+
+/// Starts a new join, which writes this node's state and history to the CIB again. On the DC, all nodes join again.
+pub(crate) fn join_again(context: &mut Context) {
+    if context.leads {
+        context.decide(Decision::CallElection { input: "I_ELECTION" });
+    } else if context.state == State::Member {
+        context.decide(Decision::LookForLeader { input: "I_PENDING" });
     }
 }

@@ -1,14 +1,17 @@
 //! The controller: elects the DC with its peers, has executors run operations on its node and on remote nodes, and on the DC, lets
 //! nodes join and runs transitions.
 //!
-//! Replaces `daemons/controld` (2.1.5). The reference's table of 14 states and 31 inputs is a [`State`] and one function for each
-//! event here. What an event has to wait for is a field of the state machine. It never blocks.
+//! Replaces `daemons/controld` (2.1.5). The reference's table of 14 states and 31 inputs is a [`State`] and a set of parts here.
+//! Each part is a type that owns its state: the DC role (`leadership`), both sides of the join (`join`), the request to the
+//! scheduler (`plan`), the transition, fencing, the executors, remote nodes and the shutdown (`stop`). A step of a part gets a
+//! `Context` and leaves a list of `Decision`s. [`Controller`] passes inputs to the parts and carries out their decisions. It never
+//! blocks.
 //!
 //! A controller that is lost while its node stays has some time to return before the DC fences the node: pacemakerd starts it
 //! again.
 //!
 //! The DC plans from the CIB, and it is faster than the other daemons. It therefore checks the scheduler's input against what it
-//! knows: the nodes ([`node_entries`]), their attributes ([`attributes`]) and resources that no probe would find ([`forgotten`]).
+//! knows: the nodes (`node_entries`), their attributes (`attributes`) and resources that no probe would find (`forgotten`).
 //!
 //! Left to others: connections, clocks and agents' meta-data (`daemons/controld`), and the content of a transition
 //! (`core_scheduler`).
@@ -16,7 +19,9 @@
 
 mod attributes;
 mod cib;
+mod context;
 mod controller;
+mod decision;
 mod executor;
 mod fencing;
 mod forgotten;
@@ -25,10 +30,12 @@ mod join;
 mod leadership;
 mod load;
 mod membership;
+mod message;
 mod node_entries;
 mod options;
 mod peers;
 mod plan;
+mod quorum;
 mod remote;
 mod requests;
 mod route;
@@ -36,6 +43,9 @@ mod state;
 mod stop;
 mod timers;
 mod transition;
+
+use context::Context;
+use decision::{Decision, Decisions, FencingDecision, JoinDecision, RemoteDecision};
 
 pub use controller::Controller;
 pub use core_types::Now;

@@ -1,7 +1,7 @@
 //! How many operations run at the same time (`controld_throttle.c`, 2.1.5). Busy nodes get fewer ones.
 
-use crate::{Controller, Now, Settings, State, interface::parse_count};
-use core_messages::controller::{JOBS_MAX, LOAD, part, task};
+use crate::{Context, Settings, State, interface::parse_count, message::Message};
+use core_messages::controller::{JOBS_MAX, LOAD, task};
 use core_types::Level;
 use core_xml::Document;
 use std::collections::BTreeMap;
@@ -32,6 +32,28 @@ const CIB_FACTORS: [(f64, i32); 4] =
 /// Maximum part of a processor for the CIB manager, with one processor and with several.
 const CIB_MAX: (f64, f64) = (0.4, 0.95);
 
+/// What a node reports about its load.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Throttle {
+    /// One of [`level`].
+    level: i32,
+    /// Maximum number of operations at the same time, without load.
+    max: u32,
+}
+
+impl Throttle {
+    /// Reads a report. Missing and invalid numbers are 0.
+    pub(crate) fn read(message: &Document) -> Throttle {
+        let number = |name| message.integer(message.root(), name).unwrap_or(0);
+        Throttle { level: number(LOAD), max: u32::try_from(number(JOBS_MAX)).unwrap_or(0) }
+    }
+
+    /// Creates the report for all controllers.
+    fn message(self) -> Message {
+        Message::to_all(task::THROTTLE).with(LOAD, self.level).with(JOBS_MAX, self.max)
+    }
+}
+
 /// The limits of all nodes.
 #[derive(Clone, Debug)]
 pub(crate) struct Jobs {
@@ -41,9 +63,9 @@ pub(crate) struct Jobs {
     /// This node's last load.
     load: Load,
     /// Level of this node's load and its maximum, as others know them.
-    reported: Option<(i32, u32)>,
+    reported: Option<Throttle>,
     /// Level and maximum by name of the node, in lower case.
-    nodes: BTreeMap<String, (i32, u32)>,
+    nodes: BTreeMap<String, Throttle>,
 }
 
 impl Jobs {
@@ -81,43 +103,34 @@ impl Jobs {
         let of_processors = highest(load.average, threshold * capacity, &PROCESSOR_FACTORS);
         if threshold > 0.0 { of_cib.max(of_processors) } else { of_cib }
     }
-}
 
-impl Controller {
     /// Stores this node's load, and reports it to the other controllers if that changes its limit.
-    pub fn handle_load(&mut self, load: Load, now: Now) {
-        self.handle_event(now, |controller| {
-            controller.jobs.load = load;
-            controller.report_load();
-        });
+    pub(crate) fn set_load(&mut self, load: Load, context: &mut Context) {
+        self.load = load;
+        self.report_load(context);
     }
 
     /// Sends this node's throttle level and job limit to all controllers if they have changed. Both depend on the options.
-    pub(crate) fn report_load(&mut self) {
-        let level = self.jobs.level(self.jobs.load, self.options.load_threshold);
-        let max = self.jobs.own_max(self.options.jobs_max);
-        if self.state == State::Starting || self.jobs.reported.replace((level, max)) == Some((level, max)) {
+    pub(crate) fn report_load(&mut self, context: &mut Context) {
+        let level = self.level(self.load, context.options.load_threshold);
+        let max = self.own_max(context.options.jobs_max);
+        let throttle = Throttle { level, max };
+        if context.state == State::Starting || self.reported.replace(throttle) == Some(throttle) {
             return;
         }
-        let mut message = self.new_message(task::THROTTLE, part::CONTROLLER, part::CONTROLLER, None);
-        let root = message.root();
-        message.set_attribute(root, LOAD, &level.to_string());
-        message.set_attribute(root, JOBS_MAX, &max.to_string());
-        self.log(Level::Info, "throttle_send_command", format!("New throttle mode: {level:#x}"));
-        self.send(message);
+        context.log(Level::Info, "throttle_send_command", format!("New throttle mode: {level:#x}"));
+        context.send(throttle.message());
     }
 
     /// Stores the throttle level and the job limit that a node reports.
-    pub(crate) fn handle_throttle(&mut self, from: &str, message: &Document) {
-        let number = |name| message.integer(message.root(), name).unwrap_or(0);
-        let max = u32::try_from(number(JOBS_MAX)).unwrap_or(0);
-        self.jobs.nodes.insert(from.to_ascii_lowercase(), (number(LOAD), max));
+    pub(crate) fn handle_throttle(&mut self, from: &str, throttle: Throttle) {
+        self.nodes.insert(from.to_ascii_lowercase(), throttle);
     }
 
     /// Returns how many operations may run at the same time on a node.
-    pub(crate) fn jobs_max(&self, host: &str) -> usize {
-        let unknown = (level::LOW, self.jobs.own_max(self.options.jobs_max));
-        let (load, max) = self.jobs.nodes.get(&host.to_ascii_lowercase()).copied().unwrap_or(unknown);
+    pub(crate) fn jobs_max(&self, host: &str, context: &Context) -> usize {
+        let unknown = Throttle { level: level::LOW, max: self.own_max(context.options.jobs_max) };
+        let Throttle { level: load, max } = self.nodes.get(&host.to_ascii_lowercase()).copied().unwrap_or(unknown);
         let allowed = match load {
             level::NONE => max,
             level::LOW => max / 2,
@@ -129,9 +142,9 @@ impl Controller {
 
     /// Returns how many operations may run at the same time in the cluster; 0 for any number. `limit` is `batch-limit`. Only an
     /// overloaded CIB manager slows the whole cluster down: each result goes through all of them.
-    pub(crate) fn total_jobs_max(&self, limit: usize) -> usize {
-        let is_overloaded = self.jobs.nodes.values().any(|(load, _)| *load >= level::EXTREME);
-        let reduced = (self.peers.active_count() / 4).max(1);
+    pub(crate) fn total_jobs_max(&self, limit: usize, context: &Context) -> usize {
+        let is_overloaded = self.nodes.values().any(|throttle| throttle.level >= level::EXTREME);
+        let reduced = (context.peers.active_count() / 4).max(1);
         if is_overloaded && (limit == 0 || limit > reduced) { reduced } else { limit }
     }
 }

@@ -4,8 +4,9 @@
 //! a former DC has written late. The scheduler would then fence a healthy node, or overlook the resources on it.
 
 use crate::{
-    Controller,
+    Context, JoinDecision,
     cib::{AS_DC, Fields, IS_REMOTE, NODE_STATE, STATUS, append, append_state, elements_at, is_online, modify},
+    membership::delete_attributes,
     peers::{Entry, Peer, Progress},
 };
 use core_messages::cib::CallOptions;
@@ -32,101 +33,123 @@ fn find_state(cib: &Document, id: u32) -> Option<NodeId> {
     elements_at(cib, &[STATUS]).find(|state| cib.id(*state) == Some(&id))
 }
 
-impl Controller {
-    /// Writes all nodes and their states, as the DC.
-    pub(crate) fn write_nodes(&mut self) {
-        let mut nodes = Document::new("nodes");
-        let root = nodes.root();
-        for Entry { id, name } in self.peers.iter().map(Entry::of).filter(|entry| !entry.name.is_empty()) {
-            append(&mut nodes, root, "node", &[("id", &id), ("uname", &name)]);
-        }
-        self.write_cib("the list of nodes", modify("nodes", nodes, AS_DC | CallOptions::CAN_CREATE));
-        // nodes that were never there have no state, and a new controller's follows with its join
-        let known = self.peers.ids(|peer| {
-            let is_joining = peer.is_online && peer.is_unaccounted();
-            peer.was_seen && !is_joining && !self.may_return(peer.id())
-        });
-        self.write_states(&known, Fields::all(), "populate_cib_nodes");
-    }
-
-    /// Corrects the CIB where the scheduler's input contradicts what the DC knows about nodes. Returns whether it did, so that
-    /// the input must be read again.
-    pub(crate) fn correct_nodes(&mut self, cib: &Document) -> bool {
-        let entries = elements_at(cib, &NODES).filter(|node| !is_remote(cib, *node));
-        let entries: Vec<Entry> = entries.filter_map(|node| read_entry(cib, node)).collect();
-        let is_listed = |id: u32| self.peers.get(id).is_some_and(|peer| entries.contains(&Entry::of(peer)));
-        let has_state = |id: u32| find_state(cib, id).is_some_and(|state| is_online(cib, state));
-        let has_joined = self.peers.ids(|peer| peer.progress == Progress::Confirmed && peer.is_active());
-        let missing: Vec<u32> = has_joined.into_iter().filter(|id| !is_listed(*id) || !has_state(*id)).collect();
-        let has_new_names = self.peers.set_entries(entries);
-        let has_changed = self.delete_former_identities(cib) || self.record_absent_nodes(cib);
-        for peer in self.peers.iter_mut().filter(|peer| missing.contains(&peer.id())) {
-            peer.progress = Progress::None;
-        }
-        let is_wrong = has_new_names || has_changed || !missing.is_empty();
-        if is_wrong {
-            self.write_nodes();
-            self.send_join_offers();
-        }
-        is_wrong
-    }
-
-    /// Records nodes as absent that are members according to the CIB alone: it was restored, or is older than this controller.
-    /// Returns whether there were any.
-    fn record_absent_nodes(&mut self, cib: &Document) -> bool {
-        let is_member = |state: &NodeId| cib.attribute(*state, "in_ccm").is_some_and(core_values::is_member);
-        let states = elements_at(cib, &[STATUS]).filter(|state| is_member(state) && !is_remote(cib, *state));
-        let is_absent = |entry: &Entry| {
-            entry
-                .id
-                .parse()
-                .is_ok_and(|id| !self.may_return(id) && self.peers.get(id).is_none_or(|peer| !peer.is_present()))
-        };
-        let absent: Vec<Entry> = states.filter_map(|state| read_entry(cib, state)).filter(is_absent).collect();
-        for entry in &absent {
+/// Writes the state of some nodes. A node whose state is unknown only gets one if a controller has written one before.
+/// Otherwise, it has to join or be fenced before others start what may run there.
+pub(crate) fn write_states(nodes: &[u32], fields: Fields, origin: &str, context: &mut Context) {
+    let mut known = Document::new(STATUS);
+    let mut unknown = Vec::new();
+    for peer in nodes.iter().filter_map(|id| context.peers.get(*id)).filter(|peer| !peer.name().is_empty()) {
+        let entry = Entry::of(peer);
+        if peer.has_known_state() {
+            append_state(&mut known, &entry, peer, fields, origin);
+        } else {
             let mut status = Document::new(STATUS);
-            append_state(&mut status, entry, &Peer::default(), Fields::all(), "populate_cib_nodes");
-            self.write_cib("the state of an absent node", modify(STATUS, status, AS_DC));
-            self.delete_attributes(&entry.name);
+            let state = append_state(&mut status, &entry, peer, fields, origin);
+            // attribute daemons add nodes, too
+            unknown.push((format!("//{NODE_STATE}[@id='{}'][@in_ccm]", entry.id), status.extract(state)));
         }
-        !absent.is_empty()
     }
-
-    /// Deletes the entries and states that have the name of a node but another id. Returns whether there were any.
-    fn delete_former_identities(&mut self, cib: &Document) -> bool {
-        let mut former = Vec::new();
-        for element in elements_at(cib, &NODES).chain(elements_at(cib, &[STATUS])) {
-            let Some(entry) = read_entry(cib, element) else { continue };
-            let Some(peer) = self.peers.find(&entry.name) else { continue };
-            // an absent cluster node may have become a remote one
-            let is_current = peer.is_present() || (peer.is_configured && !is_remote(cib, element));
-            // an entry with the id of a known node only needs its name
-            if is_current && self.peers.name_of(&entry.id).is_none() && !former.contains(&entry) {
-                former.push(entry);
-            }
-        }
-        for Entry { id, name } in &former {
-            let text = format!("Deleting unknown node {id}/{name} which has the name of a node with another id");
-            self.log(Level::Notice, "search_conflicting_node_callback", text);
-            let id = id.replace('\'', "");
-            let path = format!("//nodes/node[@id='{id}']|//{NODE_STATE}[@id='{id}']");
-            self.delete_from_cib(format!("the former entry of {name}"), path, AS_DC);
-        }
-        !former.is_empty()
+    if known.first_child(known.root()).is_some() {
+        context.write_cib("the state of nodes", modify(STATUS, known, AS_DC | CallOptions::CAN_CREATE));
     }
+    for (path, state) in unknown {
+        context.write_cib("the state of a lost node", modify(&path, state, AS_DC | CallOptions::XPATH));
+    }
+}
 
-    /// Marks nodes as expected members whose controllers were lost before they answered an offer, in the scheduler's input and in
-    /// the CIB. Their states from the time when only corosync ran say that nothing runs there.
-    pub(crate) fn mark_unaccounted_nodes(&mut self, cib: &mut Document) {
-        for id in self.peers.ids(|peer| peer.is_unaccounted() && !peer.is_online) {
-            let Some(state) = find_state(cib, id) else { continue };
-            if cib.attribute(state, "in_ccm").is_some() && cib.attribute(state, "expected").is_none() {
-                cib.set_attribute(state, "expected", "member");
-                let mut status = Document::new(STATUS);
-                let root = status.root();
-                append(&mut status, root, NODE_STATE, &[("id", &id.to_string()), ("expected", "member")]);
-                self.write_cib("the state of a lost node", modify(STATUS, status, AS_DC));
-            }
+/// Writes all nodes and their states, as the DC.
+pub(crate) fn write_nodes(context: &mut Context) {
+    let mut nodes = Document::new("nodes");
+    let root = nodes.root();
+    for Entry { id, name } in context.peers.iter().map(Entry::of).filter(|entry| !entry.name.is_empty()) {
+        append(&mut nodes, root, "node", &[("id", &id), ("uname", &name)]);
+    }
+    context.write_cib("the list of nodes", modify("nodes", nodes, AS_DC | CallOptions::CAN_CREATE));
+    // nodes that were never there have no state, and a new controller's follows with its join
+    let known = context.peers.ids(|peer| {
+        let is_joining = peer.is_online() && peer.is_unaccounted();
+        peer.was_seen() && !is_joining && !context.may_return(peer.id())
+    });
+    write_states(&known, Fields::all(), "populate_cib_nodes", context);
+}
+
+/// Corrects the CIB where the scheduler's input contradicts what the DC knows about nodes. Returns whether it did, so that
+/// the input must be read again.
+pub(crate) fn correct_nodes(cib: &Document, context: &mut Context) -> bool {
+    let entries = elements_at(cib, &NODES).filter(|node| !is_remote(cib, *node));
+    let entries: Vec<Entry> = entries.filter_map(|node| read_entry(cib, node)).collect();
+    let is_listed = |id: u32| context.peers.get(id).is_some_and(|peer| entries.contains(&Entry::of(peer)));
+    let has_state = |id: u32| find_state(cib, id).is_some_and(|state| is_online(cib, state));
+    let has_joined = context.peers.ids(|peer| peer.progress() == Progress::Confirmed && peer.is_active());
+    let missing: Vec<u32> = has_joined.into_iter().filter(|id| !is_listed(*id) || !has_state(*id)).collect();
+    let has_new_names = context.peers.set_entries(entries);
+    let has_changed = delete_former_identities(cib, context) || record_absent_nodes(cib, context);
+    for peer in context.peers.iter_mut().filter(|peer| missing.contains(&peer.id())) {
+        peer.set_progress(Progress::None);
+    }
+    let is_wrong = has_new_names || has_changed || !missing.is_empty();
+    if is_wrong {
+        write_nodes(context);
+        context.decide(JoinDecision::SendOffers);
+    }
+    is_wrong
+}
+
+/// Records nodes as absent that are members according to the CIB alone: it was restored, or is older than this controller.
+/// Returns whether there were any.
+fn record_absent_nodes(cib: &Document, context: &mut Context) -> bool {
+    let is_member = |state: &NodeId| cib.attribute(*state, "in_ccm").is_some_and(core_values::is_member);
+    let states = elements_at(cib, &[STATUS]).filter(|state| is_member(state) && !is_remote(cib, *state));
+    let is_absent = |entry: &Entry| {
+        entry
+            .id
+            .parse()
+            .is_ok_and(|id| !context.may_return(id) && context.peers.get(id).is_none_or(|peer| !peer.is_present()))
+    };
+    let absent: Vec<Entry> = states.filter_map(|state| read_entry(cib, state)).filter(is_absent).collect();
+    for entry in &absent {
+        let mut status = Document::new(STATUS);
+        append_state(&mut status, entry, &Peer::default(), Fields::all(), "populate_cib_nodes");
+        context.write_cib("the state of an absent node", modify(STATUS, status, AS_DC));
+        delete_attributes(&entry.name, context);
+    }
+    !absent.is_empty()
+}
+
+/// Deletes the entries and states that have the name of a node but another id. Returns whether there were any.
+fn delete_former_identities(cib: &Document, context: &mut Context) -> bool {
+    let mut former = Vec::new();
+    for element in elements_at(cib, &NODES).chain(elements_at(cib, &[STATUS])) {
+        let Some(entry) = read_entry(cib, element) else { continue };
+        let Some(peer) = context.peers.find(&entry.name) else { continue };
+        // an absent cluster node may have become a remote one
+        let is_current = peer.is_present() || (peer.is_configured() && !is_remote(cib, element));
+        // an entry with the id of a known node only needs its name
+        if is_current && context.peers.name_of(&entry.id).is_none() && !former.contains(&entry) {
+            former.push(entry);
+        }
+    }
+    for Entry { id, name } in &former {
+        let text = format!("Deleting unknown node {id}/{name} which has the name of a node with another id");
+        context.log(Level::Notice, "search_conflicting_node_callback", text);
+        let id = id.replace('\'', "");
+        let path = format!("//nodes/node[@id='{id}']|//{NODE_STATE}[@id='{id}']");
+        context.delete_from_cib(format!("the former entry of {name}"), path, AS_DC);
+    }
+    !former.is_empty()
+}
+
+/// Marks nodes as expected members whose controllers were lost before they answered an offer, in the scheduler's input and in
+/// the CIB. Their states from the time when only corosync ran say that nothing runs there.
+pub(crate) fn mark_unaccounted_nodes(cib: &mut Document, context: &mut Context) {
+    for id in context.peers.ids(|peer| peer.is_unaccounted() && !peer.is_online()) {
+        let Some(state) = find_state(cib, id) else { continue };
+        if cib.attribute(state, "in_ccm").is_some() && cib.attribute(state, "expected").is_none() {
+            cib.set_attribute(state, "expected", "member");
+            let mut status = Document::new(STATUS);
+            let root = status.root();
+            append(&mut status, root, NODE_STATE, &[("id", &id.to_string()), ("expected", "member")]);
+            context.write_cib("the state of a lost node", modify(STATUS, status, AS_DC));
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The cluster's options for controllers (`controld_control.c`, 2.1.5).
 
 use crate::{
-    Action, Controller, State,
+    Action, Context, Decision,
     cib::{AS_DC, Call, append, modify, query},
     interface::parse_count,
 };
@@ -186,78 +186,68 @@ impl Options {
     }
 }
 
-impl Controller {
-    /// Queries the CIB for the cluster's options. [`Controller::handle_options`] gets the answer.
-    pub(crate) fn read_options(&mut self) {
-        if !self.settings.has_watchdog {
-            self.add_action(Action::FindSbd);
-        }
-        self.call_cib(Call::Options, query(Some(SECTION), CallOptions::empty()));
+/// Queries the CIB for the cluster's options. [`options_in_reply`] gets the answer.
+pub(crate) fn read_options(context: &mut Context) {
+    if !context.settings.has_watchdog {
+        context.add_action(Action::FindSbd);
     }
+    context.call_cib(Call::Options, query(Some(SECTION), CallOptions::empty()));
+}
 
-    /// Applies the cluster's options from the answer to a query. The first answer ends the startup. Exits after an error: a
-    /// controller must not act without its options.
-    pub(crate) fn handle_options(&mut self, result: Result<Option<Document>, i32>) {
-        const FUNCTION: &str = "config_query_callback";
-        let section = match result {
-            Ok(section) => section.unwrap_or_else(|| Document::new(SECTION)),
-            Err(rc) => {
-                self.log(Level::Error, FUNCTION, format!("Local CIB query resulted in an error | rc={rc}"));
-                let is_lasting = [CibError::Denied.rc(), CibError::Schema.rc()].contains(&rc);
-                return self.exit(if is_lasting { exit::FATAL } else { exit::ERROR });
-            }
-        };
-        let options = Options::new(section, &DateTime::from_timestamp(self.now.epoch));
-        let former = std::mem::replace(&mut self.options, options);
-        for (level, text) in self.options.problems.clone().into_iter().filter(|line| !former.problems.contains(line)) {
-            self.log(level, FUNCTION, text);
+/// Returns the cluster's options in the answer to a query, and logs their new problems. Exits after an error: a
+/// controller must not act without its options.
+pub(crate) fn options_in_reply(result: Result<Option<Document>, i32>, context: &mut Context) -> Option<Options> {
+    const FUNCTION: &str = "config_query_callback";
+    let section = match result {
+        Ok(section) => section.unwrap_or_else(|| Document::new(SECTION)),
+        Err(rc) => {
+            context.log(Level::Error, FUNCTION, format!("Local CIB query resulted in an error | rc={rc}"));
+            let is_lasting = [CibError::Denied.rc(), CibError::Schema.rc()].contains(&rc);
+            context.decide(Decision::Exit(if is_lasting { exit::FATAL } else { exit::ERROR }));
+            return None;
         }
-        self.election.set_timeout(self.options.election_timeout);
-        if self.state == State::Starting {
-            self.finish_startup();
-        }
-        self.report_load();
-        if former.watchdog_timeout != self.options.watchdog_timeout {
-            self.review_watchdogs();
-        }
+    };
+    let options = Options::new(section, &DateTime::from_timestamp(context.now.epoch));
+    let former = context.options;
+    for (level, text) in options.problems.iter().filter(|line| !former.problems.contains(line)) {
+        context.log(*level, FUNCTION, text);
     }
+    Some(options)
+}
 
-    /// Writes the options `have-watchdog`, `dc-version` and `cluster-infrastructure`, and `cluster-name` if it is
-    /// unset.
-    pub(crate) fn write_properties(&mut self) {
-        // tools compare the version of pacemaker that the DC behaves like
-        let version = format!("{PACEMAKER_VERSION}-systole-{}", env!("CARGO_PKG_VERSION"));
-        let watchdog = if self.settings.has_watchdog { "true" } else { "false" };
-        for (name, value) in
-            [("have-watchdog", watchdog), ("dc-version", &version), ("cluster-infrastructure", "corosync")]
-        {
-            self.write_property(name, value);
-        }
-        if let Some(name) = self.settings.cluster_name.clone().filter(|_| !self.options.has_cluster_name) {
-            self.write_property("cluster-name", &name);
-        }
+/// Writes the options `have-watchdog`, `dc-version` and `cluster-infrastructure`, and `cluster-name` if it is
+/// unset.
+pub(crate) fn write_properties(context: &mut Context) {
+    // tools compare the version of pacemaker that the DC behaves like
+    let version = format!("{PACEMAKER_VERSION}-systole-{}", env!("CARGO_PKG_VERSION"));
+    let watchdog = if context.settings.has_watchdog { "true" } else { "false" };
+    for (name, value) in [("have-watchdog", watchdog), ("dc-version", &version), ("cluster-infrastructure", "corosync")]
+    {
+        write_property(name, value, context);
     }
+    if let Some(name) = context.settings.cluster_name.clone().filter(|_| !context.options.has_cluster_name) {
+        write_property("cluster-name", &name, context);
+    }
+}
 
-    /// Sets a cluster option in the CIB, in the set that has it or else in the default set. Does nothing if it has this
-    /// value.
-    pub(crate) fn write_property(&mut self, name: &str, value: &str) {
-        let section = &self.options.section;
-        let mut all =
-            section.elements(section.root()).flat_map(|set| section.elements(set).map(move |pair| (set, pair)));
-        let known = all.find(|(_, pair)| section.attribute(*pair, "name") == Some(name));
-        if known.is_some_and(|(_, pair)| section.attribute(pair, "value") == Some(value)) {
-            return;
-        }
-        let ids = known.and_then(|(set, pair)| Some((section.id(set)?.to_owned(), section.id(pair)?.to_owned())));
-        drop(all);
-        let (set, pair) = ids.unwrap_or_else(|| (FIRST_OPTION_SET.to_owned(), format!("{FIRST_OPTION_SET}-{name}")));
-        let mut change = Document::new(SECTION);
-        let root = change.root();
-        let parent = append(&mut change, root, "cluster_property_set", &[("id", &set)]);
-        append(&mut change, parent, "nvpair", &[("id", &pair), ("name", name), ("value", value)]);
-        let options = if self.leads { AS_DC } else { CallOptions::empty() };
-        self.write_cib(format!("the option {name}"), modify(SECTION, change, options | CallOptions::CAN_CREATE));
+/// Sets a cluster option in the CIB, in the set that has it or else in the default set. Does nothing if it has this
+/// value.
+pub(crate) fn write_property(name: &str, value: &str, context: &mut Context) {
+    let section = &context.options.section;
+    let mut all = section.elements(section.root()).flat_map(|set| section.elements(set).map(move |pair| (set, pair)));
+    let known = all.find(|(_, pair)| section.attribute(*pair, "name") == Some(name));
+    if known.is_some_and(|(_, pair)| section.attribute(pair, "value") == Some(value)) {
+        return;
     }
+    let ids = known.and_then(|(set, pair)| Some((section.id(set)?.to_owned(), section.id(pair)?.to_owned())));
+    drop(all);
+    let (set, pair) = ids.unwrap_or_else(|| (FIRST_OPTION_SET.to_owned(), format!("{FIRST_OPTION_SET}-{name}")));
+    let mut change = Document::new(SECTION);
+    let root = change.root();
+    let parent = append(&mut change, root, "cluster_property_set", &[("id", &set)]);
+    append(&mut change, parent, "nvpair", &[("id", &pair), ("name", name), ("value", value)]);
+    let options = if context.leads { AS_DC } else { CallOptions::empty() };
+    context.write_cib(format!("the option {name}"), modify(SECTION, change, options | CallOptions::CAN_CREATE));
 }
 
 /// Returns whether a notification may report changed options.

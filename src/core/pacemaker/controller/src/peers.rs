@@ -31,31 +31,163 @@ pub(crate) enum Health {
     Stalled,
 }
 
+/// The state that the cluster expects of a node.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Expected {
+    /// Nothing is known yet.
+    #[default]
+    Unknown,
+    /// It may run resources.
+    Member,
+    /// Nothing runs there.
+    Down,
+    /// The DC has rejected its request to join.
+    Refused,
+}
+
+impl Expected {
+    /// Returns the word in the CIB; `None` if nothing is known.
+    pub(crate) fn name(self) -> Option<&'static str> {
+        match self {
+            Expected::Unknown => None,
+            Expected::Member => Some("member"),
+            Expected::Down => Some("down"),
+            Expected::Refused => Some("nack"),
+        }
+    }
+}
+
 /// The state of a node.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Peer {
     /// Whether corosync's node list has it.
-    pub(crate) is_configured: bool,
+    is_configured: bool,
     /// Whether corosync counts it as a member.
-    pub(crate) is_member: bool,
+    is_member: bool,
     /// Whether its controller is in the group.
-    pub(crate) is_online: bool,
+    is_online: bool,
     /// Whether it was there at any time. Others are only in the configuration.
-    pub(crate) was_seen: bool,
+    was_seen: bool,
     /// Whether its controller was in the group at any time.
-    pub(crate) had_controller: bool,
-    pub(crate) health: Health,
-    pub(crate) progress: Progress,
-    /// The expected state: `member`, `down`, `pending` or `nack`. `None` before anything is known. `down` means that
-    /// nothing runs there.
-    pub(crate) expected: Option<&'static str>,
+    had_controller: bool,
+    health: Health,
+    progress: Progress,
+    expected: Expected,
     /// Whether it wants to stop. Until it has stopped, resources may run there.
-    pub(crate) is_leaving: bool,
+    is_leaving: bool,
     /// Whether its controller has replaced one that crashed.
-    pub(crate) is_restarted: bool,
+    is_restarted: bool,
 }
 
 impl Peer {
+    /// Returns whether corosync's node list has the node.
+    pub(crate) fn is_configured(&self) -> bool {
+        self.is_configured
+    }
+
+    /// Returns whether corosync counts the node as a member.
+    pub(crate) fn is_member(&self) -> bool {
+        self.is_member
+    }
+
+    /// Returns whether the node's controller is in the group.
+    pub(crate) fn is_online(&self) -> bool {
+        self.is_online
+    }
+
+    /// Returns whether the node was there at any time.
+    pub(crate) fn was_seen(&self) -> bool {
+        self.was_seen
+    }
+
+    /// Returns whether the node wants to stop.
+    pub(crate) fn is_leaving(&self) -> bool {
+        self.is_leaving
+    }
+
+    /// Returns whether the node's controller has replaced one that crashed.
+    pub(crate) fn is_restarted(&self) -> bool {
+        self.is_restarted
+    }
+
+    /// Returns whether the node's controller works.
+    pub(crate) fn health(&self) -> Health {
+        self.health
+    }
+
+    /// Returns how far the node has joined.
+    pub(crate) fn progress(&self) -> Progress {
+        self.progress
+    }
+
+    /// Returns the state that the cluster expects of the node.
+    pub(crate) fn expected(&self) -> Expected {
+        self.expected
+    }
+
+    /// Records how far the node has joined.
+    pub(crate) fn set_progress(&mut self, progress: Progress) {
+        self.progress = progress;
+    }
+
+    /// Records the state that the cluster expects of the node.
+    pub(crate) fn set_expected(&mut self, expected: Expected) {
+        self.expected = expected;
+    }
+
+    /// Records that the node has sent its history, and whether its controller has replaced one that crashed.
+    pub(crate) fn confirm(&mut self, is_restarted: bool) {
+        self.progress = Progress::Confirmed;
+        self.is_restarted = is_restarted;
+    }
+
+    /// Records that the node wants to stop.
+    pub(crate) fn mark_leaving(&mut self) {
+        self.is_leaving = true;
+    }
+
+    /// Records that nothing runs on the node any more: it has stopped, or was fenced.
+    pub(crate) fn mark_down(&mut self) {
+        self.progress = Progress::None;
+        self.expected = Expected::Down;
+    }
+
+    /// Records that the node's controller is in the group. Returns whether that is new; nothing is known about its
+    /// plans then.
+    pub(crate) fn mark_online(&mut self) -> bool {
+        self.was_seen = true;
+        self.had_controller = true;
+        let is_new = !std::mem::replace(&mut self.is_online, true);
+        if is_new {
+            self.expected = Expected::Unknown;
+            self.is_leaving = false;
+        }
+        is_new
+    }
+
+    /// Records that the node's controller has left the group. It has crashed if the node is still a member and has not
+    /// stopped.
+    pub(crate) fn mark_offline(&mut self) {
+        self.is_online = false;
+        self.progress = Progress::None;
+        let has_crashed = self.is_member && self.expected != Expected::Down;
+        self.health = if has_crashed { Health::Crashed } else { Health::Good };
+    }
+
+    /// Counts the node's controller as lost although it is in the group.
+    pub(crate) fn mark_stalled(&mut self) {
+        self.health = Health::Stalled;
+        self.is_online = false;
+        self.progress = Progress::None;
+        // a restored CIB may say that the node has stopped
+        self.expected = Expected::Member;
+    }
+
+    /// Forgets that the node's controller has crashed or stalled. Returns the former health.
+    pub(crate) fn reset_health(&mut self) -> Health {
+        std::mem::take(&mut self.health)
+    }
+
     /// Returns whether the node is a member in corosync and its controller is in the group.
     pub(crate) fn is_active(&self) -> bool {
         self.is_member && self.is_online
@@ -69,12 +201,12 @@ impl Peer {
     /// Returns whether the node's controller has joined the group but has not answered an offer to join. The node may run
     /// resources for another DC.
     pub(crate) fn is_unaccounted(&self) -> bool {
-        self.had_controller && self.expected.is_none()
+        self.had_controller && self.expected == Expected::Unknown
     }
 
     /// Returns whether this controller knows the node's state. Of a lost node, only the CIB says whether it had stopped cleanly.
     pub(crate) fn has_known_state(&self) -> bool {
-        !self.is_unaccounted() && (self.is_member || self.is_online || self.expected == Some("down"))
+        !self.is_unaccounted() && (self.is_member || self.is_online || self.expected == Expected::Down)
     }
 
     /// Returns the word for the node's membership in messages and alerts.
@@ -173,6 +305,17 @@ impl Peers {
         }
     }
 
+    /// Records which nodes corosync counts as members. Returns the ids of those that have joined or left.
+    pub(crate) fn set_members(&mut self, members: &[Host]) -> Vec<u32> {
+        let is_in = |id: u32| members.iter().any(|host| host.node == id);
+        let changed = self.ids(|peer| peer.is_member != is_in(peer.id()));
+        for peer in self.iter_mut() {
+            peer.is_member = is_in(peer.id());
+            peer.was_seen |= peer.is_member;
+        }
+        changed
+    }
+
     /// Stores the CIB's cluster nodes, and gives their names to nodes that have none. Returns whether one of these was ever there.
     pub(crate) fn set_entries(&mut self, entries: Vec<Entry>) -> bool {
         let mut has_named = false;
@@ -235,6 +378,6 @@ impl Peers {
 
     /// Returns whether a node of corosync's list is absent, and may not have stopped cleanly.
     pub(crate) fn is_any_missing(&self) -> bool {
-        self.iter().any(|peer| peer.is_configured && !peer.is_member && peer.expected != Some("down"))
+        self.iter().any(|peer| peer.is_configured && !peer.is_member && peer.expected != Expected::Down)
     }
 }

@@ -1,11 +1,14 @@
 //! Requests transitions from the scheduler, and aborts them.
 
 use crate::{
-    Action, Controller, Now, State,
-    cib::{Call, query},
+    Action, Context, Decision, Now, State,
+    attributes::Awaited,
+    cib::{Call, Calls, query},
+    forgotten::Forgotten,
+    node_entries::{correct_nodes, mark_unaccounted_nodes},
+    quorum::Quorum,
     stop,
     timers::Timer,
-    transition::Next,
 };
 use core_messages::{cib::CallOptions, exit};
 use core_status::set_cluster_option;
@@ -33,6 +36,8 @@ enum Step {
     Waiting(u32),
     /// The request with this number reads the CIB.
     Reading(u32),
+    /// The nodes in the CIB were wrong. It is read again, at once or after the join that the correction has begun.
+    Corrected,
     /// The CIB lacked attributes that are on their way.
     Held,
     /// The scheduler was asked. Its answer has this reference.
@@ -47,6 +52,8 @@ pub(crate) struct Plan {
     corrections: u8,
     /// When the scheduler was first lost since its last answer.
     lost_since: Option<Duration>,
+    awaited: Awaited,
+    forgotten: Forgotten,
 }
 
 impl Plan {
@@ -55,181 +62,163 @@ impl Plan {
         self.step = Step::None;
     }
 
-    /// Returns whether the request waits for attributes.
-    pub(crate) fn is_held(&self) -> bool {
-        self.step == Step::Held
+    /// Starts a request, and drops an earlier one. It first waits for the changes among the open `calls`.
+    pub(crate) fn request(&mut self, calls: &Calls) {
+        self.step = Step::Waiting(calls.last());
     }
-}
 
-impl Controller {
-    /// Starts a request for a new transition, as the DC, and drops an earlier one. It first waits for the open changes
-    /// of the CIB. `input` names the reason in the log.
-    pub(crate) fn request_plan(&mut self, input: &str) {
-        if self.leads {
-            self.enter_state(State::Planning, input);
-            self.stop_timer(Timer::Scheduler);
-            self.plan.step = Step::Waiting(self.calls.last());
+    /// Returns whether the CIB must be read again, because its nodes were corrected.
+    pub(crate) fn is_corrected(&self) -> bool {
+        self.step == Step::Corrected
+    }
+
+    /// Makes the next request wait until the CIB has a node's attribute. `None` stands for any value.
+    pub(crate) fn await_attribute(&mut self, node: &str, name: String, value: Option<String>, now: Now) {
+        self.awaited.add(node, name, value, now.monotonic);
+    }
+
+    /// Plans without the attributes that have not arrived.
+    pub(crate) fn stop_awaiting_attributes(&mut self, context: &mut Context) {
+        self.awaited = Awaited::default();
+        if self.step == Step::Held {
+            context.log(Level::Notice, "do_pe_invoke", "Calling the scheduler although node attributes are missing");
+            context.decide(Decision::RequestPlan { input: "I_PE_CALC" });
         }
     }
 
     /// Queries the CIB for the scheduler, once the earlier changes are done and no node is expected to join.
-    pub(crate) fn continue_plan(&mut self) {
-        let Step::Waiting(until) = self.plan.step else { return };
-        if self.state == State::Planning && self.calls.are_changes_done(until) && !self.awaits_nodes() {
-            self.call_cib(Call::Plan, query(None, CallOptions::empty()));
-            self.plan.step = Step::Reading(self.calls.last());
+    pub(crate) fn continue_plan(&mut self, context: &mut Context) {
+        let Step::Waiting(until) = self.step else { return };
+        if context.state == State::Planning && context.calls.are_changes_done(until) && !awaits_nodes(context) {
+            self.step = Step::Reading(context.calls.next());
+            context.call_cib(Call::Plan, query(None, CallOptions::empty()));
         }
     }
 
-    /// Sends the queried CIB to the scheduler, with the current DC, quorum and watchdog. Reads it again if its nodes
-    /// were wrong, or when missing attributes arrive. Ignores the answer to an outdated query. Exits if the query failed.
-    pub(crate) fn handle_plan_input(&mut self, number: u32, result: Result<Option<Document>, i32>) {
-        if self.plan.step != Step::Reading(number) {
-            return;
+    /// Returns the queried CIB if the scheduler can use it. Returns `None` if its nodes had to be corrected, if attributes
+    /// are missing, or for the answer to an outdated query. Exits if the query failed.
+    pub(crate) fn check_input(
+        &mut self,
+        number: u32,
+        result: Result<Option<Document>, i32>,
+        context: &mut Context,
+    ) -> Option<Document> {
+        if self.step != Step::Reading(number) {
+            return None;
         }
-        let mut cib = match result {
+        let cib = match result {
             Ok(Some(cib)) => cib,
             result => {
                 let text = format!("Could not retrieve the Cluster Information Base: {:?}", result.err());
-                self.log(Level::Error, "do_pe_invoke_callback", text);
-                return self.exit(1);
+                context.log(Level::Error, "do_pe_invoke_callback", text);
+                context.decide(Decision::Exit(exit::ERROR));
+                return None;
             }
         };
-        self.update_remotes_from_cib(&cib);
-        if self.plan.corrections < CORRECTIONS_MAX && self.correct_nodes(&cib) {
-            self.plan.corrections += 1;
-            // after a join, the plan follows its end
-            if self.state == State::Planning {
-                self.request_plan("I_PE_CALC");
-            }
-            return;
+        context.remote_nodes.update_from_cib(&cib);
+        if self.corrections < CORRECTIONS_MAX && correct_nodes(&cib, context) {
+            self.corrections += 1;
+            self.step = Step::Corrected;
+            return None;
         }
-        if self.lacks_attributes(&cib) {
-            self.plan.step = Step::Held;
-            return;
+        if self.awaited.lacks_attributes(&cib, context) {
+            self.step = Step::Held;
+            return None;
         }
-        self.plan.corrections = 0;
-        self.mark_unaccounted_nodes(&mut cib);
-        self.find_forgotten_resources(&mut cib);
-        let root = cib.root();
-        cib.set_attribute(root, "dc-uuid", &self.own.node.to_string());
-        cib.set_attribute(root, "have-quorum", if self.has_quorum { "1" } else { "0" });
-        if self.had_quorum && !self.has_quorum {
-            cib.set_attribute(root, "no-quorum-panic", "1");
-        }
-        set_cluster_option(&mut cib, "have-watchdog", if self.settings.has_watchdog { "true" } else { "false" });
-        let reference = format!("pe_calc-dc-{}-{number}", self.now.epoch);
-        self.start_timer(Timer::Scheduler, SCHEDULER_TIMEOUT);
-        self.plan.step = Step::Asked(reference.clone());
-        self.add_action(Action::Plan(reference, cib));
+        Some(cib)
     }
 
-    /// Starts the transition in the scheduler's answer, unless `reference` is that of an outdated request. `input` is
-    /// the file with the CIB that the graph was computed from.
-    pub fn handle_graph(&mut self, reference: &str, graph: Document, input: &str, now: Now) {
-        self.handle_event(now, |controller| {
-            controller.plan.lost_since = None;
-            if controller.plan.step != Step::Asked(reference.to_owned()) {
-                let text = format!("pe_calc calculation {reference} is obsolete");
-                return controller.log(Level::Info, "handle_reply", text);
-            }
-            controller.plan.step = Step::None;
-            controller.stop_timer(Timer::Scheduler);
-            if controller.record_unprobed_resources(&graph) {
-                controller.request_plan("I_PE_CALC");
-            } else {
-                controller.start_transition(graph, input);
-            }
-        });
+    /// Sends the scheduler the CIB that the query with this number has read, with the current DC, quorum and watchdog.
+    pub(crate) fn ask_scheduler(&mut self, number: u32, mut cib: Document, quorum: &Quorum, context: &mut Context) {
+        self.corrections = 0;
+        mark_unaccounted_nodes(&mut cib, context);
+        self.forgotten.find_forgotten_resources(&mut cib, context);
+        let root = cib.root();
+        cib.set_attribute(root, "dc-uuid", &context.own.node.to_string());
+        cib.set_attribute(root, "have-quorum", if quorum.has_quorum() { "1" } else { "0" });
+        if quorum.had_quorum() && !quorum.has_quorum() {
+            cib.set_attribute(root, "no-quorum-panic", "1");
+        }
+        set_cluster_option(&mut cib, "have-watchdog", if context.settings.has_watchdog { "true" } else { "false" });
+        let reference = format!("pe_calc-dc-{}-{number}", context.now.epoch);
+        context.start_timer(Timer::Scheduler, SCHEDULER_TIMEOUT);
+        self.step = Step::Asked(reference.clone());
+        context.add_action(Action::Plan(reference, cib));
+    }
+
+    /// Returns whether the transition in the scheduler's answer may run. It may not if `reference` is that of an outdated
+    /// request, or if it overlooks forgotten resources.
+    pub(crate) fn accept_graph(&mut self, reference: &str, graph: &Document, context: &mut Context) -> bool {
+        self.lost_since = None;
+        if self.step != Step::Asked(reference.to_owned()) {
+            context.log(Level::Info, "handle_reply", format!("pe_calc calculation {reference} is obsolete"));
+            return false;
+        }
+        self.step = Step::None;
+        context.stop_timer(Timer::Scheduler);
+        let has_unprobed = self.forgotten.record_unprobed_resources(graph, context);
+        if has_unprobed {
+            context.decide(Decision::RequestPlan { input: "I_PE_CALC" });
+        }
+        !has_unprobed
     }
 
     /// Repeats the request for a transition if the lost scheduler had not answered it. If that goes on, another node
     /// becomes the DC.
-    pub fn scheduler_lost(&mut self, now: Now) {
-        self.handle_event(now, |controller| {
-            if matches!(controller.plan.step, Step::Asked(_)) {
-                if controller.plan.lost_since.is_none() {
-                    controller.log(Level::Critical, "handle_disconnect", "Connection to the scheduler failed");
-                }
-                controller.request_plan("I_PE_CALC");
-                if now.monotonic >= *controller.plan.lost_since.get_or_insert(now.monotonic) + SCHEDULER_LOSS_TIMEOUT {
-                    controller.step_down("the scheduler");
-                }
-            } else {
-                let text = "Connection to the scheduler failed, connecting again for the next transition";
-                controller.log(Level::Warning, "handle_disconnect", text);
+    pub(crate) fn handle_scheduler_lost(&mut self, context: &mut Context) {
+        if matches!(self.step, Step::Asked(_)) {
+            if self.lost_since.is_none() {
+                context.log(Level::Critical, "handle_disconnect", "Connection to the scheduler failed");
             }
-        });
-    }
-
-    /// Exits with a fatal error because the scheduler has not answered in time.
-    pub(crate) fn handle_scheduler_timeout(&mut self) {
-        self.log(Level::Critical, "controld_sched_timeout", "The scheduler did not answer in time");
-        self.exit(exit::FATAL);
-    }
-
-    /// Aborts the running transition with the highest priority, and has a new one computed. Only has an effect on the
-    /// DC.
-    pub(crate) fn abort_transition(&mut self, reason: &str) {
-        self.abort_transition_with(Next::Plan, core_values::INFINITY, reason);
-    }
-
-    /// Aborts the running transition, as the DC: only actions with at least this priority still start, and `next`
-    /// follows. If the DC is idle or waits for the scheduler, requests a new transition after
-    /// `transition-delay`.
-    pub(crate) fn abort_transition_with(&mut self, next: Next, priority: i32, reason: &str) {
-        const FUNCTION: &str = "abort_transition_graph";
-        let is_over = self.run.is_over();
-        if !self.leads || matches!(self.state, State::Starting | State::Stopping) {
-            return self.log(Level::Debug, FUNCTION, format!("Abort {reason} suppressed: state={}", self.state.name()));
-        }
-        if !self.peers.is_any_missing() {
-            self.stop_timer(Timer::Quorum);
-        }
-        let is_changed = self.run.abort(next, priority);
-        let text = format!("Transition {} aborted: {reason} | complete={is_over}", self.run.number());
-        self.log(if is_changed { Level::Notice } else { Level::Info }, FUNCTION, text);
-        if matches!(self.state, State::Planning | State::Idle) {
-            self.plan_after_delay();
-        }
-    }
-
-    /// Requests a new transition after `transition-delay`.
-    pub(crate) fn plan_after_delay(&mut self) {
-        if self.options.delay.is_zero() {
-            self.request_plan("I_PE_CALC");
+            context.decide(Decision::RequestPlan { input: "I_PE_CALC" });
+            if context.now.monotonic >= *self.lost_since.get_or_insert(context.now.monotonic) + SCHEDULER_LOSS_TIMEOUT {
+                context.decide(Decision::StepDown { daemon: "the scheduler" });
+            }
         } else {
-            self.enter_state(State::Idle, "I_TE_SUCCESS");
-            self.start_timer(Timer::Delay, self.options.delay);
+            let text = "Connection to the scheduler failed, connecting again for the next transition";
+            context.log(Level::Warning, "handle_disconnect", text);
         }
     }
+}
 
-    /// Enters `S_IDLE` and starts the recheck timer. If this controller is to stop, repeats its shutdown request when
-    /// that is due.
-    pub(crate) fn become_idle(&mut self) {
-        self.enter_state(State::Idle, "I_TE_SUCCESS");
-        if self.stop.is_requested() {
-            self.repeat_stop_request();
-        }
-        let interval = self.options.recheck_interval;
-        let until = self.run.recheck_by().map(|at| u64::try_from(at - self.now.epoch).unwrap_or(0));
-        let until = until.map(|seconds| Duration::from_secs(seconds).max(Duration::from_millis(500)));
-        let wait = until.into_iter().chain(Some(interval).filter(|interval| !interval.is_zero())).min();
-        let wait = if self.stop.is_requested() { Some(stop::REPEAT_INTERVAL) } else { wait };
-        if let Some(wait) = wait {
-            self.start_timer(Timer::Recheck, wait);
-        }
-        if until.is_some() {
-            self.start_timer(Timer::Clock, CLOCK_INTERVAL);
-        }
+/// Returns whether a node may join soon: its controller is being restarted, or the quorum was just restored.
+/// The scheduler would fence it, so it is not called until that is decided.
+fn awaits_nodes(context: &Context) -> bool {
+    let may_follow = context.timers.is_running(Timer::Quorum) && context.peers.is_any_missing();
+    may_follow || context.timers.running().any(|timer| matches!(timer, Timer::Return(_)))
+}
+
+/// Requests a new transition after `transition-delay`.
+pub(crate) fn plan_after_delay(context: &mut Context) {
+    if context.options.delay.is_zero() {
+        context.decide(Decision::RequestPlan { input: "I_PE_CALC" });
+    } else {
+        context.decide(Decision::EnterState { state: State::Idle, input: "I_TE_SUCCESS" });
+        context.start_timer(Timer::Delay, context.options.delay);
     }
+}
 
-    /// Requests a transition if the time that the scheduler has named has passed. Otherwise, restarts the timer.
-    pub(crate) fn check_clock(&mut self) {
-        if self.run.recheck_by().is_some_and(|at| at <= self.now.epoch) {
-            self.request_plan("I_PE_CALC");
-        } else {
-            self.start_timer(Timer::Clock, CLOCK_INTERVAL);
-        }
+/// Starts the timers of an idle DC. `recheck_by` is the time that the scheduler has named, in seconds since 1970. A
+/// controller that is to stop wakes up to repeat its request.
+pub(crate) fn schedule_recheck(recheck_by: Option<i64>, context: &mut Context) {
+    let interval = context.options.recheck_interval;
+    let until = recheck_by.map(|at| u64::try_from(at - context.now.epoch).unwrap_or(0));
+    let until = until.map(|seconds| Duration::from_secs(seconds).max(Duration::from_millis(500)));
+    let wait = until.into_iter().chain(Some(interval).filter(|interval| !interval.is_zero())).min();
+    let wait = if context.is_stopping { Some(stop::REPEAT_INTERVAL) } else { wait };
+    if let Some(wait) = wait {
+        context.start_timer(Timer::Recheck, wait);
+    }
+    if until.is_some() {
+        context.start_timer(Timer::Clock, CLOCK_INTERVAL);
+    }
+}
+
+/// Requests a transition if the time that the scheduler has named has passed. Otherwise, restarts the timer.
+pub(crate) fn check_clock(recheck_by: Option<i64>, context: &mut Context) {
+    if recheck_by.is_some_and(|at| at <= context.now.epoch) {
+        context.decide(Decision::RequestPlan { input: "I_PE_CALC" });
+    } else {
+        context.start_timer(Timer::Clock, CLOCK_INTERVAL);
     }
 }

@@ -1,7 +1,6 @@
 //! The states of a controller.
 
-use crate::{Controller, timers::Timer};
-use core_types::Level;
+use core_types::{Level, LogLine};
 
 /// What a controller does at the moment. Tools show the names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,47 +44,17 @@ impl State {
             State::Stopping => "S_STOPPING",
         }
     }
-}
 
-impl Controller {
-    /// Changes the state and logs the change. Stops the timers of other states, and drops a request for a transition
-    /// unless the state is `Planning`. An election aborts the running transition. `input` is the reference's name of the reason.
-    pub(crate) fn enter_state(&mut self, state: State, input: &str) {
-        let before = std::mem::replace(&mut self.state, state);
-        if state != State::Planning {
-            self.plan.cancel();
-            self.stop_timer(Timer::Scheduler);
-        }
-        for (timer, its_state) in [
-            (Timer::Leader, State::Pending),
-            (Timer::Integration, State::Integrating),
-            (Timer::Finalization, State::Finalizing),
-            (Timer::Recheck, State::Idle),
-            (Timer::Clock, State::Idle),
-            (Timer::Delay, State::Idle),
-        ] {
-            if state != its_state {
-                self.stop_timer(timer);
-            }
-        }
-        if before == state {
-            return;
-        }
+    /// Returns the log line for a change to another state. `input` is the reference's name of the reason.
+    pub(crate) fn describe_change(self, next: State, input: &str) -> LogLine {
         let is_notable = |state| matches!(state, State::Idle | State::Member | State::Starting);
-        let level = if is_notable(before) || is_notable(state) || before == State::Electing {
-            Level::Notice
-        } else {
-            Level::Info
-        };
+        let level =
+            if is_notable(self) || is_notable(next) || self == State::Electing { Level::Notice } else { Level::Info };
         let text = format!(
             "State transition {} -> {} | input={input} cause=C_FSA_INTERNAL origin=do_state_transition",
-            before.name(),
-            state.name()
+            self.name(),
+            next.name()
         );
-        self.log(level, "do_state_transition", text);
-        // the transition was planned for other members
-        if state == State::Electing && !self.run.is_over() {
-            self.abort_transition("Peer Cancelled");
-        }
+        LogLine::new(level, "do_state_transition", text)
     }
 }

@@ -1,8 +1,7 @@
 //! What a controller does at a later time.
 
-use crate::{Controller, Now};
-use core_types::Level;
-use std::time::Duration;
+use crate::{Now, State};
+use std::{collections::BTreeMap, time::Duration};
 
 /// What happens at a later time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -73,70 +72,69 @@ pub(crate) enum ConnectionTimer {
     Takeover,
 }
 
-impl Controller {
+/// The running timers, with the monotonic times at which they expire.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Timers(BTreeMap<Timer, Duration>);
+
+impl Timers {
     /// Makes a timer expire after `delay`. Restarts it if it is running.
-    pub(crate) fn start_timer(&mut self, timer: Timer, delay: Duration) {
-        self.timers.insert(timer, self.now.monotonic + delay);
+    pub(crate) fn start(&mut self, timer: Timer, delay: Duration, now: Now) {
+        self.0.insert(timer, now.monotonic + delay);
     }
 
-    pub(crate) fn stop_timer(&mut self, timer: Timer) {
-        self.timers.remove(&timer);
+    /// Stops a timer, if it is running.
+    pub(crate) fn stop(&mut self, timer: Timer) {
+        self.0.remove(&timer);
     }
 
-    pub(crate) fn is_timer_running(&self, timer: Timer) -> bool {
-        self.timers.contains_key(&timer)
-    }
-
-    /// Returns when to call [`Controller::tick`].
-    #[must_use]
-    pub fn deadline(&self) -> Option<Duration> {
-        self.timers.values().copied().chain(self.election.deadline()).min()
-    }
-
-    /// Handles the expired timers, including those of the election.
-    pub fn tick(&mut self, now: Now) {
-        self.handle_event(now, |controller| {
-            let step = controller.election.tick(now);
-            controller.apply_election_step(step);
-            let due = controller.timers.iter().filter(|(_, at)| **at <= now.monotonic);
-            let due: Vec<Timer> = due.map(|(timer, _)| *timer).collect();
-            for timer in due {
-                // an earlier timer may have stopped or restarted this one
-                if controller.timers.get(&timer).is_some_and(|at| *at <= now.monotonic) {
-                    controller.stop_timer(timer);
-                    controller.handle_timer(timer);
-                }
-            }
+    /// Stops the timers that belong to another state than this one.
+    pub(crate) fn stop_those_of_other_states(&mut self, state: State) {
+        self.0.retain(|timer, _| match timer {
+            Timer::Leader => state == State::Pending,
+            Timer::Integration => state == State::Integrating,
+            Timer::Finalization => state == State::Finalizing,
+            Timer::Scheduler => state == State::Planning,
+            Timer::Recheck | Timer::Clock | Timer::Delay => state == State::Idle,
+            _ => true,
         });
     }
 
-    /// Carries out what an expired timer stands for; see [`Timer`].
-    fn handle_timer(&mut self, timer: Timer) {
-        match timer {
-            // the DC that has offered to join may no longer lead
-            Timer::Leader if self.leader.is_some() => self.look_for_leader("I_PENDING"),
-            Timer::Leader | Timer::NoLeader => self.call_election("I_DC_TIMEOUT"),
-            Timer::Integration => self.end_integration(),
-            Timer::Finalization => {
-                self.log(Level::Error, "crm_timer_popped", "Nodes did not complete their join in time");
-                self.call_election("I_ELECTION");
-            }
-            Timer::Return(node) => self.declare_lost(node),
-            Timer::Ready(node) => self.time_out_controller(node),
-            Timer::Cib => self.handle_cib_timeout(),
-            Timer::Attributes => self.stop_awaiting_attributes(),
-            Timer::Delay => self.request_plan("I_PE_CALC"),
-            Timer::Quorum => self.abort_transition("Quorum gained"),
-            Timer::Scheduler => self.handle_scheduler_timeout(),
-            Timer::Recheck => {
-                self.log(Level::Info, "crm_timer_popped", "Cluster Recheck Timer just popped | input=I_PE_CALC");
-                self.request_plan("I_PE_CALC");
-            }
-            Timer::Clock => self.check_clock(),
-            Timer::Action(action) => self.handle_action_timeout(action),
-            Timer::Connection(operation, timer) => self.handle_connection_timer(operation, timer),
-            Timer::Fencing(timer) => self.handle_fencing_timer(timer),
-            Timer::Escalation => self.force_stop(),
+    /// Stops the timers for answers that only a DC waits for.
+    pub(crate) fn stop_those_of_dc(&mut self) {
+        self.0.retain(|timer, _| !matches!(timer, Timer::Action(_) | Timer::Ready(_) | Timer::Scheduler));
+    }
+
+    /// Stops all timers of the pending operation with this number on a connection.
+    pub(crate) fn stop_those_of_connection(&mut self, number: u32) {
+        self.0.retain(|timer, _| !matches!(timer, Timer::Connection(of, _) if *of == number));
+    }
+
+    /// Returns whether a timer was started, and was neither stopped nor handled since.
+    pub(crate) fn is_running(&self, timer: Timer) -> bool {
+        self.0.contains_key(&timer)
+    }
+
+    /// Returns all running timers.
+    pub(crate) fn running(&self) -> impl Iterator<Item = Timer> {
+        self.0.keys().copied()
+    }
+
+    /// Returns when the next timer expires.
+    pub(crate) fn deadline(&self) -> Option<Duration> {
+        self.0.values().copied().min()
+    }
+
+    /// Returns the timers that have expired.
+    pub(crate) fn expired(&self, now: Now) -> Vec<Timer> {
+        self.0.iter().filter(|(_, at)| **at <= now.monotonic).map(|(timer, _)| *timer).collect()
+    }
+
+    /// Stops a timer if it has expired. Returns whether it has.
+    pub(crate) fn take_if_expired(&mut self, timer: Timer, now: Now) -> bool {
+        let has_expired = self.0.get(&timer).is_some_and(|at| *at <= now.monotonic);
+        if has_expired {
+            self.stop(timer);
         }
+        has_expired
     }
 }

@@ -103,7 +103,7 @@ impl Cluster {
             exit: None,
         });
         self.drive_controller(node, |machine, now| {
-            machine.start(now);
+            machine.handle_start(now);
             machine.handle_load(Load::default(), now);
         });
         self.connect_controller_to_fencer(node);
@@ -114,15 +114,15 @@ impl Cluster {
         let Some(own) = &mut self.nodes[node].controller else { return };
         match part {
             Part::Executor => {
-                let code = own.machine.lose_executor(true);
+                let code = own.machine.handle_executor_lost(true);
                 self.exit_daemon(node, Part::Controller, code);
             }
             Part::Fencer => {
                 own.fencer = None;
-                self.drive_controller(node, Machine::fencer_lost);
+                self.drive_controller(node, Machine::handle_fencer_lost);
                 self.connect_controller_to_fencer(node);
             }
-            _ => self.drive_controller(node, Machine::scheduler_lost),
+            _ => self.drive_controller(node, Machine::handle_scheduler_lost),
         }
     }
 
@@ -132,7 +132,7 @@ impl Cluster {
         let Some(own) = &mut self.nodes[node].controller else { return };
         own.fencer = client;
         if client.is_some() {
-            return self.drive_controller(node, Machine::fencer_connected);
+            return self.drive_controller(node, Machine::handle_fencer_connected);
         }
         let life = self.nodes[node].life(Part::Controller);
         self.queue.add(RETRY_DELAY, Event::Input(node, Part::Controller, life, Input::Retry));
@@ -202,7 +202,7 @@ impl Cluster {
                 let is_missed = self.drops_message(Mutation::MissedOrders);
                 if !is_missed && message.to.as_ref().is_none_or(|to| *to == self.nodes[node].name) {
                     let message = Rc::unwrap_or_clone(message.content);
-                    self.drive_controller(node, |machine, now| machine.handle_peer(&from, message, now));
+                    self.drive_controller(node, |machine, now| machine.handle_peer_message(&from, message, now));
                 }
             }
             Input::Message(Part::Cib, _, message) => self.handle_controller_cib_message(node, &message),
@@ -210,7 +210,7 @@ impl Cluster {
                 let answered = self.nodes[node].controller.as_mut().and_then(|own| own.running.take());
                 if let Some(number) = answered {
                     let result = rc_of(&message);
-                    self.drive_controller(node, |machine, now| machine.executor_answered(number, result, now));
+                    self.drive_controller(node, |machine, now| machine.handle_executor_reply(number, result, now));
                     self.send_next_executor_request(node);
                 }
             }
@@ -226,7 +226,7 @@ impl Cluster {
             }
             Input::Metadata(agent) => {
                 let text = (agent.class == "ocf").then_some(RESOURCE_METADATA);
-                self.drive_controller(node, |machine, now| machine.metadata_read(&agent, text, now));
+                self.drive_controller(node, |machine, now| machine.handle_metadata(&agent, text, now));
             }
             Input::Planned(reference, graph) => {
                 let graph = Rc::unwrap_or_clone(graph);
@@ -235,7 +235,7 @@ impl Cluster {
             Input::Lost(part) => self.handle_lost_daemon(node, part),
             Input::Retry => self.connect_controller_to_fencer(node),
             Input::Remote(client, segment) => self.handle_segment(node, client, segment),
-            Input::Stop => self.drive_controller(node, Machine::stop),
+            Input::Stop => self.drive_controller(node, Machine::handle_stop),
             _ => {}
         }
     }
@@ -251,7 +251,7 @@ impl Cluster {
         let Some((call, result)) = parse_cib_reply(message) else { return };
         let number = self.nodes[node].controller.as_mut().and_then(|own| own.cib_calls.remove(&call));
         if let Some(number) = number {
-            self.drive_controller(node, |machine, now| machine.cib_answered(number, result, now));
+            self.drive_controller(node, |machine, now| machine.handle_cib_reply(number, result, now));
         }
     }
 
@@ -291,9 +291,9 @@ impl Cluster {
                     own.cib_calls.insert(call, number);
                     self.call_cib(node, Part::Controller, client, call, &command);
                 }
-                Action::Execute(Some(_), number, command) => self.execute_remotely(node, number, &command),
+                Action::Execute { remote: Some(_), number, command } => self.execute_remotely(node, number, &command),
                 Action::Remote(_, action) => self.carry_out_for_remote(node, &action),
-                Action::Execute(None, number, command) => {
+                Action::Execute { remote: None, number, command } => {
                     let is_leader = own.machine.is_leader();
                     self.check_transition_key(node, is_leader, &command);
                     if let Some(own) = &mut self.nodes[node].controller {

@@ -106,7 +106,7 @@ impl Cluster {
     /// Sends a controller's request to the remote executor. Without a connection, it fails at once.
     pub(super) fn execute_remotely(&mut self, node: usize, number: u32, command: &Command) {
         let Some(link) = self.link(node) else {
-            return self.drive_controller(node, |machine, now| machine.executor_answered(number, None, now));
+            return self.drive_controller(node, |machine, now| machine.handle_executor_reply(number, None, now));
         };
         link.last_id += 1;
         link.unanswered.insert(link.last_id, number);
@@ -122,11 +122,11 @@ impl Cluster {
         match segment {
             Segment::Reply(..) if !link.is_open => {
                 link.is_open = true;
-                self.drive_controller(node, |machine, now| machine.remote_connected(name, Ok(()), now));
+                self.drive_controller(node, |machine, now| machine.handle_remote_connected(name, Ok(()), now));
             }
             Segment::Reply(id, message) => {
                 let Some(number) = link.unanswered.remove(&id) else { return };
-                self.drive_controller(node, |machine, now| machine.executor_answered(number, rc_of(&message), now));
+                self.drive_controller(node, |machine, now| machine.handle_executor_reply(number, rc_of(&message), now));
             }
             Segment::Event(message) => {
                 self.drive_controller(node, |machine, now| machine.handle_executor_event(Some(name), &message, now));
@@ -134,16 +134,16 @@ impl Cluster {
             Segment::Closed | Segment::Timeout if !link.is_open => {
                 self.close_link(node);
                 let failure = ConnectFailure { reason: "no answer".to_owned(), is_final: false };
-                self.drive_controller(node, |machine, now| machine.remote_connected(name, Err(failure), now));
+                self.drive_controller(node, |machine, now| machine.handle_remote_connected(name, Err(failure), now));
             }
             Segment::Timeout => {}
             Segment::Closed => {
                 let unanswered = std::mem::take(&mut link.unanswered);
                 self.close_link(node);
                 for number in unanswered.into_values() {
-                    self.drive_controller(node, |machine, now| machine.executor_answered(number, None, now));
+                    self.drive_controller(node, |machine, now| machine.handle_executor_reply(number, None, now));
                 }
-                self.drive_controller(node, |machine, now| machine.remote_lost(name, now));
+                self.drive_controller(node, |machine, now| machine.handle_remote_lost(name, now));
             }
         }
     }

@@ -1,6 +1,10 @@
 //! Takes over the operations on a remote node whose connection was another controller's.
 
-use super::{Agent, Controller, Finished, History, Operation, Pending, REPEATED, history::is_last_failure};
+use super::{
+    Executor, Pending,
+    history::{History, REPEATED, is_last_failure},
+    operation::{Agent, Finished, Operation},
+};
 use crate::cib::{ORIGIN, descendants};
 use core_agents::ExecStatus;
 use core_messages::controller::TRANSITION_KEY;
@@ -8,7 +12,7 @@ use core_status::split_operation_key;
 use core_xml::{Document, NodeId};
 use std::rc::Rc;
 
-impl Controller {
+impl Executor {
     /// Reads a remote node's history from the CIB, and tracks its recurring operations as pending. The node's executor
     /// still runs them for the former owner of the connection.
     pub(crate) fn adopt_operations(&mut self, node: &str, status: &Document) {
@@ -27,15 +31,15 @@ impl Controller {
                     if last_change > Some(finished.call) {
                         continue;
                     }
-                    let number = self.executor.next_number();
+                    let number = self.next_number();
                     let pending = Pending::new(finished.operation.clone(), Some(finished.call), None);
-                    self.executor.pending.insert(number, Pending { has_result: true, ..pending });
+                    self.pending.insert(number, Pending { has_result: true, ..pending });
                 }
                 history.adopt(entry, finished);
             }
-            self.executor.registered.entry((node.to_owned(), id.to_owned())).or_insert(agent);
+            self.registered.entry((node.to_owned(), id.to_owned())).or_insert(agent);
             // a result that arrived before is newer
-            self.executor.histories.entry(node.to_owned()).or_default().entry(id.to_owned()).or_insert(history);
+            self.histories.entry(node.to_owned()).or_default().entry(id.to_owned()).or_insert(history);
         }
     }
 }

@@ -1,15 +1,19 @@
 //! Cancels recurring operations. The request gets an answer in any case, and so does the action that began the operation.
 
-use super::{Call, Finished, Operation, Pending, Request};
-use crate::{Controller, cib::delete};
+use super::{
+    Call, Executor, Pending, Request,
+    operation::{Finished, Operation},
+    results::announce_result,
+};
+use crate::{Context, Decision, cib::delete};
 use core_agents::{ExecStatus, ocf};
 use core_messages::{cib::CallOptions, executor::Command};
 use core_types::Level;
 
-impl Controller {
+impl Executor {
     /// Cancels the operation that a request names, and deletes its history entry. `call` limits that to one call id. Answers at
     /// once if the operation is not pending.
-    pub(super) fn handle_cancel_request(&mut self, request: Request, call: Option<i32>) {
+    pub(super) fn handle_cancel_request(&mut self, request: Request, call: Option<i32>, context: &mut Context) {
         let wanted = &request.operation;
         let key = wanted.key();
         let is_meant = |pending: &Pending| {
@@ -17,88 +21,89 @@ impl Controller {
             pending.operation.is_for(&wanted.node, &wanted.resource) && pending.operation.key() == key && is_call
         };
         // an earlier operation with this key may still be ending
-        match self.executor.pending.iter_mut().rev().find(|(_, pending)| is_meant(pending)) {
+        match self.pending.iter_mut().rev().find(|(_, pending)| is_meant(pending)) {
             Some((number, pending)) => {
                 let number = *number;
                 pending.cancel_requests.push(request);
-                self.cancel_pending(number);
+                self.cancel_pending(number, context);
             }
             None => {
-                self.log(Level::Info, "do_lrm_cancel", format!("Nothing known about operation {key}"));
-                self.delete_history_entry(wanted, call.map(|call| ("call-id", call.to_string())));
-                self.answer_request(request, (ocf::OK, ExecStatus::Done));
+                context.log(Level::Info, "do_lrm_cancel", format!("Nothing known about operation {key}"));
+                delete_history_entry(wanted, call.map(|call| ("call-id", call.to_string())), context);
+                self.answer_request(request, (ocf::OK, ExecStatus::Done), context);
             }
         }
     }
 
     /// Cancels the recurring operations that match `is_meant`. Their history entries stay.
-    pub(super) fn cancel_recurring(&mut self, is_meant: impl Fn(&Operation) -> bool) {
-        for number in self.executor.pending_numbers(|operation| operation.interval > 0 && is_meant(operation)) {
-            self.cancel_pending(number);
+    pub(super) fn cancel_recurring(&mut self, is_meant: impl Fn(&Operation) -> bool, context: &mut Context) {
+        for number in self.pending_numbers(|operation| operation.interval > 0 && is_meant(operation)) {
+            self.cancel_pending(number, context);
         }
     }
 
     /// Requests the cancellation of a pending operation, unless that was done before.
-    fn cancel_pending(&mut self, number: u32) {
-        let Some(pending) = self.executor.pending.get_mut(&number) else { return };
+    fn cancel_pending(&mut self, number: u32, context: &mut Context) {
+        let Some(pending) = self.pending.get_mut(&number) else { return };
         if std::mem::replace(&mut pending.is_cancelled, true) {
             return;
         }
         let operation = &pending.operation;
         if operation.is_on_connection() {
-            self.stop_connection_timers(number);
-            return self.drop_cancelled(number);
+            context.stop_connection_timers(number);
+            return self.drop_cancelled(number, context);
         }
         let command = Command::cancel(Some(&operation.resource), Some(&operation.task), operation.interval);
         let node = operation.node.clone();
-        self.call_executor(&node, Call::Cancel(number), command);
+        self.call_executor(&node, Call::Cancel(number), command, context);
     }
 
     /// Ends a pending operation as cancelled, without a notification of its executor.
-    pub(super) fn drop_cancelled(&mut self, number: u32) {
-        let Some(pending) = self.executor.pending.remove(&number) else { return };
+    pub(super) fn drop_cancelled(&mut self, number: u32, context: &mut Context) {
+        let Some(pending) = self.pending.remove(&number) else { return };
         let (operation, call) = (pending.operation.clone(), pending.call.unwrap_or(0));
-        let finished = Finished::without_agent(operation, call, (ocf::OK, ExecStatus::Cancelled), "", self.now.epoch);
-        self.finish_cancelled(&finished, pending);
+        let finished =
+            Finished::without_agent(operation, call, (ocf::OK, ExecStatus::Cancelled), "", context.now.epoch);
+        self.finish_cancelled(&finished, pending, context);
     }
 
     /// Stops tracking a recurring operation on a remote node, where it may go on for another controller.
-    pub(crate) fn drop_recurring(&mut self, number: u32) {
-        if let Some(pending) = self.executor.pending.remove(&number) {
-            self.answer_for_cancelled(pending);
+    pub(super) fn drop_recurring(&mut self, number: u32, context: &mut Context) {
+        if let Some(pending) = self.pending.remove(&number) {
+            self.answer_for_cancelled(pending, context);
         }
     }
 
     /// Logs a cancelled operation, sends alerts and removes it from the cached history. Answers its open requests.
-    pub(super) fn finish_cancelled(&mut self, finished: &Finished, pending: Pending) {
-        self.announce_result(finished);
-        if let Some(history) = self.executor.history_mut(&pending.operation.node, &pending.operation.resource) {
+    pub(super) fn finish_cancelled(&mut self, finished: &Finished, pending: Pending, context: &mut Context) {
+        announce_result(finished, context);
+        if let Some(history) = self.history_mut(&pending.operation.node, &pending.operation.resource) {
             history.add(finished);
         }
-        self.answer_for_cancelled(pending);
+        self.answer_for_cancelled(pending, context);
     }
 
     /// Answers the requests to cancel an operation that has ended, and its own action if that has had no result.
-    fn answer_for_cancelled(&mut self, pending: Pending) {
+    fn answer_for_cancelled(&self, pending: Pending, context: &mut Context) {
         let Pending { operation, has_result, cancel_requests, .. } = pending;
         if !cancel_requests.is_empty() {
             // the entry of an operation that has not run yet has no call id
-            self.delete_history_entry(&operation, operation.key.clone().map(|key| ("transition-key", key)));
+            delete_history_entry(&operation, operation.key.clone().map(|key| ("transition-key", key)), context);
         }
         // a DC also takes the deletion for an answer, but there may be no entry
         for request in cancel_requests {
-            self.answer_request(request, (ocf::OK, ExecStatus::Cancelled));
+            self.answer_request(request, (ocf::OK, ExecStatus::Cancelled), context);
         }
         if !has_result {
-            self.refuse_operation(operation, "Cancelled before it had a result");
+            context.decide(Decision::RefuseOperation { operation, reason: "Cancelled before it had a result" });
         }
     }
+}
 
-    /// Deletes a recurring operation's `lrm_rsc_op` in the CIB. With `only`, that attribute must have that value.
-    pub(super) fn delete_history_entry(&mut self, operation: &Operation, only: Option<(&str, String)>) {
-        let id = operation.key();
-        let only = only.map(|(name, value)| format!(" and @{name}='{}'", value.replace('\'', ""))).unwrap_or_default();
-        let path = format!("{}/lrm_rsc_op[@id='{id}'{only}]", self.history_path(&operation.node, &operation.resource));
-        self.call_cib(crate::cib::Call::Delete(format!("the history of {id}")), delete(path, CallOptions::empty()));
-    }
+/// Deletes a recurring operation's `lrm_rsc_op` in the CIB. With `only`, that attribute must have that value.
+pub(super) fn delete_history_entry(operation: &Operation, only: Option<(&str, String)>, context: &mut Context) {
+    let id = operation.key();
+    let only = only.map(|(name, value)| format!(" and @{name}='{}'", value.replace('\'', ""))).unwrap_or_default();
+    let path = format!("{}/lrm_rsc_op[@id='{id}'{only}]", context.history_path(&operation.node, &operation.resource));
+    context.call_cib(crate::cib::Call::Delete(format!("the history of {id}")), delete(path, CallOptions::empty()));
 }

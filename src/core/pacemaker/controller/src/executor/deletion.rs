@@ -2,10 +2,14 @@
 //!
 //! A deletion takes no result away from the DC. It waits for the resource's running operations, and later operations wait for it.
 
-use super::{Finished, Operation, Request};
+use super::{
+    Executor, Request,
+    operation::{Finished, Operation},
+};
 use crate::{
-    Controller,
+    Context,
     cib::{self, delete},
+    options::write_property,
 };
 use core_agents::{ExecStatus, ocf};
 use core_messages::{
@@ -44,86 +48,87 @@ impl Deletions {
     }
 }
 
-impl Controller {
+impl Executor {
     /// Begins a deletion with a dry run, which shows whether `user` may delete the resource's history in the CIB.
-    pub(super) fn begin_deletion(&mut self, request: Request, user: Option<&str>) {
-        let number = self.executor.next_number();
-        let path = self.history_path(&request.operation.node, &request.operation.resource);
+    pub(super) fn begin_deletion(&mut self, request: Request, user: Option<&str>, context: &mut Context) {
+        let number = self.next_number();
+        let path = context.history_path(&request.operation.node, &request.operation.resource);
         let mut check = delete(path, CallOptions::DRY_RUN);
         check.user = user.map(str::to_owned);
-        self.executor.deletions.0.insert(number, (request, Phase::Checking));
-        self.call_cib(cib::Call::Permission(number), check);
+        self.deletions.0.insert(number, (request, Phase::Checking));
+        context.call_cib(cib::Call::Permission(number), check);
     }
 
     /// Lets a deletion go on if its dry run succeeded or found nothing. Otherwise, reports insufficient privileges.
-    pub(crate) fn handle_permission(&mut self, number: u32, result: Result<(), i32>) {
-        let Some((request, _)) = self.executor.deletions.0.remove(&number) else { return };
+    pub(crate) fn handle_permission(&mut self, number: u32, result: Result<(), i32>, context: &mut Context) {
+        let Some((request, _)) = self.deletions.0.remove(&number) else { return };
         match result.err().filter(|rc| *rc != CibError::NotFound.rc()) {
-            None => drop(self.executor.deletions.0.insert(number, (request, Phase::Waiting))),
+            None => drop(self.deletions.0.insert(number, (request, Phase::Waiting))),
             Some(rc) => {
                 let text = format!("Could not delete resource status of {} | rc={rc}", request.operation.resource);
-                self.log(Level::Error, "controld_delete_resource_history", text);
-                self.answer_request(request, (ocf::INSUFFICIENT_PRIVILEGES, ExecStatus::Error));
+                context.log(Level::Error, "controld_delete_resource_history", text);
+                self.answer_request(request, (ocf::INSUFFICIENT_PRIVILEGES, ExecStatus::Error), context);
             }
         }
     }
 
     /// Removes the resources from their executors whose deletions no longer wait for an operation. The connection to a remote
     /// node stays as it is, and only its history is removed.
-    pub(super) fn continue_deletions(&mut self) {
-        let waiting = self.executor.deletions.0.iter().filter(|(_, (_, phase))| *phase == Phase::Waiting);
+    pub(crate) fn continue_deletions(&mut self, context: &mut Context) {
+        let waiting = self.deletions.0.iter().filter(|(_, (_, phase))| *phase == Phase::Waiting);
         let waiting: Vec<(u32, Operation)> =
             waiting.map(|(number, (request, _))| (*number, request.operation.clone())).collect();
         for (number, deleted) in waiting {
-            if self.executor.is_busy_with(&deleted) {
+            if self.is_busy_with(&deleted) {
                 continue;
             }
             if deleted.is_on_connection() {
-                self.finish_deletion(number, true);
+                self.finish_deletion(number, true, context);
                 continue;
             }
-            self.executor.deletions.0.entry(number).and_modify(|(_, phase)| *phase = Phase::Removing);
+            self.deletions.0.entry(number).and_modify(|(_, phase)| *phase = Phase::Removing);
             self.call_executor(
                 &deleted.node,
                 super::Call::Delete(number),
                 Command::unregister(Some(&deleted.resource)),
+                context,
             );
         }
     }
 
     /// Reports the result of a deletion to the requester. If `is_done`, first removes the resource's recurring operations and its
     /// history. A client's request updates `last-lrm-refresh`.
-    pub(super) fn finish_deletion(&mut self, number: u32, is_done: bool) {
-        let Some((request, _)) = self.executor.deletions.0.remove(&number) else { return };
+    pub(super) fn finish_deletion(&mut self, number: u32, is_done: bool, context: &mut Context) {
+        let Some((request, _)) = self.deletions.0.remove(&number) else { return };
         let Operation { node, resource, .. } = request.operation.clone();
         if is_done {
             let is_dropped =
                 |operation: &Operation| operation.is_for(&node, &resource) && !operation.is_on_connection();
-            for pending in self.executor.pending_numbers(is_dropped) {
-                self.drop_cancelled(pending);
+            for pending in self.pending_numbers(is_dropped) {
+                self.drop_cancelled(pending, context);
             }
-            self.executor.forget_resource(&node, &resource);
-            let (path, options) = (self.history_path(&node, &resource), self.history_options());
-            self.delete_from_cib(format!("the history of {resource}"), path, options);
+            self.forget_resource(&node, &resource);
+            let (path, options) = (context.history_path(&node, &resource), context.history_options());
+            context.delete_from_cib(format!("the history of {resource}"), path, options);
         }
         if request.requester.part != part::TRANSITION {
-            self.update_last_refresh(&resource);
+            update_last_refresh(&resource, context);
         }
         let result = if is_done { (ocf::OK, ExecStatus::Done) } else { (ocf::UNKNOWN_ERROR, ExecStatus::Error) };
-        self.answer_request(request, result);
+        self.answer_request(request, result, context);
     }
 
     /// Sends the result of a request that ran no agent.
-    pub(super) fn answer_request(&mut self, request: Request, result: (i32, ExecStatus)) {
-        let answer = Finished::without_agent(request.operation, 0, result, "", self.now.epoch);
-        self.send_result(&answer, Some(&request.requester));
+    pub(super) fn answer_request(&self, request: Request, result: (i32, ExecStatus), context: &mut Context) {
+        let answer = Finished::without_agent(request.operation, 0, result, "", context.now.epoch);
+        self.send_result(&answer, Some(&request.requester), context);
     }
+}
 
-    /// Sets the cluster option `last-lrm-refresh` to the current time after a cleanup, as tools expect.
-    pub(crate) fn update_last_refresh(&mut self, resource: &str) {
-        let text = format!("Triggering a refresh after cleaning {resource}");
-        self.log(Level::Debug, "controld_trigger_delete_refresh", text);
-        let now = self.now.epoch.to_string();
-        self.write_property("last-lrm-refresh", &now);
-    }
+/// Sets the cluster option `last-lrm-refresh` to the current time after a cleanup, as tools expect.
+pub(crate) fn update_last_refresh(resource: &str, context: &mut Context) {
+    let text = format!("Triggering a refresh after cleaning {resource}");
+    context.log(Level::Debug, "controld_trigger_delete_refresh", text);
+    let now = context.now.epoch.to_string();
+    write_property("last-lrm-refresh", &now, context);
 }

@@ -1,8 +1,12 @@
 //! The histories of resources: what the CIB should say about them.
 
-use super::{Agent, Finished, Metadata, Operation, Pending};
+use super::{
+    Executor, Pending,
+    metadata::Metadata,
+    operation::{Agent, Finished, Operation},
+};
 use crate::{
-    Controller,
+    Context,
     cib::{NODE_STATE, STATUS, append, append_history},
     peers::Entry,
 };
@@ -183,31 +187,31 @@ pub(super) fn write_result(
     }
 }
 
-impl Controller {
+impl Executor {
     /// Appends the histories of all resources on this node or a remote one, with their pending operations, for a join.
-    pub(crate) fn append_histories(&self, node: &str, document: &mut Document, parent: NodeId) {
-        for (id, history) in self.executor.histories.get(node).into_iter().flatten() {
+    pub(crate) fn append_histories(&self, node: &str, document: &mut Document, parent: NodeId, context: &Context) {
+        for (id, history) in self.histories.get(node).into_iter().flatten() {
             let resource = append_resource(document, parent, id, &history.agent);
             for finished in history.failed.iter().chain(&history.last).chain(&history.recurring) {
-                write_result(document, resource, finished, REPEATED, node, &self.executor.metadata);
+                write_result(document, resource, finished, REPEATED, node, &self.metadata);
             }
         }
-        self.append_running(node, document, parent);
+        self.append_running(node, document, parent, context);
     }
 
     /// Appends a node's pending one-time operations. A new DC must know what the former one has started.
-    fn append_running(&self, node: &str, document: &mut Document, parent: NodeId) {
+    fn append_running(&self, node: &str, document: &mut Document, parent: NodeId, context: &Context) {
         let is_meant = |pending: &&Pending| {
             let operation = &pending.operation;
             operation.interval == 0 && operation.has_pending_entry() && operation.node == node
         };
-        for Pending { operation, .. } in self.executor.pending.values().filter(is_meant) {
+        for Pending { operation, .. } in self.pending.values().filter(is_meant) {
             let known = document.elements(parent).find(|resource| document.id(*resource) == Some(&operation.resource));
             let new =
                 |document: &mut Document| append_resource(document, parent, &operation.resource, &operation.agent);
             let resource = known.unwrap_or_else(|| new(document));
-            let pending = Finished::pending(operation.clone(), self.now.epoch);
-            write_result(document, resource, &pending, REPEATED, node, &self.executor.metadata);
+            let pending = Finished::pending(operation.clone(), context.now.epoch);
+            write_result(document, resource, &pending, REPEATED, node, &self.metadata);
         }
     }
 }

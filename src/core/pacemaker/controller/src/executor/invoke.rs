@@ -1,7 +1,10 @@
 //! Runs operations, in the order in which they arrive for each resource.
 
-use super::{Call, Finished, Operation, Pending};
-use crate::{Action, Controller, Now, State};
+use super::{
+    Call, Executor, Pending, Waiting,
+    operation::{Finished, Operation},
+};
+use crate::{Action, Context, Decision, RemoteDecision, State};
 use core_agents::{ExecStatus, ocf};
 use core_messages::executor::{Command, Execution, Registration, options};
 use core_types::Level;
@@ -9,54 +12,62 @@ use core_types::Level;
 /// Delay from which on a recurring operation counts as successful before it runs, in milliseconds.
 const LONG_DELAY: i32 = 5 * 60 * 1000;
 
-impl Controller {
+impl Executor {
     /// Sends a command to the executor of this node or of a remote node. `call` decides how the answer is handled.
-    pub(crate) fn call_executor(&mut self, node: &str, call: Call, command: Command) {
-        let number = self.executor.next_number();
-        self.executor.calls.insert(number, call);
-        let remote = Some(node).filter(|node| !self.is_local_node(node)).map(str::to_owned);
-        self.add_action(Action::Execute(remote, number, command));
+    pub(crate) fn call_executor(&mut self, node: &str, call: Call, command: Command, context: &mut Context) {
+        let number = self.next_number();
+        self.calls.insert(number, call);
+        let remote = Some(node).filter(|node| !context.is_local_node(node)).map(str::to_owned);
+        context.add_action(Action::Execute { remote, number, command });
     }
 
     /// Queues an operation. It runs at the end of this event, unless it has to wait. `locked_since` is the time of the
     /// resource's shutdown lock.
-    pub(super) fn queue_operation(&mut self, mut operation: Operation, locked_since: Option<i64>) {
+    pub(super) fn queue_operation(
+        &mut self,
+        mut operation: Operation,
+        locked_since: Option<i64>,
+        context: &mut Context,
+    ) {
         // after a change of the agent, the former one stops the resource
-        let registered = self.executor.registered.get(&(operation.node.clone(), operation.resource.clone()));
+        let registered = self.registered.get(&(operation.node.clone(), operation.resource.clone()));
         if let Some(agent) = registered.filter(|_| matches!(operation.task.as_str(), "stop" | "demote" | "notify")) {
             operation.agent.clone_from(agent);
         }
-        self.request_metadata(&operation);
-        self.executor.waiting.push((operation, locked_since));
+        self.request_metadata(&operation, context);
+        self.waiting.push(Waiting { operation, locked_since });
     }
 
-    /// Continues deletions, and runs the operations that wait for nothing any more.
-    pub(crate) fn continue_operations(&mut self) {
-        self.continue_deletions();
-        for (operation, locked_since) in std::mem::take(&mut self.executor.waiting) {
-            let executor = &mut self.executor;
-            let is_behind =
-                executor.waiting.iter().any(|(earlier, _)| earlier.is_for(&operation.node, &operation.resource));
-            // no executor keeps the operations on a connection in order
-            let is_busy = operation.is_on_connection() && executor.is_busy_with(&operation);
-            if is_behind || is_busy || executor.metadata.blocks(&operation) || executor.deletions.block(&operation) {
-                executor.waiting.push((operation, locked_since));
-            } else {
-                self.run_operation(operation, locked_since);
-            }
+    /// Runs an operation from [`Executor::take_waiting`] if it waits for nothing any more. Otherwise, queues it again.
+    pub(crate) fn continue_operation(&mut self, waiting: Waiting, context: &mut Context) {
+        let operation = &waiting.operation;
+        let is_behind =
+            self.waiting.iter().any(|earlier| earlier.operation.is_for(&operation.node, &operation.resource));
+        // no executor keeps the operations on a connection in order
+        let is_busy = operation.is_on_connection() && self.is_busy_with(operation);
+        if is_behind || is_busy || self.metadata.blocks(operation) || self.deletions.block(operation) {
+            self.waiting.push(waiting);
+        } else {
+            self.run_operation(waiting.operation, waiting.locked_since, context);
         }
     }
 
     /// Refuses the waiting operations that match `is_meant`.
-    pub(crate) fn refuse_waiting(&mut self, is_meant: impl Fn(&Operation) -> bool, reason: &str) {
-        let refused: Vec<_> = self.executor.waiting.extract_if(.., |(operation, _)| is_meant(operation)).collect();
-        refused.into_iter().for_each(|(operation, _)| self.refuse_operation(operation, reason));
+    pub(crate) fn refuse_waiting(
+        &mut self,
+        is_meant: impl Fn(&Operation) -> bool,
+        reason: &'static str,
+        context: &mut Context,
+    ) {
+        for Waiting { operation, .. } in self.waiting.extract_if(.., |waiting| is_meant(&waiting.operation)) {
+            context.decide(Decision::RefuseOperation { operation, reason });
+        }
     }
 
     /// Sends an operation to its executor, after cancelling the recurring operations that conflict with it. Refuses a
     /// start during shutdown, and all but a stop unless the node has joined. `locked_since` is the time of the
     /// resource's shutdown lock.
-    fn run_operation(&mut self, mut operation: Operation, locked_since: Option<i64>) {
+    fn run_operation(&mut self, mut operation: Operation, locked_since: Option<i64>, context: &mut Context) {
         let key = operation.key();
         let task = operation.task.as_str();
         let text = format!(
@@ -65,9 +76,9 @@ impl Controller {
             operation.node,
             operation.key.as_deref().unwrap_or_default()
         );
-        self.log(Level::Notice, "do_lrm_rsc_op", text);
-        let is_member = matches!(self.state, State::Member | State::Planning | State::Running);
-        let refusal = if self.stop.is_requested() && operation.task == "start" {
+        context.log(Level::Notice, "do_lrm_rsc_op", text);
+        let is_member = matches!(context.state, State::Member | State::Planning | State::Running);
+        let refusal = if context.is_stopping && operation.task == "start" {
             Some("Not attempting start due to shutdown in progress")
         } else if !is_member && operation.task != "stop" {
             Some("Controller cannot attempt actions at this time")
@@ -76,15 +87,16 @@ impl Controller {
         };
         if let Some(reason) = refusal {
             // a DC that does not know about the stop would order this start again and again
-            self.repeat_stop_request();
-            return self.refuse_operation(operation, reason);
+            context.decide(Decision::RepeatStopRequest);
+            context.decide(Decision::RefuseOperation { operation, reason });
+            return;
         }
         if operation.is_reload() {
-            let agent = self.executor.metadata.get(&operation.agent);
+            let agent = self.metadata.get(&operation.agent);
             let is_old = agent.is_some_and(|agent| agent.has_legacy_reload());
             operation.task = if is_old { "reload" } else { "reload-agent" }.to_owned();
         }
-        let history = self.executor.history(&operation.node, &operation.resource);
+        let history = self.history(&operation.node, &operation.resource);
         if let Some(parameters) = history.and_then(|known| known.parameters.clone())
             && operation.task == "stop"
         {
@@ -94,14 +106,15 @@ impl Controller {
         // results of recurring operations would be wrong while the resource changes. A connection is monitored until it has moved
         let is_moved_connection = operation.is_on_connection() && operation.task == "migrate_to";
         if operation.interval == 0 && !matches!(operation.task.as_str(), "monitor" | "notify") && !is_moved_connection {
-            self.cancel_recurring(|other| other.is_for(&operation.node, &operation.resource));
+            self.cancel_recurring(|other| other.is_for(&operation.node, &operation.resource), context);
         }
-        self.record_pending(&operation);
-        self.cancel_recurring(|other| other.node == operation.node && other.key() == key);
+        self.record_pending(&operation, context);
+        self.cancel_recurring(|other| other.node == operation.node && other.key() == key, context);
         if operation.is_on_connection() {
-            let number = self.executor.next_number();
-            self.executor.pending.insert(number, Pending::new(operation, i32::try_from(number).ok(), locked_since));
-            return self.schedule_on_connection(number);
+            let number = self.next_number();
+            self.pending.insert(number, Pending::new(operation, i32::try_from(number).ok(), locked_since));
+            context.decide(RemoteDecision::RunOnConnection(number));
+            return;
         }
         let node = operation.node.clone();
         let (agent, resource) = (&operation.agent, Some(operation.resource.as_str()));
@@ -122,85 +135,85 @@ impl Controller {
         };
         let run =
             Command::execute(&execution, &operation.parameters).with_options(options::NOTIFY_CHANGES.cast_unsigned());
-        let former = self.executor.registered.insert((node.clone(), operation.resource.clone()), agent.clone());
+        let former = self.registered.insert((node.clone(), operation.resource.clone()), agent.clone());
         if former.as_ref() != Some(agent) {
-            self.call_executor(&node, Call::Prepare, register);
+            self.call_executor(&node, Call::Prepare, register, context);
         }
         // a remote executor may still run it for a lost controller, and would keep the parameters from then
-        if operation.interval > 0 && !self.is_local_node(&node) {
+        if operation.interval > 0 && !context.is_local_node(&node) {
             let cancel = Command::cancel(resource, Some(&operation.task), operation.interval);
-            self.call_executor(&node, Call::Prepare, cancel);
+            self.call_executor(&node, Call::Prepare, cancel, context);
         }
-        let number = self.executor.next_number();
+        let number = self.next_number();
         let has_result = operation.interval > 0 && operation.start_delay > LONG_DELAY;
         if has_result {
             let expected = (operation.expected_code(), ExecStatus::Done);
-            let early = Finished::without_agent(operation.clone(), 0, expected, "", self.now.epoch);
-            self.send_result(&early, None);
+            let early = Finished::without_agent(operation.clone(), 0, expected, "", context.now.epoch);
+            self.send_result(&early, None, context);
         }
-        self.executor.pending.insert(number, Pending { has_result, ..Pending::new(operation, None, locked_since) });
-        self.call_executor(&node, Call::Run(number), run);
+        self.pending.insert(number, Pending { has_result, ..Pending::new(operation, None, locked_since) });
+        self.call_executor(&node, Call::Run(number), run, context);
     }
 
     /// Reports to the DC that an operation was not attempted, with the status "invalid". Nothing is stored in the CIB.
-    pub(super) fn refuse_operation(&mut self, operation: Operation, reason: &str) {
+    pub(crate) fn refuse_operation(&self, operation: Operation, reason: &str, context: &mut Context) {
         let text = format!(
             "Discarding attempt to perform action {} on {} in state {} (shutdown={})",
             operation.task,
             operation.resource,
-            self.state.name(),
-            self.stop.is_requested()
+            context.state.name(),
+            context.is_stopping
         );
-        self.log(Level::Notice, "do_lrm_rsc_op", text);
+        context.log(Level::Notice, "do_lrm_rsc_op", text);
         let result = (ocf::UNKNOWN_ERROR, ExecStatus::Invalid);
-        let refused = Finished::without_agent(operation, 0, result, reason, self.now.epoch);
-        self.send_result(&refused, None);
+        let refused = Finished::without_agent(operation, 0, result, reason, context.now.epoch);
+        self.send_result(&refused, None, context);
     }
 
     /// Handles an executor's answer to [`Action::Execute`]: the number of the operation, or a negative error number. `None` if
     /// there was no answer.
-    pub fn executor_answered(&mut self, number: u32, result: Option<i32>, now: Now) {
+    pub(crate) fn handle_executor_reply(&mut self, number: u32, result: Option<i32>, context: &mut Context) {
         const IN_PROGRESS: i32 = -115;
         const NOT_FOUND: i32 = -19;
-        self.handle_event(now, |controller| {
-            let result = result.unwrap_or(-107);
-            match controller.executor.calls.remove(&number) {
-                Some(Call::Run(pending)) if result >= 0 => {
-                    if let Some(pending) = controller.executor.pending.get_mut(&pending) {
-                        pending.call = Some(result);
-                    }
+        let result = result.unwrap_or(-107);
+        match self.calls.remove(&number) {
+            Some(Call::Run(pending)) if result >= 0 => {
+                if let Some(pending) = self.pending.get_mut(&pending) {
+                    pending.call = Some(result);
                 }
-                Some(Call::Run(pending)) => {
-                    let Some(pending) = controller.executor.pending.remove(&pending) else { return };
-                    let (key, node) = (pending.operation.key(), &pending.operation.node);
-                    controller.executor.registered.remove(&(node.clone(), pending.operation.resource.clone()));
-                    let text = format!("Could not initiate {key} action on {node} | rc={result}");
-                    controller.log(Level::Error, "do_lrm_rsc_op", text);
-                    let call = controller.next_call_id(&pending.operation);
-                    let status = (ocf::UNKNOWN_ERROR, ExecStatus::NotConnected);
-                    let reason = "The executor refused the operation";
-                    let failed = Finished::without_agent(pending.operation, call, status, reason, now.epoch);
-                    controller.record_result(failed, pending.locked_since);
-                    for request in pending.cancel_requests {
-                        controller.answer_request(request, (ocf::OK, ExecStatus::Cancelled));
-                    }
-                }
-                Some(Call::Cancel(pending)) if result < 0 => controller.drop_cancelled(pending),
-                // only a cancelled recurring operation can still be in progress
-                Some(Call::Delete(deletion)) => {
-                    controller.finish_deletion(deletion, result >= 0 || matches!(result, NOT_FOUND | IN_PROGRESS));
-                }
-                Some(Call::Poke(pending)) => controller.handle_poke_reply(pending, result >= 0),
-                Some(Call::Prepare | Call::Check | Call::Cancel(_)) | None => {}
             }
-        });
+            Some(Call::Run(pending)) => {
+                let Some(pending) = self.pending.remove(&pending) else { return };
+                let (key, node) = (pending.operation.key(), &pending.operation.node);
+                self.registered.remove(&(node.clone(), pending.operation.resource.clone()));
+                let text = format!("Could not initiate {key} action on {node} | rc={result}");
+                context.log(Level::Error, "do_lrm_rsc_op", text);
+                let call = self.next_call_id(&pending.operation);
+                let status = (ocf::UNKNOWN_ERROR, ExecStatus::NotConnected);
+                let reason = "The executor refused the operation";
+                let failed = Finished::without_agent(pending.operation, call, status, reason, context.now.epoch);
+                self.record_result(failed, pending.locked_since, context);
+                for request in pending.cancel_requests {
+                    self.answer_request(request, (ocf::OK, ExecStatus::Cancelled), context);
+                }
+            }
+            Some(Call::Cancel(pending)) if result < 0 => self.drop_cancelled(pending, context),
+            // only a cancelled recurring operation can still be in progress
+            Some(Call::Delete(deletion)) => {
+                self.finish_deletion(deletion, result >= 0 || matches!(result, NOT_FOUND | IN_PROGRESS), context);
+            }
+            Some(Call::Poke(pending)) => {
+                context.decide(RemoteDecision::FinishPoke { number: pending, has_answered: result >= 0 });
+            }
+            Some(Call::Prepare | Call::Check | Call::Cancel(_)) | None => {}
+        }
     }
 
     /// Returns a call id for a result that does not come from the executor. It follows the resource's last one, and is
     /// very high if the resource has no history.
-    pub(crate) fn next_call_id(&self, operation: &Operation) -> i32 {
+    pub(super) fn next_call_id(&self, operation: &Operation) -> i32 {
         const FIRST: i32 = 999_999_999;
-        let known = self.executor.history(&operation.node, &operation.resource);
+        let known = self.history(&operation.node, &operation.resource);
         known.map_or(FIRST, |known| known.last_call.checked_add(1).unwrap_or(1))
     }
 }

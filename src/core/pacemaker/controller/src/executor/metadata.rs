@@ -2,8 +2,11 @@
 //!
 //! Each start reads it again, because the agent may have been replaced. The start runs meanwhile, and only its result waits.
 
-use super::{Agent, Finished, Operation};
-use crate::{Action, Controller, Now};
+use super::{
+    Executor,
+    operation::{Agent, Finished, Operation},
+};
+use crate::{Action, Context};
 use core_history::AgentMetadata;
 use core_types::Level;
 use std::{collections::BTreeMap, rc::Rc};
@@ -40,41 +43,39 @@ impl Metadata {
     }
 }
 
-impl Controller {
+impl Executor {
     /// Requests the meta-data of an operation's agent, if it is unknown or the operation is a start.
-    pub(super) fn request_metadata(&mut self, operation: &Operation) {
-        let metadata = &mut self.executor.metadata;
+    pub(super) fn request_metadata(&mut self, operation: &Operation, context: &mut Context) {
+        let metadata = &mut self.metadata;
         let is_needed = metadata.blocks(operation) || (operation.task == "start" && operation.needs_metadata());
         if is_needed && !metadata.reading.contains_key(&operation.agent) {
             metadata.reading.insert(operation.agent.clone(), Vec::new());
-            self.add_action(Action::ReadMetadata(operation.agent.clone()));
+            context.add_action(Action::ReadMetadata(operation.agent.clone()));
         }
     }
 
     /// Caches an agent's meta-data and records the results that waited for it. `text` is `None` if the agent could not
     /// be run.
-    pub fn metadata_read(&mut self, agent: &Agent, text: Option<&str>, now: Now) {
-        self.handle_event(now, |controller| {
-            let parsed = text.map(AgentMetadata::parse);
-            let reason = match &parsed {
-                None => Some("the agent could not be run".to_owned()),
-                Some(Err(error)) => Some(format!("Metadata is not valid XML: {error}")),
-                Some(Ok(_)) => None,
-            };
-            if let Some(reason) = reason {
-                let Agent { class, provider, kind } = agent;
-                let provider = provider.as_deref().map(|provider| format!(":{provider}")).unwrap_or_default();
-                let text = format!("Unable to update metadata for {class}{provider}:{kind}: {reason}");
-                controller.log(Level::Warning, "controld_cache_metadata", text);
-            }
-            let metadata = &mut controller.executor.metadata;
-            let parsed = parsed.and_then(Result::ok).map(Rc::new);
-            if parsed.is_some() || !metadata.known.contains_key(agent) {
-                metadata.known.insert(agent.clone(), parsed);
-            }
-            for (number, finished) in metadata.reading.remove(agent).unwrap_or_default() {
-                controller.record_pending_result(number, finished);
-            }
-        });
+    pub(crate) fn handle_metadata(&mut self, agent: &Agent, text: Option<&str>, context: &mut Context) {
+        let parsed = text.map(AgentMetadata::parse);
+        let reason = match &parsed {
+            None => Some("the agent could not be run".to_owned()),
+            Some(Err(error)) => Some(format!("Metadata is not valid XML: {error}")),
+            Some(Ok(_)) => None,
+        };
+        if let Some(reason) = reason {
+            let Agent { class, provider, kind } = agent;
+            let provider = provider.as_deref().map(|provider| format!(":{provider}")).unwrap_or_default();
+            let text = format!("Unable to update metadata for {class}{provider}:{kind}: {reason}");
+            context.log(Level::Warning, "controld_cache_metadata", text);
+        }
+        let metadata = &mut self.metadata;
+        let parsed = parsed.and_then(Result::ok).map(Rc::new);
+        if parsed.is_some() || !metadata.known.contains_key(agent) {
+            metadata.known.insert(agent.clone(), parsed);
+        }
+        for (number, finished) in metadata.reading.remove(agent).unwrap_or_default() {
+            self.record_pending_result(number, finished, context);
+        }
     }
 }

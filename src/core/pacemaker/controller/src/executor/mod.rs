@@ -13,10 +13,11 @@ mod results;
 
 pub use operation::Agent;
 
+pub(crate) use deletion::update_last_refresh;
 pub(crate) use history::{REPEATED, status_for};
 pub(crate) use operation::{Finished, Operation, is_connection};
 
-use crate::Controller;
+use crate::Context;
 use core_messages::exit;
 use core_types::Level;
 use deletion::Deletions;
@@ -58,6 +59,14 @@ impl Pending {
     }
 }
 
+/// An operation that has not been sent to its executor yet.
+#[derive(Clone, Debug)]
+pub(crate) struct Waiting {
+    operation: Operation,
+    /// Time since when the resource is locked to this node because of its shutdown, in seconds since 1970.
+    locked_since: Option<i64>,
+}
+
 /// A request that runs no agent, and is answered by a message.
 #[derive(Clone, Debug)]
 struct Request {
@@ -97,8 +106,8 @@ pub(crate) struct Executor {
     histories: BTreeMap<String, Histories>,
     /// The agents that resources are registered with, by node and resource.
     registered: BTreeMap<(String, String), Agent>,
-    /// Operations that wait for meta-data or for a deletion, in the order of their arrival, with the times of their shutdown locks.
-    waiting: Vec<(Operation, Option<i64>)>,
+    /// Operations that wait for meta-data or for a deletion, in the order of their arrival.
+    waiting: Vec<Waiting>,
     deletions: Deletions,
     metadata: Metadata,
 }
@@ -118,6 +127,11 @@ impl Executor {
     /// Returns the cached history of a resource on a node; `None` if it has no result yet.
     fn history_mut(&mut self, node: &str, resource: &str) -> Option<&mut History> {
         self.histories.get_mut(node)?.get_mut(resource)
+    }
+
+    /// Removes and returns the waiting operations. Each must be passed to [`Executor::continue_operation`], in order.
+    pub(crate) fn take_waiting(&mut self) -> Vec<Waiting> {
+        std::mem::take(&mut self.waiting)
     }
 
     /// Returns the pending operation with this number.
@@ -169,33 +183,34 @@ impl Executor {
         self.registered.retain(|(known, _), _| known != node);
         self.histories.remove(node);
     }
-}
 
-impl Controller {
-    /// Handles the loss of the local executor, and returns the exit code. Its agents run on. Unless its successor waits for
-    /// them (`has_inheritance`), probes would miss a resource that is still starting. The controller then stays down, so
-    /// that its node is fenced.
-    pub fn lose_executor(&mut self, has_inheritance: bool) -> u8 {
+    /// Returns the exit code after the loss of the local executor, whose agents run on. It is fatal if a resource may still
+    /// be starting, which probes would miss.
+    pub(crate) fn exit_code_after_loss(&self, context: &mut Context) -> u8 {
         let is_activating = |operation: &&Operation| {
-            self.is_local_node(&operation.node) && ACTIVATING.contains(&operation.task.as_str())
+            context.is_local_node(&operation.node) && ACTIVATING.contains(&operation.task.as_str())
         };
-        let mut operations = self.executor.pending.values().map(|pending| &pending.operation);
-        let Some(Operation { task, resource, .. }) = operations.find(is_activating).filter(|_| !has_inheritance) else {
+        let mut operations = self.pending.values().map(|pending| &pending.operation);
+        let Some(Operation { task, resource, .. }) = operations.find(is_activating) else {
             return exit::ERROR;
         };
         let text =
             format!("Staying down because the executor was lost while {task} of {resource} may still be running");
-        self.log(Level::Critical, "lrm_connection_destroy", text);
+        context.log(Level::Critical, "lrm_connection_destroy", text);
         exit::FATAL
     }
 
     /// Ends all that waits for the executor of a remote node, because its connection is closed, and forgets its resources.
-    pub(crate) fn forget_executor(&mut self, node: &str) {
-        self.fail_operations_on(node);
-        for number in self.executor.deletions.numbers_on(node) {
-            self.finish_deletion(number, false);
+    pub(crate) fn forget_executor(&mut self, node: &str, context: &mut Context) {
+        self.fail_operations_on(node, context);
+        for number in self.deletions.numbers_on(node) {
+            self.finish_deletion(number, false, context);
         }
-        self.refuse_waiting(|operation| operation.node == node, "The connection to the remote node was closed");
-        self.executor.forget_resources(node);
+        self.refuse_waiting(
+            |operation| operation.node == node,
+            "The connection to the remote node was closed",
+            context,
+        );
+        self.forget_resources(node);
     }
 }

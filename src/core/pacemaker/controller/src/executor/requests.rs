@@ -1,7 +1,11 @@
 //! Requests to executors, from the DC and from clients.
 
-use super::{Agent, Finished, Operation, Request, Requester};
-use crate::Controller;
+use super::{
+    Executor, Request, Requester,
+    cancel::delete_history_entry,
+    operation::{Agent, Finished, Operation},
+};
+use crate::{Context, Decision, leadership::Leadership, message::Message};
 use core_agents::{ExecStatus, ocf};
 use core_messages::{
     cib::CallOptions,
@@ -15,22 +19,16 @@ fn is_privileged(user: Option<&str>) -> bool {
     user.is_none_or(|user| user.is_empty() || core_messages::is_privileged(user))
 }
 
-impl Controller {
-    /// Reads the operation in a request's `data`; `None` without a resource. It runs on this node unless `on_node`
-    /// names another.
-    fn read_operation(&self, message: &Document, data: Option<NodeId>, task: &str) -> Option<Operation> {
-        Operation::read(message, data?, task, &self.target_node(message, data))
-    }
-
-    /// Returns the node that a request is for: this one, or a remote node.
-    fn target_node(&self, message: &Document, data: Option<NodeId>) -> String {
-        let named = data.and_then(|data| message.attribute(data, "on_node"));
-        named.filter(|node| !self.is_local_node(node)).unwrap_or(&self.own.name).to_owned()
-    }
-
+impl Executor {
     /// Runs or cancels an operation, or fails, deletes or reprobes resources, as a request demands. Refuses actions of
-    /// a transition whose sender is not the DC.
-    pub(crate) fn handle_executor_request(&mut self, message: &Document) {
+    /// a transition whose sender is not the DC. `connected` has the remote nodes that this controller is connected to.
+    pub(crate) fn handle_executor_request(
+        &mut self,
+        message: &Document,
+        leadership: &Leadership,
+        connected: &[String],
+        context: &mut Context,
+    ) {
         const FUNCTION: &str = "do_lrm_invoke";
         let Some(header) = Header::of(message) else { return };
         let is_of_leader = header.from == part::TRANSITION;
@@ -40,77 +38,88 @@ impl Controller {
             part: header.from.to_owned(),
             host: Some(header.sender.to_owned()).filter(|sender| !is_of_leader && !sender.is_empty()),
         };
-        if is_of_leader && !self.is_dc(header.sender) {
+        if is_of_leader && !is_dc(header.sender, leadership, context) {
             let text = format!("Refusing {operation} from {}, which is not the DC", header.sender);
-            self.log(Level::Warning, FUNCTION, text);
+            context.log(Level::Warning, FUNCTION, text);
             // the sender may win the election that is in progress, and would then wait for the result
-            if let Some(operation) = self.read_operation(message, data, operation) {
-                self.refuse_operation(operation, "Ordered by a node that is not the DC");
+            if let Some(operation) = read_operation(message, data, operation, context) {
+                context.decide(Decision::RefuseOperation { operation, reason: "Ordered by a node that is not the DC" });
             }
             return;
         }
         match (header.task, operation) {
-            (task::FAIL, _) => self.fail_resource(&requester, message, data),
+            (task::FAIL, _) => self.fail_resource(&requester, message, data, context),
             (task::REPROBE, _) | (_, task::REPROBE) => {
-                let node = self.target_node(message, data);
-                self.reprobe_node(&node, &requester);
+                let node = target_node(message, data, context);
+                self.reprobe_node(&node, &requester, connected, context);
             }
             (task::DELETE, _) | (_, "delete") => {
-                if let Some(operation) = self.read_operation(message, data, "delete") {
-                    self.begin_deletion(Request { requester, operation }, user_of(message));
+                if let Some(operation) = read_operation(message, data, "delete", context) {
+                    self.begin_deletion(Request { requester, operation }, user_of(message), context);
                 }
             }
-            (_, "cancel") => self.read_cancel_request(requester, message, data),
+            (_, "cancel") => self.read_cancel_request(requester, message, data, context),
             (_, "") => {
                 let text = format!("Invalid execution request: unknown command '{}'", header.task);
-                self.log(Level::Error, FUNCTION, text);
+                context.log(Level::Error, FUNCTION, text);
             }
-            (_, name) => match self.read_operation(message, data, name) {
-                Some(operation) if !self.is_local_node(&operation.node) && !self.is_connected(&operation.node) => {
+            (_, name) => match read_operation(message, data, name, context) {
+                Some(operation) if !context.is_local_node(&operation.node) && !connected.contains(&operation.node) => {
                     let text = format!("Failing {name} because there is no connection to {}", operation.node);
-                    self.log(Level::Error, FUNCTION, text);
-                    self.fail_without_connection(operation);
+                    context.log(Level::Error, FUNCTION, text);
+                    self.fail_without_connection(operation, context);
                 }
                 Some(operation) if operation.agent == Agent::default() => {
                     let text = format!("Invalid resource definition for {}", operation.resource);
-                    self.log(Level::Error, FUNCTION, text);
+                    context.log(Level::Error, FUNCTION, text);
                     let call = self.next_call_id(&operation);
                     let status = (ocf::NOT_CONFIGURED, ExecStatus::Error);
                     let reason = "Invalid resource definition";
-                    let failed = Finished::without_agent(operation, call, status, reason, self.now.epoch);
-                    self.send_result(&failed, None);
+                    let failed = Finished::without_agent(operation, call, status, reason, context.now.epoch);
+                    self.send_result(&failed, None, context);
                 }
                 Some(operation) => {
                     let lock = data.and_then(|data| message.attribute(data, "shutdown-lock"));
                     let locked_since = lock.and_then(|since| since.parse().ok());
-                    self.queue_operation(operation, locked_since);
+                    self.queue_operation(operation, locked_since, context);
                 }
-                None => self.log(Level::Error, FUNCTION, format!("Ignoring {name} without a resource")),
+                None => context.log(Level::Error, FUNCTION, format!("Ignoring {name} without a resource")),
             },
         }
     }
 
-    /// Returns whether `host` is the DC, as far as this controller knows.
-    fn is_dc(&self, host: &str) -> bool {
-        let is_known = self.leader.as_ref().is_some_and(|(leader, _)| leader.eq_ignore_ascii_case(host));
-        is_known || (self.leads && self.is_local_node(host))
-    }
-
     /// Reads which operation a request wants to cancel, and cancels it.
-    fn read_cancel_request(&mut self, requester: Requester, message: &Document, data: Option<NodeId>) {
-        let Some(cancel) = self.read_operation(message, data, "cancel") else { return };
+    fn read_cancel_request(
+        &mut self,
+        requester: Requester,
+        message: &Document,
+        data: Option<NodeId>,
+        context: &mut Context,
+    ) {
+        let Some(cancel) = read_operation(message, data, "cancel", context) else { return };
         let number = |name: &str| cancel.meta(name).and_then(|text| text.parse::<i64>().ok());
         let interval = number("interval").and_then(|interval| u32::try_from(interval).ok()).unwrap_or(0);
         let call = number("call_id").and_then(|call| i32::try_from(call).ok()).filter(|call| *call > 0);
         let task = cancel.meta("operation").unwrap_or("monitor").to_owned();
-        self.handle_cancel_request(Request { requester, operation: Operation { task, interval, ..cancel } }, call);
+        self.handle_cancel_request(
+            Request { requester, operation: Operation { task, interval, ..cancel } },
+            call,
+            context,
+        );
     }
 
     /// Records a simulated failure of a resource (`crm_resource --fail`) and answers the requester. Refuses
     /// unprivileged users and resources without an agent.
-    fn fail_resource(&mut self, requester: &Requester, message: &Document, data: Option<NodeId>) {
-        let Some(mut operation) = self.read_operation(message, data, "asyncmon") else { return };
-        (operation.key, operation.interval) = (None, 0);
+    fn fail_resource(
+        &mut self,
+        requester: &Requester,
+        message: &Document,
+        data: Option<NodeId>,
+        context: &mut Context,
+    ) {
+        let Some(mut operation) = read_operation(message, data, "asyncmon", context) else { return };
+        operation.key = None;
+        operation.interval = 0;
         let call = self.next_call_id(&operation);
         let (code, status, reason) = if !is_privileged(user_of(message)) {
             (ocf::INSUFFICIENT_PRIVILEGES, ExecStatus::Error, "Unprivileged user cannot fail resources")
@@ -118,53 +127,72 @@ impl Controller {
             (ocf::UNKNOWN_ERROR, ExecStatus::Error, "Cannot fail unknown resource")
         } else {
             let failure = (ocf::UNKNOWN_ERROR, ExecStatus::Done);
-            let failed = Finished::without_agent(operation.clone(), call, failure, "Simulated failure", self.now.epoch);
-            self.record_result(failed, None);
+            let failed =
+                Finished::without_agent(operation.clone(), call, failure, "Simulated failure", context.now.epoch);
+            self.record_result(failed, None, context);
             // the request itself succeeded
             (ocf::OK, ExecStatus::Done, "")
         };
-        let answer = Finished::without_agent(operation, call, (code, status), reason, self.now.epoch);
-        self.send_result(&answer, Some(requester));
+        let answer = Finished::without_agent(operation, call, (code, status), reason, context.now.epoch);
+        self.send_result(&answer, Some(requester), context);
     }
 
     /// Deletes a node's history and cancels its recurring operations, so that the DC probes all resources again. For
     /// this node, does the same on the connected remote nodes.
-    fn reprobe_node(&mut self, node: &str, requester: &Requester) {
+    fn reprobe_node(&mut self, node: &str, requester: &Requester, connected: &[String], context: &mut Context) {
         const FUNCTION: &str = "handle_reprobe_op";
-        self.log(Level::Notice, FUNCTION, "Forcing the status of all resources to be redetected");
-        let remote = if self.is_local_node(node) { self.connected_nodes() } else { Vec::new() };
+        context.log(Level::Notice, FUNCTION, "Forcing the status of all resources to be redetected");
+        let remote = if context.is_local_node(node) { connected.to_vec() } else { Vec::new() };
         for node in remote.iter().map(String::as_str).chain([node]) {
-            self.cancel_recurring(|operation| operation.node == node);
-            self.executor.forget_resources(node);
-            let path = format!("{}/lrm", self.state_path(node));
-            self.delete_from_cib(format!("the history of {node}"), path, CallOptions::empty());
-            self.set_node_attribute(node, "probe_complete", None);
+            self.cancel_recurring(|operation| operation.node == node, context);
+            self.forget_resources(node);
+            let path = format!("{}/lrm", context.state_path(node));
+            context.delete_from_cib(format!("the history of {node}"), path, CallOptions::empty());
+            context.set_node_attribute(node, "probe_complete", None);
         }
         if !matches!(requester.part.as_str(), part::TRANSITION | "pengine") {
-            let answer = self.new_message(task::INVOKE, &requester.part, part::EXECUTOR, requester.host.as_deref());
-            self.route(answer, true);
+            let answer = Message::new(task::INVOKE, &requester.part, part::EXECUTOR, requester.host.as_deref());
+            context.decide(Decision::Route(answer));
         }
     }
 
     /// Deletes the entry of a resource's last failure on a node, in the CIB and in the cache. With an operation `key`,
     /// only a failure of that operation is deleted. A monitor that still fails is removed, too: its executor only reports
     /// changes, so the scheduler has to order it again.
-    pub(crate) fn delete_last_failure(&mut self, node: &str, resource: &str, key: Option<&str>) {
+    pub(crate) fn delete_last_failure(&mut self, node: &str, resource: &str, key: Option<&str>, context: &mut Context) {
         let entry = core_status::operation_key(resource, "last_failure", 0);
         let only = key.map(|key| format!(" and @operation_key='{key}'")).unwrap_or_default();
-        let path = format!("{}/lrm_rsc_op[@id='{entry}'{only}]", self.history_path(node, resource));
-        self.delete_from_cib(format!("the last failure of {resource}"), path, CallOptions::empty());
-        let Some(history) = self.executor.history_mut(node, resource) else { return };
+        let path = format!("{}/lrm_rsc_op[@id='{entry}'{only}]", context.history_path(node, resource));
+        context.delete_from_cib(format!("the last failure of {resource}"), path, CallOptions::empty());
+        let Some(history) = self.history_mut(node, resource) else { return };
         for monitor in history.forget_failure(key) {
-            self.cancel_recurring(|other| other.node == node && other.key() == monitor.key());
-            self.delete_history_entry(&monitor, None);
+            self.cancel_recurring(|other| other.node == node && other.key() == monitor.key(), context);
+            delete_history_entry(&monitor, None, context);
         }
     }
 
     /// Returns the resources that may still run on this node.
-    pub(crate) fn active_resources(&self) -> Vec<&str> {
-        let own = self.executor.histories.get(&self.own.name).into_iter().flatten();
+    pub(crate) fn active_resources(&self, context: &Context) -> Vec<&str> {
+        let own = self.histories.get(&context.own.name).into_iter().flatten();
         let active = own.filter(|(_, history)| history.is_active());
         active.map(|(id, _)| id.as_str()).collect()
     }
+}
+
+/// Reads the operation in a request's `data`; `None` without a resource. It runs on this node unless `on_node`
+/// names another.
+fn read_operation(message: &Document, data: Option<NodeId>, task: &str, context: &Context) -> Option<Operation> {
+    Operation::read(message, data?, task, &target_node(message, data, context))
+}
+
+/// Returns the node that a request is for: this one, or a remote node.
+fn target_node(message: &Document, data: Option<NodeId>, context: &Context) -> String {
+    let named = data.and_then(|data| message.attribute(data, "on_node"));
+    named.filter(|node| !context.is_local_node(node)).unwrap_or(&context.own.name).to_owned()
+}
+
+/// Returns whether `host` is the DC, as far as this controller knows.
+fn is_dc(host: &str, leadership: &Leadership, context: &Context) -> bool {
+    let is_known = leadership.dc().is_some_and(|dc| dc.is_named(host));
+    is_known || (context.leads && context.is_local_node(host))
 }

@@ -4,9 +4,13 @@ mod requests;
 mod watchdog;
 
 use crate::{
-    Action, Alert, Controller, State,
+    Action, Alert, Context, Decision, JoinDecision, RemoteDecision, State,
     cib::{AS_DC, Fields, STATUS, append_state, modify},
-    peers::{Peer, Progress},
+    executor::Executor,
+    forgotten::{Keep, delete_state},
+    leadership::Leadership,
+    peers::{Expected, Peer, Progress},
+    remote::{Remotes, record_fenced_remote},
     timers::{FencingTimer, Timer},
 };
 use core_messages::{
@@ -26,6 +30,17 @@ struct Failures {
     count: u32,
     /// Those that found no device, since the last change of the configuration.
     without_device: usize,
+}
+
+/// Why the fencer was called.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Purpose {
+    /// To fence a node for the request with this number.
+    Fence(u32),
+    /// To learn whether the node of the request with this number is being fenced already.
+    History(u32),
+    /// To learn which nodes fence themselves.
+    Watchdog,
 }
 
 /// What a controller knows about fencing.
@@ -54,36 +69,41 @@ impl Fencing {
     pub(crate) fn forget_former_leaders(&mut self) {
         self.former_leaders.clear();
     }
-}
 
-impl Controller {
     /// Handles a controller that has joined the group. If it was a fenced DC, it is not recorded as down later. The DC schedules
-    /// an exchange of the fencers' histories.
-    pub(crate) fn handle_new_fencing_peer(&mut self, host: &str) {
-        self.fencing.former_leaders.retain(|name| !name.eq_ignore_ascii_case(host));
-        if self.leads {
-            self.start_timer(Timer::Fencing(FencingTimer::History), HISTORY_DELAY);
+    /// an exchange of the fencers' histories. Open requests for its node are outdated.
+    pub(crate) fn handle_new_fencing_peer(&mut self, host: &str, context: &mut Context) {
+        self.former_leaders.retain(|name| !name.eq_ignore_ascii_case(host));
+        if context.leads {
+            context.start_timer(Timer::Fencing(FencingTimer::History), HISTORY_DELAY);
         }
+        self.outdate_fencing_requests(host);
     }
 
     /// Handles a change of the configuration: there may be new devices, or other nodes with watchdogs.
-    pub(crate) fn handle_changed_configuration(&mut self) {
-        self.fencing.failures.values_mut().for_each(|failures| failures.without_device = 0);
-        self.review_watchdogs();
+    pub(crate) fn handle_changed_configuration(&mut self, remotes: &Remotes, context: &mut Context) {
+        self.failures.values_mut().for_each(|failures| failures.without_device = 0);
+        self.review_watchdogs(remotes, context);
     }
 
     /// Sends alerts and logs the result of any fencing. If this node was fenced, exits or resets it, unless it can
     /// continue. The DC records fencing that other clients requested. Other nodes count failures and remember a fenced
     /// DC.
-    fn handle_fencing_notification(&mut self, details: &Details) {
+    fn handle_fencing_notification(
+        &mut self,
+        details: &Details,
+        leadership: &Leadership,
+        executor: &Executor,
+        context: &mut Context,
+    ) {
         const FUNCTION: &str = "handle_fence_notification";
         let text = |text: &Option<String>, default: &str| text.clone().unwrap_or_else(|| default.to_owned());
         let (target, action) = (text(&details.target, ""), text(&details.action, ""));
         // users may spell a name differently, or name a node by its id
-        let target = self
+        let target = context
             .remote_name(&target)
             .map(str::to_owned)
-            .or_else(|| Some(self.peers.entry_of(&target)?.name))
+            .or_else(|| Some(context.peers.entry_of(&target)?.name))
             .unwrap_or(target);
         let (delegate, client) = (text(&details.delegate, "the cluster"), text(&details.client_name, "a client"));
         let origin = text(&details.origin, "an unknown node");
@@ -96,105 +116,106 @@ impl Controller {
             text(&details.fencing, "")
         );
         let rc = -errno::of(outcome);
-        self.add_action(Action::Alert(Alert::Fencing { host: target.clone(), description, rc }));
+        context.add_action(Action::Alert(Alert::Fencing { host: target.clone(), description, rc }));
         if action.eq_ignore_ascii_case("on") {
             let verb = if is_done { "was" } else { "could not be" };
             let text = format!("{target} {verb} unfenced by {delegate} at the request of {client}@{origin}{reason}");
-            return self.log(if is_done { Level::Notice } else { Level::Error }, FUNCTION, text);
+            context.log(if is_done { Level::Notice } else { Level::Error }, FUNCTION, text);
+            return;
         }
-        if is_done && self.is_local_node(&target) && self.can_continue_after_fencing(details) {
-            self.log(Level::Notice, FUNCTION, "This node was fenced before it started");
+        if is_done && context.is_local_node(&target) && can_continue_after_fencing(details, executor, context) {
+            context.log(Level::Notice, FUNCTION, "This node was fenced before it started");
             // the DC now records that this node has not joined
-            if self.state == State::Member {
-                self.look_for_leader("I_PENDING");
+            if context.state == State::Member {
+                context.decide(Decision::LookForLeader { input: "I_PENDING" });
             }
             return;
         }
-        if is_done && self.is_local_node(&target) {
+        if is_done && context.is_local_node(&target) {
             let text = format!("We were allegedly just fenced by {delegate} for {origin}!");
-            self.log(Level::Critical, FUNCTION, text);
-            if self.options.resets_when_fenced {
-                self.add_action(Action::Reset(FUNCTION));
+            context.log(Level::Critical, FUNCTION, text);
+            if context.options.resets_when_fenced {
+                context.add_action(Action::Reset(FUNCTION));
             }
-            return self.exit(FATAL);
+            context.decide(Decision::Exit(FATAL));
+            return;
         }
         let negation = if is_done { "" } else { " not" };
         let text = format!(
             "Peer {target} was{negation} terminated ({action}) by {delegate} on behalf of {client}@{origin}: {result}{reason}"
         );
-        self.log(Level::Notice, FUNCTION, text);
+        context.log(Level::Notice, FUNCTION, text);
         if is_done {
-            self.fencing.forget_failures(&target);
-            self.fail_connection(&target);
+            self.forget_failures(&target);
+            context.decide(RemoteDecision::FailConnection(target.clone()));
         }
-        if self.leads {
-            let is_own = client == self.settings.fencer_client && self.is_local_node(&origin);
-            let is_recorded = is_own && self.fencing.requests.covers_notification(&target);
-            if is_done && !is_recorded && self.record_fenced(&target) {
-                self.log(Level::Info, FUNCTION, format!("External fencing operation from {client} fenced {target}"));
-                self.abort_transition("External Fencing Operation");
+        if context.leads {
+            let is_own = client == context.settings.fencer_client && context.is_local_node(&origin);
+            let is_recorded = is_own && self.requests.covers_notification(&target);
+            if is_done && !is_recorded && record_fenced(&target, context) {
+                context.log(Level::Info, FUNCTION, format!("External fencing operation from {client} fenced {target}"));
+                context.abort_transition("External Fencing Operation");
             }
-            return self.handle_other_fencing(&target, is_done);
+            return self.handle_other_fencing(&target, is_done, context);
         }
         if !is_done {
-            self.fencing.failures_of(&target).count += 1;
+            self.failures_of(&target).count += 1;
             return;
         }
-        let is_leader = self.leader.as_ref().is_none_or(|(leader, _)| leader.eq_ignore_ascii_case(&target));
-        if let Some(peer) = self.peers.find_mut(&target) {
+        let is_leader = leadership.dc().is_none_or(|dc| dc.is_named(&target));
+        if let Some(peer) = context.peers.find_mut(&target) {
             // an online node may have rebooted already, and only the DC will see it join
-            if !peer.is_online {
-                peer.expected = Some("down");
+            if !peer.is_online() {
+                peer.set_expected(Expected::Down);
             }
             if is_leader {
-                self.log(Level::Notice, FUNCTION, format!("Fencing target {target} was our leader"));
-                self.fencing.former_leaders.push(target);
+                context.log(Level::Notice, FUNCTION, format!("Fencing target {target} was our leader"));
+                self.former_leaders.push(target);
             }
         }
-    }
-
-    /// Returns whether a report that this node was fenced is about its previous boot, so that the controller need not
-    /// exit. That holds if the node has not joined yet, or was absent when the fencing began and runs no resources. It
-    /// never holds for a controller that was restarted after a crash.
-    fn can_continue_after_fencing(&self, fencing: &Details) -> bool {
-        let own = &self.own.name;
-        let changes = self.executor.pending_numbers(|operation| operation.node == *own && operation.task != "monitor");
-        let is_idle = changes.is_empty() && self.active_resources().is_empty();
-        !self.settings.is_restarted && (!self.join.has_joined() || (fencing.was_absent && is_idle))
     }
 
     /// Records in the CIB that former DCs were fenced. Called when this node becomes the DC.
-    pub(crate) fn record_fenced_former_leaders(&mut self) {
-        for name in std::mem::take(&mut self.fencing.former_leaders) {
+    pub(crate) fn record_fenced_former_leaders(&mut self, context: &mut Context) {
+        for name in std::mem::take(&mut self.former_leaders) {
             let text = format!("Marking {name}, target of a previous stonith action, as clean");
-            self.log(Level::Notice, "execute_stonith_cleanup", text);
-            self.record_fenced(&name);
+            context.log(Level::Notice, "execute_stonith_cleanup", text);
+            record_fenced(&name, context);
         }
     }
+}
 
-    /// Records in the CIB that a node was fenced, and deletes its history and transient attributes. Repeats the offer
-    /// to a node that was joining. Returns false if the node is unknown.
-    fn record_fenced(&mut self, host: &str) -> bool {
-        const ORIGIN: &str = "send_stonith_update";
-        if let Some(node) = self.remote_name(host).map(str::to_owned) {
-            self.record_fenced_remote(&node);
-            return true;
-        }
-        let Some(entry) = self.peers.entry_of(host) else { return false };
-        // a node that only the CIB knows has no other state than this
-        let mut absent = Peer::default();
-        let peer = self.peers.find_mut(host).map_or(&mut absent, |peer| &mut **peer);
-        let was_joining = !matches!(peer.progress, Progress::None | Progress::Confirmed);
-        peer.progress = Progress::None;
-        peer.expected = Some("down");
-        let mut status = Document::new(STATUS);
-        append_state(&mut status, &entry, peer, Fields::all(), ORIGIN);
-        self.write_cib("the state of a fenced node", modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));
-        self.delete_state(host, false, AS_DC);
-        // the node can be back before the result arrives
-        if was_joining && matches!(self.state, State::Integrating | State::Finalizing) {
-            self.send_join_offers();
-        }
-        true
+/// Returns whether a report that this node was fenced is about its previous boot, so that the controller need not
+/// exit. That holds if the node has not joined yet, or was absent when the fencing began and runs no resources. It
+/// never holds for a controller that was restarted after a crash.
+fn can_continue_after_fencing(fencing: &Details, executor: &Executor, context: &Context) -> bool {
+    let own = &context.own.name;
+    let changes = executor.pending_numbers(|operation| operation.node == *own && operation.task != "monitor");
+    let is_idle = changes.is_empty() && executor.active_resources(context).is_empty();
+    !context.settings.is_restarted && (!context.has_joined || (fencing.was_absent && is_idle))
+}
+
+/// Records in the CIB that a node was fenced, and deletes its history and transient attributes. Repeats the offer
+/// to a node that was joining. Returns false if the node is unknown.
+fn record_fenced(host: &str, context: &mut Context) -> bool {
+    const ORIGIN: &str = "send_stonith_update";
+    if let Some(node) = context.remote_name(host).map(str::to_owned) {
+        record_fenced_remote(&node, context);
+        return true;
     }
+    let Some(entry) = context.peers.entry_of(host) else { return false };
+    // a node that only the CIB knows has no other state than this
+    let mut absent = Peer::default();
+    let peer = context.peers.find_mut(host).map_or(&mut absent, |peer| &mut **peer);
+    let was_joining = !matches!(peer.progress(), Progress::None | Progress::Confirmed);
+    peer.mark_down();
+    let mut status = Document::new(STATUS);
+    append_state(&mut status, &entry, peer, Fields::all(), ORIGIN);
+    context.write_cib("the state of a fenced node", modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));
+    delete_state(host, Keep::Locked, AS_DC, context);
+    // the node can be back before the result arrives
+    if was_joining && matches!(context.state, State::Integrating | State::Finalizing) {
+        context.decide(JoinDecision::SendOffers);
+    }
+    true
 }

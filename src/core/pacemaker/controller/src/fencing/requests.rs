@@ -3,9 +3,13 @@
 //! A request waits for the connection, and briefly for another client's fencing of the same node: the loss of the node may be
 //! its result, and would be fenced a second time. Every request ends with a result or a timeout.
 
+use super::{Fencing, Purpose, record_fenced, watchdog::handle_watchdog_nodes};
 use crate::{
-    Action, Controller, Now,
+    Action, Context, Decision, FencingDecision,
+    executor::Executor,
+    leadership::Leadership,
     peers::Progress,
+    remote::Remotes,
     timers::{FencingTimer, Timer},
     transition::{FencingOrder, Next},
 };
@@ -13,7 +17,6 @@ use core_agents::{ExecStatus, Outcome};
 use core_graph::Action as GraphAction;
 use core_messages::fencer::{Call, Event, FenceResult, Notification, Options, Request, code, history_in};
 use core_types::Level;
-use core_values::INFINITY;
 use core_xml::Document;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -55,17 +58,6 @@ struct Open {
     is_outdated: bool,
 }
 
-/// Why the fencer was called.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Purpose {
-    /// To fence a node for the request with this number.
-    Fence(u32),
-    /// To learn whether the node of the request with this number is being fenced already.
-    History(u32),
-    /// To learn which nodes fence themselves.
-    Watchdog,
-}
-
 /// The open requests and calls.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Requests {
@@ -94,237 +86,255 @@ impl Requests {
     }
 }
 
-impl Controller {
+impl Fencing {
     /// Handles a new connection to the fencer: sends the requests that have waited for it.
-    pub fn fencer_connected(&mut self, now: Now) {
-        self.handle_event(now, |controller| {
-            controller.fencing.requests.is_connected = true;
-            controller.start_timer(Timer::Fencing(FencingTimer::History), FIRST_HISTORY_DELAY);
-            controller.review_watchdogs();
-            let numbers: Vec<u32> = controller.fencing.requests.open.keys().copied().collect();
-            numbers.into_iter().for_each(|number| controller.begin_request(number));
-        });
+    pub(crate) fn handle_fencer_connected(&mut self, remotes: &Remotes, context: &mut Context) {
+        self.requests.is_connected = true;
+        context.start_timer(Timer::Fencing(FencingTimer::History), FIRST_HISTORY_DELAY);
+        self.review_watchdogs(remotes, context);
+        let numbers: Vec<u32> = self.requests.open.keys().copied().collect();
+        numbers.into_iter().for_each(|number| self.begin_request(number, context));
     }
 
     /// Handles the loss of the fencer: the requests that it had have failed.
-    pub fn fencer_lost(&mut self, now: Now) {
-        self.handle_event(now, |controller| {
-            let requests = &mut controller.fencing.requests;
-            requests.is_connected = false;
-            requests.calls.clear();
-            let mut sent = Vec::new();
-            for (number, open) in &mut requests.open {
-                match open.phase {
-                    Phase::Sent => sent.push(*number),
-                    _ => open.phase = Phase::Unsent,
-                }
+    pub(crate) fn handle_fencer_lost(&mut self, context: &mut Context) {
+        let requests = &mut self.requests;
+        requests.is_connected = false;
+        requests.calls.clear();
+        let mut sent = Vec::new();
+        for (number, open) in &mut requests.open {
+            match open.phase {
+                Phase::Sent => sent.push(*number),
+                _ => open.phase = Phase::Unsent,
             }
-            let lost = Outcome::new(code::ERROR, ExecStatus::NotConnected).into();
-            sent.into_iter().for_each(|number| controller.end_request(number, &lost));
-        });
+        }
+        let lost = Outcome::new(code::ERROR, ExecStatus::NotConnected).into();
+        sent.into_iter().for_each(|number| self.end_request(number, &lost, context));
     }
 
     /// Handles a message of the fencer: a result, a longer timeout or a notification.
-    pub fn handle_fencer_message(&mut self, message: &Document, now: Now) {
-        self.handle_event(now, |controller| match Notification::of(message) {
-            Some(Notification::Result(call, result)) => match controller.fencing.requests.calls.remove(&call) {
-                Some(Purpose::Fence(number)) => controller.end_request(number, &result),
+    pub(crate) fn handle_fencer_message(
+        &mut self,
+        message: &Document,
+        leadership: &Leadership,
+        executor: &Executor,
+        remotes: &Remotes,
+        context: &mut Context,
+    ) {
+        match Notification::of(message) {
+            Some(Notification::Result(call, result)) => match self.requests.calls.remove(&call) {
+                Some(Purpose::Fence(number)) => self.end_request(number, &result, context),
                 Some(Purpose::History(number)) => {
                     let is_busy =
                         history_in(message).iter().any(|entry| !entry.state.has_ended() && entry.action != "on");
                     if !is_busy {
-                        controller.send_request(number);
+                        self.send_request(number, context);
                     }
                 }
-                Some(Purpose::Watchdog) => controller.handle_watchdog_nodes(&result),
+                Some(Purpose::Watchdog) => handle_watchdog_nodes(&result, remotes, context),
                 None => {}
             },
             Some(Notification::Timeout(call, seconds)) => {
-                if let Some(Purpose::Fence(number)) = controller.fencing.requests.calls.get(&call).copied() {
-                    controller.start_result_timer(number, seconds);
+                if let Some(Purpose::Fence(number)) = self.requests.calls.get(&call).copied() {
+                    start_result_timer(number, seconds, context);
                 }
             }
             Some(Notification::Event(name, details)) => match Event::named(&name) {
-                Some(Event::Fence) => controller.handle_fencing_notification(&details),
-                Some(Event::HistorySynchronized) => controller.stop_timer(Timer::Fencing(FencingTimer::History)),
+                Some(Event::Fence) => self.handle_fencing_notification(&details, leadership, executor, context),
+                Some(Event::HistorySynchronized) => context.stop_timer(Timer::Fencing(FencingTimer::History)),
                 _ => {}
             },
             None => {}
-        });
+        }
     }
 
     /// Sends a request to the fencer, if there is a connection. Without a `purpose`, its answer is ignored.
-    fn call_fencer(&mut self, purpose: Option<Purpose>, call: Call) {
-        let requests = &mut self.fencing.requests;
+    fn call_fencer(&mut self, purpose: Option<Purpose>, call: Call, context: &mut Context) {
+        let requests = &mut self.requests;
         if requests.is_connected {
             let id = requests.last_call.checked_add(1).unwrap_or(0).max(RESERVED_CALLS + 1);
             requests.last_call = id;
             requests.calls.retain(|_, earlier| Some(*earlier) != purpose);
             requests.calls.extend(purpose.map(|purpose| (id, purpose)));
-            self.add_action(Action::Fencer(id, call));
+            context.add_action(Action::Fencer(id, call));
         }
     }
 
     /// Sends a request that fences no node.
-    pub(super) fn query_fencer(&mut self, purpose: Option<Purpose>, request: Request, options: Options) {
-        self.call_fencer(purpose, Call { request, options, timeout: QUERY_TIMEOUT });
+    pub(super) fn query_fencer(
+        &mut self,
+        purpose: Option<Purpose>,
+        request: Request,
+        options: Options,
+        context: &mut Context,
+    ) {
+        self.call_fencer(purpose, Call { request, options, timeout: QUERY_TIMEOUT }, context);
     }
 
     /// Begins a fencing action of the transition. An incomplete action fails and aborts the transition.
-    pub(crate) fn request_fencing(&mut self, action: &GraphAction) {
-        let Some(order) = self.fencing_order(action) else {
-            self.finish_fencing_action(action, true);
-            return self.abort_transition("Stonith failed");
+    pub(crate) fn request_fencing(&mut self, action: GraphAction, order: Option<FencingOrder>, context: &mut Context) {
+        let Some(order) = order else {
+            context.decide(Decision::FinishAction { number: action.id, has_failed: true });
+            context.abort_transition("Stonith failed");
+            return;
         };
         let timeout = order.timeout;
-        let requests = &mut self.fencing.requests;
+        let requests = &mut self.requests;
         requests.recorded.remove(&order.target.to_ascii_lowercase());
         requests.last_request = requests.last_request.wrapping_add(1);
         let number = requests.last_request;
-        requests.open.insert(number, Open { action: *action, order, phase: Phase::Unsent, is_outdated: false });
-        self.start_result_timer(number, timeout);
-        self.begin_request(number);
-    }
-
-    /// Gives the fencer a number of seconds for a request, and [`ANSWER_GRACE`].
-    fn start_result_timer(&mut self, number: u32, seconds: i32) {
-        let timeout = Duration::from_secs(seconds.max(0).unsigned_abs().into());
-        self.start_timer(Timer::Fencing(FencingTimer::Result(number)), timeout + ANSWER_GRACE);
+        requests.open.insert(number, Open { action, order, phase: Phase::Unsent, is_outdated: false });
+        start_result_timer(number, timeout, context);
+        self.begin_request(number, context);
     }
 
     /// Asks the fencer whether a request's node is being fenced. Its answer comes after the notifications of all earlier fencing.
-    fn begin_request(&mut self, number: u32) {
-        let requests = &mut self.fencing.requests;
+    fn begin_request(&mut self, number: u32, context: &mut Context) {
+        let requests = &mut self.requests;
         let Some(open) = requests.open.get_mut(&number).filter(|_| requests.is_connected) else { return };
         open.phase = Phase::Waiting;
         if open.order.is_unfencing() {
-            return self.send_request(number);
+            return self.send_request(number, context);
         }
         let request = Request::History { target: Some(open.order.target.clone()) };
-        self.query_fencer(Some(Purpose::History(number)), request, Options::empty());
-        self.start_timer(Timer::Fencing(FencingTimer::Other(number)), OTHER_FENCING_TIMEOUT);
+        self.query_fencer(Some(Purpose::History(number)), request, Options::empty(), context);
+        context.start_timer(Timer::Fencing(FencingTimer::Other(number)), OTHER_FENCING_TIMEOUT);
     }
 
     /// Sends a waiting request to the fencer.
-    fn send_request(&mut self, number: u32) {
-        self.stop_timer(Timer::Fencing(FencingTimer::Other(number)));
-        let open = self.fencing.requests.open.get_mut(&number);
+    fn send_request(&mut self, number: u32, context: &mut Context) {
+        context.stop_timer(Timer::Fencing(FencingTimer::Other(number)));
+        let open = self.requests.open.get_mut(&number);
         let Some(open) = open.filter(|open| open.phase == Phase::Waiting) else { return };
         open.phase = Phase::Sent;
         let (FencingOrder { target, action, timeout, delay }, id) = (open.order.clone(), open.action.id);
         let text = format!("Requesting fencing ({action}) of node {target} | action={id} timeout={timeout}s");
-        self.log(Level::Notice, "controld_execute_fence_action", text);
+        context.log(Level::Notice, "controld_execute_fence_action", text);
         // the last node may fence itself
-        let is_alone = self.peers.count(Progress::Confirmed) == 1;
+        let is_alone = context.peers.count(Progress::Confirmed) == 1;
         let options = if is_alone { Options::ALLOW_SELF } else { Options::empty() };
         let request = Request::Fence { target, action, tolerance: 0, delay };
-        self.start_result_timer(number, timeout.saturating_add(delay.max(0)));
-        self.call_fencer(Some(Purpose::Fence(number)), Call { request, options, timeout });
+        start_result_timer(number, timeout.saturating_add(delay.max(0)), context);
+        self.call_fencer(Some(Purpose::Fence(number)), Call { request, options, timeout }, context);
     }
 
     /// Handles the end of another fencing of a node. A success completes the requests that were not sent yet, and after a failure
     /// they are sent.
-    pub(super) fn handle_other_fencing(&mut self, target: &str, is_done: bool) {
-        for number in self.fencing.requests.numbers(target, &[Phase::Unsent, Phase::Waiting]) {
+    pub(super) fn handle_other_fencing(&mut self, target: &str, is_done: bool, context: &mut Context) {
+        for number in self.requests.numbers(target, &[Phase::Unsent, Phase::Waiting]) {
             if !is_done {
-                self.send_request(number);
-            } else if let Some(open) = self.remove_request(number) {
-                self.finish_fencing_action(&open.action, false);
+                self.send_request(number, context);
+            } else if let Some(open) = self.remove_request(number, context) {
+                context.decide(Decision::FinishAction { number: open.action.id, has_failed: false });
             }
         }
     }
 
     /// Removes a request with its calls and timers.
-    fn remove_request(&mut self, number: u32) -> Option<Open> {
+    fn remove_request(&mut self, number: u32, context: &mut Context) -> Option<Open> {
         for timer in [FencingTimer::Result(number), FencingTimer::Other(number)] {
-            self.stop_timer(Timer::Fencing(timer));
+            context.stop_timer(Timer::Fencing(timer));
         }
-        let requests = &mut self.fencing.requests;
+        let requests = &mut self.requests;
         requests.calls.retain(|_, purpose| ![Purpose::Fence(number), Purpose::History(number)].contains(purpose));
         requests.open.remove(&number)
     }
 
     /// Marks the requests for a node as outdated, because its controller has left or joined the group.
     pub(crate) fn outdate_fencing_requests(&mut self, target: &str) {
-        let all = self.fencing.requests.open.values_mut();
+        let all = self.requests.open.values_mut();
         all.for_each(|open| open.is_outdated |= open.order.target.eq_ignore_ascii_case(target));
     }
 
     /// Fails the requests that were not sent yet, because they were planned with quorum.
-    pub(crate) fn withdraw_fencing_requests(&mut self) {
-        let unsent = self.fencing.requests.open.iter().filter(|(_, open)| open.phase != Phase::Sent);
+    pub(crate) fn withdraw_fencing_requests(&mut self, context: &mut Context) {
+        let unsent = self.requests.open.iter().filter(|(_, open)| open.phase != Phase::Sent);
         for number in unsent.map(|(number, _)| *number).collect::<Vec<_>>() {
-            if let Some(open) = self.remove_request(number) {
-                self.finish_fencing_action(&open.action, true);
+            if let Some(open) = self.remove_request(number, context) {
+                context.decide(Decision::FinishAction { number: open.action.id, has_failed: true });
             }
         }
     }
 
     /// Removes all requests, because this node is no longer the DC. Notifications report the results of those that were sent.
-    pub(crate) fn drop_fencing_requests(&mut self) {
-        while let Some(number) = self.fencing.requests.open.keys().next().copied() {
-            self.remove_request(number);
+    pub(crate) fn drop_fencing_requests(&mut self, context: &mut Context) {
+        while let Some(number) = self.requests.open.keys().next().copied() {
+            self.remove_request(number, context);
         }
     }
 
     /// Ends a request's action. A success is recorded, and a failure aborts the transition.
-    fn end_request(&mut self, number: u32, result: &FenceResult) {
+    fn end_request(&mut self, number: u32, result: &FenceResult, context: &mut Context) {
         const FUNCTION: &str = "tengine_stonith_callback";
-        let Some(Open { action, order, is_outdated, .. }) = self.remove_request(number) else { return };
+        let Some(Open { action, order, is_outdated, .. }) = self.remove_request(number, context) else { return };
         if is_outdated && order.is_unfencing() {
-            self.finish_fencing_action(&action, true);
-            return self.abort_transition("Node failure");
+            context.decide(Decision::FinishAction { number: action.id, has_failed: true });
+            context.abort_transition("Node failure");
+            return;
         }
         let target = &order.target;
-        self.finish_fencing_action(&action, !result.is_success());
+        context.decide(Decision::FinishAction { number: action.id, has_failed: !result.is_success() });
         if !result.is_success() {
             let Outcome { status, reason, .. } = &result.outcome;
             let reason = reason.as_deref().unwrap_or(status.name());
             let text = format!("Fence operation {number} for {target} failed: {reason} (aborting transition)");
-            self.log(Level::Notice, FUNCTION, text);
-            let next = self.count_fencing_failure(target, *status);
-            return self.abort_transition_with(next, INFINITY, "Stonith failed");
+            context.log(Level::Notice, FUNCTION, text);
+            let next = self.count_fencing_failure(target, *status, context);
+            context.decide(Decision::Abort { next, reason: "Stonith failed" });
+            return;
         }
-        self.log(Level::Info, FUNCTION, format!("Fence operation {number} for {target} succeeded"));
-        self.fencing.forget_failures(target);
+        context.log(Level::Info, FUNCTION, format!("Fence operation {number} for {target} succeeded"));
+        self.forget_failures(target);
         if order.is_unfencing() {
-            self.record_unfenced(target, &action);
+            context.decide(FencingDecision::RecordUnfenced { host: target.clone(), action });
         } else {
-            self.fencing.requests.recorded.insert(target.to_ascii_lowercase());
-            self.record_fenced(target);
+            self.requests.recorded.insert(target.to_ascii_lowercase());
+            record_fenced(target, context);
         }
     }
 
     /// Counts a failed attempt to fence a node, and returns what follows the transition. Without a device, only a few delayed
     /// attempts follow, which do not count.
-    fn count_fencing_failure(&mut self, target: &str, status: ExecStatus) -> Next {
-        let failures = self.fencing.failures_of(target);
+    fn count_fencing_failure(&mut self, target: &str, status: ExecStatus, context: &mut Context) -> Next {
+        let failures = self.failures_of(target);
         let has_no_device = status == ExecStatus::NoFenceDevice;
         if let Some(delay) = DEVICE_DELAYS.get(failures.without_device).filter(|_| has_no_device) {
             failures.without_device += 1;
-            self.start_timer(Timer::Fencing(FencingTimer::Device), *delay);
+            context.start_timer(Timer::Fencing(FencingTimer::Device), *delay);
             return Next::Wait;
         }
         failures.count += 1;
-        if failures.count >= self.options.fencing_attempts_max {
-            self.log(Level::Warning, "too_many_st_failures", format!("Too many failures to fence {target}, giving up"));
+        if failures.count >= context.options.fencing_attempts_max {
+            context.log(
+                Level::Warning,
+                "too_many_st_failures",
+                format!("Too many failures to fence {target}, giving up"),
+            );
             return Next::Wait;
         }
         if has_no_device { Next::Wait } else { Next::Plan }
     }
 
     /// Carries out what an expired timer stands for; see [`FencingTimer`].
-    pub(crate) fn handle_fencing_timer(&mut self, timer: FencingTimer) {
+    pub(crate) fn handle_fencing_timer(&mut self, timer: FencingTimer, remotes: &Remotes, context: &mut Context) {
         match timer {
             FencingTimer::Result(number) => {
                 let outcome =
                     Outcome::with_reason(code::ERROR, ExecStatus::Timeout, "The fencer did not answer in time");
-                self.end_request(number, &outcome.into());
+                self.end_request(number, &outcome.into(), context);
             }
-            FencingTimer::Other(number) => self.send_request(number),
-            FencingTimer::Device => self.abort_transition("Another attempt to find a fence device"),
-            FencingTimer::History => self.query_fencer(None, Request::History { target: None }, Options::BROADCAST),
-            FencingTimer::Watchdog => self.query_watchdog_nodes(),
+            FencingTimer::Other(number) => self.send_request(number, context),
+            FencingTimer::Device => context.abort_transition("Another attempt to find a fence device"),
+            FencingTimer::History => {
+                self.query_fencer(None, Request::History { target: None }, Options::BROADCAST, context);
+            }
+            FencingTimer::Watchdog => self.query_watchdog_nodes(remotes, context),
         }
     }
+}
+
+/// Gives the fencer a number of seconds for a request, and [`ANSWER_GRACE`].
+fn start_result_timer(number: u32, seconds: i32, context: &mut Context) {
+    let timeout = Duration::from_secs(seconds.max(0).unsigned_abs().into());
+    context.start_timer(Timer::Fencing(FencingTimer::Result(number)), timeout + ANSWER_GRACE);
 }

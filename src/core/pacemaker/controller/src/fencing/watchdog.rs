@@ -4,9 +4,10 @@
 //! while others start them. The fencer knows which nodes this applies to. It reads the configuration on its own and may be
 //! behind, so it is asked again, at growing intervals.
 
-use super::requests::Purpose;
+use super::{Fencing, Purpose};
 use crate::{
-    Controller, Now,
+    Context, Decision, RemoteDecision,
+    remote::Remotes,
     timers::{FencingTimer, Timer},
 };
 use core_agents::targets_in;
@@ -21,53 +22,46 @@ const DEVICE: &str = "watchdog";
 const INTERVAL_MIN: Duration = Duration::from_secs(1);
 const INTERVAL_MAX: Duration = Duration::from_secs(60);
 
-impl Controller {
-    /// Records that sbd runs on this node.
-    pub fn sbd_found(&mut self, now: Now) {
-        self.handle_event(now, |controller| controller.settings.has_watchdog = true);
-    }
-
-    /// Returns why this node could not rely on its watchdog; `None` if it can, or if the option is off.
-    fn watchdog_problem(&self) -> Option<String> {
-        let (value, sbd) = (self.options.watchdog_timeout.as_deref(), self.settings.sbd_timeout.as_deref());
-        let (_, text, is_safe) = check_watchdog_timeout(value, sbd, || self.settings.has_watchdog);
-        (!is_safe).then_some(text)
-    }
-
+impl Fencing {
     /// Checks this node and its remote nodes again, after a change of the configuration or a new connection.
-    pub(crate) fn review_watchdogs(&mut self) {
-        self.fencing.watchdog_interval = INTERVAL_MIN;
-        self.query_watchdog_nodes();
+    pub(crate) fn review_watchdogs(&mut self, remotes: &Remotes, context: &mut Context) {
+        self.watchdog_interval = INTERVAL_MIN;
+        self.query_watchdog_nodes(remotes, context);
     }
 
     /// Asks the fencer which nodes fence themselves, if the answer can matter.
-    pub(super) fn query_watchdog_nodes(&mut self) {
-        let can_matter = self.watchdog_problem().is_some() || !self.nodes_with_own_watchdog().is_empty();
-        if self.options.watchdog_timeout.is_none() || !can_matter {
+    pub(super) fn query_watchdog_nodes(&mut self, remotes: &Remotes, context: &mut Context) {
+        let can_matter = watchdog_problem(context).is_some() || !remotes.nodes_with_own_watchdog().is_empty();
+        if context.options.watchdog_timeout.is_none() || !can_matter {
             return;
         }
         let request = Request::Execute { device: DEVICE.to_owned(), action: "list".to_owned(), target: None };
-        self.query_fencer(Some(Purpose::Watchdog), request, Options::empty());
-        let interval = self.fencing.watchdog_interval;
-        self.fencing.watchdog_interval = (interval * 2).min(INTERVAL_MAX);
-        self.start_timer(Timer::Fencing(FencingTimer::Watchdog), interval);
+        self.query_fencer(Some(Purpose::Watchdog), request, Options::empty(), context);
+        let interval = self.watchdog_interval;
+        self.watchdog_interval = (interval * 2).min(INTERVAL_MAX);
+        context.start_timer(Timer::Fencing(FencingTimer::Watchdog), interval);
     }
+}
 
-    /// Checks the nodes that fence themselves according to the fencer: none after an error, and all for an empty list. If this
-    /// node is one and cannot, it stops its resources and leaves. Remote nodes check themselves.
-    pub(super) fn handle_watchdog_nodes(&mut self, result: &FenceResult) {
-        let listed = targets_in(result.output.as_deref().unwrap_or_default());
-        let is_listed = |node: &str| {
-            result.is_success() && (listed.is_empty() || listed.iter().any(|name| name.eq_ignore_ascii_case(node)))
-        };
-        for node in self.nodes_with_own_watchdog().into_iter().filter(|node| is_listed(node)) {
-            self.check_remote_watchdog(&node);
-        }
-        if let Some(problem) =
-            self.watchdog_problem().filter(|_| is_listed(&self.own.name) && !self.stop.is_requested())
-        {
-            self.log(Level::Emergency, "pcmk__valid_sbd_timeout", problem);
-            self.stop_permanently();
-        }
+/// Returns why this node could not rely on its watchdog; `None` if it can, or if the option is off.
+fn watchdog_problem(context: &Context) -> Option<String> {
+    let (value, sbd) = (context.options.watchdog_timeout.as_deref(), context.settings.sbd_timeout.as_deref());
+    let (_, text, is_safe) = check_watchdog_timeout(value, sbd, || context.settings.has_watchdog);
+    (!is_safe).then_some(text)
+}
+
+/// Checks the nodes that fence themselves according to the fencer: none after an error, and all for an empty list. If this
+/// node is one and cannot, it stops its resources and leaves. Remote nodes check themselves.
+pub(super) fn handle_watchdog_nodes(result: &FenceResult, remotes: &Remotes, context: &mut Context) {
+    let listed = targets_in(result.output.as_deref().unwrap_or_default());
+    let is_listed = |node: &str| {
+        result.is_success() && (listed.is_empty() || listed.iter().any(|name| name.eq_ignore_ascii_case(node)))
+    };
+    for node in remotes.nodes_with_own_watchdog().into_iter().filter(|node| is_listed(node)) {
+        context.decide(RemoteDecision::CheckWatchdog(node));
+    }
+    if let Some(problem) = watchdog_problem(context).filter(|_| is_listed(&context.own.name) && !context.is_stopping) {
+        context.log(Level::Emergency, "pcmk__valid_sbd_timeout", problem);
+        context.decide(Decision::StopPermanently);
     }
 }

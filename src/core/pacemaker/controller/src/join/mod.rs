@@ -6,44 +6,21 @@
 
 mod leader;
 mod member;
+mod messages;
 
-use core_messages::controller::{self, Header};
+pub(crate) use leader::{DcJoin, end_integration, handle_announcement, handle_replaced, handle_stored_history};
+pub(crate) use member::{MemberJoin, write_start_state};
+pub(crate) use messages::{Answer, Confirmation, JoinRequest, Offer};
+
+use crate::{
+    Context,
+    cib::{Fields, STATUS, append_history, append_state},
+    executor::Executor,
+    peers::Entry,
+    remote::Remotes,
+};
 use core_types::leading_integer;
-
-/// Number of times that a DC asks for another node's CIB although its own CIB manager refuses that as older.
-const REFUSALS_MAX: u8 = 3;
-
-/// Attribute of a confirmation that says whether its controller was started after a crash. The reference's have none.
-const IS_RESTARTED: &str = "is_restarted";
-
-/// A join as the DC and its members see it.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Join {
-    /// Number of the DC's last join.
-    number: i32,
-    /// The newest CIB among those of the nodes, and the name of its node.
-    newest: Option<([i64; 3], String)>,
-    /// CIBs of newer versions of pacemaker, which this one cannot read.
-    unreadable: Vec<([i64; 3], String)>,
-    /// Whether this node has joined before.
-    has_joined: bool,
-    /// Number of times that the local CIB manager has refused the CIB for a join as older than its own.
-    refusals: u8,
-    /// Number of the join that this node confirms when its start state is in the CIB.
-    unconfirmed: Option<i32>,
-}
-
-impl Join {
-    /// Returns whether this node has joined since this controller started.
-    pub(crate) fn has_joined(&self) -> bool {
-        self.has_joined
-    }
-
-    /// Forgets a join that this node has not confirmed yet. Another one has begun, or its DC is gone.
-    pub(crate) fn withdraw_confirmation(&mut self) {
-        self.unconfirmed = None;
-    }
-}
+use core_xml::Document;
 
 /// Returns whether a controller with the feature set `member` can join a DC with the feature set `leader`.
 fn can_join(leader: &str, member: &str) -> bool {
@@ -55,9 +32,17 @@ fn can_join(leader: &str, member: &str) -> bool {
     leader.0 == member.0 && leader.1 <= member.1
 }
 
-/// Returns whether the sender of a message acts as the DC.
-pub(crate) fn is_from_dc(header: &Header<'_>) -> bool {
-    header.from == controller::part::LEADER
+/// Creates a status section with the states and histories of this node and its remote nodes.
+fn own_states(executor: &Executor, remotes: &Remotes, context: &Context) -> Document {
+    const ORIGIN: &str = "controld_query_executor_state";
+    let mut status = Document::new(STATUS);
+    let own = context.peers.get(context.own.node).expect("the local node is never removed");
+    let (entry, fields) = (Entry::of(own), Fields::CLUSTER | Fields::PEER);
+    let state = append_state(&mut status, &entry, own, fields, ORIGIN);
+    let resources = append_history(&mut status, state, &entry.id);
+    executor.append_histories(&context.own.name, &mut status, resources, context);
+    remotes.append_remote_states(&mut status, ORIGIN, executor, context);
+    status
 }
 
 #[cfg(test)]

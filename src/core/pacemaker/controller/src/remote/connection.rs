@@ -1,9 +1,14 @@
 //! Opens, checks and closes the connections to remote nodes.
 
-use super::{ConnectFailure, RemoteAction};
+use super::{
+    ConnectFailure, RemoteAction, Remotes,
+    operations::{end_on_connection, record_stopped_connection},
+    state::{record_remote_down, record_remote_up},
+};
 use crate::{
-    Action, Controller, Now,
+    Action, Context, FencingDecision, RemoteDecision,
     cib::{Call, query},
+    executor::Executor,
     timers::{ConnectionTimer, Timer},
 };
 use core_agents::{ExecStatus, ocf};
@@ -27,7 +32,10 @@ enum Phase {
     #[default]
     Closed,
     /// The operation with this number opens it, until this time.
-    Opening(u32, Duration),
+    Opening {
+        number: u32,
+        until: Duration,
+    },
     Open,
 }
 
@@ -57,23 +65,28 @@ pub(super) struct Connection {
     reported: BTreeSet<u32>,
 }
 
-impl Controller {
+impl Remotes {
     /// Returns whether this controller has an open connection to a remote node.
-    pub(crate) fn is_connected(&self, node: &str) -> bool {
-        self.remotes.connections.get(node).is_some_and(|connection| connection.phase == Phase::Open)
+    pub(super) fn is_connected(&self, node: &str) -> bool {
+        self.connections.get(node).is_some_and(|connection| connection.phase == Phase::Open)
+    }
+
+    /// Returns whether the connection to a remote node is in maintenance mode.
+    pub(super) fn is_in_maintenance(&self, node: &str) -> bool {
+        self.connections.get(node).is_some_and(|connection| connection.is_in_maintenance)
     }
 
     /// Returns the remote nodes that this controller is connected to.
     pub(crate) fn connected_nodes(&self) -> Vec<String> {
-        self.remotes.connections.keys().filter(|node| self.is_connected(node)).cloned().collect()
+        self.connections.keys().filter(|node| self.is_connected(node)).cloned().collect()
     }
 
     /// Returns the connected remote nodes whose whole histories this controller knows.
-    pub(super) fn nodes_with_history(&self) -> Vec<String> {
+    pub(super) fn nodes_with_history(&self, context: &Context) -> Vec<String> {
         let mut nodes = self.connected_nodes();
         nodes.retain(|node| {
-            let Connection { takeover, is_fenced, .. } = self.remotes.connections[node];
-            let is_reading = self.calls.has(|call| matches!(call, Call::RemoteHistory(of) if of == node));
+            let Connection { takeover, is_fenced, .. } = self.connections[node];
+            let is_reading = context.calls.has(|call| matches!(call, Call::RemoteHistory(of) if of == node));
             takeover != Takeover::Done && !is_fenced && !is_reading
         });
         nodes
@@ -81,230 +94,241 @@ impl Controller {
 
     /// Starts to connect to a remote node for the pending `start` or `migrate_from` with this number. Attempts repeat
     /// within its timeout.
-    pub(super) fn open_connection(&mut self, number: u32) {
-        let Some(operation) = self.operation(number) else { return };
+    pub(super) fn open_connection(&mut self, number: u32, executor: &Executor, context: &mut Context) {
+        let Some(operation) = executor.operation(number) else { return };
         let (node, timeout) =
             (operation.resource.clone(), Duration::from_millis(operation.timeout.unsigned_abs().into()));
         let is_guest = operation.meta("container").is_some();
-        let until = self.now.monotonic + timeout;
-        let connection = self.remotes.connections.entry(node).or_default();
-        *connection = Connection { phase: Phase::Opening(number, until), is_guest, ..Connection::default() };
-        self.try_to_connect(number);
+        let until = context.now.monotonic + timeout;
+        let connection = self.connections.entry(node).or_default();
+        *connection = Connection { phase: Phase::Opening { number, until }, is_guest, ..Connection::default() };
+        self.try_to_connect(number, executor, context);
     }
 
     /// Makes an attempt to connect, unless the operation was cancelled.
-    pub(super) fn try_to_connect(&mut self, number: u32) {
-        let Some(operation) = self.operation(number) else { return };
+    pub(super) fn try_to_connect(&self, number: u32, executor: &Executor, context: &mut Context) {
+        let Some(operation) = executor.operation(number) else { return };
         let node = operation.resource.clone();
         let parameter = |name: &str| operation.parameters.get(name).filter(|value| !value.is_empty()).cloned();
         let address = parameter("server").or_else(|| parameter("addr")).unwrap_or_else(|| node.clone());
         let parse_port = |text: &str| text.trim().parse().ok().filter(|port| *port > 0);
-        let default = self.settings.remote_port.as_deref().and_then(parse_port).unwrap_or(REMOTE_PORT);
+        let default = context.settings.remote_port.as_deref().and_then(parse_port).unwrap_or(REMOTE_PORT);
         let port = parameter("port").and_then(|port| parse_port(&port)).unwrap_or(default);
-        let Some(Phase::Opening(_, until)) = self.remotes.connections.get(&node).map(|known| known.phase) else {
+        let Some(Phase::Opening { until, .. }) = self.connections.get(&node).map(|known| known.phase) else {
             return;
         };
-        let timeout = until.saturating_sub(self.now.monotonic).min(ATTEMPT_TIMEOUT);
-        self.add_action(Action::Remote(node, RemoteAction::Connect { address, port, timeout }));
+        let timeout = until.saturating_sub(context.now.monotonic).min(ATTEMPT_TIMEOUT);
+        context.add_action(Action::Remote(node, RemoteAction::Connect { address, port, timeout }));
     }
 
     /// Handles the result of an attempt to connect to a remote node. Retries after a failure that is not final, if the
     /// operation has time left.
-    pub fn remote_connected(&mut self, node: &str, result: Result<(), ConnectFailure>, now: Now) {
-        self.handle_event(now, |controller| {
-            let phase = controller.remotes.connections.get(node).map(|connection| connection.phase);
-            let Some(Phase::Opening(number, until)) = phase else { return };
-            let has_time = until.saturating_sub(now.monotonic) > LEAST_TIME;
-            match result {
-                Ok(()) => controller.finish_connecting(node, number),
-                Err(failure) if failure.is_final => {
-                    controller.set_phase(node, Phase::Closed);
-                    let result = (ocf::INVALID_PARAMETER, ExecStatus::Error);
-                    controller.end_on_connection(number, result, &failure.reason);
-                }
-                Err(_) if has_time => {
-                    controller.start_timer(Timer::Connection(number, ConnectionTimer::Retry), RETRY_DELAY);
-                }
-                Err(failure) => {
-                    controller.set_phase(node, Phase::Closed);
-                    let reason = format!("{} without enough time to retry", failure.reason);
-                    controller.end_on_connection(number, (ocf::UNKNOWN_ERROR, ExecStatus::Timeout), &reason);
-                }
+    pub(crate) fn handle_connect_result(
+        &mut self,
+        node: &str,
+        result: Result<(), ConnectFailure>,
+        executor: &mut Executor,
+        context: &mut Context,
+    ) {
+        let phase = self.connections.get(node).map(|connection| connection.phase);
+        let Some(Phase::Opening { number, until }) = phase else { return };
+        let has_time = until.saturating_sub(context.now.monotonic) > LEAST_TIME;
+        match result {
+            Ok(()) => self.finish_connecting(node, number, executor, context),
+            Err(failure) if failure.is_final => {
+                self.set_phase(node, Phase::Closed);
+                let result = (ocf::INVALID_PARAMETER, ExecStatus::Error);
+                end_on_connection(number, result, &failure.reason, executor, context);
             }
-        });
+            Err(_) if has_time => {
+                context.start_timer(Timer::Connection(number, ConnectionTimer::Retry), RETRY_DELAY);
+            }
+            Err(failure) => {
+                self.set_phase(node, Phase::Closed);
+                let reason = format!("{} without enough time to retry", failure.reason);
+                end_on_connection(number, (ocf::UNKNOWN_ERROR, ExecStatus::Timeout), &reason, executor, context);
+            }
+        }
     }
 
     /// Sets the state of the connection to a remote node. Does nothing if there is no connection.
     fn set_phase(&mut self, node: &str, phase: Phase) {
-        if let Some(connection) = self.remotes.connections.get_mut(node) {
+        if let Some(connection) = self.connections.get_mut(node) {
             connection.phase = phase;
         }
     }
 
     /// Marks a connection as open and records the success of its operation. After a migration, reads the node's history
     /// from the CIB. After a start, announces the node as up.
-    fn finish_connecting(&mut self, node: &str, number: u32) {
+    fn finish_connecting(&mut self, node: &str, number: u32, executor: &mut Executor, context: &mut Context) {
         self.set_phase(node, Phase::Open);
-        self.forget_executor(node);
-        self.review_watchdogs();
-        if self.operation(number).is_some_and(|operation| operation.task == "migrate_from") {
+        executor.forget_executor(node, context);
+        context.decide(FencingDecision::ReviewWatchdogs);
+        if executor.operation(number).is_some_and(|operation| operation.task == "migrate_from") {
             // the resources there go on, and the former controller's entries in the CIB say which ones there are
-            let path = format!("{}/lrm", self.state_path(node));
-            self.call_cib(Call::RemoteHistory(node.to_owned()), query(Some(&path), CallOptions::XPATH));
-            self.remotes.nodes.insert(node.to_owned(), true);
+            let path = format!("{}/lrm", context.state_path(node));
+            context.call_cib(Call::RemoteHistory(node.to_owned()), query(Some(&path), CallOptions::XPATH));
+            context.remote_nodes.set_up(node, true);
         } else {
-            self.record_remote_up(node);
+            record_remote_up(node, context);
         }
-        self.end_on_connection(number, (ocf::OK, ExecStatus::Done), "");
+        end_on_connection(number, (ocf::OK, ExecStatus::Done), "", executor, context);
     }
 
     /// Returns the connected remote nodes except for guests, which have no watchdog of their own.
     pub(crate) fn nodes_with_own_watchdog(&self) -> Vec<String> {
         let mut nodes = self.connected_nodes();
-        nodes.retain(|node| !self.remotes.connections[node].is_guest);
+        nodes.retain(|node| !self.connections[node].is_guest);
         nodes
     }
 
     /// Makes a remote node check its watchdog against `stonith-watchdog-timeout`, once for each value. It exits if that fails.
-    pub(crate) fn check_remote_watchdog(&mut self, node: &str) {
-        let timeout = &self.options.watchdog_timeout;
-        let connection = self.remotes.connections.get_mut(node);
+    pub(crate) fn check_remote_watchdog(&mut self, node: &str, executor: &mut Executor, context: &mut Context) {
+        let timeout = &context.options.watchdog_timeout;
+        let connection = self.connections.get_mut(node);
         if let Some(connection) = connection.filter(|connection| connection.checked_timeout != *timeout) {
             connection.checked_timeout.clone_from(timeout);
-            self.call_executor(node, crate::executor::Call::Check, Command::check(timeout.as_deref()));
+            executor.call_executor(node, crate::executor::Call::Check, Command::check(timeout.as_deref()), context);
         }
     }
 
     /// Sends a poke to the remote executor for the pending monitor with this number. Without an open connection, the
     /// result is "not running".
-    pub(super) fn run_connection_monitor(&mut self, number: u32) {
-        let Some(operation) = self.operation(number) else { return };
+    pub(super) fn run_connection_monitor(&self, number: u32, executor: &mut Executor, context: &mut Context) {
+        let Some(operation) = executor.operation(number) else { return };
         let (node, timeout) = (operation.resource.clone(), operation.timeout.unsigned_abs());
         if !self.is_connected(&node) {
             let result = (ocf::NOT_RUNNING, ExecStatus::Done);
-            return self.end_on_connection(number, result, "Remote connection inactive");
+            return end_on_connection(number, result, "Remote connection inactive", executor, context);
         }
         let timer = Timer::Connection(number, ConnectionTimer::Timeout);
-        self.start_timer(timer, Duration::from_millis(timeout.into()));
-        self.call_executor(&node, crate::executor::Call::Poke(number), Command::poke());
+        context.start_timer(timer, Duration::from_millis(timeout.into()));
+        executor.call_executor(&node, crate::executor::Call::Poke(number), Command::poke(), context);
     }
 
     /// Records the result of a connection's monitor and schedules its next run. A recurring monitor only reports its
     /// first success, and ends with a failure.
-    pub(crate) fn handle_poke_reply(&mut self, number: u32, has_answered: bool) {
-        let Some(operation) = self.operation(number) else { return };
+    pub(crate) fn handle_poke_reply(
+        &mut self,
+        number: u32,
+        has_answered: bool,
+        executor: &mut Executor,
+        context: &mut Context,
+    ) {
+        let Some(operation) = executor.operation(number) else { return };
         let (node, interval) = (operation.resource.clone(), operation.interval);
-        self.stop_timer(Timer::Connection(number, ConnectionTimer::Timeout));
+        context.stop_timer(Timer::Connection(number, ConnectionTimer::Timeout));
         if !has_answered {
             let result = (ocf::UNKNOWN_ERROR, ExecStatus::Error);
-            return self.end_on_connection(number, result, "Remote connection unexpectedly dropped during monitor");
+            return end_on_connection(
+                number,
+                result,
+                "Remote connection unexpectedly dropped during monitor",
+                executor,
+                context,
+            );
         }
-        let connection = self.remotes.connections.entry(node).or_default();
+        let connection = self.connections.entry(node).or_default();
         if interval == 0 || connection.reported.insert(number) {
-            self.end_on_connection(number, (ocf::OK, ExecStatus::Done), "");
+            end_on_connection(number, (ocf::OK, ExecStatus::Done), "", executor, context);
         }
         if interval > 0 {
             let timer = Timer::Connection(number, ConnectionTimer::Repeat);
-            self.start_timer(timer, Duration::from_millis(interval.into()));
+            context.start_timer(timer, Duration::from_millis(interval.into()));
         }
     }
 
     /// Records a timeout for a connection's monitor that got no answer, and closes the connection.
-    pub(super) fn handle_monitor_timeout(&mut self, number: u32) {
-        let Some(node) = self.operation(number).map(|operation| operation.resource.clone()) else { return };
+    pub(super) fn handle_monitor_timeout(&mut self, number: u32, executor: &mut Executor, context: &mut Context) {
+        let Some(node) = executor.operation(number).map(|operation| operation.resource.clone()) else { return };
         let result = (ocf::UNKNOWN_ERROR, ExecStatus::Timeout);
-        self.end_on_connection(number, result, "Remote executor did not respond");
-        self.add_action(Action::Remote(node.clone(), RemoteAction::Disconnect));
-        self.drop_connection(&node);
+        end_on_connection(number, result, "Remote executor did not respond", executor, context);
+        context.add_action(Action::Remote(node.clone(), RemoteAction::Disconnect));
+        self.drop_connection(&node, executor, context);
     }
 
     /// Records that another controller will connect to the remote node, after `migrate_to`.
     pub(super) fn expect_takeover(&mut self, node: &str) {
-        if let Some(connection) = self.remotes.connections.get_mut(node) {
+        if let Some(connection) = self.connections.get_mut(node) {
             connection.takeover = Takeover::Expected;
         }
     }
 
     /// Handles another controller's connection to a remote node. An expected one completes a waiting stop. After an
     /// unexpected one, disconnects and handles the connection as lost.
-    pub(crate) fn handle_takeover(&mut self, node: &str) {
-        let Some(connection) = self.remotes.connections.get_mut(node) else { return };
+    pub(crate) fn handle_takeover(&mut self, node: &str, executor: &mut Executor, context: &mut Context) {
+        let Some(connection) = self.connections.get_mut(node) else { return };
         if connection.takeover == Takeover::Expected {
             connection.takeover = Takeover::Done;
-            return self.end_awaited_stop(node);
+            return self.end_awaited_stop(node, executor, context);
         }
         if connection.takeover == Takeover::None {
             let text = format!("Disconnecting from Pacemaker Remote node {node} due to unexpected client takeover");
-            self.log(Level::Error, "remote_lrm_op_callback", text);
-            self.add_action(Action::Remote(node.to_owned(), RemoteAction::Disconnect));
-            self.handle_lost_connection(node);
+            context.log(Level::Error, "remote_lrm_op_callback", text);
+            context.add_action(Action::Remote(node.to_owned(), RemoteAction::Disconnect));
+            self.handle_lost_connection(node, executor, context);
         }
     }
 
     /// Returns whether another controller is to take a connection over, or has done so.
     pub(super) fn is_moving(&self, node: &str) -> bool {
-        self.remotes.connections.get(node).is_some_and(|connection| connection.takeover != Takeover::None)
+        self.connections.get(node).is_some_and(|connection| connection.takeover != Takeover::None)
     }
 
     /// Returns whether the stop of a connection has to wait until another controller has taken it over.
     pub(super) fn awaits_takeover(&self, node: &str) -> bool {
-        self.remotes.connections.get(node).is_some_and(|connection| connection.takeover == Takeover::Expected)
+        self.connections.get(node).is_some_and(|connection| connection.takeover == Takeover::Expected)
     }
 
     /// Closes a connection for the pending stop with this number, and records the success. Announces the node as down
     /// unless another controller has taken the connection over.
-    pub(super) fn close_connection(&mut self, number: u32) {
-        let Some(node) = self.operation(number).map(|operation| operation.resource.clone()) else { return };
-        let was_taken = self.remotes.connections.get(&node).is_some_and(|known| known.takeover == Takeover::Done);
-        self.add_action(Action::Remote(node.clone(), RemoteAction::Disconnect));
-        self.remotes.connections.remove(&node);
-        self.forget_executor(&node);
-        self.remotes.sessions.retain(|_, session| session.node != node);
+    pub(super) fn close_connection(&mut self, number: u32, executor: &mut Executor, context: &mut Context) {
+        let Some(node) = executor.operation(number).map(|operation| operation.resource.clone()) else { return };
+        let was_taken = self.connections.get(&node).is_some_and(|known| known.takeover == Takeover::Done);
+        context.add_action(Action::Remote(node.clone(), RemoteAction::Disconnect));
+        self.connections.remove(&node);
+        executor.forget_executor(&node, context);
+        context.decide(RemoteDecision::CloseSessions(node.clone()));
         if !was_taken {
-            self.record_remote_down(&node, false);
-        } else if !self.leads {
+            record_remote_down(&node, context);
+        } else if !context.leads {
             // only the DC and the connection's owner hear of changes
-            self.remotes.nodes.remove(&node);
+            context.remote_nodes.remove(&node);
         }
-        self.end_on_connection(number, (ocf::OK, ExecStatus::Done), "");
-    }
-
-    /// Handles a connection that was lost.
-    pub fn remote_lost(&mut self, node: &str, now: Now) {
-        self.handle_event(now, |controller| controller.handle_lost_connection(node));
+        end_on_connection(number, (ocf::OK, ExecStatus::Done), "", executor, context);
     }
 
     /// Fails the monitors of an open connection and the operations on its node. In maintenance mode, records the
     /// connection as stopped and the node as down instead of failing the monitors.
-    fn handle_lost_connection(&mut self, node: &str) {
+    pub(crate) fn handle_lost_connection(&mut self, node: &str, executor: &mut Executor, context: &mut Context) {
         const FUNCTION: &str = "remote_lrm_op_callback";
-        let Some(connection) = self.remotes.connections.get(node).filter(|known| known.phase == Phase::Open) else {
+        let Some(connection) = self.connections.get(node).filter(|known| known.phase == Phase::Open) else {
             return;
         };
         if connection.is_in_maintenance {
-            self.log(Level::Notice, FUNCTION, format!("Unmanaged Pacemaker Remote node {node} disconnected"));
-            self.drop_connection(node);
-            self.record_remote_down(node, false);
-            return self.record_stopped_connection(node);
+            context.log(Level::Notice, FUNCTION, format!("Unmanaged Pacemaker Remote node {node} disconnected"));
+            self.drop_connection(node, executor, context);
+            record_remote_down(node, context);
+            return record_stopped_connection(node, executor, context);
         }
-        self.log(Level::Error, FUNCTION, format!("Lost connection to Pacemaker Remote node {node}"));
-        self.fail_monitors(node, "Lost connection to remote executor");
-        self.drop_connection(node);
+        context.log(Level::Error, FUNCTION, format!("Lost connection to Pacemaker Remote node {node}"));
+        self.fail_monitors(node, "Lost connection to remote executor", executor, context);
+        self.drop_connection(node, executor, context);
     }
 
     /// Fails the monitors of a connection at once if its node was fenced. The connection may seem to be open for a while.
-    pub(crate) fn fail_connection(&mut self, node: &str) {
-        if let Some(connection) = self.remotes.connections.get_mut(node).filter(|known| known.phase == Phase::Open) {
+    pub(crate) fn fail_connection(&mut self, node: &str, executor: &mut Executor, context: &mut Context) {
+        if let Some(connection) = self.connections.get_mut(node).filter(|known| known.phase == Phase::Open) {
             connection.is_fenced = true;
-            self.fail_monitors(node, "Remote node was fenced");
+            self.fail_monitors(node, "Remote node was fenced", executor, context);
         }
     }
 
     /// Marks a connection as closed, fails the pending operations on its node, and removes its sessions and cached
     /// histories.
-    fn drop_connection(&mut self, node: &str) {
+    fn drop_connection(&mut self, node: &str, executor: &mut Executor, context: &mut Context) {
         self.set_phase(node, Phase::Closed);
-        self.remotes.sessions.retain(|_, session| session.node != node);
-        self.forget_executor(node);
+        context.decide(RemoteDecision::CloseSessions(node.to_owned()));
+        executor.forget_executor(node, context);
     }
 }

@@ -6,21 +6,25 @@
 //! the remote node's executor run operations on the resources there. The id of a remote node is its name.
 
 mod connection;
+mod nodes;
 mod operations;
 mod relay;
 mod state;
 
 pub use relay::SessionRequest;
 
+pub(crate) use nodes::RemoteNodes;
+pub(crate) use relay::Sessions;
+pub(crate) use state::{RemoteState, handle_remote_state, record_fenced_guest, record_fenced_remote, report_remote};
+
 use connection::Connection;
 use core_xml::Document;
-use relay::Session;
 use std::{collections::BTreeMap, time::Duration};
 
 /// Something that the daemon must do for a remote node.
 #[derive(Clone, Debug)]
 pub enum RemoteAction {
-    /// Connect to the node's executor. [`crate::Controller::remote_connected`] follows.
+    /// Connect to the node's executor. [`crate::Controller::handle_remote_connected`] follows.
     Connect {
         /// Name or address of the host.
         address: String,
@@ -33,7 +37,7 @@ pub enum RemoteAction {
     Disconnect,
     /// Send a message to the node's executor, which passes it on to a client there.
     Send(Document),
-    /// Connect a client on the node to one of this node's daemons. [`crate::Controller::session_ended`] follows when this connection
+    /// Connect a client on the node to one of this node's daemons. [`crate::Controller::handle_session_ended`] follows when this connection
     /// ends.
     OpenSession {
         /// Id of the session.
@@ -56,26 +60,9 @@ pub struct ConnectFailure {
     pub is_final: bool,
 }
 
-/// The remote nodes that this controller knows.
+/// This controller's connections to remote nodes.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Remotes {
-    /// Known nodes, with whether they are up.
-    nodes: BTreeMap<String, bool>,
-    /// This controller's connections.
+    /// Connections by the name of their node.
     connections: BTreeMap<String, Connection>,
-    /// Sessions of clients on remote nodes with this node's daemons, by id.
-    sessions: BTreeMap<String, Session>,
-}
-
-impl Remotes {
-    /// Returns a node's name and whether the node is up. Names ignore case.
-    pub(crate) fn find(&self, name: &str) -> Option<(&str, bool)> {
-        let found = self.nodes.iter().find(|(known, _)| known.eq_ignore_ascii_case(name));
-        found.map(|(known, is_up)| (known.as_str(), *is_up))
-    }
-
-    /// Returns the number of known nodes.
-    pub(crate) fn count(&self) -> usize {
-        self.nodes.len()
-    }
 }

@@ -1,22 +1,25 @@
 //! Carries out the actions of a transition.
 
-use super::{Action, Controller, Graph, Next};
+use super::{Graph, Next, Run, downed_nodes};
 use crate::{
+    Context, Decision, FencingDecision, RemoteDecision,
     attributes::UNFENCED,
-    cib::{AS_DC, STATUS, modify},
+    cib::{AS_DC, IN_MAINTENANCE, STATUS, modify},
     executor::{Agent, status_for},
-    peers::Entry,
+    message::Message,
+    peers::{Entry, Expected},
     timers::Timer,
 };
 use core_agents::{ExecStatus, ocf};
-use core_graph::ActionKind;
+use core_graph::{Action, ActionKind};
 use core_history::{Record, Run as Details};
 use core_messages::{
     cib::CallOptions,
-    controller::{TRANSITION_KEY, TransitionKey, add_data, part, task},
+    controller::{TRANSITION_KEY, TransitionKey, part, task},
 };
 use core_types::Level;
 use core_values::pairs_in;
+use core_xml::{Document, NodeId};
 use std::{collections::BTreeMap, time::Duration};
 
 /// Timeout of an action that has none.
@@ -37,129 +40,134 @@ impl Graph {
     }
 }
 
-impl Controller {
+impl Run {
     /// Marks an action as started. Then completes it if it is a pseudo action, or sends it to the fencer or to its
     /// node.
-    pub(super) fn start_action(&mut self, action: Action) {
-        self.run.started.insert(action.id);
-        self.run.active.insert(action.id, action);
+    pub(super) fn start_action(&mut self, action: Action, context: &mut Context) {
+        self.started.insert(action.id);
+        self.active.insert(action.id, action);
         match action.kind {
-            ActionKind::Pseudo => self.run_pseudo_action(&action),
-            ActionKind::Fencing => self.request_fencing(&action),
-            ActionKind::Cluster => self.send_action(&action, false),
-            ActionKind::Resource => self.send_action(&action, true),
+            ActionKind::Pseudo => self.run_pseudo_action(&action, context),
+            ActionKind::Fencing => {
+                context.decide(FencingDecision::Request { action, order: self.fencing_order(&action) });
+            }
+            ActionKind::Cluster | ActionKind::Resource => self.send_action(&action, context),
         }
     }
 
     /// Completes a pseudo action. For `stonith`, records the guests in it as fenced. For a change of maintenance mode,
     /// notifies all controllers.
-    fn run_pseudo_action(&mut self, action: &Action) {
-        let Some(graph) = &self.run.graph else { return };
+    fn run_pseudo_action(&self, action: &Action, context: &mut Context) {
+        let Some(graph) = &self.graph else { return };
         let operation = graph.attribute(action, "operation");
         if operation == Some("stonith") {
-            let data = graph.document.extract(action.element);
-            self.record_fenced_guests(&data, data.root());
+            for guest in downed_nodes(&graph.document, action) {
+                context.decide(RemoteDecision::RecordFencedGuest(guest.to_owned()));
+            }
         } else if operation == Some(task::MAINTENANCE) {
             let data = graph.document.extract(action.element);
-            self.handle_maintenance(&data, data.root());
-            for name in self.peers.names(|peer| peer.is_active() && peer.id() != self.own.node) {
-                let mut message = self.new_message(task::MAINTENANCE, part::CONTROLLER, part::TRANSITION, Some(&name));
-                add_data(&mut message, &data, data.root());
-                self.send(message);
+            context.decide(RemoteDecision::SetMaintenance(Maintenance::read_all(&data, data.root())));
+            for name in context.peers.names(|peer| peer.is_active() && peer.id() != context.own.node) {
+                let message = Message::new(task::MAINTENANCE, part::CONTROLLER, part::TRANSITION, Some(&name));
+                context.send(message.with_data(data.clone()));
             }
         }
-        self.finish_action(action.id, false);
+        context.decide(Decision::FinishAction { number: action.id, has_failed: false });
     }
 
     /// Returns the key with which the result of an action comes back.
-    fn transition_key(&self, action: &Action, parameters: &BTreeMap<String, String>) -> TransitionKey {
+    fn transition_key(
+        &self,
+        action: &Action,
+        parameters: &BTreeMap<String, String>,
+        context: &Context,
+    ) -> TransitionKey {
         let code = parameters.get("CRM_meta_op_target_rc").and_then(|code| code.parse().ok());
-        let (transition, controller) = (self.run.number(), self.settings.id.clone());
+        let (transition, controller) = (self.number(), context.settings.id.clone());
         TransitionKey { action: action.id, transition, expected_code: code.unwrap_or(ocf::OK).max(0), controller }
     }
 
-    /// Sends an action to the controller of its node and starts its timer. `is_operation` marks a resource action, as
-    /// opposed to a cluster action. Fails the action if the node is not active. The DC's own shutdown follows the
-    /// transition instead.
-    fn send_action(&mut self, action: &Action, is_operation: bool) {
-        let Some(graph) = &self.run.graph else { return };
+    /// Sends an action to the controller of its node and starts its timer. Fails the action if the node is not
+    /// active. The DC's own shutdown follows the transition instead.
+    fn send_action(&mut self, action: &Action, context: &mut Context) {
+        let is_operation = action.kind == ActionKind::Resource;
+        let Some(graph) = &self.graph else { return };
         let text = |name| graph.attribute(action, name).unwrap_or_default().to_owned();
         let (name, operation_key, host) = (text("operation"), text("operation_key"), text("on_node"));
         let only_history = name == task::DELETE && graph.attribute(action, "mode") == Some("cib");
         let router = graph.attribute(action, "router_node").map(str::to_owned);
-        let router = router.unwrap_or_else(|| if only_history { self.own.name.clone() } else { host.clone() });
+        let router = router.unwrap_or_else(|| if only_history { context.own.name.clone() } else { host.clone() });
         let parameters = graph.parameters(action);
         let timeout = graph.timeout(&parameters);
         let mut data = graph.document.extract(action.element);
-        let key = self.transition_key(action, &parameters).to_string();
+        let key = self.transition_key(action, &parameters, context).to_string();
         let is_awaited = !parameters.get("CRM_meta_op_no_wait").is_some_and(|value| core_values::is_true(value));
-        let (is_local, wait) = (self.is_local_node(&router), if is_awaited { "" } else { " without waiting" });
+        let (is_local, wait) = (context.is_local_node(&router), if is_awaited { "" } else { " without waiting" });
         let place = if is_local { " locally" } else { "" };
         if is_operation {
             let text =
                 format!("Initiating {name} operation {operation_key}{place} on {host}{wait} | action {}", action.id);
-            self.log(Level::Notice, "execute_rsc_action", text);
+            context.log(Level::Notice, "execute_rsc_action", text);
         } else {
             let text = format!("Handling controller request '{}' ({name} on {host}){place}{wait}", action.id);
-            self.log(Level::Info, "execute_cluster_action", text);
+            context.log(Level::Info, "execute_cluster_action", text);
         }
         if name == task::SHUTDOWN {
             if is_local {
-                self.run.next = Next::Stop;
-                self.finish_action(action.id, false);
+                self.next = Next::Stop;
+                self.finish_action(action.id, false, context);
                 return;
             }
-            if let Some(peer) = self.peers.find_mut(&router) {
-                peer.expected = Some("down");
+            if let Some(peer) = context.peers.find_mut(&router) {
+                peer.set_expected(Expected::Down);
             }
         }
-        if !self.peers.is_active(&router) {
-            self.log(
+        if !context.peers.is_active(&router) {
+            context.log(
                 Level::Info,
                 "execute_rsc_action",
                 format!("Action {} is scheduled for {host} (offline)", action.id),
             );
-            self.finish_action(action.id, true);
-            return self.abort_transition("Node failure");
+            self.finish_action(action.id, true, context);
+            return self.abort_transition("Node failure", context);
         }
         let (task, to) = if is_operation { (task::INVOKE, part::EXECUTOR) } else { (name.as_str(), part::CONTROLLER) };
-        let mut message = self.new_message(task, to, part::TRANSITION, Some(&router));
-        let (root, element) = (message.root(), data.root());
+        let mut message = Message::new(task, to, part::TRANSITION, Some(&router));
+
         if is_operation {
-            data.set_attribute(element, TRANSITION_KEY, &key);
+            data.set_attribute(data.root(), TRANSITION_KEY, &key);
         } else {
-            message.set_attribute(root, TRANSITION_KEY, &key);
+            message = message.with(TRANSITION_KEY, key);
         }
-        add_data(&mut message, &data, element);
         if is_awaited {
-            self.start_timer(Timer::Action(action.id), timeout);
+            context.start_timer(Timer::Action(action.id), timeout);
         } else {
-            self.finish_action(action.id, false);
+            self.finish_action(action.id, false, context);
         }
-        self.send(message);
+        context.send(message.with_data(data));
     }
 
     /// Fails an action whose result has not arrived in time, and aborts the transition. Records the timeout in the CIB
     /// if it is an operation whose result belongs there.
-    pub(crate) fn handle_action_timeout(&mut self, number: i64) {
-        let Some(action) = self.finish_action(number, true) else { return };
-        let Some(graph) = &self.run.graph else { return };
+    pub(crate) fn handle_action_timeout(&mut self, number: i64, context: &mut Context) {
+        let Some(action) = self.finish_action(number, true, context) else { return };
+        let Some(graph) = &self.graph else { return };
         let text = |name| graph.attribute(&action, name).unwrap_or_default().to_owned();
         let (name, host, parameters) = (text("operation"), text("on_node"), graph.parameters(&action));
         let timeout = graph.timeout(&parameters).as_millis();
         let text =
             format!("Node {host} did not send {name} result within {timeout}ms (action timeout plus cluster-delay)");
-        self.log(Level::Error, "action_timer_callback", text);
-        self.abort_transition("Action lost");
+        context.log(Level::Error, "action_timer_callback", text);
+        self.abort_transition("Action lost", context);
         if action.kind == ActionKind::Resource && !matches!(name.as_str(), "cancel" | "delete" | "notify") {
-            self.record_action_timeout(&action, &parameters);
+            self.record_action_timeout(&action, &parameters, context);
         }
     }
 
     /// Records in the history of its node that an operation timed out.
-    fn record_action_timeout(&mut self, action: &Action, parameters: &BTreeMap<String, String>) {
-        let key = self.transition_key(action, parameters);
-        let Some(graph) = &self.run.graph else { return };
+    fn record_action_timeout(&self, action: &Action, parameters: &BTreeMap<String, String>, context: &mut Context) {
+        let key = self.transition_key(action, parameters, context);
+        let Some(graph) = &self.graph else { return };
         let text = |name| graph.attribute(action, name).unwrap_or_default();
         let Some(primitive) = graph.document.child(action.element, Some("primitive")) else { return };
         let (Some(id), Some(agent)) = (graph.document.id(primitive), Agent::of(&graph.document, primitive)) else {
@@ -179,37 +187,79 @@ impl Controller {
             expected_code: key.expected_code,
             exit_reason: &format!("Controller on {host} did not return result in time"),
             call: -1,
-            time: self.now.epoch,
+            time: context.now.epoch,
             parameters: Some(parameters),
             origin: "controld_record_action_event",
             run: Some(Details { transition: Some(&transition), node: host, execution: 0, queue: 0, agent: None }),
         };
         record.write(&mut status, resource);
-        self.write_cib("a lost operation", modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));
+        context.write_cib("a lost operation", modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));
     }
 
     /// Fails the running actions on the node with this id in the CIB, or routed through it, except for fencing. Aborts
     /// the transition if there were any.
-    pub(crate) fn fail_actions_on(&mut self, id: &str, reason: &str) {
-        let Some(graph) = &self.run.graph else { return };
-        let name = self.peers.name_of(id).unwrap_or(id).to_owned();
+    pub(crate) fn fail_actions_on(&mut self, id: &str, reason: &str, context: &mut Context) {
+        let Some(graph) = &self.graph else { return };
+        let name = context.peers.name_of(id).unwrap_or(id).to_owned();
         let is_there = |action: &&Action| {
             let router = graph.attribute(action, "router_node");
             let is_routed = router.is_some_and(|router| router.eq_ignore_ascii_case(&name));
             action.kind != ActionKind::Fencing && (is_routed || graph.attribute(action, "on_node_uuid") == Some(id))
         };
-        let lost: Vec<i64> = self.run.active.values().filter(is_there).map(|action| action.id).collect();
+        let lost: Vec<i64> = self.active.values().filter(is_there).map(|action| action.id).collect();
         for number in &lost {
-            self.log(
+            context.log(
                 Level::Notice,
                 "fail_incompletable_actions",
                 format!("Action {number} was pending on {name}: {reason}"),
             );
-            self.finish_action(*number, true);
+            self.finish_action(*number, true, context);
         }
         if !lost.is_empty() {
-            self.abort_transition("Node failure");
+            self.abort_transition("Node failure", context);
         }
+    }
+
+    /// Reads the action that fences a node. Returns `None` if it is incomplete.
+    fn fencing_order(&self, action: &Action) -> Option<FencingOrder> {
+        let graph = self.graph.as_ref()?;
+        let parameters = graph.parameters(action);
+        let delay = parameters.get("CRM_meta_priority_fencing_delay").and_then(|text| text.parse().ok());
+        Some(FencingOrder {
+            target: graph.attribute(action, "on_node")?.to_owned(),
+            action: parameters.get("CRM_meta_stonith_action")?.clone(),
+            timeout: i32::try_from(graph.fencing_timeout.as_secs()).unwrap_or(i32::MAX),
+            delay: delay.unwrap_or(0),
+        })
+    }
+
+    /// Sets the node attributes with the time of an unfencing and with the digests of the devices' parameters.
+    pub(crate) fn record_unfenced(&self, host: &str, action: &Action, context: &mut Context) {
+        let parameters = self.graph.as_ref().map(|graph| graph.parameters(action)).unwrap_or_default();
+        let digests = |kind: &str| parameters.get(&format!("CRM_meta_digests_{kind}")).map(String::as_str);
+        let now = context.now.epoch.to_string();
+        let values =
+            [(UNFENCED, Some(now.as_str())), ("#digests-all", digests("all")), ("#digests-secure", digests("secure"))];
+        context.set_node_attributes(host, &values);
+    }
+}
+
+/// A remote node that enters or leaves maintenance mode.
+#[derive(Clone, Debug)]
+pub(crate) struct Maintenance {
+    pub(crate) node: String,
+    pub(crate) is_in_maintenance: bool,
+}
+
+impl Maintenance {
+    /// Reads the nodes that an action of a transition lists.
+    pub(crate) fn read_all(document: &Document, action: NodeId) -> Vec<Maintenance> {
+        let list = document.child(action, Some("maintenance"));
+        let read = |node| {
+            let is_in_maintenance = document.integer(node, IN_MAINTENANCE).unwrap_or(0) != 0;
+            Some(Maintenance { node: document.id(node)?.to_owned(), is_in_maintenance })
+        };
+        list.into_iter().flat_map(|list| document.elements(list)).filter_map(read).collect()
     }
 }
 
@@ -229,35 +279,5 @@ impl FencingOrder {
     /// Returns whether the order gives the node its access back.
     pub(crate) fn is_unfencing(&self) -> bool {
         self.action.eq_ignore_ascii_case("on")
-    }
-}
-
-impl Controller {
-    /// Reads the action that fences a node. Returns `None` if it is incomplete.
-    pub(crate) fn fencing_order(&self, action: &Action) -> Option<FencingOrder> {
-        let graph = self.run.graph.as_ref()?;
-        let parameters = graph.parameters(action);
-        let delay = parameters.get("CRM_meta_priority_fencing_delay").and_then(|text| text.parse().ok());
-        Some(FencingOrder {
-            target: graph.attribute(action, "on_node")?.to_owned(),
-            action: parameters.get("CRM_meta_stonith_action")?.clone(),
-            timeout: i32::try_from(graph.fencing_timeout.as_secs()).unwrap_or(i32::MAX),
-            delay: delay.unwrap_or(0),
-        })
-    }
-
-    /// Ends an action that fences a node.
-    pub(crate) fn finish_fencing_action(&mut self, action: &Action, has_failed: bool) {
-        self.finish_action(action.id, has_failed);
-    }
-
-    /// Sets the node attributes with the time of an unfencing and with the digests of the devices' parameters.
-    pub(crate) fn record_unfenced(&mut self, host: &str, action: &Action) {
-        let parameters = self.run.graph.as_ref().map(|graph| graph.parameters(action)).unwrap_or_default();
-        let digests = |kind: &str| parameters.get(&format!("CRM_meta_digests_{kind}")).map(String::as_str);
-        let now = self.now.epoch.to_string();
-        let values =
-            [(UNFENCED, Some(now.as_str())), ("#digests-all", digests("all")), ("#digests-secure", digests("secure"))];
-        self.set_node_attributes(host, &values);
     }
 }

@@ -4,11 +4,11 @@ mod actions;
 mod diff;
 mod events;
 
-pub(crate) use actions::FencingOrder;
+pub(crate) use actions::{FencingOrder, Maintenance};
 
-use crate::{Controller, State, timers::Timer};
+use crate::{Context, Decision, JoinDecision, State, load::Jobs, timers::Timer};
 use core_graph::{Action, ActionKind, Counts, End, Transition};
-use core_messages::controller::task;
+use core_messages::{controller::task, exit};
 use core_types::{Level, leading_integer};
 use core_values::{parse_interval, parse_score};
 use core_xml::{Document, NodeId};
@@ -29,6 +29,15 @@ pub(crate) enum Next {
     Plan,
     /// The end of this controller.
     Stop,
+}
+
+/// The way in which a transition takes a node down.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Loss {
+    /// The node is fenced.
+    Fencing,
+    /// The node stops. `task` is that of the action, for the log.
+    Shutdown { task: String },
 }
 
 /// The running transition, or the last one.
@@ -137,86 +146,107 @@ impl Run {
 
     /// Prevents actions with a lower priority from starting, and raises what follows to `next`. Returns whether `next`
     /// overrides the former value; false if no transition runs.
-    pub(crate) fn abort(&mut self, next: Next, priority: i32) -> bool {
+    fn abort(&mut self, next: Next, priority: i32) -> bool {
         let Some(graph) = self.graph.as_mut().filter(|_| !self.is_over) else { return false };
         graph.transition.abort(priority);
         let is_news = next > self.next;
         self.next = self.next.max(next);
         is_news
     }
-}
 
-impl Controller {
-    /// Replaces the transition with the graph in `document` and enters `S_TRANSITION_ENGINE`. `input` is the
-    /// scheduler's input file, for the log.
-    pub(crate) fn start_transition(&mut self, document: Document, input: &str) {
-        let graph = Graph::read(document);
-        let text = format!("Processing graph {} derived from {input}", graph.number);
-        self.log(Level::Info, "do_te_invoke", text);
-        self.run = Run { graph: Some(graph), input: input.to_owned(), ..Run::default() };
-        self.enter_state(State::Running, "I_PE_SUCCESS");
+    /// Aborts the running transition, as the DC: only actions with at least this priority still start, and `next`
+    /// follows. If the DC is idle or waits for the scheduler, requests a new transition after
+    /// `transition-delay`.
+    pub(crate) fn abort_transition_with(&mut self, next: Next, priority: i32, reason: &str, context: &mut Context) {
+        const FUNCTION: &str = "abort_transition_graph";
+        let is_over = self.is_over();
+        if !context.leads || matches!(context.state, State::Starting | State::Stopping) {
+            context.log(Level::Debug, FUNCTION, format!("Abort {reason} suppressed: state={}", context.state.name()));
+            return;
+        }
+        if !context.peers.is_any_missing() {
+            context.stop_timer(Timer::Quorum);
+        }
+        let is_changed = self.abort(next, priority);
+        let text = format!("Transition {} aborted: {reason} | complete={is_over}", self.number());
+        context.log(if is_changed { Level::Notice } else { Level::Info }, FUNCTION, text);
+        if matches!(context.state, State::Planning | State::Idle) {
+            context.decide(Decision::PlanAfterDelay);
+        }
     }
 
-    /// Starts the actions that can run now. Ends the transition if there are none and no action runs.
-    pub(crate) fn continue_transition(&mut self) {
-        while !self.run.is_over() {
-            let Some(action) = self.next_action() else { break };
-            self.start_action(action);
-        }
-        if !self.run.is_over() && self.run.active.is_empty() {
-            self.end_transition();
+    /// Replaces the transition with the graph in `document` . `input` is the scheduler's input file, for the log.
+    pub(crate) fn load_graph(&mut self, document: Document, input: &str, context: &mut Context) {
+        let graph = Graph::read(document);
+        let text = format!("Processing graph {} derived from {input}", graph.number);
+        context.log(Level::Info, "do_te_invoke", text);
+        *self = Run { graph: Some(graph), input: input.to_owned(), ..Run::default() };
+    }
+
+    /// Aborts the running transition with the highest priority, and has a new one computed. Only has an effect on the
+    /// DC.
+    pub(crate) fn abort_transition(&mut self, reason: &str, context: &mut Context) {
+        self.abort_transition_with(Next::Plan, core_values::INFINITY, reason, context);
+    }
+
+    /// Starts the next action that can run now. Returns false if there is none.
+    pub(crate) fn start_next_action(&mut self, jobs: &Jobs, context: &mut Context) -> bool {
+        let Some(action) = self.next_action(jobs, context) else { return false };
+        self.start_action(action, context);
+        true
+    }
+
+    /// Ends the transition if no action runs. The caller has started all that can.
+    pub(crate) fn end_if_done(&mut self, context: &mut Context) {
+        if !self.is_over() && self.active.is_empty() {
+            self.end_transition(context);
         }
     }
 
     /// Returns the next ready action that the limits for jobs and migrations allow, and marks it as started in the
     /// graph. Unless nothing else can run, a node's shutdown waits for its operations, and changes of active resources wait
     /// for probes: those may find what the resources depend on.
-    fn next_action(&mut self) -> Option<Action> {
-        if !self.leads {
+    fn next_action(&mut self, jobs: &Jobs, context: &Context) -> Option<Action> {
+        if !context.leads || self.is_over() {
             return None;
         }
-        let mut run = std::mem::take(&mut self.run);
-        let action = run.graph.as_mut().and_then(|graph| {
-            let Graph { document, transition, jobs_max, migrations_max, last_operations, probes, .. } = graph;
-            let busy = busy_nodes(document, &run.active);
-            let total = run.active.values().filter(|action| action.kind == ActionKind::Resource).count();
-            let total_max = self.total_jobs_max(*jobs_max);
-            let has_ended = |id: &i64| run.started.contains(id) && !run.active.contains_key(id);
-            let can_stop = |host: &String| last_operations.get(host).is_none_or(|all| all.iter().all(has_ended));
-            // pseudo actions may lead to probes
-            let is_or_precedes_probe =
-                |action: &Action| action.kind == ActionKind::Pseudo || probes.contains(&action.id);
-            let is_probing =
-                !probes.is_empty() && run.active.values().chain(transition.ready_actions()).any(is_or_precedes_probe);
-            let must_wait = |action: &Action| match document.attribute(action.element, "operation") {
-                Some(task::SHUTDOWN) => !hosts_of(document, action).iter().all(can_stop),
-                Some("stop" | "demote" | "promote" | "migrate_to") => is_probing && action.kind == ActionKind::Resource,
-                _ => false,
+        let Graph { document, transition, jobs_max, migrations_max, last_operations, probes, .. } =
+            self.graph.as_mut()?;
+        let busy = busy_nodes(document, &self.active);
+        let total = self.active.values().filter(|action| action.kind == ActionKind::Resource).count();
+        let total_max = jobs.total_jobs_max(*jobs_max, context);
+        let has_ended = |id: &i64| self.started.contains(id) && !self.active.contains_key(id);
+        let can_stop = |host: &String| last_operations.get(host).is_none_or(|all| all.iter().all(has_ended));
+        // pseudo actions may lead to probes
+        let is_or_precedes_probe = |action: &Action| action.kind == ActionKind::Pseudo || probes.contains(&action.id);
+        let is_probing =
+            !probes.is_empty() && self.active.values().chain(transition.ready_actions()).any(is_or_precedes_probe);
+        let must_wait = |action: &Action| match document.attribute(action.element, "operation") {
+            Some(task::SHUTDOWN) => !hosts_of(document, action).iter().all(can_stop),
+            Some("stop" | "demote" | "promote" | "migrate_to") => is_probing && action.kind == ActionKind::Resource,
+            _ => false,
+        };
+        let fits_limits = |action: &Action| {
+            if action.kind != ActionKind::Resource {
+                return true;
+            }
+            let is_migration = is_migration(document, action);
+            let has_room = |host: &String| {
+                let Busy { operations, migrations } = busy.get(host).copied().unwrap_or_default();
+                let may_migrate = !is_migration || *migrations_max == 0 || migrations < *migrations_max;
+                operations < jobs.jobs_max(host, context) && may_migrate
             };
-            let fits_limits = |action: &Action| {
-                if action.kind != ActionKind::Resource {
-                    return true;
-                }
-                let is_migration = is_migration(document, action);
-                let has_room = |host: &String| {
-                    let (jobs, migrations) = busy.get(host).copied().unwrap_or_default();
-                    let may_migrate = !is_migration || *migrations_max == 0 || migrations < *migrations_max;
-                    jobs < self.jobs_max(host) && may_migrate
-                };
-                (total_max == 0 || total < total_max) && hosts_of(document, action).iter().all(has_room)
-            };
-            // operations that never start keep no node from stopping
-            let next = transition.start_allowed(|action| !must_wait(action) && fits_limits(action));
-            next.or_else(|| if run.active.is_empty() { transition.start_allowed(fits_limits) } else { None })
-        });
-        self.run = run;
-        action
+            (total_max == 0 || total < total_max) && hosts_of(document, action).iter().all(has_room)
+        };
+        // operations that never start keep no node from stopping
+        let next = transition.start_allowed(|action| !must_wait(action) && fits_limits(action));
+        next.or_else(|| if self.active.is_empty() { transition.start_allowed(fits_limits) } else { None })
     }
 
     /// Logs the end of the transition and does what follows it: becomes idle, requests another one or exits. Outside of
     /// `S_TRANSITION_ENGINE`, continues the join instead.
-    fn end_transition(&mut self) {
-        let Some(graph) = &self.run.graph else { return };
+    fn end_transition(&mut self, context: &mut Context) {
+        let Some(graph) = &self.graph else { return };
         let Counts { started, skipped, left } = graph.transition.counts();
         let (level, result) = match graph.transition.end() {
             End::Terminated => (Level::Warning, "Terminated"),
@@ -224,59 +254,64 @@ impl Controller {
             End::Complete => (Level::Notice, "Complete"),
         };
         let counts = format!("Complete={started}, Pending=0, Fired=0, Skipped={skipped}, Incomplete={left}");
-        let text = format!("Transition {} ({counts}, Source={}): {result}", graph.number, self.run.input);
+        let text = format!("Transition {} ({counts}, Source={}): {result}", graph.number, self.input);
         // what blocked the other actions may be gone now
         let has_changed_role = |action: &Action| {
             let task = graph.attribute(action, "operation").filter(|_| action.kind == ActionKind::Resource);
-            self.run.started.contains(&action.id) && matches!(task, Some("start" | "stop" | "demote"))
+            self.started.contains(&action.id) && matches!(task, Some("start" | "stop" | "demote"))
         };
         let is_worth_repeating =
             graph.transition.end() == End::Terminated && graph.transition.actions().any(has_changed_role);
-        self.log(level, "run_graph", text);
-        self.run.is_over = true;
-        let next = std::mem::take(&mut self.run.next);
-        match self.state {
+        context.log(level, "run_graph", text);
+        self.is_over = true;
+        let next = std::mem::take(&mut self.next);
+        match context.state {
             State::Running => match next {
-                Next::Idle if is_worth_repeating => self.plan_after_delay(),
-                Next::Idle | Next::Wait => self.become_idle(),
-                Next::Plan => self.plan_after_delay(),
-                Next::Stop if self.stop.is_requested() => self.finish_stop(),
+                Next::Idle if is_worth_repeating => context.decide(Decision::PlanAfterDelay),
+                Next::Idle | Next::Wait => context.decide(Decision::BecomeIdle),
+                Next::Plan => context.decide(Decision::PlanAfterDelay),
+                Next::Stop if context.is_stopping => context.decide(Decision::FinishStop),
                 Next::Stop => {
                     let text = "We didn't ask to be shut down, yet the scheduler is telling us to";
-                    self.log(Level::Error, "notify_crmd", text);
-                    self.exit(1);
+                    context.log(Level::Error, "notify_crmd", text);
+                    context.decide(Decision::Exit(exit::ERROR));
                 }
             },
             // nodes have waited for the end of the transition
-            _ => self.continue_join(),
+            _ => context.decide(JoinDecision::Continue),
         }
     }
 
     /// Marks a running action as done or failed and stops its timer. Returns it; `None` if it was not running. Does not
     /// abort the transition.
-    fn finish_action(&mut self, number: i64, has_failed: bool) -> Option<Action> {
-        let action = self.run.active.remove(&number)?;
-        self.stop_timer(Timer::Action(number));
+    pub(crate) fn finish_action(&mut self, number: i64, has_failed: bool, context: &mut Context) -> Option<Action> {
+        let action = self.active.remove(&number)?;
+        context.stop_timer(Timer::Action(number));
         let outcome = if has_failed { core_graph::Outcome::Failed } else { core_graph::Outcome::Done };
-        if let Some(graph) = &mut self.run.graph {
+        if let Some(graph) = &mut self.graph {
             graph.transition.finish(&action, outcome);
         }
         Some(action)
     }
 
-    /// Returns the task, such as `stonith`, of a started action that takes down the node with this id. `None` means
+    /// Returns how a started action takes down the node with this id. `None` means
     /// that the transition does not expect the node's loss.
-    pub(crate) fn expected_loss(&self, node: &str) -> Option<String> {
-        let graph = self.run.graph.as_ref()?;
+    pub(crate) fn expected_loss(&self, node: &str) -> Option<Loss> {
+        let graph = self.graph.as_ref()?;
         let document = &graph.document;
         let takes_down = |action: &&Action| {
-            let downed = document.child(action.element, Some("downed"));
-            let mut nodes = downed.into_iter().flat_map(|downed| document.elements(downed));
-            self.run.started.contains(&action.id) && nodes.any(|downed| document.id(downed) == Some(node))
+            self.started.contains(&action.id) && downed_nodes(document, action).any(|downed| downed == node)
         };
         let action = graph.transition.actions().find(takes_down)?;
-        graph.attribute(action, "operation").map(str::to_owned)
+        let task = graph.attribute(action, "operation")?;
+        Some(if task == "stonith" { Loss::Fencing } else { Loss::Shutdown { task: task.to_owned() } })
     }
+}
+
+/// Returns the ids of the nodes that an action takes down.
+fn downed_nodes<'a>(document: &'a Document, action: &Action) -> impl Iterator<Item = &'a str> + use<'a> {
+    let downed = document.child(action.element, Some("downed"));
+    downed.into_iter().flat_map(|downed| document.elements(downed)).filter_map(|node| document.id(node))
 }
 
 /// Returns whether the element of an action is that of a probe.
@@ -308,14 +343,22 @@ fn hosts_of(document: &Document, action: &Action) -> Vec<String> {
     attribute("on_node").into_iter().collect()
 }
 
+/// The numbers of actions that run on a node.
+#[derive(Clone, Copy, Debug, Default)]
+struct Busy {
+    /// All operations, including migrations.
+    operations: usize,
+    migrations: usize,
+}
+
 /// Returns the number of operations and of migrations that run on each node.
-fn busy_nodes(document: &Document, active: &BTreeMap<i64, Action>) -> BTreeMap<String, (usize, usize)> {
-    let mut busy: BTreeMap<String, (usize, usize)> = BTreeMap::new();
+fn busy_nodes(document: &Document, active: &BTreeMap<i64, Action>) -> BTreeMap<String, Busy> {
+    let mut busy: BTreeMap<String, Busy> = BTreeMap::new();
     for action in active.values().filter(|action| action.kind == ActionKind::Resource) {
         for host in hosts_of(document, action) {
-            let (jobs, migrations) = busy.entry(host).or_default();
-            *jobs += 1;
-            *migrations += usize::from(is_migration(document, action));
+            let node = busy.entry(host).or_default();
+            node.operations += 1;
+            node.migrations += usize::from(is_migration(document, action));
         }
     }
     busy

@@ -112,10 +112,10 @@ fn the_notification_of_an_own_fencing_does_not_count_again() {
 fn a_request_waits_for_a_restarted_fencer_but_not_beyond_its_timeout() {
     for (seconds, expected) in [(100, &["n3"][..]), (121, &[])] {
         let mut cluster = without_node_3();
-        cluster.with(1, Controller::fencer_lost);
+        cluster.with(1, Controller::handle_fencer_lost);
         cluster.run(&[fencing("reboot")]);
         cluster.pass_seconds(seconds);
-        cluster.with(1, Controller::fencer_connected);
+        cluster.with(1, Controller::handle_fencer_connected);
         cluster.pass_seconds(4);
         assert_eq!(cluster.fencing_requests(), expected);
     }
@@ -194,8 +194,8 @@ fn the_histories_are_exchanged_after_a_fencer_has_restarted_or_a_node_has_appear
     let mut cluster = Cluster::of(&ALL);
     cluster.pass_seconds(30);
     cluster.fencer_calls.clear();
-    cluster.with(2, Controller::fencer_lost);
-    cluster.with(2, Controller::fencer_connected);
+    cluster.with(2, Controller::handle_fencer_lost);
+    cluster.with(2, Controller::handle_fencer_connected);
     cluster.pass_seconds(30);
     assert!(matches!(&cluster.fencer_calls[..], [(2, _, call)] if call.options == Options::BROADCAST));
     cluster.report_controllers(&[1, 2]);
@@ -211,7 +211,7 @@ fn a_node_is_reset_if_the_options_say_so() {
     cluster.report_fencing("n3", "user", true, false);
     assert_eq!(cluster.resets, [3]);
     cluster.set_option("no-quorum-policy", "suicide");
-    cluster.with(2, Controller::sbd_found);
+    cluster.with(2, Controller::handle_sbd_found);
     cluster.report_members(&[1]);
     cluster.report_members(&[2]);
     assert_eq!(cluster.resets, [3, 2]);
@@ -246,7 +246,7 @@ fn a_node_that_cannot_fence_itself_stops_its_resources_and_stays_down() {
 #[test]
 fn a_node_whose_sbd_has_started_late_goes_on() {
     let mut cluster = Cluster::of(&ALL);
-    cluster.with(3, Controller::sbd_found);
+    cluster.with(3, Controller::handle_sbd_found);
     cluster.set_option("stonith-watchdog-timeout", "10s");
     assert!(cluster.fencer_calls.iter().all(|(node, _, call)| *node != 3 || call.options == Options::BROADCAST));
 }
@@ -262,7 +262,7 @@ fn only_a_listed_remote_node_checks_its_watchdog() {
         cluster.set_option("stonith-watchdog-timeout", "10s");
         cluster.run(&[on_connection("far_start_0", "")]);
         assert_eq!(cluster.ports, [3999]);
-        cluster.with(2, |controller, now| controller.remote_connected("far", Ok(()), now));
+        cluster.with(2, |controller, now| controller.handle_remote_connected("far", Ok(()), now));
         for _ in 0..2 {
             cluster.pass_seconds(2);
             cluster.answer_fencer_call(2, &listing(listed), &[]);

@@ -146,7 +146,7 @@ fn a_start_is_recorded_with_the_meta_data_of_the_agent_that_ran() {
     assert_eq!(cluster.state(1), State::Running);
     let reloading =
         "<resource-agent><version>1.1</version><actions><action name='reload-agent'/></actions></resource-agent>";
-    cluster.with(2, |controller, now| controller.metadata_read(&agent(), Some(reloading), now));
+    cluster.with(2, |controller, now| controller.handle_metadata(&agent(), Some(reloading), now));
     cluster.run_until_idle();
     assert!(cluster.read("//lrm_rsc_op[@id='db_last_0']", "op-restart-digest").is_some());
 }
@@ -212,7 +212,8 @@ fn the_controller_stays_down_if_nobody_waits_for_the_start_of_a_lost_executor() 
     {
         let mut cluster = Cluster::with_agents();
         cluster.run(&[operation(key, 2, "")]);
-        cluster.with(2, |controller, _| assert_eq!(controller.lose_executor(has_inheritance), expected, "{key}"));
+        cluster
+            .with(2, |controller, _| assert_eq!(controller.handle_executor_lost(has_inheritance), expected, "{key}"));
     }
 }
 

@@ -98,7 +98,7 @@ fn a_fenced_node_stops_if_it_saw_the_fencing_begin_or_may_run_resources() {
         if is_starting {
             cluster.order_start(3);
             cluster.run_until_idle();
-            cluster.with(3, |controller, now| controller.metadata_read(&agent(), None, now));
+            cluster.with(3, |controller, now| controller.handle_metadata(&agent(), None, now));
         }
         report_fencing(&mut cluster, was_absent);
         assert_eq!(cluster.exits, [3], "absent {was_absent}, starting {is_starting}, restarted {is_restarted}");
@@ -172,7 +172,7 @@ fn a_lost_node_is_fenced_at_once_whichever_report_comes_first() {
 #[test]
 fn a_request_to_stop_only_counts_for_the_controller_that_made_it() {
     let mut cluster = Cluster::of(&[1, 2]);
-    cluster.with(2, Controller::stop);
+    cluster.with(2, Controller::handle_stop);
     // node 3 has stopped earlier, and no DC has removed its attributes
     for node in [2, 3] {
         cluster.add_to_state(node, &attribute_of(node, "shutdown", "1"));
@@ -191,7 +191,7 @@ fn a_request_to_stop_only_counts_for_the_controller_that_made_it() {
 #[test]
 fn the_dc_withdraws_the_request_of_a_controller_that_dies_while_it_stops() {
     let mut cluster = Cluster::of(&ALL);
-    cluster.with(3, Controller::stop);
+    cluster.with(3, Controller::handle_stop);
     cluster.run_until_idle();
     assert!(cluster.attributes["shutdown"].is_some());
     cluster.report_controllers(&[1, 2]);
@@ -203,15 +203,15 @@ fn the_dc_withdraws_the_request_of_a_controller_that_dies_while_it_stops() {
 fn a_controller_that_dies_while_it_stops_has_time_to_return_and_its_successor_to_join() {
     let mut cluster = Cluster::with_agents();
     cluster.start_db(3);
-    cluster.with(3, Controller::stop);
+    cluster.with(3, Controller::handle_stop);
     cluster.run_until_idle();
     cluster.plan_request = None;
     cluster.report_controllers(&[1, 2]);
     cluster.pass_seconds(2);
     assert!(cluster.plan_request.is_none());
     cluster.start_unready(3, true);
-    cluster.with(3, Controller::stop);
-    cluster.with(3, Controller::start);
+    cluster.with(3, Controller::handle_stop);
+    cluster.with(3, Controller::handle_start);
     cluster.report_members(&ALL);
     cluster.report_controllers(&ALL);
     assert_eq!(cluster.stops, []);
@@ -229,7 +229,7 @@ fn the_order_to_stop_does_not_end_the_next_controller() {
 #[test]
 fn the_successor_of_a_dc_that_has_stopped_plans_at_once() {
     let mut cluster = Cluster::of(&ALL);
-    cluster.with(1, Controller::stop);
+    cluster.with(1, Controller::handle_stop);
     cluster.run_until_idle();
     cluster.run(&["<crm_event id='ID' operation='do_shutdown' on_node='n1' on_node_uuid='1'/>".to_owned()]);
     assert_eq!(cluster.stops, [(1, 0)]);

@@ -13,7 +13,7 @@ pub(crate) fn on_connection(key: &str, more: &str) -> String {
 fn connected() -> Cluster {
     let mut cluster = Cluster::with_agents();
     cluster.run(&[on_connection("far_start_0", "")]);
-    cluster.with(2, |controller, now| controller.remote_connected("far", Ok(()), now));
+    cluster.with(2, |controller, now| controller.handle_remote_connected("far", Ok(()), now));
     cluster.run_until_idle();
     assert!(cluster.has_logged("aborted: Pacemaker Remote node integrated"));
     cluster
@@ -27,7 +27,7 @@ fn attempts_to_connect_repeat_each_second_within_the_timeout() {
     cluster.pass_seconds(2);
     while cluster.state(1) == State::Running {
         let failure = ConnectFailure { reason: "refused".to_owned(), is_final: false };
-        cluster.with(2, |controller, now| controller.remote_connected("far", Err(failure), now));
+        cluster.with(2, |controller, now| controller.handle_remote_connected("far", Err(failure), now));
         cluster.pass_seconds(1);
     }
     assert_eq!(cluster.ports, [3121; 18]);
@@ -77,7 +77,7 @@ fn without_probes_a_new_connection_keeps_the_active_resources_of_its_node_in_the
         );
         cluster.set_option("enable-startup-probes", has_probes);
         cluster.run(&[on_connection("far_start_0", "")]);
-        cluster.with(2, |controller, now| controller.remote_connected("far", Ok(()), now));
+        cluster.with(2, |controller, now| controller.handle_remote_connected("far", Ok(()), now));
         cluster.run_until_idle();
         assert_eq!(cluster.read("//lrm_resource[@id='db']", "id").as_deref(), expected);
     }
@@ -90,7 +90,7 @@ fn the_loss_of_a_connection_is_one_failure_unless_it_moves() {
     {
         let mut cluster = connected();
         cluster.run(&[on_connection(before, "")]);
-        cluster.with(2, |controller, now| controller.remote_lost("far", now));
+        cluster.with(2, |controller, now| controller.handle_remote_lost("far", now));
         cluster.run_until_idle();
         assert_eq!(cluster.read("//lrm_rsc_op[@id='far_last_failure_0']", "operation").as_deref(), failed);
     }
@@ -101,7 +101,7 @@ fn a_stop_waits_for_a_start_that_has_not_ended() {
     let mut cluster = Cluster::with_agents();
     cluster.run(&[on_connection("far_start_0", ""), on_connection("far_stop_0", "")]);
     assert!(!cluster.has_logged("Result of stop"));
-    cluster.with(2, |controller, now| controller.remote_connected("far", Ok(()), now));
+    cluster.with(2, |controller, now| controller.handle_remote_connected("far", Ok(()), now));
     cluster.run_until_idle();
     assert!(cluster.has_logged("Result of start") && cluster.has_logged("Result of stop"));
 }

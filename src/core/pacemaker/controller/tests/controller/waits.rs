@@ -93,7 +93,7 @@ fn a_node_waits_for_its_resources_to_stop_also_with_an_escalation_of_0() {
     for (time, seconds) in [("30s", 30), ("0", 1200)] {
         let mut cluster = Cluster::of(&ALL);
         cluster.set_option("shutdown-escalation", time);
-        cluster.with(2, Controller::stop);
+        cluster.with(2, Controller::handle_stop);
         cluster.run_until_idle();
         cluster.run(&[]);
         cluster.pass_seconds(seconds - 1);
@@ -126,7 +126,7 @@ fn a_change_that_the_cib_manager_loses_is_repeated_after_the_timeout() {
 fn a_controller_that_cannot_read_its_options_does_not_start() {
     let mut now = Now::default();
     let mut controller = Controller::new(hosts(&[2]).remove(0), Settings::default(), now);
-    controller.start(now);
+    controller.handle_start(now);
     now.monotonic = controller.deadline().unwrap();
     controller.tick(now);
     assert!(matches!(controller.take_actions().last(), Some(Action::Exit(1))));
@@ -138,12 +138,12 @@ fn a_dc_without_a_scheduler_or_an_attribute_daemon_makes_way_if_there_are_other_
         let mut cluster = Cluster::of(nodes);
         for second in 0..=10 {
             assert_eq!(cluster.exits, [], "second {second}");
-            cluster.with(1, Controller::scheduler_lost);
+            cluster.with(1, Controller::handle_scheduler_lost);
             cluster.pass_seconds(1);
         }
         assert_eq!(cluster.exits, exits);
         let mut cluster = Cluster::of(nodes);
-        ALL.into_iter().for_each(|node| cluster.with(node, Controller::attributes_unreachable));
+        ALL.into_iter().for_each(|node| cluster.with(node, Controller::handle_attributes_unreachable));
         cluster.run_until_idle();
         assert_eq!(cluster.exits, exits);
     }

@@ -62,7 +62,7 @@ impl Cluster {
             Operation::Poke => executors.pokes += 1,
             _ => {}
         }
-        self.with(node, |controller, now| controller.executor_answered(number, Some(result), now));
+        self.with(node, |controller, now| controller.handle_executor_reply(number, Some(result), now));
     }
 
     /// Reports an exit code for the last operation with this key.

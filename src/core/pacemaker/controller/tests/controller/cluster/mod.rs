@@ -186,8 +186,8 @@ impl Cluster {
     /// Starts a controller, which replaces one that runs. Corosync does not report that yet.
     pub(crate) fn start(&mut self, node: u32, is_restarted: bool) {
         self.start_unready(node, is_restarted);
-        self.with(node, Controller::start);
-        self.with(node, Controller::fencer_connected);
+        self.with(node, Controller::handle_start);
+        self.with(node, Controller::handle_fencer_connected);
         self.run_until_idle();
     }
 
@@ -243,10 +243,10 @@ impl Cluster {
                 Action::Cib(number, command) => self.call_cib(node, number, &command),
                 Action::Plan(reference, input) => self.plan_request = Some((reference, input)),
                 Action::SetAttributes(message) => self.set_attributes(&message),
-                Action::Execute(_, number, command) => self.call_executor(node, number, &command),
+                Action::Execute { number, command, .. } => self.call_executor(node, number, &command),
                 Action::ReadMetadata(agent) if self.metadata.is_some() => {
                     let text = self.metadata;
-                    self.with(node, |controller, now| controller.metadata_read(&agent, text, now));
+                    self.with(node, |controller, now| controller.handle_metadata(&agent, text, now));
                 }
                 Action::Fencer(id, call) => self.fencer_calls.push((node, id, call)),
                 Action::Remote(_, RemoteAction::Connect { port, .. }) => self.ports.push(port),
@@ -287,7 +287,7 @@ impl Cluster {
                 && to.is_none_or(|to| to == host.name)
             {
                 self.with(host.node, |controller, now| {
-                    controller.handle_peer(&format!("n{from}"), message.clone(), now);
+                    controller.handle_peer_message(&format!("n{from}"), message.clone(), now);
                 });
             }
         }
@@ -316,7 +316,7 @@ impl Cluster {
             _ => self.change_cib(command).map(|()| None),
         };
         self.refused_changes.extend(result.is_err().then(|| path.to_owned()));
-        self.with(node, |controller, now| controller.cib_answered(number, result, now));
+        self.with(node, |controller, now| controller.handle_cib_reply(number, result, now));
     }
 
     /// Adds XML to a node's state in the CIB, as another daemon does.

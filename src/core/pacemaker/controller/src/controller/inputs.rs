@@ -1,0 +1,353 @@
+//! Passes the events of corosync, the other daemons, remote nodes and the clock to the parts.
+
+use super::Controller;
+use crate::{
+    Now, State,
+    cib::Call,
+    executor::Agent,
+    join::{end_integration, handle_replaced, handle_stored_history, write_start_state},
+    leadership::{join_again, step_down},
+    load::Load,
+    membership::{
+        add_controller, consider_new_nodes, declare_lost, handle_member_change, lose_controller, time_out_controller,
+        update_members,
+    },
+    message::Message,
+    options::{are_changed, options_in_reply, read_options},
+    plan::check_clock,
+    quorum::QuorumReport,
+    remote::ConnectFailure,
+    stop::withdraw_stop_request,
+    timers::Timer,
+};
+use core_messages::{
+    cib::{CibError, Notification, SUBTYPE, concerns, rc_of},
+    controller::{part, task},
+    executor::{Event, Operation as ExecutorOperation, is_relayed},
+    exit,
+};
+use core_peers::Host;
+use core_types::Level;
+use core_xml::Document;
+
+impl Controller {
+    /// Requests the cluster's options; the answer ends the startup. After a restart, also clears the node's `shutdown`
+    /// attribute.
+    pub fn handle_start(&mut self, now: Now) {
+        self.handle_step(now, |_, context| {
+            if context.settings.is_restarted {
+                // the attribute daemon keeps the request if only the controller has stopped
+                withdraw_stop_request(&context.own.name, context);
+            }
+            read_options(context);
+        });
+    }
+
+    /// Stops the controller as soon as the DC allows it. A second request does not wait for that.
+    pub fn handle_stop(&mut self, now: Now) {
+        self.handle_step(now, |parts, context| parts.stop.begin_stop(context));
+    }
+
+    /// Handles a change of the controllers' group. Names may still be empty.
+    pub fn handle_group(&mut self, hosts: &[Host], now: Now) {
+        self.handle_input(now, |controller| {
+            let is_in = |id: u32| hosts.iter().any(|host| host.node == id);
+            let left = controller.peers.ids(|peer| peer.is_online() && !is_in(peer.id()));
+            let election_step = controller.parts.leadership.set_voters(hosts, now);
+            for id in left {
+                controller.step(|parts, context| lose_controller(id, &parts.leadership, context));
+            }
+            let mut has_new = false;
+            for host in hosts {
+                has_new |= controller.step(|_, context| add_controller(host, context));
+            }
+            controller.step(|parts, context| parts.leadership.apply_election_step(election_step, context));
+            if has_new {
+                controller.step(|parts, context| consider_new_nodes(&parts.leadership, context));
+            }
+        });
+    }
+
+    /// Applies corosync's current node list: names may have changed, and nodes may have been removed. An empty list is ignored.
+    pub fn handle_node_list(&mut self, nodes: &[Host], now: Now) {
+        self.handle_input(now, |controller| {
+            if !nodes.is_empty() {
+                controller.peers.update_list(nodes);
+            }
+        });
+    }
+
+    /// Handles a change of corosync's membership or quorum. Names are those in its node list, and may be empty.
+    pub fn handle_quorum(&mut self, members: &[Host], is_quorate: bool, now: Now) {
+        self.handle_input(now, |controller| {
+            let is_first = controller.peers.iter().all(|peer| !peer.is_member());
+            for id in controller.step(|_, context| update_members(members, context)) {
+                controller.step(|parts, context| handle_member_change(id, &parts.run, context));
+            }
+            controller.step(|parts, context| parts.quorum.set_quorum(QuorumReport { is_quorate, is_first }, context));
+            let from = if controller.is_leader() { part::LEADER } else { part::CONTROLLER };
+            controller.send(Message::new(task::NOOP, part::CONTROLLER, from, None));
+            controller.step(|parts, context| consider_new_nodes(&parts.leadership, context));
+        });
+    }
+
+    /// Handles the answer to [`Action::Cib`]. An error is a negative number.
+    pub fn handle_cib_reply(&mut self, number: u32, result: Result<Option<Document>, i32>, now: Now) {
+        self.handle_input(now, |controller| controller.finish_call(number, result));
+    }
+
+    /// Passes the result of a request to the CIB manager to the part that waits for it.
+    fn finish_call(&mut self, number: u32, result: Result<Option<Document>, i32>) {
+        let Some(call) = self.calls.take(number) else { return };
+        let failed = result.as_ref().err().copied();
+        match call {
+            Call::Write(what) | Call::Delete(what) => self.finish_change(&what, failed),
+            Call::Options => self.apply_options(result),
+            Call::Version(join) => self.step(|parts, context| {
+                parts.member_join.handle_version(join, result, &parts.dc_join, &parts.leadership, context);
+            }),
+            Call::Synchronize(from) => {
+                self.step(|parts, context| parts.dc_join.handle_synchronized(&from, result.map(drop), context));
+            }
+            Call::Join(host) => self.step(|_, context| handle_stored_history(&host, failed, context)),
+            Call::ReadStartState => self.step(|_, context| write_start_state(result.ok().flatten().as_ref(), context)),
+            Call::WriteStartState => {
+                self.finish_change("the node's start state", failed);
+                self.step(|parts, context| {
+                    parts.member_join.confirm_join(&parts.leadership, &parts.executor, &parts.remotes, context);
+                });
+            }
+            Call::RemoteHistory(node) => {
+                if let Ok(Some(history)) = result {
+                    self.parts.executor.adopt_operations(&node, &history);
+                }
+            }
+            Call::Plan => {
+                if let Some(cib) = self.step(|parts, context| parts.plan.check_input(number, result, context)) {
+                    self.step(|parts, context| parts.plan.ask_scheduler(number, cib, &parts.quorum, context));
+                } else if self.parts.plan.is_corrected() && self.state == State::Planning {
+                    // after a join, the plan follows its end
+                    self.request_plan("I_PE_CALC");
+                }
+            }
+            Call::Permission(deletion) => {
+                self.step(|parts, context| parts.executor.handle_permission(deletion, result.map(drop), context));
+            }
+        }
+    }
+
+    /// Logs a change that has failed. After a timeout, a join repeats what this and later changes may have left out.
+    fn finish_change(&mut self, what: &str, failed: Option<i32>) {
+        let Some(rc) = failed.filter(|rc| *rc != CibError::NotFound.rc()) else { return };
+        self.log(Level::Warning, "cib_rsc_callback", format!("Could not change {what} in the CIB | rc={rc}"));
+        if rc == CibError::TimedOut.rc() {
+            self.calls.abandon(|call| matches!(call, Call::Write(_) | Call::Delete(_)));
+            self.step(|_, context| join_again(context));
+        }
+    }
+
+    /// Passes the cluster's options in the answer to a query on to the parts. The first answer ends the startup.
+    fn apply_options(&mut self, result: Result<Option<Document>, i32>) {
+        let Some(options) = self.step(|_, context| options_in_reply(result, context)) else { return };
+        let former = std::mem::replace(&mut self.options, options);
+        self.parts.leadership.set_election_timeout(self.options.election_timeout);
+        if self.state == State::Starting {
+            self.step(|parts, context| parts.leadership.finish_startup(context));
+        }
+        self.step(|parts, context| parts.jobs.report_load(context));
+        if former.watchdog_timeout != self.options.watchdog_timeout {
+            self.step(|parts, context| parts.fencing.review_watchdogs(&parts.remotes, context));
+        }
+    }
+
+    /// Handles a notification of the CIB manager.
+    pub fn handle_cib_event(&mut self, notification: &Document, now: Now) {
+        self.handle_input(now, |controller| {
+            if notification.attribute(notification.root(), SUBTYPE) == Some(Notification::Replace.name()) {
+                controller.step(|_, context| handle_replaced(notification, context));
+                return;
+            }
+            if rc_of(notification).is_some_and(|rc| rc < 0) {
+                return;
+            }
+            if are_changed(notification) {
+                controller.step(|_, context| read_options(context));
+            }
+            if concerns(notification, "/cib/configuration") {
+                controller.step(|parts, context| parts.fencing.handle_changed_configuration(&parts.remotes, context));
+            }
+            if controller.is_leader() {
+                controller.step(|parts, context| parts.run.handle_cib_change(notification, context));
+            }
+        });
+    }
+
+    /// Starts the transition in the scheduler's answer, unless `reference` is that of an outdated request. `input` is
+    /// the file with the CIB that the graph was computed from.
+    pub fn handle_graph(&mut self, reference: &str, graph: Document, input: &str, now: Now) {
+        self.handle_input(now, |controller| {
+            if controller.step(|parts, context| parts.plan.accept_graph(reference, &graph, context)) {
+                controller.start_transition(graph, input);
+            }
+        });
+    }
+
+    /// Repeats the request for a transition if the lost scheduler had not answered it. If that goes on, another node
+    /// becomes the DC.
+    pub fn handle_scheduler_lost(&mut self, now: Now) {
+        self.handle_step(now, |parts, context| parts.plan.handle_scheduler_lost(context));
+    }
+
+    /// Handles an attribute daemon that has accepted no change for a long time. A DC cannot count failures or stop nodes then.
+    pub fn handle_attributes_unreachable(&mut self, now: Now) {
+        self.handle_step(now, |_, context| {
+            context.log(Level::Error, "update_attrd", "Could not update attributes: no connection to their daemon");
+            step_down("the attribute daemon", context);
+        });
+    }
+
+    /// Handles a new connection to the fencer: sends the requests that have waited for it.
+    pub fn handle_fencer_connected(&mut self, now: Now) {
+        self.handle_step(now, |parts, context| parts.fencing.handle_fencer_connected(&parts.remotes, context));
+    }
+
+    /// Handles the loss of the fencer: the requests that it had have failed.
+    pub fn handle_fencer_lost(&mut self, now: Now) {
+        self.handle_step(now, |parts, context| parts.fencing.handle_fencer_lost(context));
+    }
+
+    /// Handles a message of the fencer: a result, a longer timeout or a notification.
+    pub fn handle_fencer_message(&mut self, message: &Document, now: Now) {
+        self.handle_step(now, |parts, context| {
+            parts.fencing.handle_fencer_message(message, &parts.leadership, &parts.executor, &parts.remotes, context);
+        });
+    }
+
+    /// Records that sbd runs on this node.
+    pub fn handle_sbd_found(&mut self, now: Now) {
+        self.handle_input(now, |controller| controller.settings.has_watchdog = true);
+    }
+
+    /// Handles an executor's answer to [`Action::Execute`]: the number of the operation, or a negative error number. `None` if
+    /// there was no answer.
+    pub fn handle_executor_reply(&mut self, number: u32, result: Option<i32>, now: Now) {
+        self.handle_step(now, |parts, context| parts.executor.handle_executor_reply(number, result, context));
+    }
+
+    /// Handles an executor's notification: a result, a relayed message or a new client. `remote` names the remote node
+    /// that sent it; `None` stands for the local executor.
+    pub fn handle_executor_event(&mut self, remote: Option<&str>, notice: &Document, now: Now) {
+        self.handle_input(now, |controller| match (Event::of(notice).map(|event| event.operation), remote) {
+            (_, Some(node)) if is_relayed(notice) => {
+                controller.step(|parts, context| parts.sessions.handle_relayed(node, notice, &parts.remotes, context));
+            }
+            (Some(ExecutorOperation::Execute), _) => controller.step(|parts, context| {
+                parts.executor.handle_result_notice(remote.unwrap_or(&context.own.name), notice, context);
+            }),
+            (Some(ExecutorOperation::NewClient), Some(node)) => {
+                controller.step(|parts, context| parts.remotes.handle_takeover(node, &mut parts.executor, context));
+            }
+            _ => {}
+        });
+    }
+
+    /// Handles the loss of the local executor, and returns the exit code. Its agents run on. Unless its successor waits for
+    /// them (`has_inheritance`), probes would miss a resource that is still starting. The controller then stays down, so
+    /// that its node is fenced.
+    pub fn handle_executor_lost(&mut self, has_inheritance: bool) -> u8 {
+        if has_inheritance {
+            exit::ERROR
+        } else {
+            self.step(|parts, context| parts.executor.exit_code_after_loss(context))
+        }
+    }
+
+    /// Caches an agent's meta-data and records the results that waited for it. `text` is `None` if the agent could not
+    /// be run.
+    pub fn handle_metadata(&mut self, agent: &Agent, text: Option<&str>, now: Now) {
+        self.handle_step(now, |parts, context| parts.executor.handle_metadata(agent, text, context));
+    }
+
+    /// Handles the result of an attempt to connect to a remote node. Retries after a failure that is not final, if the
+    /// operation has time left.
+    pub fn handle_remote_connected(&mut self, node: &str, result: Result<(), ConnectFailure>, now: Now) {
+        self.handle_step(now, |parts, context| {
+            parts.remotes.handle_connect_result(node, result, &mut parts.executor, context);
+        });
+    }
+
+    /// Handles a connection to a remote node that was lost.
+    pub fn handle_remote_lost(&mut self, node: &str, now: Now) {
+        self.handle_step(now, |parts, context| {
+            parts.remotes.handle_lost_connection(node, &mut parts.executor, context);
+        });
+    }
+
+    /// Removes a session whose connection to its daemon has ended, and notifies the remote node.
+    pub fn handle_session_ended(&mut self, session: &str, now: Now) {
+        self.handle_step(now, |parts, context| parts.sessions.end_session(session, context));
+    }
+
+    /// Stores this node's load, and reports it to the other controllers if that changes its limit.
+    pub fn handle_load(&mut self, load: Load, now: Now) {
+        self.handle_step(now, |parts, context| parts.jobs.set_load(load, context));
+    }
+
+    /// Handles the expired timers, including those of the election.
+    pub fn tick(&mut self, now: Now) {
+        self.handle_input(now, |controller| {
+            controller.step(|parts, context| parts.leadership.tick_election(context));
+            for timer in controller.timers.expired(now) {
+                // an earlier timer may have stopped or restarted this one
+                if controller.timers.take_if_expired(timer, now) {
+                    controller.handle_timer(timer);
+                }
+            }
+        });
+    }
+
+    /// Carries out what an expired timer stands for; see [`Timer`].
+    fn handle_timer(&mut self, timer: Timer) {
+        match timer {
+            // the DC that has offered to join may no longer lead
+            Timer::Leader if self.parts.leadership.dc().is_some() => self.look_for_leader("I_PENDING"),
+            Timer::Leader | Timer::NoLeader => self.call_election("I_DC_TIMEOUT"),
+            Timer::Integration => self.step(|_, context| end_integration(context)),
+            Timer::Finalization => {
+                self.log(Level::Error, "crm_timer_popped", "Nodes did not complete their join in time");
+                self.call_election("I_ELECTION");
+            }
+            Timer::Return(node) => self.step(|parts, context| declare_lost(node, &parts.run, context)),
+            Timer::Ready(node) => self.step(|_, context| time_out_controller(node, context)),
+            Timer::Cib => {
+                if let Some(number) = self.calls.watched() {
+                    self.log(Level::Warning, "cib_async_timeout_handler", format!("Async call {number} timed out"));
+                    self.finish_call(number, Err(CibError::TimedOut.rc()));
+                }
+            }
+            Timer::Attributes => self.step(|parts, context| parts.plan.stop_awaiting_attributes(context)),
+            Timer::Delay => self.request_plan("I_PE_CALC"),
+            Timer::Quorum => self.step(|parts, context| parts.run.abort_transition("Quorum gained", context)),
+            Timer::Scheduler => {
+                self.log(Level::Critical, "controld_sched_timeout", "The scheduler did not answer in time");
+                self.exit(exit::FATAL);
+            }
+            Timer::Recheck => {
+                self.log(Level::Info, "crm_timer_popped", "Cluster Recheck Timer just popped | input=I_PE_CALC");
+                self.request_plan("I_PE_CALC");
+            }
+            Timer::Clock => self.step(|parts, context| check_clock(parts.run.recheck_by(), context)),
+            Timer::Action(action) => self.step(|parts, context| parts.run.handle_action_timeout(action, context)),
+            Timer::Connection(operation, timer) => self.step(|parts, context| {
+                parts.remotes.handle_connection_timer(operation, timer, &mut parts.executor, context);
+            }),
+            Timer::Fencing(timer) => {
+                self.step(|parts, context| parts.fencing.handle_fencing_timer(timer, &parts.remotes, context));
+            }
+            Timer::Escalation => {
+                self.log(Level::Error, "crm_timer_popped", "Shutdown Escalation just popped: stopping without the DC");
+                self.finish_stop();
+            }
+        }
+    }
+}

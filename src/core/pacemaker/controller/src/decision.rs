@@ -1,0 +1,193 @@
+//! What the parts decide. The controller carries it out, or passes it to the part that it concerns.
+
+use crate::{
+    Action, State,
+    cib::Call,
+    executor::Operation,
+    message::Message,
+    remote::RemoteState,
+    timers::Timer,
+    transition::{FencingOrder, Maintenance, Next},
+};
+use core_graph::Action as GraphAction;
+use core_messages::cib::Command;
+use core_xml::Document;
+use std::time::Duration;
+
+/// The decisions of a step. A part can only add to them.
+#[derive(Debug, Default)]
+pub(crate) struct Decisions(Vec<Decision>);
+
+impl Decisions {
+    /// Adds a decision after the earlier ones.
+    pub(crate) fn push(&mut self, decision: Decision) {
+        self.0.push(decision);
+    }
+
+    /// Returns the decisions in the order in which they were made.
+    pub(crate) fn into_list(self) -> Vec<Decision> {
+        self.0
+    }
+}
+
+/// A result of a part's step. `input` is the reference's name of the reason for a new state, for the log.
+#[derive(Debug)]
+pub(crate) enum Decision {
+    /// Pass an action to the daemon.
+    Act(Action),
+    /// Send a message to the node in its header, or to all. One for this node only is handled at the end of the input.
+    Send(Message),
+    /// Route a new message like that of a local client. A recipient in this controller gets it at once.
+    Route(Message),
+    /// Do the same with a message that has its reference: a reply, or the request of a client on a remote node.
+    Forward(Document),
+    /// Send a request to the CIB manager. The call says which part gets the answer.
+    CallCib(Call, Command),
+    /// Ignore the answers to earlier requests to send the newest CIB to all nodes.
+    AbandonSynchronization,
+    /// Make a timer expire after this delay.
+    StartTimer(Timer, Duration),
+    /// Stop a timer.
+    StopTimer(Timer),
+    /// Stop all timers of the pending operation with this number.
+    StopConnectionTimers(u32),
+    /// Change the controller's state.
+    EnterState { state: State, input: &'static str },
+
+    /// Forget the DC, and announce this node.
+    LookForLeader { input: &'static str },
+    /// Start an election.
+    CallElection { input: &'static str },
+    /// Take up the work of a DC, because this node has won the election.
+    BeginDcWork,
+    /// Give up the DC role, if this node has it.
+    ReleaseLeadership,
+    /// Drop the transition and all that the DC waits for, because this node has given up that role.
+    EndDcWork,
+    /// Leave the DC role to another node, because this daemon does not answer.
+    StepDown { daemon: &'static str },
+
+    /// Carry out a decision about a join.
+    Join(JoinDecision),
+    /// Send this node's load even if it has not changed.
+    RepeatLoadReport,
+
+    /// Notify the parts that the controller on the node with this name has joined the group.
+    AddController(String),
+    /// Notify the parts that it has left the group.
+    RemoveController(String),
+    /// Count the controller on the node with this id as lost, although it is in the group.
+    GiveUpController(u32),
+    /// Record the loss of the node with this id, as the DC.
+    DeclareLost(u32),
+
+    /// Request a transition, as the DC.
+    RequestPlan { input: &'static str },
+    /// Request a transition after `transition-delay`.
+    PlanAfterDelay,
+    /// Wait for the next event, as the DC.
+    BecomeIdle,
+    /// Make the next plan wait until the CIB has a node's attribute. `None` stands for any value.
+    AwaitAttribute { node: String, name: String, value: Option<String> },
+    /// Abort the running transition with the highest priority. `next` follows it.
+    Abort { next: Next, reason: &'static str },
+    /// End the transition's action with this number.
+    FinishAction { number: i64, has_failed: bool },
+    /// Fail the running actions on the node with this id in the CIB.
+    FailActions { node: String, reason: &'static str },
+
+    /// Carry out a decision about fencing.
+    Fencing(FencingDecision),
+
+    /// Report to the DC that an operation was not attempted.
+    RefuseOperation { operation: Operation, reason: &'static str },
+    /// Refuse all operations that still wait, because their DC is gone.
+    RefuseWaitingOperations,
+
+    /// Carry out a decision about remote nodes.
+    Remote(RemoteDecision),
+
+    /// Send the shutdown request again, if this controller is to stop and that is due.
+    RepeatStopRequest,
+    /// Stop this node's resources and then pacemaker, which is not started again.
+    StopPermanently,
+    /// End this controller in an orderly way.
+    FinishStop,
+    /// End this controller at once with this exit code.
+    Exit(u8),
+}
+
+/// A decision about a join.
+#[derive(Debug)]
+pub(crate) enum JoinDecision {
+    /// Start a new join round, as the DC.
+    Start { input: &'static str },
+    /// Send offers to the active nodes that have none.
+    SendOffers,
+    /// Start the next phase of the join if no answer is missing.
+    Continue,
+    /// Start a new round if the node with this name was sending its CIB to all.
+    RestartIfSourceLost(String),
+    /// Have the node with this id join again if its join would overwrite its new result.
+    RepeatIfOutdated(u32),
+    /// Go on to the first transition, because all nodes have joined.
+    Finish,
+    /// Confirm the join that this node was accepted in.
+    Confirm,
+    /// Forget a join that this node has not confirmed yet.
+    WithdrawConfirmation,
+}
+
+impl From<JoinDecision> for Decision {
+    fn from(decision: JoinDecision) -> Decision {
+        Decision::Join(decision)
+    }
+}
+
+/// A decision about fencing.
+#[derive(Debug)]
+pub(crate) enum FencingDecision {
+    /// Begin a fencing action of the transition. `order` is `None` if the action is incomplete.
+    Request { action: GraphAction, order: Option<FencingOrder> },
+    /// Record that an action of the transition has unfenced a node.
+    RecordUnfenced { host: String, action: GraphAction },
+    /// Fail the fencing requests that were not sent yet.
+    WithdrawRequests,
+    /// Forget which former DCs were fenced, because this node has joined another DC.
+    ForgetFencedLeaders,
+    /// Check the watchdogs of this node and its remote nodes again.
+    ReviewWatchdogs,
+}
+
+impl From<FencingDecision> for Decision {
+    fn from(decision: FencingDecision) -> Decision {
+        Decision::Fencing(decision)
+    }
+}
+
+/// A decision about remote nodes.
+#[derive(Debug)]
+pub(crate) enum RemoteDecision {
+    /// Carry out the pending operation with this number, which is one on the connection to a remote node.
+    RunOnConnection(u32),
+    /// End the check of a connection for the pending monitor with this number.
+    FinishPoke { number: u32, has_answered: bool },
+    /// Fail the connection to the remote node with this name, because the node was fenced.
+    FailConnection(String),
+    /// Have the remote node with this name check its watchdog.
+    CheckWatchdog(String),
+    /// Forget the sessions of the clients on the remote node with this name.
+    CloseSessions(String),
+    /// Store whether a remote node is up, and notify the DC.
+    Report(RemoteState),
+    /// Record the guest with this name as fenced.
+    RecordFencedGuest(String),
+    /// Store which remote nodes enter or leave maintenance mode.
+    SetMaintenance(Vec<Maintenance>),
+}
+
+impl From<RemoteDecision> for Decision {
+    fn from(decision: RemoteDecision) -> Decision {
+        Decision::Remote(decision)
+    }
+}

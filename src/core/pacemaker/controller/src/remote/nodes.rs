@@ -1,0 +1,71 @@
+//! The remote nodes that this controller knows, including those that other controllers are connected to.
+
+use crate::{
+    cib::{IS_REMOTE, STATUS, elements_at},
+    executor::is_connection,
+};
+use core_xml::Document;
+use std::collections::BTreeMap;
+
+/// Whether a node is a member of the cluster.
+pub(super) const IS_MEMBER: &str = "in_ccm";
+
+/// Known remote nodes, with whether they are up.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct RemoteNodes {
+    nodes: BTreeMap<String, bool>,
+}
+
+impl RemoteNodes {
+    /// Returns a node's name and whether the node is up. Names ignore case.
+    pub(crate) fn find(&self, name: &str) -> Option<(&str, bool)> {
+        let found = self.nodes.iter().find(|(known, _)| known.eq_ignore_ascii_case(name));
+        found.map(|(known, is_up)| (known.as_str(), *is_up))
+    }
+
+    /// Returns the number of known nodes.
+    pub(crate) fn count(&self) -> usize {
+        self.nodes.len()
+    }
+
+    /// Adds a node as down, unless it is known.
+    pub(super) fn add(&mut self, name: &str) {
+        self.nodes.entry(name.to_owned()).or_default();
+    }
+
+    /// Forgets a node.
+    pub(super) fn remove(&mut self, name: &str) {
+        self.nodes.remove(name);
+    }
+
+    /// Stores whether a node is up. Returns whether that is a change; an unknown node was down.
+    pub(super) fn set_up(&mut self, name: &str, is_up: bool) -> bool {
+        self.nodes.insert(name.to_owned(), is_up).unwrap_or_default() != is_up
+    }
+
+    /// Adds the remote nodes and guests in a CIB to the known ones, and removes those that it lacks. Known nodes keep
+    /// their state.
+    pub(crate) fn update_from_cib(&mut self, cib: &Document) {
+        let mut found: Vec<(String, bool)> = Vec::new();
+        for state in elements_at(cib, &[STATUS]) {
+            let attribute = |name| cib.attribute(state, name);
+            if let Some(id) = attribute("id").filter(|_| attribute(IS_REMOTE) == Some("true")) {
+                found.push((id.to_owned(), attribute(IS_MEMBER).is_none_or(core_values::is_member)));
+            }
+        }
+        for node in elements_at(cib, &["configuration", "resources"]).flat_map(|top| cib.walk(top).nodes()) {
+            let attribute = |name| cib.attribute(node, name);
+            let name = match cib.name(node) {
+                Some("primitive") if is_connection(attribute("provider"), attribute("type")) => attribute("id"),
+                Some("nvpair") if attribute("name") == Some("remote-node") => attribute("value"),
+                _ => None,
+            };
+            found.extend(name.map(|name| (name.to_owned(), false)));
+        }
+        let is_known = |name: &String| found.iter().any(|(known, _)| known == name);
+        self.nodes.retain(|name, _| is_known(name));
+        for (name, is_up) in found {
+            self.nodes.entry(name).or_insert(is_up);
+        }
+    }
+}
