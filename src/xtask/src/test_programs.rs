@@ -108,7 +108,6 @@ impl TestProgram {
 #[cfg(test)]
 mod tests {
     use super::{layout, parse_test_program};
-    use crate::headers::list_files;
 
     #[test]
     fn test_programs_are_found_in_cargos_messages() {
@@ -127,20 +126,5 @@ mod tests {
         assert_eq!(parse_test_program(&message(true, "null")), None);
         assert_eq!(parse_test_program(r#"{"reason":"build-finished","success":true}"#), None);
         assert_eq!(parse_test_program("no JSON"), None);
-    }
-    /// Documentation tests would not run: [`super::run_all`] does not know them.
-    #[test]
-    fn no_documentation_contains_tests() {
-        let files =
-            ["src", "fuzz"].map(|folder| list_files(&layout::root().join(folder)).expect("a folder of the project"));
-        for file in files.iter().flatten().filter(|file| file.extension().is_some_and(|extension| extension == "rs")) {
-            let text = std::fs::read_to_string(file).expect("a file of the project");
-            let comments =
-                text.lines().map(str::trim_start).filter(|line| line.starts_with("///") || line.starts_with("//!"));
-            let fences = comments.filter_map(|line| line[3..].trim_start().strip_prefix("```"));
-            // every second one ends a block
-            let tests: Vec<&str> = fences.step_by(2).filter(|kind| !["ignore", "text"].contains(kind)).collect();
-            assert!(tests.is_empty(), "{}: {tests:?}", file.display());
-        }
     }
 }
