@@ -2,14 +2,24 @@
 #![forbid(unsafe_code)]
 
 use std::path::PathBuf;
+use std::process::Command;
+
+/// The variable that names another system's `libcpg.so.4`, to build libraries with that system's version nodes.
+const OTHER_LIBCPG: &str = "SYSTOLE_REFERENCE_LIBCPG";
 
 /// Sets the SONAME `soname` of the `cdylib` that is being built and declares the version `nodes`. The functions' `.symver`
-/// directives (see `capi_ffi::export!`) refer to these nodes.
+/// directives (see `capi_ffi::export!`) refer to these nodes. Sets the option `all_functions_versioned` if the system has
+/// the libraries of corosync 3.1.9 or later.
 pub fn shared_library(soname: &str, nodes: &[&str]) {
     println!("cargo:rerun-if-changed=build.rs");
     println!("cargo:rustc-cdylib-link-arg=-Wl,-soname,{soname}");
     if nodes.is_empty() {
         return;
+    }
+    println!("cargo:rustc-check-cfg=cfg(all_functions_versioned)");
+    println!("cargo:rerun-if-env-changed={OTHER_LIBCPG}");
+    if read_libcpg_symbols().is_some_and(|symbols| has_newer_nodes(&symbols)) {
+        println!("cargo:rustc-cfg=all_functions_versioned");
     }
     // GNU's linker refuses a second version script beside rustc's. Rust's own linker is the default only on x86-64, since 1.90.
     if std::env::var("CARGO_CFG_TARGET_ARCH").as_deref() != Ok("x86_64") {
@@ -19,4 +29,35 @@ pub fn shared_library(soname: &str, nodes: &[&str]) {
     let text: String = nodes.iter().map(|node| format!("{node} {{ }};\n")).collect();
     std::fs::write(&script, text).expect("OUT_DIR is writable");
     println!("cargo:rustc-cdylib-link-arg=-Wl,--version-script={}", script.display());
+}
+
+/// Returns readelf's list of the symbols in the system's libcpg, or `None` if there is no such library. Programs of
+/// every corosync load libraries without the newer nodes, so that is the safe choice.
+fn read_libcpg_symbols() -> Option<String> {
+    let installed = || output(Command::new("cc").arg("-print-file-name=libcpg.so.4"));
+    let library = std::env::var(OTHER_LIBCPG).ok().or_else(installed)?;
+    output(Command::new("readelf").args(["--wide", "--dyn-syms", library.trim_end()]))
+}
+
+/// Returns what a command prints, or `None` if it fails.
+fn output(command: &mut Command) -> Option<String> {
+    let output = command.output().ok().filter(|output| output.status.success())?;
+    String::from_utf8(output.stdout).ok()
+}
+
+/// Returns whether a function has a version node that had none before corosync 3.1.9.
+fn has_newer_nodes(symbols: &str) -> bool {
+    symbols.split_whitespace().any(|symbol| symbol.starts_with("cpg_local_get@@"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_node_that_3_1_7_lacks_counts_as_newer() {
+        let old = "13 cpg_join@@COROSYNC_CPG_1.0\n13 cpg_local_get\n";
+        assert!(!has_newer_nodes(old));
+        assert!(has_newer_nodes(&old.replace("_get", "_get@@COROSYNC_CPG_1.0")));
+    }
 }

@@ -225,8 +225,16 @@ fn next_step<L: Events>(
 ///     fn cpg_dispatch for CpgEvents;
 /// }
 /// ```
+///
+/// `version` and `newer version` mean the same as in [`export!`](crate::export).
 #[macro_export]
 macro_rules! export_dispatch {
+    (newer version $node:literal; $($function:tt)*) => {
+        #[cfg(all_functions_versioned)]
+        $crate::export_dispatch! { version $node; $($function)* }
+        #[cfg(not(all_functions_versioned))]
+        $crate::export_dispatch! { $($function)* }
+    };
     ($(version $node:literal;)? $(#[$meta:meta])* fn $name:ident for $events:ty;) => {
         $(#[$meta])*
         #[unsafe(no_mangle)]

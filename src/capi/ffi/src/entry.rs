@@ -22,8 +22,17 @@ pub fn guard(body: impl FnOnce() -> Result<(), CsError>) -> u32 {
 /// `version "..."` is the version node of all functions in the block. Without that line, they have none. Each function is `unsafe
 /// extern "C-unwind"`, because a thread may end in [`protect`]. Its contract is in the man page or in the doc comment's `#
 /// Safety` section.
+///
+/// `newer version "..."` is for functions that have their node only since corosync 3.1.9. They get it if the system's
+/// libraries have it, which `capi_build::shared_library` finds out.
 #[macro_export]
 macro_rules! export {
+    (newer version $node:literal; $($functions:tt)*) => {
+        #[cfg(all_functions_versioned)]
+        $crate::export! { version $node; $($functions)* }
+        #[cfg(not(all_functions_versioned))]
+        $crate::export! { $($functions)* }
+    };
     (version $node:literal; $($(#[$meta:meta])* fn $name:ident($($arg:ident: $type:ty),* $(,)?) $body:block)*) => {
         $crate::export! { $($(#[$meta])* fn $name($($arg: $type),*) $body)* }
         $(::core::arch::global_asm!(

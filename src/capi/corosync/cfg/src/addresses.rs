@@ -35,6 +35,8 @@ impl NodeAddress {
 }
 
 capi_ffi::export! {
+    newer version "COROSYNC_CFG_0.82";
+
     /// Gets a node's addresses, at most `room` of them. `count` receives the number of all its addresses. Node 0 is the local
     /// one.
     ///

@@ -6,6 +6,8 @@ use core_types::mar::NAME_MAX;
 use std::ffi::{c_char, c_uint};
 
 capi_ffi::export! {
+    newer version "COROSYNC_CFG_0.82";
+
     /// Removes a member from the ring; its daemon logs the reason and exits. The reason must be shorter than 256 bytes.
     ///
     /// # Safety

@@ -73,6 +73,7 @@ impl Events for CmapEvents {
 }
 
 capi_ffi::export_dispatch! {
+    newer version "COROSYNC_CMAP_1.0";
     /// Calls the callbacks of trackers for changed keys.
     ///
     /// # Safety

@@ -26,7 +26,7 @@ unsafe fn get_number<const N: usize>(handle: u64, name: *const c_char, kind: Typ
 /// Defines a function for each type of number.
 macro_rules! get_numbers {
     ($($function:ident: $type:ty as $kind:ident),*) => {
-        capi_ffi::export! {$(
+        capi_ffi::export! {newer version "COROSYNC_CMAP_1.0"; $(
             /// Gets a number of this type.
             ///
             /// # Safety
@@ -51,6 +51,8 @@ get_numbers! {
 }
 
 capi_ffi::export! {
+    newer version "COROSYNC_CMAP_1.0";
+
     /// Gets a value of any type. With a null or empty buffer, gets only its type and length.
     ///
     /// # Safety

@@ -56,6 +56,8 @@ capi_ffi::export! {
 }
 
 capi_ffi::export! {
+    newer version "COROSYNC_CMAP_1.0";
+
     /// Connects to one of corosync's maps. If the map does not exist, returns an error and leaves the handle open, as the
     /// reference does.
     ///

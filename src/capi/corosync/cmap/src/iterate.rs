@@ -5,6 +5,8 @@ use core_types::CsError;
 use std::ffi::c_char;
 
 capi_ffi::export! {
+    newer version "COROSYNC_CMAP_1.0";
+
     /// Starts an iteration over the keys with a prefix, or over all.
     ///
     /// # Safety

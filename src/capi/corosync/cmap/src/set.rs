@@ -19,7 +19,7 @@ unsafe fn set_number(handle: u64, name: *const c_char, kind: Type, value: &[u8])
 /// Defines a function for each type of number.
 macro_rules! set_numbers {
     ($($function:ident: $type:ty as $kind:ident),*) => {
-        capi_ffi::export! {$(
+        capi_ffi::export! {newer version "COROSYNC_CMAP_1.0"; $(
             /// Sets a key to a number of this type.
             ///
             /// # Safety
@@ -38,6 +38,8 @@ set_numbers! {
 }
 
 capi_ffi::export! {
+    newer version "COROSYNC_CMAP_1.0";
+
     /// Sets a key to a value of any type. Only the low byte of `kind` counts.
     ///
     /// # Safety

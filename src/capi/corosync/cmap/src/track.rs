@@ -6,6 +6,8 @@ use core_types::CsError;
 use std::ffi::{c_char, c_void};
 
 capi_ffi::export! {
+    newer version "COROSYNC_CMAP_1.0";
+
     /// Subscribes to changes of a key, of all keys with a prefix, or of all keys.
     ///
     /// # Safety

@@ -130,6 +130,8 @@ capi_ffi::export! {
 }
 
 capi_ffi::export! {
+    newer version "COROSYNC_CPG_1.0";
+
     /// Connects to the local corosync, with callbacks of a model.
     ///
     /// # Safety

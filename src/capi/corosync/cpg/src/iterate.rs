@@ -7,6 +7,8 @@ use core_types::CsError;
 use std::sync::{Arc, PoisonError};
 
 capi_ffi::export! {
+    newer version "COROSYNC_CPG_1.0";
+
     /// Starts an iteration over the groups and members that exist now.
     ///
     /// # Safety

@@ -73,6 +73,8 @@ capi_ffi::export! {
 }
 
 capi_ffi::export! {
+    newer version "COROSYNC_CPG_1.0";
+
     /// Gets the local node's id.
     ///
     /// # Safety

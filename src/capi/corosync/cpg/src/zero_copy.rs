@@ -60,6 +60,8 @@ capi_ffi::export! {
 }
 
 capi_ffi::export! {
+    newer version "COROSYNC_CPG_1.0";
+
     /// Sends the first `msg_len` bytes of a buffer to the group that this handle joined.
     ///
     /// # Safety

@@ -61,6 +61,8 @@ capi_ffi::export! {
 }
 
 capi_ffi::export! {
+    newer version "COROSYNC_QUORUM_1.0";
+
     /// Connects to the local corosync, with callbacks of a model.
     ///
     /// # Safety

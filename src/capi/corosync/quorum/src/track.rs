@@ -23,6 +23,8 @@ capi_ffi::export! {
 }
 
 capi_ffi::export! {
+    newer version "COROSYNC_QUORUM_1.0";
+
     /// Subscribes to events. `flags` are `CS_TRACK_*`.
     ///
     /// # Safety

@@ -72,6 +72,8 @@ capi_ffi::export! {
 }
 
 capi_ffi::export! {
+    newer version "COROSYNC_SAM_1.0";
+
     /// Initializes the library. `interval` is in milliseconds; 0 disables health checks.
     ///
     /// # Safety

@@ -80,6 +80,7 @@ impl Events for VotequorumEvents {
 }
 
 capi_ffi::export_dispatch! {
+    newer version "COROSYNC_VOTEQUORUM_1.0";
     /// Calls the callbacks given to `votequorum_initialize` for waiting events.
     ///
     /// # Safety

@@ -74,6 +74,8 @@ capi_ffi::export! {
 }
 
 capi_ffi::export! {
+    newer version "COROSYNC_VOTEQUORUM_1.0";
+
     /// Gets the descriptor that is readable when events are waiting.
     ///
     /// # Safety

@@ -51,6 +51,8 @@ capi_ffi::export! {
 }
 
 capi_ffi::export! {
+    newer version "COROSYNC_VOTEQUORUM_1.0";
+
     /// Renames the registered device.
     ///
     /// # Safety
