@@ -6,13 +6,12 @@ use crate::{
     Action, Alert, Context, Decision, JoinDecision, State,
     cib::Fields,
     leadership::Leadership,
-    node_entries::{write_nodes, write_states},
+    node_entries::{delete_attributes, write_nodes, write_states},
     peers::{Expected, Health},
     stop::withdraw_stop_request,
     timers::Timer,
     transition::{Loss, Run},
 };
-use core_messages::cib::CallOptions;
 use core_peers::Host;
 use core_types::Level;
 use std::time::Duration;
@@ -188,10 +187,4 @@ pub(crate) fn declare_lost(id: u32, run: &Run, context: &mut Context) {
 pub(crate) fn delete_attributes_of_lost_nodes(context: &mut Context) {
     let names = context.peers.names(|peer| peer.was_seen() && !peer.is_online() && !context.may_return(peer.id()));
     names.iter().for_each(|name| delete_attributes(name, context));
-}
-
-/// Removes a node's transient attributes.
-pub(crate) fn delete_attributes(name: &str, context: &mut Context) {
-    let path = format!("{}/transient_attributes", context.state_path(name));
-    context.delete_from_cib(format!("the transient attributes of {name}"), path, CallOptions::SCOPE_LOCAL);
 }

@@ -6,7 +6,6 @@
 use crate::{
     Context, JoinDecision,
     cib::{AS_DC, Fields, IS_REMOTE, NODE_STATE, STATUS, append, append_state, elements_at, is_online, modify},
-    membership::delete_attributes,
     peers::{Entry, Peer, Progress},
 };
 use core_messages::cib::CallOptions;
@@ -152,4 +151,10 @@ pub(crate) fn mark_unaccounted_nodes(cib: &mut Document, context: &mut Context) 
             context.write_cib("the state of a lost node", modify(STATUS, status, AS_DC));
         }
     }
+}
+
+/// Removes a node's transient attributes.
+pub(crate) fn delete_attributes(name: &str, context: &mut Context) {
+    let path = format!("{}/transient_attributes", context.state_path(name));
+    context.delete_from_cib(format!("the transient attributes of {name}"), path, CallOptions::SCOPE_LOCAL);
 }
