@@ -109,10 +109,8 @@ impl<'a> Replay<'a> {
 
     /// Applies an operation that has not ended. It may have had its effect already.
     fn apply_pending(&mut self, entry: &HistoryEntry) {
-        let has_failed = self.last_failure.is_some_and(|failure| {
-            (&failure.task, failure.interval) == (&entry.task, entry.interval)
-                && failure.changed.unwrap_or(0) >= entry.changed.unwrap_or(0)
-        });
+        let is_same = |failure: &&HistoryEntry| failure.task == entry.task && failure.interval == entry.interval;
+        let has_failed = self.last_failure.filter(is_same).is_some_and(|failure| failure.changed >= entry.changed);
         if has_failed && self.status.has(Change::FailuresEndPending) {
             return;
         }
