@@ -27,9 +27,6 @@ pub use release::{Change, Release, UnknownRelease, Version};
 /// The version of corosync that Systole replaces.
 pub const COROSYNC_VERSION: &str = "3.1.7";
 
-/// The version of pacemaker that Systole replaces.
-pub const PACEMAKER_VERSION: &str = "2.1.5";
-
 /// A time in nanoseconds on a monotonic clock. Corosync's state machines get the current time as `now`.
 pub type Nanos = u64;
 

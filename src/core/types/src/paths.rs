@@ -34,6 +34,9 @@ pub const BLACKBOXES: &str = "/var/lib/pacemaker/blackbox";
 /// Folder of the secret parameters of resources.
 pub const SECRETS: &str = "/var/lib/pacemaker/lrm/secrets";
 
+/// The output of the distribution's `pacemakerd --features`, which names the release that Systole behaves as.
+pub const PACEMAKER_FEATURES: &str = "/var/lib/systole/pacemaker-features";
+
 /// Pacemaker's log.
 pub const LOG: &str = "/var/log/pacemaker/pacemaker.log";
 /// Folder on the host for the logs of bundles.

@@ -24,6 +24,42 @@ changes! {
 
     /// `in_ccm` and `crmd` of a node's state hold the time at which it joined, or 0.
     TimesInNodeState: [2, 1, 7];
+    /// Alerts and their recipients have the meta-attribute `enabled`.
+    AlertsCanBeDisabled: [2, 1, 6];
+    /// A remote node keeps its attributes if only the host of its connection was lost. All controllers learn that host.
+    RemoteAttributesOutliveHost: [2, 1, 6];
+    /// A remote node's `PCMK_node_start_state` applies.
+    RemoteStartState: [2, 1, 7];
+    /// The controller learns about replaced nodes and states from patches. The CIB manager no longer reports a replacement.
+    ControllerWatchesPatches: [2, 1, 7];
+    /// The executor's protocol is 1.2, with which remote nodes fetch newer schemas.
+    RemoteNodesFetchSchemas: [2, 1, 8];
+    /// Alert agents no longer get the variables `CRM_notify_*`.
+    NoOldAlertVariables: [3, 0, 0];
+    /// A fence agent without the parameters `port` and `plug` gets its target only as `nodename`.
+    NoDefaultHostArgument: [3, 0, 0];
+    /// Fence agents no longer get the target's `nodeid`.
+    NoNodeIdForAgents: [3, 0, 1];
+    /// `pcmk_host_map` has no escapes, and its ports may contain `:` and `=`.
+    PlainHostMaps: [3, 0, 2];
+    /// Attribute managers announce that they confirm a message on request.
+    AttributesAreConfirmed: [2, 1, 6];
+    /// The attribute writer restores its values after a client that is no part of pacemaker has changed the status.
+    ForeignValuesAreOverwritten: [2, 1, 7];
+    /// Attribute managers announce that they can remove a node's values and keep the node.
+    RemovalCanKeepNode: [2, 1, 8];
+    /// Attribute managers announce that they no longer know the task `flush`.
+    FlushIsGone: [3, 0, 0];
+    /// The CIB manager evaluates `++` and `+=` only if the request has the option for it, and only in existing attributes.
+    IncrementsOnRequest: [2, 1, 8];
+    /// A CIB must name its schema.
+    SchemaIsRequired: [3, 0, 0];
+    /// Patches never have format 1.
+    OldPatchesAreGone: [3, 0, 0];
+    /// The scheduler's reply does not say whether there were errors and warnings.
+    RepliesWithoutProblems: [3, 0, 0];
+    /// `pacemakerd --features` lists `lsb` and `service`, and neither `nagios` nor `remote`.
+    NewFeatureNames: [3, 0, 0];
 
     // the scheduler: fixes for all releases, see `Change::is_for_all`
 

@@ -9,6 +9,13 @@ pub use change::Change;
 
 use std::{fmt, str::FromStr};
 
+/// Suffix of a version that selects [`Release::exact`].
+const EXACT: &str = "-exact";
+/// Feature of a build in which `concurrent-fencing` is true by default.
+const CONCURRENT_FENCING: &str = "default-concurrent-fencing";
+/// Feature of a build in which `concurrent-fencing` is false by default.
+const SERIAL_FENCING: &str = "concurrent-fencing-default-false";
+
 /// A version of pacemaker or a feature set: three numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Version([u16; 3]);
@@ -90,9 +97,10 @@ impl Release {
         let mut words = text.split_whitespace();
         let version = words.find(|word| *word == "Pacemaker").and_then(|_| words.next()).unwrap_or_default();
         let feature_set = words.find(|word| *word == "Supporting").and_then(|_| words.next()?.strip_prefix('v'));
+        let is_exact = version.ends_with(EXACT);
         let concurrent_fencing = words.find_map(|word| match word {
-            "default-concurrent-fencing" => Some(true),
-            "concurrent-fencing-default-false" => Some(false),
+            CONCURRENT_FENCING => Some(true),
+            SERIAL_FENCING => Some(false),
             _ => None,
         });
         let read = Version::parse(version).zip(feature_set.and_then(Version::parse));
@@ -100,9 +108,16 @@ impl Release {
             release.version > Release::NEWEST.version
                 && release.feature_set.is_in_series_of(Release::NEWEST.feature_set)
         };
-        read.map(|(version, feature_set)| Release { version, feature_set, concurrent_fencing, is_exact: false })
+        read.map(|(version, feature_set)| Release { version, feature_set, concurrent_fencing, is_exact })
             .filter(|release| is_later(release) || Release::KNOWN.iter().any(|known| known.version == release.version))
             .ok_or_else(|| UnknownRelease(version.to_owned()))
+    }
+
+    /// Returns the oldest release that has the installed schemas. `is_installed` checks one, such as `pacemaker-3.9`. Returns
+    /// `None` without the schemas of any known release.
+    pub fn from_schemas(is_installed: impl Fn(&str) -> bool) -> Option<Release> {
+        let newest = Release::KNOWN.into_iter().map(Release::schema).rfind(|schema| is_installed(schema))?;
+        Release::KNOWN.into_iter().find(|release| release.schema() == newest)
     }
 
     /// Returns the oldest release that accepts a CIB with this feature set, but no older one than this. Returns the newest one if
@@ -143,6 +158,22 @@ impl Release {
         first.is_some_and(|first| self.version >= first) || (change.is_for_all() && !self.is_exact)
     }
 
+    /// Returns the newest schema of the CIB that the release is known to have.
+    #[must_use]
+    pub fn schema(self) -> &'static str {
+        match self.version.0 {
+            [2, 1, ..=7] => "pacemaker-3.9",
+            [2, ..] => "pacemaker-3.10",
+            _ => "pacemaker-4.0",
+        }
+    }
+
+    /// Returns the word of `pacemakerd --features` for a default that the distribution has chosen, if any.
+    #[must_use]
+    pub fn chosen_default(self) -> Option<&'static str> {
+        self.concurrent_fencing.map(|is_concurrent| if is_concurrent { CONCURRENT_FENCING } else { SERIAL_FENCING })
+    }
+
     /// Returns the version of the schema of XML output (`api-version`), such as 2.38.
     #[must_use]
     pub fn output_schema(self) -> &'static str {
@@ -163,14 +194,34 @@ impl Release {
     }
 }
 
+/// Writes all that is known of the release, in a form that [`Release::from_str`] reads.
+impl fmt::Display for Release {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let suffix = if self.is_exact { EXACT } else { "" };
+        write!(formatter, "Pacemaker {}{suffix} Supporting v{}:", self.version, self.feature_set)?;
+        self.chosen_default().map_or(Ok(()), |word| write!(formatter, " {word}"))
+    }
+}
+
+impl Default for Release {
+    /// Returns [`Release::OLDEST`].
+    fn default() -> Release {
+        Release::OLDEST
+    }
+}
+
 impl FromStr for Release {
     type Err = UnknownRelease;
 
-    /// Reads the version of a known release, such as `3.0.0`. For `3.0.0-exact`, see [`Release::exact`].
+    /// Reads the version of a known release, such as `3.0.0`. For `3.0.0-exact`, see [`Release::exact`]. Also
+    /// reads the texts of [`Release::from_features`].
     fn from_str(text: &str) -> Result<Release, UnknownRelease> {
+        if text.starts_with("Pacemaker ") {
+            return Release::from_features(text);
+        }
         let version = Version::parse(text.trim());
         let found = Release::KNOWN.into_iter().find(|known| Some(known.version) == version);
-        let found = found.map(|release| Release { is_exact: text.trim().ends_with("-exact"), ..release });
+        let found = found.map(|release| Release { is_exact: text.trim().ends_with(EXACT), ..release });
         found.ok_or_else(|| UnknownRelease(text.to_owned()))
     }
 }
@@ -213,6 +264,14 @@ mod tests {
         assert!(features("3.0.9", "3.20.8", "").unwrap().has(Change::FenceRemoteWithoutQuorum));
         for (version, feature_set) in [("3.1.0", "3.21.0"), ("2.1.4", "3.15.0"), ("", ""), ("99999.0.0", "3.20.0")] {
             assert_eq!(features(version, feature_set, "").ok(), None, "{version}");
+        }
+    }
+
+    #[test]
+    fn a_release_is_read_as_it_was_written() {
+        let patched = features("2.1.7", "3.19.1", CONCURRENT_FENCING).unwrap();
+        for written in [patched, patched.exact(), features("3.0.9", "3.20.8", SERIAL_FENCING).unwrap(), Release::OLDEST] {
+            assert_eq!(release(&written.to_string()), written);
         }
     }
 
