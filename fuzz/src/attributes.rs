@@ -31,7 +31,7 @@ fn host(node: u32) -> Host {
 /// Sends messages to the daemon of node n1. The member n2 joins and leaves: `arg` is the number of members. Checks that each message
 /// of the daemon can be read.
 pub fn attributes(input: &[u8]) {
-    let mut daemon = Attributes::new(host(1));
+    let mut daemon = Attributes::new(host(1), core_types::Release::OLDEST);
     daemon.start(None, Now::default());
     let mut members = 1;
     for (seconds, record) in (0..).zip(records::read(input)) {

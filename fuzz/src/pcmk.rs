@@ -76,9 +76,13 @@ const REQUEST_MAX: usize = 8 << 10;
 /// Sends messages of another host, three local clients and a remote one to the CIB manager. `selector` is the sender's number,
 /// and `arg` the flags of a local client. Checks that each message of the manager can be read and has an existing recipient.
 pub fn manager(input: &[u8]) {
-    let setup =
-        Setup { host: "n1".to_owned(), alone: false, user: "hacluster".to_owned(), escapes: core_xml::Escapes::Legacy };
-    let mut manager = Manager::new(Cib::empty("none", 0), None, setup, &DateTime::EPOCH);
+    let setup = Setup {
+        host: "n1".to_owned(),
+        alone: false,
+        user: "hacluster".to_owned(),
+        release: core_types::Release::OLDEST,
+    };
+    let mut manager = Manager::new(Cib::empty("none", 0, core_types::Release::OLDEST), None, setup, &DateTime::EPOCH);
     for (number, (user, trusted, writer)) in (0..).zip(CLIENTS) {
         let identity = ClientIdentity {
             uuid: number.to_string(),

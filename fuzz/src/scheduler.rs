@@ -28,7 +28,7 @@ const EPOCH: i64 = 1_700_000_000;
 pub fn run(input: &[u8]) {
     let Some(first) = records::read(input).next() else { return };
     let cibs = CIBS.map(parse);
-    let mut request = scheduler::plan("1", &cibs[usize::from(first.arg) % cibs.len()]);
+    let mut request = scheduler::plan("1", &cibs[usize::from(first.arg) % cibs.len()], core_types::Release::OLDEST);
     records::read(input).for_each(|record| edit::apply(&mut request, record.bytes, &cibs));
     limit_instances(&mut request);
     if let Request::Plan(cib) = Request::of(&request) {

@@ -104,7 +104,7 @@ impl Controllers {
                 let status =
                     Status::read(Input::new(cib, DateTime::from_timestamp(now.epoch), core_types::Release::OLDEST));
                 let mut plan = core_scheduler::schedule(status, core_scheduler::Settings::default());
-                let request = scheduler::plan(&reference, &Document::new("cib"));
+                let request = scheduler::plan(&reference, &Document::new("cib"), core_types::Release::OLDEST);
                 let graph = plan.write_graph(self.last_number.cast_unsigned());
                 wire.send((Sender::Scheduler, node), scheduler::reply(&request, &graph));
             }

@@ -46,11 +46,11 @@ impl Launchers {
         match Request::of(message) {
             Request::Ping(name) => {
                 let (state, last_success) = self.machine.ping(name, pid, now);
-                check(&pong(message, state.name(), last_success));
+                check(&pong(message, state.name(), last_success, core_types::Release::OLDEST));
                 self.reported.push(state);
             }
             Request::Stop => {
-                check(&stopping(message, true));
+                check(&stopping(message, true, core_types::Release::OLDEST));
                 self.machine.stop(now);
             }
             Request::ForgetNode | Request::Unknown(_) => {}
@@ -70,8 +70,10 @@ impl Daemons for Launchers {
     type Route = Sender;
 
     fn requests() -> Vec<Document> {
-        let request =
-            |(task, from)| controller::Request { task, to: NAME, from, host: None, reference: "1" }.document("tool");
+        let request = |(task, from)| {
+            controller::Request { task, to: NAME, from, host: None, reference: "1" }
+                .document("tool", core_types::Release::OLDEST)
+        };
         [("ping", "1_sbd"), ("ping", "crmadmin"), ("quit", "crmadmin"), ("rm_node_cache", "crm_node")]
             .map(request)
             .into()

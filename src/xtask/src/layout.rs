@@ -2,7 +2,7 @@
 
 use crate::Result;
 use clap::Args;
-use core_types::{COROSYNC_VERSION, PACEMAKER_VERSION};
+use core_types::{COROSYNC_VERSION, Release};
 use std::path::{Path, PathBuf};
 
 /// The folder of Systole's libraries within one that also has Debian's.
@@ -199,7 +199,7 @@ impl Layout {
             ("@sysconfdir@", self.sysconfdir()),
             ("@localstatedir@", self.localstatedir()),
             ("@version@", COROSYNC_VERSION.to_owned()),
-            ("@pacemaker_version@", PACEMAKER_VERSION.to_owned()),
+            ("@pacemaker_version@", Release::OLDEST.version().to_string()),
         ];
         variables.iter().fold(template.to_owned(), |text, (word, value)| text.replace(word, value))
     }

@@ -178,7 +178,7 @@ impl Daemon {
             let Some(next) = self.connect_to_cib().await else { return exit::FATAL };
             cib = next;
         };
-        let attributes = RefCell::new(Attributes::new(cluster.own()));
+        let attributes = RefCell::new(Attributes::new(cluster.own(), sys_pcmk::release()));
         let joined = self.joined.get_or_init(|| Joined { attributes, cluster, cib: RefCell::new(cib) });
         self.with_attributes(|attributes, now| attributes.start(recovered, now));
         log(Level::Notice, "Pacemaker node attribute manager successfully started and accepting connections");

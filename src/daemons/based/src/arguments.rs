@@ -42,7 +42,7 @@ pub(crate) fn parse(arguments: impl Iterator<Item = OsString>) -> Command<Option
         }
     }
     match parsed.operands.as_slice() {
-        [one] if one.eq_ignore_ascii_case("metadata") => Command::Print(metadata()),
+        [one] if one.eq_ignore_ascii_case("metadata") => Command::Print(metadata(sys_pcmk::nearest_release())),
         _ => parsed.mistakes.map_or(Command::Run(options), Command::Refuse),
     }
 }
@@ -79,7 +79,7 @@ mod tests {
 
     #[test]
     fn the_operand_metadata_prints_the_cluster_options() {
-        assert_eq!(parsed(&["metadata"]), Command::Print(metadata()));
+        assert_eq!(parsed(&["metadata"]), Command::Print(metadata(sys_pcmk::nearest_release())));
         assert!(matches!(parsed(&["--version"]), Command::Refuse(_)));
     }
 }

@@ -1,10 +1,10 @@
 //! Schemas and groups of this host, for the CIB manager.
 
 use core_cib::manager::Host;
-use core_cib::{CibError, FEATURE_SET, Upgraded};
+use core_cib::{CibError, Upgraded};
 use core_schema::{Schemas, Severity};
-use core_types::Level;
-use core_xml::{Document, Escapes};
+use core_types::{Level, Release};
+use core_xml::Document;
 use sys_pcmk::Logger;
 use sys_xml::{Folder, schema_folder};
 
@@ -12,32 +12,24 @@ use sys_xml::{Folder, schema_folder};
 #[derive(Debug)]
 pub(crate) struct ThisHost {
     schemas: Schemas<Folder>,
-    /// Feature set of the installed pacemaker, whose controller writes it into the CIB.
-    feature_set: String,
+    release: Release,
 }
 
 impl ThisHost {
     /// Reads the schemas of the folder that the environment names. If it cannot be read, there are no schemas.
-    pub(crate) fn new(logger: &Logger) -> ThisHost {
+    pub(crate) fn new(release: Release, logger: &Logger) -> ThisHost {
         let folder = schema_folder();
         let schemas = Folder::open(&folder).unwrap_or_else(|error| {
             let text = format!("scandir({}) failed: {error}", folder.display());
             logger.log(Level::Error, "crm_schema_init", &text);
             Folder::empty(&folder)
         });
-        let feature_set = sys_pcmk::feature_set().unwrap_or_else(|| FEATURE_SET.to_owned());
-        ThisHost { schemas, feature_set }
+        ThisHost { schemas, release }
     }
 
     /// Returns the newest schema (`xml_latest_schema()`).
     pub(crate) fn latest(&self) -> &str {
         self.schemas.catalogue().latest_name()
-    }
-
-    /// Returns the escapes of the installed pacemaker. Its schemas show the release if its `pacemakerd` was replaced.
-    pub(crate) fn escapes(&self) -> Escapes {
-        let has_new_schema = self.schemas.catalogue().has_standard_escapes();
-        if has_new_schema { Escapes::Standard } else { Escapes::of_feature_set(&self.feature_set) }
     }
 
     /// Logs the messages about CIBs since the last call.
@@ -68,8 +60,8 @@ impl core_cib::Schemas for ThisHost {
         self.schemas.catalogue().allows_change_origin(schema)
     }
 
-    fn feature_set(&self) -> &str {
-        &self.feature_set
+    fn release(&self) -> Release {
+        self.release
     }
 
     fn upgrade(&self, cib: &Document, newest: Option<&str>) -> Result<Option<Upgraded>, CibError> {

@@ -12,7 +12,7 @@ use core_cib::{CibError, Schemas};
 use core_messages::cib::{self, socket};
 use core_peers::Kind;
 use core_types::{Level, LogLine, paths};
-use core_xml::Document;
+use core_xml::{Document, Escapes};
 use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
@@ -40,16 +40,27 @@ pub(crate) fn start(options: Options, environment: &Environment, logger: Rc<Logg
         sys_os::print_error(format_args!("ERROR: Bad permissions on {root} (see logs for details)\n"));
         return Err(exit::FATAL);
     }
-    let host = ThisHost::new(&logger);
+    let release = sys_pcmk::release();
+    let host = ThisHost::new(release, &logger);
     let is_writable = |name| files.log_lines_of(|lines| files::can_write(&root, Some(name), lines));
     let selected = match [stored::LIVE, stored::DIGEST].map(is_writable).contains(&false) {
         true => None,
-        false => select_cib(&mut files, !options.stand_alone, host.latest()).ok(),
+        false => select_cib(&mut files, !options.stand_alone, host.latest(), release).ok(),
     };
     let Some(Selected { cib, can_write }) = selected else {
         logger.log(Level::Critical, "cib_init", "Cannot start CIB... terminating");
         return Err(exit::NO_INPUT);
     };
+    if let Some(newer) = cib.feature_set_above(release) {
+        let (folder, version, own) = (root.display(), release.version(), release.feature_set());
+        let text = format!(
+            "The CIB in {folder} has feature set {newer}, but Systole runs as pacemaker {version} with feature set {own}; \
+             see pacemaker-based(8)"
+        );
+        logger.log(Level::Critical, "cib_init", &text);
+        sys_os::print_error(format_args!("ERROR: {text}\n"));
+        return Err(exit::FATAL);
+    }
     let is_valid = host.is_valid(cib.document());
     host.log_messages(&logger);
     let broken = (!is_valid).then_some(CibError::Schema);
@@ -62,9 +73,9 @@ pub(crate) fn start(options: Options, environment: &Environment, logger: Rc<Logg
     };
     let user = sys_os::user_name(sys_os::effective_user()).ok().flatten().unwrap_or_else(|| USER.to_owned());
     let name = cluster.as_ref().map_or_else(|| HOST.to_owned(), Cluster::own_name);
-    let setup = Setup { host: name, alone: options.stand_alone, user, escapes: host.escapes() };
+    let setup = Setup { host: name, alone: options.stand_alone, user, release };
     let manager = Manager::new(cib, broken, setup, &sys_cib::now());
-    let disk = Disk::new(root, host.escapes(), options.writes && can_write, logger.clone());
+    let disk = Disk::new(root, Escapes::of_release(release), options.writes && can_write, logger.clone());
     Ok(Daemon::new(manager, host, cluster, logger, disk, environment.clone()))
 }
 

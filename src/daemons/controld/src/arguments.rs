@@ -18,7 +18,9 @@ pub(crate) fn parse(arguments: impl Iterator<Item = OsString>) -> Command<u8> {
     };
     let verbose = u8::try_from(parsed.options.len()).unwrap_or(u8::MAX);
     match parsed.operands.as_slice() {
-        [one] if one.eq_ignore_ascii_case("metadata") => Command::Print(core_controller::metadata()),
+        [one] if one.eq_ignore_ascii_case("metadata") => {
+            Command::Print(core_controller::metadata(sys_pcmk::nearest_release()))
+        }
         // crmsh reads this
         [one] if one.eq_ignore_ascii_case("version") => Command::Print(format!("CRM Version: {}\n", version())),
         [] => parsed.mistakes.map_or(Command::Run(verbose), Command::Refuse),

@@ -25,7 +25,7 @@ pub(crate) async fn serve(machine: Rc<Machine>, requests: Rc<Queue<PlanRequest>>
         let first = requests.next().await;
         // the answers to all earlier ones would be ignored
         let (reference, cib) = requests.take_latest().unwrap_or(first);
-        let request = scheduler::plan(&reference, &cib);
+        let request = scheduler::plan(&reference, &cib, sys_pcmk::release());
         if let Some(known) = &connection
             && known.call(1, &request, CALL_TIMEOUT).await.is_ok()
         {

@@ -44,7 +44,9 @@ pub(crate) fn parse(arguments: impl Iterator<Item = OsString>) -> Command<Option
         }
     }
     match parsed.operands.as_slice() {
-        [one] if one.eq_ignore_ascii_case("metadata") => Command::Print(core_fencer::metadata()),
+        [one] if one.eq_ignore_ascii_case("metadata") => {
+            Command::Print(core_fencer::metadata(sys_pcmk::nearest_release()))
+        }
         [] => parsed.mistakes.map_or(Command::Run(options), Command::Refuse),
         operands => COMMAND_LINE.refuse_operands(operands),
     }
@@ -64,7 +66,7 @@ mod tests {
         assert_eq!(parsed(&["-s"]), Command::Run(alone));
         let tested = Options { ignores_cib: true, log_files: vec!["/a".into()], verbose: 1, ..Options::default() };
         assert_eq!(parsed(&["-c", "-V", "-l", "/a"]), Command::Run(tested));
-        assert_eq!(parsed(&["Metadata"]), Command::Print(core_fencer::metadata()));
+        assert_eq!(parsed(&["Metadata"]), Command::Print(core_fencer::metadata(sys_pcmk::nearest_release())));
         assert!(matches!(parsed(&["other"]), Command::Refuse(_)));
         assert!(matches!(parsed(&["-x"]), Command::Refuse(_)));
     }

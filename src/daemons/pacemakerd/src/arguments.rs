@@ -60,8 +60,8 @@ pub(crate) fn parse(arguments: impl Iterator<Item = OsString>) -> Command<Option
         std::iter::once("pacemakerd".into()).chain(words).collect::<Vec<_>>().join(" ")
     };
     match format.to_str() {
-        Some("text") if wants_features => Command::Print(features::text()),
-        Some("xml") if wants_features => Command::Print(features::xml(&request())),
+        Some("text") if wants_features => Command::Print(features::text(sys_pcmk::nearest_release())),
+        Some("xml") if wants_features => Command::Print(features::xml(&request(), sys_pcmk::nearest_release())),
         Some("text" | "xml") => Command::Run(options),
         _ => Command::Refuse(format!("pacemakerd: --output-as: no format {}\n", format.to_string_lossy())),
     }

@@ -99,6 +99,8 @@ impl Daemon {
         match action {
             Action::Start(child) => {
                 let mut variables = self.variables.clone();
+                // a daemon that restarts after an upgrade of the packages must agree with the others
+                variables.push((sys_pcmk::RELEASE_VARIABLE.to_owned(), sys_pcmk::release().to_string()));
                 if self.launcher.borrow().is_restarting() {
                     variables.push(("PCMK_respawned".to_owned(), "true".to_owned()));
                 }
@@ -268,12 +270,20 @@ impl Service for Daemon {
                 let mut answer = None;
                 self.with_launcher(|launcher, now| answer = Some(launcher.ping(name, client.pid, now)));
                 if let Some((state, last_success)) = answer {
-                    self.connections.send(from, Delivery::Event, &pong(&message, state.name(), last_success));
+                    self.connections.send(
+                        from,
+                        Delivery::Event,
+                        &pong(&message, state.name(), last_success, sys_pcmk::release()),
+                    );
                 }
             }
             Request::Stop => {
                 self.acknowledge(from, id, &ACK_PENDING);
-                self.connections.send(from, Delivery::Event, &stopping(&message, client.is_privileged));
+                self.connections.send(
+                    from,
+                    Delivery::Event,
+                    &stopping(&message, client.is_privileged, sys_pcmk::release()),
+                );
                 let text = format!("Shutting down in response to IPC request from process {}", client.pid);
                 if client.is_privileged {
                     self.log(Level::Notice, "handle_shutdown_request", &text);

@@ -1,42 +1,48 @@
 //! What `--features` and `--version` print. pcs and other programs read it.
 
-use core_messages::cib::FEATURE_SET;
-use core_types::PACEMAKER_VERSION;
+use core_types::{Change, Release};
 use core_xml::{Document, Form};
 
 /// Stands for the commit of a build of pacemaker.
 const BUILD: &str = concat!("systole-", env!("CARGO_PKG_VERSION"));
-/// What Debian's pacemaker and Systole's parts of it support together.
-const FEATURES: [&str; 10] = [
-    "agent-manpages",
-    "cibsecrets",
-    "corosync-ge-2",
-    "generated-manpages",
-    "lha",
-    "monotonic",
-    "nagios",
-    "ncurses",
-    "remote",
-    "systemd",
-];
+
+/// Returns what Debian's pacemaker and Systole's parts of it support together, and the distribution's defaults.
+fn features(release: Release) -> Vec<&'static str> {
+    let mut names = vec![
+        "agent-manpages",
+        "cibsecrets",
+        "corosync-ge-2",
+        "generated-manpages",
+        "lha",
+        "monotonic",
+        "ncurses",
+        "systemd",
+    ];
+    names.extend(if release.has(Change::NewFeatureNames) { ["lsb", "service"] } else { ["nagios", "remote"] });
+    names.extend(release.chosen_default());
+    names.sort_unstable();
+    names
+}
 
 /// Returns the list as a text.
-pub(crate) fn text() -> String {
-    format!("Pacemaker {PACEMAKER_VERSION} (Build: {BUILD})\n Supporting v{FEATURE_SET}: {}\n", FEATURES.join(" "))
+pub(crate) fn text(release: Release) -> String {
+    let (version, feature_set) = (release.version(), release.feature_set());
+    format!("Pacemaker {version} (Build: {BUILD})\n Supporting v{feature_set}: {}\n", features(release).join(" "))
 }
 
 /// Returns the list as an XML document. `request` is the command line.
-pub(crate) fn xml(request: &str) -> String {
+pub(crate) fn xml(request: &str, release: Release) -> String {
     let mut document = Document::new("pacemaker-result");
     let root = document.root();
-    document.set_attribute(root, "api-version", "2.25");
+    document.set_attribute(root, "api-version", release.output_schema());
     document.set_attribute(root, "request", request);
     let program = document.append_element(root, "pacemakerd");
-    for (name, value) in [("version", PACEMAKER_VERSION), ("build", BUILD), ("feature_set", FEATURE_SET)] {
+    let (version, feature_set) = (release.version().to_string(), release.feature_set().to_string());
+    for (name, value) in [("version", &*version), ("build", BUILD), ("feature_set", &feature_set)] {
         document.set_attribute(program, name, value);
     }
     let list = document.append_element(program, "features");
-    for feature in FEATURES {
+    for feature in features(release) {
         let element = document.append_element(list, "feature");
         document.append_text(element, feature);
     }

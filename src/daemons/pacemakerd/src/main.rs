@@ -14,7 +14,7 @@ mod other;
 
 use arguments::Options;
 use core_messages::launcher;
-use core_types::{Level, PACEMAKER_VERSION};
+use core_types::Level;
 use daemon::Daemon;
 use std::{process::ExitCode, rc::Rc};
 use sys_pcmk::{Environment, Logger, exit};
@@ -60,7 +60,7 @@ async fn serve(environment: Environment, logger: &Rc<Logger>, options: &Options)
         return exit::FATAL;
     }
     let Some(debug) = corosync::read_settings(logger).await else { return exit::UNAVAILABLE };
-    log(Level::Notice, &format!("Starting Pacemaker {PACEMAKER_VERSION}"));
+    log(Level::Notice, &format!("Starting Pacemaker {}", sys_pcmk::release().version()));
     if let Err(error) = folders::create(logger) {
         log(Level::Error, &error);
         return exit::NO_USER;

@@ -21,7 +21,7 @@ fn request(task: &str) -> Document {
     for (name, value) in [
         ("origin", "do_pacemakerd_api_call"),
         ("t", "crmd"),
-        ("version", core_messages::cib::FEATURE_SET),
+        ("version", &sys_pcmk::release().feature_set().to_string()),
         ("subt", "request"),
         ("reference", &reference),
         ("crm_task", task),

@@ -18,7 +18,9 @@ pub(crate) fn parse(arguments: impl Iterator<Item = OsString>) -> Command<u8> {
     };
     let verbose = u8::try_from(parsed.options.len()).unwrap_or(u8::MAX);
     match parsed.operands.as_slice() {
-        [one] if one.eq_ignore_ascii_case("metadata") => Command::Print(core_status::metadata()),
+        [one] if one.eq_ignore_ascii_case("metadata") => {
+            Command::Print(core_status::metadata(sys_pcmk::nearest_release()))
+        }
         [] => parsed.mistakes.map_or(Command::Run(verbose), Command::Refuse),
         operands => COMMAND_LINE.refuse_operands(operands),
     }
@@ -35,7 +37,7 @@ mod tests {
     #[test]
     fn the_manual_page_has_each_cluster_option_with_its_default() {
         let page = include_str!("../../../../man/pacemaker-schedulerd.7").replace('\\', "");
-        let metadata = core_status::metadata();
+        let metadata = core_status::metadata(sys_pcmk::nearest_release());
         let parameters: Vec<&str> = metadata.split("<parameter name=\"").skip(1).collect();
         assert!(!parameters.is_empty());
         for parameter in parameters {

@@ -3,10 +3,10 @@
 use crate::inputs::{ERRORS, Inputs, OTHERS, Saved, WARNINGS};
 use core_messages::scheduler::{ACK, ACK_INVALID, NACK, Request, reply};
 use core_pcmk_ipc::ClientId;
-use core_scheduler::{Settings, schedule};
+use core_scheduler::{Settings, first_transition, schedule};
 use core_schema::{Acceptance, Schemas};
 use core_status::{Input, Options, Status};
-use core_types::{Level, paths};
+use core_types::{Change, Level, Release, paths};
 use core_xml::{Document, Escapes, Form};
 use std::{
     cell::{Cell, RefCell},
@@ -24,6 +24,7 @@ pub(crate) struct Daemon {
     connections: Connections,
     logger: Rc<Logger>,
     schemas: Schemas<Folder>,
+    release: Release,
     inputs: RefCell<Inputs>,
     /// Number of the next transition.
     next_transition: Cell<u32>,
@@ -34,6 +35,7 @@ pub(crate) struct Daemon {
 
 impl Daemon {
     pub(crate) fn new(environment: Environment, logger: Rc<Logger>) -> Daemon {
+        let release = sys_pcmk::release();
         let folder = schema_folder();
         let schemas = Folder::open(&folder).unwrap_or_else(|error| {
             let text = format!("scandir({}) failed: {error}", folder.display());
@@ -44,8 +46,9 @@ impl Daemon {
             connections: Connections::new(environment, logger.clone()),
             logger,
             schemas,
+            release,
             inputs: RefCell::new(Inputs::new(paths::SCHEDULER_INPUTS.into())),
-            next_transition: Cell::new(0),
+            next_transition: Cell::new(first_transition(release)),
             longest_message: Cell::new(0),
             reported: RefCell::default(),
         }
@@ -74,8 +77,9 @@ impl Daemon {
             Saved::Disabled => self.log(Level::Debug, PLAN, "Not saving input to disk (disabled by configuration)"),
             Saved::Failed(error) => self.log(Level::Error, PLAN, &format!("Could not save the input: {error}")),
         }
-        let mut reply = reply(request, &outcome.graph);
-        let flag = |flag| Some(if flag { "1" } else { "0" });
+        let mut reply = reply(request, &outcome.graph, self.release);
+        let has_flags = !self.release.has(Change::RepliesWithoutProblems);
+        let flag = |flag| has_flags.then_some(if flag { "1" } else { "0" });
         for (name, value) in [
             ("crm-tgraph-in", inputs.last_file()),
             ("graph-errors", flag(outcome.has_errors)),
@@ -101,7 +105,7 @@ impl Daemon {
                 return Outcome::of_refused(self.next_transition.get());
             }
         };
-        let mut input = Input::new(accepted, sys_cib::now(), core_types::Release::OLDEST);
+        let mut input = Input::new(accepted, sys_cib::now(), self.release);
         input.time_text = Some(sys_os::text_of_time);
         let mut plan = schedule(Status::read(input), Settings::default());
         let number = self.next_transition.replace(self.next_transition.get().wrapping_add(1));

@@ -130,7 +130,7 @@ impl Report {
     /// the fencing history and corosync's state.
     pub(crate) fn of(cib: Document, now: DateTime) -> Report {
         let cib_size = cib.text(cib.root(), Form::Compact).len();
-        let status = Status::read(Input::new(cib, now, core_types::Release::OLDEST));
+        let status = Status::read(input_of(cib, now));
         let input = status.input.clone();
         let cib = &input.cib;
         let mut markup = Markup::new();
@@ -360,10 +360,17 @@ fn read_locations(cib: &Document) -> Vec<Location> {
     elements.filter(|element| cib.is_named(*element, "rsc_location")).map(read).collect()
 }
 
+/// Returns the scheduler's input for the host's release, or for the cluster's if that is newer.
+fn input_of(cib: Document, now: DateTime) -> Input {
+    let feature_set = cib.attribute(cib.root(), "crm_feature_set").unwrap_or_default();
+    let release = sys_pcmk::nearest_release().for_feature_set(feature_set);
+    Input::new(cib, now, release)
+}
+
 /// Runs the scheduler, and explains a resource's scores and actions as text. Returns `None` if there is no such resource.
 pub(crate) fn explain(cib: Document, now: DateTime, name: &str) -> Option<String> {
     let settings = Settings { show_scores: true, explain: true, sort_names: true, ..Settings::default() };
-    let mut plan = schedule(Status::read(Input::new(cib, now, core_types::Release::OLDEST)), settings);
+    let mut plan = schedule(Status::read(input_of(cib, now)), settings);
     let _ignored = plan.write_graph(0); // it decides which actions are necessary
     let resource = plan.status().resources.find_for_user(name)?;
     let mut outline = Outline::new();

@@ -21,7 +21,7 @@ type Failure = (u8, String);
 
 fn main() -> ExitCode {
     let request = quote(env::args_os());
-    let release = Release::OLDEST;
+    let release = sys_pcmk_client::nearest_release();
     let code = match parse(env::args_os().skip(1)) {
         Command::Print(text) => {
             sys_os::print(&text);

@@ -1,7 +1,7 @@
 //! Figures, their medians over several rounds, and the tables in `target/bench`.
 
 use crate::{Result, layout};
-use core_types::{COROSYNC_VERSION, PACEMAKER_VERSION};
+use core_types::{COROSYNC_VERSION, Release};
 use std::{fmt::Write, fs, thread};
 
 /// One measured figure.
@@ -125,7 +125,7 @@ pub(super) fn describe_machine() -> String {
 
 /// Returns the line above a table of pacemaker's daemons. `method` says how they were measured.
 pub(super) fn pacemaker_heading(method: &str) -> String {
-    format!("`make bench` ({method}, {}, pacemaker {PACEMAKER_VERSION}):", describe_machine())
+    format!("`make bench` ({method}, {}, pacemaker {}):", describe_machine(), Release::OLDEST.version())
 }
 
 /// Saves a part's tables as `bench/PART.md` in the target folder, and prints the file's path.

@@ -7,7 +7,7 @@ use crate::{
     pages::ProgramPage,
     stage::Stage,
 };
-use core_types::{COROSYNC_VERSION, PACEMAKER_VERSION};
+use core_types::COROSYNC_VERSION;
 use std::path::Path;
 
 /// A package of the reference, and its versions that Systole's programs can replace.
@@ -18,7 +18,7 @@ pub(super) struct Family {
 }
 
 const COROSYNC: Family = Family { name: "corosync", from: COROSYNC_VERSION, before: "3.2~" };
-const PACEMAKER: Family = Family { name: "pacemaker", from: PACEMAKER_VERSION, before: "2.1.6~" };
+const PACEMAKER: Family = Family { name: "pacemaker", from: "2.1.5", before: "2.1.6~" };
 /// Debian 13's pacemaker runs on the CIB manager, too.
 const PACEMAKER_3: Family = Family { before: "3.1~", ..PACEMAKER };
 /// Debian has pacemaker's command-line programs in a package of their own.

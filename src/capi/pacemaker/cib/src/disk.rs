@@ -38,7 +38,7 @@ fn code_of(failed: Failed) -> c_int {
 /// `pcmk_err_cib_*` code.
 fn write_with_digest(directory: &Path, name: &str, cib: &Cib, owner: Option<Owner>) -> Result<(), c_int> {
     let (mut lines, now) = (Vec::new(), sys_os::local_time().text());
-    let stored = core_cib::stored::store(cib, &now, core_xml::Escapes::Legacy);
+    let stored = core_cib::stored::store(cib, &now, core_xml::Escapes::of_release(sys_pcmk_client::nearest_release()));
     let written = sys_cib::write((directory, name), &stored, owner, &mut None, &mut lines);
     log_lines(&lines, SOURCE);
     written.map_err(code_of)

@@ -126,7 +126,11 @@ fn claim_digest() -> bool {
 /// Adds the CIB's digest to a patchset if one is due, and logs the patchset.
 pub(crate) fn finish_patchset(patch: &mut Document, cib: &Cib, options: CallOptions) {
     if !options.contains(CallOptions::ZERO_COPY) && claim_digest() {
-        patch.set_attribute(patch.root(), "digest", &patched_digest(cib.document(), core_xml::Escapes::Legacy));
+        patch.set_attribute(
+            patch.root(),
+            "digest",
+            &patched_digest(cib.document(), core_xml::Escapes::of_release(sys_pcmk_client::nearest_release())),
+        );
     }
     for line in core_cib::patch_lines(patch) {
         log!(Info, c"cib_perform_op", "{line}");

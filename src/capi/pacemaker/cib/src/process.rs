@@ -6,7 +6,7 @@
 use crate::convert::{EINVAL, ENXIO, root_integer, set, set_with, text, to_c_node};
 use crate::schemas::Installed;
 use capi_ffi::pacemaker::{functions, log, results};
-use core_cib::{CallOptions, Cib, CibError, FEATURE_SET, Failure, Operation, Origin, Request};
+use core_cib::{CallOptions, Cib, CibError, Failure, Operation, Origin, Request};
 use core_messages::cib::{DIGEST, NEWEST_SCHEMA};
 use core_xml::{XPath, v1_changes_configuration};
 use glib_sys::{GFALSE, GTRUE, gboolean};
@@ -245,7 +245,7 @@ functions! {
         // SAFETY: null or nodes, by the caller's contract
         let (last, next, given) = unsafe { (node::read(last), node::read(next), node::read(*place)) };
         let patchset = given.or_else(|| {
-            let created = next?.difference(&last?, FEATURE_SET)?;
+            let created = next?.difference(&last?, &sys_pcmk_client::nearest_release().feature_set().to_string())?;
             *place = to_c_node(&created);
             Some(created)
         });

@@ -3,7 +3,7 @@
 use capi_ffi::pacemaker::{log, log_level, log_line_of};
 use core_cib::{CallOptions, CibError};
 use core_schema::{Line, NONE, Schemas, Severity, Subject};
-use core_types::Level;
+use core_types::{Level, Release};
 use core_xml::{Document, Form};
 use std::path::Path;
 use sys_xml::Folder;
@@ -111,6 +111,10 @@ impl core_cib::Schemas for Installed {
 
     fn allows_change_origin(&self, schema: &str) -> bool {
         with_schemas(|schemas| core_cib::Schemas::allows_change_origin(schemas, schema))
+    }
+
+    fn release(&self) -> Release {
+        sys_pcmk_client::nearest_release()
     }
 
     fn upgrade(&self, cib: &Document, newest: Option<&str>) -> Result<Option<core_cib::Upgraded>, CibError> {

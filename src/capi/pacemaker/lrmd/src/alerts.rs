@@ -147,7 +147,7 @@ unsafe fn send_alerts(
 ) -> c_int {
     const FUNCTION: &CStr = c"exec_alert_list";
     common.add("kind", kind.1);
-    common.add("version", core_types::PACEMAKER_VERSION);
+    common.add("version", &sys_pcmk_client::nearest_release().version().to_string());
     let mut moment = None;
     let (mut sent, mut failed) = (false, false);
     // SAFETY: null or an element of a list, by the caller's contract

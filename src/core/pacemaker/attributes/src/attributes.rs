@@ -16,7 +16,7 @@ use core_peers::{
     Host,
     election::{Election, Standing},
 };
-use core_types::{Level, LogLine, Now};
+use core_types::{Level, LogLine, Now, Release};
 use core_xml::Document;
 use std::{collections::BTreeMap, time::Duration};
 
@@ -89,10 +89,10 @@ pub(crate) struct Former {
 /// ```
 /// use core_attributes::{Action, Attributes};
 /// use core_peers::Host;
-/// use core_types::Now;
+/// use core_types::{Now, Release};
 ///
 /// let (own, now) = (Host { node: 1, name: "n1".into() }, Now::default());
-/// let mut attributes = Attributes::new(own.clone());
+/// let mut attributes = Attributes::new(own.clone(), Release::OLDEST);
 /// attributes.start(None, now);
 /// attributes.handle_members(&[own], now);
 /// loop {
@@ -111,6 +111,7 @@ pub(crate) struct Former {
 #[derive(Debug)]
 pub struct Attributes {
     pub(crate) own: Host,
+    pub(crate) release: Release,
     pub(crate) table: Table,
     pub(crate) nodes: Nodes,
     pub(crate) remotes: Remotes,
@@ -136,15 +137,16 @@ pub struct Attributes {
 impl Attributes {
     /// Creates the state machine of a node that has joined the group.
     #[must_use]
-    pub fn new(own: Host) -> Attributes {
+    pub fn new(own: Host, release: Release) -> Attributes {
         let mut nodes = Nodes::default();
         nodes.set_members(std::slice::from_ref(&own));
         Attributes {
-            election: Election::new(own.clone()),
+            election: Election::new(own.clone(), release),
             nodes,
             remotes: Remotes::default(),
             awaited: BTreeMap::new(),
             own,
+            release,
             table: Table::default(),
             former: BTreeMap::new(),
             sent: BTreeMap::new(),

@@ -29,10 +29,10 @@ impl Attributes {
             Some(Step::Vote(vote)) => {
                 (self.writer, self.writer_due) = (None, None);
                 self.outbox.clear();
-                self.add_action(Action::Send(None, vote.document(None)));
+                self.add_action(Action::Send(None, vote.document(None, self.release)));
             }
             Some(Step::Concede(host, vote)) => {
-                let message = vote.document(Some(&host.name));
+                let message = vote.document(Some(&host.name), self.release);
                 self.add_action(Action::Send(Some(host.name), message));
                 self.writer = self.election.better_member().map(|better| better.name.clone());
                 self.writer_due = Some(now.monotonic + WRITER_TIMEOUT);

@@ -1,10 +1,11 @@
 //! Changes a CIB: performs an operation, then the steps that all changes share (`cib_perform_op()`).
 
 use crate::{
-    Access, CallOptions, Cib, CibError, FEATURE_SET, Operation,
+    Access, CallOptions, Cib, CibError, Operation,
     merge::{Data, Merger, delete_targets, find_target},
     section,
 };
+use core_types::Release;
 use core_values::evaluate_increment;
 use core_xml::{Document, NodeId, Patchset, Touched, Version, compare_versions, is_cib_digest};
 use std::cmp::Ordering;
@@ -103,9 +104,9 @@ pub trait Schemas {
     /// Returns whether a schema allows attributes for the origin of a change: all do from `pacemaker-1.2` on.
     fn allows_change_origin(&self, schema: &str) -> bool;
 
-    /// Returns the feature set of this node's pacemaker. CIBs with a newer one are refused.
-    fn feature_set(&self) -> &str {
-        FEATURE_SET
+    /// Returns the release of this node's pacemaker. CIBs with a newer feature set are refused.
+    fn release(&self) -> Release {
+        Release::OLDEST
     }
 
     /// Upgrades a CIB to the newest schema, at most `newest`. Returns `None` if there is nothing to upgrade.
@@ -198,7 +199,7 @@ impl Cib {
         let by_xpath = request.options.contains(CallOptions::XPATH);
         match request.operation {
             Operation::Bump => self.increment("epoch"),
-            Operation::Erase => self.erase(),
+            Operation::Erase => self.erase(schemas.release()),
             Operation::Upgrade => self.upgrade(request, schemas)?,
             Operation::ApplyPatch => {
                 // without a patchset, nothing changes
@@ -230,10 +231,8 @@ impl Cib {
         before: &Document,
     ) -> Result<Change, Failure> {
         let root = self.document.root();
-        let feature_set = self.document.attribute(root, "crm_feature_set");
-        if feature_set
-            .is_some_and(|feature_set| compare_versions(feature_set, schemas.feature_set()) == Ordering::Greater)
-        {
+        let release = schemas.release();
+        if self.feature_set_above(release).is_some() {
             return Err(CibError::FeatureSet.into());
         }
         let (old, new) = (version(before, before.root()), version(&self.document, root));
@@ -243,7 +242,7 @@ impl Cib {
         if versioning == Versioning::Managed && self.document.is_dirty() {
             self.document.raise_version();
         }
-        let patchset = self.patchset(request, before);
+        let patchset = self.patchset(request, before, release);
         let configuration = patchset.as_ref().is_some_and(|patchset| patchset.configuration);
         let patch = patchset.map(|patchset| patchset.diff);
         if is_older {
@@ -263,13 +262,13 @@ impl Cib {
 
     /// Returns the patchset of the change. It has format 1 if the CIB's feature set was older than 3.0.9. Changes in place always
     /// use format 2, because the reference then has no old copy to compare with.
-    fn patchset(&self, request: &Request<'_>, before: &Document) -> Option<Patchset> {
+    fn patchset(&self, request: &Request<'_>, before: &Document, release: Release) -> Option<Patchset> {
         let feature_set = before.attribute(before.root(), "crm_feature_set");
         let is_old = feature_set.is_none_or(|set| compare_versions(set, "3.0.8") != Ordering::Greater);
         if is_old && !request.options.contains(CallOptions::ZERO_COPY) {
             let mut old = self.document.clone();
             old.revert();
-            self.document.patchset_v1(&old, FEATURE_SET)
+            self.document.patchset_v1(&old, &release.feature_set().to_string())
         } else {
             self.document.patchset((before, before.root()))
         }
@@ -362,8 +361,8 @@ impl Cib {
     }
 
     /// Replaces the CIB by an empty one with the same attributes and a higher admin epoch.
-    fn erase(&mut self) {
-        let mut empty = Cib::empty("", 0).document;
+    fn erase(&mut self, release: Release) {
+        let mut empty = Cib::empty("", 0, release).document;
         let top = empty.root();
         for attribute in self.document.attributes(self.document.root()) {
             empty.set_attribute(top, attribute.name(), attribute.value());

@@ -1,5 +1,6 @@
 //! The cluster options of the CIB manager: defaults, validation and metadata (`cib_opts` in `lib/cib/cib_utils.c`, 2.1.5).
 
+use core_types::Release;
 use core_values::{Description, is_positive, parse_boolean};
 use std::ffi::CStr;
 
@@ -48,7 +49,7 @@ pub const CLUSTER_OPTIONS: [ClusterOption; 2] = [ENABLE_ACL, IPC_LIMIT];
 
 /// Returns the options' metadata in the format of resource agents.
 #[must_use]
-pub fn metadata() -> String {
+pub fn metadata(release: Release) -> String {
     let defaults = CLUSTER_OPTIONS.map(|option| option.default.to_string_lossy());
     let options = CLUSTER_OPTIONS.iter().zip(&defaults);
     let options = options.map(|(ClusterOption { name, kind, short, long, .. }, default)| Description {
@@ -60,7 +61,7 @@ pub fn metadata() -> String {
         words: &[],
     });
     let purpose = "Options that decide who may use the CIB, and how far its clients may fall behind";
-    core_values::metadata("pacemaker-based", "Cluster options of the CIB manager", purpose, options)
+    core_values::metadata("pacemaker-based", "Cluster options of the CIB manager", purpose, options, release)
 }
 
 #[cfg(test)]
@@ -69,7 +70,7 @@ mod tests {
 
     #[test]
     fn defaults_are_valid_and_part_of_the_metadata() {
-        let metadata = metadata();
+        let metadata = metadata(Release::OLDEST);
         for option in CLUSTER_OPTIONS {
             let default = option.default.to_str().unwrap();
             assert!(option.is_valid(default), "{}", option.name);

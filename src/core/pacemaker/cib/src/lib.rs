@@ -25,8 +25,9 @@ pub use manager::{Options, patch_lines, properties};
 pub use query::Answer;
 pub use section::part_of;
 
-pub use core_messages::cib::{CallOptions, CibError, FEATURE_SET, Operation};
-use core_xml::{Document, NodeId};
+pub use core_messages::cib::{CallOptions, CibError, Operation};
+use core_types::Release;
+use core_xml::{Document, NodeId, compare_versions};
 
 /// A CIB.
 #[derive(Clone, Debug)]
@@ -64,10 +65,10 @@ impl Cib {
 
     /// Creates the empty CIB that a cluster starts with (`createEmptyCib()`), with the given schema name.
     #[must_use]
-    pub fn empty(schema: &str, epoch: i32) -> Cib {
+    pub fn empty(schema: &str, epoch: i32, release: Release) -> Cib {
         let mut document = Document::new("cib");
         let root = document.root();
-        document.set_attribute(root, "crm_feature_set", FEATURE_SET);
+        document.set_attribute(root, "crm_feature_set", &release.feature_set().to_string());
         document.set_attribute(root, "validate-with", schema);
         document.set_attribute(root, "epoch", &epoch.to_string());
         document.set_attribute(root, "num_updates", "0");
@@ -92,6 +93,13 @@ impl Cib {
     #[must_use]
     pub fn section(&self, section: Option<&str>) -> Option<NodeId> {
         section::find(&self.document, section)
+    }
+
+    /// Returns the CIB's feature set if it is higher than a release's. That release must not use the CIB.
+    #[must_use]
+    pub fn feature_set_above(&self, release: Release) -> Option<&str> {
+        let feature_set = self.document.attribute(self.document.root(), "crm_feature_set")?;
+        compare_versions(feature_set, &release.feature_set().to_string()).is_gt().then_some(feature_set)
     }
 
     /// Converts the CIB into its document.

@@ -9,7 +9,7 @@
 
 use crate::stored::{self, LIVE, LoadError};
 use crate::{Cib, CibError};
-use core_types::Level;
+use core_types::{Level, Release};
 use core_xml::Document;
 use std::path::Path;
 
@@ -42,12 +42,17 @@ pub struct Selected {
 ///
 /// # Errors
 /// [`CibError::Invalid`] if the selected file is not a CIB.
-pub fn select_cib(folder: &mut impl Folder, discard_status: bool, latest: &str) -> Result<Selected, CibError> {
+pub fn select_cib(
+    folder: &mut impl Folder,
+    discard_status: bool,
+    latest: &str,
+    release: Release,
+) -> Result<Selected, CibError> {
     let mut search = Search { folder, can_write: true };
     let found = search.read(Source::Live).or_else(|| search.read_newest_backup());
     let mut document = found.unwrap_or_else(|| {
         search.report(Finding::NothingUsable);
-        Cib::empty(latest, 0).into_document()
+        Cib::empty(latest, 0, release).into_document()
     });
     if stored::prepare_for_start(&mut document, discard_status) {
         search.report(Finding::NoAdminEpoch);
@@ -249,7 +254,7 @@ mod tests {
     fn the_live_file_is_preferred_to_newer_backups() {
         let files = vec![(LIVE, cib(5)), ("cib-1.raw", cib(9))];
         let mut folder = Files { files, ..Files::default() };
-        let selected = select_cib(&mut folder, true, "none").unwrap();
+        let selected = select_cib(&mut folder, true, "none", Release::OLDEST).unwrap();
         assert_eq!(epoch(&selected), Some("5"));
         assert!(selected.can_write && !folder.archived);
     }
@@ -265,7 +270,7 @@ mod tests {
             (LIVE, "modified".to_owned()),
         ];
         let mut folder = Files { files, ..Files::default() };
-        let selected = select_cib(&mut folder, true, "none").unwrap();
+        let selected = select_cib(&mut folder, true, "none", Release::OLDEST).unwrap();
         assert_eq!(epoch(&selected), Some("2"));
         assert!(selected.can_write && folder.archived);
         assert!(folder.log.iter().any(|text| text == "Continuing but /cib/cib-2.raw will NOT be used."));
@@ -276,16 +281,16 @@ mod tests {
         let files =
             vec![("cib-0.raw", cib(3)), ("cib-98.raw", cib(1)), ("cib-99.raw", cib(2)), (stored::LAST, "1".to_owned())];
         let mut folder = Files { files, ..Files::default() };
-        assert_eq!(epoch(&select_cib(&mut folder, true, "none").unwrap()), Some("3"));
+        assert_eq!(epoch(&select_cib(&mut folder, true, "none", Release::OLDEST).unwrap()), Some("3"));
         folder.files.push(("cib-restored.raw", cib(7)));
-        assert_eq!(epoch(&select_cib(&mut folder, true, "none").unwrap()), Some("7"));
+        assert_eq!(epoch(&select_cib(&mut folder, true, "none", Release::OLDEST).unwrap()), Some("7"));
     }
 
     #[test]
     fn nothing_is_written_over_an_unusable_file_that_was_not_archived() {
         let files = vec![(LIVE, "modified".to_owned())];
         let mut folder = Files { files, is_read_only: true, ..Files::default() };
-        let selected = select_cib(&mut folder, true, "none").unwrap();
+        let selected = select_cib(&mut folder, true, "none", Release::OLDEST).unwrap();
         assert!(!selected.can_write);
         let text = "Disabling disk writes and continuing: /cib/cib.xml does not match its digest";
         assert!(folder.log.iter().any(|line| line == text), "{:?}", folder.log);
@@ -295,7 +300,7 @@ mod tests {
     fn the_log_shows_each_file_that_was_tried() {
         let files = vec![("cib-0.raw", cib(1)), ("cib-1.raw", "<".to_owned()), (LIVE, "modified".to_owned())];
         let mut folder = Files { files, ..Files::default() };
-        select_cib(&mut folder, true, "none").unwrap();
+        select_cib(&mut folder, true, "none", Release::OLDEST).unwrap();
         let expected = [
             "Reading cluster configuration file /cib/cib.xml (digest: /cib/cib.xml.sig)",
             "Continuing but /cib/cib.xml will NOT be used.",
@@ -310,11 +315,11 @@ mod tests {
 
     #[test]
     fn without_files_the_cib_is_empty() {
-        let selected = select_cib(&mut Files::default(), true, "pacemaker-3.9").unwrap();
+        let selected = select_cib(&mut Files::default(), true, "pacemaker-3.9", Release::OLDEST).unwrap();
         let document = selected.cib.document();
         assert_eq!(document.attribute(document.root(), "validate-with"), Some("pacemaker-3.9"));
         assert!(selected.can_write);
         let mut folder = Files { files: vec![(LIVE, "<a/>".to_owned())], ..Files::default() };
-        assert_eq!(select_cib(&mut folder, true, "none").map(|_| ()), Err(CibError::Invalid));
+        assert_eq!(select_cib(&mut folder, true, "none", Release::OLDEST).map(|_| ()), Err(CibError::Invalid));
     }
 }

@@ -147,7 +147,7 @@ mod tests {
     use super::*;
 
     fn cib() -> Cib {
-        let mut cib = Cib::empty("none", 3);
+        let mut cib = Cib::empty("none", 3, core_types::Release::OLDEST);
         let root = cib.document.root();
         cib.document.set_attribute(root, "num_updates", "7");
         cib

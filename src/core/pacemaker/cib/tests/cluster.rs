@@ -88,7 +88,7 @@ fn digest(manager: &Manager) -> String {
 
 impl SimulatedCluster {
     fn new() -> SimulatedCluster {
-        let disk = stored::store(&Cib::empty("none", 1), "then", Escapes::Legacy).text;
+        let disk = stored::store(&Cib::empty("none", 1, core_types::Release::OLDEST), "then", Escapes::Legacy).text;
         let mut cluster = SimulatedCluster {
             hosts: (0..HOSTS).map(|_| None).collect(),
             disks: vec![disk; HOSTS],
@@ -231,7 +231,8 @@ impl SimulatedCluster {
         self.deliver_all();
         let mut cib = parse(&self.disks[host]);
         stored::prepare_for_start(&mut cib, true);
-        let setup = Setup { host: name(host), alone: false, user: "root".to_owned(), escapes: Escapes::Legacy };
+        let setup =
+            Setup { host: name(host), alone: false, user: "root".to_owned(), release: core_types::Release::OLDEST };
         let mut manager = Manager::new(Cib::new(cib).expect("a CIB"), None, setup, &DateTime::EPOCH);
         let who = ClientIdentity {
             uuid: format!("c-{host}"),

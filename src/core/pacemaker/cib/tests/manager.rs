@@ -4,7 +4,7 @@ use core_cib::manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Man
 use core_cib::{Cib, CibError};
 use core_pcmk_ipc::{Flags, StreamDecoder, TEXT_MAX, decode};
 use core_values::DateTime;
-use core_xml::{Document, Escapes, Limits};
+use core_xml::{Document, Limits};
 use std::time::Duration;
 use test_doubles::AnySchema;
 
@@ -23,9 +23,14 @@ const RESPONSE: Flags = Flags::CLIENT_RESPONSE;
 
 impl Table {
     fn new() -> Table {
-        let setup =
-            Setup { host: "localhost".to_owned(), alone: true, user: "hacluster".to_owned(), escapes: Escapes::Legacy };
-        let mut manager = Manager::new(Cib::empty("none", 0), None, setup, &DateTime::EPOCH);
+        let setup = Setup {
+            host: "localhost".to_owned(),
+            alone: true,
+            user: "hacluster".to_owned(),
+            release: core_types::Release::OLDEST,
+        };
+        let mut manager =
+            Manager::new(Cib::empty("none", 0, core_types::Release::OLDEST), None, setup, &DateTime::EPOCH);
         for (id, user, writer) in CLIENTS {
             let identity = ClientIdentity {
                 uuid: format!("uuid-{}", id.0),
@@ -347,8 +352,14 @@ fn replies_longer_than_the_client_s_buffer_become_errors() {
 
 #[test]
 fn a_broken_cib_is_returned_and_not_changed() {
-    let setup = Setup { host: "h".to_owned(), alone: true, user: "root".to_owned(), escapes: Escapes::Legacy };
-    let manager = Manager::new(Cib::empty("none", 0), Some(CibError::Schema), setup, &DateTime::EPOCH);
+    let setup =
+        Setup { host: "h".to_owned(), alone: true, user: "root".to_owned(), release: core_types::Release::OLDEST };
+    let manager = Manager::new(
+        Cib::empty("none", 0, core_types::Release::OLDEST),
+        Some(CibError::Schema),
+        setup,
+        &DateTime::EPOCH,
+    );
     let mut table = Table { manager, seconds: 0 };
     let identity = ClientIdentity {
         uuid: "u".to_owned(),

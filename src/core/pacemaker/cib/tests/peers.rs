@@ -5,7 +5,7 @@ use core_cib::{CallOptions, Cib};
 use core_pcmk_ipc::{Flags, TEXT_MAX, decode};
 use core_types::Level;
 use core_values::DateTime;
-use core_xml::{Document, Escapes, Limits};
+use core_xml::{Document, Limits};
 use std::time::Duration;
 use test_doubles::AnySchema;
 
@@ -19,8 +19,9 @@ fn parse(text: &str) -> Document {
 
 /// Creates the manager of n1 with one client, `c-1`.
 fn manager() -> Manager {
-    let setup = Setup { host: "n1".to_owned(), alone: false, user: "root".to_owned(), escapes: Escapes::Legacy };
-    let mut manager = Manager::new(Cib::empty("none", 5), None, setup, &DateTime::EPOCH);
+    let setup =
+        Setup { host: "n1".to_owned(), alone: false, user: "root".to_owned(), release: core_types::Release::OLDEST };
+    let mut manager = Manager::new(Cib::empty("none", 5, core_types::Release::OLDEST), None, setup, &DateTime::EPOCH);
     let identity = ClientIdentity {
         uuid: "c-1".to_owned(),
         user: "root".to_owned(),

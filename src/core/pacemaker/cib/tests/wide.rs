@@ -38,7 +38,7 @@ fn change(cib: &mut Cib, operation: Operation, children: impl Iterator<Item = St
 
 #[test]
 fn many_children_are_created_modified_moved_and_deleted() {
-    let mut cib = Cib::empty("none", 1);
+    let mut cib = Cib::empty("none", 1, core_types::Release::OLDEST);
     let node = |number: usize| format!("<node id='{number}' uname='n{number}'/>");
     change(&mut cib, Operation::Create, (0..CHILDREN / 2).map(node)).unwrap();
     change(&mut cib, Operation::Modify, (0..CHILDREN).map(|number| format!("<node id='{number}' a='1'/>"))).unwrap();
@@ -51,13 +51,16 @@ fn many_children_are_created_modified_moved_and_deleted() {
 #[test]
 fn many_children_are_merged_into_one() {
     let children = (0..CHILDREN).map(|number| format!("<node><a id='{number}'/><!--{number}--></node>"));
-    change(&mut Cib::empty("none", 1), Operation::Modify, children).unwrap();
+    change(&mut Cib::empty("none", 1, core_types::Release::OLDEST), Operation::Modify, children).unwrap();
 }
 
 #[test]
 fn merges_cannot_give_an_element_more_attributes_than_can_be_read_again() {
     let children = (0..CHILDREN).map(|number| format!("<node a{number}=''/>"));
-    assert_eq!(change(&mut Cib::empty("none", 1), Operation::Modify, children), Err(CibError::TooLong));
+    assert_eq!(
+        change(&mut Cib::empty("none", 1, core_types::Release::OLDEST), Operation::Modify, children),
+        Err(CibError::TooLong)
+    );
 }
 
 #[test]

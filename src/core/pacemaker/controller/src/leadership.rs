@@ -8,7 +8,7 @@ use crate::{
     timers::Timer,
 };
 use core_messages::{
-    cib::{CallOptions, FEATURE_SET, Operation},
+    cib::{CallOptions, Operation},
     controller::{Header, part, task},
     election::Vote,
     exit,
@@ -17,7 +17,7 @@ use core_peers::{
     Host,
     election::{Election, Standing, Step},
 };
-use core_types::Level;
+use core_types::{Level, Release};
 use core_xml::Document;
 use std::time::Duration;
 
@@ -56,7 +56,7 @@ pub(crate) struct Leadership {
 impl Leadership {
     /// Creates the state of a node that knows no DC, and cannot win an election yet.
     pub(crate) fn new(own: Host) -> Leadership {
-        let mut election = Election::new(own);
+        let mut election = Election::new(own, Release::OLDEST);
         election.set_can_win(false);
         Leadership { election, leads: false, dc: None }
     }
@@ -197,9 +197,9 @@ impl Leadership {
     pub(crate) fn apply_election_step(&mut self, step: Option<Step>, context: &mut Context) {
         match step {
             None => {}
-            Some(Step::Vote(vote)) => context.add_action(Action::Send(None, vote.document(None))),
+            Some(Step::Vote(vote)) => context.add_action(Action::Send(None, vote.document(None, Release::OLDEST))),
             Some(Step::Concede(host, vote)) => {
-                let message = vote.document(Some(&host.name));
+                let message = vote.document(Some(&host.name), Release::OLDEST);
                 context.add_action(Action::Send(Some(host.name), message));
                 if matches!(context.state, State::Starting | State::Stopping) {
                     return;
@@ -221,7 +221,7 @@ impl Leadership {
         context.write_cib("the role of the CIB manager", cib::request(Operation::Primary, CallOptions::SCOPE_LOCAL));
         let mut root = Document::new("cib");
         let node = root.root();
-        root.set_attribute(node, "crm_feature_set", FEATURE_SET);
+        root.set_attribute(node, "crm_feature_set", &Release::OLDEST.feature_set().to_string());
         context.write_cib("the feature set", cib::modify("cib", root, AS_DC));
         context.decide(Decision::BeginDcWork);
     }

@@ -1,6 +1,7 @@
 //! New messages of this controller.
 
 use core_messages::controller::{Request, add_data, part};
+use core_types::Release;
 use core_xml::{Document, NodeId};
 
 /// A request that has no reference yet. The controller numbers its messages in the order in which they leave.
@@ -59,7 +60,7 @@ impl Message {
         let Message { task, to, from, host, attributes, data } = self;
         let reference = format!("{task}-{from}-{epoch}-{number}");
         let request = Request { task: &task, to: &to, from: &from, host: host.as_deref(), reference: &reference };
-        let mut message = request.document("create_request");
+        let mut message = request.document("create_request", Release::OLDEST);
         for (name, value) in attributes {
             message.set_attribute(message.root(), name, &value);
         }

@@ -10,7 +10,7 @@ use core_messages::{
     exit,
 };
 use core_rules::{FIRST_OPTION_SET, effective_values, sets_in};
-use core_types::{Level, PACEMAKER_VERSION, leading_integer};
+use core_types::{Level, Release, leading_integer};
 use core_values::{DateTime, Description, INFINITY, is_true, parse_boolean, parse_interval, parse_millis, parse_score};
 use core_xml::Document;
 use std::{collections::BTreeMap, time::Duration};
@@ -59,7 +59,7 @@ const POLICIES: [&str; 5] = ["stop", "freeze", "ignore", "demote", "suicide"];
 
 /// Returns the metadata of the options, in the format of resource agents.
 #[must_use]
-pub fn metadata() -> String {
+pub fn metadata(release: Release) -> String {
     let options = OPTIONS.map(|(name, kind, default, text)| Description {
         name,
         kind,
@@ -69,7 +69,7 @@ pub fn metadata() -> String {
         words: if kind == "select" { &POLICIES } else { &[] },
     });
     let purpose = "Options for elections, joining nodes, transitions and reactions to fencing";
-    core_values::metadata("pacemaker-controld", "Cluster options of the controller", purpose, options)
+    core_values::metadata("pacemaker-controld", "Cluster options of the controller", purpose, options, release)
 }
 
 /// The options that this controller uses.
@@ -219,7 +219,7 @@ pub(crate) fn options_in_reply(result: Result<Option<Document>, i32>, context: &
 /// unset.
 pub(crate) fn write_properties(context: &mut Context) {
     // tools compare the version of pacemaker that the DC behaves like
-    let version = format!("{PACEMAKER_VERSION}-systole-{}", env!("CARGO_PKG_VERSION"));
+    let version = format!("{}-systole-{}", Release::OLDEST.version(), env!("CARGO_PKG_VERSION"));
     let watchdog = if context.settings.has_watchdog { "true" } else { "false" };
     for (name, value) in [("have-watchdog", watchdog), ("dc-version", &version), ("cluster-infrastructure", "corosync")]
     {

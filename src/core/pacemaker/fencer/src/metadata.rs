@@ -1,5 +1,6 @@
 //! Descriptions of the parameters that all fence devices have, for users and their tools.
 
+use core_types::Release;
 use core_values::Description;
 
 /// Name, type, default, what it does in a few words, and what else users should know.
@@ -64,7 +65,7 @@ const ACTIONS: [&str; 6] = ["reboot", "off", "on", "list", "monitor", "status"];
 
 /// Returns the metadata of the parameters that all fence devices have, in the format of resource agents.
 #[must_use]
-pub fn metadata() -> String {
+pub fn metadata(release: Release) -> String {
     let general = GENERAL.into_iter().map(|(name, kind, default, short, long)| {
         let mark = if name == core_agents::HOST_ARGUMENT { ADVANCED } else { "" };
         (name.to_owned(), kind, default, format!("{mark}{short}"), long)
@@ -101,7 +102,7 @@ pub fn metadata() -> String {
         words: &[],
     });
     let purpose = "Parameters that all resources of class stonith have and that the cluster uses itself";
-    core_values::metadata("pacemaker-fenced", "Common parameters of fence devices", purpose, options)
+    core_values::metadata("pacemaker-fenced", "Common parameters of fence devices", purpose, options, release)
 }
 
 #[cfg(test)]
@@ -110,7 +111,7 @@ mod tests {
 
     #[test]
     fn each_action_has_three_parameters() {
-        let metadata = metadata();
+        let metadata = metadata(Release::OLDEST);
         assert_eq!(metadata.matches("<parameter name=").count(), GENERAL.len() + 3 * ACTIONS.len());
         assert!(metadata.contains("<parameter name=\"pcmk_monitor_retries\">"), "{metadata}");
         assert_eq!(metadata.matches(&format!("<shortdesc lang=\"en\">{ADVANCED}")).count(), 1 + 3 * ACTIONS.len());

@@ -232,7 +232,7 @@ mod tests {
     fn receivers_read_what_senders_write() {
         let request =
             Request { task: task::OFFER, to: part::CONTROLLER, from: part::LEADER, host: Some("n2"), reference: "r" };
-        let mut message = request.document("create_dc_message");
+        let mut message = request.document("create_dc_message", core_types::Release::OLDEST);
         set_sender(&mut message, "n1");
         let header = Header::of(&message).expect("a header");
         assert_eq!(header.task, "join_offer");
@@ -242,7 +242,7 @@ mod tests {
         assert_eq!(header.sender, "n1");
         assert!(!header.is_reply);
         let data = Document::new("ping_response");
-        let reply = reply(&message, "handle_ping", &data);
+        let reply = reply(&message, "handle_ping", &data, core_types::Release::OLDEST);
         let header = Header::of(&reply).expect("a header");
         assert_eq!(header.to, "dc");
         assert_eq!(header.host, Some("n1"));

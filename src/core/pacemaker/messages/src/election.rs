@@ -1,7 +1,6 @@
 //! Votes in the elections of a DC and of an attribute writer (`lib/cluster/election.c`, 2.1.5).
 
 use crate::{
-    cib::FEATURE_SET,
     controller::{
         self,
         task::{NO_VOTE, VOTE},
@@ -9,6 +8,7 @@ use crate::{
     envelope::{Request, TASK},
     set_root_attributes,
 };
+use core_types::Release;
 use core_xml::Document;
 use std::time::Duration;
 
@@ -34,14 +34,14 @@ pub struct Vote {
 impl Vote {
     /// Creates a vote of a node for itself, with its age.
     #[must_use]
-    pub fn new(owner: u32, round: i32, age: Duration) -> Vote {
-        Vote { owner: owner.to_string(), round, age: Some(age), version: FEATURE_SET.to_owned() }
+    pub fn new(owner: u32, round: i32, age: Duration, release: Release) -> Vote {
+        Vote { owner: owner.to_string(), round, age: Some(age), version: release.feature_set().to_string() }
     }
 
     /// Creates the no-vote with which this node concedes to the owner of this vote.
     #[must_use]
-    pub fn concession(&self) -> Vote {
-        Vote { age: None, version: FEATURE_SET.to_owned(), ..self.clone() }
+    pub fn concession(&self, release: Release) -> Vote {
+        Vote { age: None, version: release.feature_set().to_string(), ..self.clone() }
     }
 
     /// Reads a message. Returns `None` if it is not a valid vote.
@@ -61,12 +61,12 @@ impl Vote {
 
     /// Creates the message for a node, or for all nodes with `None`.
     #[must_use]
-    pub fn document(&self, to: Option<&str>) -> Document {
+    pub fn document(&self, to: Option<&str>, release: Release) -> Document {
         let (task, origin) = if self.age.is_some() { (VOTE, "election_vote") } else { (NO_VOTE, "send_no_vote") };
         // attribute daemons send their votes in the controller's name, too
         let reference = format!("{task}-{}-{}-{}", controller::NAME, self.owner, self.round);
         let request = Request { task, to: controller::NAME, from: controller::NAME, host: to, reference: &reference };
-        let mut message = request.document(origin);
+        let mut message = request.document(origin, release);
         let round = self.round.to_string();
         let age = self.age.map(|age| (age.as_secs().to_string(), age.subsec_micros().to_string()));
         let attributes = [
@@ -93,14 +93,15 @@ mod tests {
 
     #[test]
     fn votes_are_read_as_they_were_sent() {
-        let vote = Vote::new(2, 7, Duration::from_micros(3_000_015));
-        let message = vote.document(None);
+        let release = "3.0.0".parse().unwrap();
+        let vote = Vote::new(2, 7, Duration::from_micros(3_000_015), release);
+        let message = vote.document(None, release);
         let text = message.text(message.root(), Form::Compact);
         let end = "crm_task=\"vote\" crm_sys_to=\"crmd\" crm_sys_from=\"crmd\" election-owner=\"2\" election-id=\"7\" \
                    election-age-sec=\"3\" election-age-nano-sec=\"15\"/>";
-        assert!(text.ends_with(end), "{text}");
+        assert!(text.contains("version=\"3.20.0\"") && text.ends_with(end), "{text}");
         assert_eq!(Vote::of(&message), Some(vote.clone()));
-        let message = vote.concession().document(Some("n2"));
+        let message = vote.concession(release).document(Some("n2"), release);
         assert_eq!(Vote::of(&message), Some(Vote { age: None, ..vote }));
         assert!(is_election(&message));
     }

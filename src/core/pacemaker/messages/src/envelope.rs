@@ -1,6 +1,7 @@
 //! The form of messages that the controller, the scheduler and pacemakerd have in common (`lib/common/messages.c`, 2.1.5).
 
-use crate::{cib::FEATURE_SET, set_root_attributes};
+use crate::set_root_attributes;
+use core_types::Release;
 use core_xml::Document;
 
 /// The element with a message's content.
@@ -26,12 +27,12 @@ pub struct Request<'a> {
 impl Request<'_> {
     /// Creates the message. `origin` is the name of the reference's function.
     #[must_use]
-    pub fn document(&self, origin: &str) -> Document {
+    pub fn document(&self, origin: &str, release: Release) -> Document {
         let mut message = Document::new("create_request_adv");
         let attributes = [
             ("origin", Some(origin)),
             ("t", Some("crmd")),
-            ("version", Some(FEATURE_SET)),
+            ("version", Some(&release.feature_set().to_string())),
             ("subt", Some("request")),
             ("reference", Some(self.reference)),
             (TASK, Some(self.task)),
@@ -47,13 +48,13 @@ impl Request<'_> {
 /// Creates the reply to a request, with a copy of `content`, addressed to the request's sender. `origin` is the name of
 /// the reference's function.
 #[must_use]
-pub fn reply(request: &Document, origin: &str, content: &Document) -> Document {
+pub fn reply(request: &Document, origin: &str, content: &Document, release: Release) -> Document {
     let asked = |name| request.attribute(request.root(), name);
     let mut reply = Document::new("create_reply_adv");
     let attributes = [
         ("origin", Some(origin)),
         ("t", Some("crmd")),
-        ("version", Some(FEATURE_SET)),
+        ("version", Some(&release.feature_set().to_string())),
         ("subt", Some("response")),
         ("reference", asked("reference")),
         (TASK, asked(TASK)),

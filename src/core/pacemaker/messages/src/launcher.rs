@@ -2,6 +2,7 @@
 
 use crate::cib::Acknowledgement;
 use crate::{envelope, set_root_attributes};
+use core_types::Release;
 use core_xml::Document;
 
 /// Pacemakerd's socket.
@@ -46,7 +47,7 @@ impl<'a> Request<'a> {
 
 /// Creates the reply to a ping. `last_success` is the time of the last check that a daemon passed, in seconds since 1970.
 #[must_use]
-pub fn pong(request: &Document, state: &str, last_success: u64) -> Document {
+pub fn pong(request: &Document, state: &str, last_success: u64, release: Release) -> Document {
     let mut pong = Document::new("ping_response");
     let attributes = [
         ("crm_subsystem", request.attribute(request.root(), "crm_sys_to")),
@@ -55,15 +56,15 @@ pub fn pong(request: &Document, state: &str, last_success: u64) -> Document {
         ("result", Some("ok")),
     ];
     set_root_attributes(&mut pong, &attributes);
-    envelope::reply(request, "handle_ping_request", &pong)
+    envelope::reply(request, "handle_ping_request", &pong, release)
 }
 
 /// Creates the reply to a request to stop.
 #[must_use]
-pub fn stopping(request: &Document, is_allowed: bool) -> Document {
+pub fn stopping(request: &Document, is_allowed: bool, release: Release) -> Document {
     let mut answer = Document::new("shutdown");
     set_root_attributes(&mut answer, &[("op-status", Some(if is_allowed { "0" } else { "4" }))]);
-    envelope::reply(request, "handle_shutdown_request", &answer)
+    envelope::reply(request, "handle_shutdown_request", &answer, release)
 }
 
 /// Returns false if an event refuses a request to stop. Returns true for any other event.
@@ -83,11 +84,14 @@ mod tests {
         let text = "<m crm_task='ping' reference='r' crm_sys_from='crmadmin' crm_sys_to='pacemakerd'/>";
         let request = Document::parse(text, Limits::default()).unwrap();
         assert_eq!(Request::of(&request), Request::Ping("crmadmin"));
-        let pong = pong(&request, "running", 5);
+        let pong = pong(&request, "running", 5, Release::OLDEST);
         let text = pong.text(pong.root(), Form::Compact);
         let content = "<ping_response crm_subsystem=\"pacemakerd\" pacemakerd_state=\"running\" crm-timestamp=\"5\" \
                        result=\"ok\"/>";
         assert!(text.contains("subt=\"response\" reference=\"r\"") && text.contains(content), "{text}");
-        assert!(accepts_stop(&stopping(&request, true)) && !accepts_stop(&stopping(&request, false)));
+        assert!(
+            accepts_stop(&stopping(&request, true, Release::OLDEST))
+                && !accepts_stop(&stopping(&request, false, Release::OLDEST))
+        );
     }
 }

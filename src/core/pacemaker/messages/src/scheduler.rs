@@ -5,6 +5,7 @@ use crate::{
     controller,
     envelope::{self, CONTENT},
 };
+use core_types::Release;
 use core_xml::{Document, NodeId};
 
 /// The scheduler's socket, and its name in messages.
@@ -58,9 +59,9 @@ impl<'a> Request<'a> {
 
 /// Creates a request for a transition. The reply repeats the reference.
 #[must_use]
-pub fn plan(reference: &str, cib: &Document) -> Document {
+pub fn plan(reference: &str, cib: &Document, release: Release) -> Document {
     let request = envelope::Request { task: PLAN, to: NAME, from: controller::NAME, host: None, reference };
-    let mut message = request.document("create_request");
+    let mut message = request.document("create_request", release);
     controller::add_data(&mut message, cib, cib.root());
     message
 }
@@ -77,8 +78,8 @@ pub fn planned_in(reply: &Document) -> Option<(&str, Document, &str)> {
 
 /// Creates the reply to a request, with a transition graph.
 #[must_use]
-pub fn reply(request: &Document, graph: &Document) -> Document {
-    envelope::reply(request, "handle_pecalc_request", graph)
+pub fn reply(request: &Document, graph: &Document, release: Release) -> Document {
+    envelope::reply(request, "handle_pecalc_request", graph, release)
 }
 
 #[cfg(test)]
@@ -107,7 +108,7 @@ mod tests {
     #[test]
     fn a_reply_goes_back_to_the_sender() {
         let request = parse("<m reference='r' crm_task='pe_calc' crm_sys_to='pengine' crm_sys_from='crmd' src=''/>");
-        let reply = reply(&request, &Document::new("transition_graph"));
+        let reply = reply(&request, &Document::new("transition_graph"), Release::OLDEST);
         let text = reply.text(reply.root(), Form::Compact);
         let end =
             "crm_task=\"pe_calc\" crm_sys_to=\"crmd\" crm_sys_from=\"pengine\"><crm_xml><transition_graph/></crm_xml>";
@@ -116,9 +117,9 @@ mod tests {
 
     #[test]
     fn the_controller_reads_what_the_scheduler_writes() {
-        let question = plan("r", &Document::new("cib"));
+        let question = plan("r", &Document::new("cib"), Release::OLDEST);
         assert!(matches!(Request::of(&question), Request::Plan(cib) if question.name(cib) == Some("cib")));
-        let answer = reply(&question, &Document::new("transition_graph"));
+        let answer = reply(&question, &Document::new("transition_graph"), Release::OLDEST);
         let (reference, graph, _) = planned_in(&answer).expect("a graph");
         assert_eq!(reference, "r");
         assert_eq!(graph.name(graph.root()), Some("transition_graph"));

@@ -7,8 +7,8 @@
 //! change during an election. Otherwise, two members could beat each other for ever.
 
 use crate::Host;
-use core_messages::{cib::FEATURE_SET, election::Vote};
-use core_types::Now;
+use core_messages::election::Vote;
+use core_types::{Now, Release};
 use core_xml::compare_versions;
 use std::{cmp::Ordering, collections::BTreeSet, time::Duration};
 
@@ -58,12 +58,12 @@ pub enum Step {
 /// The member with more CPU time is older, and wins.
 /// ```
 /// use core_peers::{Host, election::{Election, Step}};
-/// use core_types::Now;
+/// use core_types::{Now, Release};
 /// use std::time::Duration;
 ///
 /// let hosts = [1, 2].map(|node| Host { node, name: format!("n{node}") });
 /// let [old, young] = [9, 1].map(|seconds| Now { cpu_time: Duration::from_secs(seconds), ..Now::default() });
-/// let [mut first, mut second] = hosts.clone().map(Election::new);
+/// let [mut first, mut second] = hosts.clone().map(|host| Election::new(host, Release::OLDEST));
 /// first.set_members(&hosts, old);
 /// second.set_members(&hosts, young);
 ///
@@ -75,6 +75,7 @@ pub enum Step {
 #[derive(Clone, Debug)]
 pub struct Election {
     own: Host,
+    release: Release,
     members: Vec<Host>,
     standing: Standing,
     round: i32,
@@ -97,10 +98,11 @@ pub struct Election {
 impl Election {
     /// Creates the state machine of a node that is the only member.
     #[must_use]
-    pub fn new(own: Host) -> Election {
+    pub fn new(own: Host, release: Release) -> Election {
         Election {
             members: vec![own.clone()],
             own,
+            release,
             standing: Standing::None,
             round: 0,
             voters: BTreeSet::new(),
@@ -150,7 +152,7 @@ impl Election {
         self.voters.clear();
         self.deadline = Some(now.monotonic + self.timeout);
         (self.loss, self.postponed) = (None, None);
-        Step::Vote(Vote::new(self.own.node, self.round, age))
+        Step::Vote(Vote::new(self.own.node, self.round, age, self.release))
     }
 
     /// Sets the group's members. Votes of members that left no longer count, nor does a loss against one. A new member
@@ -200,7 +202,7 @@ impl Election {
         self.standing = Standing::Lost;
         self.voters.clear();
         (self.deadline, self.postponed) = (None, None);
-        Some(Step::Concede(voter, vote.concession()))
+        Some(Step::Concede(voter, vote.concession(self.release)))
     }
 
     /// Returns whether the local node's last vote has not come back yet. All members receive messages in the same order: the senders
@@ -227,7 +229,9 @@ impl Election {
     fn beats(&mut self, voter: &Host, vote: &Vote, now: Now) -> bool {
         let age = self.own_age(now);
         let by_name = || voter.name.to_ascii_lowercase().cmp(&self.own.name.to_ascii_lowercase());
-        let order = compare_versions(&vote.version, FEATURE_SET).then(Some(age).cmp(&vote.age)).then_with(by_name);
+        let order = compare_versions(&vote.version, &self.release.feature_set().to_string())
+            .then(Some(age).cmp(&vote.age))
+            .then_with(by_name);
         order == Ordering::Greater
     }
 

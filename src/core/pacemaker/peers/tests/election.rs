@@ -6,7 +6,7 @@ use core_peers::{
     Host,
     election::{Election, Standing, Step},
 };
-use core_types::Now;
+use core_types::{Now, Release};
 use proptest::prelude::*;
 use std::{collections::VecDeque, time::Duration};
 
@@ -38,7 +38,7 @@ impl Group {
         let host = |index: usize| Host { node: index as u32 + 1, name: format!("n{}", index + 1) };
         let member = |(index, age): (usize, &u64)| Member {
             host: host(index),
-            election: Election::new(host(index)),
+            election: Election::new(host(index), Release::OLDEST),
             inbox: VecDeque::new(),
             age: Duration::from_millis(*age),
         };
@@ -164,7 +164,7 @@ fn the_oldest_process_wins_then_the_first_name() {
 #[test]
 fn a_lower_feature_set_beats_age() {
     let mut group = Group::new(&[500, 1], 1);
-    let vote = Vote { version: "3.9.0".to_owned(), ..Vote::new(2, 1, Duration::ZERO) };
+    let vote = Vote { version: "3.9.0".to_owned(), ..Vote::new(2, 1, Duration::ZERO, Release::OLDEST) };
     let step =
         group.members[0].election.receive("n2", &vote, Now { cpu_time: Duration::from_secs(9), ..Now::at(group.now) });
     assert!(matches!(step, Some(Step::Concede(to, _)) if to.node == 2));
@@ -175,7 +175,7 @@ fn members_that_lost_do_not_stand_again_at_once() {
     let mut group = Group::new(&[5, 1, 3], 1);
     let at = |seconds: u64| Now { cpu_time: Duration::from_millis(3), ..Now::at(Duration::from_secs(100 + seconds)) };
     let election = &mut group.members[2].election;
-    let vote = |owner, age| Vote::new(owner, 1, Duration::from_millis(age));
+    let vote = |owner, age| Vote::new(owner, 1, Duration::from_millis(age), Release::OLDEST);
     assert!(matches!(election.receive("n1", &vote(1, 5), at(0)), Some(Step::Concede(..))));
     assert!(matches!(election.receive("n2", &vote(2, 1), at(1)), Some(Step::Concede(..))));
     assert!(matches!(election.receive("n2", &vote(2, 1), at(4)), Some(Step::Vote(_))));
@@ -225,11 +225,14 @@ fn one_vote_answers_all_that_arrive_before_it() {
     let election = &mut group.members[0].election;
     let Step::Vote(own) = election.start(now) else { panic!("no vote") };
     for other in [2, 3] {
-        let vote = Vote::new(other, 1, Duration::ZERO);
+        let vote = Vote::new(other, 1, Duration::ZERO, Release::OLDEST);
         assert_eq!(election.receive(&format!("n{other}"), &vote, now), None);
     }
     assert_eq!(election.receive("n1", &own, now), None);
-    assert!(matches!(election.receive("n2", &Vote::new(2, 2, Duration::ZERO), now), Some(Step::Vote(_))));
+    assert!(matches!(
+        election.receive("n2", &Vote::new(2, 2, Duration::ZERO, Release::OLDEST), now),
+        Some(Step::Vote(_))
+    ));
 }
 
 #[test]
@@ -237,7 +240,7 @@ fn a_peer_that_always_votes_again_is_answered_less_often() {
     let mut group = Group::new(&[5, 1], 1);
     let now = group.now(0);
     let election = &mut group.members[0].election;
-    let vote = Vote::new(2, 1, Duration::ZERO);
+    let vote = Vote::new(2, 1, Duration::ZERO, Release::OLDEST);
     let mut answer = || match election.receive("n2", &vote, now) {
         Some(Step::Vote(own)) => election.receive("n1", &own, now).is_none(),
         _ => false,

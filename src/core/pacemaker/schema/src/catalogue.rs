@@ -123,12 +123,6 @@ impl Catalogue {
     pub fn allows_change_origin(&self, name: &str) -> bool {
         self.index_of(Some(name)) >= self.index_of(Some(ALLOWS_CHANGE_ORIGIN))
     }
-
-    /// Returns whether the schemas belong to a release that writes [`core_xml::Escapes::Standard`]: 2.1.8 brought both.
-    #[must_use]
-    pub fn has_standard_escapes(&self) -> bool {
-        self.index_of(Some("pacemaker-3.10")).is_some()
-    }
 }
 
 /// Returns X and Y of a file name `pacemaker-X.Y.rng`. Returns `None` for other names and for 0.0.

@@ -1,7 +1,6 @@
 //! Digests of an operation's parameters, which show whether the configuration changed since the operation ran.
 
 use crate::{NodeId, RscId, StartRequirement, Status, Task, history::HistoryEntry};
-use core_messages::cib::FEATURE_SET;
 use core_xml::{Document, Escapes, NodeId as Element, compare_versions, disk_digest, disk_digests};
 use rustc_hash::FxHashMap;
 use std::{
@@ -86,7 +85,7 @@ pub fn parameters_digest(parameters: &Parameters, escapes: Escapes) -> Arc<str> 
 /// Returns the escapes for the digests of an operation with these parameters: those of the DC that requested it.
 #[must_use]
 pub fn escapes_of_dc(parameters: &Parameters) -> Escapes {
-    Escapes::of_feature_set(parameters.get("crm_feature_set").map_or(FEATURE_SET, String::as_str))
+    parameters.get("crm_feature_set").map_or(Escapes::Legacy, |feature_set| Escapes::of_feature_set(feature_set))
 }
 
 /// Returns the digest that the history records for an operation. `parameters` are all that its agent
@@ -206,9 +205,10 @@ impl Digests {
     ) -> Digests {
         let input = status.input.clone();
         let recorded = |name| entry.and_then(|entry| input.cib.attribute(entry.element, name));
+        let own_version = input.release.feature_set().to_string();
         let version = recorded("crm_feature_set")
             .or_else(|| input.cib.attribute(input.cib.root(), "crm_feature_set"))
-            .unwrap_or(FEATURE_SET);
+            .unwrap_or(&own_version);
         // the reference creates a temporary action, which can change the desired role
         status.check_runnable(rsc, task, Some(node), StartRequirement::of(task, status[rsc].flags), false);
         let parameters = status.parameters(rsc, Some(node));
@@ -227,7 +227,7 @@ impl Digests {
             let meta = status.operations(rsc).meta(task.name(), interval, task);
             all.extend(meta.get("timeout").map(|timeout| ("CRM_meta_timeout".to_owned(), timeout.clone())));
         }
-        let is_old = version != FEATURE_SET && compare_versions(version, SECURE_WITH_META) == Ordering::Less;
+        let is_old = version != own_version && compare_versions(version, SECURE_WITH_META) == Ordering::Less;
         let private = match entry {
             None => Some(" passwd password user "),
             Some(_) => recorded("op-secure-params"),

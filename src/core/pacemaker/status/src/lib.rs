@@ -35,7 +35,6 @@ mod task;
 mod ticket;
 mod work;
 
-pub use core_messages::cib::FEATURE_SET;
 pub use demand::{DeferredCheck, Demands, Request, RequiredAction, Runnability, StartRequirement};
 pub use digest::{Difference, Digest, Digests, digested_parameters, escapes_of_dc, parameters_digest, recorded_digest};
 pub use failcount::{FailCount, Failures};

@@ -1,6 +1,7 @@
 //! Descriptions of the scheduler's cluster options, for users and their tools.
 
 use crate::options::{KNOWN, Kind};
+use core_types::Release;
 use core_values::Description;
 
 /// What each option does: in a few words, and what else users should know.
@@ -79,7 +80,7 @@ const SCORES: &str = "For the strategies custom and progressive.";
 
 /// Returns the metadata of the scheduler's cluster options, in the format of resource agents.
 #[must_use]
-pub fn metadata() -> String {
+pub fn metadata(release: Release) -> String {
     let options = KNOWN.into_iter().zip(TEXTS).map(|((name, kind, default), (_, short, long))| {
         let (kind, words): (_, &[&str]) = match kind {
             Kind::Boolean => ("boolean", &[]),
@@ -97,7 +98,7 @@ pub fn metadata() -> String {
         }
     });
     let purpose = "Options that decide where resources run and when nodes are fenced";
-    core_values::metadata("pacemaker-schedulerd", "Cluster options of the scheduler", purpose, options)
+    core_values::metadata("pacemaker-schedulerd", "Cluster options of the scheduler", purpose, options, release)
 }
 
 #[cfg(test)]

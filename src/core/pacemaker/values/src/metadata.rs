@@ -1,6 +1,6 @@
 //! Descriptions of cluster options, in the format of resource agents' metadata.
 
-use core_types::PACEMAKER_VERSION;
+use core_types::Release;
 
 /// What users and their tools read about a cluster option.
 #[derive(Clone, Copy, Debug)]
@@ -26,12 +26,14 @@ pub fn metadata<'a>(
     subject: &str,
     purpose: &str,
     options: impl IntoIterator<Item = Description<'a>>,
+    release: Release,
 ) -> String {
     let describe = |indent: &str, long: &str, short: &str| {
         format!("{indent}<longdesc lang=\"en\">{long}</longdesc>\n{indent}<shortdesc lang=\"en\">{short}</shortdesc>\n")
     };
+    let version = release.version();
     let mut text = format!(
-        "<?xml version=\"1.0\"?>\n<resource-agent name=\"{program}\" version=\"{PACEMAKER_VERSION}\">\n  <version>1.1</version>\n{}  \
+        "<?xml version=\"1.0\"?>\n<resource-agent name=\"{program}\" version=\"{version}\">\n  <version>1.1</version>\n{}  \
          <parameters>\n",
         describe("  ", purpose, subject)
     );

@@ -18,7 +18,7 @@ use crate::{
     node::{Kind, NodeId},
     walk::Step,
 };
-use core_types::text::to_bytes;
+use core_types::{Release, text::to_bytes};
 use std::borrow::Cow;
 
 /// The layout of a tree's text.
@@ -44,6 +44,12 @@ impl Escapes {
     #[must_use]
     pub fn of_feature_set(feature_set: &str) -> Escapes {
         if compare_versions(feature_set, "3.19.5").is_lt() { Escapes::Legacy } else { Escapes::Standard }
+    }
+
+    /// Returns the escapes of a release.
+    #[must_use]
+    pub fn of_release(release: Release) -> Escapes {
+        Escapes::of_feature_set(&release.feature_set().to_string())
     }
 
     /// Returns the escapes of a CIB's feature set, which is that of the oldest node. Without one, they are the legacy ones.

@@ -52,6 +52,8 @@ changes! {
     FlushIsGone: [3, 0, 0];
     /// The CIB manager evaluates `++` and `+=` only if the request has the option for it, and only in existing attributes.
     IncrementsOnRequest: [2, 1, 8];
+    /// A modification of the CIB can no longer remove attributes with `__delete__`.
+    MixedUpdatesAreGone: [3, 0, 0];
     /// A CIB must name its schema.
     SchemaIsRequired: [3, 0, 0];
     /// Patches never have format 1.

@@ -270,7 +270,8 @@ mod tests {
     #[test]
     fn a_release_is_read_as_it_was_written() {
         let patched = features("2.1.7", "3.19.1", CONCURRENT_FENCING).unwrap();
-        for written in [patched, patched.exact(), features("3.0.9", "3.20.8", SERIAL_FENCING).unwrap(), Release::OLDEST] {
+        for written in [patched, patched.exact(), features("3.0.9", "3.20.8", SERIAL_FENCING).unwrap(), Release::OLDEST]
+        {
             assert_eq!(release(&written.to_string()), written);
         }
     }

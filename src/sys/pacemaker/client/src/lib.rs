@@ -1,14 +1,16 @@
-//! Connects to pacemaker's daemons, sends requests and waits for replies. Also queries the CIB, and finds the key for
-//! connections to remote nodes.
+//! Connects to pacemaker's daemons, sends requests and waits for replies. Also queries the CIB, and finds the host's release and
+//! the key for connections to remote nodes.
 //!
 //! Counterpart: `crm_ipc_connect()` in `lib/common/ipc_client.c` and `cib__signon_query()` in `lib/cib/cib_utils.c` (2.1.5).
 #![forbid(unsafe_code)]
 
 mod cib;
+mod release;
 mod remote_key;
 mod request;
 
 pub use cib::{CIB_BUFFER_MIN, QueryError, query_cib};
+pub use release::{RELEASE_VARIABLE, ReleaseError, find_release, nearest_release};
 pub use remote_key::{KeyLocation, find_key, key_locations, read_key};
 pub use request::{ReplyError, receive_reply, send_request};
 

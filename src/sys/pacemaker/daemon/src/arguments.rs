@@ -1,10 +1,7 @@
 //! The command line of pacemaker's daemons (`lib/common/cmdline.c`, 2.1.5).
 
 use crate::exit;
-use core_types::{
-    PACEMAKER_VERSION,
-    arguments::{Argument, Arguments, OptionSpec},
-};
+use core_types::arguments::{Argument, Arguments, OptionSpec};
 use std::ffi::OsString;
 use std::process::ExitCode;
 
@@ -22,7 +19,7 @@ pub const LOG_FILE: OptionSpec = option_with_value(b'l', "logfile", "Also log to
 /// Returns the versions of pacemaker and Systole. Scripts read from it which version of pacemaker a daemon is compatible with.
 #[must_use]
 pub fn version() -> String {
-    format!("{PACEMAKER_VERSION} (Systole {})", env!("CARGO_PKG_VERSION"))
+    format!("{} (Systole {})", crate::nearest_release().version(), env!("CARGO_PKG_VERSION"))
 }
 
 /// Creates an option without a value.
@@ -121,10 +118,13 @@ impl CommandLine {
 }
 
 impl<O> Command<O> {
-    /// Prints a text, or runs the daemon with `run`. Returns the exit code.
+    /// Prints a text, or runs the daemon with `run`. Returns the exit code. Ends the process if the release is unknown.
     pub fn execute(self, run: impl FnOnce(O) -> u8) -> ExitCode {
         let code = match self {
-            Command::Run(options) => run(options),
+            Command::Run(options) => {
+                let _checked = crate::release();
+                run(options)
+            }
             Command::Print(text) => {
                 sys_os::print(&text);
                 exit::OK
@@ -180,7 +180,7 @@ More: man it
         assert_eq!(mistakes(&["-x", "--no"]), Some(text + &COMMAND_LINE.help()));
         assert_eq!(
             parsed(&["-$"]),
-            Err(concat!("Pacemaker 2.1.5 (Systole ", env!("CARGO_PKG_VERSION"), ")\n").to_owned())
+            Err(format!("Pacemaker {} (Systole {})\n", crate::nearest_release().version(), env!("CARGO_PKG_VERSION")))
         );
     }
 }

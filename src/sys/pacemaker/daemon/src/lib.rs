@@ -15,7 +15,6 @@ mod clock;
 mod cluster;
 mod connection;
 mod environment;
-mod features;
 mod ipc;
 mod logger;
 mod processes;
@@ -31,18 +30,28 @@ pub use cluster::{Cluster, ClusterEvent, cluster_name, configured_nodes, node_na
 pub use connection::{CALL_TIMEOUT, CallError, Connection};
 pub use core_messages::{DAEMON_GROUP as GROUP, DAEMON_USER as USER, exit};
 pub use environment::{Environment, is_respawned, log_variables, option};
-pub use features::feature_set;
 pub use ipc::{Service, bind, serve};
 pub use logger::Logger;
 pub use processes::Processes;
 pub use remote::{Ended, RemoteLink};
 pub use request::{Request, Unreadable};
 pub use reset::{find_process, reset_host, sbd_pid};
+pub use sys_pcmk_client::{RELEASE_VARIABLE, nearest_release};
 
-use core_types::{Level, paths::CORES};
+use core_types::{Level, Release, paths::CORES};
 
 /// Permissions that new files do not have.
 const UMASK: u32 = 0o026;
+
+/// Returns the release of pacemaker that this daemon behaves as. If it is unknown, prints the reason and ends the process.
+/// [`arguments::Command::execute`] checks this before a daemon runs.
+#[must_use]
+pub fn release() -> Release {
+    sys_pcmk_client::find_release().unwrap_or_else(|error| {
+        sys_os::print_error(format_args!("Cannot start: {error}\n"));
+        std::process::exit(exit::FATAL.into())
+    })
+}
 
 /// Changes to the folder for core dumps, and sets the umask so that only the owner can write to new files.
 pub fn enter_core_dump_dir(logger: &Logger) {

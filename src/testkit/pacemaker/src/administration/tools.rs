@@ -114,7 +114,7 @@ fn locate(cluster: &mut Cluster, node: usize, id: &str, resource: Resource, host
 /// Returns a request for the controller of the node `to`, or for all.
 fn controller_request(task: &str, to: Option<&str>) -> Document {
     let request = controller::Request { task, to: part::CONTROLLER, from: "crm_resource", host: to, reference: task };
-    request.document("create_request")
+    request.document("create_request", core_types::Release::OLDEST)
 }
 
 /// Sends a tool's request to a node's controller.

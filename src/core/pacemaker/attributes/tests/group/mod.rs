@@ -62,7 +62,7 @@ impl Group {
     pub(crate) fn new(size: usize) -> Group {
         let mut group = Group {
             members: Vec::new(),
-            cib: Cib::empty("pacemaker-3.9", 1),
+            cib: Cib::empty("pacemaker-3.9", 1, core_types::Release::OLDEST),
             writes: VecDeque::new(),
             alerts: Vec::new(),
             now: Duration::from_secs(100),
@@ -230,7 +230,8 @@ impl Group {
     }
 
     fn start(&mut self, index: usize, recovered: Option<Recovered>) {
-        self.members[index].daemon = Some(Attributes::new(self.members[index].host.clone()));
+        self.members[index].daemon =
+            Some(Attributes::new(self.members[index].host.clone(), core_types::Release::OLDEST));
         self.members[index].started = self.now;
         self.announce_members();
         self.with(index, |daemon, now| daemon.start(recovered, now));

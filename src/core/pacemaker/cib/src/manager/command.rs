@@ -7,7 +7,7 @@ use crate::{
     Access, Answer, CallOptions, Change, Cib, CibError, Operation, Upgraded, Versioning, change::Failure, section,
 };
 use core_pcmk_ipc::Flags;
-use core_types::Level;
+use core_types::{Level, Release};
 use core_xml::{Document, Escapes, Form, NodeId, cib_digest, patch_versions, patched_digest, v1_changes_configuration};
 use messages::Notification;
 
@@ -273,7 +273,7 @@ impl Manager {
     /// Returns the reply to a ping, with the digest of the local CIB. Records which node sent the ping.
     fn answer_ping(&mut self, context: &RequestContext<'_>) -> Outcome {
         let sequence = context.request.attribute(context.request.root(), messages::PING_ID);
-        let (pong, digest) = messages::pong(self.cib.document(), sequence);
+        let (pong, digest) = messages::pong(self.cib.document(), sequence, self.setup.release);
         let text = format!("Reporting our current digest to {}: {digest} for {}", context.origin, self.version());
         self.log(Level::Info, "cib_process_ping", text);
         self.peers.pinged_by = Some(context.origin.to_owned());
@@ -362,7 +362,7 @@ impl Manager {
         let Some(patch) = &failure.patch else { return };
         let mut diff = (**patch).clone();
         if let Some(rejected) = &failure.rejected {
-            add_digest(&mut diff, rejected, self.setup.escapes, &mut self.digest_due, context.system.now);
+            add_digest(&mut diff, rejected, self.setup.release, &mut self.digest_due, context.system.now);
         }
         for line in diff_log::lines(&diff) {
             self.log(Level::Info, "cib_perform_op", line);
@@ -402,7 +402,7 @@ impl Manager {
         let mut patch = change.patch;
         if let Some(diff) = &mut patch {
             if !context.is_in_place() {
-                add_digest(diff, self.cib.document(), self.setup.escapes, &mut self.digest_due, context.system.now);
+                add_digest(diff, self.cib.document(), self.setup.release, &mut self.digest_due, context.system.now);
             }
             for line in diff_log::lines(diff) {
                 self.log(Level::Info, "cib_perform_op", line);
@@ -551,10 +551,10 @@ fn is_format_1(diff: &Document) -> bool {
 
 /// Adds the CIB's digest to its patch if the time `due` is reached, and then sets `due` to [`DIGEST_INTERVAL`] from
 /// now.
-fn add_digest(diff: &mut Document, cib: &Document, escapes: Escapes, due: &mut u64, now: Now) {
+fn add_digest(diff: &mut Document, cib: &Document, release: Release, due: &mut u64, now: Now) {
     if now.monotonic.as_secs() >= *due {
         *due = now.monotonic.as_secs() + DIGEST_INTERVAL;
-        diff.set_attribute(diff.root(), "digest", &patched_digest(cib, escapes));
+        diff.set_attribute(diff.root(), "digest", &patched_digest(cib, Escapes::of_release(release)));
     }
 }
 

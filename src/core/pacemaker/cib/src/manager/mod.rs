@@ -23,7 +23,7 @@ use core_messages::cib as messages;
 pub use core_pcmk_ipc::ClientId;
 use core_pcmk_ipc::Flags;
 pub use core_types::Now;
-use core_types::{Level, LogLine};
+use core_types::{Level, LogLine, Release};
 use core_values::DateTime;
 use core_xml::{Document, Escapes, Form, Limits};
 pub use diff_log::lines as patch_lines;
@@ -134,8 +134,8 @@ pub struct Setup {
     pub alone: bool,
     /// The user that the daemon runs as.
     pub user: String,
-    /// The escapes of the host's pacemaker, for all messages and for the digests in patches.
-    pub escapes: Escapes,
+    /// The release of the host's pacemaker. All messages and the digests in patches have its escapes.
+    pub release: Release,
 }
 
 /// A connected client.
@@ -172,11 +172,11 @@ struct Caller {
 /// use core_cib::manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Manager, Now, Setup, System};
 /// use core_pcmk_ipc::Flags;
 /// use core_values::DateTime;
-/// use core_xml::{Document, Escapes, Limits};
+/// use core_xml::{Document, Limits};
 /// # use test_doubles::AnySchema;
 ///
-/// let setup = Setup { host: "n1".into(), alone: true, user: "hacluster".into(), escapes: Escapes::Legacy };
-/// let mut manager = Manager::new(Cib::empty("none", 0), None, setup, &DateTime::EPOCH);
+/// let setup = Setup { host: "n1".into(), alone: true, user: "hacluster".into(), release: core_types::Release::OLDEST };
+/// let mut manager = Manager::new(Cib::empty("none", 0, core_types::Release::OLDEST), None, setup, &DateTime::EPOCH);
 /// let channel = Channel::Local { pid: 7, trusted: true, buffer: 128 << 10 };
 /// manager.connect(ClientId(1), ClientIdentity { uuid: "a".into(), user: "root".into(), writer: true, channel });
 ///
@@ -457,7 +457,7 @@ impl Manager {
 
     /// Returns the text of a message to a client or peer.
     fn text_of(&self, message: &Document) -> String {
-        message.text_with(message.root(), Form::Compact, self.setup.escapes)
+        message.text_with(message.root(), Form::Compact, Escapes::of_release(self.setup.release))
     }
 
     /// Increments and returns the id for events. It wraps around.

@@ -76,7 +76,7 @@ impl Manager {
         let origin = request.attribute(request.root(), messages::ORIGIN).ok_or(CibError::Invalid)?;
         let text = format!("Syncing CIB to {}", if to_all { "all peers" } else { origin });
         self.log(Level::Debug, "sync_our_cib", text);
-        let replace = messages::whole_cib(self.cib.document(), request, origin, to_all);
+        let replace = messages::whole_cib(self.cib.document(), request, origin, to_all, self.setup.release);
         self.send_to_peers((!to_all).then_some(origin), replace);
         Ok(())
     }
@@ -172,7 +172,7 @@ impl Manager {
         let peers = &mut self.peers;
         peers.ping = peers.ping.wrapping_add(1);
         (peers.digest, peers.changed) = (None, false);
-        let ping = messages::ping(peers.ping);
+        let ping = messages::ping(peers.ping, self.setup.release);
         self.send_to_peers(None, ping);
     }
 

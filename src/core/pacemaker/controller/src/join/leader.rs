@@ -21,9 +21,9 @@ use crate::{
 };
 use core_messages::{
     attributes::FEATURE_SET_ATTRIBUTE,
-    cib::{CallOptions, CibError, Command, FEATURE_SET, Operation, SECTIONS},
+    cib::{CallOptions, CibError, Command, Operation, SECTIONS},
 };
-use core_types::Level;
+use core_types::{Level, Release};
 use core_xml::Document;
 
 /// Number of times that a DC asks for another node's CIB although its own CIB manager refuses that as older.
@@ -120,10 +120,12 @@ impl DcJoin {
             return;
         };
         match cib {
-            Some(cib) if can_join(FEATURE_SET, &feature_set) => {
+            Some(cib) if can_join(&Release::OLDEST.feature_set().to_string(), &feature_set) => {
                 peer.set_progress(Progress::Integrated);
                 peer.set_expected(Expected::Member);
-                let is_readable = cib.feature_set.is_none_or(|written_by| can_join(&written_by, FEATURE_SET));
+                let is_readable = cib
+                    .feature_set
+                    .is_none_or(|written_by| can_join(&written_by, &Release::OLDEST.feature_set().to_string()));
                 let is_better =
                     |best: &Candidate| cib.version > best.version || (cib.version == best.version && is_own);
                 let candidate = Candidate { version: cib.version, node: sender };
@@ -134,7 +136,8 @@ impl DcJoin {
                 }
             }
             _ => {
-                let reason = format!("feature set {feature_set} is incompatible with ours ({FEATURE_SET})");
+                let reason =
+                    format!("feature set {feature_set} is incompatible with ours ({})", Release::OLDEST.feature_set());
                 self.reject_join(&sender, &reason, context);
             }
         }

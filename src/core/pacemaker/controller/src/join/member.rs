@@ -14,12 +14,8 @@ use crate::{
     remote::Remotes,
     timers::Timer,
 };
-use core_messages::{
-    attributes::FEATURE_SET_ATTRIBUTE,
-    cib::{CallOptions, FEATURE_SET},
-    exit,
-};
-use core_types::Level;
+use core_messages::{attributes::FEATURE_SET_ATTRIBUTE, cib::CallOptions, exit};
+use core_types::{Level, Release};
 use core_xml::{Document, NodeId};
 
 /// Name of the permanent node attribute that `PCMK_node_start_state` sets.
@@ -49,8 +45,11 @@ impl MemberJoin {
     /// feature sets are incompatible. Looks for the DC again if another one is known.
     pub(crate) fn handle_offer(&mut self, offer: Offer, leadership: &mut Leadership, context: &mut Context) {
         let Offer { dc, feature_set, number, is_dc_leaving } = offer;
-        if !can_join(&feature_set, FEATURE_SET) {
-            let text = format!("Local feature set ({FEATURE_SET}) is incompatible with DC's ({feature_set})");
+        if !can_join(&feature_set, &Release::OLDEST.feature_set().to_string()) {
+            let text = format!(
+                "Local feature set ({}) is incompatible with DC's ({feature_set})",
+                Release::OLDEST.feature_set()
+            );
             context.log(Level::Error, "verify_feature_set", text);
             context.decide(Decision::Exit(exit::FATAL));
             return;
@@ -155,7 +154,11 @@ impl MemberJoin {
     ) {
         let (Some(number), Some(dc)) = (self.unconfirmed.take(), leadership.dc()) else { return };
         self.has_joined = true;
-        context.set_node_attribute(&context.own.name, FEATURE_SET_ATTRIBUTE, Some(FEATURE_SET));
+        context.set_node_attribute(
+            &context.own.name,
+            FEATURE_SET_ATTRIBUTE,
+            Some(&Release::OLDEST.feature_set().to_string()),
+        );
         context.decide(Decision::RepeatLoadReport);
         let status = own_states(executor, remotes, context);
         context.send(Confirmation::message(dc, number, context.settings, status));

@@ -6,10 +6,8 @@ use crate::{
     leadership::Dc,
     message::Message,
 };
-use core_messages::{
-    cib::FEATURE_SET,
-    controller::{FEATURES, Header, IS_LEAVING, JOIN_ID, data_in, part, task},
-};
+use core_messages::controller::{FEATURES, Header, IS_LEAVING, JOIN_ID, data_in, part, task};
+use core_types::Release;
 use core_xml::Document;
 
 /// Attribute of a confirmation that says whether its controller was started after a crash. The reference's have none.
@@ -75,7 +73,7 @@ impl Offer {
 
     /// Creates the offer for the node `to`.
     pub(super) fn message(round: Round, to: &str) -> Message {
-        round.message(task::OFFER, to).with(FEATURES, FEATURE_SET)
+        round.message(task::OFFER, to).with(FEATURES, Release::OLDEST.feature_set().to_string())
     }
 }
 
@@ -123,7 +121,7 @@ impl JoinRequest {
     /// Creates the request for the join `number`. `version` has the attributes of the CIB's root.
     pub(super) fn message(dc: &Dc, number: i32, version: Document) -> Message {
         let message = Message::new(task::JOIN, part::LEADER, part::CONTROLLER, Some(&dc.name));
-        message.with(JOIN_ID, number).with(FEATURES, FEATURE_SET).with_data(version)
+        message.with(JOIN_ID, number).with(FEATURES, Release::OLDEST.feature_set().to_string()).with_data(version)
     }
 }
 
@@ -225,13 +223,13 @@ mod tests {
     }
 
     fn dc() -> Dc {
-        Dc { name: "n2".to_owned(), feature_set: FEATURE_SET.to_owned() }
+        Dc { name: "n2".to_owned(), feature_set: "3.16.1".to_owned() }
     }
 
     #[test]
     fn messages_of_the_dc_are_read_as_written() {
         let offer = receive(Offer::message(ROUND, "n2"), Offer::read);
-        assert_eq!((&*offer.dc.name, &*offer.feature_set), ("n1", FEATURE_SET));
+        assert_eq!((&*offer.dc.name, &*offer.feature_set), ("n1", "3.16.1"));
         assert_eq!((offer.number, offer.is_dc_leaving), (Some(7), true));
         for verdict in [Verdict::Accepted, Verdict::Rejected] {
             let answer = receive(Answer::message(ROUND, "n2", verdict), Answer::read);

@@ -30,9 +30,6 @@ use core_xml::{Document, NodeId};
 /// Element with the requests of a transaction.
 pub const TRANSACTION: &str = "cib_transaction";
 
-/// Feature set of the CIBs that Systole writes and of its protocol (`CRM_FEATURE_SET`).
-pub const FEATURE_SET: &str = "3.16.1";
-
 /// Name of the managers' CPG group, and type of their requests and replies.
 pub const NAME: &str = "cib";
 

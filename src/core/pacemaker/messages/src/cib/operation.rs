@@ -28,6 +28,8 @@ bitflags! {
         const DRY_RUN = 0x200;
         /// The request is part of a transaction.
         const TRANSACTION = 0x400;
+        /// Evaluate increments such as `value++` in a modification (`cib_score_update`, since 2.1.8).
+        const SCORE_UPDATE = 0x800;
         /// The caller waits for the reply.
         const SYNC_CALL = 0x1000;
         /// Do not record the origin and time of the change.

@@ -1,10 +1,11 @@
 //! Messages between the managers of different nodes.
 
 use super::{
-    ASYNC_ID, CALL_DATA, CALL_ID, CALL_OPTIONS, CLIENT_ID, CLIENT_NAME, CibError, DELEGATED, DIGEST, FEATURE_SET,
-    FEATURES, HOST, NAME, NEWEST_SCHEMA, OBJECT_TYPE, OPERATION, Operation, PING_ID, RC, REPLY_TO, SECTION, TYPE,
-    UPDATE, UPGRADE_RC, USER, append_wrapped_copy, set_root_attributes,
+    ASYNC_ID, CALL_DATA, CALL_ID, CALL_OPTIONS, CLIENT_ID, CLIENT_NAME, CibError, DELEGATED, DIGEST, FEATURES, HOST,
+    NAME, NEWEST_SCHEMA, OBJECT_TYPE, OPERATION, Operation, PING_ID, RC, REPLY_TO, SECTION, TYPE, UPDATE, UPGRADE_RC,
+    USER, append_wrapped_copy, set_root_attributes,
 };
+use core_types::Release;
 use core_xml::{Document, cib_digest};
 
 /// Creates a message to peers that has only a type and an operation. `name` is the name of its root element.
@@ -17,9 +18,12 @@ pub fn to_peers(name: &str, operation: Operation) -> Document {
 
 /// Creates a request for the digests of all nodes' CIBs.
 #[must_use]
-pub fn ping(number: u64) -> Document {
+pub fn ping(number: u64, release: Release) -> Document {
     let mut ping = to_peers("ping", Operation::Ping);
-    set_root_attributes(&mut ping, &[(PING_ID, Some(&number.to_string())), (FEATURES, Some(FEATURE_SET))]);
+    set_root_attributes(
+        &mut ping,
+        &[(PING_ID, Some(&number.to_string())), (FEATURES, Some(&release.feature_set().to_string()))],
+    );
     ping
 }
 
@@ -56,7 +60,7 @@ const COPIED_ATTRIBUTES: [&str; 17] = [
 
 /// Creates a message that replaces the CIB of one node or of all nodes by the local one. `origin` requested it.
 #[must_use]
-pub fn whole_cib(cib: &Document, request: &Document, origin: &str, to_all: bool) -> Document {
+pub fn whole_cib(cib: &Document, request: &Document, origin: &str, to_all: bool, release: Release) -> Document {
     let mut message = Document::new("copy");
     let root = message.root();
     for name in COPIED_ATTRIBUTES {
@@ -70,7 +74,7 @@ pub fn whole_cib(cib: &Document, request: &Document, origin: &str, to_all: bool)
         (OPERATION, Operation::Replace.name()),
         (ANSWERED_OPERATION, operation),
         (UPDATE, "true"),
-        (FEATURES, FEATURE_SET),
+        (FEATURES, &release.feature_set().to_string()),
     ];
     for (name, value) in attributes {
         message.set_attribute(root, name, value);
@@ -107,11 +111,11 @@ pub fn upgrade(request: &Document, origin: &str, decision: Result<&str, CibError
 /// Creates the reply to a ping: the CIB's digest and the attributes of its root. `sequence` is the ping's number. Also
 /// returns the digest.
 #[must_use]
-pub fn pong(cib: &Document, sequence: Option<&str>) -> (Document, String) {
+pub fn pong(cib: &Document, sequence: Option<&str>, release: Release) -> (Document, String) {
     let digest = cib_digest(cib, cib.root());
     let mut pong = Document::new("ping_response");
     let root = pong.root();
-    pong.set_attribute(root, FEATURES, FEATURE_SET);
+    pong.set_attribute(root, FEATURES, &release.feature_set().to_string());
     pong.set_attribute(root, DIGEST, &digest);
     if let Some(sequence) = sequence {
         pong.set_attribute(root, PING_ID, sequence);

@@ -122,7 +122,7 @@ impl Cluster {
     pub(crate) fn new() -> Cluster {
         Cluster {
             controllers: BTreeMap::new(),
-            cib: Cib::empty("pacemaker-3.9", 1),
+            cib: Cib::empty("pacemaker-3.9", 1, core_types::Release::OLDEST),
             now: Duration::from_secs(100),
             actions: VecDeque::new(),
             isolated: BTreeSet::new(),
@@ -384,8 +384,8 @@ impl Cluster {
     /// Sends a node's controller a request of `crm_resource` about a resource. Its actions wait for [`Cluster::run_until_idle`].
     pub(crate) fn request(&mut self, node: u32, task: &str, resource: &str) {
         let host = format!("n{node}");
-        let mut message =
-            Request { task, to: "crmd", from: "tool", host: Some(&host), reference: "1" }.document("tool");
+        let mut message = Request { task, to: "crmd", from: "tool", host: Some(&host), reference: "1" }
+            .document("tool", core_types::Release::OLDEST);
         let data =
             parse(&format!("<rsc_op><primitive id='{resource}' class='ocf' provider='test' type='Test'/></rsc_op>"));
         add_data(&mut message, &data, data.root());
