@@ -238,7 +238,7 @@ impl Locations {
             return;
         };
         let is_any = field("boolean-op").is_some_and(|word| word.eq_ignore_ascii_case("or"));
-        let is_plain = status.has(Change::RulesGiveOnlyTheirScores);
+        let is_plain = status.has(Change::PlainLocationRules);
         let attribute = field("score").is_none().then(|| field("score-attribute")).flatten();
         let attribute =
             attribute.map(|name| expand_captures(name, settings.captures).unwrap_or_else(|| name.to_owned()));
@@ -272,14 +272,15 @@ impl Locations {
             // with `or`, the reference adds the node's own score
             nodes.push((node, if is_any && !is_plain { add_scores(status[node].score, score) } else { score }));
         }
-        if !is_any && !is_plain {
+        if !is_any || is_plain {
             // nodes enter the resource's table in this order
             nodes.reverse();
         }
         if let Some(time) = next_change.get() {
             status.recheck.add(time.timestamp());
         }
-        let role = if role == Role::Unpromoted { Role::Unknown } else { role };
+        let is_for_all = role == Role::Unpromoted || (is_plain && role == Role::Started);
+        let role = if is_for_all { Role::Unknown } else { role };
         let id = field("id").unwrap_or_default().to_owned();
         self.add(status, Location { id, rsc, role, discovery, nodes });
     }

@@ -108,8 +108,8 @@ changes! {
     InactiveInstancesRankLast: [2, 1, 8];
     /// A kind of capacity that a node does not have becomes negative at its first use, and not 0.
     MissingCapacityIsZero: [2, 1, 9];
-    /// A location rule with `or` no longer adds the node's own score.
-    RulesGiveOnlyTheirScores: [2, 1, 8];
+    /// A location rule with `or` no longer adds the node's own score, and one for the role `Started` is for all roles.
+    PlainLocationRules: [2, 1, 8];
     /// A location rule leaves a node alone whose `score-attribute` is missing or no score, instead of banning it.
     MissingScoresAreIgnored: [3, 0, 0];
     /// A colocation of two promoted roles uses its `node-attribute`.
