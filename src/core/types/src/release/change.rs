@@ -86,6 +86,8 @@ changes! {
     ChainsWeakenPreferences: [2, 1, 6];
     /// Mandatory colocations are applied before optional ones.
     MandatoryColocationsFirst: [2, 1, 6];
+    /// A bundle counts as active on the hosts of its containers, and not inside them.
+    BundlesRunOnHosts: [2, 1, 6];
     /// A resource that is not sticky makes way for one that avoids it and can run on one node only.
     AntiColocationsBeatStickiness: [2, 1, 7];
     /// The colocations of a group's inner members count for the whole group.
