@@ -45,7 +45,7 @@ fn clocks(now: Duration) -> Now {
 impl Executors {
     fn start() -> Executors {
         let (agents, started) = (BTreeSet::new(), BTreeSet::new());
-        let mut executors = Executors { machine: Executor::new(), agents, is_out_of_processes: false, started };
+        let mut executors = Executors { machine: Executor::default(), agents, is_out_of_processes: false, started };
         (0..CLIENTS).for_each(|client| executors.connect(client));
         executors
     }
@@ -137,7 +137,10 @@ impl Daemons for Executors {
         let alert = Command::alert(Some("alert"), Some("/alert"), 30_000, [("CRM_alert_kind", "node")]);
         let commands =
             CLASSES.into_iter().flat_map(life_of).chain([alert, Command::poke(), Command::check(Some("10s"))]);
-        commands.map(|command| command.document("token")).chain([executor::registration(Some("tool"), false)]).collect()
+        commands
+            .map(|command| command.document("token"))
+            .chain([executor::registration(Some("tool"), false, core_types::Release::OLDEST)])
+            .collect()
     }
 
     fn client_route(client: u8) -> Sender {

@@ -80,6 +80,7 @@ pub(crate) struct Daemon {
 /// created.
 fn settings(logger: &Logger) -> Option<Settings> {
     Some(Settings {
+        release: sys_pcmk::release(),
         id: sys_os::uuid().ok()?,
         fencer_client: format!("{}.{}", crate::fencer::CLIENT, std::process::id()),
         nodes: sys_pcmk::configured_nodes(logger),

@@ -21,7 +21,7 @@ impl Executor {
     /// Connects and registers. Retries for about 30 seconds, because the executor may still be starting. Returns `None`
     /// if that fails.
     pub(crate) async fn connect(buffer: usize) -> Option<Executor> {
-        let mut hello = executor::registration(Some("crmd"), false);
+        let mut hello = executor::registration(Some("crmd"), false, sys_pcmk::release());
         executor::mark_inheritance(&mut hello);
         for _ in 0..ATTEMPTS {
             if let Some((connection, reply)) = Connection::open(executor::NAME, buffer, &hello).await {

@@ -5,7 +5,7 @@ use crate::{
     queues::{Queue, Worker},
     sessions::Sessions,
 };
-use core_controller::{ConnectFailure, RemoteAction};
+use core_controller::{ConnectFailure, Greeting, RemoteAction};
 use core_messages::executor::{
     Command, REMOTE_ID, REMOTE_KIND, Welcome, rc_of, registration, remote_kind, set_remote_id,
 };
@@ -114,8 +114,8 @@ async fn serve(
 ) {
     let (host, port) = (address.0.clone(), address.1);
     let result = timeout(limit, connect(address)).await.unwrap_or_else(|_| Err(temporary_failure("no answer")));
-    let mut channel = match result {
-        Ok(channel) => channel,
+    let (mut channel, greeting) = match result {
+        Ok(connected) => connected,
         Err(failure) => {
             remotes.forget(&node);
             let text = format!("Could not connect to Pacemaker Remote at {host}:{port}: {}", failure.reason);
@@ -125,6 +125,7 @@ async fn serve(
     };
     let text = format!("TLS connection to Pacemaker Remote server {host}:{port} succeeded");
     machine.log(Level::Info, "lrmd_tcp_connect_cb", &text);
+    machine.handle(|controller, now| controller.handle_remote_greeting(&node, greeting, now));
     machine.handle(|controller, now| controller.handle_remote_connected(&node, Ok(()), now));
     let reason = channel.serve(&machine, &node, &outgoing).await;
     remotes.forget(&node);
@@ -143,7 +144,7 @@ fn temporary_failure(reason: impl ToString) -> ConnectFailure {
 }
 
 /// Connects, proves with the common key that both ends belong to the cluster, and registers.
-async fn connect((host, port): (String, u16)) -> Result<Channel, ConnectFailure> {
+async fn connect((host, port): (String, u16)) -> Result<(Channel, Greeting), ConnectFailure> {
     let stream = TcpStream::connect((host.as_str(), port)).await.map_err(temporary_failure)?;
     let refused = |reason: String| ConnectFailure { reason, is_final: true };
     let key = spawn_blocking(sys_pcmk_client::find_key).await.map_err(temporary_failure)?.map_err(refused)?;
@@ -162,17 +163,19 @@ async fn connect((host, port): (String, u16)) -> Result<Channel, ConnectFailure>
         unanswered: RefCell::default(),
     };
     let name = format!("pacemaker-remote-{host}:{port}");
-    let id = channel.send(registration(Some(&name), true)).await.map_err(temporary_failure)?;
+    let id = channel.send(registration(Some(&name), true, sys_pcmk::release())).await.map_err(temporary_failure)?;
     loop {
         let message = receive(&channel.link, &mut channel.incoming).await.map_err(temporary_failure)?;
         if message.integer(message.root(), REMOTE_ID) != Some(id) {
             channel.early.push_back(message);
             continue;
         }
-        return match Welcome::of(&message).client {
+        let Welcome { client, uptime, start_state, .. } = Welcome::of(&message);
+        return match client {
             Some(token) => {
                 channel.token = token.to_owned();
-                Ok(channel)
+                let uptime = uptime.map(Duration::from_secs);
+                Ok((channel, Greeting { uptime, start_state: start_state.map(str::to_owned) }))
             }
             None => Err(temporary_failure("the executor refused the registration")),
         };

@@ -44,7 +44,7 @@ impl Daemon {
         let on_end = move |id, exit| ended.add(Event::Ended(id, exit));
         let fencer = Fencer::new(environment.buffer as usize, events.clone(), logger.clone());
         Daemon {
-            executor: RefCell::new(Executor::new()),
+            executor: RefCell::new(Executor::new(sys_pcmk::release())),
             connections: Connections::new(environment, logger.clone()).with_configured_limit(),
             processes: Rc::new(Processes::new(spawner, logger.clone(), on_end)),
             fencer: Rc::new(fencer),

@@ -69,6 +69,7 @@ impl Daemon {
             is_alone: cluster.is_none(),
             follows_cib,
             sbd_timeout: std::env::var("SBD_WATCHDOG_TIMEOUT").ok(),
+            release: sys_pcmk::release(),
         };
         Daemon {
             fencer: RefCell::new(Fencer::new(settings)),

@@ -33,6 +33,8 @@ pub enum Rule {
     Running,
     /// After the faults, all nodes have the same CIB, and it says what is true.
     Truth,
+    /// The CIB's feature set is never above that of the oldest member, and states have times only if that member reads them.
+    FeatureSet,
     /// Corosync keeps its own guarantees.
     Corosync,
     /// No daemon panics.
@@ -333,9 +335,11 @@ impl Cluster {
     fn find_cib_flaw(&self) -> Option<Flaw> {
         let cib = self.nodes[0].current_cib()?;
         let states = cib.walk(cib.root()).nodes().filter(|node| cib.name(*node) == Some("node_state"));
-        let expected = [("in_ccm", "true"), ("crmd", "online"), ("join", "member"), ("expected", "member")];
-        let is_member =
-            |state: &core_xml::NodeId| expected.iter().all(|(name, value)| cib.attribute(*state, name) == Some(value));
+        let is_member = |state: &core_xml::NodeId| {
+            let text = |name| cib.attribute(*state, name).unwrap_or_default();
+            let is_online = core_values::is_member(text("in_ccm")) && core_values::is_controller_online(text("crmd"));
+            is_online && text("join") == "member" && text("expected") == "member"
+        };
         let well = states.filter(is_member).count();
         if well != self.nodes.len() {
             return Some((Rule::Truth, format!("the CIB says that {well} nodes are well")));

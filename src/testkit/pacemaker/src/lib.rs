@@ -20,6 +20,7 @@ mod node;
 mod part;
 mod queue;
 mod run;
+mod upgrade;
 
 use cluster::Cluster;
 use corosync::Corosync;

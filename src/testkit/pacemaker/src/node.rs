@@ -8,6 +8,7 @@ use crate::{
 };
 use core_launcher::Launcher;
 use core_pcmk_ipc::ClientId;
+use core_types::Release;
 use core_xml::Document;
 use scenario::{Resource, Role};
 use std::{
@@ -23,6 +24,8 @@ pub(crate) struct Node {
     pub(crate) listed_id: Option<u32>,
     /// The id under which it runs or ran last.
     pub(crate) id: u32,
+    /// The release of pacemaker that its daemons behave as when they start.
+    pub(crate) release: Release,
     pub(crate) has_power: bool,
     /// Whether it does not boot.
     pub(crate) is_kept_off: bool,
@@ -82,6 +85,7 @@ impl Node {
             name,
             listed_id: id,
             id: id.unwrap_or_default(),
+            release: Release::OLDEST,
             has_power: false,
             is_kept_off: false,
             is_cut_off: false,

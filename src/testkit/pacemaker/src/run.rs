@@ -7,6 +7,7 @@ use crate::{
     judge::{Flaw, Rule},
     mutation::Mutation,
     node::{Node, node_id},
+    upgrade,
 };
 use core_xml::{Document, Form, Limits};
 use scenario::Scenario;
@@ -75,6 +76,8 @@ pub enum Kind {
     Model,
     /// 3 nodes follow the configuration and the steps of a [`Scenario`].
     Administration,
+    /// Nodes with 2.1.5, 2.1.7 and 3.0.0 are upgraded to 3.0.0 one by one, and then have the faults of [`Kind::Faults`].
+    Upgrade,
 }
 
 /// Simulates a cluster for a seed. `mutation` injects a bug. `is_traced` prints all events.
@@ -90,7 +93,11 @@ pub fn run(seed: u64, kind: Kind, mutation: Option<Mutation>, is_traced: bool) -
     };
     let result = catch_unwind(AssertUnwindSafe(|| match &scenario {
         Some(scenario) => Administrator::run(&mut cluster, scenario),
-        None => run_phases(&mut cluster, seed),
+        None if kind == Kind::Upgrade => upgrade::run(&mut cluster).and_then(|()| run_phases(&mut cluster, seed)),
+        None => {
+            cluster.schedule_first_boots();
+            run_phases(&mut cluster, seed)
+        }
     }));
     match result.unwrap_or_else(|_| Err((Rule::Panic, "a daemon panicked".to_owned()))) {
         Ok(recovery) => Ok(Outcome {
@@ -118,10 +125,9 @@ fn new_nodes(seed: u64) -> Vec<Node> {
     names.into_iter().enumerate().map(|(index, name)| Node::new(name, Some(node_id(index)), cib.clone())).collect()
 }
 
-/// Boots the cluster, injects faults, and checks that it recovers and stays healthy. Then checks the failover from a
+/// Waits for the cluster, injects faults, and checks that it recovers and stays healthy. Then checks the failover from a
 /// node that stays off. Returns the time for the recovery, or the first violation.
 fn run_phases(cluster: &mut Cluster, seed: u64) -> Result<Duration, Flaw> {
-    cluster.schedule_first_boots();
     await_health(cluster, START, Cluster::find_recovery_flaw)?;
     cluster.judge.only_daemons = seed.is_multiple_of(3);
     cluster.queue.add(Duration::ZERO, Event::Fault);

@@ -10,6 +10,8 @@ use std::{
 const SEEDS: u64 = 40;
 /// Number of seeds with an administrator, which take longer.
 const SCENARIOS: u64 = 6;
+/// Number of seeds with different releases.
+const UPGRADES: u64 = 12;
 /// Number of seeds within which each bug must be noticed, without users and with them.
 const BUG_SEEDS: u64 = 40;
 
@@ -91,6 +93,11 @@ fn every_guarantee_holds_in_whole_clusters() {
 fn every_guarantee_holds_on_the_model_of_corosync() {
     let seeds = FIXED_ON_MODEL.into_iter().chain(0..SEEDS).chain(FIRST_WITH_CLIENTS..FIRST_WITH_CLIENTS + SEEDS);
     assert_guarantees(&seeds.collect::<Vec<u64>>(), Kind::Model);
+}
+
+#[test]
+fn every_guarantee_holds_during_and_after_a_rolling_upgrade() {
+    assert_guarantees(&(0..UPGRADES).collect::<Vec<u64>>(), Kind::Upgrade);
 }
 
 #[test]

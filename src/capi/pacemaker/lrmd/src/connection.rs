@@ -3,7 +3,8 @@
 use crate::events;
 use crate::types::{Event, EventCallback, Lrmd, ProxyCallback};
 use capi_ffi::pacemaker::{log, results};
-use core_messages::executor::{Command, Operation, VERSION, Welcome, is_relayed, rc_of, registration};
+use core_messages::executor::{Command, Operation, Welcome, is_relayed, protocol_version, rc_of, registration};
+use core_types::Release;
 use core_xml::{Document, Form};
 use std::cell::{Cell, RefCell};
 use std::ffi::{CStr, CString, c_int, c_void};
@@ -221,7 +222,7 @@ impl Connection {
     /// Registers with the executor, which replies with a client id. Disconnects if that fails.
     pub(crate) fn register(self: &Rc<Self>, name: Option<&str>) -> Result<(), c_int> {
         const FUNCTION: &CStr = c"lrmd_handshake";
-        let message = registration(name, self.proxy.get().is_some());
+        let message = registration(name, self.proxy.get().is_some(), Release::OLDEST);
         let registered = match self.exchange(&message, -1) {
             Ok(reply) => client_id(&reply),
             Err(ENOMSG) => {
@@ -285,7 +286,8 @@ fn client_id(reply: &Document) -> Result<String, c_int> {
     let log_reply = || log!(Error, FUNCTION, "Bad reply: {}", reply.text(reply.root(), Form::Compact));
     if rc == Some(EPROTO) {
         let version = version.unwrap_or("(null)");
-        log!(Error, FUNCTION, "Executor protocol version mismatch between client ({VERSION}) and server ({version})");
+        let own = protocol_version(Release::OLDEST);
+        log!(Error, FUNCTION, "Executor protocol version mismatch between client ({own}) and server ({version})");
         return Err(EPROTO);
     }
     if !operation.is_some_and(|operation| operation.eq_ignore_ascii_case(Operation::SignOn.name())) {

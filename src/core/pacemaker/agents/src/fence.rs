@@ -21,6 +21,8 @@ const PACEMAKER_PARAMETERS: [&str; 9] = [
 ];
 /// Parameter of a device that names the agent's parameter for the target.
 pub const HOST_ARGUMENT: &str = "pcmk_host_argument";
+/// Value of [`HOST_ARGUMENT`] with which the agent gets its target only as `nodename`.
+pub const NO_HOST_ARGUMENT: &str = "none";
 
 /// Two names that agents take for the same option: the machine to switch. `plug` is the newer one.
 const PORT: &str = "port";
@@ -92,7 +94,7 @@ impl FenceAction<'_> {
     /// Returns the parameter that names the target or its port; `None` if the agent only gets `nodename`.
     fn wanted_host_argument<'a>(&'a self, device: &'a BTreeMap<String, String>) -> Option<&'a str> {
         let argument = device.get(HOST_ARGUMENT).map_or(self.host_argument, String::as_str);
-        (self.agent != PLUGIN_AGENT && !argument.eq_ignore_ascii_case("none")).then_some(argument)
+        (self.agent != PLUGIN_AGENT && !argument.eq_ignore_ascii_case(NO_HOST_ARGUMENT)).then_some(argument)
     }
 }
 

@@ -7,8 +7,8 @@
 use core_agents::{ExecStatus, ocf};
 use core_messages::cib::concerns;
 use core_rules::{effective_values, sets_in};
-use core_types::PACEMAKER_VERSION;
-use core_values::{DateTime, parse_millis};
+use core_types::{Change, Release};
+use core_values::{DateTime, is_true, parse_millis};
 use core_xml::{Document, NodeId};
 use std::collections::BTreeMap;
 
@@ -92,7 +92,7 @@ impl Event<'_> {
     }
 
     /// Returns the names and values of the event's own variables.
-    fn variables(self) -> Vec<(&'static str, String)> {
+    fn variables(self, release: Release) -> Vec<(&'static str, String)> {
         match self {
             Event::Attribute { host, id, name, value } => vec![
                 ("node", host.to_owned()),
@@ -110,7 +110,8 @@ impl Event<'_> {
                 ("rc", rc.to_string()),
             ],
             Event::Resource { host, resource, task, interval, expected_code, code, status, duration } => {
-                let description = if status == ExecStatus::Done { ocf::describe(code) } else { status.name() };
+                let description =
+                    if status == ExecStatus::Done { ocf::describe_in(release, code) } else { status.name() };
                 vec![
                     ("node", host.to_owned()),
                     ("rsc", resource.to_owned()),
@@ -149,6 +150,8 @@ pub struct Alert {
     recipient: String,
     variables: BTreeMap<String, String>,
     selection: Selection,
+    is_enabled: bool,
+    release: Release,
 }
 
 /// The events of which an agent is notified.
@@ -179,8 +182,8 @@ impl Alert {
         }
     }
 
-    /// Returns the agent's environment: the event's fields as `CRM_notify_*` and `CRM_alert_*`, then the configured
-    /// instance attributes. `format_time` formats the event's time as strftime(3) does.
+    /// Returns the agent's environment: the event's fields as `CRM_alert_*` (before 3.0 also as `CRM_notify_*`), then the
+    /// configured instance attributes. `format_time` formats the event's time as strftime(3) does.
     #[must_use]
     pub fn variables(
         &self,
@@ -188,17 +191,19 @@ impl Alert {
         at: Moment,
         format_time: impl Fn(&str) -> String,
     ) -> Vec<(String, String)> {
-        let mut fields = event.variables();
+        let mut fields = event.variables(self.release);
         fields.extend([
             ("kind", event.kind().to_owned()),
-            ("version", PACEMAKER_VERSION.to_owned()),
+            ("version", self.release.version().to_string()),
             ("recipient", self.recipient.clone()),
             ("timestamp", format_time(&expand_fraction(&self.time_format, at.micros))),
             ("timestamp_epoch", at.seconds.to_string()),
             ("timestamp_usec", format!("{:06}", at.micros)),
         ]);
-        let fields =
-            fields.iter().flat_map(|(name, value)| PREFIXES.map(|prefix| (format!("{prefix}{name}"), value.clone())));
+        let prefixes = if self.release.has(Change::NoOldAlertVariables) { &PREFIXES[1..] } else { &PREFIXES };
+        let fields = fields
+            .iter()
+            .flat_map(|(name, value)| prefixes.iter().map(move |prefix| (format!("{prefix}{name}"), value.clone())));
         fields.chain(self.variables.clone()).collect()
     }
 
@@ -214,6 +219,9 @@ impl Alert {
             }
         }
         let meta = effective_values(document, &sets_in(document, node, "meta_attributes", ""), now);
+        if self.release.has(Change::AlertsCanBeDisabled) {
+            self.is_enabled &= meta.get("enabled").is_none_or(|text| is_true(text));
+        }
         if let Some(timeout) = meta.get("timeout") {
             let millis = parse_millis(timeout).and_then(|millis| i32::try_from(millis).ok());
             self.timeout = millis.filter(|millis| *millis > 0).unwrap_or(TIMEOUT);
@@ -238,9 +246,9 @@ impl Alert {
 }
 
 /// Returns one [`Alert`] for each recipient in `<alerts>`, and one for each alert without recipients. Skips alerts
-/// without `id` or `path`. Rules are evaluated for `now`.
+/// without `id` or `path`, and what is disabled. Rules are evaluated for `now`.
 #[must_use]
-pub fn alerts_in(document: &Document, alerts: NodeId, now: &DateTime) -> Vec<Alert> {
+pub fn alerts_in(document: &Document, alerts: NodeId, now: &DateTime, release: Release) -> Vec<Alert> {
     let mut found = Vec::new();
     for node in document.elements(alerts).filter(|node| document.name(*node) == Some("alert")) {
         let (Some(id), Some(path)) = (document.id(node), document.attribute(node, "path")) else { continue };
@@ -252,6 +260,8 @@ pub fn alerts_in(document: &Document, alerts: NodeId, now: &DateTime) -> Vec<Ale
             recipient: String::new(),
             variables: BTreeMap::new(),
             selection: Selection { attributes: None, nodes: true, fencing: true, resources: true },
+            is_enabled: true,
+            release,
         };
         alert.read_settings(document, node, now);
         let before = found.len();
@@ -265,6 +275,7 @@ pub fn alerts_in(document: &Document, alerts: NodeId, now: &DateTime) -> Vec<Ale
             found.push(alert);
         }
     }
+    found.retain(|alert| alert.is_enabled);
     found
 }
 
@@ -316,7 +327,7 @@ mod tests {
     #[test]
     fn recipients_override_the_settings_of_their_alert() {
         let document = Document::parse(ALERTS, Limits::default()).unwrap();
-        let alerts = alerts_in(&document, document.root(), &DateTime::EPOCH);
+        let alerts = alerts_in(&document, document.root(), &DateTime::EPOCH, Release::OLDEST);
         let of = |name: &'static str| {
             alerts.iter().filter(move |alert| alert.is_for(event(name))).map(|alert| &*alert.recipient)
         };
@@ -328,7 +339,7 @@ mod tests {
     #[test]
     fn agents_get_the_event_and_their_own_variables() {
         let document = Document::parse(ALERTS, Limits::default()).unwrap();
-        let alerts = alerts_in(&document, document.root(), &DateTime::EPOCH);
+        let alerts = alerts_in(&document, document.root(), &DateTime::EPOCH, Release::OLDEST);
         let at = Moment { seconds: 9, micros: 12_345 };
         let variables: BTreeMap<_, _> = alerts[0].variables(event("color"), at, str::to_owned).into_iter().collect();
         for (name, value) in [
@@ -347,7 +358,7 @@ mod tests {
     #[test]
     fn agents_without_a_selection_learn_about_all_but_attributes() {
         let document = Document::parse(ALERTS, Limits::default()).unwrap();
-        let alerts = alerts_in(&document, document.root(), &DateTime::EPOCH);
+        let alerts = alerts_in(&document, document.root(), &DateTime::EPOCH, Release::OLDEST);
         let node = Event::Node { host: "n1", id: 1, state: "lost" };
         assert_eq!(alerts.iter().map(|alert| alert.is_for(node)).collect::<Vec<_>>(), [false, false, true]);
         assert!(!alerts[2].is_for(event("color")));
@@ -382,6 +393,22 @@ mod tests {
             <meta_attributes id='n' score='2'><nvpair id='t' name='timeout' value='2s'/></meta_attributes>
             </alert></alerts>";
         let document = Document::parse(text, Limits::default()).unwrap();
-        assert_eq!(alerts_in(&document, document.root(), &DateTime::EPOCH)[0].timeout, 2000);
+        assert_eq!(alerts_in(&document, document.root(), &DateTime::EPOCH, Release::OLDEST)[0].timeout, 2000);
+    }
+
+    #[test]
+    fn later_releases_skip_disabled_alerts_and_old_variables() {
+        let off = "<meta_attributes id='m'><nvpair id='p' name='enabled' value='false'/></meta_attributes>";
+        let text = format!(
+            "<alerts><alert id='a' path='/a'>{off}<recipient value='1'/></alert>\
+             <alert id='b' path='/b'><recipient value='2'>{off}</recipient></alert>\
+             <alert id='c' path='/c'><recipient value='3'/></alert></alerts>"
+        );
+        let document = Document::parse(&text, Limits::default()).unwrap();
+        let read = |release: &str| alerts_in(&document, document.root(), &DateTime::EPOCH, release.parse().unwrap());
+        assert_eq!(["2.1.5", "2.1.6"].map(|release| read(release).len()), [3, 1]);
+        let variables = read("3.0.0")[0].variables(event("color"), Moment { seconds: 0, micros: 0 }, str::to_owned);
+        assert!(variables.contains(&("CRM_alert_version".to_owned(), "3.0.0".to_owned())));
+        assert!(variables.iter().all(|(name, _)| name.starts_with("CRM_alert_")));
     }
 }

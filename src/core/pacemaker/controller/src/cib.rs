@@ -8,8 +8,9 @@ use crate::{
 };
 use bitflags::bitflags;
 use core_messages::cib::{CallOptions, Command, Operation};
+use core_types::{Change, Release};
 use core_values::{is_controller_online, is_member, is_true};
-use core_xml::{Document, NodeId};
+use core_xml::{Document, NodeId, compare_versions};
 use std::{collections::BTreeMap, time::Duration};
 
 pub(crate) const STATUS: &str = "status";
@@ -39,6 +40,31 @@ bitflags! {
         const JOIN = 4;
         /// `expected`: the state that the cluster expects of it.
         const EXPECTED = 8;
+    }
+}
+
+/// How `in_ccm` and `crmd` of a node's state are written.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum StateForm {
+    /// `true` or `false`, and `online` or `offline`.
+    Words,
+    /// The time of joining in seconds since 1970, or 0.
+    Times,
+}
+
+impl StateForm {
+    /// Returns the form for a controller of `release`. An older DC would fence a node whose state has times.
+    pub(crate) fn of(release: Release, dc_feature_set: &str) -> StateForm {
+        let has_times = release.has(Change::TimesInNodeState) && compare_versions(dc_feature_set, "3.18.0").is_ge();
+        if has_times { StateForm::Times } else { StateForm::Words }
+    }
+
+    /// Returns the value for something that has held `since` a time, or does not hold. `words` are those for yes and no.
+    fn text(self, since: Option<i64>, [yes, no]: [&str; 2]) -> String {
+        match self {
+            StateForm::Words => if since.is_some() { yes } else { no }.to_owned(),
+            StateForm::Times => since.unwrap_or(0).to_string(),
+        }
     }
 }
 
@@ -146,16 +172,25 @@ impl Calls {
 }
 
 /// Appends a `node_state` element with the chosen `fields` of a node to a status section, and returns it.
-pub(crate) fn append_state(document: &mut Document, node: &Entry, peer: &Peer, fields: Fields, origin: &str) -> NodeId {
+pub(crate) fn append_state(
+    document: &mut Document,
+    node: &Entry,
+    peer: &Peer,
+    fields: Fields,
+    form: StateForm,
+    origin: &str,
+) -> NodeId {
     let state = append(document, document.root(), NODE_STATE, &[("id", &node.id), ("uname", &node.name)]);
     // if another one has left, the CIB may say that it had stopped
     let expected = peer.expected().name();
     let expected =
         expected.filter(|_| peer.is_online() || peer.health() == Health::Stalled || peer.expected() == Expected::Down);
     let has_joined = peer.progress() != Progress::None;
+    let member = form.text(peer.member_since(), ["true", "false"]);
+    let online = form.text(peer.online_since(), ["online", "offline"]);
     let attributes = [
-        (Fields::CLUSTER, "in_ccm", Some(if peer.is_member() { "true" } else { "false" })),
-        (Fields::PEER, "crmd", Some(if peer.is_online() { "online" } else { "offline" })),
+        (Fields::CLUSTER, "in_ccm", Some(member.as_str())),
+        (Fields::PEER, "crmd", Some(online.as_str())),
         (Fields::JOIN, "join", Some(if has_joined { "member" } else { "down" })),
         (Fields::EXPECTED, "expected", expected),
     ];

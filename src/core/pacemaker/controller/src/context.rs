@@ -3,7 +3,7 @@
 use crate::{
     Action, Decision, Decisions, Now, Settings, State,
     attributes::INCREMENT,
-    cib::{Call, Calls, NODE_STATE, delete},
+    cib::{Call, Calls, NODE_STATE, StateForm, delete},
     message::Message,
     options::Options,
     peers::Peers,
@@ -17,7 +17,7 @@ use core_messages::{
 };
 use core_peers::Host;
 use core_types::{Level, LogLine};
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 /// What the steps of a part need.
 ///
@@ -31,6 +31,8 @@ pub(crate) struct Context<'a> {
     pub(crate) state: State,
     /// Whether this controller is the DC.
     pub(crate) leads: bool,
+    /// The feature set of the DC, or of the last one. Its scheduler must understand what this node writes to the CIB.
+    pub(crate) dc_feature_set: Arc<str>,
     /// Whether this node has sent its vote and waits for those of the others.
     pub(crate) is_voting: bool,
     /// Whether this node has joined since this controller started.
@@ -51,6 +53,16 @@ impl Context<'_> {
     /// Returns whether `host` is the name of this node, ignoring case.
     pub(crate) fn is_local_node(&self, host: &str) -> bool {
         host.eq_ignore_ascii_case(&self.own.name)
+    }
+
+    /// Returns the feature set of this controller.
+    pub(crate) fn feature_set(&self) -> String {
+        self.settings.release.feature_set().to_string()
+    }
+
+    /// Returns the form in which this controller writes the states of nodes.
+    pub(crate) fn state_form(&self) -> StateForm {
+        StateForm::of(self.settings.release, &self.dc_feature_set)
     }
 
     /// Adds a decision. The controller carries it out after the step's earlier ones.

@@ -5,12 +5,14 @@ use core_agents::ExecStatus;
 use core_alerts::Event;
 use core_messages::{cib::Command, executor, fencer};
 use core_peers::Host;
-use core_types::{LogLine, leading_integer};
+use core_types::{LogLine, Release, leading_integer};
 use core_xml::Document;
 
 /// What the controller learns when it starts.
 #[derive(Clone, Debug, Default)]
 pub struct Settings {
+    /// The release of pacemaker that the controller behaves as.
+    pub release: Release,
     /// Unique id of this controller's transitions.
     pub id: String,
     /// Name of this controller as a client of the fencer. It is unique in the cluster.

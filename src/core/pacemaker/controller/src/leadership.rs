@@ -19,7 +19,7 @@ use core_peers::{
 };
 use core_types::{Level, Release};
 use core_xml::Document;
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 /// Time in which a DC answers a node that announces itself. Without an answer, and if all nodes are there, there is no DC.
 const ANSWER_GRACE: Duration = Duration::from_millis(500);
@@ -51,14 +51,16 @@ pub(crate) struct Leadership {
     leads: bool,
     /// The DC whose offer this node has accepted. That can be its own.
     dc: Option<Dc>,
+    /// The feature set of the last DC, also while none is known. At first, it is this node's.
+    dc_feature_set: Arc<str>,
 }
 
 impl Leadership {
     /// Creates the state of a node that knows no DC, and cannot win an election yet.
-    pub(crate) fn new(own: Host) -> Leadership {
-        let mut election = Election::new(own, Release::OLDEST);
+    pub(crate) fn new(own: Host, release: Release) -> Leadership {
+        let mut election = Election::new(own, release);
         election.set_can_win(false);
-        Leadership { election, leads: false, dc: None }
+        Leadership { election, leads: false, dc: None, dc_feature_set: release.feature_set().to_string().into() }
     }
 
     /// Returns whether this controller is the DC.
@@ -69,6 +71,11 @@ impl Leadership {
     /// Returns the DC whose offer this node has accepted.
     pub(crate) fn dc(&self) -> Option<&Dc> {
         self.dc.as_ref()
+    }
+
+    /// Returns the feature set of the DC, or of the last one.
+    pub(crate) fn dc_feature_set(&self) -> Arc<str> {
+        self.dc_feature_set.clone()
     }
 
     /// Returns whether this node has sent its vote and waits for those of the others.
@@ -170,6 +177,7 @@ impl Leadership {
             context.log(Level::Info, "update_dc", format!("Set DC to {name} ({feature_set})"));
         }
         self.dc = Some(dc.clone());
+        self.dc_feature_set = feature_set.as_str().into();
         context.stop_timer(Timer::NoLeader);
         if let Some(peer) = context.peers.find_mut(name) {
             peer.set_expected(Expected::Member);
@@ -197,9 +205,11 @@ impl Leadership {
     pub(crate) fn apply_election_step(&mut self, step: Option<Step>, context: &mut Context) {
         match step {
             None => {}
-            Some(Step::Vote(vote)) => context.add_action(Action::Send(None, vote.document(None, Release::OLDEST))),
+            Some(Step::Vote(vote)) => {
+                context.add_action(Action::Send(None, vote.document(None, context.settings.release)))
+            }
             Some(Step::Concede(host, vote)) => {
-                let message = vote.document(Some(&host.name), Release::OLDEST);
+                let message = vote.document(Some(&host.name), context.settings.release);
                 context.add_action(Action::Send(Some(host.name), message));
                 if matches!(context.state, State::Starting | State::Stopping) {
                     return;
@@ -218,10 +228,11 @@ impl Leadership {
     fn become_dc(&mut self, context: &mut Context) {
         context.log(Level::Info, "do_dc_takeover", "Taking over DC status for this partition");
         self.leads = true;
+        self.dc_feature_set = context.feature_set().into();
         context.write_cib("the role of the CIB manager", cib::request(Operation::Primary, CallOptions::SCOPE_LOCAL));
         let mut root = Document::new("cib");
         let node = root.root();
-        root.set_attribute(node, "crm_feature_set", &Release::OLDEST.feature_set().to_string());
+        root.set_attribute(node, "crm_feature_set", &self.dc_feature_set);
         context.write_cib("the feature set", cib::modify("cib", root, AS_DC));
         context.decide(Decision::BeginDcWork);
     }

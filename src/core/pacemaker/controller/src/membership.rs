@@ -29,7 +29,7 @@ pub(crate) fn add_controller(host: &Host, context: &mut Context) -> bool {
     if peer.health() == Health::Stalled {
         return false;
     }
-    if !peer.mark_online() {
+    if !peer.mark_online(context.now.epoch) {
         return !has_this_name;
     }
     context.log(Level::Info, "peer_update_callback", format!("Node {} is now a peer", host.name));
@@ -90,6 +90,7 @@ pub(crate) fn lose_controller(id: u32, leadership: &Leadership, context: &mut Co
     peer.mark_offline();
     let name = peer.name().to_owned();
     let has_crashed = peer.health() == Health::Crashed;
+    context.remote_nodes.record_lost_host(&name, context.now.monotonic);
     context.decide(Decision::RemoveController(name.clone()));
     context.log(Level::Info, "peer_update_callback", format!("Node {name} is no longer a peer"));
     let has_lost_leader = leadership.dc().is_some_and(|dc| dc.is_named(&name));
@@ -115,13 +116,14 @@ pub(crate) fn update_members(members: &[Host], context: &mut Context) -> Vec<u32
     if context.settings.is_restarted && !context.has_joined {
         await_missing_controllers(members, context);
     }
-    context.peers.set_members(members)
+    context.peers.set_members(members, context.now.epoch)
 }
 
 /// Sends alerts for a node that has joined or left corosync's membership. Stops waiting for the controller of a lost node.
 pub(crate) fn handle_member_change(id: u32, run: &Run, context: &mut Context) {
     let Some(peer) = context.peers.get_mut(id) else { return };
     let (host, state) = (peer.host().clone(), peer.state_name());
+    let pending_timeout = context.options.pending_timeout.filter(|_| peer.is_pending());
     if !peer.is_present() {
         peer.reset_health();
         context.stop_timer(Timer::Ready(id));
@@ -133,9 +135,21 @@ pub(crate) fn handle_member_change(id: u32, run: &Run, context: &mut Context) {
             context.abort_transition("Node failure");
         }
     }
+    if let Some(timeout) = pending_timeout {
+        context.start_timer(Timer::Pending(id), timeout);
+    }
     context.log(Level::Info, "peer_update_callback", format!("Cluster node {} is now {state}", host.name));
     if context.state != State::Starting {
         context.add_action(Action::Alert(Alert::Node { host, state }));
+    }
+}
+
+/// Has the scheduler decide about a member that still has no controller after `node-pending-timeout`, as the DC.
+pub(crate) fn handle_pending_timeout(id: u32, context: &mut Context) {
+    if context.leads && context.peers.get(id).is_some_and(|peer| peer.is_pending()) {
+        let text = format!("Node with id '{id}' pending timed out on joining the process group");
+        context.log(Level::Warning, "node_pending_timer_popped", text);
+        context.abort_transition("Node pending timed out");
     }
 }
 

@@ -56,11 +56,11 @@ impl Message {
     }
 
     /// Returns the XML. The time in seconds since 1970 and the message's number make its reference unique.
-    pub(crate) fn into_document(self, epoch: i64, number: u32) -> Document {
+    pub(crate) fn into_document(self, epoch: i64, number: u32, release: Release) -> Document {
         let Message { task, to, from, host, attributes, data } = self;
         let reference = format!("{task}-{from}-{epoch}-{number}");
         let request = Request { task: &task, to: &to, from: &from, host: host.as_deref(), reference: &reference };
-        let mut message = request.document("create_request", Release::OLDEST);
+        let mut message = request.document("create_request", release);
         for (name, value) in attributes {
             message.set_attribute(message.root(), name, &value);
         }

@@ -40,10 +40,10 @@ pub(crate) fn write_states(nodes: &[u32], fields: Fields, origin: &str, context:
     for peer in nodes.iter().filter_map(|id| context.peers.get(*id)).filter(|peer| !peer.name().is_empty()) {
         let entry = Entry::of(peer);
         if peer.has_known_state() {
-            append_state(&mut known, &entry, peer, fields, origin);
+            append_state(&mut known, &entry, peer, fields, context.state_form(), origin);
         } else {
             let mut status = Document::new(STATUS);
-            let state = append_state(&mut status, &entry, peer, fields, origin);
+            let state = append_state(&mut status, &entry, peer, fields, context.state_form(), origin);
             // attribute daemons add nodes, too
             unknown.push((format!("//{NODE_STATE}[@id='{}'][@in_ccm]", entry.id), status.extract(state)));
         }
@@ -108,7 +108,7 @@ fn record_absent_nodes(cib: &Document, context: &mut Context) -> bool {
     let absent: Vec<Entry> = states.filter_map(|state| read_entry(cib, state)).filter(is_absent).collect();
     for entry in &absent {
         let mut status = Document::new(STATUS);
-        append_state(&mut status, entry, &Peer::default(), Fields::all(), "populate_cib_nodes");
+        append_state(&mut status, entry, &Peer::default(), Fields::all(), context.state_form(), "populate_cib_nodes");
         context.write_cib("the state of an absent node", modify(STATUS, status, AS_DC));
         delete_attributes(&entry.name, context);
     }

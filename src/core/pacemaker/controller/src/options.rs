@@ -10,7 +10,8 @@ use core_messages::{
     exit,
 };
 use core_rules::{FIRST_OPTION_SET, effective_values, sets_in};
-use core_types::{Level, Release, leading_integer};
+use core_status::resolve_option_names;
+use core_types::{Change, Level, Release, leading_integer};
 use core_values::{DateTime, Description, INFINITY, is_true, parse_boolean, parse_interval, parse_millis, parse_score};
 use core_xml::Document;
 use std::{collections::BTreeMap, time::Duration};
@@ -55,7 +56,12 @@ const OLD_NAMES: [(&str, &str); 3] = [
     ("transition-delay", "crmd-transition-delay"),
 ];
 /// What `no-quorum-policy` can be.
-const POLICIES: [&str; 5] = ["stop", "freeze", "ignore", "demote", "suicide"];
+const POLICIES: [&str; 6] = ["stop", "freeze", "ignore", "demote", "suicide", "fence"];
+
+/// Returns what `no-quorum-policy` can be in a release.
+fn policies(release: Release) -> &'static [&'static str] {
+    if release.has(Change::QuorumPolicyFence) { &POLICIES } else { &POLICIES[..5] }
+}
 
 /// Returns the metadata of the options, in the format of resource agents.
 #[must_use]
@@ -66,7 +72,7 @@ pub fn metadata(release: Release) -> String {
         default: Some(default).filter(|default| !default.is_empty()),
         short: text,
         long: text,
-        words: if kind == "select" { &POLICIES } else { &[] },
+        words: if kind == "select" { policies(release) } else { &[] },
     });
     let purpose = "Options for elections, joining nodes, transitions and reactions to fencing";
     core_values::metadata("pacemaker-controld", "Cluster options of the controller", purpose, options, release)
@@ -82,6 +88,8 @@ pub(crate) struct Options {
     pub(crate) integration_timeout: Duration,
     pub(crate) finalization_timeout: Duration,
     pub(crate) delay: Duration,
+    /// `node-pending-timeout`, unless it is off.
+    pub(crate) pending_timeout: Option<Duration>,
     /// Load of all processors together that counts as high, as a fraction.
     pub(crate) load_threshold: f64,
     pub(crate) jobs_max: u32,
@@ -105,12 +113,12 @@ pub(crate) struct Options {
 
 impl Default for Options {
     fn default() -> Options {
-        Options::new(Document::new(SECTION), &DateTime::EPOCH)
+        Options::new(Document::new(SECTION), &DateTime::EPOCH, Release::OLDEST)
     }
 }
 
 /// Returns whether a text is a possible value of an option.
-fn is_valid(name: &str, kind: &str, text: &str) -> bool {
+fn is_valid(name: &str, kind: &str, text: &str, release: Release) -> bool {
     let is_one_of = |words: &[&str]| words.iter().any(|word| word.eq_ignore_ascii_case(text));
     match (name, kind) {
         // any other value means twice sbd's timeout
@@ -120,7 +128,7 @@ fn is_valid(name: &str, kind: &str, text: &str) -> bool {
         (_, "time") => parse_interval(text).is_some(),
         (_, "integer") => leading_integer(text).is_some() || parse_score(text).abs() == INFINITY,
         (_, "percentage") => leading_integer(text).is_some_and(|(number, rest)| number >= 0 && rest.starts_with('%')),
-        (_, "select") => is_one_of(&POLICIES),
+        (_, "select") => is_one_of(policies(release)),
         (_, "boolean") => parse_boolean(text).is_some(),
         _ => true,
     }
@@ -129,6 +137,7 @@ fn is_valid(name: &str, kind: &str, text: &str) -> bool {
 /// Returns the valid options in `values` under their current names. Adds log lines about the others to `problems`.
 fn valid_values<'a>(
     values: &'a BTreeMap<String, String>,
+    release: Release,
     problems: &mut Vec<(Level, String)>,
 ) -> BTreeMap<&'static str, &'a str> {
     let mut valid = BTreeMap::new();
@@ -139,7 +148,7 @@ fn valid_values<'a>(
         if used != name {
             problems.push((Level::Warning, format!("Cluster option '{used}' is deprecated: call it '{name}'")));
         }
-        if is_valid(name, kind, text) {
+        if is_valid(name, kind, text, release) {
             valid.insert(name, text.as_str());
         } else {
             let text = format!("Using default value for cluster option '{name}' because '{text}' is invalid");
@@ -151,11 +160,12 @@ fn valid_values<'a>(
 
 impl Options {
     /// Reads the options in `section` that are in effect at a time. Missing and invalid values have their defaults.
-    fn new(section: Document, now: &DateTime) -> Options {
+    fn new(section: Document, now: &DateTime, release: Release) -> Options {
         let sets = sets_in(&section, section.root(), "cluster_property_set", FIRST_OPTION_SET);
-        let values = effective_values(&section, &sets, now);
+        let mut values = effective_values(&section, &sets, now);
+        resolve_option_names(&mut values, release);
         let mut problems = Vec::new();
-        let valid = valid_values(&values, &mut problems);
+        let valid = valid_values(&values, release, &mut problems);
         let default = |name: &str| OPTIONS.iter().find(|row| row.0 == name).map_or("", |row| row.2);
         let value = |name: &str| valid.get(name).copied().unwrap_or_else(|| default(name));
         let time = |text: &str| Duration::from_millis(parse_interval(text).unwrap_or(0).into());
@@ -163,7 +173,9 @@ impl Options {
         let timeout =
             |name: &str| Some(time(value(name))).filter(|time| !time.is_zero()).unwrap_or(time(default(name)));
         let watchdog_timeout = Some(value("stonith-watchdog-timeout")).filter(|text| parse_millis(text) != Some(0));
+        let pending_timeout = values.get("node-pending-timeout").filter(|_| release.has(Change::NodePendingTimeout));
         Options {
+            pending_timeout: pending_timeout.map(|text| time(text)).filter(|time| !time.is_zero()),
             leader_timeout: timeout("dc-deadtime"),
             election_timeout: timeout("election-timeout"),
             recheck_interval: time(value("cluster-recheck-interval")),
@@ -175,7 +187,9 @@ impl Options {
             jobs_max: parse_count(value("node-action-limit")),
             fencing_attempts_max: parse_score(value("stonith-max-attempts")).unsigned_abs(),
             resets_when_fenced: value("fence-reaction").eq_ignore_ascii_case("panic"),
-            resets_without_quorum: value("no-quorum-policy").eq_ignore_ascii_case("suicide"),
+            resets_without_quorum: ["suicide", "fence"]
+                .iter()
+                .any(|policy| value("no-quorum-policy").eq_ignore_ascii_case(policy)),
             locks_at_shutdown: is_true(value("shutdown-lock")),
             has_probes: values.get("enable-startup-probes").and_then(|text| parse_boolean(text)).unwrap_or(true),
             watchdog_timeout: watchdog_timeout.map(str::to_owned),
@@ -207,7 +221,7 @@ pub(crate) fn options_in_reply(result: Result<Option<Document>, i32>, context: &
             return None;
         }
     };
-    let options = Options::new(section, &DateTime::from_timestamp(context.now.epoch));
+    let options = Options::new(section, &DateTime::from_timestamp(context.now.epoch), context.settings.release);
     let former = context.options;
     for (level, text) in options.problems.iter().filter(|line| !former.problems.contains(line)) {
         context.log(*level, FUNCTION, text);
@@ -219,7 +233,7 @@ pub(crate) fn options_in_reply(result: Result<Option<Document>, i32>, context: &
 /// unset.
 pub(crate) fn write_properties(context: &mut Context) {
     // tools compare the version of pacemaker that the DC behaves like
-    let version = format!("{}-systole-{}", Release::OLDEST.version(), env!("CARGO_PKG_VERSION"));
+    let version = format!("{}-systole-{}", context.settings.release.version(), env!("CARGO_PKG_VERSION"));
     let watchdog = if context.settings.has_watchdog { "true" } else { "false" };
     for (name, value) in [("have-watchdog", watchdog), ("dc-version", &version), ("cluster-infrastructure", "corosync")]
     {
@@ -261,7 +275,7 @@ mod tests {
 
     fn options_in(sets: &str) -> Options {
         let section = Document::parse(&format!("<{SECTION}>{sets}</{SECTION}>"), core_xml::Limits::default());
-        Options::new(section.unwrap(), &DateTime::EPOCH)
+        Options::new(section.unwrap(), &DateTime::EPOCH, Release::OLDEST)
     }
 
     #[test]
@@ -333,5 +347,16 @@ mod tests {
         let options = options_in(sets);
         assert!(!options.resets_without_quorum);
         assert_eq!(options.jobs_max, 2);
+    }
+
+    #[test]
+    fn options_and_values_count_since_the_release_that_has_them() {
+        let pairs = [("node-pending-timeout", "9s"), ("no-quorum-policy", "fence"), ("fencing-reaction", "panic")];
+        let read = |release: &str| {
+            let options = Options::new(options_with(&pairs).section, &DateTime::EPOCH, release.parse().unwrap());
+            [options.pending_timeout.is_some(), options.resets_without_quorum, options.resets_when_fenced]
+        };
+        let expected = [[false; 3], [true, false, false], [true, true, false], [true; 3]];
+        assert_eq!(["2.1.6", "2.1.7", "3.0.1", "3.0.2"].map(read), expected);
     }
 }

@@ -3,6 +3,9 @@
 use core_peers::{Host, Node, Nodes};
 use std::ops::{Deref, DerefMut};
 
+/// Stands for a time of joining that is unknown or does not count. `node-pending-timeout` does not apply to it.
+const SOME_TIME: i64 = 1;
+
 /// How far a node has joined the DC's cluster. Each answer takes it one step further.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Progress {
@@ -66,6 +69,10 @@ pub(crate) struct Peer {
     is_member: bool,
     /// Whether its controller is in the group.
     is_online: bool,
+    /// When corosync added it, in seconds since 1970; 0 after its controller has left.
+    member_since: i64,
+    /// When its controller joined the group, in seconds since 1970; 0 if that is not known yet.
+    online_since: i64,
     /// Whether it was there at any time. Others are only in the configuration.
     was_seen: bool,
     /// Whether its controller was in the group at any time.
@@ -93,6 +100,21 @@ impl Peer {
     /// Returns whether the node's controller is in the group.
     pub(crate) fn is_online(&self) -> bool {
         self.is_online
+    }
+
+    /// Returns when the node became a member, if it is one.
+    pub(crate) fn member_since(&self) -> Option<i64> {
+        self.is_member.then_some(self.member_since.max(SOME_TIME))
+    }
+
+    /// Returns when the node's controller joined the group, if it is there.
+    pub(crate) fn online_since(&self) -> Option<i64> {
+        self.is_online.then_some(self.online_since.max(SOME_TIME))
+    }
+
+    /// Returns whether the node is a member that has had no controller since it became one.
+    pub(crate) fn is_pending(&self) -> bool {
+        self.is_member && !self.is_online && self.member_since > SOME_TIME
     }
 
     /// Returns whether the node was there at any time.
@@ -154,10 +176,13 @@ impl Peer {
 
     /// Records that the node's controller is in the group. Returns whether that is new; nothing is known about its
     /// plans then.
-    pub(crate) fn mark_online(&mut self) -> bool {
+    pub(crate) fn mark_online(&mut self, epoch: i64) -> bool {
         self.was_seen = true;
         self.had_controller = true;
         let is_new = !std::mem::replace(&mut self.is_online, true);
+        if is_new || self.online_since == 0 {
+            self.online_since = epoch;
+        }
         if is_new {
             self.expected = Expected::Unknown;
             self.is_leaving = false;
@@ -169,6 +194,7 @@ impl Peer {
     /// stopped.
     pub(crate) fn mark_offline(&mut self) {
         self.is_online = false;
+        self.member_since = 0;
         self.progress = Progress::None;
         let has_crashed = self.is_member && self.expected != Expected::Down;
         self.health = if has_crashed { Health::Crashed } else { Health::Good };
@@ -178,6 +204,7 @@ impl Peer {
     pub(crate) fn mark_stalled(&mut self) {
         self.health = Health::Stalled;
         self.is_online = false;
+        self.member_since = 0;
         self.progress = Progress::None;
         // a restored CIB may say that the node has stopped
         self.expected = Expected::Member;
@@ -306,10 +333,13 @@ impl Peers {
     }
 
     /// Records which nodes corosync counts as members. Returns the ids of those that have joined or left.
-    pub(crate) fn set_members(&mut self, members: &[Host]) -> Vec<u32> {
+    pub(crate) fn set_members(&mut self, members: &[Host], epoch: i64) -> Vec<u32> {
         let is_in = |id: u32| members.iter().any(|host| host.node == id);
         let changed = self.ids(|peer| peer.is_member != is_in(peer.id()));
         for peer in self.iter_mut() {
+            if changed.contains(&peer.id()) {
+                peer.member_since = epoch;
+            }
             peer.is_member = is_in(peer.id());
             peer.was_seen |= peer.is_member;
         }

@@ -16,7 +16,7 @@ use core_messages::{
 };
 use core_peers::Node;
 use core_status::operation_key;
-use core_types::{Level, Release};
+use core_types::Level;
 use core_values::pairs_in;
 use core_xml::Document;
 use std::collections::BTreeMap;
@@ -35,7 +35,7 @@ pub(crate) fn forget_node(id: Option<u32>, name: Option<&str>, context: &mut Con
 
 /// Routes a reply with `content` to the sender of a request. `origin` is the reference's function that creates it.
 fn send_reply(request: &Document, content: &Document, origin: &str, context: &mut Context) {
-    let mut answer = reply(request, origin, content, Release::OLDEST);
+    let mut answer = reply(request, origin, content, context.settings.release);
     set_sender(&mut answer, &context.own.name);
     context.decide(Decision::Forward(answer));
 }

@@ -18,6 +18,8 @@ pub(crate) enum Timer {
     Return(u32),
     /// The controller on this node has returned, but has not answered the offer to join.
     Ready(u32),
+    /// This node has joined corosync, but its controller has not followed (`node-pending-timeout`).
+    Pending(u32),
     /// The CIB manager has not answered the oldest open request.
     Cib,
     /// Attributes that the scheduler needs have not arrived in the CIB.

@@ -2,7 +2,6 @@
 
 use crate::device::Device;
 use core_agents::{FenceAction, SECRET, StartError};
-use core_messages::fencer::Supports;
 use core_types::{Level, LogLine, paths::FENCE_AGENTS, text::to_bytes};
 
 /// A run of a fence agent.
@@ -73,10 +72,7 @@ pub(crate) fn agent_for(
         let text = format!("Passing '{id}' as nodeid with fence action '{action}' targeting {target}");
         lines.push(LogLine::new(Level::Info, "make_args", text));
     }
-    let host_argument = match device.features.supports {
-        supports if supports.contains(Supports::PLUG) && !supports.contains(Supports::PORT) => "plug",
-        _ => "port",
-    };
+    let host_argument = device.default_host_argument();
     let port = target.and_then(|target| Some((target.to_owned(), device.port(target)?.to_owned())));
     let run = FenceAction { agent: kind, action, target, node_id, host_argument };
     let parameters = run.parameters(own.all(), &port.into_iter().collect(), &device.features.old_names);
@@ -89,7 +85,8 @@ pub(crate) fn agent_for(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::device::testing::device;
+    use crate::device::testing::{device, device_in};
+    use core_messages::fencer::Supports;
 
     fn input(parameters: &[(&str, &str)], supports: Supports, target: Option<&str>) -> String {
         let mut device = device("fence_x", parameters);
@@ -136,5 +133,32 @@ mod tests {
     #[test]
     fn agents_are_in_one_folder() {
         assert_eq!(Agent::without_device("../../tmp/fence_x", "metadata").path, "/usr/sbin/fence_x");
+    }
+
+    #[test]
+    fn later_releases_add_fewer_parameters() {
+        let device = |release: &str, parameters| device_in(release.parse().unwrap(), "fence_x", parameters);
+        let input = |device: Device| {
+            let agent = agent_for(&device, "off", Some("n1"), None, &mut Vec::new()).unwrap();
+            String::from_utf8(agent.input(|_| None).unwrap()).unwrap()
+        };
+        assert_eq!(input(device("2.1.11", &[])), "nodename=n1\nport=n1\naction=off\n");
+        assert_eq!(input(device("3.0.0", &[])), "nodename=n1\naction=off\n");
+        assert_eq!(input(device("3.0.0", &[("pcmk_host_argument", "vm")])), "nodename=n1\nvm=n1\naction=off\n");
+        let wants_id = |release| {
+            let mut device = device(release, &[]);
+            device.features.takes_node_id = true;
+            device.wants_node_id()
+        };
+        assert_eq!(["3.0.0", "3.0.1"].map(wants_id), [true, false]);
+    }
+
+    #[test]
+    fn maps_of_later_releases_have_no_escapes() {
+        let map = [("pcmk_host_map", "n1:a\\b n2=c:d;n3:")];
+        let [old, new] = ["3.0.1", "3.0.2"].map(|release| device_in(release.parse().unwrap(), "fence_x", &map));
+        assert_eq!(old.port("n1"), Some("ab"));
+        assert_eq!([new.port("n1"), new.port("n2")], [Some("a\\b"), Some("c:d")]);
+        assert_ne!(new.port("n3"), Some(""));
     }
 }

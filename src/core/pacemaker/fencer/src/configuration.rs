@@ -3,8 +3,8 @@
 //! Replaces `cib_devices_update()` and `update_stonith_watchdog_timeout_ms()` in `pacemaker-fenced.c` (2.1.5). Only the
 //! configuration counts, not the cluster's status: a device can be used where it may run, whether it runs there or not.
 
-use crate::WATCHDOG_DEVICE;
 use crate::levels::NodeAttributes;
+use crate::{Settings, WATCHDOG_DEVICE};
 use core_messages::fencer::{Device, Level};
 use core_peers::Host;
 use core_placement::{Locations, apply_criteria, is_in_effect};
@@ -50,16 +50,10 @@ fn without_status(cib: &Document, local_node: &str) -> Document {
 }
 
 impl Configuration {
-    /// Reads this node's devices, the levels, the nodes and the watchdog timeout from a CIB. `sbd_timeout` is sbd's own
-    /// setting (`SBD_WATCHDOG_TIMEOUT`). Adds log lines to `lines`.
-    pub(crate) fn read(
-        cib: &Document,
-        local_node: &str,
-        now: DateTime,
-        sbd_timeout: Option<&str>,
-        lines: &mut Vec<LogLine>,
-    ) -> Configuration {
-        let mut status = Status::read(Input::new(without_status(cib, local_node), now, core_types::Release::OLDEST));
+    /// Reads this node's devices, the levels, the nodes and the watchdog timeout from a CIB. Adds log lines to `lines`.
+    pub(crate) fn read(cib: &Document, settings: &Settings, now: DateTime, lines: &mut Vec<LogLine>) -> Configuration {
+        let Settings { node: local_node, sbd_timeout, release, .. } = settings;
+        let mut status = Status::read(Input::new(without_status(cib, local_node), now, *release));
         let mut locations = Locations::default();
         locations.add_health(&mut status);
         let input = status.input.clone();
@@ -74,7 +68,7 @@ impl Configuration {
             status.resources.outermost().iter().for_each(|rsc| add_devices(&status, *rsc, node, &mut devices, lines));
         }
         let levels = input.section("fencing-topology").into_iter().flat_map(|section| input.cib.elements(section));
-        let timeout = watchdog_timeout(status.options.text("stonith-watchdog-timeout"), sbd_timeout);
+        let timeout = watchdog_timeout(status.options.text("stonith-watchdog-timeout"), sbd_timeout.as_deref());
         Configuration {
             devices,
             levels: levels.filter_map(|level| Level::of(&input.cib, level)).collect(),
@@ -149,7 +143,7 @@ mod tests {
         );
         let cib = Document::parse(&text, Limits::default()).unwrap();
         let mut lines = Vec::new();
-        let found = Configuration::read(&cib, "n1", DateTime::EPOCH, Some("5"), &mut lines);
+        let found = Configuration::read(&cib, &settings("n1"), DateTime::EPOCH, &mut lines);
         let ids = found.devices.iter().map(|device| device.id.clone()).collect();
         (found, ids)
     }
@@ -206,7 +200,7 @@ mod tests {
                 device("d", "")
             );
             let cib = Document::parse(&text, Limits::default()).unwrap();
-            Configuration::read(&cib, "n1", DateTime::EPOCH, None, &mut Vec::new()).devices.len()
+            Configuration::read(&cib, &settings("n1"), DateTime::EPOCH, &mut Vec::new()).devices.len()
         };
         assert_eq!([count("red", &[]), count("red", &[("strategy", "migrate-on-red")])], [1, 0]);
         for (color, option) in [("red", "red"), ("yellow", "yellow"), ("green", "green"), ("green", "base")] {
@@ -240,11 +234,28 @@ mod tests {
     fn a_node_that_is_not_in_the_cib_has_devices() {
         let text = format!("<cib><configuration><resources>{}</resources></configuration></cib>", device("a", ""));
         let cib = Document::parse(&text, Limits::default()).unwrap();
-        let found = Configuration::read(&cib, "new", DateTime::EPOCH, None, &mut Vec::new());
+        let found = Configuration::read(&cib, &settings("new"), DateTime::EPOCH, &mut Vec::new());
         assert_eq!(found.devices.len(), 1);
         assert_eq!(
-            Configuration::read(&Document::new("cib"), "new", DateTime::EPOCH, None, &mut Vec::new()).devices,
+            Configuration::read(&Document::new("cib"), &settings("new"), DateTime::EPOCH, &mut Vec::new()).devices,
             []
         );
+    }
+
+    fn settings(node: &str) -> Settings {
+        Settings { node: node.to_owned(), sbd_timeout: Some("5".to_owned()), ..Settings::default() }
+    }
+
+    #[test]
+    fn the_new_name_of_the_watchdog_timeout_counts_since_its_release() {
+        let text = "<cib><configuration><crm_config><cluster_property_set id='s'>\
+                    <nvpair id='p' name='fencing-watchdog-timeout' value='12s'/>\
+                    </cluster_property_set></crm_config></configuration></cib>";
+        let cib = Document::parse(text, core_xml::Limits::default()).unwrap();
+        let seconds = |release: &str| {
+            let settings = Settings { release: release.parse().unwrap(), ..settings("n1") };
+            Configuration::read(&cib, &settings, DateTime::EPOCH, &mut Vec::new()).watchdog_timeout.as_secs()
+        };
+        assert_eq!(["3.0.1", "3.0.2"].map(seconds), [0, 12]);
     }
 }

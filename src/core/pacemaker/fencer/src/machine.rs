@@ -16,7 +16,7 @@ use core_messages::fencer::{
 };
 use core_pcmk_ipc::{ClientId, Flags};
 use core_peers::Host;
-use core_types::{Level, LogLine, Now};
+use core_types::{Level, LogLine, Now, Release};
 use core_values::DateTime;
 use core_xml::Document;
 use std::collections::BTreeSet;
@@ -33,6 +33,8 @@ pub struct Settings {
     pub follows_cib: bool,
     /// Timeout of sbd (`SBD_WATCHDOG_TIMEOUT`).
     pub sbd_timeout: Option<String>,
+    /// The release of pacemaker that the fencer behaves as.
+    pub release: Release,
 }
 
 /// The fencer of one node.
@@ -97,7 +99,7 @@ impl Fencer {
             cib: Follower::default(),
             clients: Clients::default(),
             owner: Owner::new(&settings.node),
-            delegate: Delegate::new(settings.node.clone(), settings.is_alone),
+            delegate: Delegate::new(settings.node.clone(), settings.is_alone, settings.release),
             members: Vec::new(),
             nodes: Nodes::default(),
             held: HeldRequests::default(),
@@ -122,9 +124,8 @@ impl Fencer {
     fn cib_changed(&mut self, update: Update, local: DateTime, now: Now) {
         match (update, self.cib.cib()) {
             (Update::Configuration, Some(cib)) => {
-                let Settings { node, sbd_timeout, .. } = &self.settings;
                 let mut lines = vec![LogLine::new(Level::Info, "cib_devices_update", "Updating device list from CIB")];
-                let found = Configuration::read(cib, node, local, sbd_timeout.as_deref(), &mut lines);
+                let found = Configuration::read(cib, &self.settings, local, &mut lines);
                 self.output.extend(lines.into_iter().map(Action::Log));
                 self.configure(found, now);
             }

@@ -2,8 +2,8 @@
 //! reads from it whether changed parameters require a restart, and which parameters `crm_report` must hide.
 
 use core_agents::{AgentDescription, AgentParameter, MetadataError};
-use core_status::{digested_parameters, escapes_of_dc, parameters_digest};
-use core_xml::compare_versions;
+use core_status::{digested_parameters, parameters_digest};
+use core_xml::{Escapes, compare_versions};
 use std::{cmp::Ordering, collections::BTreeMap};
 
 /// First version of the OCF standard with the action `reload-agent`.
@@ -63,6 +63,7 @@ impl AgentMetadata {
         &self,
         interval: u32,
         parameters: &BTreeMap<String, String>,
+        escapes: Escapes,
     ) -> Vec<(&'static str, String)> {
         let mut attributes = Vec::new();
         let requires_restart = |parameter: &AgentParameter| match self.reload {
@@ -75,14 +76,14 @@ impl AgentMetadata {
             let digested = parameters.iter().filter(|(name, _)| names.contains(&name.as_str()));
             let digested = digested.map(|(name, value)| (name.clone(), value.clone())).collect();
             attributes.push(("op-force-restart", list));
-            attributes.push(("op-restart-digest", parameters_digest(&digested, escapes_of_dc(parameters)).to_string()));
+            attributes.push(("op-restart-digest", parameters_digest(&digested, escapes).to_string()));
         }
         let (list, names) = self.parameter_names(|parameter| parameter.is_private);
         if !names.is_empty() {
             let mut public = digested_parameters(parameters);
             public.retain(|name, _| !names.contains(&name.as_str()));
             attributes.push(("op-secure-params", list));
-            attributes.push(("op-secure-digest", parameters_digest(&public, escapes_of_dc(parameters)).to_string()));
+            attributes.push(("op-secure-digest", parameters_digest(&public, escapes).to_string()));
         }
         attributes
     }
@@ -112,7 +113,7 @@ mod tests {
     fn lists(metadata: &AgentMetadata, interval: u32) -> Vec<(&'static str, String)> {
         let parameters = [("state", "/s"), ("level", "3"), ("passwd", "secret"), ("CRM_meta_timeout", "20000")];
         let parameters = parameters.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
-        let mut attributes = metadata.history_attributes(interval, &parameters);
+        let mut attributes = metadata.history_attributes(interval, &parameters, Escapes::Legacy);
         attributes.retain(|(name, _)| !name.ends_with("digest"));
         attributes
     }

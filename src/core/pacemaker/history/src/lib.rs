@@ -9,8 +9,8 @@ pub use agent::AgentMetadata;
 
 use core_agents::{ExecStatus, ocf};
 use core_messages::controller::TransitionKey;
-use core_status::{FEATURE_SET, operation_key, recorded_digest};
-use core_xml::{Document, NodeId as Element};
+use core_status::{digested_parameters, operation_key, parameters_digest};
+use core_xml::{Document, Escapes, NodeId as Element};
 use std::collections::BTreeMap;
 
 /// Stands for a controller in the keys of transitions that no controller ran.
@@ -23,6 +23,8 @@ pub struct Run<'a> {
     pub transition: Option<&'a str>,
     /// Name of the node.
     pub node: &'a str,
+    /// Feature set of the current DC. Digests get the form that its scheduler computes.
+    pub dc_feature_set: &'a str,
     /// Duration in milliseconds.
     pub execution: i32,
     /// Time in the executor's queue in milliseconds.
@@ -151,13 +153,15 @@ impl Entry<'_> {
         let transition = record.run.and_then(|run| run.transition).map_or_else(made_up, str::to_owned);
         let times = record.run.map_or((0, 0), |run| (run.execution, run.queue));
         let status = (record.status as i32).to_string();
+        let oldest = core_types::Release::OLDEST.feature_set().to_string();
+        let (requester, dc) = (record.parameter("crm_feature_set"), record.run.map(|run| run.dc_feature_set));
         let number = |number: i64| number.to_string();
         for (name, value) in [
             ("id", self.id.as_str()),
             ("operation_key", self.key),
             ("operation", self.task),
             ("crm-debug-origin", record.origin),
-            ("crm_feature_set", record.parameter("crm_feature_set").unwrap_or(FEATURE_SET)),
+            ("crm_feature_set", requester.or(dc).unwrap_or(&oldest)),
             ("transition-key", &transition),
             ("transition-magic", &format!("{status}:{};{transition}", record.code)),
             ("exit-reason", exit_reason),
@@ -182,10 +186,11 @@ impl Entry<'_> {
             }
         }
         if let Some(parameters) = record.parameters {
-            cib.set_attribute(entry, "op-digest", &recorded_digest(parameters));
+            let escapes = Escapes::of_feature_set(dc.or(requester).unwrap_or(&oldest));
+            cib.set_attribute(entry, "op-digest", &parameters_digest(&digested_parameters(parameters), escapes));
             let agent = record.run.and_then(|run| run.agent);
             for (name, value) in
-                agent.map(|agent| agent.history_attributes(record.interval, parameters)).unwrap_or_default()
+                agent.map(|agent| agent.history_attributes(record.interval, parameters, escapes)).unwrap_or_default()
             {
                 cib.set_attribute(entry, name, &value);
             }
@@ -197,25 +202,28 @@ impl Entry<'_> {
 mod tests {
     use super::*;
 
+    fn record(task: &str, interval: u32, code: i32) -> Record<'_> {
+        Record {
+            rsc: "web",
+            task,
+            interval,
+            status: ExecStatus::Done,
+            code,
+            expected_code: 0,
+            exit_reason: "broken",
+            call: 1,
+            time: 1_000_000,
+            parameters: None,
+            origin: "test",
+            run: None,
+        }
+    }
+
     fn ids_after(records: &[(&str, u32, i32)]) -> Vec<String> {
         let mut cib = Document::new("lrm_resource");
         for (task, interval, code) in records {
-            let record = Record {
-                rsc: "web",
-                task,
-                interval: *interval,
-                status: ExecStatus::Done,
-                code: *code,
-                expected_code: 0,
-                exit_reason: "broken",
-                call: 1,
-                time: 1_000_000,
-                parameters: None,
-                origin: "test",
-                run: None,
-            };
             let history = cib.root();
-            record.write(&mut cib, history);
+            record(task, *interval, *code).write(&mut cib, history);
         }
         cib.elements(cib.root()).filter_map(|entry| cib.id(entry).map(str::to_owned)).collect()
     }
@@ -239,5 +247,22 @@ mod tests {
             assert!(has_failed(status, 7, 7), "{status:?}");
         }
         assert!(!has_failed(ExecStatus::Done, 7, 7));
+    }
+
+    #[test]
+    fn a_digest_has_the_form_of_the_current_dc_and_not_of_the_requester() {
+        let parameters = [("text", "it's"), ("crm_feature_set", "3.16.1")];
+        let parameters = parameters.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
+        let digest = |dc_feature_set| {
+            let run = Run { transition: None, node: "n1", dc_feature_set, execution: 0, queue: 0, agent: None };
+            let record = Record { parameters: Some(&parameters), run: Some(run), ..record("start", 0, 0) };
+            let mut cib = Document::new("lrm_resource");
+            let history = cib.root();
+            record.write(&mut cib, history);
+            cib.attribute(cib.child(history, None).unwrap(), "op-digest").unwrap().to_owned()
+        };
+        let expected = |escapes| parameters_digest(&digested_parameters(&parameters), escapes).to_string();
+        assert_eq!(["3.19.0", "3.20.0"].map(digest), [Escapes::Legacy, Escapes::Standard].map(expected));
+        assert_ne!(digest("3.19.0"), digest("3.20.0"));
     }
 }

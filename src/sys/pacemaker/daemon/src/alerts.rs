@@ -48,7 +48,7 @@ impl Alerts {
             Err(rc) if rc != CibError::NotFound.rc() => return false,
             result => result.ok().flatten(),
         };
-        let alerts = found.map(|found| alerts_in(&found, found.root(), &sys_cib::now()));
+        let alerts = found.map(|found| alerts_in(&found, found.root(), &sys_cib::now(), crate::release()));
         self.alerts.replace(alerts.unwrap_or_default());
         true
     }
@@ -93,7 +93,7 @@ impl Alerts {
 
     /// Signs on to the executor. Returns the connection and the client id for its requests; `None` if that fails.
     async fn connect(&self) -> Option<(Connection, String)> {
-        let hello = executor::registration(Some(self.name), false);
+        let hello = executor::registration(Some(self.name), false, crate::release());
         let (connection, reply) = Connection::open(executor::NAME, self.buffer, &hello).await?;
         let token = Welcome::of(&reply).client?.to_owned();
         Some((connection, token))

@@ -80,7 +80,8 @@ impl Cib {
     /// [`CallError`]
     pub async fn subscribe(&self, notification: Notification) -> Result<(), CallError> {
         let subscription = Subscription { event: Some(notification.name()), enabled: 1 };
-        self.connection.call(0, &subscription.document(cib::CALLBACK), CALL_TIMEOUT).await.map(drop)
+        // the reference's manager logs an error if it has to acknowledge a message with the id 0
+        self.connection.call(self.next_call(), &subscription.document(cib::CALLBACK), CALL_TIMEOUT).await.map(drop)
     }
 
     /// Passes notifications to a function until the connection is lost.

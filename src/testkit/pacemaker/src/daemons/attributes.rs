@@ -148,9 +148,9 @@ impl Cluster {
     /// Starts the attribute daemon's state machine, and passes it the inputs that have waited. After a crash,
     /// `recovered` has the values of the backup.
     fn start_attributes_machine(&mut self, node: usize, recovered: Option<Recovered>) {
-        let host = self.host(node);
+        let (host, release) = (self.host(node), self.nodes[node].release);
         let Some(own) = &mut self.nodes[node].attributes else { return };
-        own.machine = Some(Machine::new(host));
+        own.machine = Some(Machine::new(host, release));
         let backlog = std::mem::take(&mut own.backlog);
         self.drive_attributes(node, |machine, now| machine.start(recovered, now));
         backlog.into_iter().for_each(|input| self.handle_attributes_input(node, input));
@@ -254,7 +254,7 @@ impl Cluster {
                 Action::ReadStatus => self.query_status_for_attributes(node),
                 Action::Backup(Backup::Replace(text)) => self.nodes[node].backup = text,
                 Action::Backup(Backup::Append(text)) => self.nodes[node].backup += &text,
-                Action::Alert(_) => {}
+                Action::Alert(_) | Action::Reply(..) => {}
                 Action::Log(line) => self.log(node, Part::Attributes, &line),
             }
         }

@@ -8,13 +8,15 @@ use crate::{
     part::Part,
 };
 use core_cib::{
-    manager::{Action, Channel, ClientIdentity, Envelope, Manager, Setup, System},
+    CibError, Schemas, Upgraded,
+    manager::{Action, Channel, ClientIdentity, Envelope, Host, Manager, Setup, System},
     stored,
 };
 use core_messages::cib::{self, CallOptions, Command, Notification, Subscription};
 use core_pcmk_ipc::{ClientId, Flags, TEXT_MAX, decode};
+use core_types::Release;
 use core_values::DateTime;
-use core_xml::{Document, Escapes, Limits};
+use core_xml::{Document, Limits};
 use std::{collections::BTreeMap, rc::Rc, time::Duration};
 use test_doubles::AnySchema;
 
@@ -22,6 +24,37 @@ use test_doubles::AnySchema;
 pub(crate) struct Cib {
     pub(crate) manager: Manager,
     pub(crate) clients: BTreeMap<ClientId, Part>,
+}
+
+/// The system of a node with a release. It accepts every CIB that is not from a later release.
+struct SchemasOf(Release);
+
+impl Schemas for SchemasOf {
+    fn release(&self) -> Release {
+        self.0
+    }
+
+    fn is_valid(&self, cib: &Document) -> bool {
+        AnySchema.is_valid(cib)
+    }
+
+    fn allows_change_origin(&self, schema: &str) -> bool {
+        AnySchema.allows_change_origin(schema)
+    }
+
+    fn upgrade(&self, cib: &Document, newest: Option<&str>) -> Result<Option<Upgraded>, CibError> {
+        AnySchema.upgrade(cib, newest)
+    }
+}
+
+impl Host for SchemasOf {
+    fn is_in_group(&self, user: &str, group: &str) -> bool {
+        AnySchema.is_in_group(user, group)
+    }
+
+    fn newer_schemas(&self, than: &str) -> Document {
+        AnySchema.newer_schemas(than)
+    }
 }
 
 /// Returns the XML of an encoded IPC message. Panics if the message is invalid.
@@ -40,7 +73,7 @@ impl Cluster {
             host: self.nodes[node].name.clone(),
             alone: false,
             user: "hacluster".to_owned(),
-            escapes: Escapes::Legacy,
+            release: self.nodes[node].release,
         };
         let manager = Manager::new(cib, None, setup, &self.local_time(node));
         self.nodes[node].cib = Some(Cib { manager, clients: BTreeMap::new() });
@@ -59,6 +92,7 @@ impl Cluster {
         let channel = Channel::Local { pid: 100 + part as u32, trusted: true, buffer: usize::MAX };
         let (text, local_time) = (self.epoch(node).to_string(), self.local_time(node));
         let now = self.now(node);
+        let system = SchemasOf(self.nodes[node].release);
         let cib = self.nodes[node].cib.as_mut().expect("a running manager");
         cib.manager.connect(id, ClientIdentity { uuid, user: "hacluster".to_owned(), writer: true, channel });
         let name = match part {
@@ -71,7 +105,7 @@ impl Cluster {
         let subscriptions = notifications.iter().map(|kind| subscription(kind).document(cib::CALLBACK));
         for message in [cib::registration(Some(name))].into_iter().chain(subscriptions) {
             let envelope = Envelope { id: 0, flags: Flags::empty() };
-            cib.manager.receive(id, envelope, message, System { now, local_time, time_text: &text, host: &AnySchema });
+            cib.manager.receive(id, envelope, message, System { now, local_time, time_text: &text, host: &system });
         }
         cib.clients.insert(id, part);
         id
@@ -116,8 +150,9 @@ impl Cluster {
     fn drive_cib(&mut self, node: usize, act: impl FnOnce(&mut Manager, System<'_>)) {
         let (text, local_time) = (self.epoch(node).to_string(), self.local_time(node));
         let now = self.now(node);
+        let system = SchemasOf(self.nodes[node].release);
         let Some(cib) = &mut self.nodes[node].cib else { return };
-        act(&mut cib.manager, System { now, local_time, time_text: &text, host: &AnySchema });
+        act(&mut cib.manager, System { now, local_time, time_text: &text, host: &system });
         let (actions, deadline) = (cib.manager.take_actions(), cib.manager.deadline());
         // several clients get the same event
         let mut last_event: Option<(Rc<[u8]>, Rc<Document>)> = None;

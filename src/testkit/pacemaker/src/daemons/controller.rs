@@ -81,6 +81,7 @@ impl Cluster {
             cluster_name: Some("sim".to_owned()),
             is_restarted,
             cores: 2,
+            release: self.nodes[node].release,
             ..Settings::default()
         };
         let cib = self.connect_to_cib(node, Part::Controller, &[Notification::Diff, Notification::Replace]);

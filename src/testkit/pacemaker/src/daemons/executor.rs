@@ -33,7 +33,7 @@ pub(crate) struct Executor {
 impl Cluster {
     /// Starts a node's executor, without resources and connections. It inherits the agents of earlier ones.
     pub(super) fn start_executor(&mut self, node: usize) {
-        let mut machine = Machine::new();
+        let mut machine = Machine::new(self.nodes[node].release);
         let now = self.now(node);
         for (_, process) in self.processes.iter_mut().filter(|((owner, _), _)| *owner == node) {
             if let (AgentAction::Resource(operation, ..), Some(record)) = (&mut process.work, &process.record) {
@@ -65,7 +65,7 @@ impl Cluster {
     /// Connects and registers a controller, which runs on another node if `is_remote`.
     fn register_at_executor(&mut self, node: usize, id: ClientId, is_remote: bool) {
         let identity = ClientIdentity { uuid: format!("{node}-{}", id.0), pid: 1, privileged: true };
-        let hello = executor::registration(Some("crmd"), is_remote);
+        let hello = executor::registration(Some("crmd"), is_remote, self.nodes[node].release);
         self.drive_executor(node, |executor, now| {
             executor.connect(id, identity);
             executor.receive(id, 1, &hello, now);

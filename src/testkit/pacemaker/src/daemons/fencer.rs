@@ -26,7 +26,12 @@ impl Cluster {
     /// Starts a node's fencer, which requests the CIB.
     pub(super) fn start_fencer(&mut self, node: usize) {
         let cib = self.connect_to_cib(node, Part::Fencer, &[Notification::Diff]);
-        let settings = Settings { node: self.nodes[node].name.clone(), follows_cib: true, ..Settings::default() };
+        let settings = Settings {
+            node: self.nodes[node].name.clone(),
+            follows_cib: true,
+            release: self.nodes[node].release,
+            ..Settings::default()
+        };
         let clients = BTreeMap::new();
         self.nodes[node].fencer = Some(Fencer { machine: Machine::new(settings), clients, cib });
         self.read_cib_for_fencer(node);

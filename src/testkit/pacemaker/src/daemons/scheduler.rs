@@ -42,6 +42,6 @@ impl Cluster {
 
     /// Returns the cluster's state in a CIB, at a node's time of day.
     pub(crate) fn read_status(&self, node: usize, cib: Document) -> Status {
-        Status::read(State::new(cib, self.local_time(node)))
+        Status::read(State::new(cib, self.local_time(node), self.nodes[node].release))
     }
 }

@@ -9,14 +9,14 @@ use crate::{
     leadership::{join_again, step_down},
     load::Load,
     membership::{
-        add_controller, consider_new_nodes, declare_lost, handle_member_change, lose_controller, time_out_controller,
-        update_members,
+        add_controller, consider_new_nodes, declare_lost, handle_member_change, handle_pending_timeout,
+        lose_controller, time_out_controller, update_members,
     },
     message::Message,
     options::{are_changed, options_in_reply, read_options},
     plan::check_clock,
     quorum::QuorumReport,
-    remote::ConnectFailure,
+    remote::{ConnectFailure, Greeting},
     stop::withdraw_stop_request,
     timers::Timer,
 };
@@ -178,6 +178,7 @@ impl Controller {
             }
             if controller.is_leader() {
                 controller.step(|parts, context| parts.run.handle_cib_change(notification, context));
+                controller.step(|_, context| handle_replaced(notification, context));
             }
         });
     }
@@ -268,6 +269,11 @@ impl Controller {
         self.handle_step(now, |parts, context| parts.executor.handle_metadata(agent, text, context));
     }
 
+    /// Stores what a remote node has said about itself. [`Controller::handle_remote_connected`] follows.
+    pub fn handle_remote_greeting(&mut self, node: &str, greeting: Greeting, now: Now) {
+        self.handle_step(now, |parts, _| parts.remotes.set_greeting(node, greeting));
+    }
+
     /// Handles the result of an attempt to connect to a remote node. Retries after a failure that is not final, if the
     /// operation has time left.
     pub fn handle_remote_connected(&mut self, node: &str, result: Result<(), ConnectFailure>, now: Now) {
@@ -319,6 +325,7 @@ impl Controller {
             }
             Timer::Return(node) => self.step(|parts, context| declare_lost(node, &parts.run, context)),
             Timer::Ready(node) => self.step(|_, context| time_out_controller(node, context)),
+            Timer::Pending(node) => self.step(|_, context| handle_pending_timeout(node, context)),
             Timer::Cib => {
                 if let Some(number) = self.calls.watched() {
                     self.log(Level::Warning, "cib_async_timeout_handler", format!("Async call {number} timed out"));

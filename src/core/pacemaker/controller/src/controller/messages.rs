@@ -50,7 +50,7 @@ impl Controller {
     /// Gives a new message the next number, and returns its XML.
     pub(super) fn add_reference(&mut self, message: Message) -> Document {
         self.sent = self.sent.wrapping_add(1);
-        message.into_document(self.now.epoch, self.sent)
+        message.into_document(self.now.epoch, self.sent, self.settings.release)
     }
 
     /// Sends a message to the node in its header, or to all. One for this node only is handled at the end of the
@@ -106,7 +106,7 @@ impl Controller {
         }
         match header.task {
             // what is for the DC
-            task::ANNOUNCE | task::JOIN | task::CONFIRM | task::REMOTE_STATE if !self.is_leader() => {}
+            task::ANNOUNCE | task::JOIN | task::CONFIRM if !self.is_leader() => {}
             task::ANNOUNCE => self.step(|_, context| handle_announcement(sender, context)),
             task::VOTE | task::NO_VOTE => {
                 self.step(|parts, context| parts.leadership.handle_vote(sender, Vote::of(message), context));

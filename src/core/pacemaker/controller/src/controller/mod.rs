@@ -111,7 +111,7 @@ impl Controller {
     #[must_use]
     pub fn new(own: Host, settings: Settings, now: Now) -> Controller {
         let parts = Parts {
-            leadership: Leadership::new(own.clone()),
+            leadership: Leadership::new(own.clone(), settings.release),
             dc_join: DcJoin::default(),
             member_join: MemberJoin::default(),
             quorum: Quorum::default(),
@@ -175,6 +175,7 @@ impl Controller {
             now: self.now,
             state: self.state,
             leads: self.parts.leadership.leads(),
+            dc_feature_set: self.parts.leadership.dc_feature_set(),
             is_voting: self.parts.leadership.is_voting(),
             has_joined: self.parts.member_join.has_joined(),
             is_stopping: self.parts.stop.is_requested(),

@@ -151,6 +151,7 @@ pub(super) fn write_result(
     origin: &str,
     node: &str,
     metadata: &Metadata,
+    context: &Context,
 ) {
     if let Some(entry) = &finished.adopted {
         let id = entry.id(entry.root());
@@ -176,6 +177,7 @@ pub(super) fn write_result(
         run: Some(Run {
             transition: operation.key.as_deref(),
             node,
+            dc_feature_set: &context.dc_feature_set,
             execution: finished.execution,
             queue: finished.queue,
             agent: agent.as_deref(),
@@ -193,7 +195,7 @@ impl Executor {
         for (id, history) in self.histories.get(node).into_iter().flatten() {
             let resource = append_resource(document, parent, id, &history.agent);
             for finished in history.failed.iter().chain(&history.last).chain(&history.recurring) {
-                write_result(document, resource, finished, REPEATED, node, &self.metadata);
+                write_result(document, resource, finished, REPEATED, node, &self.metadata, context);
             }
         }
         self.append_running(node, document, parent, context);
@@ -211,7 +213,7 @@ impl Executor {
                 |document: &mut Document| append_resource(document, parent, &operation.resource, &operation.agent);
             let resource = known.unwrap_or_else(|| new(document));
             let pending = Finished::pending(operation.clone(), context.now.epoch);
-            write_result(document, resource, &pending, REPEATED, node, &self.metadata);
+            write_result(document, resource, &pending, REPEATED, node, &self.metadata, context);
         }
     }
 }

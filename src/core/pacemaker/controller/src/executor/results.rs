@@ -148,7 +148,7 @@ impl Executor {
             let since = if context.options.locks_at_shutdown && is_stopped { since } else { 0 };
             status.set_attribute(resource, "shutdown-lock", &since.to_string());
         }
-        write_result(&mut status, resource, finished, STORED, &operation.node, &self.metadata);
+        write_result(&mut status, resource, finished, STORED, &operation.node, &self.metadata, context);
         let what = format!("the result of {}", operation.key());
         let options = context.history_options();
         context.write_cib(what, modify(STATUS, status, options | CallOptions::CAN_CREATE));
@@ -160,7 +160,15 @@ impl Executor {
         let operation = Operation { node, resource, task, key, ..Operation::default() };
         let done = Finished::without_agent(operation, 0, (ocf::OK, ExecStatus::Done), "", context.now.epoch);
         let (mut status, element) = empty_status(&done.operation, context);
-        write_result(&mut status, element, &done, "controld_ack_event_directly", &context.own.name, &self.metadata);
+        write_result(
+            &mut status,
+            element,
+            &done,
+            "controld_ack_event_directly",
+            &context.own.name,
+            &self.metadata,
+            context,
+        );
         status
     }
 
@@ -168,7 +176,7 @@ impl Executor {
     pub(super) fn send_result(&self, finished: &Finished, requester: Option<&Requester>, context: &mut Context) {
         let (mut status, resource) = empty_status(&finished.operation, context);
         let (origin, node) = ("controld_ack_event_directly", &finished.operation.node);
-        write_result(&mut status, resource, finished, origin, node, &self.metadata);
+        write_result(&mut status, resource, finished, origin, node, &self.metadata, context);
         let (to, host) = requester
             .map_or((part::TRANSITION, None), |requester| (requester.part.as_str(), requester.host.as_deref()));
         context.decide(Decision::Route(Message::new(task::INVOKE, to, part::EXECUTOR, host).with_states(status)));

@@ -206,11 +206,12 @@ fn record_fenced(host: &str, context: &mut Context) -> bool {
     let Some(entry) = context.peers.entry_of(host) else { return false };
     // a node that only the CIB knows has no other state than this
     let mut absent = Peer::default();
+    let form = context.state_form();
     let peer = context.peers.find_mut(host).map_or(&mut absent, |peer| &mut **peer);
     let was_joining = !matches!(peer.progress(), Progress::None | Progress::Confirmed);
     peer.mark_down();
     let mut status = Document::new(STATUS);
-    append_state(&mut status, &entry, peer, Fields::all(), ORIGIN);
+    append_state(&mut status, &entry, peer, Fields::all(), form, ORIGIN);
     context.write_cib("the state of a fenced node", modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));
     delete_state(host, Keep::Locked, AS_DC, context);
     // the node can be back before the result arrives

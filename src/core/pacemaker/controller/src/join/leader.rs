@@ -4,6 +4,7 @@ use super::{
     can_join,
     messages::{Answer, CibVersion, Confirmation, JoinRequest, Offer, Reported, Round, Verdict},
     own_states,
+    replaced::are_nodes_replaced,
 };
 use crate::{
     Context, Decision, JoinDecision, State,
@@ -21,9 +22,9 @@ use crate::{
 };
 use core_messages::{
     attributes::FEATURE_SET_ATTRIBUTE,
-    cib::{CallOptions, CibError, Command, Operation, SECTIONS},
+    cib::{CallOptions, CibError, Command, Operation},
 };
-use core_types::{Level, Release};
+use core_types::Level;
 use core_xml::Document;
 
 /// Number of times that a DC asks for another node's CIB although its own CIB manager refuses that as older.
@@ -99,7 +100,7 @@ impl DcJoin {
         if peer.health() == Health::Crashed && !context.timers.is_running(timer) {
             context.start_timer(timer, READY_TIMEOUT);
         }
-        let message = Offer::message(self.round(context), name);
+        let message = Offer::message(self.round(context), name, context.settings.release);
         context.log(Level::Info, "join_make_offer", format!("Sending join-{} offer to {name}", self.number));
         context.send(message);
     }
@@ -115,17 +116,16 @@ impl DcJoin {
         }
 
         let is_own = context.is_local_node(&sender);
+        let own = context.feature_set();
         let Some(peer) = context.peers.find_mut(&sender).filter(|peer| peer.progress() == Progress::Welcomed) else {
             context.log(Level::Info, FUNCTION, format!("Ignoring join-{number} request from {sender}"));
             return;
         };
         match cib {
-            Some(cib) if can_join(&Release::OLDEST.feature_set().to_string(), &feature_set) => {
+            Some(cib) if can_join(&own, &feature_set) => {
                 peer.set_progress(Progress::Integrated);
                 peer.set_expected(Expected::Member);
-                let is_readable = cib
-                    .feature_set
-                    .is_none_or(|written_by| can_join(&written_by, &Release::OLDEST.feature_set().to_string()));
+                let is_readable = cib.feature_set.is_none_or(|written_by| can_join(&written_by, &own));
                 let is_better =
                     |best: &Candidate| cib.version > best.version || (cib.version == best.version && is_own);
                 let candidate = Candidate { version: cib.version, node: sender };
@@ -136,8 +136,7 @@ impl DcJoin {
                 }
             }
             _ => {
-                let reason =
-                    format!("feature set {feature_set} is incompatible with ours ({})", Release::OLDEST.feature_set());
+                let reason = format!("feature set {feature_set} is incompatible with ours ({own})");
                 self.reject_join(&sender, &reason, context);
             }
         }
@@ -297,12 +296,9 @@ impl DcJoin {
     }
 }
 
-/// Has nodes join again and restore their states, as the DC, if a replacement of the CIB has changed nodes or status.
+/// Has nodes join again and restore their states, as the DC, if a notification says that the CIB may have lost some.
 pub(crate) fn handle_replaced(notification: &Document, context: &mut Context) {
-    const RELEVANT: [&str; 2] = ["nodes", "status"];
-    let sections = notification.integer(notification.root(), "cib_change_section").unwrap_or(-1).cast_unsigned();
-    let is_relevant = SECTIONS.iter().any(|(name, bit)| RELEVANT.contains(name) && sections & bit != 0);
-    if context.leads && is_relevant && context.state != State::Stopping {
+    if context.leads && context.state != State::Stopping && are_nodes_replaced(notification, context.settings.release) {
         handle_replaced_status(context);
     }
 }

@@ -12,14 +12,12 @@ use crate::{
     executor::Executor,
     leadership::{Dc, Leadership},
     remote::Remotes,
+    start_state::{STANDBY, standby_for},
     timers::Timer,
 };
 use core_messages::{attributes::FEATURE_SET_ATTRIBUTE, cib::CallOptions, exit};
-use core_types::{Level, Release};
+use core_types::Level;
 use core_xml::{Document, NodeId};
-
-/// Name of the permanent node attribute that `PCMK_node_start_state` sets.
-const STANDBY: &str = "standby";
 
 /// This node's progress in joining a DC.
 #[derive(Clone, Debug, Default)]
@@ -45,11 +43,9 @@ impl MemberJoin {
     /// feature sets are incompatible. Looks for the DC again if another one is known.
     pub(crate) fn handle_offer(&mut self, offer: Offer, leadership: &mut Leadership, context: &mut Context) {
         let Offer { dc, feature_set, number, is_dc_leaving } = offer;
-        if !can_join(&feature_set, &Release::OLDEST.feature_set().to_string()) {
-            let text = format!(
-                "Local feature set ({}) is incompatible with DC's ({feature_set})",
-                Release::OLDEST.feature_set()
-            );
+        let own = context.feature_set();
+        if !can_join(&feature_set, &own) {
+            let text = format!("Local feature set ({own}) is incompatible with DC's ({feature_set})");
             context.log(Level::Error, "verify_feature_set", text);
             context.decide(Decision::Exit(exit::FATAL));
             return;
@@ -106,7 +102,7 @@ impl MemberJoin {
         if !self.has_joined && !dc_join.insists_on_own_cib() {
             version.set_attribute(node, "num_updates", "0");
         }
-        context.send(JoinRequest::message(dc, number, version));
+        context.send(JoinRequest::message(dc, number, version, context.settings.release));
     }
 
     /// Handles the DC's answer to this node's join request. If accepted, sets the start state and confirms the join.
@@ -154,11 +150,7 @@ impl MemberJoin {
     ) {
         let (Some(number), Some(dc)) = (self.unconfirmed.take(), leadership.dc()) else { return };
         self.has_joined = true;
-        context.set_node_attribute(
-            &context.own.name,
-            FEATURE_SET_ATTRIBUTE,
-            Some(&Release::OLDEST.feature_set().to_string()),
-        );
+        context.set_node_attribute(&context.own.name, FEATURE_SET_ATTRIBUTE, Some(&context.feature_set()));
         context.decide(Decision::RepeatLoadReport);
         let status = own_states(executor, remotes, context);
         context.send(Confirmation::message(dc, number, context.settings, status));
@@ -177,19 +169,9 @@ fn mark_leaving_dc(dc: &Dc, context: &mut Context) {
     }
 }
 
-/// Returns the value of `standby` that `PCMK_node_start_state` demands, if any. Warns about an unknown state.
+/// Returns the value of `standby` that this node's `PCMK_node_start_state` demands, if any.
 fn start_standby(context: &mut Context) -> Option<&'static str> {
-    let state = context.settings.start_state.as_deref()?;
-    match state.to_ascii_lowercase().as_str() {
-        "standby" => Some("on"),
-        "online" => Some("off"),
-        "default" => None,
-        _ => {
-            let text = format!("Unrecognized start state '{state}', using 'default' ({})", context.own.name);
-            context.log(Level::Warning, "set_join_state", text);
-            None
-        }
-    }
+    standby_for(&context.own.name, context.settings.start_state.as_deref()?, context)
 }
 
 /// Sets `standby` in the pairs that this node has for it, or else in a new one. The join is confirmed afterwards, so that

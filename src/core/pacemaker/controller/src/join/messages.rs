@@ -72,8 +72,8 @@ impl Offer {
     }
 
     /// Creates the offer for the node `to`.
-    pub(super) fn message(round: Round, to: &str) -> Message {
-        round.message(task::OFFER, to).with(FEATURES, Release::OLDEST.feature_set().to_string())
+    pub(super) fn message(round: Round, to: &str, release: Release) -> Message {
+        round.message(task::OFFER, to).with(FEATURES, release.feature_set())
     }
 }
 
@@ -119,9 +119,9 @@ impl JoinRequest {
     }
 
     /// Creates the request for the join `number`. `version` has the attributes of the CIB's root.
-    pub(super) fn message(dc: &Dc, number: i32, version: Document) -> Message {
+    pub(super) fn message(dc: &Dc, number: i32, version: Document, release: Release) -> Message {
         let message = Message::new(task::JOIN, part::LEADER, part::CONTROLLER, Some(&dc.name));
-        message.with(JOIN_ID, number).with(FEATURES, Release::OLDEST.feature_set().to_string()).with_data(version)
+        message.with(JOIN_ID, number).with(FEATURES, release.feature_set()).with_data(version)
     }
 }
 
@@ -213,7 +213,7 @@ mod tests {
 
     /// Returns what a recipient reads from a message of `n1`.
     fn receive<T>(message: Message, read: fn(&Header<'_>, &Document) -> T) -> T {
-        let mut message = message.into_document(0, 1);
+        let mut message = message.into_document(0, 1, Release::OLDEST);
         set_sender(&mut message, "n1");
         read(&Header::of(&message).expect("a header"), &message)
     }
@@ -228,7 +228,7 @@ mod tests {
 
     #[test]
     fn messages_of_the_dc_are_read_as_written() {
-        let offer = receive(Offer::message(ROUND, "n2"), Offer::read);
+        let offer = receive(Offer::message(ROUND, "n2", Release::OLDEST), Offer::read);
         assert_eq!((&*offer.dc.name, &*offer.feature_set), ("n1", "3.16.1"));
         assert_eq!((offer.number, offer.is_dc_leaving), (Some(7), true));
         for verdict in [Verdict::Accepted, Verdict::Rejected] {
@@ -240,7 +240,8 @@ mod tests {
     #[test]
     fn the_admin_epoch_of_a_request_outweighs_its_epoch_and_updates() {
         let version = |attributes: &str| {
-            let message = JoinRequest::message(&dc(), 7, xml(&format!("<generation_tuple {attributes}/>")));
+            let message =
+                JoinRequest::message(&dc(), 7, xml(&format!("<generation_tuple {attributes}/>")), Release::OLDEST);
             receive(message, JoinRequest::read).cib.expect("a version").version
         };
         assert!(version("admin_epoch='1' epoch='0' num_updates='0'") > version("admin_epoch='0' epoch='9'"));

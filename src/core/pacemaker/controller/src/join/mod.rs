@@ -7,6 +7,7 @@
 mod leader;
 mod member;
 mod messages;
+mod replaced;
 
 pub(crate) use leader::{DcJoin, end_integration, handle_announcement, handle_replaced, handle_stored_history};
 pub(crate) use member::{MemberJoin, write_start_state};
@@ -38,7 +39,7 @@ fn own_states(executor: &Executor, remotes: &Remotes, context: &Context) -> Docu
     let mut status = Document::new(STATUS);
     let own = context.peers.get(context.own.node).expect("the local node is never removed");
     let (entry, fields) = (Entry::of(own), Fields::CLUSTER | Fields::PEER);
-    let state = append_state(&mut status, &entry, own, fields, ORIGIN);
+    let state = append_state(&mut status, &entry, own, fields, context.state_form(), ORIGIN);
     let resources = append_history(&mut status, state, &entry.id);
     executor.append_histories(&context.own.name, &mut status, resources, context);
     remotes.append_remote_states(&mut status, ORIGIN, executor, context);

@@ -1,7 +1,7 @@
 //! Opens, checks and closes the connections to remote nodes.
 
 use super::{
-    ConnectFailure, RemoteAction, Remotes,
+    ConnectFailure, Greeting, RemoteAction, Remotes,
     operations::{end_on_connection, record_stopped_connection},
     state::{record_remote_down, record_remote_up},
 };
@@ -63,6 +63,8 @@ pub(super) struct Connection {
     pub(super) is_in_maintenance: bool,
     /// Recurring monitors that have reported a success. They only report a change.
     reported: BTreeSet<u32>,
+    /// What the node has said, until the connection is open.
+    greeting: Greeting,
 }
 
 impl Remotes {
@@ -151,6 +153,13 @@ impl Remotes {
         }
     }
 
+    /// Stores what a remote node has said about itself. Does nothing if there is no connection.
+    pub(crate) fn set_greeting(&mut self, node: &str, greeting: Greeting) {
+        if let Some(connection) = self.connections.get_mut(node) {
+            connection.greeting = greeting;
+        }
+    }
+
     /// Sets the state of the connection to a remote node. Does nothing if there is no connection.
     fn set_phase(&mut self, node: &str, phase: Phase) {
         if let Some(connection) = self.connections.get_mut(node) {
@@ -162,6 +171,7 @@ impl Remotes {
     /// from the CIB. After a start, announces the node as up.
     fn finish_connecting(&mut self, node: &str, number: u32, executor: &mut Executor, context: &mut Context) {
         self.set_phase(node, Phase::Open);
+        let greeting = self.connections.get_mut(node).map(|connection| std::mem::take(&mut connection.greeting));
         executor.forget_executor(node, context);
         context.decide(FencingDecision::ReviewWatchdogs);
         if executor.operation(number).is_some_and(|operation| operation.task == "migrate_from") {
@@ -170,7 +180,7 @@ impl Remotes {
             context.call_cib(Call::RemoteHistory(node.to_owned()), query(Some(&path), CallOptions::XPATH));
             context.remote_nodes.set_up(node, true);
         } else {
-            record_remote_up(node, context);
+            record_remote_up(node, &greeting.unwrap_or_default(), context);
         }
         end_on_connection(number, (ocf::OK, ExecStatus::Done), "", executor, context);
     }

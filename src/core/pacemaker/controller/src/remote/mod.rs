@@ -60,6 +60,15 @@ pub struct ConnectFailure {
     pub is_final: bool,
 }
 
+/// What the executor of a remote node says about itself when a controller connects.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Greeting {
+    /// Time since it started; `None` from older ones.
+    pub uptime: Option<Duration>,
+    /// Its node's `PCMK_node_start_state`.
+    pub start_state: Option<String>,
+}
+
 /// This controller's connections to remote nodes.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Remotes {

@@ -5,15 +5,25 @@ use crate::{
     executor::is_connection,
 };
 use core_xml::Document;
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, time::Duration};
 
 /// Whether a node is a member of the cluster.
 pub(super) const IS_MEMBER: &str = "in_ccm";
+
+/// The cluster node that has announced a remote node as up.
+#[derive(Clone, Debug)]
+struct ConnectionHost {
+    name: String,
+    /// The monotonic time at which its controller was first lost after that.
+    lost_at: Option<Duration>,
+}
 
 /// Known remote nodes, with whether they are up.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RemoteNodes {
     nodes: BTreeMap<String, bool>,
+    /// By the name of the remote node.
+    hosts: BTreeMap<String, ConnectionHost>,
 }
 
 impl RemoteNodes {
@@ -41,6 +51,26 @@ impl RemoteNodes {
     /// Stores whether a node is up. Returns whether that is a change; an unknown node was down.
     pub(super) fn set_up(&mut self, name: &str, is_up: bool) -> bool {
         self.nodes.insert(name.to_owned(), is_up).unwrap_or_default() != is_up
+    }
+
+    /// Stores the cluster node that is connected to a remote node, or that there is none.
+    pub(super) fn set_host(&mut self, node: &str, host: Option<&str>) {
+        match host {
+            Some(name) => self.hosts.insert(node.to_owned(), ConnectionHost { name: name.to_owned(), lost_at: None }),
+            None => self.hosts.remove(node),
+        };
+    }
+
+    /// Records when the controller of a cluster node was lost, and its connections with it.
+    pub(crate) fn record_lost_host(&mut self, name: &str, now: Duration) {
+        for host in self.hosts.values_mut().filter(|host| host.name.eq_ignore_ascii_case(name)) {
+            host.lost_at.get_or_insert(now);
+        }
+    }
+
+    /// Returns whether a remote node with this `uptime` has run since the host of its last connection was lost.
+    pub(super) fn has_outlived_host(&self, node: &str, uptime: Duration, now: Duration) -> bool {
+        self.hosts.get(node).and_then(|host| host.lost_at).is_some_and(|lost_at| uptime >= now.saturating_sub(lost_at))
     }
 
     /// Adds the remote nodes and guests in a CIB to the known ones, and removes those that it lacks. Known nodes keep

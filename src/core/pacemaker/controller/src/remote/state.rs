@@ -1,13 +1,14 @@
 //! Whether remote nodes are up: the DC and the owner of a connection know it, and the CIB has it.
 
-use super::{Remotes, nodes::IS_MEMBER};
+use super::{Greeting, Remotes, nodes::IS_MEMBER};
 use crate::{
     Action, Alert, Context, Decision, RemoteDecision,
     cib::{IN_MAINTENANCE, IS_REMOTE, NODE_STATE, ORIGIN, STATUS, append, append_history, modify},
     executor::Executor,
-    forgotten::{Keep, delete_state},
-    leadership::{Dc, Leadership},
+    forgotten::{Keep, delete_state, former_history_path},
+    leadership::Leadership,
     message::Message,
+    start_state::write_remote_start_state,
     transition::{Maintenance, Run},
 };
 use core_messages::{
@@ -16,11 +17,13 @@ use core_messages::{
     controller::{part, task},
 };
 use core_peers::Host;
-use core_types::Level;
+use core_types::{Change, Level};
 use core_xml::{Document, NodeId};
 
 /// When a remote node was fenced; 0 after it is back.
 const FENCED: &str = "node_fenced";
+/// Attribute of a report that names the cluster node with the connection.
+const CONNECTION_HOST: &str = "connection_host";
 /// The state of a node that is up.
 const UP: [(&str, &str); 2] = [(IS_MEMBER, "true"), (FENCED, "0")];
 
@@ -29,19 +32,28 @@ const UP: [(&str, &str); 2] = [(IS_MEMBER, "true"), (FENCED, "0")];
 pub(crate) struct RemoteState {
     node: String,
     is_up: bool,
+    /// The owner, if the node is up. Reports of 2.1.5 lack it.
+    host: Option<String>,
 }
 
 impl RemoteState {
     /// Reads a report. Returns `None` if it is incomplete.
     pub(crate) fn read(message: &Document) -> Option<RemoteState> {
         let is_up = message.attribute(message.root(), IS_MEMBER).map(core_values::is_member)?;
-        Some(RemoteState { node: message.id(message.root())?.to_owned(), is_up })
+        let host = message.attribute(message.root(), CONNECTION_HOST).map(str::to_owned);
+        Some(RemoteState { node: message.id(message.root())?.to_owned(), is_up, host })
     }
 
-    /// Creates the report for the DC.
-    fn message(&self, dc: &Dc) -> Message {
-        let message = Message::new(task::REMOTE_STATE, part::LEADER, part::CONTROLLER, Some(&dc.name));
-        message.with("id", &self.node).with(IS_MEMBER, self.is_up)
+    /// Creates the report: for all controllers if they need the connection's host, or else for another node that is the DC.
+    fn message(&self, leadership: &Leadership, context: &Context) -> Option<Message> {
+        let message = if context.settings.release.has(Change::RemoteAttributesOutliveHost) {
+            let message = Message::to_all(task::REMOTE_STATE);
+            self.host.iter().fold(message, |message, host| message.with(CONNECTION_HOST, host))
+        } else {
+            let dc = leadership.dc().filter(|_| !context.leads)?;
+            Message::new(task::REMOTE_STATE, part::LEADER, part::CONTROLLER, Some(&dc.name))
+        };
+        Some(message.with("id", &self.node).with(IS_MEMBER, self.is_up))
     }
 }
 
@@ -88,18 +100,29 @@ impl Remotes {
     }
 }
 
-/// Records a newly connected remote node as up, in the CIB and at the DC. Deletes its former history and
-/// attributes.
-pub(super) fn record_remote_up(node: &str, context: &mut Context) {
+/// Records a newly connected remote node as up, in the CIB and at the DC. Deletes its former history. Its attributes
+/// stay only if nothing but the host of its last connection has failed.
+pub(super) fn record_remote_up(node: &str, greeting: &Greeting, context: &mut Context) {
     context.log(Level::Info, "remote_node_up", format!("Announcing Pacemaker Remote node {node}"));
-    forget_attributes(node, context);
+    let release = context.settings.release;
+    let uptime = greeting.uptime.filter(|_| release.has(Change::RemoteAttributesOutliveHost));
     let options = context.history_options();
     let keep = if context.options.has_probes { Keep::Locked } else { Keep::Active };
-    delete_state(node, keep, options, context);
+    if uptime.is_some_and(|uptime| context.remote_nodes.has_outlived_host(node, uptime, context.now.monotonic)) {
+        let history = former_history_path(&context.state_path(node), keep, context);
+        context.delete_from_cib(format!("the former history of {node}"), history, options);
+    } else {
+        forget_attributes(node, context);
+        delete_state(node, keep, options, context);
+    }
+    if let Some(state) = greeting.start_state.as_deref().filter(|_| release.has(Change::RemoteStartState)) {
+        write_remote_start_state(node, state, context);
+    }
     context.remote_nodes.add(node);
     // the attribute daemon learns from this that the node is a remote one
     context.set_node_attribute(node, "probe_complete", None);
-    context.decide(RemoteDecision::Report(RemoteState { node: node.to_owned(), is_up: true }));
+    let host = Some(context.own.name.clone());
+    context.decide(RemoteDecision::Report(RemoteState { node: node.to_owned(), is_up: true, host }));
     write_remote_state(node, &UP, "remote_node_up", context);
 }
 
@@ -120,7 +143,7 @@ pub(crate) fn record_fenced_guest(node: &str, context: &mut Context) {
 
 /// Reports a remote node as down, to the DC and in the CIB.
 fn announce_down(node: &str, context: &mut Context) {
-    context.decide(RemoteDecision::Report(RemoteState { node: node.to_owned(), is_up: false }));
+    context.decide(RemoteDecision::Report(RemoteState { node: node.to_owned(), is_up: false, host: None }));
     write_remote_state(node, &[(IS_MEMBER, "false")], "remote_node_down", context);
 }
 
@@ -129,18 +152,27 @@ fn forget_attributes(node: &str, context: &mut Context) {
     context.add_action(Action::SetAttributes(attributes::command(Task::RemovePeer, Some(node))));
 }
 
-/// Stores whether a remote node is up, and notifies the DC if that is another node.
+/// Stores whether a remote node is up, and notifies the other controllers that need to know.
 pub(crate) fn report_remote(state: &RemoteState, run: &Run, leadership: &Leadership, context: &mut Context) {
     set_remote_state(&state.node, state.is_up, run, context);
-    if let Some(dc) = leadership.dc().filter(|_| !context.leads) {
-        context.send(state.message(dc));
+    context.remote_nodes.set_host(&state.node, state.host.as_deref());
+    if let Some(message) = state.message(leadership, context) {
+        context.send(message);
     }
 }
 
-/// Handles the report of another controller about a remote node, as the DC. `None` stands for an invalid one.
+/// Handles the report of another controller about a remote node. Only the DC records whether the node is up. `None` stands for
+/// an invalid report.
 pub(crate) fn handle_remote_state(sender: &str, state: Option<RemoteState>, run: &Run, context: &mut Context) {
     match state {
-        Some(RemoteState { node, is_up }) => set_remote_state(&node, is_up, run, context),
+        // this controller has applied its own report, and may know better by now
+        Some(_) if context.is_local_node(sender) => {}
+        Some(RemoteState { node, is_up, host }) => {
+            context.remote_nodes.set_host(&node, host.as_deref());
+            if context.leads {
+                set_remote_state(&node, is_up, run, context);
+            }
+        }
         None => {
             let text = format!("Ignoring invalid state of a remote node from {sender}");
             context.log(Level::Warning, "handle_remote_state", text);

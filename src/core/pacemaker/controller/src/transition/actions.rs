@@ -190,7 +190,14 @@ impl Run {
             time: context.now.epoch,
             parameters: Some(parameters),
             origin: "controld_record_action_event",
-            run: Some(Details { transition: Some(&transition), node: host, execution: 0, queue: 0, agent: None }),
+            run: Some(Details {
+                transition: Some(&transition),
+                node: host,
+                dc_feature_set: &context.dc_feature_set,
+                execution: 0,
+                queue: 0,
+                agent: None,
+            }),
         };
         record.write(&mut status, resource);
         context.write_cib("a lost operation", modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));

@@ -108,7 +108,7 @@ impl Graph {
             jobs_max: count("batch-limit"),
             migrations_max: count("migration-limit"),
             network_delay: time("cluster-delay", Duration::from_secs(60)),
-            fencing_timeout: time("stonith-timeout", Duration::from_secs(60)),
+            fencing_timeout: time("fencing-timeout", time("stonith-timeout", Duration::from_secs(60))),
             start_failures: failures("failed-start-offset"),
             stop_failures: failures("failed-stop-offset"),
             recheck_by: number("recheck-by").filter(|at| *at > 0),

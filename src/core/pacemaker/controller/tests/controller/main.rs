@@ -6,5 +6,6 @@ mod nodes;
 mod operations;
 mod plans;
 mod races;
+mod releases;
 mod remote;
 mod waits;

@@ -17,7 +17,7 @@ use core_agents::{ActionQueues, Invocation};
 use core_messages::executor::{new_client, options::DROP_RECURRING};
 use core_messages::fencer::Call;
 use core_pcmk_ipc::ClientId;
-use core_types::{Level, LogLine, Now};
+use core_types::{Level, LogLine, Now, Release};
 use core_xml::Document;
 use fence::Device;
 pub use fence::{lost_reply, no_connection};
@@ -129,7 +129,7 @@ impl Resource {
 /// use core_xml::{Document, Limits};
 ///
 /// let (client, now) = (ClientId(1), Now::default());
-/// let mut executor = Executor::new();
+/// let mut executor = Executor::new(core_types::Release::OLDEST);
 /// executor.connect(client, ClientIdentity { uuid: "a".into(), pid: 7, privileged: true });
 /// let requests = [
 ///     r#"<lrmd_command lrmd_op="register" lrmd_clientname="example" lrmd_protocol_version="1.1"/>"#,
@@ -154,6 +154,7 @@ impl Resource {
 /// ```
 #[derive(Debug, Default)]
 pub struct Executor {
+    release: Release,
     clients: BTreeMap<ClientId, Client>,
     resources: BTreeMap<String, Resource>,
     operations: BTreeMap<OperationId, Operation>,
@@ -175,10 +176,10 @@ pub struct Executor {
 }
 
 impl Executor {
-    /// Creates an empty executor.
+    /// Creates an empty executor that behaves as that of `release`.
     #[must_use]
-    pub fn new() -> Executor {
-        Executor::default()
+    pub fn new(release: Release) -> Executor {
+        Executor { release, ..Executor::default() }
     }
 
     /// Removes and returns the pending actions.

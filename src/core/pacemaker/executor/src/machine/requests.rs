@@ -125,7 +125,7 @@ impl Executor {
         if request.is_provider() {
             code = NO_PROXY;
         }
-        let mut reply = messages::signed_on(code, call, uuid);
+        let mut reply = messages::signed_on(code, call, uuid, self.release);
         if request.asks_for_inheritance() {
             messages::mark_inheritance(&mut reply);
         }

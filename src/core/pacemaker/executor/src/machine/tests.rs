@@ -55,7 +55,7 @@ const OTHER: ClientId = ClientId(2);
 impl Simulation {
     fn new() -> Simulation {
         Simulation {
-            executor: Executor::new(),
+            executor: Executor::default(),
             millis: 10_000,
             processes: BTreeMap::new(),
             received: Vec::new(),

@@ -238,8 +238,7 @@ impl Delegate {
             );
             lines.push(LogLine::new(Level::Notice, "stonith_device_execute", text));
         }
-        let wants_id = device.features.takes_node_id && device.parameters.get("nodeid").is_none();
-        let node_id = target.filter(|_| wants_id).and_then(|target| self.nodes.id(target));
+        let node_id = target.filter(|_| device.wants_node_id()).and_then(|target| self.nodes.id(target));
         let agent = agent_for(device, action, target, node_id, &mut lines);
         command.state = State::Running(Attempt {
             number,

@@ -17,7 +17,7 @@ use crate::action::{Action, AgentExit, RunId};
 use crate::device::Device;
 use crate::nodes::Nodes;
 use command::Command;
-use core_types::Now;
+use core_types::{Now, Release};
 use core_xml::Document;
 use metadata::Metadata;
 use search::Search;
@@ -42,6 +42,7 @@ pub(crate) struct Delegate {
     local_node: String,
     /// Whether there are no other fencers, so that clients' requests are carried out at once.
     is_alone: bool,
+    release: Release,
     devices: BTreeMap<String, Device>,
     /// What is known about agents, by their names.
     agents: BTreeMap<String, Metadata>,
@@ -63,10 +64,11 @@ pub(crate) struct Delegate {
 
 impl Delegate {
     /// Creates the half for the node with this name.
-    pub(crate) fn new(local_node: String, is_alone: bool) -> Delegate {
+    pub(crate) fn new(local_node: String, is_alone: bool, release: Release) -> Delegate {
         Delegate {
             local_node,
             is_alone,
+            release,
             devices: BTreeMap::new(),
             agents: BTreeMap::new(),
             commands: BTreeMap::new(),

@@ -56,7 +56,7 @@ impl Delegate {
             return Outcome::with_reason(code::ERROR, ExecStatus::Error, reason).into();
         }
         let mut lines = Vec::new();
-        let mut device = Device::new(with_agent_file(definition), &mut lines);
+        let mut device = Device::new(with_agent_file(definition), self.release, &mut lines);
         lines.into_iter().for_each(|line| self.output.log(line.level, line.function, line.text));
         device.features = self.features_of(&device.definition.agent, now);
         let old = self.devices.remove(&id);

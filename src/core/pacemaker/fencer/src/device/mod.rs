@@ -4,15 +4,15 @@ mod metadata;
 mod parameters;
 mod targets;
 
-use core_agents::targets_in;
+use core_agents::{NO_HOST_ARGUMENT, targets_in};
 pub(crate) use metadata::Features;
 pub(crate) use parameters::{HostCheck, Parameters, is_fencing};
 
 use crate::Action;
 use core_messages::fencer::{ActionSettings, Device as Definition, Offer, Supports};
-use core_types::{Level, LogLine};
+use core_types::{Change, Level, LogLine, Release};
 use std::time::Duration;
-use targets::{has_name, parse_ports};
+use targets::{has_name, parse_plain_ports, parse_ports};
 
 /// Time for which a list of targets from an agent is used.
 const LIST_AGE_MAX: Duration = Duration::from_secs(60);
@@ -50,6 +50,7 @@ pub(crate) struct Device {
     pub(crate) parameters: Parameters,
     /// What its agent can do.
     pub(crate) features: Features,
+    release: Release,
     /// Names in `pcmk_host_list`.
     targets: Vec<String>,
     /// Nodes and ports in `pcmk_host_map`.
@@ -68,12 +69,14 @@ pub(crate) struct Device {
 
 impl Device {
     /// Creates a device that is not registered yet and has no metadata. Adds warnings about its parameters to `lines`.
-    pub(crate) fn new(mut definition: Definition, lines: &mut Vec<LogLine>) -> Device {
+    pub(crate) fn new(mut definition: Definition, release: Release, lines: &mut Vec<LogLine>) -> Device {
         let all = std::mem::take(&mut definition.parameters);
         let parameters = Parameters::new(all, &definition.id, lines);
+        let parse_map = if release.has(Change::PlainHostMaps) { parse_plain_ports } else { parse_ports };
         Device {
+            release,
             targets: parameters.get("pcmk_host_list").map(targets_in).unwrap_or_default(),
-            ports: parameters.get("pcmk_host_map").map(parse_ports).unwrap_or_default(),
+            ports: parameters.get("pcmk_host_map").map(parse_map).unwrap_or_default(),
             definition,
             parameters,
             features: Features::default(),
@@ -82,6 +85,24 @@ impl Device {
             is_in_cib: false,
             is_started: false,
             is_verified: false,
+        }
+    }
+
+    /// Returns whether the agent gets the id of its target.
+    pub(crate) fn wants_node_id(&self) -> bool {
+        self.features.takes_node_id
+            && self.parameters.get("nodeid").is_none()
+            && !self.release.has(Change::NoNodeIdForAgents)
+    }
+
+    /// Returns the agent's parameter for the target, unless `pcmk_host_argument` names another one. Without metadata, it is
+    /// `port` in all releases, so that `pcmk_host_map` still applies.
+    pub(crate) fn default_host_argument(&self) -> &'static str {
+        match self.features.supports {
+            supports if supports.contains(Supports::PORT) => "port",
+            supports if supports.contains(Supports::PLUG) => "plug",
+            _ if self.features.is_known && self.release.has(Change::NoDefaultHostArgument) => NO_HOST_ARGUMENT,
+            _ => "port",
         }
     }
 
@@ -259,10 +280,15 @@ pub(crate) mod testing {
 
     /// Creates a device.
     pub(crate) fn device(agent: &str, parameters: &[(&str, &str)]) -> Device {
+        device_in(Release::OLDEST, agent, parameters)
+    }
+
+    /// Creates a device for a fencer that behaves as `release`.
+    pub(crate) fn device_in(release: Release, agent: &str, parameters: &[(&str, &str)]) -> Device {
         let parameters = parameters.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
         let definition =
             Definition { id: "d".to_owned(), agent: agent.to_owned(), parameters, ..Definition::default() };
-        let mut device = Device::new(definition, &mut Vec::new());
+        let mut device = Device::new(definition, release, &mut Vec::new());
         device.features.is_known = true;
         device
     }

@@ -27,6 +27,13 @@ pub(super) fn parse_ports(text: &str) -> Vec<(String, String)> {
     }
 }
 
+/// Returns the nodes in a map without escapes. A name ends at its first `:` or `=`. Leaves out entries without a name or a port.
+pub(super) fn parse_plain_ports(text: &str) -> Vec<(String, String)> {
+    let entries = text.trim().split([';', ' ', '\t']).filter_map(|entry| entry.split_once([':', '=']));
+    let complete = entries.filter(|(name, port)| !name.is_empty() && !port.is_empty());
+    complete.map(|(name, port)| (name.to_owned(), port.to_owned())).collect()
+}
+
 /// Returns whether a list has a name. Case does not matter.
 pub(super) fn has_name(names: &[String], name: &str) -> bool {
     names.iter().any(|other| other.eq_ignore_ascii_case(name))

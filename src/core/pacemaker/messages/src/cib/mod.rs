@@ -2,6 +2,7 @@
 //! own. All other fields are attributes of a message's root element.
 
 mod error;
+mod foreign;
 mod login;
 mod notification;
 mod operation;
@@ -10,6 +11,7 @@ mod reply;
 mod request;
 
 pub use error::CibError;
+pub use foreign::may_have_lost_states;
 pub use login::{Login, LoginError, login, sanitize_for_log};
 pub use notification::{
     Changed, Kind, Notification, SECTIONS, SUBTYPE, UPDATE_RESULT, change, changes_in, concerns, patchset_in, replaced,

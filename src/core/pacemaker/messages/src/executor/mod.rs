@@ -17,16 +17,21 @@ pub use reply::{
 pub use request::{AlertRequest, Command, Execution, Registration, Request, registration};
 
 use crate::set_root_attributes;
+use core_types::{Change, Release};
 use core_xml::Document;
 
 /// Name of the executor's socket, and type of clients' messages.
 pub const NAME: &str = "lrmd";
-/// Protocol version of requests and replies (`LRMD_PROTOCOL_VERSION`).
-pub const VERSION: &str = "1.1";
 /// Default TCP port of the executors on remote nodes.
 pub const REMOTE_PORT: u16 = 3121;
 /// The oldest protocol version that a client may use.
 const VERSION_MIN: [u32; 2] = [1, 0];
+
+/// Returns the protocol version of a release's requests and replies (`LRMD_PROTOCOL_VERSION`).
+#[must_use]
+pub fn protocol_version(release: Release) -> &'static str {
+    if release.has(Change::RemoteNodesFetchSchemas) { "1.2" } else { "1.1" }
+}
 
 /// Attribute with the id that a message has on a connection to another host.
 pub const REMOTE_ID: &str = "lrmd_remote_msg_id";

@@ -2,8 +2,9 @@
 
 use super::{
     ACTION, CALL_ID, CLIENT_ID, CODE, INHERITANCE, INTERVAL, OPERATION, ORIGIN, Operation, PROTOCOL_VERSION, RESOURCE,
-    RESOURCE_ID, Registration, TIMEOUT, VERSION, set_number, set_root_attributes,
+    RESOURCE_ID, Registration, TIMEOUT, protocol_version, set_number, set_root_attributes,
 };
+use core_types::Release;
 use core_xml::{Document, NodeId};
 
 const RECURRING: &str = "lrmd_rsc_op";
@@ -32,12 +33,12 @@ pub fn call_of(reply: &Document) -> Option<i32> {
 
 /// Creates the reply to a registration. `client` is the id that the client uses in its requests.
 #[must_use]
-pub fn signed_on(code: i32, call: i32, client: &str) -> Document {
+pub fn signed_on(code: i32, call: i32, client: &str, release: Release) -> Document {
     let mut reply = reply("process_lrmd_signon", code, call);
     let operation = Some(Operation::SignOn.name());
     set_root_attributes(
         &mut reply,
-        &[(OPERATION, operation), (CLIENT_ID, Some(client)), (PROTOCOL_VERSION, Some(VERSION))],
+        &[(OPERATION, operation), (CLIENT_ID, Some(client)), (PROTOCOL_VERSION, Some(protocol_version(release)))],
     );
     reply
 }
@@ -55,6 +56,10 @@ pub struct Welcome<'a> {
     pub client: Option<&'a str>,
     /// Whether it has the mark of [`super::mark_inheritance`].
     pub has_inheritance: bool,
+    /// Seconds since the executor started. Older ones do not say that.
+    pub uptime: Option<u64>,
+    /// `PCMK_node_start_state` of the executor's node.
+    pub start_state: Option<&'a str>,
 }
 
 impl<'a> Welcome<'a> {
@@ -68,6 +73,8 @@ impl<'a> Welcome<'a> {
             version: attribute(PROTOCOL_VERSION),
             client: attribute(CLIENT_ID),
             has_inheritance: attribute(INHERITANCE).is_some(),
+            uptime: attribute("uptime").and_then(|text| text.parse().ok()),
+            start_state: attribute("node_start_state"),
         }
     }
 }
@@ -129,11 +136,14 @@ mod tests {
         let welcome = Welcome {
             rc: Some(0),
             operation: Some("register"),
-            version: Some(VERSION),
+            version: Some("1.1"),
             client: Some("id"),
             has_inheritance: false,
+            uptime: None,
+            start_state: None,
         };
-        assert_eq!(Welcome::of(&signed_on(0, 1, "id")), welcome);
+        assert_eq!(Welcome::of(&signed_on(0, 1, "id", Release::OLDEST)), welcome);
+        assert_eq!(Welcome::of(&signed_on(0, 1, "id", "2.1.8".parse().unwrap())).version, Some("1.2"));
         let resource = Registration { id: Some("r"), class: Some("lsb"), provider: None, kind: Some("a") };
         let found = information(0, 1, Some(resource));
         assert_eq!(Registration::of(&found, found.root()), resource);

@@ -3,8 +3,9 @@
 use super::{
     ACTION, AGENT, CALL_DATA, CALL_OPTIONS, CLASS, CLIENT_NAME, INHERITANCE, INTERVAL, IS_PROVIDER, NAME, OPERATION,
     ORIGIN, Operation, PROTOCOL_VERSION, PROVIDER, RESOURCE, RESOURCE_ID, START_DELAY, TIMEOUT, TYPE, USER_DATA,
-    VERSION, VERSION_MIN, options, set_root_attributes,
+    VERSION_MIN, options, protocol_version, set_root_attributes,
 };
+use core_types::Release;
 use core_values::{append_pairs, pairs_in};
 use core_xml::{Document, NodeId};
 use std::collections::BTreeMap;
@@ -18,13 +19,13 @@ const ALERT_PATH: &str = "lrmd_alert_path";
 /// Creates a client's first message. The reply is a [`super::Welcome`]. `is_provider` offers to relay connections of a remote
 /// node's clients.
 #[must_use]
-pub fn registration(name: Option<&str>, is_provider: bool) -> Document {
+pub fn registration(name: Option<&str>, is_provider: bool, release: Release) -> Document {
     let mut message = Document::new(COMMAND);
     let attributes = [
         (TYPE, Some(NAME)),
         (OPERATION, Some(Operation::SignOn.name())),
         (CLIENT_NAME, name),
-        (PROTOCOL_VERSION, Some(VERSION)),
+        (PROTOCOL_VERSION, Some(protocol_version(release))),
         (IS_PROVIDER, is_provider.then_some("true")),
     ];
     set_root_attributes(&mut message, &attributes);
@@ -454,7 +455,7 @@ mod tests {
         assert_eq!(text(&alert), message("lrmd_alert_exec", 5, 2, data));
         let data = "<lrmd_op lrmd_origin=\"lrmd__validate_remote_settings\" lrmd_watchdog=\"10\"/>";
         assert_eq!(text(&Command::check(Some("10"))), message("lrmd_check", 0, 0, data));
-        let hello = registration(Some("me"), true);
+        let hello = registration(Some("me"), true, Release::OLDEST);
         assert_eq!(
             hello.text(hello.root(), Form::Compact),
             "<lrmd_command t=\"lrmd\" lrmd_op=\"register\" lrmd_clientname=\"me\" lrmd_protocol_version=\"1.1\" \

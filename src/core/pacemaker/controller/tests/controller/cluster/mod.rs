@@ -354,6 +354,18 @@ impl Cluster {
         self.run_until_idle();
     }
 
+    /// Reports to all controllers that a client has deleted the state of node 2. The CIB stays as it is.
+    pub(crate) fn report_deletion_by(&mut self, client: &str) {
+        let notification = parse(&format!(
+            "<notify subt='cib_diff_notify' cib_op='cib_delete' cib_clientname='{client}' cib_rc='0'><cib_update_result>\
+             <diff format='2'><change operation='delete' path=\"/cib/status/node_state[@id='2']\"/></diff>\
+             </cib_update_result></notify>"
+        ));
+        ALL.into_iter()
+            .for_each(|node| self.with(node, |controller, now| controller.handle_cib_event(&notification, now)));
+        self.run_until_idle();
+    }
+
     /// Deletes a part of the status, and reports that as a user's replacement of the CIB.
     pub(crate) fn replace_without(&mut self, path: &str) {
         self.delete(path);
@@ -394,7 +406,8 @@ impl Cluster {
 
     /// Changes the CIB and notifies all controllers.
     fn change_cib(&mut self, command: &Command) -> Result<(), i32> {
-        if let Some(notification) = cib::change(&mut self.cib, command).map_err(|error| error.rc())? {
+        if let Some(mut notification) = cib::change(&mut self.cib, command).map_err(|error| error.rc())? {
+            notification.set_attribute(notification.root(), "cib_clientname", "crmd");
             for node in ALL {
                 self.with(node, |controller, now| controller.handle_cib_event(&notification, now));
             }
@@ -453,7 +466,7 @@ impl Cluster {
     /// Returns the state of the cluster as the scheduler reads it from its last input.
     pub(crate) fn planned(&self) -> Status {
         let (_, input) = self.plan_request.clone().expect("a request to the scheduler");
-        Status::read(Input::new(input, DateTime::from_timestamp(self.now(1).epoch), core_types::Release::OLDEST))
+        Status::read(Input::new(input, DateTime::from_timestamp(self.now(1).epoch), self.settings.release))
     }
 
     /// Returns whether the scheduler's last input makes it recover `db`.

@@ -1,0 +1,21 @@
+//! Which notifications of the CIB manager mean that nodes or their states were replaced.
+//!
+//! Up to 2.1.6, the CIB manager has a notification for that. Later, the controller infers it from each patch (`do_cib_updated()`).
+
+use core_messages::cib::{Notification, SECTIONS, SUBTYPE, may_have_lost_states};
+use core_types::{Change, Release};
+use core_xml::Document;
+
+/// The sections that only a join can restore.
+const RELEVANT: [&str; 2] = ["nodes", "status"];
+
+/// Returns whether a notification reports that nodes or states were replaced, or were changed by an unknown program.
+pub(super) fn are_nodes_replaced(notification: &Document, release: Release) -> bool {
+    let root = notification.root();
+    let is_replacement = notification.attribute(root, SUBTYPE) == Some(Notification::Replace.name());
+    if release.has(Change::ControllerWatchesPatches) {
+        return may_have_lost_states(notification);
+    }
+    let sections = notification.integer(root, "cib_change_section").unwrap_or(-1).cast_unsigned();
+    is_replacement && SECTIONS.iter().any(|(name, bit)| RELEVANT.contains(name) && sections & bit != 0)
+}

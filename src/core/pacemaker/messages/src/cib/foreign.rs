@@ -1,0 +1,86 @@
+//! What daemons infer from patches since 2.1.7, when the CIB manager stopped to report replacements.
+
+use super::{CLIENT_NAME, OPERATION, Operation, UPDATE_RESULT};
+use core_xml::{Document, NodeId};
+
+/// Names of the clients that keep nodes and states consistent: the daemons and some tools (`cib__client_triggers_refresh()`).
+const TRUSTED_CLIENTS: [&str; 21] = [
+    "attrd",
+    "attrd_updater",
+    "cib",
+    "crm_attribute",
+    "crm_node",
+    "crm_resource",
+    "crm_ticket",
+    "crmd",
+    "lrmd",
+    "pacemaker-attrd",
+    "pacemaker-based",
+    "pacemaker-controld",
+    "pacemaker-execd",
+    "pacemaker-fenced",
+    "pacemaker-remoted",
+    "pacemaker-schedulerd",
+    "pacemakerd",
+    "pengine",
+    "stonith-ng",
+    "stonithd",
+    "tengine",
+];
+
+/// The parents and names of the sections with nodes and with their states.
+const NODE_SECTIONS: [(&str, &str); 2] = [("/cib/configuration", "nodes"), ("/cib", "status")];
+
+/// Returns whether a notification reports a patch that may have removed what daemons wrote about nodes. That is a change of `nodes`
+/// or `status` by an unknown client, or by any replacement, which includes a CIB from another node.
+#[must_use]
+pub fn may_have_lost_states(notification: &Document) -> bool {
+    let attribute = |name| notification.attribute(notification.root(), name);
+    let is_trusted = attribute(CLIENT_NAME).is_some_and(|name| TRUSTED_CLIENTS.contains(&name));
+    if is_trusted && attribute(OPERATION).and_then(Operation::named) != Some(Operation::Replace) {
+        return false;
+    }
+    let holder = notification.child(notification.root(), Some(UPDATE_RESULT));
+    let patch = holder.and_then(|holder| notification.child(holder, None));
+    patch.is_some_and(|patch| notification.elements(patch).any(|change| is_about_nodes(notification, change)))
+}
+
+/// Returns whether a change in a patch is within one of [`NODE_SECTIONS`], or creates it.
+fn is_about_nodes(notification: &Document, change: NodeId) -> bool {
+    let path = notification.attribute(change, "path").unwrap_or_default();
+    let is_creation = notification.attribute(change, "operation") == Some("create");
+    let created = notification.child(change, None).filter(|_| is_creation).and_then(|new| notification.name(new));
+    NODE_SECTIONS.into_iter().any(|(parent, name)| match path.strip_prefix(parent) {
+        Some("") => created == Some(name),
+        Some(rest) => rest.split('/').nth(1) == Some(name),
+        None => false,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use core_xml::Limits;
+
+    #[test]
+    fn only_unknown_clients_and_replacements_lose_states() {
+        let deleted = "<change operation='delete' path='/cib/status/node_state'/>";
+        let created = |name| format!("<change operation='create' path='/cib/configuration'><{name}/></change>");
+        for (client, operation, change, expected) in [
+            ("cibadmin", "cib_delete", deleted, true),
+            ("crm_node", "cib_delete", deleted, false),
+            ("pacemaker-controld", "cib_commit_transact", deleted, false),
+            ("pacemaker-controld", "cib_replace", deleted, true),
+            ("cibadmin", "cib_replace", "<change operation='modify' path='/cib'/>", false),
+            ("cibadmin", "cib_create", &created("nodes"), true),
+            ("cibadmin", "cib_create", &created("alerts"), false),
+        ] {
+            let text = format!(
+                "<notify cib_clientname='{client}' cib_op='{operation}'>\
+                 <cib_update_result><diff format='2'>{change}</diff></cib_update_result></notify>"
+            );
+            let notification = Document::parse(&text, Limits::default()).unwrap();
+            assert_eq!(may_have_lost_states(&notification), expected, "{text}");
+        }
+    }
+}
