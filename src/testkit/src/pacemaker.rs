@@ -8,7 +8,8 @@ use crate::{
 use std::{
     io,
     path::Path,
-    process::{Child, Stdio},
+    process::{Child, Command, Stdio},
+    sync::LazyLock,
     thread,
     time::{Duration, Instant},
 };
@@ -54,6 +55,22 @@ pub const IN_CLUSTER: [&str; 3] = ["env", "HA_cluster_type=corosync", "PCMK_logf
 pub const TIMEOUT: Duration = Duration::from_secs(60);
 /// Interval between checks of a condition.
 pub const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// The variable that selects the release that Systole's programs behave as.
+pub const RELEASE_VARIABLE: &str = "SYSTOLE_PACEMAKER_RELEASE";
+
+/// Returns the value of [`RELEASE_VARIABLE`] with which Systole plans exactly as the installed pacemaker does.
+///
+/// # Panics
+/// If pacemaker's tools are not installed.
+#[must_use]
+pub fn exact_release() -> &'static str {
+    static VALUE: LazyLock<String> = LazyLock::new(|| {
+        let output = Outcome::of(&Command::new("/usr/sbin/cibadmin").arg("--version").output().expect("cibadmin runs"));
+        format!("{}-exact", output.stdout.split_whitespace().nth(1).expect("cibadmin prints its version"))
+    });
+    &VALUE
+}
 
 /// Starts a host with pacemaker's folders and `more` empty ones. Reports the test as skipped and returns `None` without the
 /// rights or the `needed` files.

@@ -61,7 +61,7 @@ pub(crate) fn start(options: Options, environment: &Environment, logger: Rc<Logg
         sys_os::print_error(format_args!("ERROR: {text}\n"));
         return Err(exit::FATAL);
     }
-    let is_valid = host.is_valid(cib.document());
+    let is_valid = !cib.lacks_schema(release) && host.is_valid(cib.document());
     host.log_messages(&logger);
     let broken = (!is_valid).then_some(CibError::Schema);
     let cluster = match options.stand_alone {

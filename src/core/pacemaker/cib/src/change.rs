@@ -2,10 +2,10 @@
 
 use crate::{
     Access, CallOptions, Cib, CibError, Operation,
-    merge::{Data, Merger, delete_targets, find_target},
+    merge::{Data, Increments, Merger, delete_targets, find_target},
     section,
 };
-use core_types::Release;
+use core_types::{Change as Since, Release};
 use core_values::evaluate_increment;
 use core_xml::{Document, NodeId, Patchset, Touched, Version, compare_versions, is_cib_digest};
 use std::cmp::Ordering;
@@ -196,6 +196,10 @@ impl Cib {
     /// Applies the request's operation to the document. Does not revert after a failure. Operations that do not change
     /// a CIB fail with [`CibError::Invalid`].
     fn perform(&mut self, request: &Request<'_>, schemas: &dyn Schemas) -> Result<(), Failure> {
+        let is_requested =
+            request.operation == Operation::Modify && request.options.contains(CallOptions::SCORE_UPDATE);
+        let is_evaluated = is_requested || !schemas.release().has(Since::IncrementsOnRequest);
+        let increments = if is_evaluated { Increments::Evaluated } else { Increments::Stored };
         let by_xpath = request.options.contains(CallOptions::XPATH);
         match request.operation {
             Operation::Bump => self.increment("epoch"),
@@ -209,10 +213,10 @@ impl Cib {
             }
             // Creation does not support XPaths. It uses one as the name of a section, which does not exist.
             Operation::Modify | Operation::Replace | Operation::Delete if by_xpath => {
-                self.perform_at_xpath(request)?;
+                self.perform_at_xpath(request, increments)?;
             }
-            Operation::Modify => self.modify(request)?,
-            Operation::Create => self.create(request)?,
+            Operation::Modify => self.modify(request, increments)?,
+            Operation::Create => self.create(request, increments)?,
             Operation::Replace => self.replace(request)?,
             Operation::Delete => self.delete(request)?,
             _ => return Err(CibError::Invalid.into()),
@@ -238,7 +242,9 @@ impl Cib {
         let (old, new) = (version(before, before.root()), version(&self.document, root));
         let is_older = (old.admin_epoch, old.epoch) > (new.admin_epoch, new.epoch);
         self.document.strip_text(root);
-        self.evaluate_increments(request.operation);
+        if !release.has(Since::IncrementsOnRequest) {
+            self.evaluate_increments(request.operation);
+        }
         if versioning == Versioning::Managed && self.document.is_dirty() {
             self.document.raise_version();
         }
@@ -265,7 +271,7 @@ impl Cib {
     fn patchset(&self, request: &Request<'_>, before: &Document, release: Release) -> Option<Patchset> {
         let feature_set = before.attribute(before.root(), "crm_feature_set");
         let is_old = feature_set.is_none_or(|set| compare_versions(set, "3.0.8") != Ordering::Greater);
-        if is_old && !request.options.contains(CallOptions::ZERO_COPY) {
+        if is_old && !release.has(Since::OldPatchesAreGone) && !request.options.contains(CallOptions::ZERO_COPY) {
             let mut old = self.document.clone();
             old.revert();
             self.document.patchset_v1(&old, &release.feature_set().to_string())
@@ -281,8 +287,13 @@ impl Cib {
         let was_valid = schema.is_some()
             && schema == before.attribute(before.root(), "validate-with")
             && schema == self.valid_schema.as_deref();
-        let is_valid =
-            if was_valid { schemas.is_still_valid(&self.document) } else { schemas.is_valid(&self.document) };
+        let is_valid = if self.lacks_schema(schemas.release()) {
+            false
+        } else if was_valid {
+            schemas.is_still_valid(&self.document)
+        } else {
+            schemas.is_valid(&self.document)
+        };
         if is_valid && !was_valid {
             self.valid_schema = schema.map(str::to_owned);
         }
@@ -390,10 +401,10 @@ impl Cib {
 
     /// Merges the request's data into its section, and creates a missing section. With `MIXED_UPDATE`, then deletes all
     /// elements that have the attribute `__delete__`.
-    fn modify(&mut self, request: &Request<'_>) -> Result<(), CibError> {
+    fn modify(&mut self, request: &Request<'_>, increments: Increments) -> Result<(), CibError> {
         let data = request.data.ok_or(CibError::Invalid)?;
         let section = self.section_or_new(request.section).ok_or(CibError::Invalid)?;
-        self.merge_or_create(section, data, request.options)?;
+        self.merge_or_create(section, data, request.options, increments)?;
         if request.options.contains(CallOptions::MIXED_UPDATE) {
             for marked in self.find_xpath("//@__delete__").unwrap_or_default() {
                 self.remove_if_attached(marked);
@@ -404,8 +415,14 @@ impl Cib {
 
     /// Merges the data into the matching element from `top` down. Without a match, appends it to `top` if `CAN_CREATE`
     /// is set, and otherwise returns [`CibError::NotFound`].
-    fn merge_or_create(&mut self, top: NodeId, data: Data<'_>, options: CallOptions) -> Result<(), CibError> {
-        if Merger::default().merge_into_match(&mut self.document, top, data)? {
+    fn merge_or_create(
+        &mut self,
+        top: NodeId,
+        data: Data<'_>,
+        options: CallOptions,
+        increments: Increments,
+    ) -> Result<(), CibError> {
+        if Merger::new(increments).merge_into_match(&mut self.document, top, data)? {
             Ok(())
         } else if options.contains(CallOptions::CAN_CREATE) {
             self.document.append_uncounted_copy(top, data.0, data.1);
@@ -417,16 +434,16 @@ impl Cib {
 
     /// Adds the request's element to its section, or its children if it is the section itself. Stops at the first
     /// error, which `<failed>` describes. A request for the whole CIB is handled as a modification.
-    fn create(&mut self, request: &Request<'_>) -> Result<(), Failure> {
+    fn create(&mut self, request: &Request<'_>, increments: Increments) -> Result<(), Failure> {
         let (data, element) = request.data.ok_or(CibError::Invalid)?;
         let name = data.name(element).unwrap_or_default();
         let is_whole_cib = matches!(request.section, None | Some("all" | "cib")) || name == "cib";
         if is_whole_cib {
-            return Ok(self.modify(&Request { section: None, ..*request })?);
+            return Ok(self.modify(&Request { section: None, ..*request }, increments)?);
         }
         let section = section::find(&self.document, request.section).ok_or(CibError::Invalid);
         let added = if Some(name) == request.section { data.elements(element).collect() } else { vec![element] };
-        let mut merger = Merger::default();
+        let mut merger = Merger::new(increments);
         for element in added {
             let outcome = section.and_then(|section| {
                 merger.add(&mut self.document, section, (data, element))?;
@@ -481,7 +498,7 @@ impl Cib {
 
     /// Modifies, replaces or deletes the first element that the request's XPath finds, or with `MULTIPLE` all. No match
     /// is an error, except for a deletion. The root cannot be replaced or deleted.
-    fn perform_at_xpath(&mut self, request: &Request<'_>) -> Result<(), CibError> {
+    fn perform_at_xpath(&mut self, request: &Request<'_>, increments: Increments) -> Result<(), CibError> {
         let multiple = request.options.contains(CallOptions::MULTIPLE);
         let found = match self.find_xpath(request.section.unwrap_or_default()) {
             Err(CibError::NotFound) if request.operation == Operation::Delete => return Ok(()),
@@ -494,7 +511,7 @@ impl Cib {
                 (Operation::Delete | Operation::Replace, _) if element == root => return Err(CibError::Invalid),
                 (Operation::Delete, _) => self.remove_if_attached(element),
                 (Operation::Modify, Some(data)) => {
-                    if !Merger::default().merge_into_match(&mut self.document, element, data)? {
+                    if !Merger::new(increments).merge_into_match(&mut self.document, element, data)? {
                         outcome = Err(CibError::NotFound);
                         continue;
                     }

@@ -102,6 +102,13 @@ impl Cib {
         compare_versions(feature_set, &release.feature_set().to_string()).is_gt().then_some(feature_set)
     }
 
+    /// Returns whether the CIB names no schema although a release requires one. It is invalid then.
+    #[must_use]
+    pub fn lacks_schema(&self, release: Release) -> bool {
+        release.has(core_types::Change::SchemaIsRequired)
+            && self.document.attribute(self.document.root(), "validate-with").is_none()
+    }
+
     /// Converts the CIB into its document.
     #[must_use]
     pub fn into_document(self) -> Document {

@@ -14,12 +14,25 @@ pub(crate) type Data<'a> = (&'a Document, NodeId);
 const SEARCHES_MAX: usize = 16;
 
 /// A series of merges into a CIB whose changes are tracked. Nothing else may add to the CIB meanwhile.
-#[derive(Default)]
 pub(crate) struct Merger {
     index: ChildIndex,
+    increments: Increments,
+}
+
+/// What a merge does with increments such as `score++`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Increments {
+    /// It adds them to existing values.
+    Evaluated,
+    /// It stores their text.
+    Stored,
 }
 
 impl Merger {
+    pub(crate) fn new(increments: Increments) -> Merger {
+        Merger { index: ChildIndex::default(), increments }
+    }
+
     /// Merges an element into the first one with the same name and `id`, from `top` down (`update_xml_child()`). Returns
     /// false if there is none.
     pub(crate) fn merge_into_match(
@@ -102,7 +115,9 @@ impl Merger {
             let (name, value) = (attribute.name(), attribute.value());
             let old = cib.attribute(target, name);
             has_grown |= old.is_none();
-            let assigned = old.and_then(|old| evaluate_increment(name, Some(old), value));
+            let assigned = old
+                .filter(|_| self.increments == Increments::Evaluated)
+                .and_then(|old| evaluate_increment(name, Some(old), value));
             cib.set_attribute(target, name, assigned.as_deref().unwrap_or(value));
         }
         self.index.update(cib, target);

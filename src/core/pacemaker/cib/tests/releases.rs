@@ -1,8 +1,9 @@
 //! Texts and digests on hosts with pacemaker 2.1.8 or later. The digests are from `cibadmin` of Debian 13.
 
-use core_cib::Cib;
 use core_cib::manager::{Action, Manager, Now, Setup, System};
 use core_cib::stored::{Digest, store, verify};
+use core_cib::{CallOptions, Cib, CibError, Operation, Origin, Request, Schemas, Upgraded, Versioning};
+use core_types::Release;
 use core_values::DateTime;
 use core_xml::{Document, Escapes, Limits, is_cib_digest, patched_digest};
 use std::time::Duration;
@@ -72,4 +73,83 @@ fn a_ping_gets_the_digest_of_the_cib_s_feature_set() {
 fn a_whole_cib_keeps_its_values_and_has_no_digest_that_a_release_would_refuse() {
     let copy = sent_after("<sync-me t='cib' cib_op='cib_sync_one' cib_delegated_from='n2'/>");
     assert!(copy.contains(VALUE) && !copy.contains("digest="), "{copy}");
+}
+
+/// A host of a release on which every CIB is valid.
+struct HostOf(Release);
+
+impl Schemas for HostOf {
+    fn is_valid(&self, _: &Document) -> bool {
+        true
+    }
+
+    fn allows_change_origin(&self, _: &str) -> bool {
+        false
+    }
+
+    fn release(&self) -> Release {
+        self.0
+    }
+
+    fn upgrade(&self, _: &Document, _: Option<&str>) -> Result<Option<Upgraded>, CibError> {
+        Ok(None)
+    }
+}
+
+/// Performs an operation on a small CIB with an old feature set. Returns the texts of the result and of its patch.
+fn perform(
+    release: &str,
+    operation: Operation,
+    options: CallOptions,
+    data: &str,
+) -> Result<(String, String), CibError> {
+    let start =
+        "<cib crm_feature_set='3.0.7' validate-with='none' epoch='1'><configuration><a n='5'/></configuration></cib>";
+    let (mut cib, data) = (Cib::new(parse(start)).unwrap(), parse(data));
+    let request = Request {
+        operation,
+        section: None,
+        options,
+        data: Some((&data, data.root())),
+        digest: None,
+        origin: Origin::default(),
+        access: None,
+        newest_schema: None,
+    };
+    let change = cib.change(&request, Versioning::Managed, &HostOf(release.parse().unwrap()));
+    let patch = change.map_err(|failure| failure.error)?.patch.expect("the CIB changes");
+    let text = |document: &Document| document.text(document.root(), core_xml::Form::Compact);
+    Ok((text(cib.document()), text(&patch)))
+}
+
+#[test]
+fn increments_need_an_option_and_an_old_value_since_2_1_8() {
+    for (release, options, expected) in [
+        ("2.1.7", CallOptions::empty(), r#"<a n="6" m="1"/>"#),
+        ("2.1.8", CallOptions::empty(), r#"<a n="n++" m="m++"/>"#),
+        ("2.1.8", CallOptions::SCORE_UPDATE, r#"<a n="6" m="m++"/>"#),
+    ] {
+        let (cib, _) = perform(release, Operation::Modify, options, "<a n='n++' m='m++'/>").unwrap();
+        assert!(cib.contains(expected), "{release}: {cib}");
+    }
+}
+
+#[test]
+fn a_cib_must_name_its_schema_since_3_0() {
+    let replace = |release| perform(release, Operation::Replace, CallOptions::empty(), "<cib epoch='2'/>").map(drop);
+    assert_eq!([replace("2.1.11"), replace("3.0.0")], [Ok(()), Err(CibError::Schema)]);
+}
+
+#[test]
+fn patches_of_an_old_cib_have_format_2_since_3_0() {
+    let patch = |release| perform(release, Operation::Modify, CallOptions::empty(), "<a n='1'/>").unwrap().1;
+    assert!(patch("2.1.11").contains("diff-added") && patch("3.0.0").contains("format=\"2\""));
+}
+
+#[test]
+fn a_release_accepts_feature_sets_up_to_its_own() {
+    let raise = |release| {
+        perform(release, Operation::Modify, CallOptions::empty(), "<cib crm_feature_set='3.20.0'/>").map(drop)
+    };
+    assert_eq!([raise("2.1.11"), raise("3.0.0")], [Err(CibError::FeatureSet), Ok(())]);
 }

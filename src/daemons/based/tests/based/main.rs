@@ -303,3 +303,25 @@ fn clients_of_a_large_cib_get_larger_buffers() {
     assert_eq!(first.stdout, shell(&host, "cibadmin --query").stdout);
     assert!(daemon.is_running());
 }
+
+#[test]
+fn a_cib_that_is_too_new_prevents_the_start_and_stays_as_it_is() {
+    let Some(host) = host("a CIB that is too new", &[]) else { return };
+    let newer = START.replace("3.16.1", "3.20.0");
+    put(&host, "cib.xml", &newer);
+    put(&host, "cib-1.raw", START);
+    let start = |release| {
+        shell(
+            &host,
+            &format!("{}={release} timeout 3 {SYSTOLE} --stand-alone --disk-writes", pacemaker::RELEASE_VARIABLE),
+        )
+    };
+    let refused = start("2.1.5");
+    assert_eq!(refused.status, "exit 100", "{refused:?}");
+    assert!(
+        refused.stderr.contains("feature set 3.20.0") && refused.stderr.contains("feature set 3.16.1"),
+        "{refused:?}"
+    );
+    assert_eq!(read(&host, "cib.xml"), newer);
+    assert_eq!(start("3.0.0").status, "exit 124", "it runs until the time limit");
+}
