@@ -46,7 +46,10 @@ pub fn attributes(input: &[u8]) {
         match record.selector % source::COUNT {
             source::CLIENT => {
                 let trial = daemon.access_check("alice", &message).map(|command| command.document(1, ""));
-                trial.iter().chain(&daemon.handle_request("alice", &message)).for_each(check);
+                trial.iter().for_each(check);
+                if let Some(core_attributes::Reply::Now(reply)) = daemon.handle_request("alice", &message) {
+                    check(&reply);
+                }
             }
             source::PEER => daemon.handle_peer("n2", &message, now),
             source::STATUS => daemon.handle_status(Some(&message), Some(&message), now),

@@ -6,19 +6,21 @@ use crate::{
 };
 use core_alerts::Event;
 use core_attributes::{
-    Action, Attributes, Backup, Recovered, delete_own_values, own_values_query, status_queries, values_in,
+    Action, Attributes, Backup, CallId, Recovered, Reply, delete_own_values, own_values_query, status_queries,
+    values_in,
 };
 use core_messages::{
     attributes::{self, NACK},
     cib::{CibError, Notification},
     is_privileged,
 };
-use core_pcmk_ipc::Flags;
+use core_pcmk_ipc::{ClientId, Flags};
 use core_peers::{Host, Kind};
 use core_types::{Level, Now, paths};
 use core_xml::{Document, Form, Limits};
 use std::{
     cell::{OnceCell, RefCell},
+    collections::BTreeMap,
     rc::Rc,
     time::Duration,
 };
@@ -61,6 +63,8 @@ pub(crate) struct Daemon {
     unchecked_requests: RefCell<Backlog>,
     /// Wakes the task that checks them.
     request_queued: Notify,
+    /// The clients that wait for their changes, with their requests' ids.
+    waiting: RefCell<BTreeMap<CallId, (ClientId, i32)>>,
     alerts: Alerts,
     /// Wakes the timer after each change.
     rescheduled: Notify,
@@ -81,6 +85,7 @@ impl Daemon {
             early_requests: RefCell::default(),
             unchecked_requests: RefCell::default(),
             request_queued: Notify::new(),
+            waiting: RefCell::default(),
             rescheduled: Notify::new(),
             status_changed: Notify::new(),
             alerts_changed: Notify::new(),
@@ -107,6 +112,12 @@ impl Daemon {
             match action {
                 Action::Send(to, message) => {
                     joined.cluster.send(to.as_deref(), message.text(message.root(), Form::Compact).as_str());
+                }
+                Action::Reply(call, reply) => {
+                    let waiting = self.waiting.borrow_mut().remove(&call);
+                    if let Some((client, id)) = waiting {
+                        self.connections.send(client, Delivery::Reply(id), &reply);
+                    }
                 }
                 Action::Write(command) => {
                     let (daemon, cib) = (self.clone(), joined.cib());
@@ -395,7 +406,11 @@ impl Daemon {
     fn process_request(self: &Rc<Daemon>, request: &Request) {
         let reply = self.with_attributes(|attributes, _| attributes.handle_request(&request.user, &request.message));
         match reply.flatten() {
-            Some(reply) => self.reply(request, &reply),
+            Some(Reply::Now(reply)) => self.reply(request, &reply),
+            Some(Reply::Later(call)) if request.is_awaited => {
+                self.waiting.borrow_mut().insert(call, (request.client, request.id));
+            }
+            Some(Reply::Later(_)) => {}
             None => self.connections.disconnect(request.client),
         }
     }

@@ -7,9 +7,10 @@ use crate::{
     remotes::Remotes,
     strays::Strays,
     table::{Removed, Table, key},
+    waits::{CallId, Ending, Waits},
 };
 use core_messages::{
-    attributes::{self, Change, PROTOCOL, PROTOCOL_ATTRIBUTE, Task},
+    attributes::{self, Change, PROTOCOL_ATTRIBUTE, SyncPoint, Task},
     cib::Command,
 };
 use core_peers::{
@@ -50,6 +51,8 @@ pub enum Recovered {
 pub enum Action {
     /// Send a message to a member, or to all members including this one.
     Send(Option<String>, Document),
+    /// Send the reply to a request that got [`crate::Reply::Later`].
+    Reply(CallId, Document),
     /// Change the CIB. Then call [`Attributes::handle_write_result`], also if the connection is lost.
     Write(Command),
     /// Change the CIB. The result does not matter.
@@ -129,6 +132,7 @@ pub struct Attributes {
     pub(crate) writer_due: Option<Duration>,
     pub(crate) outbox: Outbox,
     pub(crate) strays: Strays,
+    pub(crate) waits: Waits,
     /// Number of bytes that may be appended to the backup before it is written anew.
     pub(crate) backup_room: usize,
     actions: Vec<Action>,
@@ -154,6 +158,7 @@ impl Attributes {
             writer_due: None,
             outbox: Outbox::default(),
             strays: Strays::default(),
+            waits: Waits::default(),
             backup_room: 0,
             actions: Vec::new(),
         }
@@ -177,7 +182,7 @@ impl Attributes {
         let protocol = Change {
             task: Some(Task::Update),
             name: Some(PROTOCOL_ATTRIBUTE.to_owned()),
-            value: Some(PROTOCOL.to_owned()),
+            value: Some(attributes::protocol(self.release).to_owned()),
             host: Some(self.own.name.clone()),
             host_id: Some(self.own.node),
             is_private: true,
@@ -206,7 +211,7 @@ impl Attributes {
 
     /// Sends a message to a member, or to all for `None`. Adds this daemon's standing in the election to it.
     pub(crate) fn send(&mut self, to: Option<&str>, mut message: Document) {
-        attributes::add_sender_state(&mut message, self.election.standing() as u32);
+        attributes::add_sender_state(&mut message, self.election.standing() as u32, self.release);
         self.add_action(Action::Send(to.map(str::to_owned), message));
     }
 
@@ -221,17 +226,49 @@ impl Attributes {
         self.election.standing() == Standing::Won
     }
 
-    /// Returns the lowest version of the protocol among the members. An unknown version counts as 1.
+    /// Returns the version of the protocol that a member has announced. An unknown version counts as 1.
+    pub(crate) fn protocol_version(&self, member: &Host) -> u32 {
+        self.table.current(PROTOCOL_ATTRIBUTE, &member.name).and_then(|version| version.parse().ok()).unwrap_or(1)
+    }
+
+    /// Returns the lowest version of the protocol among the members.
     pub(crate) fn min_protocol_version(&self) -> u32 {
-        let version = |member: &Host| self.table.current(PROTOCOL_ATTRIBUTE, &member.name)?.parse().ok();
-        self.nodes.members().iter().map(|member| version(member).unwrap_or(1)).min().unwrap_or(1)
+        self.nodes.members().iter().map(|member| self.protocol_version(member)).min().unwrap_or(1)
+    }
+
+    /// Calls `send`, and lets a client wait for the last message that it sends. Returns `None` if it sends none.
+    pub(crate) fn wait_for_sent(&mut self, point: SyncPoint, send: impl FnOnce(&mut Attributes)) -> Option<CallId> {
+        let first = self.actions.len();
+        send(self);
+        let last = self.actions[first..].iter_mut().rev().find_map(|action| match action {
+            Action::Send(None, message) => Some(message),
+            _ => None,
+        })?;
+        let call = self.waits.add(point);
+        attributes::add_call(last, call.0, point);
+        Some(call)
+    }
+
+    /// Replies to the clients that wait no longer.
+    pub(crate) fn end_waits(&mut self, now: Now) {
+        for (call, ending) in self.waits.take_ended(now.monotonic) {
+            let ack = match ending {
+                Ending::Reached => attributes::ack(self.release),
+                Ending::TimedOut => {
+                    self.log(Level::Warning, "confirmation_timeout_cb", "Not all members have confirmed a change");
+                    attributes::timed_out(self.release)
+                }
+            };
+            self.add_action(Action::Reply(call, ack.document()));
+        }
     }
 
     /// Returns when to call [`Attributes::tick`].
     #[must_use]
     pub fn deadline(&self) -> Option<Duration> {
         let parts = [self.table.deadline(), self.election.deadline(), self.strays.deadline(), self.outbox.deadline()];
-        parts.into_iter().flatten().chain(self.writer_due).chain(self.awaited.values().copied()).min()
+        let parts = parts.into_iter().chain([self.waits.deadline(), self.writer_due]);
+        parts.flatten().chain(self.awaited.values().copied()).min()
     }
 
     /// Carries out what is due: steps of an election, and changes of the CIB.
@@ -247,6 +284,7 @@ impl Attributes {
         self.outbox.tick(now.monotonic);
         self.update_awaited(now);
         self.remove_strays(now);
+        self.end_waits(now);
         for name in self.table.due_until(now.monotonic) {
             self.end_dampening(&name, now);
         }
@@ -280,6 +318,7 @@ impl Attributes {
             has_lost_writer |= self.writer.as_ref().is_some_and(|writer| writer.eq_ignore_ascii_case(&host.name));
             let text = format!("Removing all {} attributes for peer loss", host.name);
             self.log(Level::Notice, "attrd_peer_remove", text);
+            self.waits.remove_member(&host.name);
             let values = self.table.remove_host(&host.name);
             self.former.insert(key(&host.name), Former { id: host.node, values });
         }
@@ -305,6 +344,7 @@ impl Attributes {
             }
         }
         self.update_awaited(now);
+        self.end_waits(now);
     }
 
     /// Sends all values to a member, or to all for `None`.

@@ -5,10 +5,11 @@ use crate::{
     table::Attribute,
 };
 use core_messages::{
-    attributes::{Change, NAME, Task},
+    attributes::{Change, NAME, Task, UTILIZATION},
     cib::{CLIENT_NAME, CallOptions, Command, OPERATION, ORIGIN, Operation, UPDATE_RESULT, changes_in},
 };
 use core_peers::Host;
+use core_types::Release;
 use core_xml::{Document, NodeId, sanitize_id};
 use std::collections::BTreeMap;
 
@@ -62,9 +63,9 @@ fn delete(path: String) -> Command {
     Command { operation: Operation::Delete.name().to_owned(), section: Some(path), options, ..Command::default() }
 }
 
-/// Returns the command that removes one of a cluster node's values. `None` if the name contains a single quote.
-pub(crate) fn delete_value(id: u32, name: &str) -> Option<Command> {
-    (!name.contains('\'')).then(|| delete(format!("{}/{SET}/{PAIR}[@name='{name}']", path_of(&id.to_string()))))
+/// Returns the command that removes one of a cluster node's values.
+pub(crate) fn delete_value(id: u32, name: &str) -> Command {
+    delete(path_of_value(&id.to_string(), name))
 }
 
 /// Returns the command that removes all values of a node. `None` if the id contains a single quote.
@@ -98,9 +99,10 @@ pub(crate) fn nodes_in(nodes: &Document) -> BTreeMap<String, Node> {
 #[must_use]
 pub fn values_in(document: &Document, attributes: NodeId, host: &str) -> Vec<Change> {
     let node = document.id(attributes).unwrap_or_default();
-    let sets = document.elements(attributes).filter(|set| document.name(*set) == Some(SET));
+    let sets = document.elements(attributes).filter(|set| matches!(document.name(*set), Some(SET | UTILIZATION)));
     let pairs = sets.flat_map(|set| document.elements(set).map(move |pair| (set, pair)));
     let change = |(set, pair)| {
+        let is_utilization = document.is_named(set, UTILIZATION);
         let set = document.id(set).unwrap_or_default();
         let name = document.attribute(pair, "name")?;
         let id = document.id(pair).filter(|id| *id != pair_id(set, name));
@@ -111,6 +113,7 @@ pub fn values_in(document: &Document, attributes: NodeId, host: &str) -> Vec<Cha
             host: Some(host.to_owned()),
             set: (set != set_id(node)).then(|| set.to_owned()),
             key: id.map(str::to_owned),
+            is_utilization,
             ..Change::default()
         })
     };
@@ -144,13 +147,17 @@ fn pair_id(set: &str, name: &str) -> String {
 #[derive(Clone, Debug)]
 pub(crate) struct Pair {
     pub(crate) target: Target,
-    /// Id of the `instance_attributes`.
+    /// Name of the set's element.
+    pub(crate) set_type: &'static str,
+    /// Id of the set.
     pub(crate) set: String,
     /// Id of the `nvpair`.
     pub(crate) id: String,
     pub(crate) name: String,
     /// `None` removes the value.
     pub(crate) value: Option<String>,
+    /// The XPath with which the value is deleted, if a modification cannot remove it.
+    pub(crate) deletion: Option<String>,
     /// The user whose access rules apply.
     pub(crate) user: Option<String>,
     /// An upper limit for its part of the request, in bytes.
@@ -159,21 +166,58 @@ pub(crate) struct Pair {
 
 impl Pair {
     /// Returns an attribute's value on a node, to which no access rules apply.
-    pub(crate) fn new(target: Target, name: &str, attribute: &Attribute, value: Option<&str>) -> Pair {
+    pub(crate) fn new(
+        target: Target,
+        name: &str,
+        attribute: &Attribute,
+        value: Option<&str>,
+        release: Release,
+    ) -> Pair {
+        let is_utilization = attribute.is_utilization && release.has(core_types::Change::TransientUtilization);
+        let set_type = if is_utilization { UTILIZATION } else { SET };
+        let is_deleted = value.is_none() && release.has(core_types::Change::MixedUpdatesAreGone);
+        let deletion = is_deleted.then(|| path_of_value(&target.id, name));
         let set = attribute.set.as_deref().map_or_else(|| set_id(&target.id), sanitize_id);
         let id = attribute.key.as_deref().map_or_else(|| pair_id(&set, name), sanitize_id);
         let size = attribute.size_of(name, &target.id, value) + set.len() + id.len();
-        Pair { target, set, id, name: name.to_owned(), value: value.map(str::to_owned), user: None, size }
+        Pair {
+            target,
+            set_type,
+            set,
+            id,
+            deletion,
+            name: name.to_owned(),
+            value: value.map(str::to_owned),
+            user: None,
+            size,
+        }
     }
 }
 
-/// Returns the command that writes values.
-pub(crate) fn write<'a>(pairs: impl Iterator<Item = &'a Pair>, user: Option<String>) -> Command {
+/// Returns the path of a node's value in any set.
+fn path_of_value(node: &str, name: &str) -> String {
+    format!("/cib/{STATUS}/{NODE_STATE}[@id={}]/{ATTRIBUTES}/*/{PAIR}[@name={}]", quote(node), quote(name))
+}
+
+/// Returns the XPath expression for a text, which may contain both kinds of quotes.
+fn quote(text: &str) -> String {
+    if text.contains('\'') { format!("concat('{}')", text.replace('\'', "',\"'\",'")) } else { format!("'{text}'") }
+}
+
+/// Returns the command that writes values, or that deletes them. Either all or none of them must have a [`Pair::deletion`].
+pub(crate) fn write<'a>(pairs: impl Iterator<Item = &'a Pair> + Clone, user: Option<String>) -> Command {
+    let paths: Vec<&str> = pairs.clone().filter_map(|pair| pair.deletion.as_deref()).collect();
+    if paths.is_empty() { modify(pairs, user) } else { Command { user, ..delete(paths.join("|")) } }
+}
+
+/// Returns the command that sets and removes values with one modification.
+fn modify<'a>(pairs: impl Iterator<Item = &'a Pair>, user: Option<String>) -> Command {
     let mut data = Document::new(STATUS);
     let mut options = CallOptions::QUORUM_OVERRIDE;
     let mut sets = BTreeMap::new();
-    for Pair { target, set, id, name, value, .. } in pairs {
-        let set = *sets.entry((&target.id, set)).or_insert_with(|| append_set(&mut data, target, set));
+    for Pair { target, set_type, set, id, name, value, .. } in pairs {
+        let set =
+            *sets.entry((&target.id, set_type, set)).or_insert_with(|| append_set(&mut data, target, set_type, set));
         let pair = data.append_element(set, PAIR);
         data.set_attribute(pair, "id", id);
         data.set_attribute(pair, "name", name);
@@ -194,9 +238,9 @@ pub(crate) fn write<'a>(pairs: impl Iterator<Item = &'a Pair>, user: Option<Stri
 }
 
 /// Appends a node with one empty set to the data of a change. Returns the set.
-fn append_set(data: &mut Document, Target { id, new_name }: &Target, set: &str) -> NodeId {
+fn append_set(data: &mut Document, Target { id, new_name }: &Target, set_type: &str, set: &str) -> NodeId {
     let mut parent = data.root();
-    for (element, id) in [(NODE_STATE, id.as_str()), (ATTRIBUTES, id), (SET, set)] {
+    for (element, id) in [(NODE_STATE, id.as_str()), (ATTRIBUTES, id), (set_type, set)] {
         parent = data.append_element(parent, element);
         data.set_attribute(parent, "id", id);
         if let Some(host) = new_name.as_ref().filter(|_| element == NODE_STATE) {
@@ -212,7 +256,7 @@ pub(crate) fn try_write(mut pairs: Vec<Pair>, user: &str) -> Command {
     for pair in &mut pairs {
         pair.value.get_or_insert_default();
     }
-    let mut command = write(pairs.iter(), Some(user.to_owned()));
+    let mut command = modify(pairs.iter(), Some(user.to_owned()));
     command.options |= CallOptions::DRY_RUN;
     if let Some(data) = &mut command.data {
         let elements: Vec<NodeId> =

@@ -25,8 +25,11 @@ mod requests;
 mod store;
 mod strays;
 mod table;
+mod waits;
 mod writer;
 
 pub use attributes::{Action, Attributes, Recovered, ValueChange};
 pub use backup::{Backup, values_in_backup};
 pub use cib::{delete_own_values, own_values_query, status_queries, values_in};
+pub use requests::Reply;
+pub use waits::CallId;

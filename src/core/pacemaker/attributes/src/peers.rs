@@ -1,7 +1,7 @@
 //! Handles messages of members. These include the daemon's own, because the group delivers messages also to their sender.
 
 use crate::{
-    Attributes,
+    Attributes, CallId,
     remotes::Comparison,
     table::{SetResult, Source, Value, is_equal, key, parse_dampening},
 };
@@ -76,10 +76,26 @@ impl Attributes {
             Task::Sync => self.send_table(Some(from)),
             Task::SyncResponse if attributes::is_after_restart(message) => self.handle_recovered(from, message, now),
             Task::SyncResponse => self.handle_sync(from, message, now),
-            Task::Flush | Task::Query | Task::Refresh => {}
+            Task::Confirm | Task::Flush | Task::Query | Task::Refresh => {}
         }
+        self.handle_call(from, task, message, now);
         self.update_awaited(now);
         self.table.drop_removed(self.is_writer());
+    }
+
+    /// Confirms a handled message if its sender waits for that. Records the progress of the local node's waiting requests.
+    fn handle_call(&mut self, from: &str, task: Task, message: &Document, now: Now) {
+        let Some(call) = attributes::call_of(message).map(CallId) else { return };
+        if task == Task::Confirm {
+            self.waits.record_confirmation(call, from);
+        } else if self.is_local_node(from) {
+            let others = self.nodes.members().iter().filter(|member| !self.is_local_node(&member.name));
+            let confirmers = others.filter(|member| self.protocol_version(member) >= attributes::CONFIRMS);
+            self.waits.record_delivery(call, confirmers.map(|member| key(&member.name)).collect(), now.monotonic);
+        } else if let Some(confirmation) = attributes::confirmation(message) {
+            self.send(Some(from), confirmation);
+        }
+        self.end_waits(now);
     }
 
     /// Removes all values of a node. A member keeps its protocol version.

@@ -4,7 +4,7 @@
 //! therefore refused by ending the connection.
 
 use crate::{
-    Attributes,
+    Attributes, CallId,
     cib::{self, Pair},
     nodes::Target,
     outbox::Need,
@@ -12,7 +12,7 @@ use crate::{
 };
 use core_messages::{
     DAEMON_USER, acting_user,
-    attributes::{self, ACK, Change, Failures, NACK, Task, is_used_by_cluster},
+    attributes::{self, Change, Failures, NACK, SyncPoint, Task, is_used_by_cluster},
     cib::Command,
     is_privileged,
 };
@@ -25,6 +25,15 @@ use std::time::Duration;
 /// Size of all values in bytes up to which clients can add more. The table must fit into one message of 64 MiB, together with
 /// the cluster's own attributes and removed values.
 const TABLE_MAX: usize = 40 << 20;
+
+/// The reply to a client's request.
+#[derive(Clone, Debug)]
+pub enum Reply {
+    /// Send this message.
+    Now(Document),
+    /// The client waits for its change. [`crate::Action::Reply`] with this number will follow.
+    Later(CallId),
+}
 
 /// Why an update is not carried out.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -62,7 +71,7 @@ impl Attributes {
             Task::Update | Task::UpdateBoth | Task::UpdateDelay => self.changes_of_request(message).ok()?,
             Task::ClearFailure => self.removals_of(&Failures::of(message)),
             Task::RemovePeer => self.table.changes_of(&self.node_to_remove(message)?),
-            Task::Query | Task::Refresh | Task::Sync | Task::SyncResponse | Task::Flush => return None,
+            Task::Query | Task::Refresh | Task::Sync | Task::SyncResponse | Task::Flush | Task::Confirm => return None,
         };
         let mut pairs = Vec::new();
         for change in &changes {
@@ -71,15 +80,27 @@ impl Attributes {
             let attribute = self.table.attribute(name).unwrap_or(&new);
             for host in self.hosts_of(name, change) {
                 let target = Target { id: self.nodes.id_of(&host, true).unwrap_or(host), new_name: None };
-                pairs.push(Pair::new(target, name, attribute, change.value.as_deref()));
+                pairs.push(Pair::new(target, name, attribute, change.value.as_deref(), self.release));
             }
         }
         (!pairs.is_empty()).then(|| cib::try_write(pairs, user))
     }
 
-    /// Handles a request of a client that runs as `user`, after its [`Attributes::access_check`]. Returns the reply. An
-    /// acknowledgement means that the request was received, not that it is done. `None` refuses it: end the connection.
-    pub fn handle_request(&mut self, user: &str, message: &Document) -> Option<Document> {
+    /// Handles a request of a client that runs as `user`, after its [`Attributes::access_check`]. Returns the reply.
+    /// Without a [`SyncPoint`], an acknowledgement only means that the request was received. `None` refuses it: end the connection.
+    pub fn handle_request(&mut self, user: &str, message: &Document) -> Option<Reply> {
+        let Some(point) = SyncPoint::of(message) else { return self.perform_request(user, message).map(Reply::Now) };
+        if self.waits.is_full() {
+            self.log(Level::Error, "attrd_add_client_to_waitlist", "Refusing a request: too many others are waiting");
+            return None;
+        }
+        let mut reply = None;
+        let call = self.wait_for_sent(point, |attributes| reply = attributes.perform_request(user, message));
+        call.map(Reply::Later).or(reply.map(Reply::Now))
+    }
+
+    /// Sends the messages that a request needs. Returns its reply, or `None` to refuse it.
+    fn perform_request(&mut self, user: &str, message: &Document) -> Option<Document> {
         const FUNCTION: &str = "attrd_client_update";
         match Task::of(message) {
             Ok(Task::Update | Task::UpdateBoth | Task::UpdateDelay) => match self.request_update(user, message) {
@@ -110,13 +131,13 @@ impl Attributes {
                 self.queue_all(Need::Always);
             }
             Ok(Task::Query) => return Some(self.answer_query(message)),
-            Ok(Task::Sync | Task::SyncResponse | Task::Flush) | Err(_) => {
+            Ok(Task::Sync | Task::SyncResponse | Task::Flush | Task::Confirm) | Err(_) => {
                 let task = message.attribute(message.root(), "task").unwrap_or_default();
                 self.log(Level::Error, "handle_unknown_request", format!("Unknown IPC request '{task}'"));
                 return Some(NACK.document());
             }
         }
-        Some(ACK.document())
+        Some(attributes::ack(self.release).document())
     }
 
     /// Returns the changes in an update: one for each attribute that a pattern matches, and with this node as the default.
@@ -215,7 +236,7 @@ impl Attributes {
     /// Sends a client's request to remove all values of a node to all members.
     fn request_removal(&mut self, message: &Document) {
         match self.node_to_remove(message) {
-            Some(host) => self.send(None, attributes::command(Task::RemovePeer, Some(&host))),
+            Some(host) => self.send(None, attributes::removal(message, &host)),
             None => {
                 let text = "Ignoring request to remove all peer values without specifying peer";
                 self.log(Level::Info, "attrd_client_peer_remove", text);
@@ -237,6 +258,6 @@ impl Attributes {
             Some(host) => vec![(host.to_owned(), self.table.current(name, host).map(str::to_owned))],
             None => attribute.values().map(|value| (value.host.clone(), value.current().map(str::to_owned))).collect(),
         });
-        attributes::reply(name, values.as_ref())
+        attributes::reply(name, values.as_ref(), self.release)
     }
 }

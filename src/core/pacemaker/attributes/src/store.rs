@@ -8,8 +8,11 @@ use crate::{
     cib::{self, Pair},
     outbox::{Need, Request, Slot},
 };
-use core_messages::{attributes::FEATURE_SET_ATTRIBUTE, cib::CibError};
-use core_types::{Level, Now};
+use core_messages::{
+    attributes::FEATURE_SET_ATTRIBUTE,
+    cib::{CibError, may_have_lost_states},
+};
+use core_types::{Change, Level, Now};
 use core_xml::Document;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -30,14 +33,15 @@ struct Batch {
 impl Batch {
     /// Returns whether a value can be added. The values of one attribute stay together if possible.
     fn accepts(&self, pair: &Pair) -> bool {
-        let Some((last, _)) = self.pairs.last() else { return true };
+        let Some((_, last)) = self.pairs.last() else { return true };
         // a refusal of one attribute must not hit the user's others
         let limit = match &self.user {
             _ if last.name == pair.name => BATCH_MAX,
             Some(_) => 0,
             None => BATCH_SIZE,
         };
-        pair.user == self.user && self.size + pair.size <= limit
+        let is_same_request = pair.user == self.user && pair.deletion.is_some() == last.deletion.is_some();
+        is_same_request && self.size + pair.size <= limit
     }
 
     fn add(&mut self, slot: Slot, pair: Pair) {
@@ -53,7 +57,8 @@ impl Attributes {
         for name in cib::names_written_by_client(notification) {
             self.strays.keep(name);
         }
-        if cib::is_relevant(notification) {
+        let must_restore = self.release.has(Change::ForeignValuesAreOverwritten) && may_have_lost_states(notification);
+        if must_restore || cib::is_relevant(notification) {
             self.outbox.invalidate();
         } else if self.is_writer() && cib::is_written_by_peer(notification, &self.own.name) {
             self.outbox.record_rival();
@@ -144,7 +149,10 @@ impl Attributes {
             return None;
         }
         let target = self.nodes.target(&value.host, value.is_remote)?;
-        Some(Pair { user: value.user.clone(), ..Pair::new(target, &slot.name, attribute, value.wanted()) })
+        Some(Pair {
+            user: value.user.clone(),
+            ..Pair::new(target, &slot.name, attribute, value.wanted(), self.release)
+        })
     }
 
     /// Takes the values for the next change from the queues.
@@ -167,7 +175,8 @@ impl Attributes {
     /// Adds the other values of the nodes whose `#feature-set` is in a batch, as far as there is room. They are in the CIB
     /// already, but it may be replaced before the batch arrives.
     fn complete_batch(&self, batch: &mut Batch) {
-        let marked = batch.pairs.iter().filter(|(slot, _)| slot.name == FEATURE_SET_ATTRIBUTE);
+        let marked =
+            batch.pairs.iter().filter(|(slot, pair)| slot.name == FEATURE_SET_ATTRIBUTE && pair.deletion.is_none());
         let hosts: BTreeSet<String> = marked.map(|(slot, _)| slot.host.clone()).collect();
         if hosts.is_empty() {
             return;
@@ -265,9 +274,7 @@ impl Attributes {
         for name in &names {
             let text = format!("Removing {name} of the local node from the CIB: its value is from before the start");
             self.log(Level::Notice, "attrd_erase_attrs", text);
-            if let Some(command) = cib::delete_value(self.own.node, name) {
-                self.add_action(Action::Delete(command));
-            }
+            self.add_action(Action::Delete(cib::delete_value(self.own.node, name)));
         }
     }
 }

@@ -109,6 +109,8 @@ pub(crate) struct Removed {
 pub(crate) struct Attribute {
     pub(crate) set: Option<String>,
     pub(crate) key: Option<String>,
+    /// Whether it is a capacity.
+    pub(crate) is_utilization: bool,
     pub(crate) is_private: bool,
     dampening: Duration,
     /// When the dampening ends.
@@ -125,6 +127,7 @@ impl Attribute {
         Attribute {
             set: change.set.clone(),
             key: change.key.clone(),
+            is_utilization: change.is_utilization,
             is_private: change.is_private,
             dampening: parse_dampening(change).unwrap_or_default(),
             ..Attribute::default()
@@ -153,6 +156,7 @@ impl Attribute {
             set: self.set.clone(),
             key: self.key.clone(),
             user: value.user.clone(),
+            is_utilization: self.is_utilization,
             is_private: self.is_private,
             is_remote: value.is_remote,
             ..Change::default()
@@ -161,7 +165,8 @@ impl Attribute {
 
     /// Returns the size of a value of this attribute in a message, in bytes.
     pub(crate) fn size_of(&self, name: &str, host: &str, value: Option<&str>) -> usize {
-        let texts = [Some(name), Some(host), value, self.set.as_deref(), self.key.as_deref()];
+        let set_type = self.is_utilization.then_some(r#" attr_set_type="utilization""#);
+        let texts = [Some(name), Some(host), value, self.set.as_deref(), self.key.as_deref(), set_type];
         VALUE_OVERHEAD + texts.into_iter().flatten().map(escaped_length).sum::<usize>()
     }
 }

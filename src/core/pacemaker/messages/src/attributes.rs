@@ -1,22 +1,23 @@
 //! Messages between attribute daemons and with their clients (`daemons/attrd/attrd_messages.c`, `lib/common/ipc_attrd.c`, 2.1.5).
 
-use crate::{cib::Acknowledgement, set_attributes, set_root_attributes};
+use crate::{cib::Acknowledgement, exit, set_attributes, set_root_attributes};
+use core_types::Release;
 use core_xml::{Document, NodeId};
 use std::collections::BTreeMap;
 
 /// Name of the daemon's socket and CPG group, and type of its messages.
 pub const NAME: &str = "attrd";
-/// Version of the protocol between the daemons.
-pub const PROTOCOL: &str = "4";
 /// First version with `clear-failure` between daemons.
 pub const CLEARS_FAILURES: u32 = 2;
 /// First version with several changes in one message.
 pub const HAS_LISTS: u32 = 4;
+/// First version in which a daemon confirms a message on request.
+pub const CONFIRMS: u32 = 5;
 /// How the names of attributes with fail counts begin.
 pub const FAIL_COUNT: &str = "fail-count-";
 /// How the names of attributes with the time of the last failure begin.
 pub const LAST_FAILURE: &str = "last-failure-";
-/// Private attribute with which each daemon announces its [`PROTOCOL`].
+/// Private attribute with which each daemon announces its [`protocol`].
 pub const PROTOCOL_ATTRIBUTE: &str = "#attrd-protocol";
 /// Attribute with the feature set of a node's controller. The writer writes it after the node's other values.
 pub const FEATURE_SET_ATTRIBUTE: &str = "#feature-set";
@@ -28,17 +29,30 @@ pub fn is_used_by_cluster(name: &str) -> bool {
         || matches!(name, "shutdown" | "terminate" | "standby" | "maintenance" | "probe_complete")
 }
 
-/// Acknowledges a request. The daemon has not handled it yet.
-pub const ACK: Acknowledgement = Acknowledgement {
-    name: "ack",
-    function: "handle_update_request",
-    line: 144,
-    status: 112,
-    protocol: Some(PROTOCOL),
-};
+/// Returns the version of the protocol between the daemons that a release announces.
+#[must_use]
+pub fn protocol(release: Release) -> &'static str {
+    use core_types::Change::{AttributesAreConfirmed, FlushIsGone, RemovalCanKeepNode};
+    let versions = [(FlushIsGone, "7"), (RemovalCanKeepNode, "6"), (AttributesAreConfirmed, "5")];
+    versions.into_iter().find(|(change, _)| release.has(*change)).map_or("4", |(_, version)| version)
+}
+
+/// Acknowledges a request. Unless it has a [`SyncPoint`], the daemon has not handled it yet.
+#[must_use]
+pub fn ack(release: Release) -> Acknowledgement {
+    let protocol = Some(protocol(release));
+    Acknowledgement { function: "handle_update_request", line: 144, status: 112, protocol, ..NACK }
+}
+
+/// Reports that a request has not reached its [`SyncPoint`] in time.
+#[must_use]
+pub fn timed_out(release: Release) -> Acknowledgement {
+    Acknowledgement { status: exit::TIMEOUT.into(), ..ack(release) }
+}
+
 /// Refuses an unreadable message or an unknown task.
 pub const NACK: Acknowledgement =
-    Acknowledgement { function: "attrd_ipc_dispatch", line: 473, status: 76, protocol: None, ..ACK };
+    Acknowledgement { name: "ack", function: "attrd_ipc_dispatch", line: 473, status: 76, protocol: None };
 
 const TYPE: &str = "t";
 const TASK: &str = "task";
@@ -52,11 +66,16 @@ const HOST: &str = "attr_host";
 const HOST_ID: &str = "attr_host_id";
 const DAMPENING: &str = "attr_dampening";
 const SET: &str = "attr_set";
+const SET_TYPE: &str = "attr_set_type";
 const KEY: &str = "attr_key";
 const USER: &str = "attr_user";
 const IS_PRIVATE: &str = "attr_is_private";
 const IS_REMOTE: &str = "attr_is_remote";
 const IS_FORCED: &str = "attrd_is_force_write";
+const SYNC_POINT: &str = "attr_sync_point";
+const CALL_ID: &str = "call-id";
+const WANTS_CONFIRMATION: &str = "confirm";
+const FORGETS_NODE: &str = "reap";
 const RESOURCE: &str = "attr_resource";
 const OPERATION: &str = "attr_clear_operation";
 const INTERVAL: &str = "attr_clear_interval";
@@ -67,6 +86,8 @@ const IS_RECOVERED: &str = "attr_is_recovered";
 const IS_RESTORED: &str = "attr_is_restored";
 /// The [`Revisions`] of a table, as `name=count` with spaces between. Only Systole's daemons use it.
 const REVISIONS: &str = "attr_revisions";
+/// Type of the set for capacities, and name of its element in the CIB.
+pub const UTILIZATION: &str = "utilization";
 /// Element for one of several changes.
 const CHANGE: &str = "op";
 /// Element for the value of a node in the reply to a query.
@@ -95,9 +116,11 @@ pub enum Task {
     SyncResponse,
     /// An obsolete task of old daemons, which has no effect.
     Flush,
+    /// The sender has handled a message that requested this.
+    Confirm,
 }
 
-const TASKS: [(Task, &str); 10] = [
+const TASKS: [(Task, &str); 11] = [
     (Task::Update, "update"),
     (Task::UpdateBoth, "update-both"),
     (Task::UpdateDelay, "update-delay"),
@@ -108,6 +131,7 @@ const TASKS: [(Task, &str); 10] = [
     (Task::Sync, "sync"),
     (Task::SyncResponse, "sync-response"),
     (Task::Flush, "flush"),
+    (Task::Confirm, "confirm"),
 ];
 
 impl Task {
@@ -155,6 +179,8 @@ pub struct Change {
     pub key: Option<String>,
     /// The user whose access rules apply.
     pub user: Option<String>,
+    /// Whether the attribute is a capacity, which belongs in a [`UTILIZATION`] set.
+    pub is_utilization: bool,
     /// Whether the attribute is never written to the CIB.
     pub is_private: bool,
     /// Whether the node runs pacemaker_remote and no attribute daemon.
@@ -180,6 +206,7 @@ impl Change {
             set: text(SET),
             key: text(KEY),
             user: text(USER),
+            is_utilization: attribute(SET_TYPE) == Some(UTILIZATION),
             is_private: is_set(IS_PRIVATE),
             is_remote: is_set(IS_REMOTE),
             is_forced: is_set(IS_FORCED),
@@ -196,6 +223,7 @@ impl Change {
             (ATTRIBUTE, self.name.as_deref()),
             (PATTERN, self.pattern.as_deref()),
             (SET, self.set.as_deref()),
+            (SET_TYPE, self.is_utilization.then_some(UTILIZATION)),
             (KEY, self.key.as_deref()),
             (USER, self.user.as_deref()),
             (HOST, self.host.as_deref()),
@@ -312,6 +340,57 @@ pub fn command(task: Task, host: Option<&str>) -> Document {
     message
 }
 
+/// Creates the message for peers from a client's `request` to remove a node's values. Passes on whether they forget the node.
+#[must_use]
+pub fn removal(request: &Document, host: &str) -> Document {
+    let mut message = command(Task::RemovePeer, Some(host));
+    set_root_attributes(&mut message, &[(FORGETS_NODE, request.attribute(request.root(), FORGETS_NODE))]);
+    message
+}
+
+/// What a client waits for before its request is acknowledged.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SyncPoint {
+    /// The local daemon has made the change.
+    Local,
+    /// All daemons that can confirm it have made the change.
+    Cluster,
+}
+
+impl SyncPoint {
+    /// Returns the point that a request or one of its changes names; `None` if there is none or an unknown one.
+    #[must_use]
+    pub fn of(request: &Document) -> Option<SyncPoint> {
+        let mut nodes = std::iter::once(request.root()).chain(request.elements(request.root()));
+        match nodes.find_map(|node| request.attribute(node, SYNC_POINT))? {
+            "local" => Some(SyncPoint::Local),
+            "cluster" => Some(SyncPoint::Cluster),
+            _ => None,
+        }
+    }
+}
+
+/// Adds the number of a waiting request to a message for peers. For [`SyncPoint::Cluster`], requests their confirmations.
+pub fn add_call(message: &mut Document, call: i32, point: SyncPoint) {
+    let wants_confirmation = (point == SyncPoint::Cluster).then_some("true");
+    set_root_attributes(message, &[(CALL_ID, Some(&call.to_string())), (WANTS_CONFIRMATION, wants_confirmation)]);
+}
+
+/// Returns the number of the request that a peer's message belongs to, or that it confirms.
+#[must_use]
+pub fn call_of(message: &Document) -> Option<i32> {
+    message.integer(message.root(), CALL_ID)
+}
+
+/// Creates the confirmation of a peer's message. Returns `None` if the message requests none.
+#[must_use]
+pub fn confirmation(message: &Document) -> Option<Document> {
+    message.attribute(message.root(), WANTS_CONFIRMATION).filter(|wanted| core_values::is_true(wanted))?;
+    let mut confirmation = command(Task::Confirm, None);
+    set_root_attributes(&mut confirmation, &[(CALL_ID, Some(&call_of(message)?.to_string()))]);
+    Some(confirmation)
+}
+
 /// Returns the attribute that a query names.
 #[must_use]
 pub fn name_of(message: &Document) -> Option<&str> {
@@ -337,8 +416,8 @@ pub fn host_id_of(message: &Document) -> Option<u32> {
 }
 
 /// Adds the protocol version and the sender's election state (`standing`) to a message for peers.
-pub fn add_sender_state(message: &mut Document, standing: u32) {
-    set_root_attributes(message, &[(VERSION, Some(PROTOCOL)), (WRITER, Some(&standing.to_string()))]);
+pub fn add_sender_state(message: &mut Document, standing: u32, release: Release) {
+    set_root_attributes(message, &[(VERSION, Some(protocol(release))), (WRITER, Some(&standing.to_string()))]);
 }
 
 /// Returns the election state that [`add_sender_state`] added; `None` if it is missing or not a number.
@@ -400,12 +479,12 @@ pub type Values = Vec<(String, Option<String>)>;
 
 /// Creates the reply to a query. `values` is `None` for an unknown attribute.
 #[must_use]
-pub fn reply(attribute: &str, values: Option<&Values>) -> Document {
+pub fn reply(attribute: &str, values: Option<&Values>, release: Release) -> Document {
     let mut reply = empty_message("build_query_reply");
     let name = values.map(|_| attribute);
     set_root_attributes(
         &mut reply,
-        &[(SUBTYPE, Some(Task::Query.name())), (VERSION, Some(PROTOCOL)), (ATTRIBUTE, name)],
+        &[(SUBTYPE, Some(Task::Query.name())), (VERSION, Some(protocol(release))), (ATTRIBUTE, name)],
     );
     for (host, value) in values.into_iter().flatten() {
         let node = reply.append_element(reply.root(), NODE);
@@ -475,13 +554,13 @@ mod tests {
     #[test]
     fn a_reply_without_a_name_is_about_an_unknown_attribute() {
         let values = vec![("n1".to_owned(), Some("5".to_owned())), ("n2".to_owned(), None)];
-        let known = reply("a", Some(&values));
+        let known = reply("a", Some(&values), Release::OLDEST);
         let text = known.text(known.root(), Form::Compact);
         let end = "t=\"attrd\" subt=\"query\" attr_version=\"4\" attr_name=\"a\"><node attr_host=\"n1\" attr_value=\"5\"/>\
                    <node attr_host=\"n2\"/></build_query_reply>";
         assert!(text.ends_with(end), "{text}");
         assert_eq!(values_in(&known), Some(values));
-        assert_eq!(values_in(&reply("a", None)), None);
+        assert_eq!(values_in(&reply("a", None, Release::OLDEST)), None);
     }
 
     #[test]
@@ -489,7 +568,7 @@ mod tests {
         assert_eq!(Task::of(&parse("<m task='fly'/>")), Err("fly"));
         assert_eq!(Task::of(&parse("<m/>")), Err(""));
         let mut message = command(Task::RemovePeer, Some("n3"));
-        add_sender_state(&mut message, 3);
+        add_sender_state(&mut message, 3, Release::OLDEST);
         assert_eq!(election_state_of(&message), Some(3));
         assert_eq!(host_of(&message), Some("n3"));
     }

@@ -3,8 +3,8 @@
 #![allow(dead_code, reason = "each test program uses a part")]
 
 use core_attributes::{
-    Action, Attributes, Backup, Recovered, ValueChange, delete_own_values, own_values_query, status_queries, values_in,
-    values_in_backup,
+    Action, Attributes, Backup, Recovered, Reply, ValueChange, delete_own_values, own_values_query, status_queries,
+    values_in, values_in_backup,
 };
 use core_cib::{Access, Cib, Origin, Request, Versioning};
 use core_messages::{
@@ -12,7 +12,7 @@ use core_messages::{
     cib::{CLIENT_NAME, CallOptions, CibError, Command, ORIGIN, Operation},
 };
 use core_peers::Host;
-use core_types::Now;
+use core_types::{Now, Release};
 use core_xml::{Document, Form, Limits};
 use std::{collections::VecDeque, time::Duration};
 use test_doubles::{AnySchema, cib};
@@ -37,6 +37,7 @@ enum Event {
 
 struct Member {
     host: Host,
+    release: Release,
     /// `None` while the daemon does not run.
     daemon: Option<Attributes>,
     inbox: VecDeque<Event>,
@@ -53,6 +54,10 @@ pub(crate) struct Group {
     /// Changes of the CIB that daemons have requested, and whether they wait for the result.
     writes: VecDeque<(usize, bool, Command)>,
     alerts: Vec<ValueChange>,
+    /// The replies for which clients had to wait.
+    pub(crate) late_replies: Vec<String>,
+    /// All messages between the daemons.
+    pub(crate) messages: Vec<String>,
     now: Duration,
     failures: usize,
 }
@@ -60,20 +65,29 @@ pub(crate) struct Group {
 impl Group {
     /// Starts a group. All its nodes are online.
     pub(crate) fn new(size: usize) -> Group {
+        Group::of_releases(&vec!["2.1.5"; size])
+    }
+
+    /// Starts a group with one member for each release.
+    pub(crate) fn of_releases(releases: &[&str]) -> Group {
+        let size = releases.len();
         let mut group = Group {
             members: Vec::new(),
-            cib: Cib::empty("pacemaker-3.9", 1, core_types::Release::OLDEST),
+            cib: Cib::empty("pacemaker-3.9", 1, Release::OLDEST),
             writes: VecDeque::new(),
             alerts: Vec::new(),
+            late_replies: Vec::new(),
+            messages: Vec::new(),
             now: Duration::from_secs(100),
             failures: 0,
         };
-        for index in 0..size {
+        for (index, release) in releases.iter().enumerate() {
             let host = Host { node: index as u32 + 1, name: format!("n{}", index + 1) };
             let state = format!("<node_state id='{}' uname='{}' crmd='online'/>", host.node, host.name);
             group.create_state(&state);
             let member = Member {
                 host,
+                release: release.parse().unwrap(),
                 daemon: None,
                 inbox: VecDeque::new(),
                 partition: 0,
@@ -231,7 +245,7 @@ impl Group {
 
     fn start(&mut self, index: usize, recovered: Option<Recovered>) {
         self.members[index].daemon =
-            Some(Attributes::new(self.members[index].host.clone(), core_types::Release::OLDEST));
+            Some(Attributes::new(self.members[index].host.clone(), self.members[index].release));
         self.members[index].started = self.now;
         self.announce_members();
         self.with(index, |daemon, now| daemon.start(recovered, now));
@@ -261,12 +275,14 @@ impl Group {
                 Action::Backup(Backup::Replace(text)) => self.members[index].backup = text,
                 Action::Backup(Backup::Append(text)) => self.members[index].backup += &text,
                 Action::Alert(change) => self.alerts.push(change),
+                Action::Reply(_, reply) => self.late_replies.push(reply.text(reply.root(), Form::Compact)),
                 Action::Log(_) => {}
             }
         }
     }
 
     fn send(&mut self, from: usize, to: Option<&str>, message: &Document) {
+        self.messages.push(message.text(message.root(), Form::Compact));
         let (name, partition) = (self.members[from].host.name.clone(), self.members[from].partition);
         let is_receiver = |member: &&mut Member| {
             member.daemon.is_some() && member.partition == partition && to.is_none_or(|to| to == member.host.name)
@@ -298,12 +314,12 @@ impl Group {
         self.run_until_idle();
     }
 
-    /// Sends a message and returns the reply.
+    /// Sends a message and returns the reply, which is empty if the client has to wait for it.
     pub(crate) fn ask(&mut self, index: usize, text: &str) -> String {
         let message = Document::parse(text, Limits::default()).unwrap();
         let mut reply = None;
         self.with(index, |daemon, _| reply = daemon.handle_request("root", &message));
-        let reply = reply.expect("the daemon runs");
+        let Reply::Now(reply) = reply.expect("the request is accepted") else { return String::new() };
         reply.text(reply.root(), Form::Compact)
     }
 
