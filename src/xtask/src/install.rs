@@ -5,12 +5,16 @@ use crate::{
     layout::{self, LIBRARIES, Layout, PACEMAKER_LIBRARIES},
     manual, run,
 };
+use core_types::paths::PACEMAKER_FEATURES;
 use std::{
     fs,
     os::unix::fs::{PermissionsExt, symlink},
     path::{Path, PathBuf},
     process::Command,
 };
+
+/// The distribution's pacemakerd.
+const PACEMAKERD: &str = "/usr/sbin/pacemakerd";
 
 /// The content of a path.
 pub(crate) enum Content {
@@ -45,14 +49,30 @@ impl Item {
 
 /// Installs the release build, removes files that earlier versions left, and prints the number of items.
 pub(crate) fn install(layout: &Layout) -> Result<()> {
-    let count = install_from(layout, &build::release_folder()?)?;
+    let built = build::release_folder()?;
+    // this comes first, because the installation may replace the program
+    if layout.destdir.is_empty() {
+        record_features(Path::new(PACEMAKERD), Path::new(PACEMAKER_FEATURES));
+    }
+    let count = install_from(layout, &built)?;
     former::remove(layout)?;
     println!("{count} files, links and folders installed; `make uninstall` with the same settings removes them");
     Ok(())
 }
 
+/// Writes what the distribution's `pacemakerd` says about its release to `file`. Keeps the file as it is if that program is missing
+/// or is Systole's. An error is only printed, because a user may install below a prefix without root.
+fn record_features(pacemakerd: &Path, file: &Path) {
+    let features = run::output(Command::new(pacemakerd).arg("--features")).ok();
+    let Some(features) = features.filter(|text| !text.contains("(Build: systole-")) else { return };
+    let text = format!("{}\n", features.trim_end());
+    if let Err(error) = install_item(&Item::new(file.to_owned(), Content::Text(text), 0o644)) {
+        println!("pacemaker's release was not recorded: {error}");
+    }
+}
+
 /// Removes the installed files and links, then empty folders, then files of earlier versions. Keeps changed
-/// configuration files.
+/// configuration files, and the record of pacemaker's release, which another installation may use.
 pub(crate) fn uninstall(layout: &Layout) -> Result<()> {
     // files are removed whatever they contain
     for item in all_items(layout, Path::new(""))?.iter().rev() {
@@ -250,4 +270,24 @@ fn remove_item(item: &Item) -> Result<()> {
 /// Returns whether one of Debian's packages has a folder, which may be empty.
 fn belongs_to_package(folder: &Path) -> bool {
     run::output(Command::new("dpkg-query").arg("--search").arg(folder)).is_ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_features_of_the_distribution_are_recorded() {
+        let folder = std::env::temp_dir().join(format!("systole-features-{}", std::process::id()));
+        let (program, file) = (folder.join("pacemakerd"), folder.join("state/features"));
+        record_features(&program, &file);
+        assert!(!file.exists());
+        for build in ["abc", "systole-1.0.0"] {
+            let script = format!("#!/bin/sh\necho 'Pacemaker 2.1.6 (Build: {build})'\n");
+            install_item(&Item::new(program.clone(), Content::Text(script), 0o755)).unwrap();
+            record_features(&program, &file);
+            assert_eq!(fs::read_to_string(&file).unwrap(), "Pacemaker 2.1.6 (Build: abc)\n");
+        }
+        fs::remove_dir_all(folder).unwrap();
+    }
 }

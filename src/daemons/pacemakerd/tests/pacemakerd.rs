@@ -61,6 +61,8 @@ fn daemons_are_started_again_adopted_and_stopped() {
     wait_until(&host, "all daemons run", TIMEOUT, || all_run(&host));
     let users = shell(&host, "ps -o user= -p $(pgrep -f '^/usr/lib/pacemaker/pacemaker-based')");
     assert_eq!(users.stdout.trim(), "hacluster");
+    let environment = shell(&host, &format!("cat /proc/{}/environ", pid(&host, "execd").expect("a process"))).stdout;
+    assert!(environment.contains(&format!("{}=Pacemaker ", pacemaker::RELEASE_VARIABLE)), "{environment}");
     assert_eq!(shell(&host, "exec 2>&1; pacemakerd").status, "exit 100", "a second instance");
 
     let old = pid(&host, "schedulerd");
@@ -166,4 +168,22 @@ fn the_check_of_a_frozen_daemon_fails() {
     assert!(shell(&host, &format!("kill -STOP {scheduler}")).success());
     let line = format!("pacemaker-schedulerd[{scheduler}] is unresponsive to ipc");
     wait_until(&host, "a failed check", TIMEOUT, || shell(&host, &format!("grep -qF '{line}' /run/log")).success());
+}
+
+#[test]
+fn features_name_the_release_and_an_unknown_one_prevents_the_start() {
+    let run = |release: &str, arguments: &[&str]| {
+        let mut command = std::process::Command::new(SYSTOLE);
+        testkit::host::Outcome::of(&command.args(arguments).env(pacemaker::RELEASE_VARIABLE, release).output().unwrap())
+    };
+    let features = run("Pacemaker 3.0.0 Supporting v3.20.0: concurrent-fencing-default-false", &["--features"]).stdout;
+    let expected = "Supporting v3.20.0: agent-manpages cibsecrets concurrent-fencing-default-false corosync-ge-2 \
+                    generated-manpages lha lsb monotonic ncurses service systemd\n";
+    assert!(features.starts_with("Pacemaker 3.0.0 (Build: ") && features.ends_with(expected), "{features}");
+    assert!(run("3.0.0", &["--features", "--output-as=xml"]).stdout.contains("api-version=\"2.38\""));
+    assert!(run("2.1.7", &["--version"]).stdout.starts_with("Pacemaker 2.1.7 "));
+
+    let Some(host) = pacemaker::host("an unknown release", &[], &[]) else { return };
+    let refused = shell(&host, &format!("{}=1.1.24 timeout 10 {SYSTOLE}", pacemaker::RELEASE_VARIABLE));
+    assert!(refused.status == "exit 100" && refused.stderr.contains("pacemaker 1.1.24"), "{refused:?}");
 }

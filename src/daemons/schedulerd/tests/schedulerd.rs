@@ -34,8 +34,15 @@ const MAY_DIFFER: [(&str, &str); 2] = [
 
 /// Starts a daemon on its own host, sends it all CIBs of a folder, and returns the replies.
 fn replies_of(program: &str, folder: &Path) -> Option<Vec<String>> {
+    replies_as(program, None, folder)
+}
+
+/// Does the same as [`replies_of`] for a release, by default exactly the installed one.
+fn replies_as(program: &str, release: Option<&str>, folder: &Path) -> Option<Vec<String>> {
     let host = testkit::pacemaker::host("schedulerd", &[REFERENCE], &[])?;
-    let settings = ["-u", "PCMK_logfacility", "PCMK_stderr=no", "PCMK_logfile=/run/log", program];
+    let release = release.unwrap_or(testkit::pacemaker::exact_release());
+    let release = format!("{}={release}", testkit::pacemaker::RELEASE_VARIABLE);
+    let settings = ["-u", "PCMK_logfacility", "PCMK_stderr=no", "PCMK_logfile=/run/log", &release, program];
     let mut daemon = Running::start(&host, "env", &settings);
     daemon.await_socket(&host, "pengine");
     let output = client_on(&host, folder);
@@ -173,4 +180,12 @@ fn metadata_equals_the_references_except_for_descriptions() {
     let expected = of(REFERENCE);
     assert!(expected.iter().any(|line| line.contains("no-quorum-policy")), "{expected:?}");
     assert_eq!(of(SYSTOLE), expected);
+}
+
+#[test]
+fn replies_as_3_0_count_from_one_and_name_no_problems() {
+    let Some(replies) = replies_as(SYSTOLE, Some("3.0.0"), Path::new(CASES)) else { return };
+    let first = &replies[1];
+    assert!(first.contains(" version=\"3.20.0\"") && first.contains("transition_id=\"1\""), "{first}");
+    assert!(first.contains("crm-tgraph-in") && !first.contains("-errors=") && !first.contains("-warnings="), "{first}");
 }

@@ -13,10 +13,11 @@ fn crmsh_and_pcs_accept_the_program() {
     let needed = [REFERENCE, "/usr/sbin/crm", "/usr/sbin/pcs"];
     let Some(host) = pacemaker::host("callers of crm_simulate", &needed, &[]) else { return };
     host.write("/run/callers.sh", SCRIPT).expect("a file of the host");
+    let release = format!("{}={}", pacemaker::RELEASE_VARIABLE, pacemaker::exact_release());
     let run = || {
         CIBS.map(|cib| {
             host.write("/run/cib.xml", cib).expect("a file of the host");
-            let output = shell(&host, "bash /run/callers.sh /run/cib.xml").stdout;
+            let output = shell(&host, &format!("{release} bash /run/callers.sh /run/cib.xml")).stdout;
             // crmsh requests log lines, of which Systole has the important ones only
             output.lines().filter(|line| !line.starts_with('(')).collect::<Vec<_>>().join("\n")
         })

@@ -18,7 +18,8 @@ const OTHER: &str = include_str!("cases/important-node-waits.xml");
 /// Runs both programs. Returns what Systole's printed, and how it ended.
 fn compare(host: &Host, environment: &str, arguments: &str) -> (String, String) {
     let run = |program: &str| {
-        let outcome = shell(host, &format!("{environment} {program} {arguments}"));
+        let release = format!("export {}={};", pacemaker::RELEASE_VARIABLE, pacemaker::exact_release());
+        let outcome = shell(host, &format!("{release} {environment} {program} {arguments}"));
         (outcome.stdout.replace(program, "crm_simulate"), outcome.status)
     };
     let (expected, found) = (run(REFERENCE), run(SYSTOLE));

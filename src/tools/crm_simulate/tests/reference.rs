@@ -33,6 +33,7 @@ fn run(program: &str, arguments: &[&str], folder: &Path) -> Outcome {
         .current_dir(folder)
         .envs([("LC_ALL", "C"), ("TZ", "Europe/Berlin")])
         .env("CIB_shadow_dir", folder)
+        .env(testkit::pacemaker::RELEASE_VARIABLE, testkit::pacemaker::exact_release())
         .stdin(Stdio::null())
         .output()
         .expect("the program starts");
