@@ -32,7 +32,7 @@ pub fn run(input: &[u8]) {
     records::read(input).for_each(|record| edit::apply(&mut request, record.bytes, &cibs));
     limit_instances(&mut request);
     if let Request::Plan(cib) = Request::of(&request) {
-        check(&scheduler::reply(&request, &plan(request.extract(cib))));
+        check(&scheduler::reply(&request, &plan(request.extract(cib)), core_types::Release::OLDEST));
     }
 }
 

@@ -106,7 +106,7 @@ impl Controllers {
                 let mut plan = core_scheduler::schedule(status, core_scheduler::Settings::default());
                 let request = scheduler::plan(&reference, &Document::new("cib"), core_types::Release::OLDEST);
                 let graph = plan.write_graph(self.last_number.cast_unsigned());
-                wire.send((Sender::Scheduler, node), scheduler::reply(&request, &graph));
+                wire.send((Sender::Scheduler, node), scheduler::reply(&request, &graph, core_types::Release::OLDEST));
             }
             Action::Remote(name, RemoteAction::Connect { .. }) => {
                 self.machines[node].handle_remote_connected(&name, Ok(()), now);
@@ -168,7 +168,8 @@ fn answer_as_fencer(node: usize, id: i32, call: &Call, wire: &mut Wire<(Sender, 
 /// Returns a tool's request to a node's controller, or to the DC. `data` is its content.
 fn request(task: &str, host: Option<&str>, data: &str) -> Document {
     let to = if host.is_some() { part::CONTROLLER } else { part::LEADER };
-    let mut message = Request { task, to, from: "tool", host, reference: "1" }.document("tool");
+    let mut message =
+        Request { task, to, from: "tool", host, reference: "1" }.document("tool", core_types::Release::OLDEST);
     let data = parse(data);
     add_data(&mut message, &data, data.root());
     for (name, value) in [("id", "3"), ("uname", "n3")] {

@@ -234,7 +234,7 @@ impl Daemon {
             }
             ClusterEvent::Message { from, text } => match Document::parse(&text, Limits::default()) {
                 Ok(message) => {
-                    self.machine.handle(|controller, now| controller.handle_peer_message(&from, message, now))
+                    self.machine.handle(|controller, now| controller.handle_peer_message(&from, message, now));
                 }
                 Err(error) => {
                     let text = format!("Invalid XML in message from {from}: {error}");

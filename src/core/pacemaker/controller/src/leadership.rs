@@ -206,7 +206,7 @@ impl Leadership {
         match step {
             None => {}
             Some(Step::Vote(vote)) => {
-                context.add_action(Action::Send(None, vote.document(None, context.settings.release)))
+                context.add_action(Action::Send(None, vote.document(None, context.settings.release)));
             }
             Some(Step::Concede(host, vote)) => {
                 let message = vote.document(Some(&host.name), context.settings.release);
