@@ -50,10 +50,12 @@ impl Request<'_> {
 #[must_use]
 pub fn reply(request: &Document, origin: &str, content: &Document, release: Release) -> Document {
     let asked = |name| request.attribute(request.root(), name);
+    // since 3.0, a client names the daemon as the type, and ignores a reply with another one
+    let kind = asked("t").filter(|kind| ["pengine", "pacemakerd"].contains(kind)).unwrap_or("crmd");
     let mut reply = Document::new("create_reply_adv");
     let attributes = [
         ("origin", Some(origin)),
-        ("t", Some("crmd")),
+        ("t", Some(kind)),
         ("version", Some(&release.feature_set().to_string())),
         ("subt", Some("response")),
         ("reference", asked("reference")),

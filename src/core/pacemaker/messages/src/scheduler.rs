@@ -116,6 +116,14 @@ mod tests {
     }
 
     #[test]
+    fn a_reply_has_the_type_that_its_client_expects() {
+        for (asked, expected) in [("<m t='pengine'/>", "pengine"), ("<m t='crmd'/>", "crmd"), ("<m/>", "crmd")] {
+            let reply = reply(&parse(asked), &Document::new("transition_graph"), Release::OLDEST);
+            assert_eq!(reply.attribute(reply.root(), "t"), Some(expected));
+        }
+    }
+
+    #[test]
     fn the_controller_reads_what_the_scheduler_writes() {
         let question = plan("r", &Document::new("cib"), Release::OLDEST);
         assert!(matches!(Request::of(&question), Request::Plan(cib) if question.name(cib) == Some("cib")));

@@ -1,6 +1,6 @@
 //! Descriptions of the scheduler's cluster options, for users and their tools.
 
-use crate::options::{KNOWN, Kind};
+use crate::options::{Kind, options_of};
 use core_types::Release;
 use core_values::Description;
 
@@ -81,7 +81,7 @@ const SCORES: &str = "For the strategies custom and progressive.";
 /// Returns the metadata of the scheduler's cluster options, in the format of resource agents.
 #[must_use]
 pub fn metadata(release: Release) -> String {
-    let options = KNOWN.into_iter().zip(TEXTS).map(|((name, kind, default), (_, short, long))| {
+    let options = options_of(release).zip(TEXTS).map(|((name, kind, default), (_, short, long))| {
         let (kind, words): (_, &[&str]) = match kind {
             Kind::Boolean => ("boolean", &[]),
             Kind::Time => ("time", &[]),
@@ -104,6 +104,7 @@ pub fn metadata(release: Release) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::options::KNOWN;
 
     #[test]
     fn each_option_has_its_text() {
