@@ -15,6 +15,7 @@
 #   make soak            runs only the soak test, which finds leaks of descriptors and memory; MINUTES=30
 #   make pacemaker       runs Debian's pacemaker and quorum device on Systole's and mixed clusters (as root)
 #                        ONLY=ffa: only the cluster with these members; ONLY=paf or booth: only PostgreSQL with PAF, or booth
+#                        ONLY=guide: only the commands in the guides to the first cluster and to the libraries
 #   make drill           runs random administration and faults on clusters of real daemons (as root); SEEDS=12; FROM=0
 #                        MEMBERS=rrr: on the reference; SCRIPT=steps.sh: the steps that a failed seed has left
 #   make machines        runs the Debian packages on emulated machines with systemd, a watchdog and DRBD (as root)
@@ -28,7 +29,8 @@
 #                        ONLY=alone: corosync on one node; ONLY=ring: rings (as root); ONLY=cib: CIB managers;
 #                        ONLY=execd: executors (as root); ONLY=fenced: fencers (as root); ONLY=scheduler: schedulers
 #                        FIGURE=start, death, plain or encrypted: only these figures of rings; the table is printed, not saved
-#                        ONLY=scheduler FIGURE=slow: only the cases for which the reference needs ten minutes
+#                        ONLY=scheduler FIGURE=slow: only the cases for which the reference needs ten minutes;
+#                        FIGURE=3.0.0: against Debian 13's scheduler
 #   make deb             builds Debian packages in target/deb; see docs/guide/install.md
 #   make tarball         packs the sources and those of all crates in target/tarball
 #   make install         installs; DESTDIR= prefix= libdir= sbindir= includedir= sysconfdir= localstatedir= mandir= unitdir=

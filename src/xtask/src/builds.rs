@@ -17,8 +17,11 @@ pub(crate) const DAEMONS: [(char, &str, &str); 7] = [
     ('c', "pacemaker-controld", CONTROLLER_PATH),
 ];
 
-/// The letters of hosts that run Debian 13: with its own parts only, or with Systole's CIB manager.
-const DEBIAN_13_HOSTS: [char; 2] = ['t', 'm'];
+/// Returns whether a host runs Debian 13. `t` has only its parts, and `m` Systole's CIB manager. A capital letter has the
+/// same parts of Systole as the small one.
+fn is_debian_13(letter: char) -> bool {
+    matches!(letter, 't' | 'm' | 'A'..='Z')
+}
 
 /// Returns the build in this machine's packages.
 pub(crate) fn reference() -> Build {
@@ -37,11 +40,12 @@ fn debian_13() -> Result<Build> {
     Ok(Build { name: DEBIAN_13, daemon: REFERENCE_DAEMON.into(), libraries: None, system })
 }
 
-/// Returns the build of each host: `o` and `a` for Systole, `t` and `m` for Debian 13, other letters for the reference.
+/// Returns the build of each host: Systole for `o` and `a`, or else the reference, on the system that the letter says.
 pub(crate) fn for_hosts(hosts: &str, stage: &Stage) -> Result<Vec<Build>> {
     let of = |letter| match letter {
         'o' | 'a' => systole(stage),
-        letter if DEBIAN_13_HOSTS.contains(&letter) => debian_13(),
+        'O' | 'A' => Ok(Build { name: DEBIAN_13, system: Some(debian_13::system()?), ..systole(stage)? }),
+        letter if is_debian_13(letter) => debian_13(),
         _ => Ok(reference()),
     };
     hosts.chars().map(of).collect()
@@ -49,5 +53,5 @@ pub(crate) fn for_hosts(hosts: &str, stage: &Stage) -> Result<Vec<Build>> {
 
 /// Returns why clusters with these hosts can't run, or `None` if they can. Makes the Debian 13 system if it is needed.
 pub(crate) fn skip_reason(hosts: &str) -> Option<String> {
-    if hosts.contains(DEBIAN_13_HOSTS) { debian_13::system().err() } else { None }
+    if hosts.contains(is_debian_13) { debian_13::system().err() } else { None }
 }

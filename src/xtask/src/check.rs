@@ -95,12 +95,6 @@ fn check_staged(tally: &mut Tally, parts: &mut Parts, stage: &Stage) {
         if parts.begin("Debian packages") {
             deb::check::check(tally, stage);
         }
-        if parts.begin("the guide to the first cluster") {
-            match lan::skip_reason() {
-                Some(reason) => tally.skip(&format!("the guide: {reason}")),
-                None => tally.record("the commands of the guide", deb::guide::follow(stage)),
-            }
-        }
         if parts.begin("C programs and tools in all combinations") {
             compare_with_reference(tally, stage, None);
         }

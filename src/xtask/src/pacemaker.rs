@@ -4,7 +4,7 @@ use crate::{
     Result,
     builds::{self, DAEMONS},
     cts_cli,
-    deb::migration,
+    deb::{guide, migration},
     layout, packages, run,
     stage::{self, Stage},
     tally::Tally,
@@ -24,9 +24,9 @@ use testkit::{
 
 /// The members of each cluster, additional lines of the quorum section, and the steps. Each letter is a host: `o` with Systole's
 /// corosync, `r` with the reference's, `a` with all of Systole's daemons, `t` with Debian 13, `m` with Debian 13 and Systole's CIB
-/// manager. The other letters have one of Systole's daemons on the reference's corosync ([`DAEMONS`]). `rrt` is the control for the
-/// other clusters with Debian 13.
-const TRIALS: [(&str, &str, &[Step]); 34] = [
+/// manager. The other letters have one of Systole's daemons on the reference's corosync ([`DAEMONS`]). A capital letter has the same
+/// parts of Systole on Debian 13. `rrt` is the control for the other clusters with Debian 13.
+const TRIALS: [(&str, &str, &[Step]); 43] = [
     ("ooo", "", &PACEMAKER),
     ("roo", "", &PACEMAKER),
     ("rro", "", &PACEMAKER),
@@ -59,6 +59,15 @@ const TRIALS: [(&str, &str, &[Step]); 34] = [
     ("tto", "", &LAST_UPGRADE),
     ("mmm", "", &CIB_MANAGER),
     ("rbm", "", &RELEASES),
+    ("AAA", "", &WHOLE),
+    ("tAt", "", &PACEMAKER),
+    ("AAt", "", &ATTRIBUTES),
+    ("CtC", "", &PACEMAKER),
+    ("PtP", "", &PACEMAKER),
+    ("StS", "", &SCHEDULER),
+    ("NtN", "", &ATTRIBUTES),
+    ("FFt", "", &FENCING),
+    ("EEt", "", &EXECUTOR),
     ("oo", DEVICE, &QDEVICE),
     ("ro", DEVICE, &QDEVICE),
 ];
@@ -77,6 +86,9 @@ const TOOLS: &str = "tools";
 
 /// The name of the part that migrates a cluster to Systole's packages and back.
 const MIGRATION: &str = "migration";
+
+/// The name of the part that follows the guides to the first cluster and to the libraries.
+const GUIDE: &str = "guide";
 
 /// Trials of real services: the name, the members unless others are asked for, and the steps.
 const SERVICES: [(&str, &str, &[Step]); 2] = [("paf", "aaa", &REPLICATION), ("booth", "aaaa", &SITES)];
@@ -123,8 +135,12 @@ pub(crate) fn pacemaker(only: &str, staged: bool) -> Result<()> {
         return Ok(());
     }
     let mut tally = Tally::default();
-    let alone: [(&str, &dyn Fn() -> Result<()>); 3] =
-        [(SHELLS, &test_shells), (TOOLS, &|| cts_cli::run(&stage)), (MIGRATION, &migration::migrate)];
+    let alone: [(&str, &dyn Fn() -> Result<()>); 4] = [
+        (SHELLS, &test_shells),
+        (TOOLS, &|| cts_cli::run(&stage)),
+        (MIGRATION, &migration::migrate),
+        (GUIDE, &|| guide::follow(&stage)),
+    ];
     for (name, run) in alone.into_iter().filter(|(name, _)| only.is_empty() || *name == only) {
         tally.record(name, run());
     }
@@ -181,6 +197,7 @@ pub(crate) fn start_hosts_in(
 /// Replaces Debian's pacemaker daemons on a host by the staged ones that its letter selects in [`DAEMONS`]. `a` selects
 /// all of them, `m` the CIB manager.
 pub(crate) fn replace_daemons(stack: &mut Stack, host: usize, letter: char, stage: &Stage) -> Result<()> {
+    let letter = letter.to_ascii_lowercase();
     let is_meant = |own: char| matches!((letter, own), ('a', _) | ('m', 'b')) || letter == own;
     for (_, name, path) in DAEMONS.into_iter().filter(|(own, ..)| is_meant(*own)) {
         stack.replace(host, &stage.program(name), path).map_err(|error| error.to_string())?;

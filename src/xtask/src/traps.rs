@@ -115,7 +115,7 @@ const ADMINISTRATION_TRAPS: [Trap; 5] = [
     Trap {
         name: "a timer of 0 fires at once",
         file: "controller/src/options.rs",
-        place: ".filter(|time| «!time.is_zero()»)",
+        place: ".filter(|time| «!time.is_zero()»).unwrap_or(",
         wrong: "true",
     },
     Trap {

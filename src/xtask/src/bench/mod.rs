@@ -28,7 +28,8 @@ pub(crate) struct Choice {
     #[arg(long)]
     only: Option<Part>,
     /// Measure only figures of rings whose kind contains this text (start, death, plain, encrypted). Prints the table without
-    /// saving it. For schedulers, `slow` measures the cases for which the reference needs minutes.
+    /// saving it. For schedulers, `slow` measures the cases for which the reference needs minutes, and `3.0.0`
+    /// compares with Debian 13.
     #[arg(long, default_value = "")]
     figure: String,
     /// Use the staged files without building them again.

@@ -125,7 +125,12 @@ pub(super) fn describe_machine() -> String {
 
 /// Returns the line above a table of pacemaker's daemons. `method` says how they were measured.
 pub(super) fn pacemaker_heading(method: &str) -> String {
-    format!("`make bench` ({method}, {}, pacemaker {}):", describe_machine(), Release::OLDEST.version())
+    heading_for(Release::OLDEST, method)
+}
+
+/// Does the same as [`pacemaker_heading`] for another release.
+pub(super) fn heading_for(release: Release, method: &str) -> String {
+    format!("`make bench` ({method}, {}, pacemaker {}):", describe_machine(), release.version())
 }
 
 /// Saves a part's tables as `bench/PART.md` in the target folder, and prints the file's path.

@@ -8,7 +8,7 @@ use super::{
     migration::{retry_until_ok, run_on, to_text},
     pack, run_script,
 };
-use crate::{Result, layout, stage::Stage};
+use crate::{Result, layout, packages, stage::Stage};
 use std::{fs, io, path::PathBuf};
 use testkit::{
     lan::{self, Lan},
@@ -54,6 +54,7 @@ fn blocks(page: &str) -> Vec<Block<'_>> {
 
 /// Runs all blocks of the pages with packages of the staged files. The error names the block that fails.
 pub(crate) fn follow(stage: &Stage) -> Result<()> {
+    packages::for_check()?;
     let folder = layout::target()?.join("guide");
     let packages = pack(stage, &folder.join("packages"), QUICK)?;
     let lan = Lan::start(NODES + 1, 1, 0, &folder.join("disks")).map_err(to_text)?;

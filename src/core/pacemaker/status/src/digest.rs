@@ -82,19 +82,6 @@ pub fn parameters_digest(parameters: &Parameters, escapes: Escapes) -> Arc<str> 
     disk_digest(&document, document.root(), escapes).into()
 }
 
-/// Returns the escapes for the digests of an operation with these parameters: those of the DC that requested it.
-#[must_use]
-pub fn escapes_of_dc(parameters: &Parameters) -> Escapes {
-    parameters.get("crm_feature_set").map_or(Escapes::Legacy, |feature_set| Escapes::of_feature_set(feature_set))
-}
-
-/// Returns the digest that the history records for an operation. `parameters` are all that its agent
-/// got, with meta-attributes.
-#[must_use]
-pub fn recorded_digest(parameters: &BTreeMap<String, String>) -> Arc<str> {
-    parameters_digest(&digested_parameters(parameters), escapes_of_dc(parameters))
-}
-
 /// Returns an agent's parameters without those that do not count for the recorded digest.
 #[must_use]
 pub fn digested_parameters(parameters: &BTreeMap<String, String>) -> BTreeMap<String, String> {

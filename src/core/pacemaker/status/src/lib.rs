@@ -36,7 +36,7 @@ mod ticket;
 mod work;
 
 pub use demand::{DeferredCheck, Demands, Request, RequiredAction, Runnability, StartRequirement};
-pub use digest::{Difference, Digest, Digests, digested_parameters, escapes_of_dc, parameters_digest, recorded_digest};
+pub use digest::{Difference, Digest, Digests, digested_parameters, parameters_digest};
 pub use failcount::{FailCount, Failures};
 pub use history::{Failure, History, HistoryEntry, PARAMETER_CHANGE};
 pub use ids::{DefinitionId, NodeId, RscId};

@@ -42,7 +42,7 @@ pub(super) struct Cluster {
 
 impl Cluster {
     /// Returns the cluster's CIB.
-    pub(super) fn cib(&self) -> String {
+    pub(super) fn cib(&self, release: core_types::Release) -> String {
         let mut random = Random::new((self.resources * 1000 + self.nodes) as u64);
         let mut writer = Writer { cluster: *self, resources: String::new(), constraints: String::new() };
         let mut places = vec![0];
@@ -67,8 +67,9 @@ impl Cluster {
             (0..self.nodes).map(|node| format!("<node id=\"{node}\" uname=\"node{node}\"/>\n")).collect();
         let states: String = (0..self.nodes).map(|node| self.node_state_xml(node, &places)).collect();
         let Writer { resources, constraints, .. } = writer;
+        let (feature_set, schema) = (release.feature_set(), release.schema());
         format!(
-            "<cib crm_feature_set=\"3.16.1\" validate-with=\"pacemaker-3.9\" epoch=\"1\" num_updates=\"0\" admin_epoch=\"0\" \
+            "<cib crm_feature_set=\"{feature_set}\" validate-with=\"{schema}\" epoch=\"1\" num_updates=\"0\" admin_epoch=\"0\" \
              have-quorum=\"1\" dc-uuid=\"0\">\n<configuration>\n<crm_config>\n<cluster_property_set id=\"options\">\n\
              <nvpair id=\"fencing\" name=\"stonith-enabled\" value=\"true\"/>\n</cluster_property_set>\n</crm_config>\n\
              <nodes>\n{nodes}</nodes>\n<resources>\n<primitive id=\"fence\" class=\"stonith\" type=\"fence_dummy\"/>\n\

@@ -3,9 +3,15 @@
 mod inputs;
 
 use super::table::{self, Figure};
-use crate::{Result, layout, run};
+use crate::{Result, debian_13, layout, packages, run};
+use core_types::Release;
 use inputs::{Cluster, Kind, Situation};
-use std::{fs, path::Path, process::Command};
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    process::Command,
+};
+use testkit::scheduler_cases::{DEBIAN, Sources};
 
 /// The reference's program.
 const REFERENCE: &str = "/usr/sbin/crm_simulate";
@@ -36,44 +42,58 @@ const SLOW_CASES: [(&str, Cluster); 2] = [
     ("32 nodes, cold start", cluster(Kind::Primitives, 2000, 32, Situation::Cold)),
 ];
 
+/// Returns the release to compare with, and the command lines of its program and of Systole's. That is Debian 13's if `figure` is
+/// its version.
+fn programs(figure: &str, systole: PathBuf) -> Result<(Release, [Vec<PathBuf>; 2])> {
+    let [_, newer] = DEBIAN;
+    if figure != newer.0 {
+        return Ok((Release::OLDEST, [vec![REFERENCE.into()], vec![systole]]));
+    }
+    debian_13::system()?;
+    let release = figure.parse::<Release>().map_err(|error| error.to_string())?;
+    let sources = Sources { release, folder: packages::pacemaker_source_of(newer)? };
+    let reference = sources.simulator().ok_or_else(|| format!("there is no crm_simulate of pacemaker {figure}"))?;
+    let schemas = format!("PCMK_schema_directory={}", sources.schemas().display());
+    Ok((release, [reference, vec!["env".into(), schemas.into(), systole]]))
+}
+
 /// Measures both implementations, prints the table and saves it. The figure `slow` stands for [`SLOW_CASES`].
 pub(super) fn measure(figure: &str) -> Result<()> {
     let (part, cases, rounds) = match figure {
-        "slow" => ("scheduler-slow", &SLOW_CASES[..], 1),
-        _ => ("scheduler", &CASES[..], ROUNDS),
+        "" => ("scheduler".to_owned(), &CASES[..], ROUNDS),
+        "slow" => ("scheduler-slow".to_owned(), &SLOW_CASES[..], 1),
+        _ => (format!("scheduler-{figure}"), &CASES[..], ROUNDS),
     };
     let target = layout::target()?;
     let mut cargo = run::cargo();
     cargo.args(["build", "--release", "--package", "crm_simulate"]);
     run::run(cargo.arg("--target-dir").arg(&target))?;
     let meter = super::compile_program("cost")?;
-    let systole_program = target.join("release/crm_simulate");
+    let (release, programs) = programs(figure, target.join("release/crm_simulate"))?;
     let input = target.join("bench/cib.xml");
     let (mut reference, mut systole) = (Vec::new(), Vec::new());
     // a machine can be slow for a minute, which must not hit all rounds of a case
     for round in 1..=rounds {
         for (name, cluster) in cases {
             println!("scheduler: round {round} of {rounds}, {} resources, {name}", cluster.resources);
-            fs::write(&input, cluster.cib()).map_err(|error| format!("{}: {error}", input.display()))?;
-            for (program, figures) in
-                [(Path::new(REFERENCE), &mut reference), (systole_program.as_path(), &mut systole)]
-            {
+            fs::write(&input, cluster.cib(release)).map_err(|error| format!("{}: {error}", input.display()))?;
+            for (program, figures) in programs.iter().zip([&mut reference, &mut systole]) {
                 figures.extend(measure_one(&meter, program, &input, name, cluster.resources)?);
             }
         }
     }
     let rows = table::format_comparison_with(|values| values.first().copied(), "resources", &reference, &systole);
     let method = if rounds == 1 { "one round".to_owned() } else { format!("lowest of {rounds} rounds") };
-    let heading = table::pacemaker_heading(&method);
+    let heading = table::heading_for(release, &method);
     println!("\n{rows}");
-    table::save(part, &format!("{heading}\n\n{rows}"))
+    table::save(&part, &format!("{heading}\n\n{rows}"))
 }
 
 /// Runs the `crm_simulate` in `program` on the CIB `input`. Returns the costs that the program `meter` reports, with
 /// `name` before each figure's name.
-fn measure_one(meter: &Path, program: &Path, input: &Path, name: &str, resources: usize) -> Result<Vec<Figure>> {
+fn measure_one(meter: &Path, program: &[PathBuf], input: &Path, name: &str, resources: usize) -> Result<Vec<Figure>> {
     let mut command = Command::new(meter);
-    command.arg(resources.to_string()).arg(program).args(["--run", "--quiet", "--xml-file"]).arg(input);
+    command.arg(resources.to_string()).args(program).args(["--run", "--quiet", "--xml-file"]).arg(input);
     command.arg("--save-graph").arg(input.with_file_name("graph.xml"));
     let output = command.output().map_err(|error| format!("{}: {error}", meter.display()))?;
     if !output.status.success() {

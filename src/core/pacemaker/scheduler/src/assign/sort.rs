@@ -2,9 +2,9 @@
 
 use super::Placing;
 use core_status::{NodeId, RscId, Scores};
+use core_types::Change;
 use core_values::INFINITY;
 use std::cmp::Reverse;
-use core_types::Change;
 
 /// Sorts resources by priority, by their scores where they are active, and by their scores on the best nodes. The scores
 /// include those of the resources that they follow.
@@ -16,7 +16,8 @@ pub(super) fn sort_resources(placing: &mut Placing<'_>) {
     let mut scores_of = |rsc: RscId| -> Vec<i32> {
         let scores = preferences.with_primaries(rsc).unwrap_or_default();
         let score = |node: Option<NodeId>| node.and_then(|node| scores.score(node)).unwrap_or(-INFINITY);
-        let replicas = status[rsc].bundle().filter(|_| status.has(Change::BundlesRunOnHosts)).map(|bundle| &bundle.replicas);
+        let replicas =
+            status[rsc].bundle().filter(|_| status.has(Change::BundlesRunOnHosts)).map(|bundle| &bundle.replicas);
         let current = match replicas {
             Some(replicas) => replicas.iter().find_map(|replica| status.current_node(replica.container)),
             None => status.current_node(rsc),
