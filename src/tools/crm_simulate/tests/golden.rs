@@ -53,6 +53,8 @@ const FIXED: &[&str] = &[
     "unmanaged-block-restart",
     "utilization-complex",
 ];
+/// The time of the simulations. It is later than all results in the cases.
+const NOW: i64 = 1_790_000_000;
 const PARTS: [&str; 5] = ["scores", "dot", "graph", "summary", "explanations"];
 
 fn main() -> ExitCode {
@@ -198,7 +200,7 @@ impl<'a> Case<'a> {
     fn compare(&self, cib: Document, release: Release) -> [Option<String>; PARTS.len()] {
         let read = |kind: &str| fs::read_to_string(self.file(kind)).unwrap_or_default();
         let date = DATES.iter().find(|(case, _)| *case == self.name).map(|(_, date)| *date);
-        let host = Host { clock: DateTime::from_timestamp(1_700_000_000), release };
+        let host = Host { clock: DateTime::from_timestamp(NOW), release };
         let depth = if self.is_upstream { Depth::Simulation } else { Depth::Plan };
         let mut options = Options { sections: Sections { depth, ..Sections::default() }, ..Options::default() };
         // 2.1.5 has no date in the run for its summaries

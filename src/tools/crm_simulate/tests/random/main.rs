@@ -123,7 +123,8 @@ impl Comparison {
             Ok(cib) => cib,
             Err(error) => return refused(error.code()),
         };
-        let host = Host { clock: DateTime::from_timestamp(1_700_000_000), release: self.sources.release.exact() };
+        // later than all results in the cases, as the reference's clock is
+        let host = Host { clock: DateTime::from_timestamp(1_790_000_000), release: self.sources.release.exact() };
         let result = report(cib, &options, &host, "");
         if result.code != 0 {
             return refused(result.code);

@@ -91,7 +91,7 @@ impl Controller {
         });
     }
 
-    /// Handles the answer to [`Action::Cib`]. An error is a negative number.
+    /// Handles the answer to [`crate::Action::Cib`]. An error is a negative number.
     pub fn handle_cib_reply(&mut self, number: u32, result: Result<Option<Document>, i32>, now: Now) {
         self.handle_input(now, |controller| controller.finish_call(number, result));
     }
@@ -229,7 +229,7 @@ impl Controller {
         self.handle_input(now, |controller| controller.settings.has_watchdog = true);
     }
 
-    /// Handles an executor's answer to [`Action::Execute`]: the number of the operation, or a negative error number. `None` if
+    /// Handles an executor's answer to [`crate::Action::Execute`]: the number of the operation, or a negative error number. `None` if
     /// there was no answer.
     pub fn handle_executor_reply(&mut self, number: u32, result: Option<i32>, now: Now) {
         self.handle_step(now, |parts, context| parts.executor.handle_executor_reply(number, result, context));
