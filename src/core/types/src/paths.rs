@@ -18,6 +18,8 @@ pub const DAEMON_PROGRAMS: &str = "/usr/lib/pacemaker";
 pub const REMOTE_EXECUTOR: &str = "/usr/sbin/pacemaker-remoted";
 /// Key for connections to remote nodes.
 pub const REMOTE_KEY: &str = "/etc/pacemaker/authkey";
+/// The pre-shared keys of the CIB manager's remote clients, in the format of psktool(1).
+pub const CIB_CLIENT_KEYS: &str = "/etc/pacemaker/cib-credentials";
 /// Folder of the CIB's schemas.
 pub const SCHEMAS: &str = "/usr/share/pacemaker";
 

@@ -10,7 +10,7 @@ use core_messages::executor::{
     Command, REMOTE_ID, REMOTE_KIND, Welcome, rc_of, registration, remote_kind, set_remote_id,
 };
 use core_pcmk_ipc::{StreamDecoder, encode_remote};
-use core_types::Level;
+use core_types::{Change, Level};
 use core_xml::{Document, Form, Limits};
 use std::{
     cell::{Cell, RefCell},
@@ -21,7 +21,7 @@ use std::{
     time::Duration,
 };
 use sys_pcmk::{Ended, RemoteLink};
-use sys_tls::{Session, is_refusal, min_prime_bits, priorities};
+use sys_tls::{Certificates, Identity, Session, is_refusal, min_prime_bits, priorities};
 use tokio::{net::TcpStream, task::spawn_blocking, time::timeout};
 
 /// The user that the key belongs to.
@@ -143,13 +143,23 @@ fn temporary_failure(reason: impl ToString) -> ConnectFailure {
     ConnectFailure { reason: reason.to_string(), is_final: false }
 }
 
-/// Connects, proves with the common key that both ends belong to the cluster, and registers.
+/// Connects, proves with certificates or the common key that both ends belong to the cluster, and registers.
 async fn connect((host, port): (String, u16)) -> Result<(Channel, Greeting), ConnectFailure> {
     let stream = TcpStream::connect((host.as_str(), port)).await.map_err(temporary_failure)?;
     let refused = |reason: String| ConnectFailure { reason, is_final: true };
-    let key = spawn_blocking(sys_pcmk_client::find_key).await.map_err(temporary_failure)?.map_err(refused)?;
-    let session = |stream| Session::with_key(stream, USER, &key, &priorities(), min_prime_bits());
-    let link = RemoteLink::encrypted(stream, session).map_err(temporary_failure)?;
+    let link = match Certificates::from_environment().filter(|_| sys_pcmk::release().has(Change::Certificates)) {
+        Some(files) => {
+            let identity = Identity::read(&files).map_err(|error| refused(error.to_string()))?;
+            RemoteLink::encrypted(stream, |stream| Session::with_certificate(stream, identity, &priorities()))
+        }
+        None => {
+            let key = spawn_blocking(sys_pcmk_client::find_key).await.map_err(temporary_failure)?.map_err(refused)?;
+            RemoteLink::encrypted(stream, |stream| {
+                Session::with_key(stream, USER, &key, &priorities(), min_prime_bits())
+            })
+        }
+    };
+    let link = link.map_err(temporary_failure)?;
     link.handshake().await.map_err(|error| match is_refusal(&error) {
         true => refused(format!("Key was rejected by service: {error}")),
         false => temporary_failure(error),

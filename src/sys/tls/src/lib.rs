@@ -1,25 +1,28 @@
-//! A safe wrapper of GnuTLS: both ends of anonymous sessions, which pacemaker's CIB manager uses with other hosts, and clients'
-//! sessions with a shared key, which pacemaker-remoted uses.
+//! A safe wrapper of GnuTLS for pacemaker's connections between hosts: sessions that are anonymous, have a pre-shared key, or
+//! have certificates.
 //!
 //! Counterpart: the TLS part of `lib/common/remote.c` (2.1.5). Anonymous sessions authenticate neither end and only protect
 //! against listeners. Sockets don't block: calls return [`io::ErrorKind::WouldBlock`] instead.
 
+mod credentials;
 mod ffi;
 mod library;
 mod policy;
 mod server;
 mod stream;
 
+pub use credentials::{Certificates, FileError};
 pub use policy::has_anonymous_dh;
 pub use server::{Server, default_prime_bits};
 pub use stream::{Stream, min_prime_bits, priorities};
 
+use credentials::Credentials;
 use library::gnutls;
-use std::ffi::{CStr, CString, c_int, c_uint, c_void};
+use std::ffi::{CStr, CString, c_int, c_uint};
 use std::io::{self, Read, Write};
 use std::net::TcpStream;
 use std::os::fd::{AsRawFd, RawFd};
-use std::ptr::null_mut;
+use std::ptr::{null, null_mut};
 use std::rc::Rc;
 
 /// An error of GnuTLS.
@@ -59,69 +62,17 @@ pub fn is_refusal(error: &io::Error) -> bool {
     inner.is_some_and(|error| error.0 == ffi::GNUTLS_E_FATAL_ALERT_RECEIVED)
 }
 
-/// The credentials of one end, freed when this is dropped.
+/// A client's certificates, read from their files.
 #[derive(Debug)]
-enum Credentials {
-    Anonymous(ffi::gnutls_anon_client_credentials_t),
-    Key(ffi::gnutls_psk_client_credentials_t),
-    /// Shared by all of a server's sessions.
-    Server(Rc<server::Shared>),
-}
+pub struct Identity(Credentials);
 
-impl Credentials {
-    /// Allocates a client's credentials for anonymous key exchange.
-    fn anonymous() -> Result<Credentials, TlsError> {
-        let tls = gnutls()?;
-        let mut made = null_mut();
-        // SAFETY: gnutls_anon_allocate_client_credentials(3): a writable pointer; freed in drop
-        check(unsafe { tls.gnutls_anon_allocate_client_credentials(&mut made) })?;
-        Ok(Credentials::Anonymous(made))
-    }
-
-    /// Allocates a client's credentials with a copy of a user name and a raw pre-shared key.
-    fn key(user: &CStr, key: &[u8]) -> Result<Credentials, TlsError> {
-        let tls = gnutls()?;
-        let size = c_uint::try_from(key.len()).map_err(|_| TlsError(ffi::GNUTLS_E_MEMORY_ERROR))?;
-        let mut made = null_mut();
-        // SAFETY: gnutls_psk_allocate_client_credentials(3): a writable pointer; freed in drop
-        check(unsafe { tls.gnutls_psk_allocate_client_credentials(&mut made) })?;
-        let credentials = Credentials::Key(made);
-        let key = ffi::gnutls_datum_t { data: key.as_ptr().cast_mut(), size };
-        let raw = ffi::gnutls_psk_key_flags_GNUTLS_PSK_KEY_RAW;
-        // SAFETY: gnutls_psk_set_client_credentials(3): credentials, a string and a key, which are copied and not changed
-        check(unsafe { tls.gnutls_psk_set_client_credentials(made, user.as_ptr(), &key, raw) })?;
-        Ok(credentials)
-    }
-
-    /// Returns the key exchange methods that are added to GnuTLS's priorities.
-    fn key_exchange_priorities(&self) -> &'static str {
-        match self {
-            // pacemaker only has the first method, which some systems forbid
-            Credentials::Anonymous(_) | Credentials::Server(_) => "+ANON-DH:+ANON-ECDH",
-            Credentials::Key(_) => "+DHE-PSK:+PSK",
-        }
-    }
-
-    /// Returns the credentials and their type.
-    fn as_raw(&self) -> (ffi::gnutls_credentials_type_t, *mut c_void) {
-        match self {
-            Credentials::Anonymous(made) => (ffi::gnutls_credentials_type_t_GNUTLS_CRD_ANON, made.cast()),
-            Credentials::Key(made) => (ffi::gnutls_credentials_type_t_GNUTLS_CRD_PSK, made.cast()),
-            Credentials::Server(shared) => (ffi::gnutls_credentials_type_t_GNUTLS_CRD_ANON, shared.as_raw()),
-        }
-    }
-}
-
-impl Drop for Credentials {
-    fn drop(&mut self) {
-        let Ok(tls) = gnutls() else { return };
-        match self {
-            // SAFETY: gnutls_anon_free_client_credentials(3): no session uses them any more
-            Credentials::Anonymous(made) => unsafe { tls.gnutls_anon_free_client_credentials(*made) },
-            // SAFETY: gnutls_psk_free_client_credentials(3): the same
-            Credentials::Key(made) => unsafe { tls.gnutls_psk_free_client_credentials(*made) },
-            Credentials::Server(_) => {}
-        }
+impl Identity {
+    /// Reads the files.
+    ///
+    /// # Errors
+    /// A file is missing or invalid, or the key is not that of the certificate.
+    pub fn read(files: &Certificates) -> Result<Identity, FileError> {
+        Credentials::certificate(files).map(Identity)
     }
 }
 
@@ -130,7 +81,7 @@ impl Drop for Credentials {
 pub struct Session {
     session: ffi::gnutls_session_t,
     /// Dropped after the session's end.
-    _credentials: Credentials,
+    _credentials: Rc<Credentials>,
     stream: TcpStream,
     /// Whether the handshake is complete, so that the end must be announced.
     is_established: bool,
@@ -143,7 +94,7 @@ impl Session {
     /// # Errors
     /// The priorities are invalid, or there is no memory.
     pub fn anonymous(stream: TcpStream, priorities: &str, least_prime: u32) -> Result<Session, TlsError> {
-        Session::of_client(stream, Credentials::anonymous()?, priorities, least_prime)
+        Session::of_client(stream, Credentials::anonymous_client()?, priorities, least_prime)
     }
 
     /// Creates a session like [`Session::anonymous`], but with a key that the server knows for `user`.
@@ -157,7 +108,15 @@ impl Session {
         priorities: &str,
         least_prime: u32,
     ) -> Result<Session, TlsError> {
-        Session::of_client(stream, Credentials::key(user, key)?, priorities, least_prime)
+        Session::of_client(stream, Credentials::key_of_client(user, key)?, priorities, least_prime)
+    }
+
+    /// Creates a session like [`Session::anonymous`], but both ends must show a valid certificate.
+    ///
+    /// # Errors
+    /// The priorities are invalid, or there is no memory.
+    pub fn with_certificate(stream: TcpStream, identity: Identity, priorities: &str) -> Result<Session, TlsError> {
+        Session::of_client(stream, identity.0, priorities, 0)
     }
 
     /// Creates a client's session without a handshake. The server's prime must have `least_prime` bits, unless that is
@@ -169,7 +128,7 @@ impl Session {
         least_prime: u32,
     ) -> Result<Session, TlsError> {
         let tls = gnutls()?;
-        let session = Session::new(stream, ffi::GNUTLS_CLIENT, credentials, priorities)?;
+        let session = Session::new(stream, ffi::GNUTLS_CLIENT, Rc::new(credentials), priorities)?;
         if least_prime > 0 {
             // SAFETY: gnutls_dh_set_prime_bits(3): a client's session
             unsafe { tls.gnutls_dh_set_prime_bits(session.session, least_prime) };
@@ -179,10 +138,15 @@ impl Session {
 
     /// Creates a non-blocking session without a handshake. `role` is `GNUTLS_CLIENT` or `GNUTLS_SERVER`. The key
     /// exchange methods of the credentials are added to `priorities`.
-    fn new(stream: TcpStream, role: c_uint, credentials: Credentials, priorities: &str) -> Result<Session, TlsError> {
+    fn new(
+        stream: TcpStream,
+        role: c_uint,
+        credentials: Rc<Credentials>,
+        priorities: &str,
+    ) -> Result<Session, TlsError> {
         let tls = gnutls()?;
         let (kind, shown) = credentials.as_raw();
-        let priorities = format!("{priorities}:{}", credentials.key_exchange_priorities()).replace('\0', "");
+        let priorities = format!("{priorities}{}", credentials.key_exchange_priorities()).replace('\0', "");
         let priorities = CString::new(priorities).unwrap_or_default();
         let mut made = Session { session: null_mut(), _credentials: credentials, stream, is_established: false };
         let flags = role | ffi::GNUTLS_NONBLOCK | ffi::GNUTLS_NO_SIGNAL;
@@ -195,6 +159,15 @@ impl Session {
         unsafe { tls.gnutls_transport_set_int2(made.session, fd, fd) };
         // SAFETY: gnutls_credentials_set(3): credentials of that kind, which live as long as the session
         check(unsafe { tls.gnutls_credentials_set(made.session, kind, shown) })?;
+        if kind == ffi::gnutls_credentials_type_t_GNUTLS_CRD_CERTIFICATE {
+            // SAFETY: gnutls_session_set_verify_cert(3): a session, null for any host name, and no flags
+            unsafe { tls.gnutls_session_set_verify_cert(made.session, null(), 0) };
+            let required = ffi::gnutls_certificate_request_t_GNUTLS_CERT_REQUIRE;
+            if role == ffi::GNUTLS_SERVER {
+                // SAFETY: gnutls_certificate_server_set_request(3): a server's session
+                unsafe { tls.gnutls_certificate_server_set_request(made.session, required) };
+            }
+        }
         Ok(made)
     }
 
@@ -264,7 +237,7 @@ impl Drop for Session {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::net::TcpListener;
+    use std::{fs, net::TcpListener, process::Command};
 
     fn connected() -> (TcpListener, TcpStream) {
         let listener = TcpListener::bind(("127.0.0.1", 0)).expect("a free port");
@@ -361,6 +334,63 @@ mod tests {
         stream.write_all(NONE).expect("it is there");
         let error = wait(|| server.handshake()).unwrap_err();
         assert_eq!(error.kind(), io::ErrorKind::Other, "{error}");
+    }
+
+    /// Makes an authority, certificates of it for `server`, `client` and `revoked`, one that has signed itself, and a list.
+    const MAKE_CERTIFICATES: &str = "mkdir $0; cd $0
+        new() { openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=$1 -keyout $1.key -out \"$@\"; }
+        for name in authority stranger; do new $name; done
+        for name in server client revoked; do new $name -CA authority -CAkey authority.key; done
+        printf '[ca]\ndefault_ca=own\n[own]\ndatabase=index\ndefault_md=sha256\ndefault_crl_days=1\n' > settings
+        touch index
+        openssl ca -config settings -cert authority -keyfile authority.key -revoke revoked
+        openssl ca -config settings -cert authority -keyfile authority.key -gencrl -out list";
+
+    #[test]
+    fn both_ends_need_a_valid_certificate() {
+        let folder = std::env::temp_dir().join(format!("systole-certificates-{}", std::process::id()));
+        let made = Command::new("sh").args(["-ec", MAKE_CERTIFICATES]).arg(&folder).output().expect("a shell");
+        assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
+        let path = |name: &str| folder.join(name).display().to_string();
+        let files = |name: &str| Certificates {
+            authority: path("authority"),
+            revoked: Some(path("list")),
+            certificate: path(name),
+            key: path(&format!("{name}.key")),
+        };
+        let agree = |server: &str, client: Option<&str>| {
+            let (listener, stream) = connected();
+            let client = match client.map(|name| Identity::read(&files(name)).expect("valid files")) {
+                Some(identity) => Session::with_certificate(stream, identity, "NORMAL"),
+                None => Session::anonymous(stream, "NORMAL", 0),
+            };
+            let serving = Server::with_certificate("NORMAL", &files(server)).expect("valid files");
+            let mut server = serving.session(accepted(&listener)).expect("valid priorities");
+            matches!(shake_hands(&mut client.expect("valid priorities"), &mut server), (Ok(()), Ok(())))
+        };
+        assert!(agree("server", Some("client")));
+        for bad in ["stranger", "revoked"] {
+            assert!(!agree("server", Some(bad)) && !agree(bad, Some("client")), "{bad}");
+        }
+        assert!(!agree("server", None));
+        let error = Identity::read(&Certificates { key: path("server.key"), ..files("client") }).unwrap_err();
+        assert!(error.to_string().contains("server.key"), "{error}");
+        assert!(Identity::read(&Certificates { authority: path("index"), ..files("client") }).is_err());
+        fs::remove_dir_all(&folder).expect("the test's folder");
+    }
+
+    #[test]
+    fn a_server_with_keys_admits_only_who_has_one() {
+        let file = std::env::temp_dir().join(format!("systole-keys-{}", std::process::id()));
+        fs::write(&file, format!("alice:{}\n", "61".repeat(16))).expect("a file");
+        let serving = Server::with_keys("NORMAL", &file.display().to_string()).expect("a valid file");
+        for (user, key, is_admitted) in [(c"alice", b'a', true), (c"alice", b'b', false), (c"bob", b'a', false)] {
+            let (listener, stream) = connected();
+            let mut client = Session::with_key(stream, user, &[key; 16], "NORMAL", 0).expect("a key");
+            let mut server = serving.session(accepted(&listener)).expect("valid priorities");
+            assert_eq!(shake_hands(&mut client, &mut server).1.is_ok(), is_admitted, "{user:?}");
+        }
+        fs::remove_file(file).expect("the test's file");
     }
 
     #[test]

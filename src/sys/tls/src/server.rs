@@ -1,34 +1,14 @@
-//! A server's end of anonymous sessions.
+//! A server's end of sessions.
 
 use crate::library::gnutls;
-use crate::{Credentials, Session, TlsError, check, ffi};
-use std::ffi::c_void;
+use crate::{Certificates, Credentials, FileError, Session, TlsError, ffi};
 use std::net::TcpStream;
-use std::ptr::null_mut;
 use std::rc::Rc;
 
-/// The credentials of all of a server's sessions, freed when this is dropped.
-#[derive(Debug)]
-pub(crate) struct Shared(ffi::gnutls_anon_server_credentials_t);
-
-impl Shared {
-    pub(crate) fn as_raw(&self) -> *mut c_void {
-        self.0.cast()
-    }
-}
-
-impl Drop for Shared {
-    fn drop(&mut self) {
-        let Ok(tls) = gnutls() else { return };
-        // SAFETY: gnutls_anon_free_server_credentials(3): no session uses them any more, as each holds this
-        unsafe { tls.gnutls_anon_free_server_credentials(self.0) };
-    }
-}
-
-/// A server of anonymous sessions.
+/// What all sessions of a server share.
 #[derive(Debug)]
 pub struct Server {
-    credentials: Rc<Shared>,
+    credentials: Rc<Credentials>,
     priorities: String,
 }
 
@@ -46,13 +26,12 @@ fn prime_bits(level: ffi::gnutls_sec_param_t) -> Result<u32, TlsError> {
 }
 
 impl Server {
-    /// Creates a server whose prime, one of RFC 7919's, has at least `least_prime` bits. `priorities` are GnuTLS's priorities
+    /// Creates a server of anonymous sessions whose prime, one of RFC 7919's, has at least `least_prime` bits. `priorities` are GnuTLS's priorities
     /// for ciphers, to which anonymous key exchange is added.
     ///
     /// # Errors
     /// There is no prime of that length, no memory, or no GnuTLS.
     pub fn new(priorities: &str, least_prime: u32) -> Result<Server, TlsError> {
-        let tls = gnutls()?;
         let levels = [
             ffi::gnutls_sec_param_t_GNUTLS_SEC_PARAM_MEDIUM,
             ffi::gnutls_sec_param_t_GNUTLS_SEC_PARAM_HIGH,
@@ -60,13 +39,27 @@ impl Server {
         ];
         let level = levels.into_iter().find(|level| prime_bits(*level).is_ok_and(|bits| bits >= least_prime));
         let level = level.ok_or(TlsError(ffi::GNUTLS_E_DH_PRIME_UNACCEPTABLE))?;
-        let mut made = null_mut();
-        // SAFETY: gnutls_anon_allocate_server_credentials(3): a writable pointer; freed with `Shared`
-        check(unsafe { tls.gnutls_anon_allocate_server_credentials(&mut made) })?;
-        let credentials = Rc::new(Shared(made));
-        // SAFETY: gnutls_anon_set_server_known_dh_params(3): credentials, and one of its levels
-        check(unsafe { tls.gnutls_anon_set_server_known_dh_params(made, level) })?;
-        Ok(Server { credentials, priorities: priorities.to_owned() })
+        Ok(Server::with(priorities, Credentials::anonymous_server(level)?))
+    }
+
+    /// Creates a server whose clients must show a valid certificate.
+    ///
+    /// # Errors
+    /// A file is missing or invalid, or the key is not that of the certificate.
+    pub fn with_certificate(priorities: &str, files: &Certificates) -> Result<Server, FileError> {
+        Ok(Server::with(priorities, Credentials::certificate(files)?))
+    }
+
+    /// Creates a server whose clients need one of the keys in a file of psktool(1).
+    ///
+    /// # Errors
+    /// The file can't be read.
+    pub fn with_keys(priorities: &str, path: &str) -> Result<Server, FileError> {
+        Ok(Server::with(priorities, Credentials::keys_of_server(path)?))
+    }
+
+    fn with(priorities: &str, credentials: Credentials) -> Server {
+        Server { credentials: Rc::new(credentials), priorities: priorities.to_owned() }
     }
 
     /// Creates a session over an accepted stream, without a handshake.
@@ -74,7 +67,6 @@ impl Server {
     /// # Errors
     /// The priorities are invalid, or there is no memory.
     pub fn session(&self, stream: TcpStream) -> Result<Session, TlsError> {
-        let credentials = Credentials::Server(self.credentials.clone());
-        Session::new(stream, ffi::GNUTLS_SERVER, credentials, &self.priorities)
+        Session::new(stream, ffi::GNUTLS_SERVER, self.credentials.clone(), &self.priorities)
     }
 }

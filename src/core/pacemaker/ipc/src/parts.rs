@@ -1,10 +1,10 @@
 //! The messages of pacemaker 3.0.1 and later: the header has one size, and a long text comes in parts instead of compressed.
 //!
-//! A connection converts them, so that services know only one format.
+//! A connection converts them, so that services and clients know only one format.
 
 use crate::BUFFER_DEFAULT;
 use crate::message::{Flags, HEADER_SIZE, TEXT_MAX, add_flags, disassemble, encode, flags_of, invalid};
-use core_types::mar::ResponseHeader;
+use core_types::{Change, Release, mar::ResponseHeader};
 use zerocopy::{FromBytes, Immutable, IntoBytes, KnownLayout};
 
 /// The header, `pcmk__ipc_header_t` since 3.0.1. It is as long as the older one.
@@ -45,6 +45,18 @@ pub struct Format {
 }
 
 impl Format {
+    /// Returns the format in which a client must send to the daemons of a release.
+    #[must_use]
+    pub fn of(release: Release) -> Format {
+        Format { is_newer: release.has(Change::MessagesComeInParts), ..Format::default() }
+    }
+
+    /// Returns the length above which a message must be compressed, for an IPC buffer of `buffer` bytes.
+    #[must_use]
+    pub fn limit(&self, buffer: usize) -> usize {
+        if self.is_newer { usize::MAX } else { buffer }
+    }
+
     /// Converts a received message to the older format. Returns false if more parts follow. An invalid part becomes an invalid
     /// message, which the service refuses.
     pub fn receive(&mut self, message: &mut Vec<u8>) -> bool {
@@ -91,7 +103,7 @@ impl Format {
         self.is_proxy.then(|| add_flags(reply, Flags::SERVER_EVENT | Flags::PROXIED_RELAY_RESPONSE))
     }
 
-    /// Converts a message to the client's format. Returns its parts, or `None` if it can be sent as it is.
+    /// Converts a message to this format. Returns its parts, or `None` if it can be sent as it is.
     #[must_use]
     pub fn parts(&self, message: &[u8]) -> Option<Vec<Vec<u8>>> {
         if !self.is_newer {
@@ -128,7 +140,7 @@ mod tests {
 
     /// Returns a message as pacemaker 3.0.1 sends it, in parts if it is long.
     fn newer(id: i32, flags: Flags, text: &str) -> Vec<Vec<u8>> {
-        let format = Format { is_newer: true, ..Format::default() };
+        let format = Format::of("3.0.1".parse().unwrap());
         format.parts(&encode(text, id, flags, usize::MAX).unwrap()).unwrap()
     }
 
@@ -195,7 +207,7 @@ mod tests {
 
     #[test]
     fn compressed_messages_are_sent_in_parts() {
-        let format = Format { is_newer: true, ..Format::default() };
+        let format = Format::of("3.0.1".parse().unwrap());
         let text = "a".repeat(300_000);
         let parts = format.parts(&encode(&text, 1, Flags::SERVER_EVENT, 100_000).unwrap()).unwrap();
         assert_eq!(parts.len(), 3);

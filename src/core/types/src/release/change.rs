@@ -34,6 +34,12 @@ changes! {
     ControllerWatchesPatches: [2, 1, 7];
     /// The executor's protocol is 1.2, with which remote nodes fetch newer schemas.
     RemoteNodesFetchSchemas: [2, 1, 8];
+    /// Connections to remote nodes and from remote clients use X.509 certificates if these are configured.
+    Certificates: [3, 0, 0];
+    /// Remote clients of the CIB manager need a pre-shared key if the file with these keys exists.
+    KeysForCibClients: [3, 0, 2];
+    /// IPC messages have another header. Long ones come in parts instead of compressed.
+    MessagesComeInParts: [3, 0, 1];
     /// Alert agents no longer get the variables `CRM_notify_*`.
     NoOldAlertVariables: [3, 0, 0];
     /// A fence agent without the parameters `port` and `plug` gets its target only as `nodename`.

@@ -5,6 +5,7 @@
 
 pub(crate) mod clients;
 mod login;
+mod security;
 
 use crate::daemon::Daemon;
 use clients::{CONNECTIONS_MAX, Client};
@@ -88,19 +89,7 @@ fn open_port(daemon: &Daemon, number: u16, encrypted: bool) -> Option<(TcpListen
     const FUNCTION: &str = "init_remote_listener";
     let server = if encrypted {
         daemon.log(Level::Notice, FUNCTION, &format!("Starting TLS listener on port {number}"));
-        if !sys_tls::has_anonymous_dh(&sys_tls::priorities()) {
-            let text =
-                "Pacemaker's own clients cannot connect over TLS: this system's settings for GnuTLS forbid ANON-DH";
-            daemon.log(Level::Warning, FUNCTION, text);
-        }
-        let least = sys_tls::min_prime_bits().max(sys_tls::default_prime_bits());
-        let made = Server::new(&sys_tls::priorities(), least).inspect_err(|error| {
-            let text = format!(
-                "Could not initialize Diffie-Hellman parameters for TLS: {error} | rc={} bits={least}",
-                error.0
-            );
-            daemon.log(Level::Error, "pcmk__init_tls_dh", &text);
-        });
+        let made = security::create_server(daemon).inspect_err(|reason| daemon.log(Level::Error, FUNCTION, reason));
         Some(made.ok()?)
     } else {
         daemon.log(Level::Warning, FUNCTION, &format!("Starting plain-text listener on port {number}"));

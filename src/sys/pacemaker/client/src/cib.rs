@@ -1,16 +1,17 @@
 //! Requests the CIB from this host's CIB manager.
 
-use crate::{ConnectError, connect};
+use crate::{ConnectError, ReplyError, connect, encode_request, receive_reply, send_request};
 use core_messages::cib::{CallOptions, Command, Operation, client_id, output_of, rc_of, registration, socket};
-use core_pcmk_ipc::{Flags, TEXT_MAX, decode, encode};
+use core_pcmk_ipc::Flags;
 use core_xml::{Document, Form, Limits};
 use nix::errno::Errno;
+use std::time::{Duration, Instant};
 use sys_qb::Client;
 
 /// Size of the IPC buffer that a large CIB needs at least, in bytes. Compressed, it holds the results of 90,000 operations.
 pub const CIB_BUFFER_MIN: usize = 1 << 20;
-/// Timeout for each reply, in milliseconds (`PCMK__IPC_TIMEOUT`).
-const TIMEOUT: i32 = 120_000;
+/// Timeout for each reply (`PCMK__IPC_TIMEOUT`).
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The reason why the CIB manager did not send the CIB.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -50,10 +51,14 @@ pub fn query_cib(name: &str) -> Result<Document, QueryError> {
 /// Sends a request with this message id to the CIB manager and returns its parsed reply. Blocks for up to [`TIMEOUT`].
 fn call(client: &Client, id: i32, request: &Document) -> Result<Document, QueryError> {
     let text = request.text(request.root(), Form::Compact);
-    let message = encode(text, id, Flags::CLIENT_RESPONSE, client.max_message()).map_err(|_| QueryError::Invalid)?;
-    let mut reply = vec![0; client.max_message()];
-    let length = client.call(&[&message], &mut reply, TIMEOUT).map_err(QueryError::Lost)?;
-    let bytes = reply.get(..length).ok_or(QueryError::Invalid)?;
-    let message = decode(bytes, TEXT_MAX).map_err(|_| QueryError::Invalid)?;
-    Document::parse(&message.text, Limits::default()).map_err(|_| QueryError::Invalid)
+    let message = encode_request(client, text, id, Flags::CLIENT_RESPONSE).map_err(|_| QueryError::Invalid)?;
+    let deadline = Some(Instant::now() + TIMEOUT);
+    send_request(client, &message, deadline).map_err(QueryError::Lost)?;
+    let reply = receive_reply(client, &mut vec![0; client.max_message()], id, deadline, drop);
+    let reply = reply.map_err(|error| match error {
+        ReplyError::TimedOut => QueryError::Lost(Errno::ETIMEDOUT),
+        ReplyError::Lost(errno) => QueryError::Lost(errno),
+        ReplyError::Invalid(_) => QueryError::Invalid,
+    })?;
+    Document::parse(&reply, Limits::default()).map_err(|_| QueryError::Invalid)
 }

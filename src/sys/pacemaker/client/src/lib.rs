@@ -12,7 +12,7 @@ mod request;
 pub use cib::{CIB_BUFFER_MIN, QueryError, query_cib};
 pub use release::{RELEASE_VARIABLE, ReleaseError, find_release, nearest_release};
 pub use remote_key::{KeyLocation, find_key, key_locations, read_key};
-pub use request::{ReplyError, receive_reply, send_request};
+pub use request::{ReplyError, encode_request, receive_reply, send_request};
 
 use core_messages::{DAEMON_GROUP, DAEMON_USER};
 use core_pcmk_ipc::buffer_size;

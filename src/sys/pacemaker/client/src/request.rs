@@ -1,6 +1,7 @@
 //! Sends a request to a daemon and waits for its reply. Both steps block.
 
-use core_pcmk_ipc::{DecodeError, TEXT_MAX, decode};
+use crate::nearest_release;
+use core_pcmk_ipc::{DecodeError, EncodeError, Flags, Format, TEXT_MAX, decode, encode};
 use nix::errno::Errno;
 use std::time::{Duration, Instant};
 use sys_qb::Client;
@@ -21,13 +22,29 @@ pub enum ReplyError {
     Invalid(DecodeError),
 }
 
-/// Sends an encoded request. While the daemon's buffer is full, retries until `deadline`, or forever without one.
+/// Encodes a request for [`send_request`].
+///
+/// # Errors
+/// If the request does not fit the connection's buffer, and the host's release has no messages in parts.
+pub fn encode_request(client: &Client, text: impl AsRef<[u8]>, id: i32, flags: Flags) -> Result<Vec<u8>, EncodeError> {
+    encode(text, id, flags, Format::of(nearest_release()).limit(client.max_message()))
+}
+
+/// Sends an encoded request in the format of the host's release. While the daemon's buffer is full, retries until `deadline`, or forever without one.
 ///
 /// # Errors
 /// `EAGAIN` after the deadline, or the errno of a lost connection or of a request that is too long.
 pub fn send_request(client: &Client, request: &[u8], deadline: Option<Instant>) -> Result<(), Errno> {
+    match Format::of(nearest_release()).parts(request) {
+        Some(parts) => parts.iter().try_for_each(|part| send_bytes(client, part, deadline)),
+        None => send_bytes(client, request, deadline),
+    }
+}
+
+/// Sends one of libqb's messages; see [`send_request`].
+fn send_bytes(client: &Client, bytes: &[u8], deadline: Option<Instant>) -> Result<(), Errno> {
     loop {
-        match client.send(&[request]) {
+        match client.send(&[bytes]) {
             Err(Errno::EAGAIN) if client.is_connected() && !has_passed(deadline) => std::thread::sleep(RETRY_DELAY),
             result => return result,
         }
@@ -46,15 +63,22 @@ pub fn receive_reply(
     deadline: Option<Instant>,
     mut on_late: impl FnMut(i32),
 ) -> Result<String, ReplyError> {
+    let mut format = Format::default();
     loop {
         let left = deadline.map_or(POLL_INTERVAL, |deadline| deadline.saturating_duration_since(Instant::now()));
         let milliseconds = left.min(POLL_INTERVAL).as_micros().div_ceil(1000) as i32;
         match client.receive(buffer, milliseconds) {
-            Ok(length) => match decode(&buffer[..length], TEXT_MAX) {
-                Ok(reply) if reply.id == id => return Ok(reply.text),
-                Ok(reply) => on_late(reply.id),
-                Err((error, _)) => return Err(ReplyError::Invalid(error)),
-            },
+            Ok(length) => {
+                let mut message = buffer[..length].to_vec();
+                match format.receive(&mut message).then(|| decode(&message, TEXT_MAX)) {
+                    None => {}
+                    Some(Ok(reply)) if reply.id == id => return Ok(reply.text),
+                    Some(Ok(reply)) => on_late(reply.id),
+                    // the first parts of a late reply may have gone to an earlier call
+                    Some(Err((_, Some((late, _))))) if late != id => on_late(late),
+                    Some(Err((error, _))) => return Err(ReplyError::Invalid(error)),
+                }
+            }
             Err(errno) if !client.is_connected() => return Err(ReplyError::Lost(errno)),
             Err(_) => {}
         }

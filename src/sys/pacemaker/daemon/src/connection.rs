@@ -1,13 +1,13 @@
 //! Connections to other daemons of the same node. They never block the event loop: calls run on separate threads.
 
-use core_pcmk_ipc::{EncodeError, Flags, TEXT_MAX, decode, encode};
+use core_pcmk_ipc::{EncodeError, Flags, Format, TEXT_MAX, decode};
 use core_xml::{Document, Form, Limits};
 use nix::errno::Errno;
 use std::{
     sync::{Arc, Mutex, PoisonError},
     time::{Duration, Instant},
 };
-use sys_pcmk_client::{connect, receive_reply, send_request};
+use sys_pcmk_client::{connect, encode_request, receive_reply, send_request};
 use sys_poll::Readable;
 use sys_qb::Client;
 use tokio::task::spawn_blocking;
@@ -32,6 +32,8 @@ pub struct Connection {
     client: Arc<Client>,
     /// Locked from a call's request to its reply, so that no other call discards that reply.
     call_lock: Arc<Mutex<()>>,
+    /// Locked while a request is sent, so that no other one comes between its parts.
+    send_lock: Arc<Mutex<()>>,
 }
 
 impl Connection {
@@ -42,7 +44,7 @@ impl Connection {
     }
 
     fn new(client: Client) -> Connection {
-        Connection { client: Arc::new(client), call_lock: Arc::default() }
+        Connection { client: Arc::new(client), call_lock: Arc::default(), send_lock: Arc::default() }
     }
 
     /// Connects and sends `hello` as the first request. Returns the connection and the reply; `None` if a step fails.
@@ -54,7 +56,13 @@ impl Connection {
 
     /// Returns a message in pacemaker's IPC format. Fails if it does not fit this connection's buffer.
     fn encode(&self, id: i32, message: &Document, flags: Flags) -> Result<Vec<u8>, EncodeError> {
-        encode(message.text(message.root(), Form::Compact), id, flags, self.client.max_message())
+        encode_request(&self.client, message.text(message.root(), Form::Compact), id, flags)
+    }
+
+    /// Sends an encoded request. Blocks while the daemon has no room for it; `None` if it has none by `deadline`.
+    fn send_now(&self, request: &[u8], deadline: Option<Instant>) -> Option<()> {
+        let _lock = self.send_lock.lock().unwrap_or_else(PoisonError::into_inner);
+        send_request(&self.client, request, deadline).ok()
     }
 
     /// Sends a request and returns its reply. `id` is the number of the message. It must differ from that of an
@@ -64,12 +72,13 @@ impl Connection {
     /// [`CallError`]
     pub async fn call(&self, id: i32, message: &Document, timeout: Duration) -> Result<Document, CallError> {
         let message = self.encode(id, message, Flags::CLIENT_RESPONSE)?;
-        let Connection { client, call_lock } = self.clone();
+        let connection = self.clone();
         let exchange = move || {
+            let Connection { client, call_lock, .. } = &connection;
             let _lock = call_lock.lock().unwrap_or_else(PoisonError::into_inner);
             let deadline = Some(Instant::now() + timeout);
-            send_request(&client, &message, deadline).ok()?;
-            let reply = receive_reply(&client, &mut vec![0; client.max_message()], id, deadline, drop).ok()?;
+            connection.send_now(&message, deadline)?;
+            let reply = receive_reply(client, &mut vec![0; client.max_message()], id, deadline, drop).ok()?;
             Document::parse(&reply, Limits::default()).ok()
         };
         spawn_blocking(exchange).await.ok().flatten().ok_or(CallError::Lost)
@@ -89,8 +98,8 @@ impl Connection {
     /// [`CallError`]
     pub async fn send_with(&self, id: i32, message: &Document, flags: Flags) -> Result<(), CallError> {
         let message = self.encode(id, message, flags)?;
-        let client = self.client.clone();
-        let send = move || send_request(&client, &message, Some(Instant::now() + CALL_TIMEOUT)).ok();
+        let connection = self.clone();
+        let send = move || connection.send_now(&message, Some(Instant::now() + CALL_TIMEOUT));
         spawn_blocking(send).await.ok().flatten().ok_or(CallError::Lost)
     }
 
@@ -102,11 +111,14 @@ impl Connection {
     /// Passes events with their flags to a function until the connection is lost. Skips events that can't be decoded.
     pub async fn listen_with_flags(&self, mut handle: impl FnMut(Flags, Document)) {
         let Ok(readable) = Readable::of(&*self.client) else { return };
-        let mut bytes = vec![0; self.client.max_message()];
+        let (mut bytes, mut format) = (vec![0; self.client.max_message()], Format::default());
         while let Ok(mut ready) = readable.ready().await {
             match self.client.event(&mut bytes, 0) {
                 Ok(length) => {
-                    if let Some((flags, message)) = decode_message(&bytes[..length]) {
+                    let mut event = bytes[..length].to_vec();
+                    if format.receive(&mut event)
+                        && let Some((flags, message)) = decode_message(&event)
+                    {
                         handle(flags, message);
                     }
                 }
