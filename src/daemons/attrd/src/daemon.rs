@@ -17,7 +17,7 @@ use core_messages::{
 use core_pcmk_ipc::{ClientId, Flags};
 use core_peers::{Host, Kind};
 use core_types::{Level, Now, paths};
-use core_xml::{Document, Form, Limits};
+use core_xml::{Document, Limits};
 use std::{
     cell::{OnceCell, RefCell},
     collections::BTreeMap,
@@ -111,7 +111,7 @@ impl Daemon {
         for action in actions {
             match action {
                 Action::Send(to, message) => {
-                    joined.cluster.send(to.as_deref(), message.text(message.root(), Form::Compact).as_str());
+                    joined.cluster.send(to.as_deref(), &sys_pcmk::message_text(&message));
                 }
                 Action::Reply(call, reply) => {
                     let waiting = self.waiting.borrow_mut().remove(&call);

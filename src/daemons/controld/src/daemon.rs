@@ -20,7 +20,7 @@ use core_messages::{
 };
 use core_peers::Kind;
 use core_types::Level;
-use core_xml::{Document, Form, Limits};
+use core_xml::{Document, Limits};
 use std::{
     cell::Cell,
     rc::Rc,
@@ -160,7 +160,7 @@ impl Daemon {
     fn carry_out(self: &Rc<Daemon>, action: Action) {
         match action {
             Action::Send(to, message) => {
-                self.cluster.send(to.as_deref(), message.text(message.root(), Form::Compact).as_str());
+                self.cluster.send(to.as_deref(), &sys_pcmk::message_text(&message));
             }
             Action::Respond(to, message) => self.respond(&to, &message),
             Action::Cib(number, command) => self.cib.post(number, command),

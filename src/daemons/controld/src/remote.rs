@@ -11,7 +11,7 @@ use core_messages::executor::{
 };
 use core_pcmk_ipc::{StreamDecoder, encode_remote};
 use core_types::{Change, Level};
-use core_xml::{Document, Form, Limits};
+use core_xml::{Document, Limits};
 use std::{
     cell::{Cell, RefCell},
     collections::{BTreeMap, VecDeque},
@@ -233,7 +233,7 @@ impl Channel {
     /// Marks a message as a request with this id and sends it. Does not wait for the reply.
     async fn send_with_id(&self, mut message: Document, id: i32) -> io::Result<()> {
         set_remote_id(&mut message, id);
-        let text = message.text(message.root(), Form::Compact);
+        let text = sys_pcmk::message_text(&message);
         self.link.send(&encode_remote(text, u64::from(id.unsigned_abs()))).await
     }
 

@@ -1,5 +1,6 @@
 //! The command line.
 
+use core_types::Change;
 use std::ffi::OsString;
 use std::path::PathBuf;
 use sys_pcmk::arguments::{Command, CommandLine, LOG_FILE, VERBOSE, VERSION, option};
@@ -9,7 +10,7 @@ const COMMAND_LINE: CommandLine = CommandLine {
     description: "Turns off or restarts nodes that the cluster has lost.\n\
                   With the argument `metadata`, it describes the parameters of all devices as XML and exits.",
     options: &[
-        option(b's', "stand-alone", "Fence without a cluster (deprecated)"),
+        option(b's', "stand-alone", "Fence without a cluster; since pacemaker 3.0, the same as -c"),
         option(b'c', "stand-alone-w-cpg", "Run without the CIB manager, for tests"),
         LOG_FILE,
         VERBOSE,
@@ -37,8 +38,8 @@ pub(crate) fn parse(arguments: impl Iterator<Item = OsString>) -> Command<Option
     let mut options = Options::default();
     for (letter, value) in parsed.options {
         match letter {
-            b's' => options.is_alone = true,
-            b'c' => (options.is_alone, options.ignores_cib) = (false, true),
+            b's' if !sys_pcmk::nearest_release().has(Change::StandAloneFencerHasPeers) => options.is_alone = true,
+            b's' | b'c' => (options.is_alone, options.ignores_cib) = (false, true),
             b'V' => options.verbose = options.verbose.saturating_add(1),
             _ => options.log_files.extend(value.map(PathBuf::from)),
         }

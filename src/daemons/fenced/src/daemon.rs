@@ -4,7 +4,7 @@ use core_fencer::{Action, Address, Agent, AgentExit, ClientIdentity, Fencer, Now
 use core_messages::fencer::{NACK, without_output};
 use core_pcmk_ipc::ClientId;
 use core_types::Level;
-use core_xml::{Document, Form, Limits};
+use core_xml::{Document, Limits};
 use std::cell::RefCell;
 use std::collections::{HashMap, VecDeque};
 use std::path::Path;
@@ -128,7 +128,7 @@ impl Daemon {
                 }
                 Action::Send { node, message } => {
                     if let Some(cluster) = &self.cluster {
-                        cluster.send(node.as_deref(), &message.text(message.root(), Form::Compact));
+                        cluster.send(node.as_deref(), &sys_pcmk::message_text(&message));
                     }
                 }
                 Action::Run(run, agent) => self.start_agent(run, &agent),

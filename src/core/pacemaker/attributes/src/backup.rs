@@ -7,7 +7,7 @@
 
 use crate::{Action, Attributes};
 use core_messages::attributes::{self, Change, PROTOCOL_ATTRIBUTE, Task};
-use core_xml::{Document, Form, Limits};
+use core_xml::{Document, Escapes, Form, Limits};
 use std::collections::BTreeMap;
 
 /// The backup is written anew when it has grown by its first size and by this many bytes.
@@ -35,7 +35,7 @@ pub fn values_in_backup(text: &str) -> Vec<Change> {
 fn backup_line(change: Change) -> Option<String> {
     (change.name.as_deref() != Some(PROTOCOL_ATTRIBUTE)).then(|| {
         let update = attributes::update(&[Change { task: Some(Task::Update), ..change }]);
-        format!("{}\n", update.text(update.root(), Form::Compact).as_str().trim_end())
+        format!("{}\n", update.text_with(update.root(), Form::Compact, Escapes::Standard).trim_end())
     })
 }
 

@@ -85,7 +85,8 @@ pub(crate) fn nodes_in(nodes: &Document) -> BTreeMap<String, Node> {
         let attribute = |name| nodes.attribute(node, name);
         let is_remote = attribute("remote_node").is_some_and(core_values::is_true);
         let is_online = if is_remote {
-            attribute("in_ccm").map(core_values::is_member)
+            // a DC of pacemaker 3.0.0 also writes 0 for nodes that are online
+            attribute("in_ccm").filter(|time| *time != "0").map(core_values::is_member)
         } else {
             attribute("crmd").map(core_values::is_controller_online)
         };

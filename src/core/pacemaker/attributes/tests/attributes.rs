@@ -391,6 +391,16 @@ fn remote_nodes_need_no_daemon() {
 }
 
 #[test]
+fn a_remote_node_without_a_time_of_joining_gets_its_values() {
+    for (in_ccm, stored) in [("0", Some("1")), ("false", None)] {
+        let mut group = Group::new(2);
+        group.create_state(&format!("<node_state id='r1' uname='r1' remote_node='true' in_ccm='{in_ccm}'/>"));
+        group.request(0, &Change { host: Some("r1".to_owned()), is_remote: true, ..update("a", "1") });
+        assert_eq!(group.stored("r1", "a"), stored);
+    }
+}
+
+#[test]
 fn invalid_requests_are_refused_and_answered() {
     let mut group = Group::new(1);
     for change in [

@@ -98,7 +98,7 @@ impl Fencer {
         Fencer {
             cib: Follower::default(),
             clients: Clients::default(),
-            owner: Owner::new(&settings.node),
+            owner: Owner::new(&settings.node, settings.release),
             delegate: Delegate::new(settings.node.clone(), settings.is_alone, settings.release),
             members: Vec::new(),
             nodes: Nodes::default(),

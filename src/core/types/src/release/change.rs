@@ -44,6 +44,10 @@ changes! {
     NoOldAlertVariables: [3, 0, 0];
     /// A fence agent without the parameters `port` and `plug` gets its target only as `nodename`.
     NoDefaultHostArgument: [3, 0, 0];
+    /// The fencer logs its total timeout with a unit. Pacemaker's tests search for that line.
+    TotalTimeoutHasUnit: [2, 1, 8];
+    /// The fencer's option `--stand-alone` only leaves out the CIB manager, and no longer the cluster.
+    StandAloneFencerHasPeers: [3, 0, 0];
     /// Fence agents no longer get the target's `nodeid`.
     NoNodeIdForAgents: [3, 0, 1];
     /// `pcmk_host_map` has no escapes, and its ports may contain `:` and `=`.

@@ -3,7 +3,7 @@
 use crate::{Clock, Environment, Logger};
 use core_pcmk_ipc::{ClientId, EncodeError, EventQueue, Flags, Flushed, Format, HEADER_SIZE, Sent, encode};
 use core_types::Level;
-use core_xml::{Document, Form};
+use core_xml::Document;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
@@ -294,7 +294,7 @@ impl Connections {
     /// # Errors
     /// As [`Connections::try_send_text`].
     pub fn try_send(&self, to: ClientId, delivery: Delivery, message: &Document) -> Result<(), EncodeError> {
-        self.try_send_text(to, delivery, &message.text(message.root(), Form::Compact))
+        self.try_send_text(to, delivery, &crate::message_text(message))
     }
 
     /// Sends an agent's result to a client. If it is too long, sends what `without_output` makes of it.

@@ -1,7 +1,7 @@
 //! Connections to other daemons of the same node. They never block the event loop: calls run on separate threads.
 
 use core_pcmk_ipc::{EncodeError, Flags, Format, TEXT_MAX, decode};
-use core_xml::{Document, Form, Limits};
+use core_xml::{Document, Limits};
 use nix::errno::Errno;
 use std::{
     sync::{Arc, Mutex, PoisonError},
@@ -56,7 +56,7 @@ impl Connection {
 
     /// Returns a message in pacemaker's IPC format. Fails if it does not fit this connection's buffer.
     fn encode(&self, id: i32, message: &Document, flags: Flags) -> Result<Vec<u8>, EncodeError> {
-        encode_request(&self.client, message.text(message.root(), Form::Compact), id, flags)
+        encode_request(&self.client, crate::message_text(message), id, flags)
     }
 
     /// Sends an encoded request. Blocks while the daemon has no room for it; `None` if it has none by `deadline`.

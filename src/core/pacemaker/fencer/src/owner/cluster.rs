@@ -1,6 +1,7 @@
 //! What an owner knows about its cluster.
 
 use crate::nodes::Nodes;
+use core_types::Release;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -18,6 +19,7 @@ pub(crate) struct Watchdog {
 pub(super) struct Cluster {
     /// Name of this node.
     pub(super) node: String,
+    pub(super) release: Release,
     /// Names of all nodes with a fencer that this one can reach, itself included.
     pub(super) members: BTreeSet<String>,
     pub(super) nodes: Nodes,

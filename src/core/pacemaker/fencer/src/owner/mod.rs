@@ -32,6 +32,7 @@ use crate::{Action, Now, Output};
 use cluster::Cluster;
 use context::Context;
 use core_messages::fencer::{Fencing, Level, Options};
+use core_types::Release;
 use core_xml::Document;
 use history::History;
 use op::Stage;
@@ -52,9 +53,9 @@ pub(crate) struct Owner {
 impl Owner {
     /// Creates the owner's half of the fencer of a node. It is the only member until [`Owner::set_members`].
     #[must_use]
-    pub(crate) fn new(node: &str) -> Owner {
+    pub(crate) fn new(node: &str, release: Release) -> Owner {
         let members = BTreeSet::from([node.to_owned()]);
-        let cluster = Cluster { node: node.to_owned(), members, ..Cluster::default() };
+        let cluster = Cluster { node: node.to_owned(), release, members, ..Cluster::default() };
         Owner { cluster, levels: Levels::default(), history: History::default(), output: Output::default() }
     }
 

@@ -15,6 +15,7 @@ use core_messages::fencer::{
     self as messages, ActionSettings, Call, Event, FenceResult, Fencing, HistoryEntry, Level, Notification, Offer,
     Offers, Options, Report, Request, State, Supports, Target, history_in, identify_client, is_reply,
 };
+use core_types::Release;
 use core_xml::Document;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -118,7 +119,7 @@ struct Cluster {
 impl Cluster {
     fn new<const N: usize>(nodes: [(&str, Vec<Device>); N]) -> Cluster {
         let node = |(name, devices): (&str, Vec<Device>)| {
-            (name.to_owned(), Node { owner: Owner::new(name), devices, answers: true })
+            (name.to_owned(), Node { owner: Owner::new(name, Release::OLDEST), devices, answers: true })
         };
         let mut cluster = Cluster {
             nodes: nodes.into_iter().map(node).collect(),
@@ -178,7 +179,7 @@ impl Cluster {
 
     /// Adds a node, or starts its fencer anew.
     fn join(&mut self, node: &str, devices: Vec<Device>) {
-        self.nodes.insert(node.to_owned(), Node { owner: Owner::new(node), devices, answers: true });
+        self.nodes.insert(node.to_owned(), Node { owner: Owner::new(node, Release::OLDEST), devices, answers: true });
         self.update_members();
     }
 

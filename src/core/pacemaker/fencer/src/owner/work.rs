@@ -9,7 +9,7 @@ use super::timeouts::{Times, duration, with_margin};
 use crate::WATCHDOG_DEVICE;
 use core_agents::{ExecStatus, Outcome};
 use core_messages::fencer::{FenceResult, Fencing, Offer, Report, code};
-use core_types::Level;
+use core_types::{Change, Level};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -448,8 +448,9 @@ impl ActiveOperation {
         self.total_until = Some(context.now + duration(seconds));
         self.new_total = Some(seconds);
         let Fencing { target, id, .. } = context.fencing;
+        let unit = if context.cluster.release.has(Change::TotalTimeoutHasUnit) { "s" } else { "" };
         let text = format!(
-            "Total timeout set to {seconds} for peer's fencing targeting {target} for {} | id={id:.8}",
+            "Total timeout set to {seconds}{unit} for peer's fencing targeting {target} for {} | id={id:.8}",
             context.client()
         );
         context.output.log(Level::Info, "request_peer_fencing", text);

@@ -30,7 +30,7 @@ fn operations_of_an_earlier_process_have_failed() {
     cluster.fence("n1", "c", "off", "n3");
     // n1's fencer starts anew before n2 notices
     let members: BTreeSet<String> = ["n1".to_owned(), "n2".to_owned()].into();
-    let mut owner = Owner::new("n1");
+    let mut owner = Owner::new("n1", Release::OLDEST);
     let now = cluster.now();
     owner.set_members(members, now);
     cluster.nodes.get_mut("n1").unwrap().owner = owner;
@@ -51,7 +51,7 @@ fn operations_that_their_owner_does_not_list_have_failed() {
     cluster.fence("n1", "c", "off", "n3");
     cluster.fence("n2", "d", "off", "n3");
     let members: BTreeSet<String> = ["n1".to_owned(), "n2".to_owned()].into();
-    let mut owner = Owner::new("n1");
+    let mut owner = Owner::new("n1", Release::OLDEST);
     let now = cluster.now();
     owner.set_members(members, now);
     cluster.nodes.get_mut("n1").unwrap().owner = owner;
