@@ -1,4 +1,4 @@
-//! A complete system with systemd on a virtual host. It has this machine's files; its changes are kept in memory and end with it.
+//! A complete system with systemd on a virtual host. It has the files of the host's system or of another one; its changes are kept in memory and end with it.
 //!
 //! It has its own processes, mounts and services, and the host's name and network. Only units that a test starts run there.
 
@@ -6,6 +6,7 @@ use crate::host::Host;
 use std::{
     ffi::OsStr,
     io,
+    path::Path,
     process::{Child, Command, Stdio},
     thread,
     time::{Duration, Instant},
@@ -20,23 +21,23 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Runs on the host: gives the system a control group, which systemd needs, and stores the id of its first process.
 const START: &str = r#"set -e
 all=$(findmnt --noheadings --types cgroup2 --output TARGET | head -n 1)
-groups=$all/systole-$(hostname)-$$
-mkdir "$groups"
+groups=$(mktemp --directory "$all/systole-$(hostname)-XXXXXX")
+chmod 755 "$groups"
 echo $$ > "$groups/cgroup.procs"
-unshare --mount --pid --cgroup --fork --kill-child sh -ec "$0" &
+unshare --mount --pid --cgroup --fork --kill-child sh -ec "$0" "$1" &
 until first=$(cat /proc/$!/task/$!/children) && [ -n "$first" ]; do sleep 0.05; done
 echo $first > /run/machine
 wait || true
 echo $$ > "$all/cgroup.procs"
 find "$groups" -depth -type d -exec rmdir {} \;"#;
 
-/// Builds the system's root folder and starts systemd. The kernel's settings stay read-only, because they are this machine's.
+/// Builds the system's root folder over `$0` and starts systemd. The kernel's settings stay read-only, because they are this machine's.
 const BOOT: &str = "
-mkdir /run/system
+mkdir -p /run/system
 mount -t tmpfs tmpfs /run/system
 cd /run/system
 mkdir changes work root
-mount -t overlay overlay -o lowerdir=/,upperdir=changes,workdir=work root
+mount -t overlay overlay -o lowerdir=\"$0\",upperdir=changes,workdir=work root
 cd root
 mount -t proc proc proc
 mount --bind proc/sys proc/sys
@@ -65,11 +66,16 @@ pub struct Machine<'a> {
     process: Child,
 }
 
-impl Machine<'_> {
+impl<'a> Machine<'a> {
     /// Starts a system with the host's `/etc/corosync`, and waits until systemd is ready.
-    pub fn boot(host: &Host) -> io::Result<Machine<'_>> {
+    pub fn boot(host: &'a Host) -> io::Result<Machine<'a>> {
+        Machine::boot_from(host, Path::new("/"))
+    }
+
+    /// Does the same as [`Machine::boot`], with the files in the host's folder `root`.
+    pub fn boot_from(host: &'a Host, root: &Path) -> io::Result<Machine<'a>> {
         let mut command = host.command("sh");
-        command.args(["-c", START, BOOT]).stdout(Stdio::null()).stderr(Stdio::null());
+        command.args(["-c", START, BOOT]).arg(root).stdout(Stdio::null()).stderr(Stdio::null());
         let machine = Machine { host, process: command.spawn()? };
         let until = Instant::now() + START_TIMEOUT;
         while !machine.is_ready()? {
@@ -79,6 +85,13 @@ impl Machine<'_> {
             thread::sleep(POLL_INTERVAL);
         }
         Ok(machine)
+    }
+
+    /// Ends this system, and starts another one on its host; see [`Machine::boot_from`].
+    pub fn replace_system(self, root: &Path) -> io::Result<Machine<'a>> {
+        let host = self.host;
+        drop(self);
+        Machine::boot_from(host, root)
     }
 
     /// Returns whether systemd has finished its start, even with failed units.

@@ -17,10 +17,10 @@ pub(crate) const DAEMONS: [(char, &str, &str); 7] = [
     ('c', "pacemaker-controld", CONTROLLER_PATH),
 ];
 
-/// Returns whether a host runs Debian 13. `t` has only its parts, and `m` Systole's CIB manager. A capital letter has the
-/// same parts of Systole as the small one.
+/// Returns whether a host runs Debian 13. `t` has only its parts. A capital letter has the same
+/// parts of Systole as the small one.
 fn is_debian_13(letter: char) -> bool {
-    matches!(letter, 't' | 'm' | 'A'..='Z')
+    matches!(letter, 't' | 'A'..='Z')
 }
 
 /// Returns the build in this machine's packages.

@@ -131,7 +131,7 @@ fn run_tests(tally: &mut Tally) -> Result<Vec<(String, Duration)>> {
         tally.fail(&format!("pacemaker's sources: {reason}"));
     }
     // its scheduler is the second reference. Without it, those tests are skipped
-    if let Err(reason) = debian_13::system() {
+    if let Err(reason) = debian_13::root() {
         println!("{reason}");
     }
     let begin = Instant::now();

@@ -1,23 +1,52 @@
-//! A Debian 13 system for virtual hosts.
+//! A Debian 13 system: the second reference, and the system of some virtual hosts.
 
-use crate::{Result, debootstrap, layout};
-use std::sync::OnceLock;
+use crate::{Result, debootstrap, layout, run};
+use std::{path::PathBuf, process::Command, sync::OnceLock};
 use testkit::host::System;
 
-/// The packages that a cluster's host needs, beside the smallest system.
-const PACKAGES: &str =
-    "--include=corosync,pacemaker,pacemaker-cli-utils,crmsh,resource-agents,iproute2,iputils-ping,kmod";
+/// Installs the packages `$@` in the system `$0`, without starting their daemons. Also unpacks `pacemaker-remoted`, whose package
+/// can't be installed beside pacemaker.
+const ADD: &str = r##"
+mount -t proc proc "$0/proc"
+mount --rbind /dev "$0/dev"
+exec chroot "$0" sh -ec '
+printf "#!/bin/sh\nexit 101\n" > /usr/sbin/policy-rc.d
+chmod 755 /usr/sbin/policy-rc.d
+apt-get update
+apt-get install -y --no-install-recommends "$@"
+cd /var/cache/apt/archives
+apt-get download pacemaker-remote
+dpkg-deb --fsys-tarfile pacemaker-remote_*.deb | tar -xC / ./usr/sbin/pacemaker-remoted
+apt-get clean' sh "$@""##;
 
-/// Returns the system. Makes it the first time, which takes some minutes and needs root.
-pub(crate) fn system() -> Result<System> {
-    static SYSTEM: OnceLock<Result<System>> = OnceLock::new();
-    SYSTEM.get_or_init(find_or_make).clone()
+/// The packages that a cluster's host needs beside pacemaker.
+const FOR_HOSTS: &str = "cluster-glue corosync-notifyd crmsh faketime iproute2 iputils-ping kmod libxml2-utils pacemaker-cts pcs \
+                         systemd-sysv";
+
+/// The file that [`ADD`] writes last.
+const LAST_FILE: &str = "usr/sbin/pacemaker-remoted";
+
+/// Returns the folder of a system with pacemaker and its tools. Makes it the first time, which takes two minutes and needs root.
+pub(crate) fn root() -> Result<PathBuf> {
+    let root = layout::target()?.join("debian-13");
+    debootstrap::make(&root, "trixie", &["--include=corosync,pacemaker,pacemaker-cli-utils"], "")?;
+    Ok(root)
 }
 
-/// Returns the system in the target folder's `debian-13`. Runs debootstrap if that folder does not exist.
-fn find_or_make() -> Result<System> {
-    let shared = layout::target()?;
-    let root = shared.join("debian-13");
-    debootstrap::make(&root, "trixie", &[PACKAGES], "")?;
-    Ok(System { root, shared })
+/// Returns the system of [`root`], with all that a cluster's host needs.
+pub(crate) fn system() -> Result<System> {
+    static SYSTEM: OnceLock<Result<System>> = OnceLock::new();
+    SYSTEM.get_or_init(complete).clone()
+}
+
+/// Adds the packages for hosts, unless the system has them.
+fn complete() -> Result<System> {
+    let root = root()?;
+    if !root.join(LAST_FILE).exists() {
+        println!("installing in {}: {FOR_HOSTS}", root.display());
+        let mut command = Command::new("unshare");
+        command.args(["--mount", "--pid", "--fork", "sh", "-ec", ADD]).arg(&root).args(FOR_HOSTS.split_whitespace());
+        run::output(command.env("DEBIAN_FRONTEND", "noninteractive"))?;
+    }
+    Ok(System { root, shared: layout::target()? })
 }

@@ -2,7 +2,7 @@
 
 use crate::{
     Result, build, former, headers,
-    layout::{self, LIBRARIES, Layout, PACEMAKER_LIBRARIES},
+    layout::{self, LIBRARIES, Layout},
     manual, run,
 };
 use core_types::paths::PACEMAKER_FEATURES;
@@ -151,7 +151,7 @@ fn template_items(layout: &Layout) -> Result<Vec<Item>> {
     let (etc, pc) = (layout.sysconfdir(), layout.pkgconfigdir());
     let mut items = Vec::new();
     let corosync = LIBRARIES.iter().map(|(name, _)| format!("lib{name}")).chain(["corosync".to_owned()]);
-    for name in corosync.chain(PACEMAKER_LIBRARIES.iter().map(|(name, _)| layout::pacemaker_module(name))) {
+    for name in corosync.chain(layout::pacemaker_libraries().iter().map(|(name, _)| layout::pacemaker_module(name))) {
         let text = filled(&format!("pkgconfig/{name}.pc.in"))?;
         items.push(Item::new(layout.with_destdir(&format!("{pc}/{name}.pc")), Content::Text(text), 0o644));
     }
@@ -181,10 +181,12 @@ pub(crate) fn install_manuals(layout: &Layout) -> Result<()> {
     manual_items(layout)?.iter().try_for_each(install_item)
 }
 
-/// Returns a copy of each file below `include`, at the same relative path in the layout's include folder.
+/// Returns a copy of the libraries' headers, at the same path in the layout's include folder as below `include`.
 fn header_items(layout: &Layout) -> Result<Vec<Item>> {
     let (from, to) = (layout::root().join("include"), layout.with_destdir(&layout.includedir()));
-    let headers = headers::list_files(&from)?.into_iter();
+    let has_library =
+        |header: &PathBuf| !(header.starts_with(from.join("pacemaker")) && layout::pacemaker_libraries().is_empty());
+    let headers = headers::list_files(&from)?.into_iter().filter(has_library);
     let place = |header: &Path| to.join(header.strip_prefix(&from).unwrap_or(header));
     Ok(headers.map(|header| Item::new(place(&header), Content::Copy(header), 0o644)).collect())
 }

@@ -1,9 +1,13 @@
 //! The project's folders, and the folders to install into.
 
-use crate::Result;
+use crate::{Result, run};
 use clap::Args;
 use core_types::{COROSYNC_VERSION, Release};
-use std::path::{Path, PathBuf};
+use std::{
+    path::{Path, PathBuf},
+    process::Command,
+    sync::LazyLock,
+};
 
 /// The folder of Systole's libraries within one that also has Debian's.
 pub(crate) const LIBRARY_FOLDER: &str = "systole";
@@ -22,9 +26,18 @@ pub(crate) const LIBRARIES: [(&str, &str); 7] = [
     ("corosync_common", "4.0.0"),
 ];
 
-/// pacemaker's C libraries, likewise.
-pub(crate) const PACEMAKER_LIBRARIES: [(&str, &str); 4] =
+/// The C libraries of pacemaker 2.1.5, likewise.
+const PACEMAKER_LIBRARIES: [(&str, &str); 4] =
     [("cib", "27.3.1"), ("crmservice", "28.3.1"), ("lrmd", "28.1.5"), ("stonithd", "26.8.2")];
+
+/// Returns pacemaker's C libraries, or none if this system has the headers of a later release. Its tools need other symbols.
+pub(crate) fn pacemaker_libraries() -> &'static [(&'static str, &'static str)] {
+    static IS_LATER: LazyLock<bool> = LazyLock::new(|| {
+        let version = run::output(Command::new("pkg-config").args(["--modversion", "pacemaker-lrmd"]));
+        version.is_ok_and(|version| version.trim() != Release::OLDEST.version().to_string())
+    });
+    if *IS_LATER { &[] } else { &PACEMAKER_LIBRARIES }
+}
 
 /// Returns the pkg-config name of one of pacemaker's libraries.
 pub(crate) fn pacemaker_module(library: &str) -> String {
@@ -34,7 +47,7 @@ pub(crate) fn pacemaker_module(library: &str) -> String {
 
 /// Returns all C libraries.
 pub(crate) fn libraries() -> impl Iterator<Item = (&'static str, &'static str)> {
-    LIBRARIES.into_iter().chain(PACEMAKER_LIBRARIES)
+    LIBRARIES.into_iter().chain(pacemaker_libraries().iter().copied())
 }
 
 /// Returns the first number of a library's version, which is that of its SONAME.

@@ -4,7 +4,7 @@ use crate::{
     Result,
     builds::{self, DAEMONS},
     cts_cli,
-    deb::{guide, migration},
+    deb::{guide, migration, regression},
     layout, packages, run,
     stage::{self, Stage},
     tally::Tally,
@@ -16,17 +16,17 @@ use testkit::{
     stack::{
         Stack,
         trials::{
-            ATTRIBUTES, CIB_MANAGER, DEVICE, EXECUTOR, FENCING, LAST_UPGRADE, PACEMAKER, QDEVICE, RELEASES, REMOTES,
-            REPLICATION, SCHEDULER, SITES, Step, TWO_NODES, WHOLE,
+            ATTRIBUTES, CIB_MANAGER, DEVICE, EITHER_DC, EXECUTOR, FENCING, LAST_UPGRADE, PACEMAKER, QDEVICE, RELEASES,
+            REMOTES, REPLICATION, SCHEDULER, SESSIONS, SITES, Step, TWO_NODES, WHOLE,
         },
     },
 };
 
 /// The members of each cluster, additional lines of the quorum section, and the steps. Each letter is a host: `o` with Systole's
-/// corosync, `r` with the reference's, `a` with all of Systole's daemons, `t` with Debian 13, `m` with Debian 13 and Systole's CIB
-/// manager. The other letters have one of Systole's daemons on the reference's corosync ([`DAEMONS`]). A capital letter has the same
-/// parts of Systole on Debian 13. `rrt` is the control for the other clusters with Debian 13.
-const TRIALS: [(&str, &str, &[Step]); 43] = [
+/// corosync, `r` with the reference's, `a` with all of Systole's daemons, `t` with Debian 13. The other letters have one of
+/// Systole's daemons on the reference's corosync ([`DAEMONS`]). A capital letter has the same parts of Systole on Debian 13. `rrt` and
+/// `ttt` are the controls for the other clusters with Debian 13.
+const TRIALS: [(&str, &str, &[Step]); 54] = [
     ("ooo", "", &PACEMAKER),
     ("roo", "", &PACEMAKER),
     ("rro", "", &PACEMAKER),
@@ -57,17 +57,29 @@ const TRIALS: [(&str, &str, &[Step]); 43] = [
     ("rat", "", &RELEASES),
     ("aat", "", &RELEASES),
     ("tto", "", &LAST_UPGRADE),
-    ("mmm", "", &CIB_MANAGER),
-    ("rbm", "", &RELEASES),
+    ("BBB", "", &CIB_MANAGER),
+    ("rbB", "", &RELEASES),
+    ("ttt", "", &EITHER_DC),
+    ("AtA", "", &EITHER_DC),
+    ("OtO", "", &EITHER_DC),
+    ("PtP", "", &EITHER_DC),
+    ("BtB", "", &EITHER_DC),
+    ("EtE", "", &EITHER_DC),
+    ("FtF", "", &EITHER_DC),
+    ("NtN", "", &EITHER_DC),
+    ("StS", "", &EITHER_DC),
+    ("CtC", "", &EITHER_DC),
+    ("ttt", "", &SESSIONS),
+    ("AAA", "", &SESSIONS),
     ("AAA", "", &WHOLE),
-    ("tAt", "", &PACEMAKER),
     ("AAt", "", &ATTRIBUTES),
-    ("CtC", "", &PACEMAKER),
-    ("PtP", "", &PACEMAKER),
-    ("StS", "", &SCHEDULER),
-    ("NtN", "", &ATTRIBUTES),
     ("FFt", "", &FENCING),
-    ("EEt", "", &EXECUTOR),
+    ("aaA", "", &RELEASES),
+    ("AA", TWO_NODES, &REMOTES),
+    ("tA", TWO_NODES, &REMOTES),
+    // without faults: if the older node is away, it cannot join again
+    ("aA", TWO_NODES, REMOTES.split_at(4).0),
+    ("Aa", TWO_NODES, REMOTES.split_at(4).0),
     ("oo", DEVICE, &QDEVICE),
     ("ro", DEVICE, &QDEVICE),
 ];
@@ -86,6 +98,12 @@ const TOOLS: &str = "tools";
 
 /// The name of the part that migrates a cluster to Systole's packages and back.
 const MIGRATION: &str = "migration";
+
+/// The name of the part that upgrades a cluster with Systole's packages from Debian 12 to 13.
+const UPGRADE: &str = "upgrade";
+
+/// The name of the part that runs Debian 13's tests of single daemons on Systole's packages.
+const REGRESSION: &str = "regression";
 
 /// The name of the part that follows the guides to the first cluster and to the libraries.
 const GUIDE: &str = "guide";
@@ -135,10 +153,12 @@ pub(crate) fn pacemaker(only: &str, staged: bool) -> Result<()> {
         return Ok(());
     }
     let mut tally = Tally::default();
-    let alone: [(&str, &dyn Fn() -> Result<()>); 4] = [
+    let alone: [(&str, &dyn Fn() -> Result<()>); 6] = [
         (SHELLS, &test_shells),
         (TOOLS, &|| cts_cli::run(&stage)),
         (MIGRATION, &migration::migrate),
+        (UPGRADE, &migration::upgrade),
+        (REGRESSION, &regression::run),
         (GUIDE, &|| guide::follow(&stage)),
     ];
     for (name, run) in alone.into_iter().filter(|(name, _)| only.is_empty() || *name == only) {
@@ -195,11 +215,10 @@ pub(crate) fn start_hosts_in(
 }
 
 /// Replaces Debian's pacemaker daemons on a host by the staged ones that its letter selects in [`DAEMONS`]. `a` selects
-/// all of them, `m` the CIB manager.
+/// all of them.
 pub(crate) fn replace_daemons(stack: &mut Stack, host: usize, letter: char, stage: &Stage) -> Result<()> {
     let letter = letter.to_ascii_lowercase();
-    let is_meant = |own: char| matches!((letter, own), ('a', _) | ('m', 'b')) || letter == own;
-    for (_, name, path) in DAEMONS.into_iter().filter(|(own, ..)| is_meant(*own)) {
+    for (_, name, path) in DAEMONS.into_iter().filter(|(own, ..)| ['a', *own].contains(&letter)) {
         stack.replace(host, &stage.program(name), path).map_err(|error| error.to_string())?;
     }
     Ok(())

@@ -21,7 +21,7 @@ pub(crate) const APT: Requirement = require("apt-get", "apt");
 pub(crate) const BUILD: [Requirement; 12] = [
     require("cc", "gcc"),
     require("clang", "clang"),
-    require("/usr/lib/llvm-14/lib/libclang.so", "libclang-dev"),
+    require("/var/lib/dpkg/info/libclang-dev.list", "libclang-dev"),
     require("pkg-config", "pkg-config"),
     require("/usr/include/libknet.h", "libknet-dev"),
     require("/usr/include/qb/qbhdb.h", "libqb-dev"),
@@ -37,7 +37,7 @@ pub(crate) const BUILD: [Requirement; 12] = [
 pub(crate) const DEB: [Requirement; 2] = [require("dpkg-shlibdeps", "dpkg-dev"), require("strip", "binutils")];
 
 /// What tests and benchmarks need.
-pub(crate) const CHECK: [Requirement; 24] = [
+pub(crate) const CHECK: [Requirement; 25] = [
     require("init", "systemd-sysv"),
     require("corosync", "corosync"),
     require("ip", "iproute2"),
@@ -62,6 +62,7 @@ pub(crate) const CHECK: [Requirement; 24] = [
     require("/usr/include/stdio.h", "libc6-dev"),
     require("lintian", "lintian"),
     require("pgrep", "procps"),
+    require("openssl", "openssl"),
 ];
 
 /// Packages for virtual hosts with Debian's pacemaker.

@@ -1,4 +1,4 @@
-//! `make sim`: runs the simulations, optimised and with all checks: corosync alone, whole clusters, administered ones, pacemaker
+//! `make sim`: runs the simulations, optimised and with all checks: corosync alone, whole clusters, administered and upgraded ones, pacemaker
 //! on a model of corosync, and fencers alone.
 
 use crate::{Result, run};
@@ -37,7 +37,7 @@ pub(crate) fn sim(seeds: &Seeds) -> Result<()> {
     }
     let arguments: &[&str] = if seeds.trace { &["trace", &from] } else { &["seeds", &from, &count] };
     let corosync = if seeds.pacemaker { Ok(()) } else { run("testkit", "sim", arguments) };
-    let kinds: [&[&str]; 4] = [&[], &["administration"], &["model"], &["fencing"]];
+    let kinds: [&[&str]; 5] = [&[], &["administration"], &["upgrade"], &["model"], &["fencing"]];
     let others = kinds.map(|kind| run("pacemaker-sim", "pacemaker-sim", &[kind, arguments].concat()));
     others.into_iter().fold(corosync, Result::and)
 }

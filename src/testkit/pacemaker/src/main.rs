@@ -48,6 +48,13 @@ const ADMINISTERED: Simulation = Simulation {
     ..CLUSTERS
 };
 
+const UPGRADED: Simulation = Simulation {
+    name: "clusters whose nodes have different releases",
+    run: |seed| run_cluster(seed, Kind::Upgrade),
+    trace: |seed| trace_cluster(seed, Kind::Upgrade),
+    ..CLUSTERS
+};
+
 /// Runs a seed of a whole cluster, twice for every [`TWICE_INTERVAL`]th seed. Returns the numbers of starts and
 /// fencings and the recovery time, or the violation as text.
 fn run_cluster(seed: u64, kind: Kind) -> Result<Counts, String> {
@@ -83,6 +90,7 @@ fn main() -> ExitCode {
     let (kind, words) = match words[..] {
         ["fencing", ref rest @ ..] => (&FENCERS, rest),
         ["administration", ref rest @ ..] => (&ADMINISTERED, rest),
+        ["upgrade", ref rest @ ..] => (&UPGRADED, rest),
         ["model", ref rest @ ..] => (&MODELS, rest),
         ref all => (&CLUSTERS, all),
     };
@@ -102,7 +110,9 @@ fn main() -> ExitCode {
             run_seeds(kind, from, count)
         }
         _ => {
-            eprintln!("usage: pacemaker-sim [administration | model | fencing] {{seeds FROM COUNT | trace SEED}}");
+            eprintln!(
+                "usage: pacemaker-sim [administration | upgrade | model | fencing] {{seeds FROM COUNT | trace SEED}}"
+            );
             ExitCode::FAILURE
         }
     }

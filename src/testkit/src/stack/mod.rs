@@ -12,6 +12,7 @@ use crate::{
     },
     host::Outcome,
     lan::{self, Disk, Lan},
+    library,
 };
 use nix::sys::signal::Signal;
 use power::PowerSwitch;
@@ -65,7 +66,7 @@ pub struct Stack {
 
 impl Stack {
     /// Starts a member for each build, and two more hosts. `quorum` is added to the quorum section of corosync.conf. Logs go to
-    /// `folder`. No daemon runs yet.
+    /// `folder`. The remote node has the system of the first member. No daemon runs yet.
     pub fn start(builds: &[Build], settings: NetworkSettings, quorum: &str, folder: &Path) -> io::Result<Stack> {
         if folder.exists() {
             fs::remove_dir_all(folder)?;
@@ -74,7 +75,7 @@ impl Stack {
         PowerSwitch::install_agent(&folder.join("agents"))?;
         power::install_script(&folder.join("agents"), "podman", include_str!("podman"))?;
         let mut systems = ring::systems(builds);
-        systems.extend([None, None]);
+        systems.extend([None, systems.first().cloned().flatten()]);
         let hosts = systems.len();
         let lan = Lan::start_systems(systems, settings.links, 0, &folder.join("disks"))?;
         let lan = Arc::new(Mutex::new(lan));
@@ -111,6 +112,14 @@ impl Stack {
     #[must_use]
     pub fn remote(&self) -> usize {
         self.builds.len() + 1
+    }
+
+    /// Returns the path of `pacemaker-remoted` on the host that can be a remote node.
+    pub fn remote_daemon(&self) -> Result<PathBuf, String> {
+        match self.builds.first().and_then(|build| build.system.as_ref()) {
+            Some(_) => Ok("/usr/sbin/pacemaker-remoted".into()),
+            None => library::unpacked("pacemaker-remoted"),
+        }
     }
 
     /// Returns the members' corosync.conf.

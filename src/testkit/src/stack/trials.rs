@@ -4,6 +4,7 @@
 mod attributes;
 mod cib_manager;
 mod fencing;
+mod handover;
 mod kills;
 mod quorum_device;
 mod releases;
@@ -12,6 +13,7 @@ mod replication;
 mod servers;
 mod sites;
 
+pub use handover::{EITHER_DC, SESSIONS};
 pub use replication::REPLICATION;
 pub use sites::SITES;
 
@@ -398,6 +400,14 @@ fn cut_off_until_fenced(stack: &mut Stack) -> Result<usize, String> {
     await_takeover(stack, lost, cuts_before)?;
     stack.lan().heal_all();
     Ok(lost)
+}
+
+/// Stops pacemaker on a host in order, and waits until it has ended.
+fn stop_pacemaker(stack: &Stack, host: usize) -> Result<(), String> {
+    stack.run_checked(host, 2 * LONG_TIMEOUT, &["pacemakerd", "--shutdown"])?;
+    stack.wait_until(TIMEOUT, "pacemaker stopped", |stack| {
+        stack.run(host, SHORT_TIMEOUT, &["pidof", "pacemakerd"]).is_ok_and(|output| !output.success())
+    })
 }
 
 /// Runs a shell script on a host for at most 120 s, and fails if a command does. `$0` is the folder that all hosts

@@ -11,6 +11,7 @@ use crate::{
     tally::Tally,
     version::Version,
 };
+use core_types::paths::PACEMAKER_FEATURES;
 use std::{
     fs, io,
     os::unix::fs::MetadataExt,
@@ -168,6 +169,8 @@ fn check_installed(tally: &mut Tally, host: &Host, packages: &[PathBuf]) -> Resu
         }
     }
     tally.pass("each program's package has its manual page");
+    run_on(host, "pacemakerd.debian --features | cmp - \"$0\"", &[PACEMAKER_FEATURES.into()])?;
+    tally.pass("the packages record the release of Debian's pacemaker");
     let mut daemons = start_daemons(host).map_err(|error| format!("installed daemons: {error}"))?;
     use_tools(host)?;
     tally.pass("installed daemons and Debian's tools work together");

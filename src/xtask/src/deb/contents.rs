@@ -3,7 +3,7 @@
 use crate::{
     Result,
     install::{Content, Item},
-    layout::{self, LIBRARIES, LIBRARY_FOLDER, Layout, PACEMAKER_LIBRARIES, TOOLS, VIEWER},
+    layout::{self, LIBRARIES, LIBRARY_FOLDER, Layout, TOOLS, VIEWER},
     pages::ProgramPage,
     stage::Stage,
 };
@@ -18,9 +18,9 @@ pub(super) struct Family {
 }
 
 const COROSYNC: Family = Family { name: "corosync", from: COROSYNC_VERSION, before: "3.2~" };
-const PACEMAKER: Family = Family { name: "pacemaker", from: "2.1.5", before: "2.1.6~" };
-/// Debian 13's pacemaker runs on the CIB manager, too.
-const PACEMAKER_3: Family = Family { before: "3.1~", ..PACEMAKER };
+const PACEMAKER: Family = Family { name: "pacemaker", from: "2.1.5", before: "3.1~" };
+/// The tools of later releases need other symbols from libraries with the same names.
+const PACEMAKER_LIBRARIES: Family = Family { name: "libcrmcommon34", before: "2.1.6~", ..PACEMAKER };
 /// Debian has pacemaker's command-line programs in a package of their own.
 const PACEMAKER_TOOLS: Family = Family { name: "pacemaker-cli-utils", ..PACEMAKER };
 
@@ -50,10 +50,9 @@ pub(super) enum Part {
 
 /// Returns all packages.
 pub(super) fn packages() -> Vec<Package> {
-    let libraries = |family: Family, list| Package {
-        name: format!("systole-{}-libs", family.name),
-        part: Part::Libraries(list),
-        family,
+    let libraries = |project: &str, family: Family, list: &'static [_]| {
+        let name = format!("systole-{project}-libs");
+        (!list.is_empty()).then_some(Package { name, part: Part::Libraries(list), family })
     };
     let program = |name: &'static str| Package {
         // names of packages cannot have underscores
@@ -61,13 +60,15 @@ pub(super) fn packages() -> Vec<Package> {
         part: if name == VIEWER { Part::Viewer } else { Part::Program(name) },
         family: match name {
             name if TOOLS.contains(&name) => PACEMAKER_TOOLS,
-            "pacemaker-based" => PACEMAKER_3,
             name if name.starts_with(PACEMAKER.name) => PACEMAKER,
             _ => COROSYNC,
         },
     };
-    let all = [libraries(COROSYNC, &LIBRARIES), libraries(PACEMAKER, &PACEMAKER_LIBRARIES)];
-    all.into_iter().chain(layout::programs().map(program)).collect()
+    let all = [
+        libraries(COROSYNC.name, COROSYNC, &LIBRARIES),
+        libraries(PACEMAKER.name, PACEMAKER_LIBRARIES, layout::pacemaker_libraries()),
+    ];
+    all.into_iter().flatten().chain(layout::programs().map(program)).collect()
 }
 
 /// Returns the folder of Systole's libraries, for example `/usr/lib/x86_64-linux-gnu/systole`.
@@ -128,6 +129,11 @@ impl Package {
         }
     }
 
+    /// Returns whether the package's program needs to know which release of pacemaker it replaces.
+    pub(super) fn needs_release(&self) -> bool {
+        matches!(self.part, Part::Program(_)) && self.family.name != COROSYNC.name
+    }
+
     /// Returns the package's paragraph in `debian/control`.
     pub(super) fn control(&self) -> String {
         if matches!(self.part, Part::Viewer) {
@@ -143,7 +149,7 @@ impl Package {
             Part::Libraries(list) => {
                 let names: String = list.iter().map(|(name, _)| format!("  lib{name}\n")).collect();
                 format!(
-                    "Section: libs\nMulti-Arch: same\nDescription: client libraries for {project} by Systole\n \
+                    "Section: libs\nMulti-Arch: same\nDescription: client libraries of the cluster by Systole\n \
                      Programs load these libraries instead of Debian's, which stay installed:\n .\n{names}",
                 )
             }
@@ -151,11 +157,17 @@ impl Package {
             Part::Program(name) => {
                 let kind = if TOOLS.contains(&name) { "program" } else { "daemon" };
                 format!(
-                    "Conflicts: {project} (<< {from}), {project} (>= {before})\nDescription: {name} {kind} by Systole\n \
+                    "Description: {name} {kind} by Systole\n \
                      It replaces the one of Debian's package {project},\n which stays installed.\n",
                 )
             }
         };
+        let fields = format!(
+            "Conflicts: {project} (<< {from}), {project} (>= {before})\n{fields} .\n \
+             It needs {project} from {from} to below {}. Systole does not know\n \
+             the protocols and decisions of other releases.\n",
+            before.trim_end_matches('~'),
+        );
         format!(
             "Package: {}\nArchitecture: any\nDepends: ${{shlibs:Depends}}\n{fields} .\n \
              Installing, updating and removing this package restarts nothing.\n \

@@ -1,15 +1,16 @@
-//! Migrates a running cluster of three systems to Systole's packages and back, with the commands of systole-migration(7). Meanwhile,
-//! another host pings an address that the cluster manages, and the other members change attributes.
+//! Migrates a running cluster of three systems to Systole's packages and back, with the commands of systole-migration(7), or from
+//! Debian 12 to 13. Meanwhile, another host pings an address that the cluster manages, and the other members change attributes.
 
 use super::{QUICK, pack, run_script};
 use crate::{
-    Result,
+    Result, debian_13,
     layout::{self, DAEMONS, Layout},
     stage::Stage,
 };
+use core_types::Release;
 use std::{
-    io,
-    path::PathBuf,
+    io::{self, Write},
+    path::{Path, PathBuf},
     process::{Child, Command, Stdio},
     thread,
     time::{Duration, Instant},
@@ -19,6 +20,7 @@ use testkit::{
     host::Host,
     lan::{Lan, host_name},
     machine::Machine,
+    scheduler_cases::DEBIAN,
 };
 
 /// The cluster's members. The next host pings.
@@ -52,6 +54,10 @@ crm_standby --update on
 crm_resource --wait
 systemctl restart corosync";
 
+/// Fails unless all members are online. An error has the status and the end of the log.
+const ARE_ONLINE: &str = "
+crm_mon --one-shot | grep -F 'Online: [ n1 n2 n3 ]' || { crm_mon --one-shot || :; journalctl --no-pager --lines 40; exit 1; } >&2";
+
 /// Fails unless these daemons run from the files that are installed now.
 const ARE_CURRENT: &str = "
 for daemon in \"$0\" \"$@\"; do
@@ -84,12 +90,82 @@ crm_attribute --type crm_config --name load --query --quiet | grep -Fx $1";
 /// Counts pings of the address `$0` until standard input ends.
 const PING: &str = "ping -q -i 0.1 -W 1 $0 & read end || true; kill -INT $!; wait $!";
 
+/// Installs the packages in the folder `$0`. pacemaker's libraries are left out if they do not fit the system.
+const INSTALL: &str = "
+dpkg-query --show libcrmcommon34 || rm -f $0/systole-pacemaker-libs_*
+apt-get install -qy $0/*.deb";
+
+/// Removes Systole's packages.
+const PURGE: &str = "apt-get purge -qy 'systole-*'";
+
+/// Stops a node before its system is upgraded.
+const STOP: &str = "
+crm_standby --update on
+crm_resource --wait
+systemctl stop pacemaker corosync";
+
+/// What the cluster's daemons have stored on a node, relative to the root.
+const STORED: [&str; 2] = ["var/lib/corosync", "var/lib/pacemaker"];
+
+/// Fails unless the CIB has the feature set `$0`, and the address has never failed.
+const HAS_FEATURE_SET: &str = "
+cibadmin --query | head -n 1 | grep -F \"crm_feature_set=\\\"$0\\\"\"
+! crm_mon --one-shot --failcounts | grep -F fail-count";
+
 /// Restarts a cluster node by node three times: unchanged, with Systole's packages, and after purging them. Attribute
 /// changes must reach each restarted node. A migration may lose at most [`TOLERANCE`] pings more than the plain
 /// restart.
 pub(crate) fn migrate() -> Result<()> {
-    let folder = layout::target()?.join("migration");
-    let packages = pack(&Stage::for_release()?, &folder.join("packages"), QUICK)?;
+    with_cluster("migration", |cluster, packages| {
+        let reference = cluster.restart_each("restart with Debian's daemons", |_| Ok(()))?;
+        let lost = cluster.restart_each("migration to Systole", |machine| install(machine, packages))?;
+        compare_losses(lost, reference)?;
+        let lost = cluster.restart_each("migration back", |machine| run_on(machine, PURGE, &[]).map(drop))?;
+        compare_losses(lost, reference)
+    })
+}
+
+/// Upgrades a cluster with Systole's packages from Debian 12 to 13, node by node, and then removes the packages. A node's new system
+/// gets what its old one has stored. The CIB must keep the feature set of 2.1.5 until the last node of that release has left.
+pub(crate) fn upgrade() -> Result<()> {
+    let system = debian_13::system()?;
+    let [older, newer] = DEBIAN.map(|(version, _)| version.parse::<Release>().map_err(|error| error.to_string()));
+    let feature_sets = [older?, newer?].map(|release| PathBuf::from(release.feature_set().to_string()));
+    with_cluster("upgrade", |cluster, packages| {
+        let reference = cluster.restart_each("migration to Systole", |machine| install(machine, packages))?;
+        let lost = cluster.change_each("upgrade to Debian 13", |old| {
+            run_on(&old, HAS_FEATURE_SET, &feature_sets[..1])?;
+            run_on(&old, STOP, &[])?;
+            let stored = archive(old.command("tar"), Path::new("/"), &STORED)?;
+            let new = old.replace_system(&system.root).map_err(to_text)?;
+            extract(&new, "/", &stored)?;
+            install(&new, packages)?;
+            run_on(&new, START, &[])?;
+            Ok(new)
+        })?;
+        compare_losses(lost, reference)?;
+        let lost = cluster.restart_each("migration back", |machine| run_on(machine, PURGE, &[]).map(drop))?;
+        cluster
+            .machines
+            .iter()
+            .try_for_each(|machine| run_on(machine, HAS_FEATURE_SET, &feature_sets[1..]).map(drop))?;
+        compare_losses(lost, reference)
+    })
+}
+
+/// Fails if more than [`TOLERANCE`] pings more were lost than in the first round.
+fn compare_losses(lost: u32, reference: u32) -> Result<()> {
+    if lost > reference + TOLERANCE {
+        return Err(format!("{lost} pings were lost, but {reference} in the first round"));
+    }
+    Ok(())
+}
+
+/// Starts a cluster of Debian's daemons with the address. `test` gets it, and the folder with Systole's packages.
+fn with_cluster(name: &str, test: impl FnOnce(&mut Cluster, &Path) -> Result<()>) -> Result<()> {
+    let folder = layout::target()?.join(name);
+    let packages = folder.join("packages");
+    pack(&Stage::for_release()?, &packages, QUICK)?;
     let lan = Lan::start(MEMBERS + 1, 1, 0, &folder.join("disks")).map_err(to_text)?;
     let hosts: Vec<&Host> = (0..=MEMBERS).map(|host| lan.host(host)).collect::<io::Result<_>>().map_err(to_text)?;
     let [members @ .., client] = hosts.as_slice() else { return Err("there are no hosts".to_owned()) };
@@ -102,19 +178,40 @@ pub(crate) fn migrate() -> Result<()> {
     }
     await_online(&machines)?;
     run_on(&machines[0], CONFIGURE, &[ADDRESS.into()])?;
+    test(&mut Cluster { machines, client }, &packages)
+}
 
-    let daemons = DAEMONS.map(|name| Layout::default().program(name).into());
-    let round = |name: &str, script: &str, arguments: &[PathBuf]| -> Result<u32> {
-        let ping = start_ping(client).map_err(to_text)?;
+/// The members, and the host that pings.
+struct Cluster<'a> {
+    machines: Vec<Machine<'a>>,
+    client: &'a Host,
+}
+
+impl<'a> Cluster<'a> {
+    /// Prepares and restarts one node after another; see [`Cluster::change_each`].
+    fn restart_each(&mut self, name: &str, prepare: impl Fn(&Machine) -> Result<()>) -> Result<u32> {
+        self.change_each(name, |machine| {
+            prepare(&machine)?;
+            run_on(&machine, RESTART, &[])?;
+            Ok(machine)
+        })
+    }
+
+    /// Changes one node after another, while its neighbour changes attributes. `change` must leave the node in standby. The node must
+    /// then run the installed daemons and know the last attributes. Returns the number of lost pings.
+    fn change_each(&mut self, name: &str, change: impl Fn(Machine<'a>) -> Result<Machine<'a>>) -> Result<u32> {
+        let daemons = DAEMONS.map(|name| Layout::default().program(name).into());
+        let ping = start_ping(self.client).map_err(to_text)?;
         let begin = Instant::now();
-        for (number, machine) in machines.iter().enumerate() {
+        for number in 0..MEMBERS {
             let neighbour = (number + 1) % MEMBERS;
-            let changes = spawn(machines[neighbour].command("sh"), &["-c", CHANGE]).map_err(to_text)?;
-            run_on(machine, script, arguments)?;
-            run_on(machine, RESTART, &[])?;
+            let changes = spawn(self.machines[neighbour].command("sh"), &["-c", CHANGE]).map_err(to_text)?;
+            let changed = change(self.machines.remove(number))?;
+            self.machines.insert(number, changed);
+            let machine = &self.machines[number];
             retry_until_ok(|| run_on(machine, "crm_mon --one-shot | grep -F \"Node $(hostname): standby\"", &[]))?;
             run_on(machine, "crm_standby --delete", &[])?;
-            await_online(&machines)?;
+            await_online(&self.machines)?;
             run_on(machine, ARE_CURRENT, &daemons)?;
             let last = close_input_and_wait(changes).map_err(to_text)?;
             retry_until_ok(|| run_on(machine, HAS_LAST, &[host_name(neighbour).into(), last.trim().into()]))?;
@@ -123,26 +220,34 @@ pub(crate) fn migrate() -> Result<()> {
         let (sent, lost) = end_ping(ping)?;
         println!("{name}: {seconds} s, {lost} of {sent} pings lost");
         Ok(lost)
-    };
-    let reference = round("restart with Debian's daemons", "true", &[])?;
-    let install = "apt-get install -qy \"$0\" \"$@\"";
-    for (name, script, arguments) in [
-        ("migration to Systole", install, packages.as_slice()),
-        ("migration back", "apt-get purge -qy 'systole-*'", &[]),
-    ] {
-        let lost = round(name, script, arguments)?;
-        if lost > reference + TOLERANCE {
-            return Err(format!("{name}: {lost} pings were lost, but {reference} with Debian's daemons"));
-        }
     }
-    Ok(())
+}
+
+/// Copies the packages in this machine's folder to a system, and installs them.
+pub(super) fn install(machine: &Machine, packages: &Path) -> Result<()> {
+    const FOLDER: &str = "/var/cache/apt/archives";
+    extract(machine, FOLDER, &archive(Command::new("tar"), packages, &["."])?)?;
+    run_on(machine, INSTALL, &[FOLDER.into()]).map(drop)
+}
+
+/// Returns the archive that `tar` makes of these paths in a folder.
+fn archive(mut tar: Command, folder: &Path, paths: &[&str]) -> Result<Vec<u8>> {
+    let output = tar.arg("-cC").arg(folder).args(paths).output().map_err(to_text)?;
+    if output.status.success() { Ok(output.stdout) } else { Err(String::from_utf8_lossy(&output.stderr).into_owned()) }
+}
+
+/// Unpacks an archive in a system's folder. Files get the owners of the same names.
+fn extract(machine: &Machine, folder: &str, archive: &[u8]) -> Result<()> {
+    let mut tar = spawn(machine.command("tar"), &["-xC", folder]).map_err(to_text)?;
+    tar.stdin.take().map_or(Ok(()), |mut input| input.write_all(archive)).map_err(to_text)?;
+    if tar.wait().map_err(to_text)?.success() { Ok(()) } else { Err(format!("tar failed in {folder}")) }
 }
 
 /// Waits until `crm_mon` on each member shows all three nodes online.
 fn await_online(machines: &[Machine]) -> Result<()> {
     retry_until_ok(|| {
         for machine in machines {
-            run_on(machine, "crm_mon --one-shot | grep -F 'Online: [ n1 n2 n3 ]'", &[])?;
+            run_on(machine, ARE_ONLINE, &[])?;
         }
         Ok(())
     })

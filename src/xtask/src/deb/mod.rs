@@ -9,6 +9,7 @@ mod contents;
 mod copyright;
 pub(crate) mod guide;
 pub(crate) mod migration;
+pub(crate) mod regression;
 mod scripts;
 
 use crate::{
@@ -82,7 +83,7 @@ fn pack(stage: &Stage, folder: &Path, level: u8) -> Result<Vec<PathBuf>> {
 /// first argument is `$0`.
 fn run_script(mut shell: Command, script: &str, arguments: &[PathBuf]) -> Result<String> {
     shell.args(["-ec", script]).args(arguments).env("LC_ALL", "C").env("DEBIAN_FRONTEND", "noninteractive");
-    run::output(&mut shell)
+    run::output(&mut shell).map_err(|reason| format!("{reason}\nin this script: {script}"))
 }
 
 /// What all packages are made from.

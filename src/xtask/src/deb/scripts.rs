@@ -7,6 +7,7 @@ use crate::{
     layout::{self, Layout, VIEWER},
     pages::ProgramPage,
 };
+use core_types::paths::PACEMAKER_FEATURES;
 use std::path::Path;
 
 /// Keeps needrestart from restarting the cluster's daemons as soon as a package is installed.
@@ -28,8 +29,8 @@ const LIBRARY_OVERRIDES: &str = "\
 @PACKAGE@: distant-prerequisite-in-shlibs *
 ";
 
-/// What lintian reports about the programs' packages.
-const PROGRAM_OVERRIDES: &str = "\
+/// What lintian reports about the packages that replace something.
+const REPLACING_OVERRIDES: &str = "\
 # A dependency would bring pacemaker to nodes that do not need it, and dpkg would not keep to it.
 @PACKAGE@: conflicts-with-version *
 ";
@@ -66,7 +67,7 @@ pub(super) fn items(package: &Package, tree: &Path) -> Result<Vec<Item>> {
                 &list.iter().map(|library| shlibs(*library, package.family.from)).collect::<String>(),
                 0o644,
             ),
-            overrides(LIBRARY_OVERRIDES),
+            overrides(&format!("{REPLACING_OVERRIDES}{LIBRARY_OVERRIDES}")),
         ]),
         Part::Viewer => {}
         Part::Program(name) => {
@@ -75,14 +76,21 @@ pub(super) fn items(package: &Package, tree: &Path) -> Result<Vec<Item>> {
             let fill = |script: &str| {
                 script
                     .replace("@FILE@", &file)
+                    .replace("@FEATURES@", PACEMAKER_FEATURES)
                     .replace("@PAGE@", &page.installed_path(""))
                     .replace("@DEBIAN_PAGE@", &page.installed_path(".debian"))
             };
             items.extend([
                 text("DEBIAN/preinst", &fill(include_str!("preinst")), 0o755),
                 text("DEBIAN/postrm", &fill(include_str!("postrm")), 0o755),
-                overrides(PROGRAM_OVERRIDES),
+                overrides(REPLACING_OVERRIDES),
             ]);
+            if package.needs_release() {
+                items.extend([
+                    text("DEBIAN/triggers", "interest-noawait /usr/lib/pacemaker\n", 0o644),
+                    text("DEBIAN/postinst", &fill(include_str!("postinst")), 0o755),
+                ]);
+            }
         }
     }
     Ok(items)

@@ -18,7 +18,6 @@ use crate::{
     Result, builds, layout,
     pacemaker::start_hosts_in,
     packages, pool,
-    requirements::UNPACKED,
     stage::{self, Stage},
     tally::Tally,
 };
@@ -56,7 +55,7 @@ pub(crate) struct Choice {
     /// Run this script instead of seeds, and keep the logs. A seed that fails leaves its script.
     #[arg(long)]
     script: Option<PathBuf>,
-    /// The three members, as for `pacemaker`: a for all of Systole's daemons, r for the reference.
+    /// The three members, as for `pacemaker`: a for all of Systole's daemons, r for the reference, A and t for these on Debian 13.
     #[arg(long, default_value = SYSTOLE)]
     members: String,
     /// Use the staged files without building them again.
@@ -136,14 +135,14 @@ fn run_seed(seed: u64, members: &str, stage: &Stage) -> Result<String> {
 fn run_script(script: &Script, members: &str, stage: &Stage, folder: &Path) -> Result<()> {
     let configuration = Scenario::new(script.seed).configuration;
     let mut judge = Judge::new(&configuration);
-    if members != SYSTOLE {
+    if !members.eq_ignore_ascii_case(SYSTOLE) {
         judge.accept_kills();
     }
+    let stack = start_hosts_in(folder, members, NETWORK, "", stage).map_err(describe_error)?;
     let programs = Programs {
         corosync: builds::for_hosts(members, stage)?.into_iter().map(|build| build.daemon).collect(),
-        remoted: layout::target()?.join("debian").join(UNPACKED.file),
+        remoted: stack.remote_daemon()?,
     };
-    let stack = start_hosts_in(folder, members, NETWORK, "", stage).map_err(describe_error)?;
     fs::write(folder.join(SCRIPT), &script.text).map_err(describe_error)?;
     let events = Events::install(&stack, folder).map_err(describe_error)?;
     let hosts = Hosts::new(stack, programs, folder, script);

@@ -3,6 +3,7 @@
 use super::{
     LONG_TIMEOUT, SHORT_TIMEOUT, Stack, TIMEOUT, await_address_holder, cib_manager::await_same_cib,
     cut_power_and_await_fencing, find_dc, host_name, kills::kill_and_await_restart, members, restore_host,
+    stop_pacemaker,
 };
 use std::{thread, time::Duration};
 
@@ -155,10 +156,7 @@ fn await_no_values(stack: &Stack, host: usize) -> Result<(), String> {
 pub(super) fn restart_each_node(stack: &mut Stack) -> Result<(), String> {
     for host in members(stack) {
         move_writer(stack, host)?;
-        stack.run_checked(host, 2 * LONG_TIMEOUT, &["pacemakerd", "--shutdown"])?;
-        stack.wait_until(TIMEOUT, "pacemaker stopped", |stack| {
-            stack.run(host, SHORT_TIMEOUT, &["pidof", "pacemakerd"]).is_ok_and(|output| !output.success())
-        })?;
+        stop_pacemaker(stack, host)?;
         stack.start_pacemaker(host).map_err(|error| error.to_string())?;
         stack.await_online(&members(stack))?;
         await_no_values(stack, host)?;

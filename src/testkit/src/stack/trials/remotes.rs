@@ -4,7 +4,6 @@ use super::{
     AGENT, LONG_TIMEOUT, SHORT_TIMEOUT, Stack, TIMEOUT, await_power_switch, configure, crm_resource, find_dc,
     host_name, kills::kill_and_await_restart, locate_resource, members, move_to, remove_resources, run_script,
 };
-use crate::library::unpacked;
 use std::{thread, time::Duration};
 
 /// Name of the remote node and of its connection, and that of the guest.
@@ -22,7 +21,7 @@ install --group=haclient --mode=640 $0/authkey /etc/pacemaker/authkey";
 
 /// Starts pacemaker_remote on its host.
 fn start_remote(stack: &mut Stack) -> Result<(), String> {
-    let program = unpacked("pacemaker-remoted")?;
+    let program = stack.remote_daemon()?;
     run_script(stack, stack.remote(), "mkdir -p /var/log/pacemaker")?;
     stack.spawn_background(stack.remote(), "remoted", &[&program.to_string_lossy()])
 }
@@ -102,10 +101,12 @@ pub(super) fn check_remote_tools(stack: &mut Stack) -> Result<(), String> {
         (&["crm_resource", "--resource", RESOURCE, "--locate"], REMOTE),
     ];
     for (arguments, expected) in expected {
-        let output = stack.run_checked(remote, SHORT_TIMEOUT, arguments)?;
-        if !output.contains(expected) {
-            return Err(format!("`{}` does not print \"{expected}\":\n{output}", arguments.join(" ")));
-        }
+        // an attribute reaches the CIB only after its tool has ended
+        stack.wait_until(
+            SHORT_TIMEOUT.into(),
+            &format!("`{}` prints \"{expected}\"", arguments.join(" ")),
+            |stack| stack.run_checked(remote, SHORT_TIMEOUT, arguments).is_ok_and(|output| output.contains(expected)),
+        )?;
     }
     stack.wait_until(TIMEOUT, "both attributes of the remote node in the CIB", |stack| {
         let query = ["cibadmin", "--query", "--xpath", "//node_state[@id='far']/transient_attributes"];

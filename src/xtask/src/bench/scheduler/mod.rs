@@ -49,7 +49,7 @@ fn programs(figure: &str, systole: PathBuf) -> Result<(Release, [Vec<PathBuf>; 2
     if figure != newer.0 {
         return Ok((Release::OLDEST, [vec![REFERENCE.into()], vec![systole]]));
     }
-    debian_13::system()?;
+    debian_13::root()?;
     let release = figure.parse::<Release>().map_err(|error| error.to_string())?;
     let sources = Sources { release, folder: packages::pacemaker_source_of(newer)? };
     let reference = sources.simulator().ok_or_else(|| format!("there is no crm_simulate of pacemaker {figure}"))?;

@@ -1,0 +1,82 @@
+//! Steps for clusters in which Systole's and the reference's daemons take turns as the DC.
+
+use super::{
+    EXECUTOR, LONG_TIMEOUT, PACEMAKER, POWER_LOSS, SHORT_TIMEOUT, Stack, Step, check_replacements, find_dc, host_name,
+    members, run_script, stop_pacemaker,
+};
+use std::collections::BTreeSet;
+
+/// Any of Systole's daemons among the reference's, with each member as the DC.
+pub const EITHER_DC: [Step; 7] = [
+    PACEMAKER[0],
+    Step { name: "Systole's daemons replace Debian's on the expected hosts", act: check_replacements },
+    EXECUTOR[2],
+    Step { name: "each host is the DC in turn, and no resource restarts or moves", act: hand_over },
+    POWER_LOSS,
+    PACEMAKER[3],
+    PACEMAKER[4],
+];
+
+/// An administrator's commands on three members.
+pub const SESSIONS: [Step; 2] = [PACEMAKER[0], Step { name: "sessions of crmsh and pcs", act: use_shells }];
+
+/// Adds a clone whose parameters have the characters that releases write differently, and makes all resources sticky.
+const ODD_TEXTS: &str = r#"
+crm_attribute --type rsc_defaults --name resource-stickiness --update 1000
+cibadmin --create --scope resources --xml-text "<clone id='texts'>
+<primitive id='text' class='ocf' provider='pacemaker' type='Dummy'><instance_attributes id='odd'>
+<nvpair id='reloadable' name='fake' value='it&apos;s&#10;two lines'/>
+<nvpair id='private' name='passwd' value='a&#9;tab &amp; &#228;&quot;'/>
+<nvpair id='other' name='note' value='l&apos;un&#13;&#10;et l&apos;autre'/>
+</instance_attributes><operations><op id='text-monitor' name='monitor' interval='5s' timeout='20s'/></operations>
+</primitive></clone>"
+"#;
+
+/// Runs the commands of an administrator on the first host. The script checks their effects.
+fn use_shells(stack: &mut Stack) -> Result<(), String> {
+    stack.run_checked(0, 5 * LONG_TIMEOUT, &["sh", "-exc", include_str!("shells.sh")]).map(drop)
+}
+
+/// Waits until the cluster has nothing to do.
+fn await_calm(stack: &Stack, host: usize) -> Result<(), String> {
+    stack.run_checked(host, 2 * LONG_TIMEOUT, &["crm_resource", "--wait", "--timeout", "100s"]).map(drop)
+}
+
+/// Returns what the CIB records about the operations on a host. Each start, stop, reload and new monitor changes it.
+fn read_history(stack: &Stack, host: usize) -> Result<String, String> {
+    let path = format!("//node_state[@uname='{}']/lrm", host_name(host));
+    let history = stack.run_checked(host, SHORT_TIMEOUT, &["cibadmin", "--query", "--xpath", &path])?;
+    let is_kept = |word: &&str| ["operation_key=", "call-id="].iter().any(|name| word.starts_with(name));
+    let operations = history.lines().map(|line| line.split(' ').filter(is_kept).collect::<Vec<_>>().join(" "));
+    Ok(operations.collect::<BTreeSet<_>>().into_iter().collect::<Vec<_>>().join("\n"))
+}
+
+/// Empties the DC and restarts it, until each member has been the DC. The new DC must not act on the other members.
+fn hand_over(stack: &mut Stack) -> Result<(), String> {
+    run_script(stack, 0, ODD_TEXTS)?;
+    let (all, mut before) = (members(stack), BTreeSet::new());
+    for _ in 0..3 * all.len() {
+        let dc = find_dc(stack)?;
+        let others: Vec<usize> = all.iter().copied().filter(|host| *host != dc).collect();
+        let histories = |stack: &Stack| -> Result<Vec<String>, String> {
+            await_calm(stack, others[0])?;
+            others.iter().map(|host| read_history(stack, *host)).collect()
+        };
+        run_script(stack, dc, "crm_standby --update on")?;
+        let old = histories(stack)?;
+        stop_pacemaker(stack, dc)?;
+        stack.await_online(&others)?;
+        let new = histories(stack)?;
+        if new != old || !old.iter().all(|history| history.contains("text_start_0")) {
+            return Err(format!("after {} was the DC:\n{}\n\nbefore:\n{}", host_name(dc), new.concat(), old.concat()));
+        }
+        run_script(stack, others[0], &format!("crm_standby --node {} --delete", host_name(dc)))?;
+        stack.start_pacemaker(dc).map_err(|error| error.to_string())?;
+        stack.await_online(&all)?;
+        await_calm(stack, dc)?;
+        if before.insert(dc) && before.len() == all.len() {
+            return Ok(());
+        }
+    }
+    Err(format!("only these hosts became the DC: {before:?}"))
+}
