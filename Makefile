@@ -2,7 +2,7 @@
 #
 #   make                 builds for release and stages the result below the target folder
 #   make demo            shows two virtual nodes on this machine, and an address that survives a power loss (as root)
-#   make check           runs every test; as root, installs the Debian packages that it needs
+#   make check           runs the tests, on Debian 12; as root, installs the Debian packages that it needs
 #                        ONLY=clippy: only the parts whose names contain this text
 #   make sim             simulates clusters with faults, and fencers alone; SEEDS=1000: number of seeds; FROM=0: the first seed
 #                        TRACE=1: prints every event of the seed FROM; FIGURES=1: measures the cost of forming rings instead
@@ -15,6 +15,7 @@
 #   make soak            runs only the soak test, which finds leaks of descriptors and memory; MINUTES=30
 #   make pacemaker       runs Debian's pacemaker and quorum device on Systole's and mixed clusters (as root)
 #                        ONLY=ffa: only the cluster with these members; ONLY=paf or booth: only PostgreSQL with PAF, or booth
+#                        ONLY=upgrade: only that from Debian 12 to 13; ONLY=regression: only Debian 13's cts-exec and cts-fencing
 #                        ONLY=guide: only the commands in the guides to the first cluster and to the libraries
 #   make drill           runs random administration and faults on clusters of real daemons (as root); SEEDS=12; FROM=0
 #                        MEMBERS=rrr: on the reference; SCRIPT=steps.sh: the steps that a failed seed has left

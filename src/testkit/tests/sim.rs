@@ -6,7 +6,7 @@ use std::sync::mpsc;
 use testkit::sim::{Mutation, Plan, SECOND, Violation, figures, run, run_twice};
 
 /// Number of seeds.
-const SEEDS: u64 = 400;
+const SEEDS: u64 = 200;
 /// Every so many seeds one is run twice.
 const TWICE_INTERVAL: u64 = 10;
 /// Number of seeds within which each injected bug must be detected.

@@ -3,17 +3,13 @@
 use crate::{
     Result, abi, clusters,
     combinations::{self, Suite},
-    cts_cli, deb, debian_13, drill, headers, layout, packages, pages, prototypes, requirements, run,
+    deb, debian_13, drill, headers, layout, packages, pages, prototypes, requirements, run,
     stage::{self, Stage},
     tally::{Parts, Tally},
     test_counts::Counts,
-    test_programs,
+    test_programs::{self, TestProgram},
 };
-use std::{
-    cmp::Reverse,
-    thread,
-    time::{Duration, Instant},
-};
+use std::{cmp::Reverse, process::Command, thread, time::Duration};
 use testkit::{
     cluster::trials::{self, Step},
     differential::{self, Line, Verdict},
@@ -30,6 +26,10 @@ const SLOWEST_SHOWN: usize = 8;
 /// The seed for random faults in the networks of clusters.
 const SEED: u64 = 1;
 
+/// The parts that run beside others.
+const LINTERS: &str = "clippy, and the documentation of crates";
+const DRILL: &str = "random administration and faults (drill)";
+
 /// Runs all parts, or those whose names contain `only`. Returns an error if anything failed. Parts that need staged
 /// files use those of an earlier run if the parts `Rust tests` and `stage` are left out.
 pub(crate) fn check(only: &str) -> Result<()> {
@@ -37,41 +37,31 @@ pub(crate) fn check(only: &str) -> Result<()> {
     if let Err(reason) = packages::for_check() {
         println!("note: {reason}");
     }
+    if layout::pacemaker_libraries().is_empty() {
+        return Err(
+            "the tests compare Systole with the installed pacemaker, which must be 2.1.5: run them on Debian 12".into(),
+        );
+    }
     if parts.begin("format") {
         tally.record("cargo fmt", run::run(run::cargo().args(["fmt", "--all", "--check"])));
     }
-    if parts.begin("clippy") {
-        let mut clippy = run::cargo();
-        clippy.args(["clippy", "--workspace", "--all-targets", "--", "-D", "warnings"]);
-        tally.record("cargo clippy", run::run(&mut clippy));
+    let programs = if parts.begin("build of the Rust tests") { build_tests(&mut tally) } else { Vec::new() };
+    if parts.begin("examples in the documentation") {
+        let mut examples = run::cargo();
+        examples.args(["test", "--workspace", "--doc", "--no-fail-fast", "--quiet"]);
+        tally.record("the examples in the documentation", run::run(&mut examples));
     }
-    if parts.begin("Rust tests") {
-        match run_tests(&mut tally) {
-            Ok(times) => parts.set_details(times),
-            Err(reason) => tally.fail(&reason),
+    // Tests often wait, and the linters use that time. No other part may run cargo meanwhile: it would wait for their lock.
+    thread::scope(|scope| {
+        let linters = parts.is_wanted(LINTERS).then(|| scope.spawn(run_linters));
+        run_tests(&mut tally, &mut parts, programs);
+        if let Some(linters) = linters.filter(|_| parts.begin(LINTERS)) {
+            let outcomes = linters.join().expect("the thread does not panic");
+            outcomes.into_iter().for_each(|(name, outcome)| tally.record(name, outcome));
         }
-    }
-    if parts.begin("documentation") {
-        check_documentation(&mut tally);
-    }
-    if parts.begin("header parity") {
-        check_headers(&mut tally);
-    }
+    });
     if parts.begin("prototypes of the Rust libraries") {
         check_prototypes(&mut tally);
-    }
-    if parts.begin("manual pages") {
-        check_manual_pages(&mut tally);
-    }
-    // The tests' build: a release build takes as long as a third of all this, and `make demo` has one.
-    let stage = if parts.begin("stage") { stage::stage_for_tests() } else { Stage::for_tests() };
-    match stage {
-        Ok(stage) => check_staged(&mut tally, &mut parts, &stage),
-        Err(reason) => {
-            tally.fail(&format!("stage: {reason}"));
-            // Without staged files there is nothing to compare with the reference.
-            tally.skip("ABI, C programs and tools, clusters: nothing is staged");
-        }
     }
     println!("{parts}");
     if parts.is_empty() {
@@ -80,14 +70,48 @@ pub(crate) fn check(only: &str) -> Result<()> {
     tally.print_summary()
 }
 
-/// Runs the parts that need staged files. pacemaker's tests of its tools and the drill run beside the others, which
-/// mostly wait.
+/// Runs clippy and builds the crates' documentation, with the lowest priority and with warnings denied.
+fn run_linters() -> [(&'static str, Result<()>); 2] {
+    let lint = |arguments: &[&str]| {
+        let mut command = Command::new("nice");
+        command.args(["-n", "19"]).arg(run::cargo().get_program()).args(["--quiet"]).args(arguments);
+        run::output(command.current_dir(layout::root()).env("RUSTDOCFLAGS", "-D warnings")).map(drop)
+    };
+    [
+        ("cargo clippy", lint(&["clippy", "--quiet", "--workspace", "--all-targets", "--", "-D", "warnings"])),
+        ("cargo doc", lint(&["doc", "--workspace", "--no-deps", "--keep-going"])),
+    ]
+}
+
+/// Runs the test programs, and the parts that need what was built with them.
+fn run_tests(tally: &mut Tally, parts: &mut Parts, programs: Vec<TestProgram>) {
+    if !programs.is_empty() && parts.begin("Rust tests") {
+        match run_programs(tally, programs) {
+            Ok(times) => parts.set_details(times),
+            Err(reason) => tally.fail(&reason),
+        }
+    }
+    if parts.begin("header parity") {
+        check_headers(tally);
+    }
+    if parts.begin("manual pages") {
+        check_manual_pages(tally);
+    }
+    // The tests' build: a release build takes as long as a third of all this.
+    let stage = if parts.begin("stage") { stage::stage_for_tests() } else { Stage::for_tests() };
+    match stage {
+        Ok(stage) => check_staged(tally, parts, &stage),
+        Err(reason) => {
+            tally.fail(&format!("stage: {reason}"));
+            // Without staged files there is nothing to compare with the reference.
+            tally.skip("ABI, C programs and tools, clusters: nothing is staged");
+        }
+    }
+}
+
+/// Runs the parts that need staged files. The drill, which mostly waits, runs beside the others.
 fn check_staged(tally: &mut Tally, parts: &mut Parts, stage: &Stage) {
-    const TOOLS: &str = "pacemaker's tests of its tools (cts-cli)";
-    const DRILL: &str = "random administration and faults (drill)";
-    let source = parts.is_wanted(TOOLS).then(|| lan::skip_reason().map_or_else(packages::pacemaker_source, Err));
     thread::scope(|scope| {
-        let tools = source.map(|source| source.map(|source| scope.spawn(move || cts_cli::run_with(&source, stage))));
         let seeds = parts.is_wanted(DRILL).then(|| drill::start_for_check(scope, stage));
         if parts.begin("ABI") {
             check_abi(tally, stage);
@@ -104,12 +128,6 @@ fn check_staged(tally: &mut Tally, parts: &mut Parts, stage: &Stage) {
         if let Some(seeds) = seeds.filter(|_| parts.begin(DRILL)) {
             drill::count_for_check(tally, seeds);
         }
-        let Some(tools) = tools.filter(|_| parts.begin(TOOLS)) else { return };
-        match tools.map(|running| running.join().expect("the thread does not panic")) {
-            Ok(Ok(summary)) => tally.pass(&format!("cts-cli: {summary}")),
-            Ok(Err(differences)) => tally.fail(&format!("cts-cli:\n{differences}")),
-            Err(reason) => tally.skip(&format!("cts-cli: {reason}")),
-        }
     });
 }
 
@@ -124,26 +142,36 @@ pub(crate) fn compare_only(folder: Option<&str>) -> Result<()> {
     tally.print_summary()
 }
 
-/// Builds and runs the crates' tests and counts their results. Returns the time of the build and of the slowest programs.
-fn run_tests(tally: &mut Tally) -> Result<Vec<(String, Duration)>> {
-    // they have the scheduler's cases
-    for reason in DEBIAN.into_iter().filter_map(|release| packages::pacemaker_source_of(release).err()) {
-        tally.fail(&format!("pacemaker's sources: {reason}"));
-    }
-    // its scheduler is the second reference. Without it, those tests are skipped
-    if let Err(reason) = debian_13::root() {
-        println!("{reason}");
-    }
-    let begin = Instant::now();
-    let programs = test_programs::build()?;
-    let build = ("build".to_owned(), begin.elapsed());
+/// Builds the crates' tests, and meanwhile downloads what they need. Returns no program if the build fails.
+fn build_tests(tally: &mut Tally) -> Vec<TestProgram> {
+    let download = || {
+        // its scheduler is the second reference. Without it, those tests are skipped
+        if let Err(reason) = debian_13::root() {
+            println!("{reason}");
+        }
+        // they have the scheduler's cases
+        DEBIAN.map(packages::pacemaker_source_of)
+    };
+    thread::scope(|scope| {
+        let sources = scope.spawn(download);
+        let programs = test_programs::build().inspect_err(|reason| tally.fail(reason));
+        for reason in sources.join().expect("the thread does not panic").into_iter().filter_map(Result::err) {
+            tally.fail(&format!("pacemaker's sources: {reason}"));
+        }
+        programs.unwrap_or_default()
+    })
+}
+
+/// Runs the crates' tests and counts their results. Returns the times of the slowest programs.
+fn run_programs(tally: &mut Tally, programs: Vec<TestProgram>) -> Result<Vec<(String, Duration)>> {
     let mut times = Vec::new();
     test_programs::run_all(programs, |outcome| {
         count_results(tally, &outcome);
         times.push((outcome.name, outcome.time));
     })?;
     times.sort_by_key(|(_, time)| Reverse(*time));
-    Ok([build].into_iter().chain(times.into_iter().take(SLOWEST_SHOWN)).collect())
+    times.truncate(SLOWEST_SHOWN);
+    Ok(times)
 }
 
 /// Counts a test program's results and prints why tests were skipped. Prints the whole output of a failed program.
@@ -157,17 +185,6 @@ fn count_results(tally: &mut Tally, outcome: &test_programs::Outcome) {
         tally.failed += failed.saturating_sub(1);
         tally.fail(&format!("{}: {status}", outcome.name));
     }
-}
-
-/// Builds the crates' documentation with warnings denied, and runs its examples. Both commands name the whole workspace,
-/// so that they reuse what clippy and the tests have built.
-fn check_documentation(tally: &mut Tally) {
-    let mut doc = run::cargo();
-    doc.args(["doc", "--workspace", "--no-deps"]).env("RUSTDOCFLAGS", "-D warnings");
-    tally.record("cargo doc", run::run(&mut doc));
-    let mut examples = run::cargo();
-    examples.args(["test", "--workspace", "--doc", "--no-fail-fast", "--quiet"]);
-    tally.record("the examples in the documentation", run::run(&mut examples));
 }
 
 /// Counts a test that could not run: as skipped if one of the packages for tests is missing, otherwise as failed.

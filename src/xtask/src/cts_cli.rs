@@ -23,7 +23,7 @@ done | grep . && exit 1
 tail -n 1 summary"#;
 
 /// Runs the tests on a virtual host. `source` is the folder with pacemaker's sources. Returns the script's last line.
-pub(crate) fn run_with(source: &Path, stage: &Stage) -> Result<String> {
+fn run_with(source: &Path, stage: &Stage) -> Result<String> {
     let folder = layout::target()?.join("cts-cli");
     let _ignored = fs::remove_dir_all(&folder); // it only exists after an earlier run
     fs::create_dir_all(&folder).map_err(|error| format!("{}: {error}", folder.display()))?;

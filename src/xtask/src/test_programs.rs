@@ -16,14 +16,14 @@ const PER_PROCESSOR: usize = 2;
 
 /// Programs that take longest. They start first, so that none of them runs alone at the end.
 const SLOWEST: [&str; 8] = [
-    "capi/pacemaker/cib remote",
     "daemons/based remote",
-    "daemons/execd execd",
-    "capi/pacemaker/cib native",
-    "capi/pacemaker/lrmd session",
     "daemons/corosync startup",
+    "testkit/pacemaker sim",
     "capi/pacemaker/cib file",
     "daemons/based based",
+    "capi/pacemaker/lrmd remote",
+    "tools/crm_simulate random",
+    "fuzz replay",
 ];
 
 /// An executable that cargo built from a crate's tests.

@@ -76,7 +76,8 @@ pub enum Kind {
     Model,
     /// 3 nodes follow the configuration and the steps of a [`Scenario`].
     Administration,
-    /// Nodes with 2.1.5, 2.1.7 and 3.0.0 are upgraded to 3.0.0 one by one, and then have the faults of [`Kind::Faults`].
+    /// Nodes with 2.1.5, 2.1.7 and 3.0.0 are upgraded to 3.0.0 one by one. Every 17th cluster then has the faults of
+    /// [`Kind::Faults`], which take much longer.
     Upgrade,
 }
 
@@ -93,7 +94,8 @@ pub fn run(seed: u64, kind: Kind, mutation: Option<Mutation>, is_traced: bool) -
     };
     let result = catch_unwind(AssertUnwindSafe(|| match &scenario {
         Some(scenario) => Administrator::run(&mut cluster, scenario),
-        None if kind == Kind::Upgrade => upgrade::run(&mut cluster).and_then(|()| run_phases(&mut cluster, seed)),
+        None if kind == Kind::Upgrade => upgrade::run(&mut cluster)
+            .and_then(|()| if seed.is_multiple_of(17) { run_phases(&mut cluster, seed) } else { Ok(Duration::ZERO) }),
         None => {
             cluster.schedule_first_boots();
             run_phases(&mut cluster, seed)

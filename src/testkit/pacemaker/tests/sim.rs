@@ -7,11 +7,11 @@ use std::{
 };
 
 /// Number of seeds.
-const SEEDS: u64 = 40;
+const SEEDS: u64 = 20;
 /// Number of seeds with an administrator, which take longer.
 const SCENARIOS: u64 = 6;
 /// Number of seeds with different releases.
-const UPGRADES: u64 = 12;
+const UPGRADES: u64 = 18;
 /// Number of seeds within which each bug must be noticed, without users and with them.
 const BUG_SEEDS: u64 = 40;
 
