@@ -1,6 +1,6 @@
 //! The project's folders, and the folders to install into.
 
-use crate::{Result, run};
+use crate::Result;
 use clap::Args;
 use core_types::{COROSYNC_VERSION, Release};
 use std::{
@@ -33,8 +33,9 @@ const PACEMAKER_LIBRARIES: [(&str, &str); 4] =
 /// Returns pacemaker's C libraries, or none if this system has the headers of a later release. Its tools need other symbols.
 pub(crate) fn pacemaker_libraries() -> &'static [(&'static str, &'static str)] {
     static IS_LATER: LazyLock<bool> = LazyLock::new(|| {
-        let version = run::output(Command::new("pkg-config").args(["--modversion", "pacemaker-lrmd"]));
-        version.is_ok_and(|version| version.trim() != Release::OLDEST.version().to_string())
+        let oldest = Release::OLDEST.version().to_string();
+        let found = Command::new("pkg-config").args(["--modversion", "pacemaker-lrmd"]).output();
+        found.is_ok_and(|found| found.status.success() && found.stdout.trim_ascii() != oldest.as_bytes())
     });
     if *IS_LATER { &[] } else { &PACEMAKER_LIBRARIES }
 }

@@ -67,6 +67,9 @@ impl<R: fmt::Debug> fmt::Display for Violation<R> {
     }
 }
 
+/// The seeds of [`Kind::Upgrade`] that are multiples of this have faults after the upgrade.
+pub const UPGRADE_WITH_FAULTS: u64 = 17;
+
 /// What happens to a cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
@@ -76,8 +79,8 @@ pub enum Kind {
     Model,
     /// 3 nodes follow the configuration and the steps of a [`Scenario`].
     Administration,
-    /// Nodes with 2.1.5, 2.1.7 and 3.0.0 are upgraded to 3.0.0 one by one. Every 17th cluster then has the faults of
-    /// [`Kind::Faults`], which take much longer.
+    /// Nodes with 2.1.5, 2.1.7 and 3.0.0 are upgraded to 3.0.0 one by one. Multiples of [`UPGRADE_WITH_FAULTS`] then have
+    /// the faults of [`Kind::Faults`], which take much longer.
     Upgrade,
 }
 
@@ -94,8 +97,9 @@ pub fn run(seed: u64, kind: Kind, mutation: Option<Mutation>, is_traced: bool) -
     };
     let result = catch_unwind(AssertUnwindSafe(|| match &scenario {
         Some(scenario) => Administrator::run(&mut cluster, scenario),
-        None if kind == Kind::Upgrade => upgrade::run(&mut cluster)
-            .and_then(|()| if seed.is_multiple_of(17) { run_phases(&mut cluster, seed) } else { Ok(Duration::ZERO) }),
+        None if kind == Kind::Upgrade => upgrade::run(&mut cluster).and_then(|()| {
+            if seed.is_multiple_of(UPGRADE_WITH_FAULTS) { run_phases(&mut cluster, seed) } else { Ok(Duration::ZERO) }
+        }),
         None => {
             cluster.schedule_first_boots();
             run_phases(&mut cluster, seed)

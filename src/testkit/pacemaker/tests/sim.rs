@@ -1,6 +1,6 @@
 //! Runs whole clusters with faults (`make sim` runs many more), and checks that the judge notices bugs.
 
-use pacemaker_sim::{FIRST_WITH_CLIENTS, Kind, Mutation, Rule, Violation, run, run_twice};
+use pacemaker_sim::{FIRST_WITH_CLIENTS, Kind, Mutation, Rule, UPGRADE_WITH_FAULTS, Violation, run, run_twice};
 use std::{
     sync::atomic::{AtomicUsize, Ordering},
     thread,
@@ -11,7 +11,7 @@ const SEEDS: u64 = 20;
 /// Number of seeds with an administrator, which take longer.
 const SCENARIOS: u64 = 6;
 /// Number of seeds with different releases.
-const UPGRADES: u64 = 18;
+const UPGRADES: u64 = 8;
 /// Number of seeds within which each bug must be noticed, without users and with them.
 const BUG_SEEDS: u64 = 40;
 
@@ -97,7 +97,7 @@ fn every_guarantee_holds_on_the_model_of_corosync() {
 
 #[test]
 fn every_guarantee_holds_during_and_after_a_rolling_upgrade() {
-    assert_guarantees(&(0..UPGRADES).collect::<Vec<u64>>(), Kind::Upgrade);
+    assert_guarantees(&(0..UPGRADES).map(|number| number * UPGRADE_WITH_FAULTS).collect::<Vec<u64>>(), Kind::Upgrade);
 }
 
 #[test]
