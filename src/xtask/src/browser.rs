@@ -55,13 +55,21 @@ pub(crate) fn browser(members: &str, staged: bool) -> Result<()> {
     let program = stage.program(VIEWER).to_string_lossy().into_owned();
     for host in &others {
         stack.spawn_background(*host, EVENTS, &[&program, "--follow", "--json"])?;
+        stack.spawn_background(*host, VIEWER, &[&program, "--serve"])?;
     }
-    stack.spawn_background(own, VIEWER, &[&program, "--serve"])?;
     stack.wait_until(TIMEOUT, "the page", |stack| {
         stack.run(own, 5, &["curl", "-s", PAGE]).is_ok_and(|output| output.stdout.contains("/resource/vip"))
     })?;
-    save_screenshot(&stack, own, "before.png", "1200,1000")?;
-    save_screenshot(&stack, own, "phone.png", "500,1000")?;
+    stack.wait_until(TIMEOUT, "the check", |stack| {
+        let page = stack.run(own, 5, &["curl", "-s", &format!("{PAGE}check")]);
+        page.is_ok_and(|output| output.stdout.contains("keeps failing"))
+    })?;
+    save_screenshots(&stack, own, "before", "")?;
+    save_screenshots(&stack, own, "check", "check")?;
+    let change =
+        "crm_shadow --batch --force --create next && CIB_shadow=next crm_resource -r vip -p cidr_netmask -v 32";
+    stack.run_checked(own, 30, &["sh", "-c", change])?;
+    save_screenshots(&stack, own, "preview", "preview/next")?;
     let debugging = "--remote-debugging-port=9222";
     stack.spawn_background(own, "chromium", &[&[CHROMIUM], &OPTIONS[..], &[debugging, PAGE]].concat())?;
     await_title(&stack, own, "\"title\": \"clusters\"")?;
@@ -72,7 +80,10 @@ pub(crate) fn browser(members: &str, staged: bool) -> Result<()> {
     stack.wait_until(TIMEOUT, "the address on another node", |stack| {
         stack.holders(ADDRESS).first().is_some_and(|holder| others.contains(holder))
     })?;
-    save_screenshot(&stack, own, "after.png", "1200,910")?;
+    save_screenshots(&stack, own, "after", "")?;
+    for host in &others {
+        save_screenshots(&stack, *host, &format!("why-{}", lan::host_name(*host)), "why/vip")?;
+    }
     let ids: Vec<BTreeSet<String>> = others.iter().map(|host| incident_ids(&stack.output(*host, EVENTS))).collect();
     if ids[0].is_empty() || ids.iter().any(|other| *other != ids[0]) {
         return Err(format!("the nodes name the incidents {ids:?}"));
@@ -92,14 +103,17 @@ fn incident_ids(log: &str) -> BTreeSet<String> {
 const OPTIONS: [&str; 5] =
     ["--headless", "--no-sandbox", "--disable-gpu", "--hide-scrollbars", "--user-data-dir=/run/home/chromium"];
 
-/// Loads the page in a new browser on a host and saves a screenshot beside the cluster's logs. `size` is `WIDTH,HEIGHT`
-/// in pixels.
-fn save_screenshot(stack: &Stack, host: usize, name: &str, size: &str) -> Result<()> {
-    let path = layout::target()?.join("browser").join(name);
-    let (file, size) = (format!("--screenshot={}", path.display()), format!("--window-size={size}"));
-    // the stream of updates never ends
-    let own = ["--timeout=3000", "--user-data-dir=/run/home/pictures", &file, &size, PAGE];
-    stack.run_checked(host, 30, &[&[CHROMIUM], &OPTIONS[..4], &own[..]].concat()).map(drop)
+/// Loads a route of the page in new browsers on a host, and saves screenshots at desktop and at phone width beside the
+/// cluster's logs.
+fn save_screenshots(stack: &Stack, host: usize, name: &str, route: &str) -> Result<()> {
+    for (device, size) in [("desktop", "1200,1250"), ("phone", "500,1600")] {
+        let path = layout::target()?.join("browser").join(format!("{name}-{device}.png"));
+        let (file, size) = (format!("--screenshot={}", path.display()), format!("--window-size={size}"));
+        // the stream of updates never ends
+        let own = ["--timeout=3000", "--user-data-dir=/run/home/pictures", &file, &size, &format!("{PAGE}{route}")];
+        stack.run_checked(host, 30, &[&[CHROMIUM], &OPTIONS[..4], &own[..]].concat())?;
+    }
+    Ok(())
 }
 
 /// Waits until the title of the open page contains a text.

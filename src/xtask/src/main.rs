@@ -36,6 +36,7 @@ mod declarations;
 mod demo;
 mod drill;
 mod fencing;
+mod forecasts;
 mod former;
 mod fuzz;
 mod headers;
@@ -123,7 +124,7 @@ enum Task {
         /// for Systole's executor, b for Systole's CIB manager, s for Systole's scheduler, a for all of Systole's daemons, t for Debian 13, m for Debian 13
         /// with Systole's CIB manager. Or `shells`: crm, pcs and access rules on one node. Or `tools`: pacemaker's own tests of its
         /// tools. Or `migration`: to Systole's Debian packages and back. Or a service: `paf` or `booth`, also with other
-        /// members, as in `paf-rra`.
+        /// members, as in `paf-rra`. The head of the Makefile lists further parts.
         #[arg(long, default_value = "")]
         only: String,
         /// Use the staged files without building them again.

@@ -4,8 +4,8 @@ use crate::{
     Result,
     builds::{self, DAEMONS},
     cts_cli,
-    deb::{guide, migration, regression},
-    layout, packages, run,
+    deb::{guide, migration, regression, viewer},
+    forecasts, layout, packages, run,
     stage::{self, Stage},
     tally::Tally,
 };
@@ -108,6 +108,12 @@ const REGRESSION: &str = "regression";
 /// The name of the part that follows the guides to the first cluster and to the libraries.
 const GUIDE: &str = "guide";
 
+/// The name of the part that compares the answers of `cluster-status` with real clusters.
+const FORECASTS: &str = "forecasts";
+
+/// The name of the part that runs the unit of `cluster-status`.
+const SERVICE: &str = "service";
+
 /// Trials of real services: the name, the members unless others are asked for, and the steps.
 const SERVICES: [(&str, &str, &[Step]); 2] = [("paf", "aaa", &REPLICATION), ("booth", "aaaa", &SITES)];
 
@@ -153,16 +159,20 @@ pub(crate) fn pacemaker(only: &str, staged: bool) -> Result<()> {
         return Ok(());
     }
     let mut tally = Tally::default();
-    let alone: [(&str, &dyn Fn() -> Result<()>); 6] = [
+    let alone: [(&str, &dyn Fn() -> Result<()>); 7] = [
         (SHELLS, &test_shells),
         (TOOLS, &|| cts_cli::run(&stage)),
         (MIGRATION, &migration::migrate),
         (UPGRADE, &migration::upgrade),
         (REGRESSION, &regression::run),
         (GUIDE, &|| guide::follow(&stage)),
+        (SERVICE, &|| viewer::run(&stage)),
     ];
     for (name, run) in alone.into_iter().filter(|(name, _)| only.is_empty() || *name == only) {
         tally.record(name, run());
+    }
+    if only.is_empty() || only == FORECASTS {
+        forecasts::run(&stage, &mut tally);
     }
     for trial in select_trials(only) {
         run_trial(&trial, &stage, &mut tally)?;

@@ -80,7 +80,9 @@ pub(crate) const STACK: [Requirement; 9] = [
 ];
 
 /// Other software that runs on clusters.
-pub(crate) const CLUSTER_SOFTWARE: [Requirement; 10] = [
+pub(crate) const CLUSTER_SOFTWARE: [Requirement; 12] = [
+    require("sbd", "sbd"),
+    require("curl", "curl"),
     require("xmllint", "libxml2-utils"),
     require("dpkg-source", "dpkg-dev"),
     require("corosync-notifyd", "corosync-notifyd"),

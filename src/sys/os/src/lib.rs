@@ -18,7 +18,7 @@ pub use names::{Family, InterfaceAddress, group_id, interface_addresses, local_a
 pub use names::{is_listed_in_group, node_name, resolve, user_id, user_ids, user_name};
 pub use print::{print, print_error};
 pub use process::{
-    become_user, cpu_time, descriptor_limit, detach, effective_user, limit_malloc_retention, process_name,
+    become_user, cpu_time, descriptor_limit, detach, effective_user, limit_malloc_retention, process_name, thread_time,
 };
 pub use process::{process_users, random, trim_heap, uuid, write_pid_to};
 pub use ready::notify_ready;

@@ -59,6 +59,11 @@ pub fn cpu_time() -> Duration {
     seconds + Duration::from_micros(time.tv_usec().unsigned_abs())
 }
 
+/// Returns the CPU time of the calling thread, with that in the kernel (clock_gettime(2)).
+pub fn thread_time() -> Duration {
+    nix::time::ClockId::CLOCK_THREAD_CPUTIME_ID.now().map_or(Duration::ZERO, Duration::from)
+}
+
 /// Returns freed heap memory to the system (malloc_trim(3)). Does nothing without glibc.
 pub fn trim_heap() {
     // SAFETY: malloc_trim(3) only touches the allocator's own free memory

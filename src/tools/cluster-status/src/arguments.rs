@@ -1,20 +1,26 @@
 //! The command line.
 
-use clap::Parser;
+use clap::{Parser, Subcommand};
+use core_values::DateTime;
 use std::{net::SocketAddr, path::PathBuf};
 
 /// Shows the state of this node's cluster.
 #[derive(Debug, Parser)]
-#[command(name = "cluster-status", version)]
+#[command(name = "cluster-status", version, args_conflicts_with_subcommands = true)]
 pub(crate) struct Arguments {
+    #[command(subcommand)]
+    pub(crate) question: Option<Question>,
     /// Print events as they happen, until the program is stopped.
     #[arg(long, conflicts_with = "serve")]
     pub(crate) follow: bool,
-    /// With --follow: print each event as a line of JSON.
-    #[arg(long, requires = "follow")]
+    /// Print JSON. With --follow, each event is a line.
+    #[arg(long, global = true)]
     pub(crate) json: bool,
+    /// Exit as a monitoring plugin does: 0 if all is well, 1 for a warning, 2 if critical, 3 if unknown.
+    #[arg(long, conflicts_with_all = ["serve", "follow"])]
+    pub(crate) plugin: bool,
     /// Serve a web page on this host, and metrics for Prometheus.
-    #[arg(long)]
+    #[arg(long, conflicts_with = "json")]
     pub(crate) serve: bool,
     /// Address of the web page. It must be a loopback address.
     #[arg(long, value_name = "ADDRESS:PORT", default_value = "127.0.0.1:9665", value_parser = parse_loopback)]
@@ -25,6 +31,51 @@ pub(crate) struct Arguments {
     /// Address of the metrics. The port is that of ha_cluster_exporter.
     #[arg(long, value_name = "ADDRESS:PORT", default_value = "127.0.0.1:9664")]
     pub(crate) metrics: SocketAddr,
+}
+
+/// A question about the cluster.
+#[derive(Debug, Subcommand)]
+pub(crate) enum Question {
+    /// Will it survive? Simulates each single fault, and looks for well-known mistakes.
+    Check {
+        /// A CIB to check instead of the running cluster.
+        file: Option<PathBuf>,
+    },
+    /// What will this change do? Shows what a new configuration would stop, restart, move or fence.
+    Preview {
+        /// The new configuration: a CIB, or its element `configuration`.
+        file: PathBuf,
+        /// Exit with status 1 if there are more disruptions than this.
+        #[arg(long, value_name = "N")]
+        max_disruptions: Option<usize>,
+        /// A CIB to compare with instead of the running cluster.
+        #[arg(long, value_name = "FILE")]
+        current: Option<PathBuf>,
+    },
+    /// Why did it move? Tells the story of a resource's last stop or move.
+    Why {
+        /// The id of a primitive, group, clone or bundle.
+        resource: String,
+        /// Leave out what happened after this time, such as 03:15 or "2026-12-24 03:15:00".
+        #[arg(long, value_name = "TIME", value_parser = parse_time)]
+        at: Option<i64>,
+        /// A folder with the scheduler's inputs to read instead of this node's.
+        #[arg(long, value_name = "FOLDER")]
+        inputs: Option<PathBuf>,
+    },
+}
+
+/// Parses a local time into seconds since 1970. A time that lacks its seconds or its time of day stands for its end.
+pub(crate) fn parse_time(text: &str) -> Result<i64, String> {
+    let text = text.trim();
+    let complete = match text.matches(':').count() {
+        0 => format!("{text} 23:59:59"),
+        1 => format!("{text}:59"),
+        _ => text.to_owned(),
+    };
+    let complete = if complete.find(':') == Some(1) { format!("0{complete}") } else { complete };
+    let time = DateTime::parse(&complete, &sys_cib::now());
+    time.map(|time| time.timestamp()).ok_or_else(|| "write it like 03:15 or \"2026-12-24 03:15:00\"".to_owned())
 }
 
 /// Parses a loopback address. The page has no login, so other hosts must not reach it.
@@ -40,6 +91,14 @@ fn parse_loopback(text: &str) -> Result<SocketAddr, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_incomplete_time_stands_for_its_end() {
+        assert_eq!(parse_time("2026-12-24 03:15"), parse_time("2026-12-24 03:15:59"));
+        assert_eq!(parse_time("2026-12-24"), parse_time("2026-12-24 23:59:59"));
+        assert_eq!(parse_time("3:15"), parse_time("03:15:59"));
+        assert!(parse_time("3:15").is_ok() && parse_time("yesterday").is_err());
+    }
 
     #[test]
     fn the_page_is_only_served_on_loopback() {

@@ -1,6 +1,7 @@
 //! Reads the state of this node's corosync: membership, votes, and links.
 
-use core_types::mar::track;
+use core_diagnosis::Votes;
+use core_types::{INTERFACE_MAX, mar::track};
 use std::{
     str::from_utf8,
     time::{Duration, Instant},
@@ -12,7 +13,15 @@ use sys_client::{
     quorum::{Event, Model, Quorum},
     votequorum::Votequorum,
 };
+use tokio::{
+    task::{JoinHandle, spawn_blocking},
+    time::timeout,
+};
 
+/// Time limit for corosync's answers. It gives none while a new membership is being synchronised.
+const TIMEOUT: Duration = Duration::from_secs(10);
+/// Default of a quorum device's `sync_timeout`, in milliseconds.
+const DEVICE_SYNC_TIMEOUT: i64 = 30_000;
 /// The cmap map with statistics (`CMAP_MAP_STATS`).
 const STATISTICS: i32 = 1;
 
@@ -46,6 +55,8 @@ pub(crate) struct Corosync {
     pub(crate) links: Vec<Link>,
     /// Average time of an answer in microseconds, by the id of the other node and the link.
     pub(crate) latencies: Vec<(u32, usize, u64)>,
+    /// What a check needs.
+    pub(crate) facts: core_diagnosis::Corosync,
     /// Time in which corosync answered.
     pub(crate) took: Duration,
 }
@@ -79,8 +90,52 @@ fn text_before_nul(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes.split(|byte| *byte == 0).next().unwrap_or_default()).into_owned()
 }
 
+/// Returns the id of the member whose half of the cluster keeps the quorum, if `auto_tie_breaker` is in effect.
+fn read_tie_breaker(map: &Cmap<()>, members: &[u32]) -> Option<u32> {
+    read_number(map, "runtime.votequorum.atb_type").filter(|kind| *kind != 0)?;
+    match read_string(map, "quorum.auto_tie_breaker_node").as_deref() {
+        None | Some("lowest") => members.iter().copied().min(),
+        Some("highest") => members.iter().copied().max(),
+        Some(list) => list.split_whitespace().filter_map(|id| id.parse().ok()).find(|id| members.contains(id)),
+    }
+}
+
+/// Reads the settings that a check needs.
+fn read_facts(map: &Cmap<()>, votes: Votes) -> core_diagnosis::Corosync {
+    let millis = |key: &str| read_number(map, key).and_then(|millis| i64::try_from(millis).ok());
+    let has_link = |number: &usize| read_string(map, &format!("nodelist.node.0.ring{number}_addr")).is_some();
+    let has_device = read_string(map, "quorum.device.model").is_some();
+    core_diagnosis::Corosync {
+        votes,
+        links: (0..INTERFACE_MAX).filter(has_link).count(),
+        detection: ["token", "consensus"]
+            .iter()
+            .filter_map(|name| millis(&format!("runtime.config.totem.{name}")))
+            .sum(),
+        device_sync: has_device.then(|| millis("quorum.device.sync_timeout").unwrap_or(DEVICE_SYNC_TIMEOUT)),
+    }
+}
+
+/// Reads corosync's state on another thread, so that a corosync that hangs stops nothing else.
+#[derive(Debug, Default)]
+pub(crate) struct Reader {
+    /// The query that has not ended in time. No other one begins before it ends.
+    hanging: Option<JoinHandle<Option<Corosync>>>,
+}
+
+impl Reader {
+    /// Returns the state, or `None` if corosync does not answer within [`TIMEOUT`].
+    pub(crate) async fn read(&mut self) -> Option<Corosync> {
+        let mut query =
+            self.hanging.take().filter(|query| !query.is_finished()).unwrap_or_else(|| spawn_blocking(read));
+        let answer = timeout(TIMEOUT, &mut query).await;
+        self.hanging = answer.is_err().then_some(query);
+        answer.ok()?.ok()?
+    }
+}
+
 /// Reads the state. Returns `None` if corosync does not run, or if this user may not use it.
-pub(crate) fn read() -> Option<Corosync> {
+fn read() -> Option<Corosync> {
     let begin = Instant::now();
     let (quorum, _) = Quorum::connect(Model::V1).ok()?;
     quorum.track_start(track::CURRENT).ok()?;
@@ -114,6 +169,14 @@ pub(crate) fn read() -> Option<Corosync> {
         let votes = votes.info(*id).map_or(0, |info| info.votes);
         Member { id: *id, name: name(*id), votes }
     };
+    let tally = Votes {
+        members: members.iter().map(|id| (id.to_string(), member(id).votes)).collect(),
+        total: own.total_votes,
+        expected: own.highest_expected,
+        needed: own.quorum,
+        tie_breaker: read_tie_breaker(&map, &members).map(|id| id.to_string()),
+    };
+    let facts = read_facts(&map, tally);
     let (links, latencies) = read_links(&map, own.nodeid, &members);
     Some(Corosync {
         is_quorate,
@@ -128,6 +191,7 @@ pub(crate) fn read() -> Option<Corosync> {
         members: members.iter().map(member).collect(),
         links,
         latencies,
+        facts,
         took: begin.elapsed(),
     })
 }
@@ -153,4 +217,11 @@ fn read_links(map: &Cmap<()>, own: u32, members: &[u32]) -> (Vec<Link>, Vec<(u32
     }
     links.sort_by_key(|link| link.number);
     (links, latencies)
+}
+
+/// Returns this node's name in the cluster: that in corosync's list of nodes, or else the host's.
+pub(crate) fn local_name(corosync: Option<&Corosync>) -> String {
+    let own = corosync.and_then(|corosync| corosync.members.iter().find(|member| member.id == corosync.node));
+    let listed = own.filter(|member| member.name != member.id.to_string()).map(|member| member.name.clone());
+    listed.or_else(sys_os::node_name).unwrap_or_default()
 }

@@ -84,12 +84,9 @@ impl Reader {
     /// missing. The answer is empty if this user may not open a device.
     async fn read_sbd(&mut self) -> Option<Answer<Vec<Device>>> {
         let begin = Instant::now();
-        let configuration = paths::SBD_CONFIGS.iter().find_map(|path| std::fs::read(path).ok())?;
-        if !Path::new(paths::SBD).exists() {
-            return None;
-        }
+        let configuration = sbd_configuration()?;
         let mut devices = Vec::new();
-        for path in devices_in(&String::from_utf8_lossy(&configuration)) {
+        for path in devices_in(&configuration) {
             if File::open(&path).is_err_and(|error| error.kind() == ErrorKind::PermissionDenied) {
                 // the device may be well
                 return Some(Answer { found: None, took: begin.elapsed() });
@@ -142,11 +139,22 @@ impl Reader {
     }
 }
 
-/// Returns the paths in `SBD_DEVICE`. As in a shell, the last line counts.
-fn devices_in(configuration: &str) -> Vec<String> {
+/// Returns sbd's configuration, or `None` if it or sbd is missing.
+pub(crate) fn sbd_configuration() -> Option<String> {
+    let bytes = paths::SBD_CONFIGS.iter().find_map(|path| std::fs::read(path).ok())?;
+    Path::new(paths::SBD).exists().then(|| String::from_utf8_lossy(&bytes).into_owned())
+}
+
+/// Returns a variable of sbd's configuration. As in a shell, the last line counts.
+pub(crate) fn sbd_variable<'a>(configuration: &'a str, name: &str) -> Option<&'a str> {
     let lines = configuration.trim_start_matches('\u{feff}').lines();
-    let value = lines.filter_map(|line| line.trim().strip_prefix("SBD_DEVICE=")).next_back().unwrap_or_default();
-    let paths = value.trim_matches(['"', '\'']).split(';').map(str::trim);
+    let value = lines.filter_map(|line| line.trim().strip_prefix(name)?.strip_prefix('=')).next_back()?;
+    Some(value.trim_matches(['"', '\'']))
+}
+
+/// Returns the paths in `SBD_DEVICE`.
+fn devices_in(configuration: &str) -> Vec<String> {
+    let paths = sbd_variable(configuration, "SBD_DEVICE").unwrap_or_default().split(';').map(str::trim);
     paths.filter(|path| !path.is_empty()).map(str::to_owned).collect()
 }
 

@@ -1,31 +1,40 @@
-//! The program `cluster-status`: shows the state of a cluster in a terminal, as a web page, as metrics and as events.
+//! The program `cluster-status`: shows the state of a cluster in a terminal, as a web page, as metrics and as events, and
+//! answers questions about it. core/pacemaker/diagnosis judges.
 //!
 //! It only reads, and works with the reference's daemons as well as with Systole's.
 #![forbid(unsafe_code)]
 
 mod arguments;
+mod cibs;
+mod commands;
 mod corosync;
 mod disks;
 mod drbd;
 mod events;
+mod fencer;
+mod json;
 mod metrics;
 mod page;
+mod questions;
 mod report;
 mod server;
+mod surroundings;
 mod terminal;
 mod text;
 mod watcher;
 
 use arguments::Arguments;
-use axum::Router;
+use cibs::Upgrader;
 use clap::Parser;
+use core_diagnosis::Severity;
+use core_status::printable;
 use std::{
     io::{self, IsTerminal},
     process::ExitCode,
-    rc::Rc,
     sync::Arc,
 };
-use text::{printable, time};
+use terminal::Terminal;
+use text::time;
 use tokio::{
     net::TcpListener,
     signal::unix::{SignalKind, signal},
@@ -35,33 +44,48 @@ use watcher::{Viewer, Watcher};
 
 fn main() -> ExitCode {
     let arguments = Arguments::parse();
-    sys_os::limit_malloc_retention();
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    let result = runtime.and_then(|runtime| runtime.block_on(run(&arguments)));
-    result.unwrap_or_else(|error| {
-        sys_os::print_error(format_args!("cluster-status: {error}\n"));
-        ExitCode::FAILURE
-    })
+    // a check frees and needs large blocks in quick turns, and then ends
+    if arguments.question.is_none() {
+        sys_os::limit_malloc_retention();
+    }
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(|error| error.to_string());
+    let result = runtime.and_then(|runtime| {
+        let result = runtime.block_on(run(&arguments));
+        // threads may still wait for a daemon that hangs
+        runtime.shutdown_background();
+        result
+    });
+    ExitCode::from(result.unwrap_or_else(|error| {
+        sys_os::print_error(format_args!("cluster-status: {}\n", printable(&error)));
+        if arguments.plugin || arguments.question.is_some() { Severity::Unknown.code() } else { 1 }
+    }))
 }
 
-/// Serves the page, follows events, or prints one overview, as the arguments select. The overview fails if pacemaker's
-/// state cannot be read.
-async fn run(arguments: &Arguments) -> io::Result<ExitCode> {
-    let (watcher, viewer) = Watcher::new()?;
-    if arguments.serve {
-        serve(arguments, &watcher, viewer).await?;
-    } else if arguments.follow {
-        tokio::select! {
-            () = watcher.run() => {}
-            () = print_events(&viewer, arguments.json) => {}
-        }
-    } else {
-        let report = watcher.report_once().await;
-        let has_colours = io::stdout().is_terminal() && std::env::var_os("NO_COLOR").is_none();
-        sys_os::print(terminal::overview(&report, has_colours));
-        return Ok(if report.problem.is_none() { ExitCode::SUCCESS } else { ExitCode::FAILURE });
+/// Does what the arguments select. Returns the exit status, or an error as a text for users.
+async fn run(arguments: &Arguments) -> Result<u8, String> {
+    let terminal = Terminal { has_colours: io::stdout().is_terminal() && std::env::var_os("NO_COLOR").is_none() };
+    let upgrader = Upgrader::open()?;
+    if let Some(question) = &arguments.question {
+        let (text, code) = commands::answer(question, &upgrader, arguments.json, terminal).await?;
+        sys_os::print(text);
+        return Ok(code);
     }
-    Ok(ExitCode::SUCCESS)
+    if !arguments.serve && !arguments.follow {
+        let report = watcher::report_once(&upgrader).await;
+        sys_os::print(if arguments.json { json::line(&json::state(&report)) } else { terminal.overview(&report) });
+        return Ok(if arguments.plugin { report.verdict.severity().code() } else { report.problem.is_some().into() });
+    }
+    let (watcher, viewer) = Watcher::new(upgrader);
+    if arguments.serve {
+        serve(arguments, &watcher, viewer).await.map_err(|error| error.to_string())?;
+    } else {
+        tokio::select! {
+            biased;
+            () = print_events(&viewer, arguments.json) => {}
+            () = watcher.follow() => {}
+        }
+    }
+    Ok(0)
 }
 
 /// Prints events for ever.
@@ -74,7 +98,7 @@ async fn print_events(viewer: &Viewer, is_json: bool) {
             Err(RecvError::Closed) => return,
         };
         if is_json {
-            sys_os::print(format!("{line}\n"));
+            sys_os::print(line);
         } else if let Ok(event) = serde_json::from_str(&line) {
             let at = time(sys_cib::now().timestamp());
             sys_os::print(format!("{at} {}\n", printable(&events::describe(&event))));
@@ -83,7 +107,7 @@ async fn print_events(viewer: &Viewer, is_json: bool) {
 }
 
 /// Serves the page and the metrics until the program is stopped.
-async fn serve(arguments: &Arguments, watcher: &Rc<Watcher>, viewer: Viewer) -> io::Result<()> {
+async fn serve(arguments: &Arguments, watcher: &Watcher, viewer: Viewer) -> io::Result<()> {
     let context = |name: String| move |error: io::Error| io::Error::new(error.kind(), format!("{name}: {error}"));
     let metrics = TcpListener::bind(arguments.metrics).await.map_err(context(arguments.metrics.to_string()))?;
     let pages = server::pages(viewer.clone());
@@ -99,12 +123,12 @@ async fn serve(arguments: &Arguments, watcher: &Rc<Watcher>, viewer: Viewer) -> 
             }
         }
     };
-    let metrics = async { axum::serve(metrics, Router::new().merge(server::only_metrics(viewer))).await };
+    let metrics = async { axum::serve(metrics, server::metrics_on(arguments.metrics, viewer)).await };
     let (mut terminated, mut interrupted) = (signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?);
     tokio::select! {
         result = page => result,
         result = metrics => result,
-        () = watcher.run() => Ok(()),
+        () = watcher.publish() => Ok(()),
         _ = terminated.recv() => Ok(()),
         _ = interrupted.recv() => Ok(()),
     }

@@ -56,11 +56,18 @@ fn number_value(value: i64) -> f64 {
     value as f64
 }
 
-/// Returns all metrics in Prometheus' text format. A cluster that is down has metrics that say so.
-pub(crate) fn metrics(report: &Report, disks: &disks::State, now: i64) -> String {
+/// Returns all metrics in Prometheus' text format. A cluster that is down has metrics that say so. `survives` is the
+/// result of the last check, if there is one.
+pub(crate) fn metrics(report: &Report, survives: Option<bool>, disks: &disks::State, now: i64) -> String {
     let collector = Collector::default();
     let is_up = report.problem.is_none();
     add_scrape_metrics(&collector, report, disks);
+    let help = "The verdict on the cluster: 0 is well, 1 a warning, 2 critical, 3 unknown";
+    collector.add_one("verdict", help, f64::from(report.verdict.severity().code()));
+    if let Some(survives) = survives.filter(|_| is_up) {
+        let help = "Whether all services come back after the loss of any one node";
+        collector.add_one("survives_node_loss", help, flag_value(survives));
+    }
     if is_up {
         add_cluster(&collector, report, now);
         add_nodes(&collector, report);
@@ -281,7 +288,7 @@ mod tests {
 
     #[test]
     fn metrics_have_the_names_and_labels_of_the_exporter() {
-        let text = metrics(&report(), &disks::State::default(), 1_700_000_100);
+        let text = metrics(&report(), None, &disks::State::default(), 1_700_000_100);
         for line in [
             "ha_cluster_pacemaker_nodes{node=\"n1\",status=\"dc\",type=\"member\"} 1",
             "ha_cluster_pacemaker_nodes{node=\"n2\",status=\"unclean\",type=\"member\"} 1",
@@ -301,7 +308,7 @@ mod tests {
 
     #[test]
     fn a_cluster_that_is_down_says_so() {
-        let text = metrics(&Report::of_problem("down"), &disks::State::default(), 0);
+        let text = metrics(&Report::of_problem("down", None), None, &disks::State::default(), 0);
         assert!(text.contains("ha_cluster_scrape_success{collector=\"pacemaker\"} 0"), "{text}");
         assert!(!text.contains("ha_cluster_pacemaker_nodes"), "{text}");
     }
@@ -322,7 +329,7 @@ mod tests {
             sbd: Some(Answer { found: Some(devices), took: Duration::from_millis(250) }),
             drbd: Some(Answer { found: Some(drbd), took: Duration::ZERO }),
         };
-        let text = metrics(&report(), &state, 0);
+        let text = metrics(&report(), None, &state, 0);
         for line in [
             "ha_cluster_scrape_duration_seconds{collector=\"sbd\"} 0.25",
             "ha_cluster_scrape_success{collector=\"drbd\"} 1",

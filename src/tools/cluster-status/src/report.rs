@@ -1,17 +1,18 @@
 //! What users see of a cluster at one time, as plain data. Parameters of resources are left out, because they can be secret.
 
-use crate::corosync::Corosync;
+use crate::{cibs::input_of, corosync::Corosync};
 use core_agents::ocf;
+use core_diagnosis::{Reach, Verdict};
 use core_messages::fencer::HistoryEntry;
-use core_scheduler::{Settings, schedule};
-use core_status::{Input, Markup, Outline, Show, Status, TimeFormat};
+use core_scheduler::{Settings, Tense, schedule};
+use core_status::{Markup, Outline, Show, Status, Task, is_probe, without_instance};
 use core_types::leading_integer;
 use core_values::{DateTime, parse_score};
 use core_xml::{Document, Form, Limits, NodeId as Element, Version};
-use std::{collections::BTreeMap, sync::OnceLock, time::Duration};
-
-/// Times in the status stay numbers.
-const TIMES: TimeFormat = TimeFormat { readable: |time| time.to_string(), iso: |time| time.to_string() };
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 /// A node of the cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -37,6 +38,8 @@ pub(crate) struct Resource {
     /// The node on which the resource is active; empty for none.
     pub(crate) node: String,
     pub(crate) is_managed: bool,
+    /// Whether its `target-role` keeps it from running or from being promoted.
+    pub(crate) is_disabled: bool,
     /// Properties that are either set or not, by name.
     pub(crate) flags: BTreeMap<&'static str, bool>,
     /// The group that contains the resource; empty for none.
@@ -50,6 +53,29 @@ impl Resource {
     /// Returns whether the resource is failed or blocked.
     pub(crate) fn has_failed(&self) -> bool {
         ["failed", "blocked"].iter().any(|flag| self.flags.get(flag) == Some(&true))
+    }
+}
+
+/// A resource with all its instances. It takes one line.
+#[derive(Clone, Debug)]
+pub(crate) struct Row<'a> {
+    pub(crate) first: &'a Resource,
+    /// Each state, such as `Promoted` or `Started FAILED`, with its nodes.
+    pub(crate) states: Vec<(String, Vec<&'a str>)>,
+    pub(crate) has_failed: bool,
+}
+
+impl Row<'_> {
+    /// Returns the states with their nodes, such as `Promoted n1; Unpromoted n2 n3`.
+    pub(crate) fn describe(&self) -> String {
+        let states =
+            self.states.iter().map(|(state, nodes)| format!("{state} {}", nodes.join(" ")).trim_end().to_owned());
+        states.collect::<Vec<_>>().join("; ")
+    }
+
+    /// Returns the group and the clone or bundle around the resource.
+    pub(crate) fn holders(&self) -> String {
+        format!("{} {}", without_instance(&self.first.group), self.first.clone).trim().to_owned()
     }
 }
 
@@ -106,8 +132,7 @@ pub(crate) struct Report {
     pub(crate) resources: Vec<Resource>,
     /// Operations that have not ended: what is done, on which resource and node.
     pub(crate) running: Vec<(String, String, String)>,
-    /// What the cluster still has to do while operations run, as `crm_simulate` shows it.
-    pub(crate) planned: Vec<String>,
+    pub(crate) verdict: Verdict,
     pub(crate) failures: Vec<Failure>,
     pub(crate) fail_counts: Vec<FailCount>,
     pub(crate) locations: Vec<Location>,
@@ -116,26 +141,23 @@ pub(crate) struct Report {
     pub(crate) corosync: Option<Corosync>,
     /// Time that it took to make this report.
     pub(crate) took: Duration,
-    /// The content of the page, once a viewer has needed it.
-    pub(crate) html: OnceLock<String>,
 }
 
 impl Report {
-    /// Creates an empty report with the reason why pacemaker's state is not available.
-    pub(crate) fn of_problem(problem: impl Into<String>) -> Report {
-        Report { problem: Some(problem.into()), ..Report::default() }
+    /// Creates a report with the reason why pacemaker's state is not available.
+    pub(crate) fn of_problem(problem: &str, corosync: Option<Corosync>) -> Report {
+        Report { problem: Some(problem.to_owned()), verdict: Verdict::unknown(problem), corosync, ..Report::default() }
     }
 
-    /// Creates a report from a CIB in the newest schema. Runs the scheduler if operations are pending. The caller adds
-    /// the fencing history and corosync's state.
-    pub(crate) fn of(cib: Document, now: DateTime) -> Report {
+    /// Creates a report from a CIB in the newest schema.
+    pub(crate) fn of(cib: Document, now: DateTime, fencing: Vec<HistoryEntry>, corosync: Option<Corosync>) -> Report {
         let cib_size = cib.text(cib.root(), Form::Compact).len();
         let status = Status::read(input_of(cib, now));
         let input = status.input.clone();
         let cib = &input.cib;
         let mut markup = Markup::new();
         markup.begin("status");
-        status.write(Show { pending: true, attributes: true, failures: Some(TIMES) }, &mut markup);
+        status.write(Show { pending: true, attributes: true, failures: None }, &mut markup);
         let shown = Document::parse(&markup.into_text(), Limits::default());
         let shown = shown.unwrap_or_else(|_| Document::new("status")); // written above, and no longer than a CIB may be
         let field = |name| cib.attribute(cib.root(), name);
@@ -146,7 +168,10 @@ impl Report {
             Some((task.name().to_owned(), status.resources.printable_id(rsc).to_owned(), status[*node].name.clone()))
         });
         let running: Vec<_> = running.collect();
-        let report = Report {
+        let links = corosync.iter().flat_map(|corosync| &corosync.links).filter(|link| link.is_faulty);
+        let faulty_links: Vec<(usize, &str)> = links.map(|link| (link.number, link.address.as_str())).collect();
+        Report {
+            verdict: Verdict::of(&status, Reach { fencing: &fencing, faulty_links: &faulty_links }),
             problem: None,
             name: status.options.text("cluster-name").unwrap_or("cluster").to_owned(),
             dc: status.dc.map(|dc| status[dc].name.clone()),
@@ -158,19 +183,15 @@ impl Report {
             configured_at: field("cib-last-written").and_then(|text| parse_time(text, &now)),
             last_result_at: operations.filter_map(leading_integer).map(|(time, _)| time).max(),
             nodes: read_nodes(&status, &shown),
-            resources: read_resources(&shown, cib),
-            planned: Vec::new(),
+            resources: read_resources(&status, &shown),
             running,
             failures: read_failures(&status),
-            fail_counts: read_fail_counts(&shown),
+            fail_counts: read_fail_counts(&status),
             locations: read_locations(cib),
-            fencing: Vec::new(),
-            corosync: None,
+            fencing,
+            corosync,
             took: Duration::ZERO,
-            html: OnceLock::new(),
-        };
-        let planned = if report.running.is_empty() { Vec::new() } else { planned_changes(status) };
-        Report { planned, ..report }
+        }
     }
 
     /// Returns the number of nodes that have a flag such as `online`, and the number of all nodes.
@@ -178,33 +199,32 @@ impl Report {
         (self.nodes.iter().filter(|node| node.flags.get(flag) == Some(&true)).count(), self.nodes.len())
     }
 
-    /// Returns what an administrator should look at first, in short sentences.
-    pub(crate) fn warnings(&self) -> Vec<String> {
-        let mut warnings: Vec<String> = self.problem.iter().cloned().collect();
-        if self.problem.is_some() {
-            return warnings;
+    /// Returns the resources, with the instances of a clone in one row.
+    pub(crate) fn rows(&self) -> Vec<Row<'_>> {
+        let mut rows: Vec<Row<'_>> = Vec::new();
+        let mut places = BTreeMap::new();
+        for resource in &self.resources {
+            let place = *places.entry(without_instance(&resource.id)).or_insert(rows.len());
+            if place == rows.len() {
+                rows.push(Row { first: resource, states: Vec::new(), has_failed: false });
+            }
+            let marks = [
+                (resource.flags["failed"], " FAILED"),
+                (resource.flags["blocked"], " BLOCKED"),
+                (resource.flags["orphaned"], " ORPHANED"),
+                (resource.is_disabled, " (disabled)"),
+                (!resource.is_managed, " (not managed)"),
+            ];
+            let marks = marks.into_iter().filter(|(is_set, _)| *is_set).map(|(_, mark)| mark);
+            let state: String = [resource.role.as_str()].into_iter().chain(marks).collect();
+            let row = &mut rows[place];
+            row.has_failed |= resource.has_failed();
+            match row.states.iter_mut().find(|(known, _)| *known == state) {
+                Some((_, nodes)) => nodes.push(&resource.node),
+                None => row.states.push((state, vec![&resource.node])),
+            }
         }
-        if !self.has_quorum {
-            warnings.push("This part of the cluster has no quorum".to_owned());
-        }
-        if !self.is_fencing_enabled {
-            warnings.push("Fencing is disabled: data can be damaged".to_owned());
-        }
-        if self.is_in_maintenance {
-            warnings.push("The cluster is in maintenance mode and changes nothing".to_owned());
-        }
-        let down = self.nodes.iter().filter(|node| node.state != "online");
-        warnings.extend(down.map(|node| format!("{} is {}", node.name, node.state)));
-        for resource in self.resources.iter().filter(|resource| resource.has_failed()) {
-            let state = if resource.flags["blocked"] { "blocked after a failure" } else { "failed" };
-            let node = if resource.node.is_empty() { String::new() } else { format!(" on {}", resource.node) };
-            warnings.push(format!("{} is {state}{node}", resource.id));
-        }
-        if let Some(corosync) = &self.corosync {
-            let faulty = corosync.links.iter().filter(|link| link.is_faulty);
-            warnings.extend(faulty.map(|link| format!("Corosync's link {} ({}) is down", link.number, link.address)));
-        }
-        warnings
+        rows
     }
 }
 
@@ -233,14 +253,6 @@ fn read_flags<const N: usize>(
 /// Returns the elements in the root's child with this name. Returns none if that child is missing.
 fn section_elements(document: &Document, name: &str) -> impl Iterator<Item = Element> {
     document.child(document.root(), Some(name)).into_iter().flat_map(|section| document.elements(section))
-}
-
-/// Returns the changes that the scheduler plans now.
-fn planned_changes(status: Status) -> Vec<String> {
-    let mut plan = schedule(status, Settings::default());
-    let _ignored = plan.write_graph(0); // the summary depends on it
-    // the lines are aligned for a terminal
-    plan.summary().iter().map(|line| line.split_whitespace().collect::<Vec<_>>().join(" ")).collect()
 }
 
 /// Returns all nodes with their flags and attributes. `shown` is the state of the cluster as `crm_mon` prints it in
@@ -274,8 +286,11 @@ fn read_nodes(status: &Status, shown: &Document) -> Vec<Node> {
 
 /// Returns all primitives. `shown` is the state of the cluster as `crm_mon` prints it. Interchangeable instances of a clone that
 /// do not run are listed once.
-fn read_resources(shown: &Document, cib: &Document) -> Vec<Resource> {
-    let mut found: Vec<Resource> = Vec::new();
+fn read_resources(status: &Status, shown: &Document) -> Vec<Resource> {
+    let cib = &status.input.cib;
+    let disabled = status.resources.ids().filter(|rsc| status.resources.is_disabled(*rsc));
+    let disabled: BTreeSet<&str> = disabled.map(|rsc| status.resources.printable_id(rsc)).collect();
+    let (mut found, mut seen): (Vec<Resource>, _) = (Vec::new(), BTreeSet::new());
     let mut pending: Vec<(Element, String, String)> =
         section_elements(shown, "resources").map(|element| (element, String::new(), String::new())).collect();
     pending.reverse();
@@ -289,6 +304,7 @@ fn read_resources(shown: &Document, cib: &Document) -> Vec<Resource> {
                     agent: attribute_text(shown, element, "resource_agent"),
                     role: attribute_text(shown, element, "role"),
                     is_managed: shown.attribute(element, "managed") == Some("true"),
+                    is_disabled: disabled.contains(id.as_str()),
                     flags: read_flags(shown, element, names),
                     description: described.unwrap_or_default().to_owned(),
                     node: String::new(),
@@ -300,7 +316,7 @@ fn read_resources(shown: &Document, cib: &Document) -> Vec<Resource> {
                     shown.elements(element).map(|node| attribute_text(shown, node, "name")).collect();
                 for node in if nodes.is_empty() { vec![String::new()] } else { nodes } {
                     let resource = Resource { node, ..resource.clone() };
-                    if !found.contains(&resource) {
+                    if seen.insert(resource.clone()) {
                         found.push(resource);
                     }
                 }
@@ -329,19 +345,29 @@ fn read_failures(status: &Status) -> Vec<Failure> {
     shown.map(read).collect()
 }
 
-/// Returns the fail count and migration threshold of each resource in each node's history. Missing values are 0.
-fn read_fail_counts(shown: &Document) -> Vec<FailCount> {
-    let nodes = section_elements(shown, "node_history").flat_map(|node| {
-        let name = attribute_text(shown, node, "name");
-        shown.elements(node).map(move |resource| (name.clone(), resource))
-    });
-    let read = |(node, resource)| FailCount {
-        node,
-        resource: attribute_text(shown, resource, "id"),
-        count: shown.integer(resource, "fail-count").unwrap_or(0),
-        threshold: shown.integer(resource, "migration-threshold").unwrap_or(0),
-    };
-    nodes.map(read).collect()
+/// Returns the fail count and migration threshold of each resource that `crm_mon` lists in the history of a node: those that
+/// have done more there than a probe that found nothing.
+fn read_fail_counts(status: &Status) -> Vec<FailCount> {
+    let input = &status.input;
+    let mut counts = Vec::new();
+    for node in status.nodes.ids().filter(|node| status[*node].online) {
+        for history in input.recorded_resources(&status[node].name) {
+            let Some((id, rsc)) = input.cib.id(history).and_then(|id| Some((id, status.resources.find(id)?))) else {
+                continue;
+            };
+            let mut entries =
+                input.cib.elements(history).filter_map(|entry| core_status::HistoryEntry::read(input, entry));
+            let is_shown = |entry: core_status::HistoryEntry| {
+                entry.task != Task::Notify
+                    && !(is_probe(entry.task.name(), entry.interval) && entry.code == ocf::NOT_RUNNING)
+            };
+            if entries.any(is_shown) {
+                let (count, threshold) = (status.recorded_failures(node, rsc).count, status[rsc].migration_threshold);
+                counts.push(FailCount { node: status[node].name.clone(), resource: id.to_owned(), count, threshold });
+            }
+        }
+    }
+    counts
 }
 
 /// Returns all `rsc_location` constraints. Rules and sets are not evaluated: missing attributes are empty, and a
@@ -360,22 +386,17 @@ fn read_locations(cib: &Document) -> Vec<Location> {
     elements.filter(|element| cib.is_named(*element, "rsc_location")).map(read).collect()
 }
 
-/// Returns the scheduler's input for the host's release, or for the cluster's if that is newer.
-fn input_of(cib: Document, now: DateTime) -> Input {
-    let feature_set = cib.attribute(cib.root(), "crm_feature_set").unwrap_or_default();
-    let release = sys_pcmk::nearest_release().for_feature_set(feature_set);
-    Input::new(cib, now, release)
-}
-
-/// Runs the scheduler, and explains a resource's scores and actions as text. Returns `None` if there is no such resource.
-pub(crate) fn explain(cib: Document, now: DateTime, name: &str) -> Option<String> {
+/// Runs the scheduler. Returns what happens to a resource in a sentence, and the explanation of its scores and actions.
+/// Returns `None` if there is no such resource.
+pub(crate) fn explain(cib: Document, now: DateTime, name: &str) -> Option<(String, String)> {
     let settings = Settings { show_scores: true, explain: true, sort_names: true, ..Settings::default() };
     let mut plan = schedule(Status::read(input_of(cib, now)), settings);
     let _ignored = plan.write_graph(0); // it decides which actions are necessary
     let resource = plan.status().resources.find_for_user(name)?;
     let mut outline = Outline::new();
+    let summary = plan.story(resource).tell(Tense::Present, None);
     plan.explain(resource).iter().for_each(|explained| explained.print(&mut outline));
-    Some(outline.into_text())
+    Some((summary, outline.into_text()))
 }
 
 #[cfg(test)]
@@ -387,7 +408,7 @@ pub(crate) mod tests {
 
     pub(crate) fn report() -> Report {
         let cib = Document::parse(CIB, Limits::default()).expect("valid XML");
-        Report::of(cib, DateTime::from_timestamp(1_700_000_100))
+        Report::of(cib, DateTime::from_timestamp(1_700_000_100), Vec::new(), None)
     }
 
     #[test]
@@ -399,9 +420,9 @@ pub(crate) mod tests {
             // without a fence device, nothing would be stopped
             .replace(r#"stonith-enabled" value="true"#, r#"stonith-enabled" value="false"#);
         let cib = Document::parse(&text, Limits::default()).expect("valid XML");
-        let report = Report::of(cib, DateTime::from_timestamp(1_700_000_100));
+        let report = Report::of(cib, DateTime::from_timestamp(1_700_000_100), Vec::new(), None);
         assert_eq!(report.running, [("start".to_owned(), "dlm".to_owned(), "n1".to_owned())]);
-        assert_eq!(report.planned, ["Stop web ( n1 ) due to node availability"]);
+        assert_eq!(report.verdict.planned, ["Stop web ( n1 ) due to node availability"]);
     }
 
     #[test]
@@ -410,7 +431,7 @@ pub(crate) mod tests {
             .replace(r#"score="INFINITY"#, r#"score="-INFINITY"#)
             .replace(r#"stonith-enabled" value="true"#, r#"stonith-enabled" value="false"#);
         let cib = Document::parse(&text, Limits::default());
-        let text =
+        let (_, text) =
             explain(cib.expect("valid XML"), DateTime::from_timestamp(1_700_000_100), "web").expect("a resource");
         assert!(text.contains("web_stop_0 on n1"), "{text}");
     }
@@ -435,7 +456,7 @@ pub(crate) mod tests {
         assert_eq!(report.failures[0].reason, "no \u{1b}[31mdisk");
         assert_eq!(report.fail_counts[0].count, 1);
         assert_eq!(report.version.as_str(), "0.7.3");
-        assert!(report.warnings().contains(&"n2 is UNCLEAN (offline)".to_owned()), "{:?}", report.warnings());
+        assert!(report.verdict.findings.iter().any(|finding| finding.text == "n2 is UNCLEAN (offline)"), "{report:?}");
         assert!(report.configured_at.is_some());
     }
 }

@@ -1,97 +1,184 @@
-//! The overview in a terminal.
+//! The overview and the answers as text for a terminal.
 
 use crate::{
+    questions::{Checked, Previewed, describe_outlook},
     report::Report,
-    text::{printable, time},
+    text::{count, time},
 };
-use std::fmt::Write as _;
+use core_diagnosis::{Disruption, Fault, Finding, Severity};
+use core_status::printable;
 
-/// Colours of a terminal, or none.
+/// ANSI codes.
+const BOLD: &str = "1";
+const GREEN: &str = "32";
+const YELLOW: &str = "1;33";
+const RED: &str = "1;31";
+const PLAIN: &str = "";
+
+/// A terminal with colours or without.
 #[derive(Clone, Copy, Debug)]
-struct Colours(bool);
+pub(crate) struct Terminal {
+    pub(crate) has_colours: bool,
+}
 
-impl Colours {
-    /// Wraps a text in the ANSI escape sequence with this code. Returns it unchanged if colours are off.
-    fn paint(self, code: &str, text: &str) -> String {
-        if self.0 { format!("\u{1b}[{code}m{text}\u{1b}[0m") } else { text.to_owned() }
+/// A text that is being written. Nothing in it can control the terminal, except its own colours.
+struct Lines {
+    terminal: Terminal,
+    text: String,
+    /// The heading that comes before the next line, if there is one.
+    heading: Option<&'static str>,
+}
+
+impl Lines {
+    /// Adds a line of pieces, each with its colour.
+    fn add_pieces(&mut self, pieces: &[(&str, &str)]) {
+        if let Some(heading) = self.heading.take() {
+            self.text.push('\n');
+            self.add_pieces(&[(BOLD, heading)]);
+        }
+        for (colour, piece) in pieces {
+            match self.terminal.has_colours && !colour.is_empty() {
+                true => self.text += &format!("\u{1b}[{colour}m{}\u{1b}[0m", printable(piece)),
+                false => self.text += &printable(piece),
+            }
+        }
+        self.text.push('\n');
     }
 
-    /// Returns the text in bold, if colours are on.
-    fn title(self, text: &str) -> String {
-        self.paint("1", text)
+    fn add(&mut self, line: &str) {
+        self.add_pieces(&[(PLAIN, line)]);
     }
 
-    /// Returns the text in green, if colours are on.
-    fn good(self, text: &str) -> String {
-        self.paint("32", text)
+    /// Begins a section. It is left out if it gets no line.
+    fn section(&mut self, heading: &'static str) {
+        self.heading = Some(heading);
     }
 
-    /// Returns the text in bold red, if colours are on.
-    fn bad(self, text: &str) -> String {
-        self.paint("1;31", text)
+    /// Adds findings: `!` marks a problem, and `-` a special state.
+    fn add_findings(&mut self, findings: &[Finding]) {
+        for (index, finding) in findings.iter().enumerate() {
+            let mark = match finding.severity {
+                Severity::Ok => (PLAIN, "- "),
+                Severity::Warning => (YELLOW, "! "),
+                Severity::Critical | Severity::Unknown => (RED, "! "),
+            };
+            self.add_pieces(&[mark, (PLAIN, &finding.text)]);
+            // neighbours share their advice
+            if !finding.advice.is_empty() && findings.get(index + 1).is_none_or(|next| next.advice != finding.advice) {
+                self.add(&format!("  {}", finding.advice));
+            }
+        }
+    }
+
+    fn add_disruptions(&mut self, disruptions: &[Disruption]) {
+        for disruption in disruptions {
+            let reason = Some(&disruption.reason).filter(|reason| !reason.is_empty());
+            self.add(&format!(
+                "  {}{}",
+                disruption.describe(),
+                reason.map(|reason| format!(", because {reason}")).unwrap_or_default()
+            ));
+            disruption.causes.iter().for_each(|edit| self.add(&format!("    cause: {edit}")));
+        }
     }
 }
 
-/// Returns the warnings, nodes, resources, pending actions and failures as text for a terminal.
-pub(crate) fn overview(report: &Report, has_colours: bool) -> String {
-    let colours = Colours(has_colours);
-    // results of `writeln!` are ignored, because writing to a string cannot fail
-    let mut text = String::new();
-    let warnings = report.warnings();
-    if report.problem.is_none() {
-        let (online, all) = report.node_counts("online");
-        let dc = report.dc.as_deref().unwrap_or("none");
-        let _ignored = writeln!(
-            text,
-            "{}: {online} of {all} nodes online, DC {}",
-            colours.title(&printable(&report.name)),
-            printable(dc)
-        );
+impl Terminal {
+    fn lines(self) -> Lines {
+        Lines { terminal: self, text: String::new(), heading: None }
     }
-    for warning in &warnings {
-        let _ignored = writeln!(text, "{} {}", colours.bad("!"), printable(warning));
+
+    /// Returns the verdict, nodes, resources, pending actions and failures.
+    pub(crate) fn overview(self, report: &Report) -> String {
+        let mut lines = self.lines();
+        if report.problem.is_none() {
+            let (online, all) = report.node_counts("online");
+            let summary = format!(": {online} of {all} nodes online, DC {}", report.dc.as_deref().unwrap_or("none"));
+            lines.add_pieces(&[(BOLD, &report.name), (PLAIN, &summary)]);
+        }
+        if report.verdict.severity() == Severity::Ok {
+            lines.add_pieces(&[(GREEN, "Everything is well")]);
+        }
+        lines.add_findings(&report.verdict.findings);
+        lines.section("Nodes");
+        for node in &report.nodes {
+            let state = (if node.state == "online" { GREEN } else { RED }, node.state);
+            lines.add_pieces(&[
+                (PLAIN, &format!("  {:<20} ", node.name)),
+                state,
+                (PLAIN, &format!(", {} resources", node.resource_count)),
+            ]);
+        }
+        lines.section("Resources");
+        for row in report.rows() {
+            let (id, holders) = (core_status::without_instance(&row.first.id), row.holders());
+            let name = if holders.is_empty() { id.to_owned() } else { format!("{id} ({holders})") };
+            lines.add_pieces(&[
+                (PLAIN, &format!("  {name:<32} ")),
+                (if row.has_failed { RED } else { PLAIN }, &row.describe()),
+            ]);
+        }
+        report
+            .running
+            .iter()
+            .for_each(|(task, resource, node)| lines.add(&format!("  now: {task} of {resource} on {node}")));
+        report.verdict.planned.iter().for_each(|change| lines.add(&format!("  next: {change}")));
+        lines.section("Failures");
+        for failure in &report.failures {
+            let before =
+                format!("  {} {} on {}: ", failure.at.map(time).unwrap_or_default(), failure.operation, failure.node);
+            let reason = if failure.reason.is_empty() { String::new() } else { format!(": {}", failure.reason) };
+            lines.add_pieces(&[(PLAIN, &before), (RED, failure.result), (PLAIN, &reason)]);
+        }
+        lines.text
     }
-    if warnings.is_empty() {
-        let _ignored = writeln!(text, "{}", colours.good("Everything is well"));
+
+    /// Returns the findings of a check, what follows the loss of each node, and what restarts after other faults.
+    pub(crate) fn check(self, checked: &Checked) -> String {
+        let mut lines = self.lines();
+        lines.add_pieces(&[(if checked.survives_any_loss == Some(true) { GREEN } else { RED }, checked.headline())]);
+        lines.add_findings(&checked.findings);
+        lines.section("Losses of nodes");
+        for outlook in checked.outlooks.iter().filter(|outlook| matches!(outlook.fault, Fault::Loss { .. })) {
+            lines.add(&format!("  {}: {}", outlook.fault.node(), describe_outlook(outlook)));
+        }
+        lines.section("Failures that affect other resources");
+        for outlook in checked.outlooks.iter().filter(|outlook| matches!(outlook.fault, Fault::Failure { .. })) {
+            if outlook.changed.len() > 1 || !outlook.restarted.is_empty() || !outlook.fenced.is_empty() {
+                lines.add(&format!("  {}: {}", outlook.fault, describe_outlook(outlook)));
+            }
+        }
+        lines.text + &format!("\n{} simulated.\n", count(checked.outlooks.len(), "fault"))
     }
-    if !report.nodes.is_empty() {
-        let _ignored = writeln!(text, "\n{}", colours.title("Nodes"));
+
+    /// Returns the effects of a change. `exceeded` is the limit of disruptions if there are more.
+    pub(crate) fn preview(self, previewed: &Previewed, exceeded: Option<usize>) -> String {
+        let (mut lines, preview) = (self.lines(), &previewed.preview);
+        lines.add_pieces(&[(BOLD, &previewed.headline())]);
+        if let Some(limit) = exceeded {
+            lines.add_pieces(&[(RED, &format!("That is more than --max-disruptions {limit} allows."))]);
+        }
+        lines.section("Changes");
+        preview.edits.iter().for_each(|edit| lines.add(&format!("  {edit}")));
+        lines.section("Disruptions");
+        lines.add_disruptions(&preview.disruptions);
+        lines.section("Disruptions that happen without the change, too");
+        lines.add_disruptions(&preview.pending);
+        lines.section("Calls of agents");
+        preview.calls.iter().for_each(|call| lines.add(&format!("  {call}")));
+        lines.section("The check gets worse");
+        lines.add_findings(&previewed.worse);
+        lines.section("The check no longer finds");
+        previewed.better.iter().for_each(|finding| lines.add(&format!("  {}", finding.text)));
+        lines.text
     }
-    for node in &report.nodes {
-        let state = if node.state == "online" { colours.good(node.state) } else { colours.bad(node.state) };
-        let _ignored = writeln!(text, "  {:<20} {state}, {} resources", printable(&node.name), node.resource_count);
+
+    /// Returns a line for each paragraph.
+    pub(crate) fn paragraphs(self, paragraphs: &[String]) -> String {
+        let mut lines = self.lines();
+        paragraphs.iter().for_each(|paragraph| lines.add(paragraph));
+        lines.text
     }
-    if !report.resources.is_empty() {
-        let _ignored = writeln!(text, "\n{}", colours.title("Resources"));
-    }
-    for resource in &report.resources {
-        let role = if resource.has_failed() {
-            colours.bad(&format!("{} FAILED", resource.role))
-        } else {
-            resource.role.clone()
-        };
-        let holder = [&resource.group, &resource.clone].map(|name| printable(name)).join(" ");
-        let holder = if holder.trim().is_empty() { String::new() } else { format!(" ({})", holder.trim()) };
-        let name = printable(&resource.id) + &holder;
-        let _ignored = writeln!(text, "  {name:<32} {role} {}", printable(&resource.node));
-    }
-    for (task, resource, node) in &report.running {
-        let _ignored = writeln!(text, "  now: {task} of {} on {}", printable(resource), printable(node));
-    }
-    for change in &report.planned {
-        let _ignored = writeln!(text, "  next: {}", printable(change));
-    }
-    if !report.failures.is_empty() {
-        let _ignored = writeln!(text, "\n{}", colours.title("Failures"));
-    }
-    for failure in &report.failures {
-        let at = failure.at.map(time).unwrap_or_default();
-        let reason =
-            if failure.reason.is_empty() { String::new() } else { format!(": {}", printable(&failure.reason)) };
-        let (operation, node) = (printable(&failure.operation), printable(&failure.node));
-        let _ignored = writeln!(text, "  {at} {operation} on {node}: {}{reason}", colours.bad(failure.result));
-    }
-    text
 }
 
 #[cfg(test)]
@@ -100,10 +187,11 @@ mod tests {
     use crate::report::tests::report;
 
     #[test]
-    fn the_overview_is_plain_text() {
-        let text = overview(&report(), false);
-        assert!(text.starts_with("demo: 1 of 2 nodes online, DC n1\n! n2 is UNCLEAN (offline)\n"), "{text}");
-        assert!(text.contains("no \u{fffd}[31mdisk"), "{text}");
+    fn the_overview_is_plain_text_with_one_line_for_a_clone() {
+        let text = Terminal { has_colours: false }.overview(&report());
+        assert!(text.starts_with("demo: 1 of 2 nodes online, DC n1\n! "), "{text}");
+        assert!(text.contains("\n! n2 is UNCLEAN (offline)\n") && text.contains("no \u{fffd}[31mdisk"), "{text}");
+        assert!(text.contains("  dlm (dlms)                       Started n1; Stopped\n"), "{text}");
         assert!(!text.contains('\u{1b}') && !text.contains("secret"), "{text}");
     }
 }

@@ -1,238 +1,295 @@
-//! Follows the cluster: keeps a copy of the CIB and of the fencing history, and publishes reports and events.
+//! Follows the cluster: keeps a copy of the CIB and of the fencing history, and publishes views and events.
 //!
-//! A report is made after changes, but no more often than its cost allows. Viewers get the newest one when they are ready for it.
+//! Reports and checks are made after changes, but no more often than their cost allows. Viewers get the newest view when they
+//! are ready for it.
 
 use crate::{
-    corosync,
+    cibs::{self, ANSWER_TIMEOUT, BUFFER, HANGING, NAME, NOT_RUNNING, Upgrader, input_of},
+    corosync::{self, Corosync},
     disks::Disks,
     events::{self, Event, Finder, Incidents},
+    fencer::Fencer,
+    questions::Checked,
     report::Report,
+    surroundings,
 };
 use core_cib::{Follower, Update};
+use core_diagnosis::{Check, Surroundings};
 use core_messages::{
-    cib::{Notification, patchset_in},
-    fencer::{self, Call, HistoryEntry, Notification as Notice, Options, Request},
+    cib::{CallOptions, Command, Notification, Operation, patchset_in},
+    fencer::HistoryEntry,
 };
-use core_schema::{Acceptance, Schemas};
 use core_xml::Document;
 use serde_json::Value;
 use std::{
-    cell::{Cell, RefCell},
-    io,
-    rc::Rc,
-    sync::Arc,
+    cell::RefCell,
+    collections::VecDeque,
+    sync::{Arc, OnceLock},
     time::{Duration, Instant},
 };
-use sys_pcmk::{CALL_TIMEOUT, Cib, Connection};
-use sys_xml::Folder;
+use sys_os::thread_time;
+use sys_pcmk::Cib;
 use tokio::{
     sync::{Notify, broadcast, mpsc, oneshot, watch},
-    task::spawn_blocking,
     time::{sleep, timeout},
 };
 
-/// Name of the program as a client of pacemaker's daemons.
-const NAME: &str = "cluster-status";
-/// Size of the IPC buffers in bytes. The one for the CIB is larger.
-const BUFFER: usize = 512 << 10;
 /// Delay before the next attempt to connect.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
-/// Ratio of the pause after a report to the time that it took to make.
-const REPORT_PAUSE_FACTOR: u32 = 120;
-/// Interval at which corosync's state is read.
-const COROSYNC_INTERVAL: Duration = Duration::from_secs(2);
+/// Interval at which corosync's state is read, and the CIB manager must answer.
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// Ratios of a pause to the CPU time of the work before it, for reports and for checks. Together they use 4 % of a core at most.
+const REPORT_PAUSE_FACTOR: u32 = 60;
+const CHECK_PAUSE_FACTOR: u32 = 45;
+/// Time between a change and the check, because more changes usually follow.
+const CHECK_DELAY: Duration = Duration::from_secs(1);
 /// Number of events that wait for a slow viewer. It misses older ones.
 const EVENTS_MAX: usize = 1000;
-/// Number of explanations that can be requested at the same time.
-const EXPLAIN_REQUESTS_MAX: usize = 16;
+/// Number of events on the page.
+const RECENT_MAX: usize = 30;
 
-/// A request to explain the place of a resource, and the channel for the answer.
-type ExplainRequest = (String, oneshot::Sender<Option<String>>);
+/// What viewers see at one time.
+#[derive(Debug, Default)]
+pub(crate) struct View {
+    pub(crate) report: Arc<Report>,
+    /// The last check, if there is one.
+    pub(crate) checked: Option<Arc<Checked>>,
+    /// The last events as sentences, the newest first, each with its time in seconds since 1970.
+    pub(crate) recent: VecDeque<(i64, String)>,
+    /// The content of the page, once a viewer has needed it.
+    pub(crate) html: OnceLock<String>,
+}
 
 /// What viewers use. Clones share the same cluster.
 #[derive(Clone, Debug)]
 pub(crate) struct Viewer {
-    pub(crate) reports: watch::Receiver<Arc<Report>>,
+    pub(crate) views: watch::Receiver<Arc<View>>,
     pub(crate) disks: Arc<Disks>,
     events: broadcast::Sender<Arc<str>>,
-    explain_requests: mpsc::Sender<ExplainRequest>,
+    cib_requests: mpsc::Sender<oneshot::Sender<Document>>,
 }
 
 impl Viewer {
+    /// Returns the newest view.
+    pub(crate) fn view(&self) -> Arc<View> {
+        self.views.borrow().clone()
+    }
+
     /// Returns the events from now on, each as a line of JSON.
     pub(crate) fn events(&self) -> broadcast::Receiver<Arc<str>> {
         self.events.subscribe()
     }
 
-    /// Requests the explanation of a resource's scores from the watcher. Returns `None` if there is no such resource or
-    /// no CIB, or if too many requests are waiting.
-    pub(crate) async fn explain(&self, resource: &str) -> Option<String> {
-        let (answer, explanation) = oneshot::channel();
-        self.explain_requests.try_send((resource.to_owned(), answer)).ok()?;
-        explanation.await.ok().flatten()
+    /// Returns the current CIB in the newest schema, if there is one.
+    pub(crate) async fn cib(&self) -> Option<Document> {
+        let (answer, cib) = oneshot::channel();
+        self.cib_requests.send(answer).await.ok()?;
+        cib.await.ok()
     }
+}
+
+/// The cluster as far as it is known.
+#[derive(Debug, Default)]
+struct Known {
+    cib: Follower,
+    /// Why the copy of the CIB is not current, if it is not. `None` also before the first attempt to connect.
+    problem: Option<&'static str>,
+    /// The version of the last CIB.
+    version: String,
+    fencing: Vec<HistoryEntry>,
+    corosync: Option<Corosync>,
+    finder: Finder,
+    incidents: Incidents,
+    recent: VecDeque<(i64, String)>,
 }
 
 /// Follows the cluster of this node.
 pub(crate) struct Watcher {
-    schemas: Schemas<Folder>,
-    reports: watch::Sender<Arc<Report>>,
+    upgrader: Upgrader,
+    views: watch::Sender<Arc<View>>,
     events: broadcast::Sender<Arc<str>>,
-    explain_requests: RefCell<mpsc::Receiver<ExplainRequest>>,
-    cib: RefCell<Follower>,
-    fencing: RefCell<Vec<HistoryEntry>>,
-    corosync: RefCell<Option<corosync::Corosync>>,
-    finder: RefCell<Finder>,
-    incidents: RefCell<Incidents>,
-    changed: Notify,
+    disks: Arc<Disks>,
+    cib_requests: RefCell<mpsc::Receiver<oneshot::Sender<Document>>>,
+    known: RefCell<Known>,
+    /// Marks each change of what is known.
+    changes: watch::Sender<()>,
     /// Notified when the copy of the CIB is missing a change.
     lost: Notify,
-    has_cib: Cell<bool>,
+}
+
+/// Returns a report of the cluster as it is now.
+pub(crate) async fn report_once(upgrader: &Upgrader) -> Report {
+    let history =
+        async { timeout(RETRY_DELAY, async { Fencer::connect().await?.history().await }).await.ok().flatten() };
+    let mut reader = corosync::Reader::default();
+    match tokio::join!(cibs::query(), history, reader.read()) {
+        (Ok(cib), fencing, corosync) => {
+            Report::of(upgrader.upgrade(cib), sys_cib::now(), fencing.unwrap_or_default(), corosync)
+        }
+        (Err(problem), _, corosync) => Report::of_problem(&problem, corosync),
+    }
 }
 
 impl Watcher {
     /// Creates a watcher and what its viewers use.
-    ///
-    /// # Errors
-    /// Pacemaker's schemas cannot be read.
-    pub(crate) fn new() -> io::Result<(Rc<Watcher>, Viewer)> {
-        let (reports, receiver) = watch::channel(Arc::new(Report::of_problem("Connecting to the cluster")));
-        let (explain_requests, request_receiver) = mpsc::channel(EXPLAIN_REQUESTS_MAX);
-        let events = broadcast::channel(EVENTS_MAX).0;
-        let viewer = Viewer { reports: receiver, disks: Arc::default(), events: events.clone(), explain_requests };
+    pub(crate) fn new(upgrader: Upgrader) -> (Watcher, Viewer) {
+        let report = Arc::new(Report::of_problem("Connecting to the cluster", None));
+        let (views, receiver) = watch::channel(Arc::new(View { report, ..View::default() }));
+        let (cib_requests, request_receiver) = mpsc::channel(1);
+        let (events, disks) = (broadcast::channel(EVENTS_MAX).0, Arc::<Disks>::default());
+        let viewer = Viewer { views: receiver, disks: disks.clone(), events: events.clone(), cib_requests };
         let watcher = Watcher {
-            schemas: Folder::open(&sys_xml::schema_folder())?,
-            reports,
+            upgrader,
+            views,
             events,
-            explain_requests: RefCell::new(request_receiver),
-            cib: RefCell::default(),
-            fencing: RefCell::default(),
-            corosync: RefCell::default(),
-            finder: RefCell::default(),
-            incidents: RefCell::default(),
-            changed: Notify::new(),
+            disks,
+            cib_requests: RefCell::new(request_receiver),
+            known: RefCell::default(),
+            changes: watch::Sender::new(()),
             lost: Notify::new(),
-            has_cib: Cell::new(false),
         };
-        Ok((Rc::new(watcher), viewer))
+        (watcher, viewer)
     }
 
-    /// Returns a report of the cluster as it is now.
-    pub(crate) async fn report_once(&self) -> Report {
-        let Some(cib) = Cib::connect(NAME, BUFFER).await else { return Report::of_problem(NOT_RUNNING) };
-        let (whole, fencing, corosync) =
-            tokio::join!(cib.query_all(), fetch_fencing_history(), spawn_blocking(corosync::read));
-        match whole {
-            Ok(whole) => {
-                self.cib.borrow_mut().replace(whole);
-                self.fencing.replace(fencing.unwrap_or_default());
-                self.corosync.replace(corosync.ok().flatten());
-                self.make_report()
-            }
-            Err(code) => Report::of_problem(format!("The CIB manager did not send the CIB (error {code})")),
-        }
+    /// Sends events for ever. Connects again if pacemaker is restarted.
+    pub(crate) async fn follow(&self) {
+        tokio::join!(self.follow_cib(), self.follow_fencing());
     }
 
-    /// Follows the cluster for ever. Connects again if pacemaker is restarted.
-    pub(crate) async fn run(&self) {
+    /// Sends events and publishes views for ever.
+    pub(crate) async fn publish(&self) {
         tokio::join!(
-            self.follow_cib(),
-            self.follow_fencing(),
-            self.poll_corosync(),
             self.publish_reports(),
-            self.answer_explain_requests()
+            self.publish_checks(),
+            self.follow(),
+            self.poll_corosync(),
+            self.answer_cib_requests()
         );
     }
 
-    /// Keeps the copy of the CIB current for ever. Requests the whole CIB after connecting and after a missed change,
-    /// and reconnects after errors.
+    /// Changes what is known.
+    fn update<T>(&self, change: impl FnOnce(&mut Known) -> T) -> T {
+        self.changes.send_replace(());
+        change(&mut self.known.borrow_mut())
+    }
+
+    /// Keeps the copy of the CIB current for ever.
     async fn follow_cib(&self) {
         loop {
-            if let Some(cib) = Cib::connect(NAME, BUFFER).await
-                && cib.subscribe(Notification::Diff).await.is_ok()
-            {
-                let read = async {
-                    while let Ok(whole) = cib.query_all().await {
-                        self.update_cib(|follower| follower.replace(whole));
-                        self.has_cib.set(true);
-                        self.lost.notified().await;
-                    }
-                };
-                tokio::select! {
-                    () = cib.listen(|notification| self.handle_change(&notification)) => {}
-                    () = read => {}
-                }
-            }
-            self.has_cib.set(false);
-            self.changed.notify_one();
+            let connect = async {
+                let cib = Cib::connect(NAME, BUFFER).await?;
+                cib.subscribe(Notification::Diff).await.ok().map(|()| cib)
+            };
+            // a manager that hangs keeps this waiting, so that no more threads wait for it
+            let problem = match self.watch_answer(connect).await {
+                Some(cib) => self.follow_connection(&cib).await,
+                None => NOT_RUNNING,
+            };
+            self.note_problem(problem);
             sleep(RETRY_DELAY).await;
         }
     }
 
-    /// Changes the copy of the CIB. If it is missing a change, the whole CIB is requested.
-    fn update_cib(&self, act: impl FnOnce(&mut Follower) -> Update) {
-        if act(&mut self.cib.borrow_mut()) == Update::Lost {
-            self.lost.notify_one();
+    /// Waits for an answer of the CIB manager. Notes that it hangs if that takes longer than [`ANSWER_TIMEOUT`].
+    async fn watch_answer<T>(&self, answer: impl Future<Output = T>) -> T {
+        tokio::pin!(answer);
+        if let Ok(result) = timeout(ANSWER_TIMEOUT, &mut answer).await {
+            return result;
         }
-        self.changed.notify_one();
+        self.note_problem(HANGING);
+        answer.await
     }
 
-    /// Applies a notification of the CIB manager, and sends its events if there are viewers for them.
+    /// Drops the copy of the CIB, and reports the end of the connection once.
+    fn note_problem(&self, problem: &'static str) {
+        let earlier = self.known.borrow().problem;
+        if earlier != Some(problem) {
+            self.update(|known| (known.problem, known.cib) = (Some(problem), Follower::default()));
+            // a state that is no longer true must not outlast the pause between reports
+            self.publish_view(Some(Report::of_problem(problem, self.known.borrow().corosync.clone())), None);
+        }
+        if earlier.is_none() {
+            self.send_events(vec![events::connection_event(false)]);
+        }
+    }
+
+    /// Follows the CIB until the connection fails. Requests all of it at first, after a missed change, and after the manager
+    /// has hung. Returns the problem.
+    async fn follow_connection(&self, cib: &Cib) -> &'static str {
+        // only the outermost element
+        let probe = Command {
+            operation: Operation::Query.name().to_owned(),
+            options: CallOptions::SCOPE_LOCAL | CallOptions::NO_CHILDREN,
+            ..Command::default()
+        };
+        let read = async {
+            while let Ok(whole) = self.watch_answer(cib.query_all()).await {
+                self.replace_cib(whole);
+                while timeout(POLL_INTERVAL, self.lost.notified()).await.is_err() {
+                    if self.watch_answer(cib.call(probe.clone())).await.is_err()
+                        || self.known.borrow().problem.is_some()
+                    {
+                        break;
+                    }
+                }
+            }
+        };
+        tokio::select! {
+            () = cib.listen(|notification| self.handle_change(&notification)) => NOT_RUNNING,
+            () = read => self.known.borrow().problem.unwrap_or(NOT_RUNNING),
+        }
+    }
+
+    fn replace_cib(&self, whole: Document) {
+        let earlier = self.update(|known| {
+            known.version = events::version(&whole);
+            if known.cib.replace(whole) == Update::Lost {
+                self.lost.notify_one();
+            }
+            known.finder = known.cib.cib().map(Finder::knowing).unwrap_or_default();
+            known.problem.take()
+        });
+        if earlier.is_some() {
+            self.send_events(vec![events::connection_event(true)]);
+        }
+    }
+
+    /// Applies a notification of the CIB manager, and sends its events.
     fn handle_change(&self, notification: &Document) {
-        self.update_cib(|follower| follower.follow(notification));
-        if self.events.receiver_count() == 0 {
-            self.finder.take();
-            return;
-        }
-        let follower = self.cib.borrow();
-        if let (Some(patchset), Some(cib)) = (patchset_in(notification), follower.cib()) {
-            let found = self.finder.borrow_mut().events_in(&patchset, cib);
-            self.send_events(found, cib);
-        }
+        let Some(patchset) = patchset_in(notification) else { return };
+        let found = self.update(|Known { cib, finder, version, .. }| {
+            if cib.follow(notification) == Update::Lost {
+                self.lost.notify_one();
+            }
+            let cib = cib.cib()?;
+            *version = events::version(cib);
+            Some(finder.events_in(&patchset, cib))
+        });
+        self.send_events(found.unwrap_or_default());
     }
 
     /// Sends events to viewers, with the time and the id of their incident.
-    fn send_events(&self, found: Vec<Event>, cib: &Document) {
+    fn send_events(&self, found: Vec<Event>) {
+        let Known { incidents, version, recent, .. } = &mut *self.known.borrow_mut();
         for mut event in found {
-            let id = self.incidents.borrow_mut().id(&events::version(cib), Instant::now());
-            event.insert("incident".to_owned(), id.into());
-            event.insert("time".to_owned(), sys_cib::now().timestamp().into());
-            let _ignored = self.events.send(Value::Object(event).to_string().into()); // the last viewer has just left
+            let now = sys_cib::now().timestamp();
+            // the page leaves out what only matters to programs
+            if event["event"] != "transition" && event.get("result").is_none_or(|result| result != "started") {
+                recent.push_front((now, events::describe(&event)));
+                recent.truncate(RECENT_MAX);
+            }
+            event.insert("incident".to_owned(), incidents.id(version, Instant::now()).into());
+            event.insert("time".to_owned(), now.into());
+            let _ignored = self.events.send(crate::json::line(&Value::Object(event)).into()); // there may be no viewer
         }
     }
 
-    /// Keeps the fencing history current for ever, and sends an event for each fencing. Reconnects to the fencer after
-    /// errors.
+    /// Keeps the fencing history current for ever, and sends an event for each fencing.
     async fn follow_fencing(&self) {
         loop {
-            if let Some((connection, token)) = connect_to_fencer().await
-                && let Some(history) = query_fencing_history(&connection, &token).await
-            {
-                self.fencing.replace(history);
-                self.changed.notify_one();
-                let fenced = Notify::new();
-                let listen = connection.listen(|message| {
-                    if let Some(Notice::Event(name, details)) = Notice::of(&message)
-                        && name == fencer::Event::Fence.name()
-                    {
-                        if let Some(cib) = self.cib.borrow().cib() {
-                            self.send_events(vec![events::fencing_event(&details)], cib);
-                        }
-                        fenced.notify_one();
-                    }
-                });
-                let refresh = async {
-                    loop {
-                        fenced.notified().await;
-                        let Some(history) = query_fencing_history(&connection, &token).await else { return };
-                        self.fencing.replace(history);
-                        self.changed.notify_one();
-                    }
-                };
-                tokio::select! {
-                    () = listen => {}
-                    () = refresh => {}
-                }
+            if let Some(fencer) = Fencer::connect().await {
+                let report = |details: &_| self.send_events(vec![events::fencing_event(details)]);
+                fencer.follow(report, |history| self.update(|known| known.fencing = history)).await;
             }
             sleep(RETRY_DELAY).await;
         }
@@ -240,93 +297,93 @@ impl Watcher {
 
     /// Reads corosync's state again and again, and reports each change.
     async fn poll_corosync(&self) {
+        let mut reader = corosync::Reader::default();
         loop {
-            let new = spawn_blocking(corosync::read).await.ok().flatten();
-            let old = self.corosync.replace(new.clone());
+            let new = reader.read().await;
+            let old = std::mem::replace(&mut self.known.borrow_mut().corosync, new.clone());
             let has_changed = match (&old, &new) {
                 (Some(old), Some(new)) => new.differs_from(old),
                 (old, new) => old.is_some() != new.is_some(),
             };
             if has_changed {
-                self.changed.notify_one();
+                self.changes.send_replace(());
             }
-            sleep(COROSYNC_INTERVAL).await;
+            sleep(POLL_INTERVAL).await;
         }
+    }
+
+    /// Returns a copy of the CIB in the newest schema. Returns `None` while there is no CIB.
+    fn upgraded_cib(&self) -> Option<Document> {
+        self.known.borrow().cib.cib().map(|cib| self.upgrader.upgrade(cib.clone()))
+    }
+
+    /// Publishes a view with a new report or a new check. The other one stays.
+    fn publish_view(&self, report: Option<Report>, checked: Option<Checked>) {
+        let old = self.views.borrow().clone();
+        let report = report.map_or_else(|| old.report.clone(), Arc::new);
+        let checked = checked.map(Arc::new).or_else(|| old.checked.clone()).filter(|_| report.problem.is_none());
+        self.views.send_replace(Arc::new(View {
+            report,
+            checked,
+            recent: self.known.borrow().recent.clone(),
+            html: OnceLock::new(),
+        }));
     }
 
     /// Makes a new report after changes, with pauses in between.
     async fn publish_reports(&self) {
-        loop {
-            self.changed.notified().await;
-            let begin = Instant::now();
-            let report = if self.has_cib.get() { self.make_report() } else { Report::of_problem(NOT_RUNNING) };
-            self.reports.send_replace(Arc::new(report));
-            sleep(begin.elapsed() * REPORT_PAUSE_FACTOR).await;
+        let mut changes = self.changes.subscribe();
+        while changes.changed().await.is_ok() {
+            let (begin, used) = (Instant::now(), thread_time());
+            let report = {
+                let Known { problem, fencing, corosync, .. } = &*self.known.borrow();
+                match (self.upgraded_cib(), problem) {
+                    (Some(cib), _) => Report::of(cib, sys_cib::now(), fencing.clone(), corosync.clone()),
+                    (None, problem) => Report::of_problem(problem.unwrap_or("The CIB is being read"), corosync.clone()),
+                }
+            };
+            self.publish_view(Some(Report { took: begin.elapsed(), ..report }), None);
+            sleep((thread_time() - used) * REPORT_PAUSE_FACTOR).await;
         }
     }
 
-    /// Returns a copy of the CIB, upgraded to the newest schema if necessary and possible. Returns `None` while there
-    /// is no CIB.
-    fn upgraded_cib(&self) -> Option<Document> {
-        let follower = self.cib.borrow();
-        let cib = follower.cib()?;
-        match self.schemas.accept(cib) {
-            Ok(Acceptance::Upgraded(upgraded)) => Some(upgraded),
-            _ => Some(cib.clone()),
+    /// Checks the cluster after changes, with a pause after each fault. Another change ends a check once all losses of nodes
+    /// are simulated, so that a busy cluster gets their results, too.
+    async fn publish_checks(&self) {
+        let mut changes = self.changes.subscribe();
+        let mut found = Surroundings::default();
+        while changes.changed().await.is_ok() {
+            sleep(CHECK_DELAY).await;
+            changes.mark_unchanged();
+            let Some(cib) = self.upgraded_cib() else { continue };
+            let corosync = self.known.borrow().corosync.clone();
+            found =
+                Surroundings { agents: found.agents, ..surroundings::of_host(corosync.as_ref(), &self.disks).await };
+            surroundings::add_agents(&mut found, &cib).await;
+            let mut used = thread_time();
+            let mut check = Check::new(input_of(cib, sys_cib::now()), &found);
+            let mut has_losses = false;
+            loop {
+                let is_complete = !check.step();
+                if is_complete || (!has_losses && check.survives_any_loss().is_some()) {
+                    has_losses = true;
+                    self.publish_view(None, Some(Checked::of(&check)));
+                }
+                sleep((thread_time() - used) * CHECK_PAUSE_FACTOR).await;
+                if is_complete || (has_losses && changes.has_changed().unwrap_or(true)) {
+                    break;
+                }
+                used = thread_time();
+            }
         }
     }
 
-    /// Creates a report from the current CIB, fencing history and state of corosync. Without a CIB, it only says that.
-    fn make_report(&self) -> Report {
-        let begin = Instant::now();
-        let Some(cib) = self.upgraded_cib() else { return Report::of_problem("The CIB is being read") };
-        let fencing = self.fencing.borrow().clone();
-        let report = Report::of(cib, sys_cib::now());
-        Report { fencing, corosync: self.corosync.borrow().clone(), took: begin.elapsed(), ..report }
-    }
-
-    /// Explains resources to viewers, one after the other.
+    /// Gives viewers copies of the CIB.
     #[expect(clippy::await_holding_refcell_ref, reason = "only this function uses the receiver")]
-    async fn answer_explain_requests(&self) {
-        let mut explain_requests = self.explain_requests.borrow_mut();
-        while let Some((resource, answer)) = explain_requests.recv().await {
-            let _ignored = answer.send(self.explain(&resource)); // the viewer is gone
+    async fn answer_cib_requests(&self) {
+        let mut requests = self.cib_requests.borrow_mut();
+        while let Some(answer) = requests.recv().await {
+            let _ignored = self.upgraded_cib().map(|cib| answer.send(cib)); // the viewer may be gone
         }
     }
-
-    /// Explains a resource with the current CIB. Returns `None` if there is no such resource or no CIB.
-    fn explain(&self, name: &str) -> Option<String> {
-        crate::report::explain(self.upgraded_cib()?, sys_cib::now(), name)
-    }
-}
-
-const NOT_RUNNING: &str = "Pacemaker does not run on this node, or this user may not ask it";
-
-/// Connects to the fencer and subscribes to fencing events. Returns the client's id as well.
-async fn connect_to_fencer() -> Option<(Connection, String)> {
-    let (connection, reply) = Connection::open(fencer::NAME, BUFFER, &fencer::registration(Some(NAME))).await?;
-    let token = fencer::client_id(&reply)?.to_owned();
-    let subscription = fencer::subscription(fencer::Event::Fence.name(), true);
-    connection.call(2, &subscription, CALL_TIMEOUT).await.ok()?;
-    Some((connection, token))
-}
-
-/// Requests the fencing history, and sorts it newest first. `token` is the client's id. Returns `None` if the call
-/// fails.
-async fn query_fencing_history(connection: &Connection, token: &str) -> Option<Vec<HistoryEntry>> {
-    let request = Request::History { target: None };
-    let call = Call { request, options: Options::SYNCHRONOUS, timeout: 5 };
-    let reply = connection.call(3, &call.document(token, 3), CALL_TIMEOUT).await.ok()?;
-    let mut history = fencer::history_in(&reply);
-    history.sort_by_key(|entry| std::cmp::Reverse(entry.ended));
-    Some(history)
-}
-
-/// Connects to the fencer and returns its history. Returns `None` if that fails or takes longer than [`RETRY_DELAY`].
-async fn fetch_fencing_history() -> Option<Vec<HistoryEntry>> {
-    let read = async {
-        let (connection, token) = connect_to_fencer().await?;
-        query_fencing_history(&connection, &token).await
-    };
-    timeout(RETRY_DELAY, read).await.ok().flatten()
 }

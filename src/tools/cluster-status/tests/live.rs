@@ -57,8 +57,10 @@ fn the_state_is_shown_in_all_ways() {
         println!("skipped: promtool, which checks the metrics, is not installed");
     }
     devices_of_sbd_are_reported(&host);
-    let foreign = "curl -s -o /dev/null -w '%{http_code}' -H 'Host: evil.example' http://127.0.0.1:9665/";
-    until(&host, foreign, "403");
+    for place in ["9665/", "9664/metrics"] {
+        let foreign = "curl -s -o /dev/null -w '%{http_code}' -H 'Host: evil.example' http://127.0.0.1";
+        until(&host, &format!("{foreign}:{place}"), "403");
+    }
     until(&host, "curl -s -o /dev/null -w '%{http_code}' http://127.0.0.1:9664/", "404");
 
     // they must not keep the pipe of the shell's output open
@@ -66,8 +68,8 @@ fn the_state_is_shown_in_all_ways() {
     let stream = "curl -sN http://127.0.0.1:9665/events > /run/stream 2> /dev/null &";
     assert!(shell(&host, &(follow + stream)).success());
     // the manager has removed the states of all nodes
-    let change = "state=$(expr $(date +%s%N | cut -c8-10) % 2 > /dev/null && echo member || echo down)
-        cibadmin -M -c -o status -X \"<node_state id='1' uname='n1' in_ccm='true' crmd='online' join='$state'/>\"";
+    let change = "state=$(expr $(date +%s%N | cut -c8-10) % 2 > /dev/null && echo online || echo offline)
+        cibadmin -M -c -o status -X \"<node_state id='1' uname='n1' in_ccm='true' crmd='$state' join='member'/>\"";
     // each reader only gets the changes after its connection
     for file in ["/run/events", "/run/stream"] {
         let events = until(&host, &format!("{change}; cat {file}"), "\"event\":\"membership\"");
@@ -77,6 +79,8 @@ fn the_state_is_shown_in_all_ways() {
     drop(manager.terminate(&host, "pacemaker-based"));
     until(&host, "curl -s http://127.0.0.1:9664/metrics", "ha_cluster_scrape_success{collector=\"pacemaker\"} 0");
     until(&host, "curl -s http://127.0.0.1:9665/", "does not run on this node");
+    until(&host, "curl -s http://127.0.0.1:9664/metrics", "ha_cluster_corosync_quorate 1");
+    until(&host, "cat /run/events", "\"event\":\"connection\"");
 }
 
 /// Lets sbd make a device in a file, and looks for it in the metrics.

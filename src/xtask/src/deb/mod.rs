@@ -11,6 +11,7 @@ pub(crate) mod guide;
 pub(crate) mod migration;
 pub(crate) mod regression;
 mod scripts;
+pub(crate) mod viewer;
 
 use crate::{
     Result,

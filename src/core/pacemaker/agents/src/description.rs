@@ -6,7 +6,7 @@
 //!
 //! Entities of a document type are never expanded. The text is decoded already, so a declared encoding has no effect.
 
-use core_values::is_true;
+use core_values::{is_true, parse_millis};
 use quick_xml::{
     Reader, XmlVersion,
     escape::unescape,
@@ -61,6 +61,8 @@ pub struct AgentAction {
     pub is_automatic: bool,
     /// Whether only the node to fence can run it.
     pub is_on_target: bool,
+    /// The least timeout that the agent advises, in milliseconds.
+    pub timeout: Option<i64>,
 }
 
 /// What an agent's metadata says. Parameters and actions are in the order of the text; those without a name are left out.
@@ -161,6 +163,7 @@ impl Collector {
                 is_listed: self.is_in("actions"),
                 is_automatic: is_set("automatic") || is_set("required"),
                 is_on_target: is_set("on_target"),
+                timeout: attribute(tag, "timeout").and_then(|text| parse_millis(&text)),
             }),
             _ => {}
         }
@@ -210,7 +213,7 @@ mod tests {
         format!(
             "{before}<resource-agent name='a'><version>1.1</version><parameters>\
              <parameter name='ip' unique='1'>{inside}</parameter><parameter name='key' private='true' obsoletes='pw'/>\
-             </parameters><actions><action name='on' required='1' on_target='yes'/></actions></resource-agent>\n"
+             </parameters><actions><action name='on' required='1' on_target='yes' timeout='2m'/></actions></resource-agent>\n"
         )
     }
 
@@ -227,6 +230,7 @@ mod tests {
                 is_listed: true,
                 is_automatic: true,
                 is_on_target: true,
+                timeout: Some(120_000),
             }],
         }
     }

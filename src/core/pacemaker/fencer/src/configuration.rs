@@ -9,7 +9,7 @@ use core_messages::fencer::{Device, Level};
 use core_peers::Host;
 use core_placement::{Locations, apply_criteria, is_in_effect};
 use core_status::{Input, NodeId, Role, RscId, Status};
-use core_types::{Level as Priority, LogLine};
+use core_types::{Level as Priority, LogLine, Release};
 use core_values::{DateTime, format_score, watchdog_timeout};
 use core_xml::Document;
 use std::time::Duration;
@@ -27,8 +27,8 @@ pub(crate) struct Configuration {
     pub(crate) watchdog_timeout: Duration,
 }
 
-/// Returns the CIB without its status. This node is in it, even if the cluster has not added it yet.
-fn without_status(cib: &Document, local_node: &str) -> Document {
+/// Returns the CIB without its status. `local_node` is in it, even if the cluster has not added it yet.
+fn without_status(cib: &Document, local_node: Option<&str>) -> Document {
     let mut copy = Document::new("cib");
     let root = copy.root();
     for attribute in cib.attributes(cib.root()) {
@@ -36,6 +36,7 @@ fn without_status(cib: &Document, local_node: &str) -> Document {
     }
     let Some(old) = cib.child(cib.root(), Some("configuration")) else { return copy };
     let configuration = copy.insert_copy(root, None, cib, old);
+    let Some(local_node) = local_node else { return copy };
     let nodes = copy.child(configuration, Some("nodes"));
     let is_local = |name: &str| name.eq_ignore_ascii_case(local_node);
     let is_known =
@@ -49,23 +50,34 @@ fn without_status(cib: &Document, local_node: &str) -> Document {
     copy
 }
 
+/// Returns the configured nodes and resources, with the scores that say where each resource may run.
+pub(crate) fn placed_status(cib: &Document, local_node: Option<&str>, now: DateTime, release: Release) -> Status {
+    let mut status = Status::read(Input::new(without_status(cib, local_node), now, release));
+    let mut locations = Locations::default();
+    locations.add_health(&mut status);
+    let input = status.input.clone();
+    for element in input.section("constraints").into_iter().flat_map(|section| input.cib.elements(section)) {
+        if input.cib.name(element) == Some("rsc_location") && is_in_effect(&mut status, element) {
+            locations.unpack(&mut status, element);
+        }
+    }
+    apply_criteria(&mut status, &mut locations);
+    status
+}
+
 impl Configuration {
     /// Reads this node's devices, the levels, the nodes and the watchdog timeout from a CIB. Adds log lines to `lines`.
     pub(crate) fn read(cib: &Document, settings: &Settings, now: DateTime, lines: &mut Vec<LogLine>) -> Configuration {
-        let Settings { node: local_node, sbd_timeout, release, .. } = settings;
-        let mut status = Status::read(Input::new(without_status(cib, local_node), now, *release));
-        let mut locations = Locations::default();
-        locations.add_health(&mut status);
-        let input = status.input.clone();
-        for element in input.section("constraints").into_iter().flat_map(|section| input.cib.elements(section)) {
-            if input.cib.name(element) == Some("rsc_location") && is_in_effect(&mut status, element) {
-                locations.unpack(&mut status, element);
-            }
-        }
-        apply_criteria(&mut status, &mut locations);
+        Configuration::of(&placed_status(cib, Some(&settings.node), now, settings.release), settings, lines)
+    }
+
+    /// Does the same as [`Configuration::read`], for the result of [`placed_status`].
+    pub(crate) fn of(status: &Status, settings: &Settings, lines: &mut Vec<LogLine>) -> Configuration {
+        let Settings { node: local_node, sbd_timeout, .. } = settings;
+        let input = &status.input;
         let mut devices = Vec::new();
         if let Some(node) = status.nodes.find(local_node) {
-            status.resources.outermost().iter().for_each(|rsc| add_devices(&status, *rsc, node, &mut devices, lines));
+            status.resources.outermost().iter().for_each(|rsc| add_devices(status, *rsc, node, &mut devices, lines));
         }
         let levels = input.section("fencing-topology").into_iter().flat_map(|section| input.cib.elements(section));
         let timeout = watchdog_timeout(status.options.text("stonith-watchdog-timeout"), sbd_timeout.as_deref());

@@ -1,7 +1,6 @@
 //! What else decides where a resource may run (`apply_node_criteria()`).
 
 use crate::{Location, Locations};
-use core_messages::attributes::FAIL_COUNT;
 use core_status::{Discovery, Failures, NodeId, RscFlags, RscId, Status, Task};
 use core_types::{Level, leading_integer};
 use core_values::INFINITY;
@@ -50,7 +49,7 @@ pub fn apply_criteria_with_observer(
         observe(status, rsc, Criterion::Stickiness);
     }
     for node in status.nodes.to_vec() {
-        let has_failures = status[node].attributes.keys().any(|name| name.starts_with(FAIL_COUNT));
+        let has_failures = status[node].has_fail_counts();
         for rsc in &resources {
             if has_failures {
                 for primitive in status.resources.primitives(*rsc) {

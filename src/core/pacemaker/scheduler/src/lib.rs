@@ -34,7 +34,8 @@ mod summary;
 
 pub use audit::{Remark, option_errors};
 pub use explain::{
-    Advice, ChangeKind, Contribution, ExplainedAction, ExplainedResource, ExplainedScore, Obstacle, ProposedChange,
+    Advice, Ban, Bond, Breakdown, ChangeKind, Chapter, Contribution, ExplainedAction, ExplainedResource,
+    ExplainedScore, Ground, Happening, Motive, NodeState, Obstacle, ProposedChange, Story, Tense, enumerate,
 };
 pub use plan::{Plan, Settings, first_transition, schedule};
 pub use simulate::{Events, NodeEvent, Simulation, Step, TicketEvent, UnknownNode, inject};

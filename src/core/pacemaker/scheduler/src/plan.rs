@@ -1,7 +1,8 @@
 //! The passes that plan a transition, and their result.
 
 use crate::{
-    Advice, Assignments, Colocations, Draft, ExplainedResource, ExplainedScore, Obstacle, Remark, Trace,
+    Advice, Assignments, Ban, Colocations, Draft, ExplainedResource, ExplainedScore, Happening, Obstacle, Remark,
+    Story, Trace,
     action::{self, Notifications},
     assign::{self, Placing},
     audit, constraint,
@@ -9,7 +10,7 @@ use crate::{
     graph, link, log, summary,
 };
 use core_placement::Locations;
-use core_status::{Markup, Outline, RscId, Status};
+use core_status::{Markup, NodeId, Outline, RscId, Status};
 use core_types::{Change, Level, LogLine, Release};
 use core_xml::Document;
 
@@ -138,6 +139,30 @@ impl Plan {
     #[must_use]
     pub fn explain(&self, rsc: RscId) -> Vec<ExplainedResource> {
         self.status().resources.tree(rsc).into_iter().map(|rsc| self.explainer().resource(rsc)).collect()
+    }
+
+    /// Returns what happens to a primitive.
+    #[must_use]
+    pub fn happening(&self, rsc: RscId) -> Happening {
+        self.explainer().happening(rsc)
+    }
+
+    /// Tells what happens to a resource and why. Needs [`Settings::explain`].
+    #[must_use]
+    pub fn story(&self, rsc: RscId) -> Story {
+        self.explainer().story(rsc, None)
+    }
+
+    /// Tells the story of a resource that an earlier transition has stopped on `origin`, as if it still ran there.
+    #[must_use]
+    pub fn story_from(&self, rsc: RscId, origin: NodeId) -> Story {
+        self.explainer().story(rsc, Some(origin))
+    }
+
+    /// Returns the location constraints that ban resources from nodes.
+    #[must_use]
+    pub fn bans(&self) -> Vec<Ban> {
+        self.explainer().bans()
     }
 
     /// Returns what the scores of a resource consist of, if that was recorded.

@@ -6,7 +6,7 @@ use std::fmt;
 
 /// What happens to a resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Difference {
+pub(crate) enum Difference {
     /// It starts.
     Start,
     /// It stops.
@@ -47,16 +47,16 @@ impl fmt::Display for Difference {
 }
 
 /// A change of a resource.
-struct ResourceChange {
-    change: Difference,
+pub(crate) struct ResourceChange {
+    pub(crate) change: Difference,
     rsc: RscId,
     /// The node on which it is active.
-    origin: Option<NodeId>,
+    pub(crate) origin: Option<NodeId>,
     /// The node on which it will be active.
     destination: Option<NodeId>,
     reason: Option<String>,
     /// Whether the change is needed but impossible.
-    is_blocked: bool,
+    pub(crate) is_blocked: bool,
 }
 
 /// A change of a node.
@@ -141,7 +141,12 @@ pub(crate) fn complete_nodes(draft: &mut Draft) {
 fn resource_changes(draft: &Draft) -> Vec<ResourceChange> {
     let resources = &draft.status.resources;
     let primitives = resources.outermost().iter().flat_map(|rsc| resources.shown_parts(*rsc));
-    primitives.filter(|rsc| is_listed(&resources[*rsc])).flat_map(|rsc| Outlook::of(draft, rsc).changes()).collect()
+    primitives.flat_map(|rsc| changes_of(draft, rsc)).collect()
+}
+
+/// Returns the changes of a primitive.
+pub(crate) fn changes_of(draft: &Draft, rsc: RscId) -> Vec<ResourceChange> {
+    if is_listed(&draft.status[rsc]) { Outlook::of(draft, rsc).changes() } else { Vec::new() }
 }
 
 /// The actions that tell what happens to a primitive.

@@ -49,7 +49,7 @@ pub use options::{
     HealthStrategy, NoQuorumPolicy, Options, PlacementStrategy, default_option, resolve_option_names,
     set_cluster_option,
 };
-pub use print::{Counts, Markup, Outline, Show, TimeFormat};
+pub use print::{Counts, Markup, Outline, Show, TimeFormat, printable};
 pub use recheck::Recheck;
 pub use resource::{
     ActiveSummary, Bundle, CloneKind, Definition, Group, Kind, NodeIds, Operation, Recovery, Replica, Resource,

@@ -2,8 +2,8 @@
 
 use super::{Item, Phase, SYSTOLE_VERSION, status_options};
 use crate::Sections;
-use core_scheduler::Step;
-use core_status::{Outline, Status};
+use core_scheduler::{Step, Tense};
+use core_status::{Outline, Status, printable};
 use core_types::{Change, Release};
 
 #[derive(Clone, Debug)]
@@ -59,6 +59,7 @@ impl TextWriter {
             }
             Item::Explanation(plan, rsc, advice) => {
                 self.begin_section();
+                self.outline.line(printable(&plan.story(rsc).tell(Tense::Present, None)));
                 plan.explain(rsc).iter().for_each(|explained| explained.print(&mut self.outline));
                 match advice {
                     Some(Ok(advice)) => advice.print(&plan.status()[rsc].id, &mut self.outline),

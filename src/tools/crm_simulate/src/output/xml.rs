@@ -2,6 +2,7 @@
 
 use super::{Item, Phase, SYSTOLE_VERSION, status_options};
 use crate::{Sections, exit};
+use core_scheduler::Tense;
 use core_status::Markup;
 use core_types::Release;
 
@@ -67,6 +68,7 @@ impl XmlWriter {
             }
             Item::Explanation(plan, rsc, advice) => {
                 markup.begin("explanation").attribute("resource", &plan.status()[rsc].id);
+                markup.attribute("summary", plan.story(rsc).tell(Tense::Present, None));
                 plan.explain(rsc).iter().for_each(|explained| explained.write(markup));
                 match advice {
                     Some(Ok(advice)) => advice.write(markup),

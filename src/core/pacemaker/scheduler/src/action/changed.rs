@@ -15,7 +15,7 @@ use core_xml::NodeId as Element;
 use rustc_hash::FxHashMap;
 
 /// Why an operation is repeated.
-const DEFINITION_CHANGE: &str = "resource definition change";
+pub(crate) const DEFINITION_CHANGE: &str = "resource definition change";
 
 /// A primitive that a name in the history stands for. A name can have many, and each is visited for each node.
 struct HistoryMatch {

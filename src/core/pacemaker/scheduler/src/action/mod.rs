@@ -15,7 +15,7 @@ mod remote;
 mod role;
 mod store;
 
-pub(crate) use changed::repeat_changed_operations;
+pub(crate) use changed::{DEFINITION_CHANGE, repeat_changed_operations};
 pub(crate) use fence::{fencing_of, prepare_fencing, unfencing_of};
 pub(crate) use item::{Action, ActionFlags, Key, Origin, Reason};
 pub(crate) use notify::Notifications;

@@ -99,10 +99,23 @@ impl<'a> Promotions<'a> {
             .of(instance)
             .chain(placing.locations.of(clone))
             .filter(|location| location.role == Role::Promoted);
-        let scores = locations.filter_map(|location| location.nodes.iter().rfind(|(place, _)| *place == node));
-        status[instance].priority = scores.fold(base, |sum, (_, score)| add_scores(sum, *score));
-        let followed = placing.colocations.of(status, instance, Side::Dependent).into_owned();
-        followed.into_iter().for_each(|id| follow(placing, instance, id));
+        let mut rank = base;
+        placing.trace.record_promotion(
+            instance,
+            node,
+            rank,
+            if base == -INFINITY { Cause::Stopped } else { Cause::Promotion },
+        );
+        for location in locations {
+            let Some((_, score)) = location.nodes.iter().rfind(|(place, _)| *place == node) else { continue };
+            rank = add_scores(rank, *score);
+            placing.trace.record_promotion(instance, node, rank, Cause::Location(location.id.clone()));
+        }
+        status[instance].priority = rank;
+        for id in placing.colocations.of(status, instance, Side::Dependent).into_owned() {
+            follow(placing, instance, id);
+            placing.trace.record_promotion(instance, node, placing.status[instance].priority, Cause::Colocation(id));
+        }
         if next_role == Role::Promoted { INFINITY } else { placing.status[instance].priority }
     }
 
@@ -118,14 +131,17 @@ impl<'a> Promotions<'a> {
                 entry.score = add_scores(self.rank(instance), entry.score);
             }
         }
+        self.record_clone_scores(placing, clone, &Cause::CloneScore);
         for (id, other, select) in promotion_colocations(placing, clone) {
             let scores =
                 placing.preferences().without(clone).add((clone, &placing.status[clone].allowed), other, id, select);
             placing.status[clone].allowed = scores;
             placing.record(clone, &Cause::Preferences(id));
+            self.record_clone_scores(placing, clone, &Cause::Preferences(id));
         }
         if self.tickets.forbid_promotion(clone) {
             placing.ban_everywhere(clone, &Cause::Ticket);
+            self.record_clone_scores(placing, clone, &Cause::Ticket);
         }
         let status = &*placing.status;
         for instance in instances {
@@ -137,6 +153,17 @@ impl<'a> Promotions<'a> {
             let is_last = node_of(status, instance).is_none() && status.has(Change::InactiveInstancesRankLast);
             if let Some(rank) = stays_promoted.then_some(INFINITY).or(is_last.then_some(-INFINITY)).or(score) {
                 self.ranks.insert(instance, rank);
+            }
+        }
+    }
+
+    /// Attributes to `cause` that the candidates' promotion scores are the clone's scores on their nodes.
+    fn record_clone_scores(&self, placing: &mut Placing<'_>, clone: RscId, cause: &Cause) {
+        let status = &*placing.status;
+        for instance in status[clone].children.iter().filter(|instance| self.rank(**instance) >= 0) {
+            let Some(node) = status.resources.assigned_node(*instance) else { continue };
+            if let Some(score) = status[clone].allowed.score(node) {
+                placing.trace.record_promotion(*instance, node, score, cause.clone());
             }
         }
     }

@@ -6,6 +6,7 @@
 
 mod advice;
 mod detail;
+mod story;
 mod text;
 
 use crate::{ColocationId, Settings};
@@ -17,8 +18,9 @@ use std::collections::BTreeMap;
 
 pub(crate) use advice::advise;
 pub use advice::{Advice, ChangeKind, Obstacle, ProposedChange};
+pub use story::{Bond, Breakdown, Chapter, Ground, Happening, Motive, NodeState, Story, Tense, enumerate};
 pub(crate) use text::Explainer;
-pub use text::{Contribution, ExplainedAction, ExplainedResource, ExplainedScore};
+pub use text::{Ban, Contribution, ExplainedAction, ExplainedResource, ExplainedScore};
 
 /// Why a score changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,6 +42,8 @@ pub(crate) enum Cause {
     Preferences(ColocationId),
     /// Promotion scores and what else decides which instances are promoted.
     Promotion,
+    /// The score of a clone on the node of an instance that may be promoted.
+    CloneScore,
     /// A node that is unusable or has enough instances of a clone.
     NoRoom,
     /// All instances of a clone are placed.
@@ -80,6 +84,8 @@ struct Table {
     parts: Vec<Part>,
     /// The table when users last saw the scores.
     shown: Option<(Scores, Vec<Part>)>,
+    /// For an instance of a promotable clone: what its promotion score consists of.
+    promotion: Vec<Part>,
 }
 
 impl Table {
@@ -186,6 +192,18 @@ impl Trace {
                     |node| Some(PlacementDetail::Score { step, rsc, node, score: status[rsc].allowed.score(node)? });
                 self.details.extend(status.nodes.ids().filter_map(score_on));
             }
+        }
+    }
+
+    /// Attributes to `cause` that the promotion score of an instance on its node is now `score`.
+    pub(crate) fn record_promotion(&mut self, instance: RscId, node: NodeId, score: i32, cause: Cause) {
+        let Some(Table { promotion, .. }) = self.tables.get_mut(instance.index()) else { return };
+        let old = promotion.iter().fold(0, |sum, part| add_scores(sum, part.score));
+        let gain = if score.abs() >= INFINITY { score } else { score - old };
+        if add_scores(old, gain) != score {
+            *promotion = vec![Part { node, score, cause }];
+        } else if old != score || promotion.is_empty() {
+            promotion.push(Part { node, score: gain, cause });
         }
     }
 

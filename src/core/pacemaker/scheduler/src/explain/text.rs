@@ -3,8 +3,21 @@
 use super::{Cause, Part, Trace};
 use crate::{Action, ActionFlags, ColocationId, Colocations, Draft, Reason, summary::reason_of};
 use core_placement::Locations;
-use core_status::{Markup, NodeId, Outline, RscId, Task};
-use core_values::format_score;
+use core_status::{Markup, NodeId, Outline, Role, RscId, Task};
+use core_values::{INFINITY, add_scores, format_score};
+
+/// A location constraint with the score `-INFINITY`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Ban {
+    /// The constraint's id.
+    pub constraint: String,
+    /// The resource.
+    pub rsc: RscId,
+    /// The role that is banned. [`Role::Unknown`] for every role.
+    pub role: Role,
+    /// The nodes.
+    pub nodes: Vec<NodeId>,
+}
 
 /// A part of a score and its cause.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,6 +43,28 @@ pub struct ExplainedScore {
     pub obstacle: Option<String>,
 }
 
+impl ExplainedScore {
+    fn print(&self, outline: &mut Outline) {
+        outline.line(format_args!("  {}: {}", self.name, format_score(self.score)));
+        for Contribution { score, cause } in &self.contributions {
+            let cause = cause.as_deref().unwrap_or("not recorded");
+            outline.line(format_args!("    {:>9}  {cause}", format_score(*score)));
+        }
+        if let Some(obstacle) = &self.obstacle {
+            outline.line(format_args!("    ruled out: {obstacle}"));
+        }
+    }
+
+    fn write(&self, element: &'static str, markup: &mut Markup) {
+        markup.begin(element).attribute("node", &self.name);
+        markup.attribute("value", format_score(self.score)).optional("obstacle", self.obstacle.as_ref());
+        for Contribution { score, cause } in &self.contributions {
+            markup.begin("part").attribute("value", format_score(*score)).optional("cause", cause.as_ref()).end();
+        }
+        markup.end();
+    }
+}
+
 /// A necessary action on a resource.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExplainedAction {
@@ -48,6 +83,8 @@ pub struct ExplainedResource {
     pub id: String,
     /// Its scores. Nodes on which it cannot have a score are left out.
     pub scores: Vec<ExplainedScore>,
+    /// For an instance of a promotable clone: its promotion score on its node.
+    pub promotion: Option<ExplainedScore>,
     /// The necessary actions.
     pub actions: Vec<ExplainedAction>,
 }
@@ -55,18 +92,12 @@ pub struct ExplainedResource {
 impl ExplainedResource {
     /// Adds the explanation to a text.
     pub fn print(&self, outline: &mut Outline) {
-        let ExplainedResource { id, scores, actions } = self;
+        let ExplainedResource { id, scores, promotion, actions } = self;
         outline.line(format_args!("Scores of {id}:"));
-        for explained in scores {
-            let name = &explained.name;
-            outline.line(format_args!("  {name}: {}", format_score(explained.score)));
-            for Contribution { score, cause } in &explained.contributions {
-                let cause = cause.as_deref().unwrap_or("not recorded");
-                outline.line(format_args!("    {:>9}  {cause}", format_score(*score)));
-            }
-            if let Some(obstacle) = &explained.obstacle {
-                outline.line(format_args!("    ruled out: {obstacle}"));
-            }
+        scores.iter().for_each(|score| score.print(outline));
+        if let Some(score) = promotion {
+            outline.line(format_args!("Promotion score of {id}:"));
+            score.print(outline);
         }
         outline.line(format_args!("Actions on {id}:"));
         for ExplainedAction { key, node, reason } in actions {
@@ -77,15 +108,11 @@ impl ExplainedResource {
 
     /// Adds the explanation to a document.
     pub fn write(&self, markup: &mut Markup) {
-        let ExplainedResource { id, scores, actions } = self;
+        let ExplainedResource { id, scores, promotion, actions } = self;
         markup.begin("resource").attribute("id", id);
-        for explained in scores {
-            markup.begin("score").attribute("node", &explained.name);
-            markup.attribute("value", format_score(explained.score)).optional("obstacle", explained.obstacle.as_ref());
-            for Contribution { score, cause } in &explained.contributions {
-                markup.begin("part").attribute("value", format_score(*score)).optional("cause", cause.as_ref()).end();
-            }
-            markup.end();
+        scores.iter().for_each(|score| score.write("score", markup));
+        if let Some(score) = promotion {
+            score.write("promotion", markup);
         }
         for ExplainedAction { key, node, reason } in actions {
             markup.begin("action").attribute("key", key).optional("node", node.as_ref());
@@ -114,7 +141,31 @@ impl Explainer<'_> {
         };
         let actions = self.draft.actions.of(rsc).iter().map(|action| &self.draft[*action]);
         let actions = actions.filter(|action| action.is(ActionFlags::IN_GRAPH)).map(explain).collect();
-        ExplainedResource { id: self.draft.status[rsc].id.clone(), scores: self.scores(rsc), actions }
+        ExplainedResource {
+            id: self.draft.status[rsc].id.clone(),
+            scores: self.scores(rsc),
+            promotion: self.promotion(rsc),
+            actions,
+        }
+    }
+
+    /// Returns what an instance's promotion score consists of, if it has one.
+    fn promotion(&self, rsc: RscId) -> Option<ExplainedScore> {
+        let parts = &self.trace.tables.get(rsc.index())?.promotion;
+        let node = parts.first()?.node;
+        let describe = |part: &Part| match part.cause {
+            Cause::Promotion if part.score == -1 => Some("its agent has set no promotion score".to_owned()),
+            Cause::Promotion => Some("promotion score from its agent".to_owned()),
+            Cause::Stopped => Some("target-role or a failure forbids the promotion".to_owned()),
+            _ => self.describe_cause(rsc, part),
+        };
+        Some(ExplainedScore {
+            node,
+            name: self.draft.status[node].name.clone(),
+            score: parts.iter().fold(0, |sum, part| add_scores(sum, part.score)),
+            contributions: parts.iter().map(|part| Contribution { score: part.score, cause: describe(part) }).collect(),
+            obstacle: None,
+        })
     }
 
     /// Returns an action's recorded reason, with the id of the `rsc_order` whose rule has given it, if any.
@@ -167,17 +218,24 @@ impl Explainer<'_> {
             Cause::Ticket => "a ticket is missing",
             Cause::Container => "place of its container",
             Cause::Colocation(id) => {
-                let primary = self.colocations[*id].primary;
-                return Some(format!("{} with {}", self.describe_colocation(*id), self.draft.status[primary].id));
+                let primary = &self.draft.status[self.colocations[*id].primary].id;
+                return Some(match self.name_colocation(*id) {
+                    Some(name) if self.colocations[*id].source.is_some() => format!("{name} with {primary}"),
+                    Some(group) => format!("follows {primary} in {group}"),
+                    None => format!("must run with {primary}"),
+                });
             }
             Cause::Preferences(id) => {
-                let dependent = self.colocations[*id].dependent;
-                return Some(format!(
-                    "preferences over {} of {}",
-                    self.describe_colocation(*id),
-                    self.draft.status[dependent].id
-                ));
+                let dependent = &self.draft.status[self.colocations[*id].dependent].id;
+                return Some(match self.name_colocation(*id) {
+                    Some(name) if self.colocations[*id].source.is_some() => {
+                        format!("preferences over {name} of {dependent}")
+                    }
+                    Some(group) => format!("preferences of {dependent} and the later members of {group}"),
+                    None => format!("preferences of {dependent}, which must run with it"),
+                });
             }
+            Cause::CloneScore => "score of the clone there",
             Cause::Promotion => "choice of instances to promote",
             Cause::NoRoom if !self.draft.status[part.node].is_usable() => "the node cannot run resources",
             Cause::NoRoom if self.is_top_level_banned(rsc, part.node) => "the clone may not run there",
@@ -198,10 +256,46 @@ impl Explainer<'_> {
         outer.is_none_or(|score| score < 0)
     }
 
-    /// Returns `colocation ID` for a configured constraint, or else `internal colocation`.
-    fn describe_colocation(&self, colocation: ColocationId) -> String {
-        let id = self.colocations[colocation].source.and_then(|element| self.draft.status.input.cib.id(element));
-        id.map_or_else(|| "internal colocation".to_owned(), |id| format!("colocation {id}"))
+    /// Returns `colocation ID` for a configured constraint, and `group ID` for one between members. `None` for others.
+    pub(super) fn name_colocation(&self, id: ColocationId) -> Option<String> {
+        let colocation = &self.colocations[id];
+        let configured = colocation.source.and_then(|element| self.draft.status.input.cib.id(element));
+        configured
+            .map(|id| format!("colocation {id}"))
+            .or_else(|| self.name_group(colocation.dependent, colocation.primary))
+    }
+
+    /// Returns `group ID` if two resources are members of the same group.
+    pub(super) fn name_group(&self, one: RscId, other: RscId) -> Option<String> {
+        let status = &self.draft.status;
+        let group =
+            status[one].parent.filter(|parent| status[*parent].is_group() && status[other].parent == Some(*parent))?;
+        Some(format!("group {}", status.resources.definition(group).id))
+    }
+
+    /// Returns the id of the location constraint that has this id or a rule with it. `None` for the health of nodes.
+    pub(super) fn location_id(&self, id: &str) -> Option<String> {
+        let cib = &self.draft.status.input.cib;
+        let Some(element) = cib.with_id(id).first() else {
+            // the cluster adds constraints for the members of sets, too
+            return (self.draft.status.options.text("node-health-strategy") != Some(id)).then(|| id.to_owned());
+        };
+        let mut owners = std::iter::successors(Some(*element), |element| cib.parent(*element));
+        let constraint = owners.find(|element| cib.is_named(*element, "rsc_location"));
+        Some(constraint.and_then(|element| cib.id(element)).unwrap_or(id).to_owned())
+    }
+
+    /// Returns the location constraints that ban resources from nodes.
+    pub(crate) fn bans(&self) -> Vec<Ban> {
+        let status = &self.draft.status;
+        let locations = status.resources.ids().flat_map(|rsc| self.locations.of(rsc));
+        let bans = locations.filter_map(|location| {
+            let banned = location.nodes.iter().filter(|(_, score)| *score <= -INFINITY);
+            let nodes: Vec<NodeId> = banned.map(|(node, _)| *node).collect();
+            let constraint = self.location_id(&location.id).filter(|_| !nodes.is_empty())?;
+            Some(Ban { constraint, rsc: location.rsc, role: location.role, nodes })
+        });
+        bans.collect()
     }
 
     /// Returns why an action is required: its recorded reason, or else one that is derived from its task and the

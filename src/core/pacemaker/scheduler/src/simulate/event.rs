@@ -8,6 +8,7 @@ use super::{
 };
 use core_agents::ExecStatus;
 use core_history::Record;
+use core_messages::attributes::{FAIL_COUNT, LAST_FAILURE};
 use core_status::{Status, set_cluster_option, split_operation_key};
 use core_xml::{Document, NodeId as Element};
 
@@ -34,6 +35,8 @@ pub struct Events {
     pub activated: Vec<String>,
     /// Results of operations, such as `web_monitor_10000@node1=7`.
     pub results: Vec<String>,
+    /// Resources that fail to start, each with a node. Their fail counts there become `INFINITY`.
+    pub exhausted: Vec<(String, String)>,
 }
 
 /// An event is about a node that neither exists nor joins.
@@ -82,6 +85,12 @@ pub fn inject(status: &Status, cib: Document, events: &Events, now: i64) -> Resu
         injector.steps.push(Step::Result(result.clone()));
         if let Err(reason) = injector.add_result(result) {
             injector.steps.push(Step::Error(reason));
+        }
+    }
+    for (rsc, node) in &events.exhausted {
+        let state = injector.section.ensure_node_state(node, &injector.node_id(node));
+        for (name, value) in [(FAIL_COUNT, "INFINITY".to_owned()), (LAST_FAILURE, now.to_string())] {
+            injector.section.set_attribute(state, &format!("{name}{rsc}#start_0"), &value);
         }
     }
     Ok((injector.section.finish(), injector.steps))

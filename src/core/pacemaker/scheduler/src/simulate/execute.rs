@@ -16,6 +16,9 @@ use core_values::INFINITY;
 use core_xml::{Document, NodeId as Element};
 use std::collections::BTreeMap;
 
+/// The parameter that says what a fence device does, such as `reboot`.
+const FENCE_ACTION: &str = "CRM_meta_stonith_action";
+
 /// The result of a simulated transition.
 #[derive(Clone, Debug)]
 pub struct Simulation {
@@ -43,10 +46,35 @@ impl Plan {
     /// `web_start_0@node1=1`. `now` is the time that the history will show, in seconds since 1970.
     #[must_use]
     pub fn simulate(&self, graph: &Document, cib: Document, failing: &[String], now: i64) -> Simulation {
-        let section = StatusSection::new(cib, self.status().input.release);
+        self.simulate_with(graph, StatusSection::new(cib, self.status().input.release), failing, now, &|_| true)
+    }
+
+    /// Simulates a transition in which all operations succeed, but the fencing of a node only if `can_fence` says so. What
+    /// waits for other fencing does not happen. The next transition can be planned from the result.
+    #[must_use]
+    pub fn simulate_fencing(&self, graph: &Document, can_fence: &dyn Fn(&str) -> bool) -> Simulation {
+        let input = &self.status().input;
+        let section = StatusSection::new(input.cib.clone(), input.release).without_stale_digests();
+        self.simulate_with(graph, section, &[], input.now.timestamp(), can_fence)
+    }
+
+    fn simulate_with(
+        &self,
+        graph: &Document,
+        section: StatusSection,
+        failing: &[String],
+        now: i64,
+        can_fence: &dyn Fn(&str) -> bool,
+    ) -> Simulation {
         let mut simulator = Simulator { status: self.status(), graph, section, steps: Vec::new(), failing, now };
         let mut transition = Transition::read(graph);
         while let Some(action) = transition.start_next() {
+            let target = graph.attribute(action.element, "on_node").filter(|_| action.kind == ActionKind::Fencing);
+            let is_unfencing =
+                || parameters_of(graph, action.element).get(FENCE_ACTION).is_some_and(|task| task == "on");
+            if target.is_some_and(|target| !is_unfencing() && !can_fence(target)) {
+                continue;
+            }
             let outcome = simulator.simulate_action(&action);
             transition.finish(&action, outcome);
             if outcome != Outcome::Done {
@@ -81,7 +109,7 @@ impl Simulator<'_> {
     /// Marks a node as down, and removes its history and transient attributes. Unfencing is only recorded as a step.
     fn simulate_fencing(&mut self, element: Element, node: String) {
         let parameters = parameters_of(self.graph, element);
-        let action = parameters.get("CRM_meta_stonith_action").cloned().unwrap_or_default();
+        let action = parameters.get(FENCE_ACTION).cloned().unwrap_or_default();
         if !action.eq_ignore_ascii_case("on") {
             let id = self.status.nodes.find(&node).map_or(node.as_str(), |node| &self.status[node].id);
             let state = self.section.set_membership(&node, id, false);

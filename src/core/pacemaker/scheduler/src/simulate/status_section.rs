@@ -33,6 +33,8 @@ pub(super) struct StatusSection {
     /// Number of changes, by which the CIB's version rises.
     changes: u32,
     release: Release,
+    /// See [`StatusSection::without_stale_digests`].
+    drops_stale_digests: bool,
 }
 
 /// Returns the first child with a name. Adds it if it is missing.
@@ -53,7 +55,13 @@ impl StatusSection {
             let histories = histories.filter_map(|rsc| Some((cib.id(rsc)?.to_owned(), rsc))).collect();
             nodes.entry(name.to_owned()).or_insert(NodeState { element, histories });
         }
-        StatusSection { cib, section, nodes, changes: 0, release }
+        StatusSection { cib, section, nodes, changes: 0, release, drops_stale_digests: false }
+    }
+
+    /// Makes new results drop the digests that need an agent's metadata. The reference's simulation leaves those of the
+    /// earlier result, so that a resource with changed parameters would restart in each further transition.
+    pub(super) fn without_stale_digests(self) -> StatusSection {
+        StatusSection { drops_stale_digests: true, ..self }
     }
 
     /// Returns the changed CIB, with `num_updates` increased by the number of changes.
@@ -172,10 +180,15 @@ impl StatusSection {
         let calls = self.cib.elements(history).filter_map(|entry| self.cib.integer(entry, "call-id"));
         let call = calls.max().unwrap_or(0).max(0).saturating_add(1);
         Record { call, ..record.clone() }.write(&mut self.cib, history);
-        if self.release.has(Change::SimulationsRecordAsControllers) {
-            let written: Vec<Element> =
-                self.cib.elements(history).filter(|entry| self.cib.integer(*entry, "call-id") == Some(call)).collect();
-            written.into_iter().for_each(|entry| self.cib.set_attribute(entry, "on_node", node));
+        let written: Vec<Element> =
+            self.cib.elements(history).filter(|entry| self.cib.integer(*entry, "call-id") == Some(call)).collect();
+        for entry in written {
+            if self.release.has(Change::SimulationsRecordAsControllers) {
+                self.cib.set_attribute(entry, "on_node", node);
+            }
+            if self.drops_stale_digests {
+                self.cib.remove_attributes(entry, |name| ["op-restart-digest", "op-secure-digest"].contains(&name));
+            }
         }
         self.changes += 1;
     }

@@ -5,6 +5,7 @@ mod table;
 pub use table::Nodes;
 
 use crate::{NodeId, RscId, Status, scores::Discovery};
+use core_messages::attributes::FAIL_COUNT;
 use core_values::is_true;
 use std::collections::BTreeMap;
 
@@ -123,6 +124,12 @@ impl Node {
             (true, _) => "online",
             (false, _) => "OFFLINE",
         }
+    }
+
+    /// Returns whether any resource has a fail count on the node.
+    #[must_use]
+    pub fn has_fail_counts(&self) -> bool {
+        self.attributes.keys().any(|name| name.starts_with(FAIL_COUNT))
     }
 
     /// Returns whether the node asked to be shut down (`pe__shutdown_requested()`).

@@ -10,7 +10,7 @@ mod resource;
 mod xml;
 
 pub use markup::Markup;
-pub use outline::Outline;
+pub use outline::{Outline, printable};
 
 use crate::{RscFlags, Status};
 

@@ -86,6 +86,12 @@ impl Outline {
     }
 }
 
+/// Replaces control characters, with which a text of an agent or a user could change a terminal.
+#[must_use]
+pub fn printable(text: &str) -> String {
+    text.chars().map(|character| if character.is_control() { '\u{fffd}' } else { character }).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -22,6 +22,8 @@ pub(super) struct Candidate {
     element: Option<Element>,
     /// Whether the element is removed if its score is 0. Rules stay, because their constraint can have others.
     is_removable: bool,
+    /// Whether this is a location constraint on the group that is to move.
+    pub(super) is_on_group: bool,
     /// The value now.
     pub(super) old: i32,
     /// The value that helps most.
@@ -51,8 +53,11 @@ impl<'a> Survey<'a> {
             let constrained = if *top == self.status.resources.top_level(rsc) { rsc } else { *top };
             self.add_state_candidates(&parts, node, &mut candidates);
             let id = self.status[constrained].id.clone();
+            let first = candidates.len();
             candidates.push(Candidate { limit: INFINITY, ..Candidate::new(ChangeKind::AddLocation, id, None) });
             self.add_location_candidates(&parts, node, &mut candidates);
+            let is_own_group = parts.contains(&rsc) && self.status[*top].is_group();
+            candidates[first..].iter_mut().for_each(|candidate| candidate.is_on_group = is_own_group);
         }
         self.add_colocation_candidates(&related, &mut candidates);
         if self.status.options.placement != PlacementStrategy::Default {
@@ -179,7 +184,7 @@ impl<'a> Survey<'a> {
 
 impl Candidate {
     fn new(kind: ChangeKind, id: String, element: Option<Element>) -> Candidate {
-        Candidate { kind, id, element, is_removable: false, old: 0, limit: 0 }
+        Candidate { kind, id, element, is_removable: false, is_on_group: false, old: 0, limit: 0 }
     }
 
     /// Returns whether the candidate changes a number, such as a score or a capacity. Clean-ups and `target-role` have

@@ -3,7 +3,7 @@
 //! Each candidate is one element that can be changed: a constraint, a score, a capacity. The scheduler runs with changed copies
 //! of the CIB: first with single changes, then with pairs, then with all of them, of which the unnecessary ones are dropped. A
 //! change of a score is made as small as possible. Of changes with equally many elements, the one with the smallest change of
-//! scores wins. Every result was therefore seen to work.
+//! scores wins, but a group is moved by a location constraint of its own if one suffices. Every result was therefore seen to work.
 
 mod candidate;
 
@@ -146,9 +146,13 @@ impl Search<'_> {
     /// Returns the best values found, or `None` if no combination is sufficient.
     fn run(&mut self) -> Option<Values> {
         let count = self.candidates.len();
-        let single = (0..count).map(|one| vec![one]);
+        let (on_group, single): (Vec<_>, Vec<_>) =
+            (0..count).map(|one| vec![one]).partition(|one| self.candidates[one[0]].is_on_group);
         let pairs = (0..count).flat_map(|one| (one + 1..count).map(move |other| vec![one, other]));
-        self.find_best(single).or_else(|| self.find_best(pairs)).or_else(|| self.reduce_all())
+        self.find_best(on_group.into_iter())
+            .or_else(|| self.find_best(single.into_iter()))
+            .or_else(|| self.find_best(pairs))
+            .or_else(|| self.reduce_all())
     }
 
     /// Returns the sufficient combination with the smallest change of scores.

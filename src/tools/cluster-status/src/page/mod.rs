@@ -1,10 +1,16 @@
 //! The web page. It works without scripts, as tables.
 
+pub(crate) mod answers;
+
 use crate::{
-    report::{Report, Resource},
-    text::{printable, time},
+    json::fencing_result,
+    report::Report,
+    text::{count, time},
+    watcher::View,
 };
+use core_diagnosis::{Finding, Severity};
 use core_messages::fencer::{HistoryEntry, State};
+use core_status::{printable, without_instance};
 use maud::{DOCTYPE, Markup, html};
 
 /// Fencing operations that are shown.
@@ -32,38 +38,65 @@ pub(crate) fn page(title: &str, content: &Markup, is_live: bool) -> String {
     .into_string()
 }
 
-/// Returns the overview as HTML. It is rendered once per report and shared by all viewers.
-pub(crate) fn content(report: &Report) -> &str {
-    report.html.get_or_init(|| render_overview(report).into_string())
+/// Returns the overview as HTML. It is rendered once per view and shared by all viewers.
+pub(crate) fn content(view: &View) -> &str {
+    view.html.get_or_init(|| render_overview(view).into_string())
 }
 
-/// Renders the warnings and the state of the cluster. Empty sections are left out.
-fn render_overview(report: &Report) -> Markup {
-    let warnings = report.warnings();
+/// Renders the problems among findings, and then the special states.
+fn render_findings(findings: &[Finding]) -> Markup {
+    let (states, problems): (Vec<&Finding>, Vec<&Finding>) =
+        findings.iter().partition(|finding| finding.severity == Severity::Ok);
+    let render = |finding: &Finding| {
+        html! {
+            li class=(finding.severity.name()) {
+                span { (printable(&finding.text)) }
+                @if !finding.advice.is_empty() { br; span.note { (printable(&finding.advice)) } }
+            }
+        }
+    };
+    html! {
+        @if !problems.is_empty() { ul.warnings { @for finding in problems { (render(finding)) } } }
+        @if !states.is_empty() { ul.states { @for finding in states { (render(finding)) } } }
+    }
+}
+
+/// Renders the verdict and the state of the cluster. Empty sections are left out.
+fn render_overview(view: &View) -> Markup {
+    let report = &*view.report;
     let (online, all) = report.node_counts("online");
     html! {
         h1 { (if report.name.is_empty() { "Cluster".to_owned() } else { printable(&report.name) }) }
         @if report.problem.is_none() {
             p { (online) " of " (all) " nodes online. DC: " (printable(report.dc.as_deref().unwrap_or("none"))) ". CIB " (report.version) "." }
         }
-        @if warnings.is_empty() {
-            p.well { "Everything is well." }
-        } @else {
-            ul.warnings { @for warning in &warnings { li { (printable(warning)) } } }
+        @if report.verdict.severity() == Severity::Ok { p.well { "Everything is well." } }
+        (render_findings(&report.verdict.findings))
+        @if let Some(checked) = &view.checked {
+            @let problems = checked.findings.iter().filter(|finding| finding.severity > Severity::Ok).count();
+            p {
+                (render_state(checked.headline(), checked.survives_any_loss == Some(true))) " "
+                a href="/check" { "See the check (" (count(problems, "finding")) ")" } ", or " a href="/preview" { "preview a change" } "."
+            }
         }
         @if !report.running.is_empty() {
             h2 { "In progress" }
             ul { @for (task, resource, node) in &report.running { li { (task) " of " (printable(resource)) " on " (printable(node)) } } }
         }
-        @if !report.planned.is_empty() {
+        @if !report.verdict.planned.is_empty() {
             h2 { "Planned" }
-            ul { @for change in &report.planned { li { (printable(change)) } } }
+            ul { @for change in &report.verdict.planned { li { (printable(change)) } } }
         }
         @if !report.failures.is_empty() { (render_failures(report)) }
-        @if !report.resources.is_empty() { (render_resources(&report.resources)) }
+        @if !report.resources.is_empty() { (render_resources(report)) }
         @if !report.nodes.is_empty() { (render_nodes(report)) }
         (render_corosync(report))
         @if !report.fencing.is_empty() { (render_fencing(&report.fencing)) }
+        @if !view.recent.is_empty() {
+            (render_table("Recent events", &["Time", "Event"], &html! {
+                @for (at, text) in &view.recent { tr { td { (time(*at)) } td { (printable(text)) } } }
+            }))
+        }
     }
 }
 
@@ -104,26 +137,22 @@ fn render_failures(report: &Report) -> Markup {
 }
 
 /// Renders the table of resources. Each id links to the page that explains its scores.
-fn render_resources(resources: &[Resource]) -> Markup {
+fn render_resources(report: &Report) -> Markup {
     let rows = html! {
-        @for resource in resources {
+        @for row in report.rows() {
+            @let id = without_instance(&row.first.id);
             tr {
                 th scope="row" {
-                    a href=(format!("/resource/{}", percent_encode(&resource.id))) { (printable(&resource.id)) }
-                    @if !resource.description.is_empty() { br; span.note { (printable(&resource.description)) } }
+                    a href=(format!("/resource/{}", percent_encode(id))) { (printable(id)) }
+                    @if !row.first.description.is_empty() { br; span.note { (printable(&row.first.description)) } }
                 }
-                td {
-                    @if resource.has_failed() { (render_state("failed", false)) ", " }
-                    (printable(&resource.role))
-                    @if !resource.is_managed { ", not managed" }
-                }
-                td { (printable(&resource.node)) }
-                td { (printable(&resource.group)) " " (printable(&resource.clone)) }
-                td.note { (printable(&resource.agent)) }
+                td { span.bad[row.has_failed] { (printable(&row.describe())) } }
+                td { (printable(&row.holders())) }
+                td.note { (printable(&row.first.agent)) }
             }
         }
     };
-    render_table("Resources", &["Resource", "State", "Node", "Part of", "Agent"], &rows)
+    render_table("Resources", &["Resource", "State", "Part of", "Agent"], &rows)
 }
 
 /// Renders the table of nodes, with their states and numbers of resources.
@@ -172,27 +201,16 @@ fn render_corosync(report: &Report) -> Markup {
 fn render_fencing(history: &[HistoryEntry]) -> Markup {
     let rows = html! {
         @for entry in history.iter().take(FENCING_MAX) {
-            @let result = match entry.state { State::Done => "ok", State::Failed => "failed", _ => "in progress" };
             tr {
                 th scope="row" { (printable(&entry.target)) }
                 td { (printable(&entry.action)) }
-                td { (render_state(result, entry.state != State::Failed)) }
+                td { (render_state(fencing_result(entry), entry.state != State::Failed)) }
                 td { (printable(entry.delegate.as_deref().unwrap_or_default())) }
                 td { @if entry.ended.0 > 0 { (time(entry.ended.0)) } }
             }
         }
     };
     render_table("Fencing", &["Node", "Action", "Result", "By", "Time"], &rows)
-}
-
-/// Returns the page about a resource. `explanation` says why it is where it is.
-pub(crate) fn resource(id: &str, explanation: &str) -> Markup {
-    html! {
-        p { a href="/" { "Back to the cluster" } }
-        h1 { (printable(id)) }
-        p { "What the score on each node consists of, and what requires each action. Resources go to the node with the highest score." }
-        pre { (explanation.lines().map(printable).collect::<Vec<_>>().join("\n")) }
-    }
 }
 
 /// Encodes a name as a part of a URL.
@@ -211,7 +229,12 @@ mod tests {
 
     #[test]
     fn texts_of_users_are_no_markup() {
-        let text = render_overview(&report()).into_string();
+        let text = render_overview(&View {
+            report: report().into(),
+            recent: [(0, "<b>web".to_owned())].into(),
+            ..View::default()
+        })
+        .into_string();
         assert!(text.contains("&lt;b&gt;web&lt;/b&gt;") && !text.contains("<b>web"), "{text}");
         assert!(text.contains("no \u{fffd}[31mdisk"), "{text}");
         assert!(!text.contains("secret"), "{text}");

@@ -1,10 +1,12 @@
 //! Serves the page, events and metrics by HTTP. It only reads.
 
-use crate::{metrics::metrics, page, watcher::Viewer};
+mod answers;
+
+use crate::{json, metrics::metrics, page, watcher::Viewer};
 use axum::{
     Router,
     body::{Body, Bytes},
-    extract::{Path, Request, State},
+    extract::{RawQuery, Request, State},
     http::{HeaderValue, StatusCode, header},
     middleware::{self, Next},
     response::{
@@ -17,6 +19,7 @@ use maud::PreEscaped;
 use std::{
     convert::Infallible,
     fs, io,
+    net::SocketAddr,
     os::unix::{fs::FileTypeExt, net::UnixStream},
     sync::Arc,
 };
@@ -41,6 +44,8 @@ const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; c
 struct Shared {
     viewer: Viewer,
     slots: Arc<Semaphore>,
+    /// Held while a question is being answered, so that viewers use one core at most.
+    turn: Arc<Semaphore>,
 }
 
 impl Shared {
@@ -54,24 +59,40 @@ impl Shared {
 
 /// Returns the routes for the page, events and metrics. They accept only requests that name the local host.
 pub(crate) fn pages(viewer: Viewer) -> Router {
-    let shared = Shared { viewer: viewer.clone(), slots: Arc::new(Semaphore::new(VIEWERS_MAX)) };
+    let shared = Shared {
+        viewer: viewer.clone(),
+        slots: Arc::new(Semaphore::new(VIEWERS_MAX)),
+        turn: Arc::new(Semaphore::new(1)),
+    };
     Router::new()
         .route("/", get(serve_overview))
-        .route("/resource/{id}", get(serve_resource))
+        .merge(answers::routes())
         .route("/updates", get(stream_updates))
         .route("/events", get(stream_events))
-        .route("/style.css", get(|| async { ([(header::CONTENT_TYPE, "text/css")], include_str!("page.css")) }))
-        .route("/script.js", get(|| async { ([(header::CONTENT_TYPE, "text/javascript")], include_str!("page.js")) }))
+        .route(
+            "/style.css",
+            get(|| async { ([(header::CONTENT_TYPE, "text/css")], include_str!("../page/style.css")) }),
+        )
+        .route(
+            "/script.js",
+            get(|| async { ([(header::CONTENT_TYPE, "text/javascript")], include_str!("../page/script.js")) }),
+        )
         .with_state(shared)
         .merge(only_metrics(viewer))
         .layer(middleware::from_fn(check_host))
 }
 
-/// Returns the route `/metrics` alone, which may be served on any address.
-pub(crate) fn only_metrics(viewer: Viewer) -> Router {
+/// Returns the route `/metrics` for an address. On loopback, it accepts only requests that name the local host.
+pub(crate) fn metrics_on(address: SocketAddr, viewer: Viewer) -> Router {
+    let router = only_metrics(viewer);
+    if address.ip().is_loopback() { router.layer(middleware::from_fn(check_host)) } else { router }
+}
+
+fn only_metrics(viewer: Viewer) -> Router {
     let answer = |State(viewer): State<Viewer>| async move {
-        let report = viewer.reports.borrow().clone();
-        let text = metrics(&report, &viewer.disks.state().await, sys_cib::now().timestamp());
+        let view = viewer.view();
+        let survives = view.checked.as_ref().and_then(|checked| checked.survives_any_loss);
+        let text = metrics(&view.report, survives, &viewer.disks.state().await, sys_cib::now().timestamp());
         ([(header::CONTENT_TYPE, "text/plain; version=0.0.4")], text)
     };
     Router::new().route("/metrics", get(answer)).with_state(viewer)
@@ -98,19 +119,14 @@ fn is_local(host: &str) -> bool {
     name.eq_ignore_ascii_case("localhost") || address.is_ok_and(|address| address.is_loopback())
 }
 
-/// Responds with the main page for the newest report.
-async fn serve_overview(State(shared): State<Shared>) -> Html<String> {
-    let report = shared.viewer.reports.borrow().clone();
-    let title = if report.name.is_empty() { "Cluster" } else { &report.name };
-    Html(page::page(title, &PreEscaped(page::content(&report).to_owned()), true))
-}
-
-/// Responds with the explanation of a resource's scores, or with 404 if none is available.
-async fn serve_resource(State(shared): State<Shared>, Path(id): Path<String>) -> Response {
-    match shared.viewer.explain(&id).await {
-        Some(explanation) => Html(page::page(&id, &page::resource(&id, &explanation), false)).into_response(),
-        None => (StatusCode::NOT_FOUND, "There is no such resource.\n").into_response(),
+/// Responds with the main page, or with the state as JSON.
+async fn serve_overview(State(shared): State<Shared>, query: RawQuery) -> Response {
+    let view = shared.viewer.view();
+    if answers::wants_json(&query) {
+        return answers::json_response(&json::state(&view.report));
     }
+    let title = if view.report.name.is_empty() { "Cluster" } else { &view.report.name };
+    Html(page::page(title, &PreEscaped(page::content(&view).to_owned()), true)).into_response()
 }
 
 /// Sends the content of the page after each change. A slow viewer gets only the newest one.
@@ -119,11 +135,11 @@ async fn stream_updates(State(shared): State<Shared>) -> Response {
         Ok(slot) => slot,
         Err(refusal) => return refusal.into_response(),
     };
-    let reports = WatchStream::new(shared.viewer.reports).map(move |report| {
+    let views = WatchStream::new(shared.viewer.views).map(move |view| {
         let _held = &slot;
-        Ok::<_, Infallible>(Event::default().data(page::content(&report)))
+        Ok::<_, Infallible>(Event::default().data(page::content(&view)))
     });
-    Sse::new(reports).keep_alive(KeepAlive::default()).into_response()
+    Sse::new(views).keep_alive(KeepAlive::default()).into_response()
 }
 
 /// Sends each event as a line of JSON.
@@ -135,8 +151,8 @@ async fn stream_events(State(shared): State<Shared>) -> Response {
     let lines = BroadcastStream::new(shared.viewer.events()).map(move |event| {
         let _held = &slot;
         Ok::<_, Infallible>(Bytes::from(match event {
-            Ok(event) => format!("{event}\n"),
-            Err(BroadcastStreamRecvError::Lagged(count)) => missed_events(count) + "\n",
+            Ok(event) => event.to_string(),
+            Err(BroadcastStreamRecvError::Lagged(count)) => missed_events(count),
         }))
     });
     ([(header::CONTENT_TYPE, "application/x-ndjson")], Body::from_stream(lines)).into_response()
@@ -144,7 +160,7 @@ async fn stream_events(State(shared): State<Shared>) -> Response {
 
 /// Returns the JSON event that reports to a slow viewer how many events it has missed.
 pub(crate) fn missed_events(count: u64) -> String {
-    serde_json::json!({ "event": "missed", "count": count }).to_string()
+    json::line(&serde_json::json!({ "event": "missed", "count": count }))
 }
 
 /// Listens on a Unix socket. Replaces a socket that an earlier run has left. Fails if another kind of file has that

@@ -4,7 +4,7 @@ const connection = document.getElementById("connection");
 const showTitle = () => {
   const name = document.querySelector("h1").textContent;
   const count = document.querySelectorAll(".warnings li").length;
-  document.title = count ? `(${count}) ${name}: ${document.querySelector(".warnings li").textContent}` : name;
+  document.title = count ? `(${count}) ${name}: ${document.querySelector(".warnings li span").textContent}` : name;
 };
 showTitle();
 const updates = new EventSource("updates");

@@ -1,0 +1,334 @@
+//! Simulates one fault, and compares the services before and afterwards.
+
+use super::{Bench, after};
+use crate::{
+    Finding, Instance, Services, Severity,
+    finding::remedy,
+    forecast::{Forecast, delegates, service_of},
+};
+use core_scheduler::{Events, Ground, Motive, Plan, Tense, enumerate};
+use core_status::{NodeId, Operation, Role, RscFlags, RscId, Status, operation_key};
+use std::{collections::HashSet, fmt};
+
+/// Something that can go wrong.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Fault {
+    /// A node loses its power.
+    Loss {
+        /// The node.
+        node: String,
+    },
+    /// A node loses its power while a fence device that serves it does not work.
+    LossWithoutDevice {
+        /// The node.
+        node: String,
+        /// The device.
+        device: String,
+    },
+    /// A resource fails, and does not start on its node again.
+    Failure {
+        /// The resource.
+        resource: String,
+        /// Its node.
+        node: String,
+    },
+}
+
+impl Fault {
+    /// Returns the name of its kind for programs.
+    #[must_use]
+    pub fn kind(&self) -> &'static str {
+        match self {
+            Fault::Loss { .. } => "node-loss",
+            Fault::LossWithoutDevice { .. } => "device-failure",
+            Fault::Failure { .. } => "resource-failure",
+        }
+    }
+
+    /// Returns the node on which it happens.
+    #[must_use]
+    pub fn node(&self) -> &str {
+        let (Fault::Loss { node } | Fault::LossWithoutDevice { node, .. } | Fault::Failure { node, .. }) = self;
+        node
+    }
+
+    /// Returns the node, the device or the resource that fails.
+    #[must_use]
+    pub fn subject(&self) -> &str {
+        let (Fault::Loss { node: name }
+        | Fault::LossWithoutDevice { device: name, .. }
+        | Fault::Failure { resource: name, .. }) = self;
+        name
+    }
+}
+
+impl fmt::Display for Fault {
+    fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Fault::Loss { node } => write!(to, "{node} is lost"),
+            Fault::LossWithoutDevice { node, device } => write!(to, "{node} is lost while {device} does not work"),
+            Fault::Failure { resource, node } => write!(to, "{resource} keeps failing on {node}"),
+        }
+    }
+}
+
+/// Services that stay down for the same reason.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Down {
+    /// The services. They have no instance afterwards, or have lost their last promoted one.
+    pub resources: Vec<String>,
+    /// The reason.
+    pub reason: String,
+    /// What to do about it.
+    pub advice: String,
+}
+
+/// What the cluster does after a fault.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Outlook {
+    /// The fault.
+    pub fault: Fault,
+    /// Whether the remaining nodes have quorum.
+    pub has_quorum: bool,
+    /// The nodes that are fenced.
+    pub fenced: Vec<String>,
+    /// The nodes that must be fenced, but never are.
+    pub unfenced: Vec<String>,
+    /// What does not come back.
+    pub down: Vec<Down>,
+    /// The services that stop and start again on the same node.
+    pub restarted: Vec<String>,
+    /// The services whose instances differ afterwards, with those that work then.
+    pub changed: Services,
+    /// Whether only the broken device makes it worse than the plain loss.
+    is_due_to_device: bool,
+}
+
+impl Outlook {
+    /// Returns whether all services come back, and all nodes that must be fenced are.
+    #[must_use]
+    pub fn is_survived(&self) -> bool {
+        self.down.is_empty() && self.unfenced.is_empty()
+    }
+
+    /// Returns what goes wrong. The failure of a device adds nothing to a loss that is not survived for the same reason.
+    pub(super) fn findings(&self) -> Vec<Finding> {
+        let fault = &self.fault;
+        let severity = match fault {
+            Fault::Loss { .. } => Severity::Critical,
+            Fault::LossWithoutDevice { .. } if !self.is_due_to_device => return Vec::new(),
+            _ => Severity::Warning,
+        };
+        let describe = |down: &Down| {
+            let names = enumerate(&down.resources);
+            let text = match down.resources.len() {
+                0 => format!("If {fault}, {}", down.reason),
+                1 => format!("If {fault}, {names} stays down: {}", down.reason),
+                _ => format!("If {fault}, {names} stay down: {}", down.reason),
+            };
+            let finding = Finding::new(severity, fault.kind(), fault.subject(), text).advise(&down.advice);
+            Finding { resources: down.resources.clone(), ..finding }
+        };
+        let bare = (self.down.is_empty() && !self.unfenced.is_empty()).then(|| self.lack_of_fencing());
+        self.down.iter().chain(&bare).map(describe).collect()
+    }
+
+    /// Returns why nodes are never fenced, without any service.
+    fn lack_of_fencing(&self) -> Down {
+        let nodes = enumerate(&self.unfenced);
+        let (reason, advice) = match &self.fault {
+            _ if !self.has_quorum => (
+                format!("the other nodes have no quorum, and {nodes} is never fenced"),
+                "Start the missing nodes, or add a node or a quorum device".to_owned(),
+            ),
+            Fault::LossWithoutDevice { .. } => (
+                format!("nothing else can fence {nodes}"),
+                format!("Add a second device or sbd for {nodes} as another fencing level"),
+            ),
+            _ => (
+                format!("no remaining node has a device that can fence {nodes}"),
+                format!("Add {nodes} to the pcmk_host_list of a device that may run on other nodes"),
+            ),
+        };
+        Down { resources: Vec::new(), reason, advice }
+    }
+}
+
+/// Returns the enabled monitor that notices the failure of a primitive in a role.
+pub(super) fn monitor_of(status: &Status, rsc: RscId, role: Role) -> Option<&Operation> {
+    let is_for_promoted =
+        |operation: &Operation| operation.attribute("role").and_then(Role::parse) == Some(Role::Promoted);
+    let is_for_stopped =
+        |operation: &Operation| operation.attribute("role").and_then(Role::parse) == Some(Role::Stopped);
+    status.resources.definition(rsc).operations.iter().find(|operation| {
+        let is_monitor = operation.name == "monitor" && operation.interval > 0 && operation.is_enabled;
+        is_monitor && !is_for_stopped(operation) && is_for_promoted(operation) == (role == Role::Promoted)
+    })
+}
+
+/// Returns the event that a primitive's monitor fails on a node.
+fn failed_monitor(status: &Status, rsc: RscId, node: NodeId) -> String {
+    let resource = &status[rsc];
+    let interval = monitor_of(status, rsc, resource.role).map_or(0, |monitor| monitor.interval);
+    let key = operation_key(resource.history_name.as_ref().unwrap_or(&resource.id), "monitor", interval);
+    format!("{key}@{}=1", status[node].name)
+}
+
+impl Bench {
+    /// Returns the faults to try. Of a clone, one instance fails: a promoted one if there is any.
+    pub(super) fn faults(&self) -> Vec<Fault> {
+        let status = &self.status;
+        let nodes = status.nodes.ids().filter(|node| !status.is_guest(*node)).map(|node| &status[node]);
+        let nodes: Vec<&String> = nodes.filter(|node| node.online && !node.unclean).map(|node| &node.name).collect();
+        let mut faults: Vec<Fault> = nodes.iter().map(|node| Fault::Loss { node: (*node).clone() }).collect();
+        for node in nodes.into_iter().filter(|_| status.options.fencing_enabled) {
+            let devices = self.coverage.means(node, &delegates(status)).into_iter().map(|means| means.device);
+            faults.extend(devices.map(|device| Fault::LossWithoutDevice { node: node.clone(), device }));
+        }
+        let mut primitives = status.resources.all_primitives();
+        primitives.sort_by_key(|rsc| status[*rsc].role != Role::Promoted);
+        let mut seen = HashSet::new();
+        for rsc in primitives.into_iter().filter(|rsc| monitor_of(status, *rsc, status[*rsc].role).is_some()) {
+            if let Some(node) = status[rsc].running_on.first().filter(|_| status[rsc].is(RscFlags::MANAGED))
+                && service_of(status, rsc)
+                    .is_some_and(|service| self.services.contains_key(service) && seen.insert(service))
+            {
+                faults.push(Fault::Failure { resource: status[rsc].id.clone(), node: status[*node].name.clone() });
+            }
+        }
+        faults
+    }
+
+    /// Returns the events of a fault.
+    fn events(&self, fault: &Fault) -> Option<Events> {
+        let status = &self.status;
+        let node = status.nodes.find(fault.node())?;
+        let exhaust = |rsc: RscId, node: &str| (status.resources.fail_name(rsc).to_owned(), node.to_owned());
+        Some(match (fault, status[node].connection) {
+            (Fault::Failure { resource, .. }, _) => {
+                let rsc = status.resources.find(resource)?;
+                Events {
+                    results: vec![failed_monitor(status, rsc, node)],
+                    exhausted: vec![exhaust(rsc, fault.node())],
+                    ..Events::default()
+                }
+            }
+            (_, Some(connection)) => Events {
+                results: vec![failed_monitor(status, connection, *status[connection].running_on.first()?)],
+                exhausted: delegates(status).into_iter().map(|host| exhaust(connection, host)).collect(),
+                ..Events::default()
+            },
+            (_, None) => Events {
+                failed: vec![fault.node().to_owned()],
+                quorum: (!self.votes.has_quorum_without(&status[node].id)).then(|| "0".to_owned()),
+                ..Events::default()
+            },
+        })
+    }
+
+    /// Simulates a fault. For the failure of a device, `loss` is what follows the same loss while it works.
+    pub(super) fn try_fault(&self, fault: Fault, loss: Option<Outlook>) -> Outlook {
+        let broken = matches!(fault, Fault::LossWithoutDevice { .. }).then(|| fault.subject());
+        let mut survivors = delegates(&self.status);
+        survivors.retain(|node| matches!(fault, Fault::Failure { .. }) || *node != fault.node());
+        let can_fence = |node: &str| self.coverage.can_fence(node, &survivors, broken);
+        if let Some(loss) = loss.filter(|loss| loss.fenced.iter().all(|node| can_fence(node))) {
+            return Outlook { fault, ..loss };
+        }
+        let forecast = Forecast::of(after(&self.status, &self.events(&fault).unwrap_or_default()), &can_fence);
+        let status = forecast.last.status();
+        let is_unfenced =
+            |node: &NodeId| status[*node].unclean && !status.is_guest(*node) && status.options.fencing_enabled;
+        let was_clean = |name: &String| self.status.nodes.find(name).is_some_and(|node| !self.status[node].unclean);
+        let stopped =
+            forecast.calls.iter().filter(|call| call.task == "stop" && self.services.contains_key(&call.resource));
+        let runs_on = |name: &String, node: &String| {
+            forecast.services.get(name).is_some_and(|all| all.iter().any(|own| own.node == *node))
+        };
+        let mut restarted: Vec<String> =
+            stopped.filter(|call| runs_on(&call.resource, &call.node)).map(|call| call.resource.clone()).collect();
+        restarted.sort();
+        restarted.dedup();
+        let afterwards = |name: &String| forecast.services.get(name).cloned().unwrap_or_default();
+        let names = self.services.keys().chain(forecast.services.keys());
+        let mut outlook = Outlook {
+            has_quorum: status.options.has_quorum,
+            unfenced: status
+                .nodes
+                .ids()
+                .filter(is_unfenced)
+                .map(|node| status[node].name.clone())
+                .filter(was_clean)
+                .collect(),
+            changed: names
+                .filter(|name| self.services.get(*name) != forecast.services.get(*name))
+                .map(|name| (name.clone(), afterwards(name)))
+                .collect(),
+            fenced: forecast.fenced.clone(),
+            down: Vec::new(),
+            restarted,
+            is_due_to_device: broken.is_some(),
+            fault,
+        };
+        outlook.down = self.explain_down(&outlook, &forecast.last, survivors.is_empty());
+        outlook
+    }
+
+    /// Returns the services that do not come back, by their reasons. `plan` is that of the final state.
+    fn explain_down(&self, outlook: &Outlook, plan: &Plan, is_last_node: bool) -> Vec<Down> {
+        let has_promoted = |instances: &[Instance]| instances.iter().any(|instance| instance.is_promoted);
+        let mut all: Vec<Down> = Vec::new();
+        for (name, instances) in &outlook.changed {
+            let was_promoted = self.services.get(name).is_some_and(|before| has_promoted(before));
+            if !instances.is_empty() && (!was_promoted || has_promoted(instances)) {
+                continue;
+            }
+            let Some(rsc) = plan.status().resources.find_for_user(name) else { continue };
+            let down = if is_last_node {
+                Down {
+                    resources: Vec::new(),
+                    reason: "no other node is left".to_owned(),
+                    advice: "Add a node".to_owned(),
+                }
+            } else if !outlook.unfenced.is_empty() {
+                outlook.lack_of_fencing()
+            } else if instances.is_empty() {
+                why_stopped(plan, rsc, &outlook.fault)
+            } else {
+                why_unpromoted(plan, rsc, name)
+            };
+            match all.iter_mut().find(|known| known.reason == down.reason) {
+                Some(known) => known.resources.push(name.clone()),
+                None => all.push(Down { resources: vec![name.clone()], ..down }),
+            }
+        }
+        all
+    }
+}
+
+/// Returns why a resource stays stopped. The fault itself is left out of the reason if there are other motives.
+fn why_stopped(plan: &Plan, rsc: RscId, fault: &Fault) -> Down {
+    let mut first = plan.story(rsc).beginning().clone();
+    let is_given = |motive: &Motive| {
+        matches!(motive.ground, Ground::Node(_) | Ground::Failure(_)) && motive.nodes == [fault.node()]
+    };
+    if !first.motives.iter().all(is_given) {
+        first.motives.retain(|motive| !is_given(motive));
+    }
+    let reason = format!("{} cannot start, because {}", first.resource, first.reasons(Tense::Present));
+    Down { resources: Vec::new(), reason, advice: remedy(&first, is_given) }
+}
+
+/// Returns why no instance of a clone is promoted: the causes that lower the promotion scores below 0.
+fn why_unpromoted(plan: &Plan, rsc: RscId, name: &str) -> Down {
+    let scores = plan.explain(rsc).into_iter().filter_map(|explained| explained.promotion);
+    let causes = scores.filter_map(|score| {
+        let worst = score.contributions.into_iter().min_by_key(|part| part.score)?;
+        Some(format!("on {}: {}", score.name, worst.cause?))
+    });
+    let reason = format!("no instance of {name} can be promoted ({})", causes.collect::<Vec<_>>().join("; "));
+    let advice = format!(
+        "Allow the promotion of {name} on another node, and see that its agent gives that node a promotion score"
+    );
+    Down { resources: Vec::new(), reason, advice }
+}

@@ -1,0 +1,149 @@
+//! Finds well-known mistakes in the configuration.
+
+use super::{Bench, Surroundings, fault::monitor_of, timeouts};
+use crate::{Finding, Severity, forecast::service_of};
+use core_fencer::Means;
+use core_scheduler::{Plan, enumerate};
+use core_status::{Role, RscFlags, RscId, Status};
+use std::collections::HashSet;
+
+/// Returns the mistakes, and remarks about what could not be checked. `plan` is that of the cluster at rest.
+pub(super) fn find(bench: &Bench, surroundings: &Surroundings, plan: &Plan) -> Vec<Finding> {
+    let status = &bench.status;
+    let members = status.nodes.ids().filter(|node| !status.is_guest_or_remote(*node));
+    let members: Vec<&str> = members.map(|node| status[node].name.as_str()).collect();
+    let mut findings = of_fencing(bench, &members);
+    findings.extend(of_fence_race(bench, &members));
+    findings.extend(timeouts::of_fencing(bench, &members, surroundings));
+    findings.extend(of_leftovers(status));
+    let mut seen = HashSet::new();
+    for rsc in status.resources.all_primitives() {
+        let is_configured = !status[rsc].is(RscFlags::ORPHAN)
+            && (!status.resources.is_bundled(rsc) || status.resources.is_content(rsc));
+        if is_configured && seen.insert(status[rsc].definition) {
+            findings.extend(of_monitor(status, rsc));
+            findings.extend(timeouts::of_operations(status, rsc, surroundings));
+        }
+    }
+    findings.extend(of_stopped(bench, plan));
+    findings.extend(match &surroundings.corosync {
+        None => {
+            let text =
+                "Corosync was not asked. The check assumes one vote for each node, and two_node if there are two";
+            Some(Finding::new(Severity::Ok, "assumption", "corosync", text))
+        }
+        Some(corosync) => (corosync.links == 1 && members.len() > 1).then(|| {
+            Finding::new(
+                Severity::Warning,
+                "single-link",
+                "",
+                "Corosync has a single link: one broken network gets nodes fenced",
+            )
+            .advise("Give each node a ring1_addr on another network in corosync.conf, unless the link is a bond")
+        }),
+    });
+    findings
+}
+
+/// Finds that fencing is off, and nodes that no other node can fence.
+fn of_fencing(bench: &Bench, members: &[&str]) -> Vec<Finding> {
+    let status = &bench.status;
+    if !status.options.fencing_enabled {
+        let text = "Fencing is disabled: after a network split, resources can run twice and damage data";
+        let advice = "Configure a fence device or sbd, and set stonith-enabled=true";
+        return vec![Finding::new(Severity::Critical, "no-fencing", "stonith-enabled", text).advise(advice)];
+    }
+    let mut findings = Vec::new();
+    let targets =
+        status.nodes.ids().filter(|node| !status.is_guest(*node) && (members.len() > 1 || status.is_remote(*node)));
+    for node in targets.map(|node| &status[node].name) {
+        if !bench.coverage.can_fence(node, members, None) {
+            let advice = format!(
+                "Add {node} to the pcmk_host_list of a device that may run on other nodes, and check its fencing levels"
+            );
+            findings.push(
+                Finding::new(Severity::Critical, "unfenceable", node, format!("No device can fence {node}"))
+                    .advise(advice),
+            );
+        }
+        for Means { device, .. } in bench.coverage.means(node, members).iter().filter(|means| means.is_assumed) {
+            let text = format!("Only its agent knows which nodes {device} can fence. The check assumes all");
+            let finding = Finding::new(Severity::Ok, "assumption", device, text)
+                .advise("Set its pcmk_host_list or pcmk_host_map");
+            if !findings.contains(&finding) {
+                findings.push(finding);
+            }
+        }
+    }
+    findings
+}
+
+/// Finds that two nodes would fence each other at the same moment after a split.
+fn of_fence_race(bench: &Bench, members: &[&str]) -> Option<Finding> {
+    let options = &bench.status.options;
+    let [one, other] = *members else { return None };
+    let [first, second] = [one, other].map(|node| bench.coverage.means(node, members));
+    let delay = |all: &[Means]| all.iter().map(|means| means.delay_base).min();
+    let is_random = first.iter().chain(&second).any(|means| means.delay_max > means.delay_base);
+    let has_priorities =
+        options.priority_fencing_delay > 0 && bench.status.nodes.ids().any(|node| bench.status[node].priority > 0);
+    let can_both_go_on =
+        bench.votes.can_both_go_on() || options.no_quorum_policy == core_status::NoQuorumPolicy::Ignore;
+    let is_race = delay(&first).is_some() && delay(&first) == delay(&second) && !is_random && !has_priorities;
+    (options.fencing_enabled && can_both_go_on && is_race).then(|| {
+        let text = format!("After a network split, {one} and {other} fence each other at the same moment");
+        let advice =
+            format!("Set pcmk_delay_base=\"{one}:10s\" or pcmk_delay_max on the device, or add a quorum device");
+        Finding::new(Severity::Warning, "fence-race", "", text).advise(advice)
+    })
+}
+
+/// Finds the constraints that `crm_resource --move` and `--ban` leave behind.
+fn of_leftovers(status: &Status) -> impl Iterator<Item = Finding> {
+    let cib = &status.input.cib;
+    let constraints = status.input.section("constraints").into_iter().flat_map(|section| cib.elements(section));
+    constraints.filter_map(|element| {
+        let (id, rsc) = (cib.id(element).filter(|id| id.starts_with("cli-"))?, cib.attribute(element, "rsc")?);
+        let text = format!("The constraint {id} is left over from moving {rsc}");
+        Some(
+            Finding::new(Severity::Warning, "leftover", id, text)
+                .advise(format!("Run: crm_resource --clear --resource {rsc}")),
+        )
+    })
+}
+
+fn of_monitor(status: &Status, rsc: RscId) -> Option<Finding> {
+    let name = &status.resources.definition(rsc).id;
+    let is_promotable = status[status.resources.top_level(rsc)].is(RscFlags::PROMOTABLE);
+    let (text, advice) = if monitor_of(status, rsc, Role::Started).is_none() {
+        (format!("{name} has no monitor: nothing notices when it fails"), "Add an operation monitor with an interval")
+    } else if is_promotable && monitor_of(status, rsc, Role::Promoted).is_none() {
+        (
+            format!("The promoted instance of {name} has no monitor"),
+            "Add a monitor with role=Promoted and another interval",
+        )
+    } else {
+        return None;
+    };
+    Some(Finding::new(Severity::Warning, "no-monitor", name, text).advise(advice))
+}
+
+/// Names the services that do not run even without a fault, because no simulation says anything about them.
+fn of_stopped(bench: &Bench, plan: &Plan) -> Option<Finding> {
+    let status = plan.status();
+    let wanted = status
+        .resources
+        .all_primitives()
+        .into_iter()
+        .filter(|rsc| !status[*rsc].is(RscFlags::ORPHAN) && !status.resources.is_disabled(*rsc));
+    let mut resources: Vec<String> = wanted
+        .filter_map(|rsc| service_of(status, rsc))
+        .filter(|name| !bench.services.contains_key(*name))
+        .map(str::to_owned)
+        .collect();
+    resources.sort();
+    resources.dedup();
+    let text = format!("Even without a fault, the cluster does not run {}", enumerate(&resources));
+    let finding = Finding::new(Severity::Warning, "down", "", text).advise("For the reasons, run: cluster-status");
+    (!resources.is_empty()).then_some(Finding { resources, ..finding })
+}

@@ -1,0 +1,91 @@
+//! What a check needs to know beside the CIB.
+
+use core_agents::AgentDescription;
+use core_status::{Definition, Status};
+use std::collections::BTreeMap;
+
+/// The votes of a partition.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Votes {
+    /// The votes of each member, by its node id.
+    pub members: BTreeMap<String, u32>,
+    /// The sum of all votes, with those of a quorum device.
+    pub total: u32,
+    /// The votes of the complete cluster.
+    pub expected: u32,
+    /// The votes that make a quorum.
+    pub needed: u32,
+    /// The id of the member whose half keeps the quorum, with `auto_tie_breaker`.
+    pub tie_breaker: Option<String>,
+}
+
+impl Votes {
+    /// Returns the usual votes for the nodes of a CIB: one for each, and `two_node` if there are two.
+    pub(super) fn assume(status: &Status) -> Votes {
+        let nodes = || status.nodes.ids().filter(|node| !status.is_guest_or_remote(*node)).map(|node| &status[node]);
+        let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
+        let members: BTreeMap<String, u32> =
+            nodes().filter(|node| node.online).map(|node| (node.id.clone(), 1)).collect();
+        let expected = count(nodes().count());
+        let needed = if expected == 2 { 1 } else { expected / 2 + 1 };
+        Votes { total: count(members.len()), members, expected, needed, tie_breaker: None }
+    }
+
+    /// Returns whether the others have quorum without the node with this id.
+    pub(super) fn has_quorum_without(&self, id: &str) -> bool {
+        let left = self.total.saturating_sub(self.members.get(id).copied().unwrap_or(0));
+        let wins_tie = self.tie_breaker.as_ref().is_some_and(|winner| winner != id);
+        left >= self.needed || (wins_tie && left == self.expected / 2)
+    }
+
+    /// Returns whether each of two members has quorum alone.
+    pub(super) fn can_both_go_on(&self) -> bool {
+        self.members.len() == 2 && self.members.values().all(|votes| *votes >= self.needed)
+    }
+}
+
+/// The settings and the state of corosync.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Corosync {
+    /// See [`Votes`].
+    pub votes: Votes,
+    /// The number of configured links.
+    pub links: usize,
+    /// The time until a new membership without a lost node, in milliseconds: `token` and `consensus`.
+    pub detection: i64,
+    /// The `sync_timeout` of the quorum device in milliseconds, if there is one.
+    pub device_sync: Option<i64>,
+}
+
+/// The settings of sbd.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Sbd {
+    /// The value of `SBD_WATCHDOG_TIMEOUT`.
+    pub watchdog_timeout: Option<String>,
+    /// Each device, with the timeouts `watchdog` and `msgwait` in seconds if it can be read.
+    pub devices: Vec<(String, Option<[u32; 2]>)>,
+}
+
+/// What is known about the hosts of a cluster.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Surroundings {
+    /// `None` if corosync was not asked, or did not answer.
+    pub corosync: Option<Corosync>,
+    /// `None` if sbd is not configured on this host.
+    pub sbd: Option<Sbd>,
+    /// The metadata of OCF agents, by provider and name.
+    pub agents: BTreeMap<(String, String), AgentDescription>,
+}
+
+impl Surroundings {
+    /// Returns the provider and the name of a resource's agent, if it is an OCF agent.
+    #[must_use]
+    pub fn agent_of(definition: &Definition) -> Option<(String, String)> {
+        definition.provider.clone().zip(definition.agent.clone()).filter(|_| definition.is_of_class("ocf"))
+    }
+
+    pub(super) fn sbd_timeout(&self) -> Option<&str> {
+        // sbd's default
+        Some(self.sbd.as_ref().and_then(|sbd| sbd.watchdog_timeout.as_deref()).unwrap_or("5"))
+    }
+}

@@ -1,0 +1,137 @@
+//! Finds timeouts that do not fit together, or that are below an agent's advice. All times are in milliseconds.
+
+use super::{Bench, Surroundings};
+use crate::{Finding, Severity};
+use core_scheduler::enumerate;
+use core_status::{RscFlags, RscId, Status, Task};
+use core_values::{parse_millis, watchdog_timeout};
+
+/// A timeout that must be at least as long as something else.
+struct Rule {
+    name: String,
+    actual: i64,
+    least: i64,
+    /// What the least value is, and what happens below it.
+    reason: &'static str,
+    severity: Severity,
+}
+
+/// Returns a time in whole seconds, rounded up.
+fn seconds(millis: i64) -> i64 {
+    millis.saturating_add(999) / 1000
+}
+
+impl Rule {
+    fn finding(&self) -> Option<Finding> {
+        let Rule { name, reason, .. } = self;
+        let (actual, least) = (seconds(self.actual), seconds(self.least));
+        let text = format!("{name} is {actual} s, less than {reason}");
+        (self.actual < self.least).then(|| {
+            Finding::new(self.severity, "timeouts", name, text).advise(format!("Raise it to {least} s or more"))
+        })
+    }
+}
+
+/// Compares the timeouts of sbd, corosync and pacemaker's fencing.
+pub(super) fn of_fencing(bench: &Bench, members: &[&str], surroundings: &Surroundings) -> Vec<Finding> {
+    let options = &bench.status.options;
+    let fencing = options.text("stonith-timeout").and_then(parse_millis).unwrap_or(0);
+    let corosync = surroundings.corosync.clone().unwrap_or_default();
+    // a fifth more, as sbd's manual advises, and the time for which corosync may hold back the result
+    let with_margin = |wait: i64| wait.saturating_add(wait / 5).saturating_add(corosync.detection);
+    let means: Vec<_> = members.iter().flat_map(|node| bench.coverage.means(node, members)).collect();
+    let devices = surroundings.sbd.iter().flat_map(|sbd| &sbd.devices);
+    let disks: Vec<(&String, [i64; 2])> = devices
+        .filter_map(|(path, timeouts)| Some((path, timeouts.as_ref()?.map(|time| i64::from(time) * 1000))))
+        .collect();
+    let mut rules = Vec::new();
+    let mut add = |severity, name: &str, actual, least, reason| {
+        rules.push(Rule { name: name.to_owned(), actual, least, reason, severity })
+    };
+    for (path, [watchdog, msgwait]) in &disks {
+        let severity = if msgwait <= watchdog { Severity::Critical } else { Severity::Warning };
+        let reason = "twice its watchdog timeout: a node may still run when it counts as fenced";
+        add(severity, &format!("msgwait of {path}"), *msgwait, 2 * watchdog, reason);
+    }
+    if let Some(msgwait) = disks.iter().map(|(_, [_, msgwait])| *msgwait).max() {
+        for means in means.iter().filter(|means| ["fence_sbd", "external/sbd"].contains(&means.agent.as_str())) {
+            let name = means
+                .timeout
+                .map_or_else(|| "stonith-timeout".to_owned(), |_| format!("The timeout of {}", means.device));
+            let actual = means.timeout.map_or(fencing, |time| i64::from(time) * 1000);
+            let severity = if actual <= msgwait { Severity::Critical } else { Severity::Warning };
+            add(
+                severity,
+                &name,
+                actual,
+                with_margin(msgwait),
+                "sbd's msgwait with a margin for corosync: fencing can time out",
+            );
+        }
+    }
+    let self_fencing = watchdog_timeout(options.text("stonith-watchdog-timeout"), surroundings.sbd_timeout());
+    if self_fencing > 0 {
+        add(
+            Severity::Warning,
+            "stonith-timeout",
+            fencing,
+            with_margin(self_fencing),
+            "stonith-watchdog-timeout with a margin for corosync: fencing can time out",
+        );
+    }
+    if self_fencing > 0 && surroundings.sbd.is_some() {
+        let watchdog = disks.first().map_or_else(
+            || surroundings.sbd_timeout().and_then(parse_millis).unwrap_or(0),
+            |(_, [watchdog, _])| *watchdog,
+        );
+        let severity = if self_fencing <= watchdog { Severity::Critical } else { Severity::Warning };
+        let reason = "twice sbd's watchdog timeout: a node may still run when it counts as fenced";
+        add(severity, "stonith-watchdog-timeout", self_fencing, watchdog.saturating_mul(2), reason);
+        if let Some(sync) = corosync.device_sync.filter(|_| disks.is_empty()) {
+            let reason =
+                "the quorum device's sync_timeout with a margin: a node can learn too late that it has lost its quorum";
+            add(Severity::Critical, "SBD_WATCHDOG_TIMEOUT", watchdog, sync.saturating_add(1000), reason);
+        }
+    }
+    if options.priority_fencing_delay > 0 {
+        let longest = means.iter().map(|means| i64::from(means.delay_base.max(means.delay_max))).max().unwrap_or(0);
+        let reason = "twice the devices' delay: the node with the more important resources can lose";
+        add(
+            Severity::Warning,
+            "priority-fencing-delay",
+            i64::from(options.priority_fencing_delay) * 1000,
+            longest * 2000,
+            reason,
+        );
+    }
+    let mut findings: Vec<Finding> =
+        rules.iter().filter(|_| options.fencing_enabled).filter_map(Rule::finding).collect();
+    findings.dedup();
+    findings
+}
+
+/// Compares the timeouts of a primitive's operations with the advice in its agent's metadata.
+pub(super) fn of_operations(status: &Status, rsc: RscId, surroundings: &Surroundings) -> Option<Finding> {
+    let definition = status.resources.definition(rsc);
+    let agent = surroundings.agents.get(&Surroundings::agent_of(definition)?)?;
+    let monitors = definition.operations.iter().filter(|operation| operation.is_enabled && operation.name == "monitor");
+    let mut operations: Vec<(Task, u32)> = vec![(Task::Start, 0), (Task::Stop, 0)];
+    operations.extend(monitors.map(|operation| (Task::Monitor, operation.interval)));
+    if status[status.resources.top_level(rsc)].is(RscFlags::PROMOTABLE) {
+        operations.extend([(Task::Promote, 0), (Task::Demote, 0)]);
+    }
+    let mut short = Vec::new();
+    for (task, interval) in operations {
+        let advised =
+            agent.actions.iter().filter(|action| action.name == task.name()).filter_map(|action| action.timeout).min();
+        let settings = status.operations(rsc).settings(task.name(), interval, &task);
+        let actual = settings.meta.get("timeout").and_then(|timeout| timeout.parse::<i64>().ok());
+        if let Some((actual, advised)) = actual.zip(advised).filter(|(actual, advised)| actual < advised) {
+            short.push(format!("{task} ({} s instead of {} s)", seconds(actual), seconds(advised)));
+        }
+    }
+    short.dedup();
+    let text = format!("Timeouts of {} are below its agent's advice: {}", definition.id, enumerate(&short));
+    let advice = "Raise them: an operation that times out has failed, and a failed stop gets the node fenced";
+    (!short.is_empty()).then(|| Finding::new(Severity::Warning, "short-timeout", &definition.id, text).advise(advice))
+}

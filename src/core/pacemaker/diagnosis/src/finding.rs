@@ -1,0 +1,120 @@
+//! Something that an administrator should know, and what to do about it.
+
+use core_scheduler::{Chapter, Ground, Motive, NodeState};
+
+/// How bad something is, from the least to the worst.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Severity {
+    /// Nothing is wrong, but the state may be a special one that somebody has chosen.
+    #[default]
+    Ok,
+    /// The services run, but something needs attention.
+    Warning,
+    /// A service is down, or data is at risk.
+    Critical,
+    /// The cluster's state is not available.
+    Unknown,
+}
+
+impl Severity {
+    /// Returns the name in lower case.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        ["ok", "warning", "critical", "unknown"][usize::from(self.code())]
+    }
+
+    /// Returns the exit status of a monitoring plugin.
+    #[must_use]
+    pub fn code(self) -> u8 {
+        self as u8
+    }
+
+    /// Returns the worst severity of some findings.
+    #[must_use]
+    pub fn of(findings: &[Finding]) -> Severity {
+        findings.iter().map(|finding| finding.severity).max().unwrap_or_default()
+    }
+}
+
+/// A problem, or a special state.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Finding {
+    /// See [`Severity`].
+    pub severity: Severity,
+    /// Its kind as a name for programs, such as `no-fencing`.
+    pub kind: &'static str,
+    /// The node, resource, constraint or option that it is about. Empty for the whole cluster.
+    pub subject: String,
+    /// The resources that suffer from it.
+    pub resources: Vec<String>,
+    /// The description.
+    pub text: String,
+    /// What to do. Empty if there is nothing to do.
+    pub advice: String,
+}
+
+impl Finding {
+    pub(crate) fn new(severity: Severity, kind: &'static str, subject: &str, text: impl Into<String>) -> Finding {
+        Finding {
+            severity,
+            kind,
+            subject: subject.to_owned(),
+            resources: Vec::new(),
+            text: text.into(),
+            advice: String::new(),
+        }
+    }
+
+    pub(crate) fn advise(self, advice: impl Into<String>) -> Finding {
+        Finding { advice: advice.into(), ..self }
+    }
+
+    /// Returns whether `earlier` has no finding about the same matter that is as bad.
+    #[must_use]
+    pub fn is_worse_than(&self, earlier: &[Finding]) -> bool {
+        let same: Vec<&Finding> = earlier
+            .iter()
+            .filter(|other| other.kind == self.kind && other.subject == self.subject && other.severity >= self.severity)
+            .collect();
+        let is_known = |resource: &String| same.iter().any(|other| other.resources.contains(resource));
+        self.severity > Severity::Ok && (same.is_empty() || !self.resources.iter().all(is_known))
+    }
+}
+
+/// Returns what lets a resource run that stays stopped. `is_given` selects the motives that cannot be helped.
+pub(crate) fn remedy(chapter: &Chapter, is_given: impl Fn(&Motive) -> bool) -> String {
+    let resource = &chapter.resource;
+    let remedy_for = |motive: &Motive| {
+        let nodes = core_scheduler::enumerate(&motive.nodes);
+        Some(match &motive.ground {
+            Ground::Ban(id) => format!("Change or remove the constraint {id}"),
+            Ground::Tie { via: Some(via), .. } => {
+                format!("Loosen the {via}, or allow both resources on the same nodes")
+            }
+            Ground::NotAllowed => format!("Add a location constraint that allows {resource} on another node"),
+            Ground::Capacity => format!("Give {nodes} more capacity, or lower the utilization of resources"),
+            Ground::Failure(_) => {
+                format!("Repair {resource} on {nodes}, then run: crm_resource --cleanup --resource {resource}")
+            }
+            Ground::Node(NodeState::Standby | NodeState::Maintenance) => format!("Put {nodes} back into service"),
+            Ground::Node(_) => format!("Bring {nodes} back"),
+            Ground::NoQuorum => "Start the missing nodes, or add a node or a quorum device".to_owned(),
+            Ground::NoFenceDevice => "Configure a fence device".to_owned(),
+            Ground::Unmanaged => format!("Let the cluster manage {resource} again"),
+            Ground::Disabled => format!("Set the target-role of {resource} to Started"),
+            Ground::Locked => {
+                format!("Start the node, or run: crm_resource --refresh --resource {resource} --node NODE")
+            }
+            _ => return None,
+        })
+    };
+    let mut remedies: Vec<String> =
+        chapter.motives.iter().filter(|motive| !is_given(motive)).filter_map(remedy_for).collect();
+    remedies.dedup();
+    if remedies.is_empty() {
+        return format!(
+            "Give {resource} another node to run on. For its scores, run: crm_simulate -LQ --explain {resource}"
+        );
+    }
+    remedies.join(". Or: ")
+}

@@ -1,0 +1,131 @@
+//! Simulates transitions until the cluster has nothing more to do.
+
+use crate::plan;
+use core_scheduler::{Plan, Step};
+use core_status::{Input, Role, RscFlags, RscId, Status};
+use core_xml::Document;
+use std::{collections::BTreeMap, fmt};
+
+/// Maximum number of transitions. Each layer of remote nodes, guests and bundles may need one of its own.
+const TRANSITIONS_MAX: usize = 10;
+
+/// A call of a resource's agent.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Call {
+    /// The resource.
+    pub resource: String,
+    /// The action, such as `start`.
+    pub task: String,
+    /// The interval in milliseconds; 0 for an action that does not recur.
+    pub interval: u32,
+    /// The node.
+    pub node: String,
+}
+
+impl fmt::Display for Call {
+    fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Call { resource, task, interval, node } = self;
+        match interval {
+            0 if task == "monitor" => write!(to, "probe {resource} on {node}"),
+            0 => write!(to, "{task} {resource} on {node}"),
+            _ => write!(to, "{task} {resource} on {node} every {} s", f64::from(*interval) / 1000.0),
+        }
+    }
+}
+
+/// A working copy of a service.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Instance {
+    /// Its node.
+    pub node: String,
+    /// Whether it is promoted.
+    pub is_promoted: bool,
+}
+
+/// The working instances of each service that has any, by the service's name.
+pub type Services = BTreeMap<String, Vec<Instance>>;
+
+/// Returns the name of the service that a primitive provides. Interchangeable instances share it, and the containers of a bundle
+/// have the bundle's. `None` for what only the cluster itself needs.
+pub(crate) fn service_of(status: &Status, rsc: RscId) -> Option<&str> {
+    let resource = &status[rsc];
+    if let Some(outer) = resource.parent.filter(|parent| status[*parent].bundle().is_some()) {
+        let is_container = status[outer].bundle()?.replicas.iter().any(|replica| replica.container == rsc);
+        return is_container.then_some(&status[outer].id);
+    }
+    (!resource.is(RscFlags::FENCE_DEVICE) && !resource.is_connection).then(|| status.resources.printable_id(rsc))
+}
+
+/// Returns the services that work: they have not failed, and run on a node that is neither lost nor about to be fenced.
+fn services(status: &Status) -> Services {
+    let mut found = Services::new();
+    for rsc in status.resources.ids().filter(|rsc| status[*rsc].is_primitive() && !status[*rsc].is(RscFlags::FAILED)) {
+        let Some(name) = service_of(status, rsc) else { continue };
+        for node in status[rsc].running_on.iter().map(|node| &status[*node]).filter(|node| node.online && !node.unclean)
+        {
+            let instance = Instance { node: node.name.clone(), is_promoted: status[rsc].role == Role::Promoted };
+            found.entry(name.to_owned()).or_default().push(instance);
+        }
+    }
+    found.values_mut().for_each(|instances| instances.sort());
+    found
+}
+
+/// Returns the names of the cluster nodes that can run fence devices.
+pub(crate) fn delegates(status: &Status) -> Vec<&str> {
+    let members = status.nodes.ids().filter(|node| !status.is_guest_or_remote(*node)).map(|node| &status[node]);
+    members.filter(|node| node.online && !node.unclean).map(|node| node.name.as_str()).collect()
+}
+
+/// Returns the input for another CIB of the same cluster at the same time.
+pub(crate) fn input_like(model: &Input, cib: Document) -> Input {
+    Input::new(cib, model.now, model.release)
+}
+
+/// What a cluster does from a state on.
+#[derive(Debug)]
+pub(crate) struct Forecast {
+    /// The plans of the transitions that do something.
+    pub(crate) plans: Vec<Plan>,
+    /// The calls of agents, in a possible order.
+    pub(crate) calls: Vec<Call>,
+    /// The nodes that are fenced.
+    pub(crate) fenced: Vec<String>,
+    /// The services that work in the end.
+    pub(crate) services: Services,
+    /// The plan for the final state. It says why resources stay stopped.
+    pub(crate) last: Plan,
+}
+
+impl Forecast {
+    /// Simulates transitions until one does nothing. `can_fence` says whether the fencing of a node succeeds.
+    pub(crate) fn of(mut status: Status, can_fence: &dyn Fn(&str) -> bool) -> Forecast {
+        let (mut plans, mut calls, mut fenced) = (Vec::new(), Vec::new(), Vec::new());
+        loop {
+            let services = services(&status);
+            let (last, graph) = plan(status);
+            let has_work = graph.child(graph.root(), None).is_some() && plans.len() < TRANSITIONS_MAX;
+            let simulation = has_work.then(|| last.simulate_fencing(&graph, can_fence));
+            let is_effective = |step: &Step| matches!(step, Step::Resource { .. } | Step::Fencing { .. });
+            let Some(simulation) = simulation.filter(|simulation| simulation.steps.iter().any(is_effective)) else {
+                return Forecast { plans, calls, fenced, services, last };
+            };
+            for step in simulation.steps {
+                match step {
+                    // the executor does these itself
+                    Step::Resource { task, .. } if task == "cancel" || task == "delete" => {}
+                    Step::Resource { rsc, task, interval, node } => {
+                        let resources = &last.status().resources;
+                        let resource =
+                            resources.find(&rsc).map_or(rsc, |found| resources.printable_id(found).to_owned());
+                        calls.push(Call { resource, task, interval, node });
+                    }
+                    Step::Fencing { node, action } if action != "on" => fenced.push(node),
+                    _ => {}
+                }
+            }
+            status = Status::read(input_like(&last.status().input, simulation.cib));
+            plans.push(last);
+        }
+    }
+}

@@ -1,0 +1,187 @@
+//! Finds the last stop or move of a resource in the scheduler's saved inputs.
+//!
+//! One move can take several transitions, because the DC plans again after each surprise. An *episode* therefore begins with the
+//! first transition that interrupts the resource for a reason, and ends with the last one that starts it.
+
+use crate::plan;
+use core_scheduler::{Happening, Plan, Story};
+use core_status::{HistoryEntry, Input, RscId, Status, Task};
+use std::ops::ControlFlow;
+
+/// The attributes by which an operation is recognised in the history.
+const IDENTITY: [&str; 3] = ["transition-key", "operation_key", "last-rc-change"];
+
+/// The story of an episode.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Tale {
+    /// What happened, and why.
+    pub story: Story,
+    /// When the cluster decided it, in seconds since 1970.
+    pub at: i64,
+    /// The name of the input in which it did.
+    pub source: String,
+    /// If the resource stopped and has started again since: when, and on which node.
+    pub return_to: Option<(i64, String)>,
+}
+
+/// The sign that another node was the DC when the resource last started or stopped.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Elsewhere {
+    /// When the resource started or stopped, in seconds since 1970.
+    pub at: i64,
+    /// The nodes that may have the inputs: the DC, or the other cluster nodes if this one is the DC.
+    pub nodes: Vec<String>,
+}
+
+/// The result of an inquiry.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Answer {
+    /// The last episode in this node's inputs.
+    pub tale: Option<Tale>,
+    /// See [`Elsewhere`].
+    pub elsewhere: Option<Elsewhere>,
+    /// Whether the cluster or any input has the resource.
+    pub is_known: bool,
+    /// The number of inputs that were read.
+    pub inputs: usize,
+}
+
+/// The resource's last start or stop in the cluster's history, while no input is known to have planned it.
+#[derive(Debug)]
+struct Trail {
+    /// Its [`IDENTITY`].
+    identity: [Option<String>; 3],
+    elsewhere: Elsewhere,
+    /// Whether an input from before it was read.
+    is_passed: bool,
+}
+
+/// A search through inputs, from the newest to the oldest.
+#[derive(Debug)]
+pub struct Inquiry {
+    name: String,
+    /// The time after which episodes do not count, in seconds since 1970.
+    until: i64,
+    trail: Option<Trail>,
+    /// What happens to the resource in the next newer state.
+    next: Option<Happening>,
+    /// The oldest of the newer plans that start the resource where it has ended up.
+    start: Option<(Plan, RscId)>,
+    answer: Answer,
+}
+
+/// Returns the last start or stop of a resource in a cluster's history. `local_node` is the name of this node.
+fn find_trail(status: &Status, rsc: RscId, local_node: &str) -> Option<Trail> {
+    let (input, cib) = (&status.input, &status.input.cib);
+    let names: Vec<&str> =
+        status.resources.primitives(rsc).into_iter().map(|part| status.resources.printable_id(part)).collect();
+    let histories =
+        names.iter().flat_map(|name| cib.with_id(name)).filter(|element| cib.is_named(**element, "lrm_resource"));
+    let entries =
+        histories.flat_map(|history| cib.elements(*history)).filter_map(|element| HistoryEntry::read(input, element));
+    let last = entries
+        .filter(|entry| {
+            matches!(entry.task, Task::Start | Task::Stop | Task::MigrateFrom | Task::Promote | Task::Demote)
+        })
+        .max_by_key(|entry| entry.changed)?;
+    let is_other = |node: &core_status::NodeId| {
+        !status[*node].name.eq_ignore_ascii_case(local_node) && !status.is_guest_or_remote(*node)
+    };
+    let nodes = status.dc.filter(is_other).map_or_else(|| status.nodes.ids().filter(is_other).collect(), |dc| vec![dc]);
+    let elsewhere =
+        Elsewhere { at: last.changed?, nodes: nodes.into_iter().map(|node| status[node].name.clone()).collect() };
+    let identity = IDENTITY.map(|name| cib.attribute(last.element, name).map(str::to_owned));
+    (!elsewhere.nodes.is_empty()).then_some(Trail { identity, elsewhere, is_passed: false })
+}
+
+impl Inquiry {
+    /// Begins an inquiry. `until` is the latest time of interest in seconds since 1970. `live` is the cluster as it is now, with
+    /// the name of this node.
+    #[must_use]
+    pub fn new(name: &str, until: Option<i64>, live: Option<(Input, &str)>) -> Inquiry {
+        let until = until.unwrap_or(i64::MAX);
+        let mut inquiry =
+            Inquiry { name: name.to_owned(), until, trail: None, next: None, start: None, answer: Answer::default() };
+        let Some((input, local_node)) = live else { return inquiry };
+        let status = Status::read(input);
+        if let Some(rsc) = status.resources.find_for_user(name) {
+            inquiry.answer.is_known = true;
+            inquiry.trail = find_trail(&status, rsc, local_node).filter(|trail| trail.elsewhere.at <= until);
+            inquiry.next = Some(plan(status).0.story(rsc).end().happening.clone());
+        }
+        inquiry
+    }
+
+    /// Reads the next older input, whose time is that of its transition. Breaks when older inputs can add nothing.
+    pub fn read(&mut self, input: Input, source: &str) -> ControlFlow<()> {
+        self.answer.inputs += 1;
+        let at = input.now.timestamp();
+        let (plan, _) = plan(Status::read(input));
+        let Some(rsc) = plan.status().resources.find_for_user(&self.name) else {
+            return if self.answer.tale.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
+        };
+        self.answer.is_known = true;
+        let story = plan.story(rsc);
+        let happening = story.end().happening.clone();
+        self.follow_trail(plan.status(), &happening);
+        let next = self.next.replace(happening.clone());
+        if let Some(tale) = &mut self.answer.tale {
+            // an earlier attempt at the same
+            if tale.story != story {
+                return ControlFlow::Break(());
+            }
+            tale.at = at;
+            source.clone_into(&mut tale.source);
+            return ControlFlow::Continue(());
+        }
+        let is_revoked = matches!(happening, Happening::Stops(_) | Happening::Moves(..) | Happening::IsStuck(_))
+            && !plan.status()[rsc].has_instances()
+            && matches!(&next, Some(Happening::Stays(node)) if Some(node.as_str()) == happening.interrupted_on());
+        if happening.interrupted_on().is_some() && !is_revoked && at <= self.until {
+            self.answer.tale = Some(self.complete(Tale { story, at, source: source.to_owned(), return_to: None }));
+        } else if let Happening::Starts(_) = happening {
+            let is_final =
+                self.start.as_ref().is_none_or(|(later, own)| later.story(*own).end().happening == happening);
+            if is_final {
+                self.start = Some((plan, rsc));
+            }
+        } else if happening != Happening::StaysStopped {
+            self.start = None;
+        }
+        ControlFlow::Continue(())
+    }
+
+    /// Drops the trail if this is the newest input from before it, and plans a change of the resource.
+    fn follow_trail(&mut self, status: &Status, happening: &Happening) {
+        let Some(trail) = self.trail.as_mut().filter(|trail| !trail.is_passed) else { return };
+        let cib = &status.input.cib;
+        let is_it = |node| {
+            IDENTITY.iter().zip(&trail.identity).all(|(name, value)| cib.attribute(node, name) == value.as_deref())
+        };
+        trail.is_passed = !cib.walk(cib.root()).nodes().any(is_it);
+        if trail.is_passed && !happening.is_steady() && *happening != Happening::StaysStopped {
+            self.trail = None;
+        }
+    }
+
+    /// Adds the end of an episode to its beginning. If the resource has started elsewhere than planned, the later plan has
+    /// the reason.
+    fn complete(&mut self, mut tale: Tale) -> Tale {
+        let Some((later, rsc)) = self.start.take() else { return tale };
+        let planned = tale.story.end().happening.clone();
+        let Happening::Starts(node) = later.story(rsc).end().happening.clone() else { return tale };
+        let origin = planned.interrupted_on().and_then(|name| later.status().nodes.find(name));
+        match (planned.started_on(), origin) {
+            (None, _) => tale.return_to = Some((later.status().input.now.timestamp(), node)),
+            (Some(target), Some(origin)) if target != node => tale.story = later.story_from(rsc, origin),
+            (Some(_), _) => {}
+        }
+        tale
+    }
+
+    /// Returns the result.
+    #[must_use]
+    pub fn finish(self) -> Answer {
+        Answer { elsewhere: self.trail.map(|trail| trail.elsewhere), ..self.answer }
+    }
+}

@@ -1,0 +1,35 @@
+//! Judges a cluster for its administrator. The reference has no counterpart.
+//!
+//! - [`Verdict`]: what is wrong now.
+//! - [`Check`]: what would go wrong after a failure, and mistakes in the configuration.
+//! - [`Preview`]: what a new configuration would do.
+//! - [`Inquiry`]: why a resource has stopped or moved.
+//!
+//! All of them run the scheduler on copies of the CIB. They assume that agents succeed, and cannot know which attributes
+//! agents will set, such as promotion scores. No result contains the value of a resource's parameter.
+#![forbid(unsafe_code)]
+
+mod check;
+mod finding;
+mod forecast;
+mod inquiry;
+mod preview;
+mod verdict;
+
+pub use check::{Check, Corosync, Down, Fault, Outlook, Sbd, Surroundings, Trial, Votes};
+pub use finding::{Finding, Severity};
+pub use forecast::{Call, Instance, Services};
+pub use inquiry::{Answer, Elsewhere, Inquiry, Tale};
+pub use preview::{Disruption, Edit, EditKind, Preview, with_configuration};
+pub use verdict::{Reach, Verdict};
+
+use core_scheduler::{Plan, Settings, schedule};
+use core_status::Status;
+use core_xml::Document;
+
+/// Plans a transition as the scheduler daemon does, and records the reasons. Returns its graph, too.
+fn plan(status: Status) -> (Plan, Document) {
+    let mut plan = schedule(status, Settings { explain: true, ..Settings::default() });
+    let graph = plan.write_graph(0);
+    (plan, graph)
+}

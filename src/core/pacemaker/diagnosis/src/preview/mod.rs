@@ -1,0 +1,136 @@
+//! Shows what a new configuration would do, and which of its changes causes each disruption.
+//!
+//! The causes are found by experiment. An edit causes a disruption if that does not happen without it. If no single edit is
+//! necessary, those count that suffice alone.
+
+mod edits;
+
+pub use edits::{Edit, EditKind};
+
+use crate::{
+    Call,
+    check::started,
+    forecast::{Forecast, input_like},
+};
+use core_scheduler::{Happening, Tense};
+use core_status::{Input, Status};
+use core_xml::Document;
+use std::mem::discriminant;
+
+/// Maximum number of edits for which causes are looked for. Each needs up to two simulations.
+const EDITS_MAX: usize = 200;
+
+/// An interruption of a resource, or the fencing of a node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Disruption {
+    /// The resource or the node.
+    pub subject: String,
+    /// What happens to the resource. `None` for a node.
+    pub happening: Option<Happening>,
+    /// Why the scheduler does this. Empty for a node.
+    pub reason: String,
+    /// The edits that cause it. There are none if there are too many edits, or if only several together suffice.
+    pub causes: Vec<Edit>,
+}
+
+impl Disruption {
+    /// Returns what happens, such as `web moves from n1 to n2`.
+    #[must_use]
+    pub fn describe(&self) -> String {
+        let what = self.happening.as_ref().map_or_else(|| "is fenced".to_owned(), |own| own.describe(Tense::Present));
+        format!("{} {what}", self.subject)
+    }
+
+    /// Returns whether the same kind of thing happens to the same subject at the same place.
+    fn is_like(&self, other: &Disruption) -> bool {
+        fn sign(own: &Disruption) -> Option<(std::mem::Discriminant<Happening>, Option<&str>)> {
+            own.happening.as_ref().map(|happening| (discriminant(happening), happening.interrupted_on()))
+        }
+        self.subject == other.subject && sign(self) == sign(other)
+    }
+}
+
+/// What a new configuration would do.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Preview {
+    /// The differences from the current configuration.
+    pub edits: Vec<Edit>,
+    /// What the change stops, restarts, moves, demotes or fences.
+    pub disruptions: Vec<Disruption>,
+    /// The disruptions that happen without the change, too.
+    pub pending: Vec<Disruption>,
+    /// All calls of agents that follow, in a possible order.
+    pub calls: Vec<Call>,
+}
+
+/// Returns a cluster's CIB with the configuration of a document, which is a CIB or a bare `configuration`. Returns `None`
+/// for other documents.
+#[must_use]
+pub fn with_configuration(cib: &Document, new: &Document) -> Option<Document> {
+    let is_bare = new.is_named(new.root(), "configuration");
+    let configuration = if is_bare { new.root() } else { new.child(new.root(), Some("configuration"))? };
+    let mut changed = cib.clone();
+    let root = changed.root();
+    if let Some(old) = changed.child(root, Some("configuration")) {
+        changed.remove(old);
+    }
+    changed.insert_copy(root, changed.first_child(root), new, configuration);
+    if let Some(schema) = new.attribute(new.root(), "validate-with") {
+        changed.set_attribute(root, "validate-with", schema);
+    }
+    Some(changed)
+}
+
+/// Simulates a cluster in which fencing works. Returns its disruptions and its calls of agents.
+fn try_cib(model: &Input, cib: Document) -> (Vec<Disruption>, Vec<Call>) {
+    let forecast = Forecast::of(Status::read(input_like(model, cib)), &|_| true);
+    let fencing =
+        |node: String| Disruption { subject: node, happening: None, reason: String::new(), causes: Vec::new() };
+    let mut disruptions: Vec<Disruption> = forecast.fenced.into_iter().map(fencing).collect();
+    for plan in &forecast.plans {
+        let is_interrupted =
+            |happening: &Happening| happening.interrupted_on().is_some() && !matches!(happening, Happening::IsStuck(_));
+        for rsc in
+            plan.status().resources.all_primitives().into_iter().filter(|rsc| is_interrupted(&plan.happening(*rsc)))
+        {
+            let story = plan.story(rsc);
+            let (end, causes) = (story.end(), Vec::new());
+            let happening = Some(plan.happening(rsc));
+            let subject = plan.status().resources.printable_id(rsc).to_owned();
+            disruptions.push(Disruption { subject, happening, reason: end.reasons(Tense::Present), causes });
+        }
+    }
+    (disruptions, forecast.calls)
+}
+
+impl Preview {
+    /// Compares a cluster with the result of [`with_configuration`]. `progress` gets the number of finished experiments and
+    /// that of all.
+    #[must_use]
+    pub fn of(current: Input, new: &Document, progress: &mut dyn FnMut(usize, usize)) -> Preview {
+        let current = started(current).input;
+        let old = &current.cib;
+        let edits = edits::find(old, new);
+        let (baseline, _) = try_cib(&current, old.clone());
+        let (all, calls) = try_cib(&current, with_configuration(old, new).unwrap_or_else(|| old.clone()));
+        let (pending, mut disruptions): (Vec<_>, Vec<_>) =
+            all.into_iter().partition(|own| baseline.iter().any(|other| other.is_like(own)));
+        let mut done = 0;
+        for is_alone in [false, true] {
+            let open: Vec<usize> =
+                (0..disruptions.len()).filter(|index| disruptions[*index].causes.is_empty()).collect();
+            for (index, edit) in edits.iter().enumerate().filter(|_| !open.is_empty() && edits.len() <= EDITS_MAX) {
+                let chosen = edits.iter().enumerate().filter(|(own, _)| (*own == index) == is_alone);
+                let (found, _) = try_cib(&current, edits::apply(old, new, chosen.map(|(_, edit)| edit)));
+                for own in &open {
+                    if found.iter().any(|other| other.is_like(&disruptions[*own])) == is_alone {
+                        disruptions[*own].causes.push(edit.clone());
+                    }
+                }
+                done += 1;
+                progress(done, 2 * edits.len());
+            }
+        }
+        Preview { edits, disruptions, pending, calls }
+    }
+}

@@ -1,0 +1,278 @@
+//! Decides what is wrong with a cluster now. The terminal, the page, the metrics and the exit status all show this verdict.
+
+use crate::{Finding, Severity, finding::remedy, plan};
+use core_agents::ocf;
+use core_messages::fencer::{HistoryEntry, State};
+use core_scheduler::{Ground, Happening, Plan, Tense, enumerate};
+use core_status::{NodeId, Role, RscFlags, RscId, Status};
+use core_values::format_score;
+use std::collections::HashSet;
+
+/// What is known about a cluster beside its CIB.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Reach<'a> {
+    /// The fencer's history, newest first.
+    pub fencing: &'a [HistoryEntry],
+    /// The numbers and addresses of corosync's links on which a member does not answer.
+    pub faulty_links: &'a [(usize, &'a str)],
+}
+
+/// What is wrong with a cluster, and its special states.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Verdict {
+    /// The worst ones come first.
+    pub findings: Vec<Finding>,
+    /// What the cluster still has to do, as `crm_simulate` shows it.
+    pub planned: Vec<String>,
+}
+
+impl Verdict {
+    /// Returns the verdict on a cluster whose state is not available.
+    #[must_use]
+    pub fn unknown(reason: &str) -> Verdict {
+        Verdict { findings: vec![Finding::new(Severity::Unknown, "no-state", "", reason)], planned: Vec::new() }
+    }
+
+    /// Judges a cluster.
+    #[must_use]
+    pub fn of(status: &Status, reach: Reach<'_>) -> Verdict {
+        let (plan, _) = plan(status.clone());
+        let mut findings = of_cluster(status);
+        findings.extend(status.nodes.ids().filter_map(|node| of_node(status, node)));
+        findings.extend(
+            reach
+                .fencing
+                .iter()
+                .enumerate()
+                .filter_map(|(index, entry)| of_fencing(status, entry, &reach.fencing[..index])),
+        );
+        for top in status.resources.outermost() {
+            findings.extend(of_resource(status, &plan, *top));
+        }
+        findings.extend(of_failures(status));
+        findings.extend(of_bans(&plan));
+        findings.extend(status.tickets.iter().map(|(name, ticket)| {
+            let state = if ticket.is_granted { "granted" } else { "not granted" };
+            let standby = if ticket.is_standby { ", and in standby" } else { "" };
+            Finding::new(Severity::Ok, "ticket", name, format!("The ticket {name} is {state}{standby}"))
+        }));
+        findings.extend(reach.faulty_links.iter().map(|(number, address)| {
+            Finding::new(
+                Severity::Warning,
+                "link",
+                &number.to_string(),
+                format!("Corosync's link {number} ({address}) is down"),
+            )
+        }));
+        // the instances of a clone have the same findings
+        let mut seen = HashSet::new();
+        findings.retain(|finding| seen.insert(finding.text.clone()));
+        findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
+        // the lines are aligned for a terminal
+        let planned = plan.summary().iter().map(|line| line.split_whitespace().collect::<Vec<_>>().join(" ")).collect();
+        Verdict { findings, planned }
+    }
+
+    /// Returns the worst severity.
+    #[must_use]
+    pub fn severity(&self) -> Severity {
+        Severity::of(&self.findings)
+    }
+}
+
+fn of_cluster(status: &Status) -> Vec<Finding> {
+    let options = &status.options;
+    let lacks_device = options.fencing_enabled && !options.has_fence_device;
+    [
+        (!options.has_quorum, Severity::Critical, "no-quorum", "This part of the cluster has no quorum"),
+        (status.dc.is_none(), Severity::Warning, "no-dc", "No node leads the cluster"),
+        (!options.fencing_enabled, Severity::Warning, "no-fencing", "Fencing is disabled: data can be damaged"),
+        (
+            lacks_device,
+            Severity::Critical,
+            "no-fencing",
+            "Fencing is enabled without a device: the cluster starts nothing",
+        ),
+        (
+            options.maintenance_mode,
+            Severity::Warning,
+            "maintenance",
+            "The cluster is in maintenance mode and changes nothing",
+        ),
+        (options.stop_all, Severity::Warning, "stop-all", "The option stop-all-resources keeps all resources stopped"),
+    ]
+    .into_iter()
+    .filter(|(holds, ..)| *holds)
+    .map(|(_, severity, kind, text)| Finding::new(severity, kind, "", text))
+    .collect()
+}
+
+/// Judges a node. The state of a bundle's node is that of its container, unless it is unclean.
+fn of_node(status: &Status, id: NodeId) -> Option<Finding> {
+    let node = &status[id];
+    let is_red =
+        |(name, value): (&String, &String)| name.starts_with("#health") && ["red", "yellow"].contains(&value.as_str());
+    let state = match node.state() {
+        _ if status.is_bundle_node(id) && !node.unclean => return None,
+        "online" if node.shutdown => "shutting down",
+        "online" if node.attributes.iter().any(is_red) => "not healthy",
+        "online" => return None,
+        state => state,
+    };
+    let severity = if node.unclean { Severity::Critical } else { Severity::Warning };
+    Some(Finding::new(severity, "node", &node.name, format!("{} is {state}", node.name)))
+}
+
+/// Judges fencing that has failed or not ended. `later` are the newer entries of the history.
+fn of_fencing(status: &Status, entry: &HistoryEntry, later: &[HistoryEntry]) -> Option<Finding> {
+    let HistoryEntry { target, action, .. } = entry;
+    let is_repeated =
+        |state| later.iter().any(|other| other.target == *target && other.action == *action && other.state == state);
+    let is_unclean = status.nodes.find(target).is_some_and(|node| status[node].unclean);
+    let reason = entry.result.outcome.reason.as_ref().map(|reason| format!(": {reason}")).unwrap_or_default();
+    let (severity, end) = match entry.state {
+        State::Done | State::Duplicate => return None,
+        State::Failed if is_repeated(State::Failed) => return None,
+        State::Failed if is_repeated(State::Done) => (Severity::Ok, "failed, but a later attempt succeeded".to_owned()),
+        State::Failed => (if is_unclean { Severity::Critical } else { Severity::Warning }, format!("failed{reason}")),
+        State::Query | State::Running => (Severity::Warning, "is under way".to_owned()),
+    };
+    let finding = Finding::new(severity, "fencing", target, format!("Fencing of {target} ({action}) {end}"));
+    Some(match (entry.state, severity) {
+        (State::Failed, Severity::Warning | Severity::Critical) => {
+            finding.advise(format!("Repair the fence device, then run: stonith_admin --cleanup --history {target}"))
+        }
+        _ => finding,
+    })
+}
+
+/// Judges an outermost resource and everything inside it.
+fn of_resource(status: &Status, plan: &Plan, top: RscId) -> Vec<Finding> {
+    let resources = &status.resources;
+    let mut parts = resources.shown_parts(top);
+    parts.retain(|rsc| !status[*rsc].is(RscFlags::ORPHAN) || !status[*rsc].running_on.is_empty());
+    let mut findings: Vec<Finding> = parts.iter().filter_map(|rsc| of_state(status, *rsc)).collect();
+    // a clone or a bundle provides its service as long as one instance runs
+    let kin = |rsc: RscId| {
+        let is_bundled = resources.is_bundled(rsc);
+        let is_kin = move |other: &&RscId| match is_bundled {
+            true => resources.is_content(**other) == resources.is_content(rsc),
+            false => {
+                **other == rsc
+                    || (!status[rsc].is(RscFlags::UNIQUE) && status[**other].definition == status[rsc].definition)
+            }
+        };
+        parts.iter().filter(is_kin).copied()
+    };
+    for rsc in parts.iter().copied().filter(|rsc| kin(*rsc).next() == Some(*rsc) && !resources.is_disabled(*rsc)) {
+        let is_promotable = status[resources.top_level(rsc)].is(RscFlags::PROMOTABLE);
+        let wants_promotion =
+            status[resources.top_level(rsc)].clone_kind().is_some_and(|clone| is_promotable && clone.promoted_max > 0);
+        if kin(rsc).all(|other| status[other].running_on.is_empty()) {
+            let starting = kin(rsc).find(|other| plan.happening(*other) != Happening::StaysStopped);
+            findings.push(of_stopped(plan, starting.unwrap_or(rsc)));
+        } else if wants_promotion && kin(rsc).all(|other| status[other].role != Role::Promoted) {
+            let name = resources.printable_id(rsc);
+            let is_coming = kin(rsc).any(|other| plan.status()[other].next_role == Role::Promoted);
+            let severity = if is_coming { Severity::Warning } else { Severity::Critical };
+            let text = format!("No instance of {name} is promoted{}", if is_coming { " yet" } else { "" });
+            let advice = format!("For the promotion scores, run: crm_simulate -LQ --explain {name}");
+            findings.push(Finding::new(severity, "not-promoted", name, text).advise(advice));
+        }
+    }
+    findings
+}
+
+/// Judges the flags of a primitive.
+fn of_state(status: &Status, rsc: RscId) -> Option<Finding> {
+    let (resource, name) = (&status[rsc], status.resources.printable_id(rsc));
+    let nodes: Vec<&str> = resource.running_on.iter().map(|node| status[*node].name.as_str()).collect();
+    let place = if nodes.is_empty() { String::new() } else { format!(" on {}", enumerate(&nodes)) };
+    let is_lost = resource.running_on.iter().any(|node| status[*node].unclean);
+    let is_unmanaged = !resource.is(RscFlags::MANAGED) && !status.options.maintenance_mode;
+    [
+        (resource.is(RscFlags::BLOCKED), Severity::Critical, "blocked", format!("is blocked after a failure{place}")),
+        (resource.is(RscFlags::FAILED), Severity::Critical, "failed", format!("is failed{place}")),
+        (is_lost, Severity::Critical, "unclean", format!("is in an unknown state{place}")),
+        (status.is_multiply_active(rsc), Severity::Critical, "multiply-active", format!("is active{place}")),
+        (resource.is(RscFlags::ORPHAN), Severity::Warning, "orphan", format!("is not configured, but active{place}")),
+        (is_unmanaged, Severity::Warning, "unmanaged", "is not managed".to_owned()),
+        (
+            resource.is(RscFlags::FAILURE_IGNORED),
+            Severity::Warning,
+            "failure-ignored",
+            "has a failure that is ignored".to_owned(),
+        ),
+        (status.resources.is_disabled(rsc), Severity::Ok, "disabled", "is disabled (target-role)".to_owned()),
+    ]
+    .into_iter()
+    .find(|(holds, ..)| *holds)
+    .map(|(_, severity, kind, text)| Finding::new(severity, kind, name, format!("{name} {text}")))
+}
+
+/// Judges a primitive that does not run, and is not disabled.
+fn of_stopped(plan: &Plan, rsc: RscId) -> Finding {
+    let story = plan.story(rsc);
+    let (first, name) = (story.beginning(), &story.end().resource);
+    if let Happening::Starts(node) = &story.end().happening {
+        return Finding::new(Severity::Warning, "down", name, format!("{name} does not run yet, and starts on {node}"));
+    }
+    let has = |is_meant: fn(&Ground) -> bool| first.motives.iter().any(|motive| is_meant(&motive.ground));
+    let severity = if has(|ground| matches!(ground, Ground::Ticket(_))) {
+        // it runs at another site
+        Severity::Ok
+    } else if has(|ground| matches!(ground, Ground::Disabled | Ground::StopAll | Ground::Unmanaged)) {
+        Severity::Warning
+    } else {
+        Severity::Critical
+    };
+    let text = match story.chapters() {
+        [only] => format!("{name} does not run, because {}", only.reasons(Tense::Present)),
+        _ => format!("{name} does not run: {}, because {}", first.event(Tense::Present), first.reasons(Tense::Present)),
+    };
+    let finding = Finding::new(severity, "down", name, text);
+    if severity == Severity::Ok { finding } else { finding.advise(remedy(first, |_| false)) }
+}
+
+/// Returns a finding for each resource and node with a fail count or a failed operation.
+fn of_failures(status: &Status) -> Vec<Finding> {
+    let resources = &status.resources;
+    let finding = |rsc: RscId, text: String| {
+        let name = resources.printable_id(rsc);
+        let advice = format!("When the cause is gone, run: crm_resource --cleanup --resource {name}");
+        Finding::new(Severity::Warning, "failure", name, format!("{name} {text}")).advise(advice)
+    };
+    let mut findings = Vec::new();
+    for node in status.nodes.ids().filter(|node| status[*node].online && status[*node].has_fail_counts()) {
+        for rsc in resources.all_primitives() {
+            let count = status.recorded_failures(node, rsc).count;
+            if count > 0 {
+                findings.push(finding(
+                    rsc,
+                    format!("has a fail count of {} on {}", format_score(count), status[node].name),
+                ));
+            }
+        }
+    }
+    let shown = status.failures.iter().filter(|failure| !failure.entry.is_impossible_probe());
+    for failure in shown.filter(|failure| status.recorded_failures(failure.node, failure.rsc).count == 0) {
+        let (entry, node) = (&failure.entry, &status[failure.node].name);
+        findings.push(finding(
+            failure.rsc,
+            format!("has a failed {} on {node}: {}", entry.task, ocf::describe(entry.code)),
+        ));
+    }
+    findings
+}
+
+/// Returns the bans as special states. Those of fence devices are usual, and left out.
+fn of_bans(plan: &Plan) -> impl Iterator<Item = Finding> {
+    let status = plan.status();
+    let bans = plan.bans().into_iter().filter(|ban| !status[ban.rsc].is(RscFlags::FENCE_DEVICE));
+    bans.map(|ban| {
+        let nodes: Vec<&str> = ban.nodes.iter().map(|node| status[*node].name.as_str()).collect();
+        let role = if ban.role == Role::Promoted { "being promoted" } else { "running" };
+        let (id, name) = (&ban.constraint, status.resources.printable_id(ban.rsc));
+        Finding::new(Severity::Ok, "ban", id, format!("{id} keeps {name} from {role} on {}", enumerate(&nodes)))
+    })
+}

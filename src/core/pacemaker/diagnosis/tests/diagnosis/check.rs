@@ -1,0 +1,191 @@
+use crate::{Setup, device, input, location, meta, pairs, primitive};
+use core_agents::AgentDescription;
+use core_diagnosis::{Check, Corosync, Sbd, Surroundings, Votes};
+
+fn check_with(setup: &Setup, surroundings: &Surroundings) -> Check {
+    let mut check = Check::new(input(&setup.cib()), surroundings);
+    assert_eq!(check.survives_any_loss(), None);
+    while check.step() {}
+    check
+}
+
+fn check(setup: &Setup) -> Check {
+    check_with(setup, &Surroundings::default())
+}
+
+/// Returns the texts of the findings of one kind. Each must say what to do.
+fn found(check: &Check, kind: &str) -> Vec<String> {
+    let findings = check.findings().into_iter().filter(|finding| finding.kind == kind);
+    findings.inspect(|finding| assert!(!finding.advice.is_empty(), "{finding:?}")).map(|finding| finding.text).collect()
+}
+
+/// Returns corosync with one vote for each of some nodes.
+fn corosync(nodes: u32, needed: u32) -> Corosync {
+    let members = (1..=nodes).map(|id| (id.to_string(), 1)).collect();
+    let votes = Votes { members, total: nodes, expected: nodes, needed, tie_breaker: None };
+    Corosync { votes, links: 2, detection: 6600, device_sync: None }
+}
+
+fn with(corosync: Corosync) -> Surroundings {
+    Surroundings { corosync: Some(corosync), ..Surroundings::default() }
+}
+
+#[test]
+fn a_sound_cluster_only_depends_on_its_fence_device() {
+    let check = check(&Setup::shop());
+    assert_eq!(check.survives_any_loss(), Some(true));
+    let kinds: Vec<&str> = check.findings().iter().map(|finding| finding.kind).collect();
+    assert_eq!(kinds, ["device-failure", "device-failure", "device-failure", "assumption"]);
+    assert_eq!(
+        found(&check, "device-failure")[0],
+        "If n1 is lost while power does not work, db and web stay down: nothing else can fence n1"
+    );
+    let loss = &check.outlooks()[0];
+    assert_eq!((&loss.fenced[..], loss.changed["web"][0].node.as_str()), (&["n1".to_owned()][..], "n2"));
+}
+
+#[test]
+fn a_second_level_or_a_watchdog_replaces_a_broken_device() {
+    let levels = "<fencing-topology><fencing-level id='a' target-pattern='.*' index='1' devices='power'/>\
+                  <fencing-level id='b' target='n1' index='1' devices='power,disk'/><fencing-level id='c' target-pattern='.*' index='2' devices='disk'/></fencing-topology>";
+    let devices = Setup::shop().devices + &device("disk", &[("pcmk_host_list", "n1 n2 n3")]);
+    let texts = found(&check(&Setup { devices, more: levels.to_owned(), ..Setup::shop() }), "device-failure");
+    assert!(texts.len() == 2 && texts.iter().all(|text| text.starts_with("If n1 ")), "{texts:?}");
+    let options = vec![("have-watchdog", "true"), ("stonith-watchdog-timeout", "10s")];
+    assert!(found(&check(&Setup { options, ..Setup::shop() }), "device-failure").is_empty());
+}
+
+#[test]
+fn the_constraint_that_keeps_a_service_down_is_named() {
+    let rule = "<rsc_location id='only-n1' rsc='db'><rule id='r' score='-INFINITY'><expression id='e' attribute='#uname' operation='ne' value='n1'/></rule></rsc_location>";
+    let check = check(&Setup::shop().and(rule));
+    assert_eq!(check.survives_any_loss(), Some(false));
+    let reason = "db and web stay down: db cannot start, because location only-n1 keeps it from n2 and n3";
+    assert_eq!(found(&check, "node-loss"), [format!("If n1 is lost, {reason}")]);
+    assert_eq!(found(&check, "resource-failure")[0], format!("If db keeps failing on n1, {reason}"));
+}
+
+#[test]
+fn missing_capacity_is_named() {
+    let big = |id: &str| primitive(id, &pairs("utilization", id, &[("memory", "3")]));
+    let setup = Setup {
+        options: vec![("placement-strategy", "utilization")],
+        node_content: pairs("utilization", "NODE", &[("memory", "4")]),
+        resources: big("a") + &big("b") + &big("c"),
+        constraints: String::new(),
+        ..Setup::shop()
+    };
+    let texts = found(&check(&setup), "node-loss");
+    assert!(texts.len() == 3 && texts.iter().all(|text| text.ends_with("are short of capacity")), "{texts:?}");
+}
+
+#[test]
+fn the_votes_decide_about_the_quorum() {
+    let setup = Setup { nodes: 2, ..Setup::shop() };
+    assert_eq!(check_with(&setup, &with(corosync(2, 1))).survives_any_loss(), Some(true));
+    let texts = found(&check_with(&setup, &with(corosync(2, 2))), "node-loss");
+    assert_eq!(texts[1], "If n2 is lost, db and web stay down: the other nodes have no quorum, and n2 is never fenced");
+    let mut tied = corosync(2, 2);
+    tied.votes.tie_breaker = Some("1".to_owned());
+    let texts = found(&check_with(&setup, &with(tied)), "node-loss");
+    assert!(texts.len() == 1 && texts[0].starts_with("If n1 is lost"), "{texts:?}");
+}
+
+#[test]
+fn a_device_that_only_its_target_may_use_fences_nothing() {
+    let devices = device("power", &[("pcmk_host_list", "n2 n3")]) + &device("own", &[("pcmk_host_map", "n1:7")]);
+    let setup =
+        Setup { devices, ..Setup::shop() }.and(&(location("a", "own", "n2", "-1") + &location("b", "own", "n3", "-1")));
+    let check = check(&setup);
+    assert_eq!(found(&check, "unfenceable"), ["No device can fence n1"]);
+    assert_eq!(
+        found(&check, "node-loss"),
+        ["If n1 is lost, db and web stay down: no remaining node has a device that can fence n1"]
+    );
+}
+
+#[test]
+fn a_clone_that_cannot_be_promoted_elsewhere_is_down() {
+    assert_eq!(check(&Setup::replicated()).survives_any_loss(), Some(true));
+    let ban = |node: &str| {
+        format!("<rsc_location id='not-{node}' rsc='dbs' role='Promoted' node='{node}' score='-INFINITY'/>")
+    };
+    let texts = found(&check(&Setup::replicated().and(&(ban("n2") + &ban("n3")))), "node-loss");
+    assert!(
+        texts.len() == 1
+            && texts[0].contains("no instance of db can be promoted")
+            && texts[0].contains("on n2: location not-n2"),
+        "{texts:?}"
+    );
+}
+
+#[test]
+fn what_runs_only_on_a_remote_node_is_lost_with_it() {
+    let far = "<primitive id='far' class='ocf' provider='pacemaker' type='remote'><operations><op id='far-m' name='monitor' interval='30s'/></operations></primitive>";
+    let setup = |score| Setup {
+        devices: device("power", &[("pcmk_host_list", "n1 n2 n3 far")]),
+        resources: far.to_owned() + &primitive("app", &meta("app", &[])),
+        constraints: location("there", "app", "far", "10")
+            + &["n1", "n2", "n3"].map(|node| location(node, "app", node, score).replace("id='", "id='l")).concat(),
+        ..Setup::shop()
+    };
+    assert_eq!(check(&setup("0")).survives_any_loss(), Some(true));
+    let check = check(&setup("-INFINITY"));
+    let texts = found(&check, "node-loss");
+    assert!(texts.len() == 1 && texts[0].starts_with("If far is lost, app stays down"), "{texts:?}");
+    assert!(check.outlooks().iter().any(|outlook| outlook.fenced == ["far"]));
+}
+
+#[test]
+fn two_nodes_need_different_delays() {
+    let count = |parameters: &[(&str, &str)]| {
+        let devices = device("power", &[&[("pcmk_host_list", "n1 n2")], parameters].concat());
+        found(&check(&Setup { nodes: 2, devices, ..Setup::shop() }), "fence-race").len()
+    };
+    assert_eq!([count(&[]), count(&[("pcmk_delay_base", "5s")])], [1, 1]);
+    assert_eq!([count(&[("pcmk_delay_base", "n1:5s")]), count(&[("pcmk_delay_max", "10s")])], [0, 0]);
+    assert!(found(&check(&Setup::shop()), "fence-race").is_empty());
+}
+
+#[test]
+fn timeouts_must_fit_together() {
+    let advice = |options, sbd, device_sync| {
+        let surroundings = Surroundings { sbd: Some(sbd), ..with(Corosync { device_sync, ..corosync(3, 2) }) };
+        let findings = check_with(&Setup { options, ..Setup::shop() }, &surroundings).findings();
+        let timeouts = findings.into_iter().filter(|finding| finding.kind == "timeouts");
+        timeouts.map(|finding| format!("{}: {}", finding.subject, finding.advice)).collect::<Vec<_>>()
+    };
+    let disk = |timeouts| Sbd { watchdog_timeout: None, devices: vec![("/dev/a".to_owned(), Some(timeouts))] };
+    assert!(advice(Vec::new(), disk([5, 10]), None).is_empty());
+    assert_eq!(
+        advice(Vec::new(), disk([40, 60]), None),
+        ["stonith-timeout: Raise it to 79 s or more", "msgwait of /dev/a: Raise it to 80 s or more"]
+    );
+    let diskless = Sbd { watchdog_timeout: Some("8".to_owned()), devices: Vec::new() };
+    assert_eq!(
+        advice(vec![("stonith-watchdog-timeout", "10s")], diskless, Some(30_000)),
+        ["SBD_WATCHDOG_TIMEOUT: Raise it to 31 s or more", "stonith-watchdog-timeout: Raise it to 16 s or more"]
+    );
+}
+
+#[test]
+fn well_known_mistakes_are_found() {
+    let resources = Setup::shop().resources + "<primitive id='blind' class='ocf' provider='test' type='Other'/>";
+    let setup = Setup { resources, options: vec![("stonith-enabled", "false")], ..Setup::shop() }.and(&location(
+        "cli-prefer-web",
+        "web",
+        "n1",
+        "INFINITY",
+    ));
+    let metadata = AgentDescription::parse(
+        "<resource-agent><actions><action name='stop' timeout='2m'/><action name='start' timeout='20'/></actions></resource-agent>",
+    );
+    let agents = [(("test".to_owned(), "Other".to_owned()), metadata.expect("valid metadata"))].into();
+    let check = check_with(&setup, &Surroundings { agents, ..with(Corosync { links: 1, ..corosync(3, 2) }) });
+    let kinds: Vec<&str> = check.findings().iter().map(|finding| finding.kind).collect();
+    assert_eq!(kinds, ["no-fencing", "leftover", "no-monitor", "short-timeout", "single-link"]);
+    assert_eq!(
+        found(&check, "short-timeout"),
+        ["Timeouts of blind are below its agent's advice: stop (20 s instead of 120 s)"]
+    );
+}

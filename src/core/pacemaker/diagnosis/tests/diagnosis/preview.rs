@@ -1,0 +1,69 @@
+use crate::{Setup, edited, input, location, primitive};
+use core_diagnosis::Preview;
+use core_xml::Document;
+
+fn preview(old: &Document, new: &Document) -> Preview {
+    Preview::of(input(old), new, &mut |_, _| ())
+}
+
+/// Returns each disruption with its causes.
+fn disruptions(preview: &Preview) -> Vec<String> {
+    let describe = |own: &core_diagnosis::Disruption| {
+        format!("{}: {}", own.describe(), own.causes.iter().map(ToString::to_string).collect::<Vec<_>>().join(" + "))
+    };
+    preview.disruptions.iter().map(describe).collect()
+}
+
+#[test]
+fn each_disruption_gets_the_edit_that_causes_it() {
+    let old = Setup { resources: Setup::shop().resources + &primitive("mail", ""), ..Setup::shop() };
+    let new = Setup::shop().and(&location("harmless", "db", "n3", "1"));
+    let preview = preview(&old.running(), &edited(&new.cib(), "secret", "other"));
+    assert_eq!(preview.edits.len(), 3);
+    assert_eq!(
+        disruptions(&preview),
+        ["web restarts on n1: changed parameter key of web", "mail stops on n2: removed primitive mail"]
+    );
+    let mut calls: Vec<String> = preview.calls.iter().map(ToString::to_string).collect();
+    calls.sort();
+    assert_eq!(calls, ["monitor web on n1 every 10 s", "start web on n1", "stop mail on n2", "stop web on n1"]);
+    assert!(!format!("{preview:?}").contains("secret"));
+}
+
+#[test]
+fn edits_count_that_are_necessary_together_or_suffice_alone() {
+    let cib = Setup::shop().running();
+    let both =
+        |score: &str| Setup::shop().and(&(location("a", "db", "n1", score) + &location("b", "web", "n1", score))).cib();
+    for score in ["-30", "-1000"] {
+        assert_eq!(
+            disruptions(&preview(&cib, &both(score)))[0],
+            "db moves from n1 to n2: added location a + added location b"
+        );
+    }
+}
+
+#[test]
+fn a_resource_with_reloadable_parameters_restarts_once() {
+    let digests = "id=\"web_last_0\" op-force-restart=\" key \" op-restart-digest=\"old\"";
+    let cib = edited(&Setup::shop().running(), "id=\"web_last_0\"", digests);
+    assert_eq!(preview(&cib, &edited(&cib, "secret", "other")).calls.len(), 3);
+}
+
+#[test]
+fn the_order_of_a_group_is_an_edit() {
+    let group = |first: &str, second: &str| Setup {
+        resources: format!("<group id='shop'>{}{}</group>", primitive(first, ""), primitive(second, "")),
+        constraints: String::new(),
+        ..Setup::shop()
+    };
+    let edits = preview(&group("a", "b").running(), &group("b", "a").cib()).edits;
+    assert_eq!(edits.iter().map(ToString::to_string).collect::<Vec<_>>(), ["reordered group shop"]);
+}
+
+#[test]
+fn what_happens_anyway_is_no_disruption() {
+    let cib = crate::with_result(&Setup::shop().running(), "web_monitor_10000@n1=1");
+    let preview = preview(&cib, &Setup::shop().and(&location("harmless", "db", "n3", "1")).cib());
+    assert_eq!((preview.disruptions.len(), preview.pending.len()), (0, 1));
+}

@@ -1,0 +1,82 @@
+use crate::{Setup, after, edited, input, location, meta, primitive, transit, with_result};
+use core_diagnosis::{Reach, Severity, Verdict};
+use core_messages::fencer::{FenceResult, HistoryEntry, State};
+use core_scheduler::Events;
+use core_status::Status;
+use core_xml::Document;
+
+fn judge(cib: &Document, fencing: &[HistoryEntry]) -> (Severity, Vec<String>) {
+    let verdict = Verdict::of(&Status::read(input(cib)), Reach { fencing, faulty_links: &[] });
+    (verdict.severity(), verdict.findings.into_iter().map(|finding| finding.text).collect())
+}
+
+#[test]
+fn a_resource_that_can_start_nowhere_is_critical() {
+    let cib = Setup::shop().running();
+    assert_eq!(judge(&cib, &[]), (Severity::Ok, Vec::new()));
+    let exhausted = ["n1", "n2", "n3"].map(|node| ("db".to_owned(), node.to_owned())).into();
+    let (severity, texts) = judge(&transit(&after(&cib, &Events { exhausted, ..Events::default() })), &[]);
+    assert_eq!(severity, Severity::Critical);
+    assert_eq!(
+        texts[..3],
+        [
+            "db does not run, because it failed on n1, n2 and n3",
+            "web does not run: db stays stopped, because it failed on n1, n2 and n3",
+            "db has a fail count of INFINITY on n1",
+        ]
+    );
+}
+
+#[test]
+fn a_recovered_failure_stays_a_warning() {
+    let cib = transit(&with_result(&Setup::shop().running(), "web_monitor_10000@n1=1"));
+    assert_eq!(judge(&cib, &[]), (Severity::Warning, vec!["web has a fail count of 1 on n1".to_owned()]));
+}
+
+#[test]
+fn chosen_states_are_shown_but_well() {
+    let resources =
+        primitive("db", "") + &primitive("web", &meta("web", &[("target-role", "Stopped")])) + &primitive("far", "");
+    let setup = Setup { resources, ..Setup::shop() }.and(&location("never-n3", "db", "n3", "-INFINITY"));
+    let (severity, texts) = judge(&setup.and("<rsc_ticket id='t' rsc='far' ticket='site'/>").running(), &[]);
+    assert_eq!(severity, Severity::Ok);
+    for text in [
+        "web is disabled (target-role)",
+        "far does not run, because the ticket site is not granted, or in standby",
+        "never-n3 keeps db from running on n3",
+    ] {
+        assert!(texts.iter().any(|own| own == text), "{text}: {texts:?}");
+    }
+}
+
+#[test]
+fn a_clone_needs_one_instance_and_one_promoted() {
+    let setup = Setup::replicated();
+    let (_, texts) = judge(&Setup::replicated().and(&location("no-n3", "dbs", "n3", "-INFINITY")).running(), &[]);
+    assert_eq!(texts, ["no-n3 keeps dbs from running on n3"]);
+    let cib = Setup { node_content: String::new(), constraints: String::new(), ..setup }.running();
+    assert_eq!(judge(&cib, &[]), (Severity::Critical, vec!["No instance of db is promoted".to_owned()]));
+}
+
+#[test]
+fn failed_fencing_counts_until_a_later_attempt_succeeds() {
+    let entry = |state| HistoryEntry {
+        id: None,
+        target: "n3".to_owned(),
+        action: "reboot".to_owned(),
+        origin: None,
+        delegate: None,
+        client_name: None,
+        ended: (0, 0),
+        state,
+        result: FenceResult::success(),
+    };
+    let cib = Setup::shop().running();
+    assert_eq!(judge(&cib, &[entry(State::Running)]).1, ["Fencing of n3 (reboot) is under way"]);
+    assert_eq!(
+        judge(&cib, &[entry(State::Failed), entry(State::Failed)]),
+        (Severity::Warning, vec!["Fencing of n3 (reboot) failed".to_owned()])
+    );
+    assert_eq!(judge(&cib, &[entry(State::Done), entry(State::Failed)]).0, Severity::Ok);
+    assert_eq!(judge(&edited(&cib, "have-quorum=\"1\"", "have-quorum=\"0\""), &[]).0, Severity::Critical);
+}

@@ -1,0 +1,107 @@
+//! Which nodes the configured devices can fence, without asking any agent.
+
+use crate::{
+    Output, Settings, WATCHDOG_DEVICE,
+    configuration::{Configuration, placed_status},
+    device::{Answer, Device, Task},
+    levels::Levels,
+};
+use core_agents::targets_in;
+use core_status::Input;
+use std::{collections::BTreeMap, time::Duration};
+
+/// The fence devices of all nodes, with the levels and the watchdog. A device whose agent decides which nodes it can fence
+/// counts for all nodes.
+#[derive(Debug)]
+pub struct Coverage {
+    /// The devices that each node may use, by the node's name.
+    devices: BTreeMap<String, Vec<Device>>,
+    levels: Levels,
+    /// The nodes that fence themselves by their watchdog. An empty list means all nodes, and `None` means no node.
+    watchdog_nodes: Option<Vec<String>>,
+}
+
+/// A device that can fence a node.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Means {
+    /// The device's id.
+    pub device: String,
+    /// Its agent.
+    pub agent: String,
+    /// Whether only the agent knows if it can fence the node.
+    pub is_assumed: bool,
+    /// The fixed delay in seconds.
+    pub delay_base: i32,
+    /// The limit of the delay with its random part in seconds; 0 if there is none.
+    pub delay_max: i32,
+    /// Its own timeout in seconds, if it has one.
+    pub timeout: Option<i32>,
+}
+
+impl Coverage {
+    /// Reads what each cluster node's fencer would. `sbd_timeout` is the value of `SBD_WATCHDOG_TIMEOUT`.
+    #[must_use]
+    pub fn read(input: &Input, sbd_timeout: Option<&str>) -> Coverage {
+        let status = placed_status(&input.cib, None, input.now, input.release);
+        let mut coverage = Coverage { devices: BTreeMap::new(), levels: Levels::default(), watchdog_nodes: None };
+        for node in status.nodes.ids().filter(|node| !status.is_guest_or_remote(*node)) {
+            let (node, sbd_timeout) = (status[node].name.clone(), sbd_timeout.map(str::to_owned));
+            let settings = Settings { node, sbd_timeout, release: input.release, ..Settings::default() };
+            let configuration = Configuration::of(&status, &settings, &mut Vec::new());
+            let (watchdogs, devices): (Vec<_>, Vec<_>) =
+                configuration.devices.into_iter().partition(|device| device.id == WATCHDOG_DEVICE);
+            let lists = watchdogs.iter().filter_map(|device| device.parameters.get("pcmk_host_list"));
+            coverage.watchdog_nodes =
+                (!configuration.watchdog_timeout.is_zero()).then(|| lists.flat_map(|list| targets_in(list)).collect());
+            coverage.levels.configure(configuration.levels, &mut Output::default());
+            coverage.levels.set_attributes(configuration.attributes);
+            let devices = devices.into_iter().map(|device| Device::new(device, input.release, &mut Vec::new()));
+            coverage.devices.insert(settings.node, devices.collect());
+        }
+        coverage
+    }
+
+    /// Returns whether a node fences itself by its watchdog.
+    #[must_use]
+    pub fn has_watchdog(&self, target: &str) -> bool {
+        let is_listed = |nodes: &Vec<String>| nodes.iter().any(|node| node.eq_ignore_ascii_case(target));
+        self.watchdog_nodes.as_ref().is_some_and(|nodes| nodes.is_empty() || is_listed(nodes))
+    }
+
+    /// Returns the devices with which one of the nodes `delegates` can fence a target. With levels, only theirs count.
+    #[must_use]
+    pub fn means(&self, target: &str, delegates: &[&str]) -> Vec<Means> {
+        let levels = self.levels.of(target, &mut Output::default());
+        let is_used =
+            |device: &&Device| levels.is_empty() || levels.iter().flatten().any(|id| *id == device.definition.id);
+        let mut found = Vec::new();
+        for local_node in delegates {
+            for device in self.devices.get(*local_node).into_iter().flatten().filter(is_used) {
+                let task = Task { action: "off", target, local_node, allows_self: false };
+                let is_assumed = match device.can_fence(task, Duration::ZERO) {
+                    Answer::No(_) => continue,
+                    answer => matches!(answer, Answer::Ask(_)),
+                };
+                let (delay_base, delay_max) = device.parameters.delays(Some(target));
+                let timeout =
+                    ["reboot", "off"].into_iter().filter_map(|action| device.parameters.timeout(action)).max();
+                let (device, agent) = (device.definition.id.clone(), device.definition.agent.clone());
+                found.push(Means { device, agent, is_assumed, delay_base, delay_max, timeout });
+            }
+        }
+        found.sort();
+        found.dedup_by(|one, other| one.device == other.device);
+        found
+    }
+
+    /// Returns whether the nodes `delegates` can fence a target without the device `broken`.
+    #[must_use]
+    pub fn can_fence(&self, target: &str, delegates: &[&str], broken: Option<&str>) -> bool {
+        let mut usable: Vec<String> = self.means(target, delegates).into_iter().map(|means| means.device).collect();
+        usable.retain(|device| Some(device.as_str()) != broken);
+        usable.extend(self.has_watchdog(target).then(|| WATCHDOG_DEVICE.to_owned()));
+        let levels = self.levels.of(target, &mut Output::default());
+        let is_complete = |level: &Vec<String>| level.iter().all(|device| usable.contains(device));
+        if levels.is_empty() { !usable.is_empty() } else { levels.iter().any(is_complete) }
+    }
+}

@@ -1,0 +1,82 @@
+//! Reads CIBs from files and from the CIB manager, in the newest schema.
+
+use core_schema::{Acceptance, Schemas};
+use core_status::Input;
+use core_types::leading_integer;
+use core_values::DateTime;
+use core_xml::Document;
+use std::{path::Path, time::Duration};
+use sys_pcmk::Cib;
+use sys_xml::Folder;
+use tokio::time::timeout;
+
+/// Name of the program as a client of pacemaker's daemons.
+pub(crate) const NAME: &str = "cluster-status";
+/// Size of the IPC buffers in bytes. The one for the CIB is larger.
+pub(crate) const BUFFER: usize = 512 << 10;
+/// Time after which a daemon that has not answered counts as hanging.
+pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
+
+pub(crate) const NOT_RUNNING: &str = "Pacemaker does not run on this node, or this user may not ask it";
+pub(crate) const HANGING: &str = "Pacemaker's CIB manager on this node does not answer";
+
+/// Returns the scheduler's input for the host's release, or for the cluster's if that is newer.
+pub(crate) fn input_of(cib: Document, now: DateTime) -> Input {
+    let feature_set = cib.attribute(cib.root(), "crm_feature_set").unwrap_or_default();
+    let release = sys_pcmk::nearest_release().for_feature_set(feature_set);
+    Input::new(cib, now, release)
+}
+
+/// Returns the input for the time at which the scheduler has saved a CIB, or else for now.
+pub(crate) fn recorded_input(cib: Document) -> Input {
+    let recorded = cib.attribute(cib.root(), "execution-date").and_then(leading_integer);
+    let time = recorded.map_or_else(sys_cib::now, |(seconds, _)| DateTime::from_timestamp(seconds));
+    input_of(cib, time)
+}
+
+/// Returns the CIB of the running cluster as it is stored. The error is a text for users.
+pub(crate) async fn query() -> Result<Document, String> {
+    let ask = async {
+        let cib = Cib::connect(NAME, BUFFER).await.ok_or(NOT_RUNNING)?;
+        cib.query_all().await.map_err(|code| format!("The CIB manager did not send the CIB (error {code})"))
+    };
+    timeout(ANSWER_TIMEOUT, ask).await.unwrap_or_else(|_| Err(HANGING.to_owned()))
+}
+
+/// Reads an XML file. The error is a text for users.
+pub(crate) fn read(path: &Path) -> Result<Document, String> {
+    let mut document = sys_cib::read_plain(path).map_err(|error| format!("{}: {error}", path.display()))?;
+    document.strip_text(document.root());
+    Ok(document)
+}
+
+/// Pacemaker's schemas. Errors are texts for users.
+#[derive(Debug)]
+pub(crate) struct Upgrader(Schemas<Folder>);
+
+impl Upgrader {
+    pub(crate) fn open() -> Result<Upgrader, String> {
+        let folder = sys_xml::schema_folder();
+        Folder::open(&folder).map(Upgrader).map_err(|error| format!("{}: {error}", folder.display()))
+    }
+
+    /// Returns a CIB, upgraded to the newest schema if that is necessary and possible.
+    pub(crate) fn upgrade(&self, cib: Document) -> Document {
+        let accepted = self.0.accept(&cib);
+        self.0.take_messages();
+        if let Ok(Acceptance::Upgraded(upgraded)) = accepted { upgraded } else { cib }
+    }
+
+    /// Validates a CIB that a user has written, and upgrades it. `path` names it in the error.
+    pub(crate) fn accept(&self, cib: Document, path: &Path) -> Result<Document, String> {
+        let path = path.display();
+        if !cib.is_named(cib.root(), "cib") {
+            return Err(format!("{path} is no CIB. Save one with: cibadmin --query > FILE"));
+        }
+        if self.0.is_valid(&cib) {
+            return Ok(self.upgrade(cib));
+        }
+        let reasons: Vec<String> = self.0.take_messages().iter().map(ToString::to_string).collect();
+        Err(format!("{path} does not match its schema: {}", reasons.join("; ")))
+    }
+}

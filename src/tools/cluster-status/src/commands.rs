@@ -1,0 +1,114 @@
+//! Runs `check`, `preview` and `why` in a terminal.
+
+use crate::{
+    arguments::Question,
+    cibs::{self, Upgrader, input_of, recorded_input},
+    corosync, json,
+    questions::{self, Why},
+    surroundings,
+    terminal::Terminal,
+};
+use core_diagnosis::Surroundings;
+use core_status::Input;
+use core_types::paths;
+use std::{
+    io::{self, IsTerminal},
+    path::Path,
+    time::{Duration, Instant},
+};
+
+/// Shows the progress of work that takes longer than a second, on standard error.
+struct Meter {
+    next: Instant,
+    is_terminal: bool,
+    is_shown: bool,
+}
+
+impl Meter {
+    fn new() -> Meter {
+        Meter {
+            next: Instant::now() + Duration::from_secs(1),
+            is_terminal: io::stderr().is_terminal(),
+            is_shown: false,
+        }
+    }
+
+    fn show(&mut self, what: &str, done: usize, all: usize) {
+        if Instant::now() < self.next {
+            return;
+        }
+        // a terminal's line is replaced, and a log gets few lines
+        let (before, after, pause) = if self.is_terminal { ("\r\u{1b}[K", "", 200) } else { ("", "\n", 10_000) };
+        sys_os::print_error(format_args!("{before}{what}: {done} of {all}{after}"));
+        self.next = Instant::now() + Duration::from_millis(pause);
+        self.is_shown = true;
+    }
+}
+
+impl Drop for Meter {
+    fn drop(&mut self) {
+        if self.is_shown && self.is_terminal {
+            sys_os::print_error("\r\u{1b}[K");
+        }
+    }
+}
+
+/// Returns the cluster in a file, or else the running one, with its surroundings.
+async fn read_cluster(upgrader: &Upgrader, file: Option<&Path>) -> Result<(Input, Surroundings), String> {
+    let (input, mut found) = match file {
+        Some(path) => (recorded_input(upgrader.accept(cibs::read(path)?, path)?), Surroundings::default()),
+        None => {
+            let mut reader = corosync::Reader::default();
+            let (cib, corosync) = tokio::join!(cibs::query(), reader.read());
+            let input = input_of(upgrader.upgrade(cib?), sys_cib::now());
+            (input, surroundings::of_host(corosync.as_ref(), &Default::default()).await)
+        }
+    };
+    surroundings::add_agents(&mut found, &input.cib).await;
+    Ok((input, found))
+}
+
+/// Answers a question. Returns the text and the exit status.
+pub(crate) async fn answer(
+    question: &Question,
+    upgrader: &Upgrader,
+    is_json: bool,
+    terminal: Terminal,
+) -> Result<(String, u8), String> {
+    let mut meter = Meter::new();
+    let progress = &mut |what: &str, done, all| meter.show(what, done, all);
+    match question {
+        Question::Check { file } => {
+            let (input, surroundings) = read_cluster(upgrader, file.as_deref()).await?;
+            let checked = questions::check(input, &surroundings, "Simulating faults", progress);
+            let text = if is_json { json::line(&json::check(&checked)) } else { terminal.check(&checked) };
+            Ok((text, checked.severity().code()))
+        }
+        Question::Preview { file, max_disruptions, current } => {
+            let (input, mut surroundings) = read_cluster(upgrader, current.as_deref()).await?;
+            let new = questions::read_change(upgrader, &input.cib, file)?;
+            surroundings::add_agents(&mut surroundings, &new).await;
+            let previewed = questions::preview(input, new, &surroundings, progress);
+            let exceeded = max_disruptions.filter(|limit| previewed.preview.disruptions.len() > *limit);
+            let text =
+                if is_json { json::line(&json::preview(&previewed)) } else { terminal.preview(&previewed, exceeded) };
+            Ok((text, exceeded.is_some().into()))
+        }
+        Question::Why { resource, at, inputs } => {
+            let folder = inputs.clone().unwrap_or_else(|| paths::SCHEDULER_INPUTS.into());
+            let why = Why { resource: resource.clone(), until: *at, folder };
+            let mut reader = corosync::Reader::default();
+            let (cib, corosync) = if inputs.is_none() {
+                tokio::join!(async { cibs::query().await.ok() }, reader.read())
+            } else {
+                (None, None)
+            };
+            let name = corosync::local_name(corosync.as_ref());
+            let live = cib.map(|cib| (input_of(upgrader.upgrade(cib), sys_cib::now()), name.as_str()));
+            let answer = why.answer(live, progress)?;
+            let text =
+                if is_json { json::line(&json::why(&why, &answer)) } else { terminal.paragraphs(&why.tell(&answer)) };
+            Ok((text, (answer.tale.is_none() || answer.elsewhere.is_some()).into()))
+        }
+    }
+}

@@ -1,0 +1,283 @@
+//! The state and the answers as JSON. Scripts read it: fields may be added, but never renamed or removed.
+
+use crate::{
+    questions::{Checked, Previewed, Why},
+    report::Report,
+};
+use core_diagnosis::{Answer, Disruption, Edit, Finding, Outlook};
+use core_messages::fencer::{HistoryEntry, State};
+use core_scheduler::{Happening, Tense};
+use serde_json::{Map, Value, json};
+
+/// Returns a value as a line. Control characters that JSON allows are escaped, too, because terminals obey them.
+pub(crate) fn line(value: &Value) -> String {
+    let mut line = String::new();
+    for character in value.to_string().chars() {
+        match character.is_control() {
+            true => line += &format!("\\u{:04x}", u32::from(character)),
+            false => line.push(character),
+        }
+    }
+    line + "\n"
+}
+
+fn list<T>(items: &[T], convert: impl Fn(&T) -> Value) -> Value {
+    items.iter().map(convert).collect()
+}
+
+/// Returns a text, or null for an empty one.
+fn optional(text: &str) -> Option<&str> {
+    Some(text).filter(|text| !text.is_empty())
+}
+
+fn finding(finding: &Finding) -> Value {
+    json!({
+        "severity": finding.severity.name(),
+        "kind": finding.kind,
+        "subject": optional(&finding.subject),
+        "resources": finding.resources,
+        "text": finding.text,
+        "advice": optional(&finding.advice),
+    })
+}
+
+/// Returns the result of fencing in a word or two.
+pub(crate) fn fencing_result(entry: &HistoryEntry) -> &'static str {
+    match entry.state {
+        State::Done => "ok",
+        State::Failed => "failed",
+        _ => "in progress",
+    }
+}
+
+/// Returns the state of the cluster. Only the verdict and corosync's state are there if pacemaker's is not available.
+pub(crate) fn state(report: &Report) -> Value {
+    let corosync = report.corosync.as_ref().map(|corosync| {
+        let links = list(
+            &corosync.links,
+            |link| json!({ "number": link.number, "address": link.address, "faulty": link.is_faulty }),
+        );
+        let votes: Map<String, Value> =
+            corosync.votes.iter().map(|(name, votes)| ((*name).to_owned(), (*votes).into())).collect();
+        json!({ "quorate": corosync.is_quorate, "ring": corosync.ring, "votes": votes, "links": links })
+    });
+    let verdict = json!({
+        "verdict": report.verdict.severity().name(),
+        "findings": list(&report.verdict.findings, finding),
+        "corosync": corosync,
+    });
+    if report.problem.is_some() {
+        return verdict;
+    }
+    let nodes = list(&report.nodes, |node| {
+        let attributes: Map<String, Value> =
+            node.attributes.iter().map(|(name, value)| (name.clone(), value.clone().into())).collect();
+        merged(
+            json!({ "name": node.name, "type": node.kind, "state": node.state, "attributes": attributes }),
+            json!(node.flags),
+        )
+    });
+    let resources = list(&report.resources, |resource| {
+        let fields = json!({
+            "id": resource.id,
+            "agent": resource.agent,
+            "role": resource.role,
+            "node": optional(&resource.node),
+            "managed": resource.is_managed,
+            "disabled": resource.is_disabled,
+            "group": optional(&resource.group),
+            "clone": optional(&resource.clone),
+        });
+        merged(fields, json!(resource.flags))
+    });
+    let failures = list(
+        &report.failures,
+        |own| json!({ "operation": own.operation, "node": own.node, "result": own.result, "reason": optional(&own.reason), "time": own.at }),
+    );
+    let counts = report.fail_counts.iter().filter(|own| own.count > 0);
+    let counts = counts.map(
+        |own| json!({ "resource": own.resource, "node": own.node, "count": own.count, "threshold": own.threshold }),
+    );
+    let fencing = list(&report.fencing, |entry| {
+        let time = Some(entry.ended.0).filter(|time| *time > 0);
+        json!({ "node": entry.target, "task": entry.action, "result": fencing_result(entry), "by": entry.delegate, "time": time })
+    });
+    let cluster = json!({
+        "name": report.name,
+        "dc": report.dc,
+        "quorate": report.has_quorum,
+        "version": report.version,
+        "nodes": nodes,
+        "resources": resources,
+        "running": list(&report.running, |(task, resource, node)| json!({ "task": task, "resource": resource, "node": node })),
+        "planned": report.verdict.planned,
+        "failures": failures,
+        "fail_counts": counts.collect::<Value>(),
+        "fencing": fencing,
+    });
+    merged(verdict, cluster)
+}
+
+/// Returns an object with the fields of two.
+fn merged(mut one: Value, other: Value) -> Value {
+    if let (Value::Object(fields), Value::Object(more)) = (&mut one, other) {
+        fields.extend(more);
+    }
+    one
+}
+
+fn outlook(outlook: &Outlook) -> Value {
+    let changed = outlook.changed.iter().map(|(name, instances)| {
+        (name.clone(), list(instances, |instance| json!({ "node": instance.node, "promoted": instance.is_promoted })))
+    });
+    json!({
+        "kind": outlook.fault.kind(),
+        "subject": outlook.fault.subject(),
+        "node": outlook.fault.node(),
+        "survived": outlook.is_survived(),
+        "quorate": outlook.has_quorum,
+        "fenced": outlook.fenced,
+        "unfenced": outlook.unfenced,
+        "down": list(&outlook.down, |down| json!({ "resources": down.resources, "reason": down.reason })),
+        "restarted": outlook.restarted,
+        "changed": changed.collect::<Map<_, _>>(),
+    })
+}
+
+pub(crate) fn check(checked: &Checked) -> Value {
+    json!({
+        "verdict": checked.severity().name(),
+        "survives_node_loss": checked.survives_any_loss,
+        "complete": checked.left == 0,
+        "findings": list(&checked.findings, finding),
+        "faults": list(&checked.outlooks, outlook),
+    })
+}
+
+/// Returns what happens to a resource, with its nodes before and afterwards.
+fn happening(happening: &Happening) -> Value {
+    let name = match happening {
+        Happening::IsStuck(_) => "stuck",
+        Happening::Stops(_) => "stop",
+        Happening::Moves(..) => "move",
+        Happening::Restarts(_) => "restart",
+        Happening::Demotes(_) => "demote",
+        Happening::Repromotes(_) => "repromote",
+        Happening::Promotes(_) => "promote",
+        Happening::Starts(_) => "start",
+        Happening::Reloads(_) => "reload",
+        Happening::StaysPromoted(_) | Happening::Stays(_) | Happening::StaysStopped => "none",
+    };
+    json!({ "effect": name, "from": happening.interrupted_on(), "to": happening.started_on() })
+}
+
+fn edit(edit: &Edit) -> Value {
+    json!({ "change": edit.kind.name(), "id": optional(&edit.id), "element": edit.description })
+}
+
+fn disruption(own: &Disruption) -> Value {
+    let effect = own.happening.as_ref().map_or_else(|| json!({ "effect": "fence" }), happening);
+    merged(
+        effect,
+        json!({ "subject": own.subject, "reason": optional(&own.reason), "causes": list(&own.causes, edit) }),
+    )
+}
+
+pub(crate) fn preview(Previewed { preview, worse, better }: &Previewed) -> Value {
+    json!({
+        "changes": list(&preview.edits, edit),
+        "disruptions": list(&preview.disruptions, disruption),
+        "pending": list(&preview.pending, disruption),
+        "calls": list(&preview.calls, |call| {
+            json!({ "resource": call.resource, "task": call.task, "interval": call.interval, "node": call.node })
+        }),
+        "worse": list(worse, finding),
+        "better": list(better, finding),
+    })
+}
+
+pub(crate) fn why(why: &Why, answer: &Answer) -> Value {
+    let tale = answer.tale.as_ref();
+    let chapters = list(tale.map_or(&[], |tale| tale.story.chapters()), |chapter| {
+        merged(
+            happening(&chapter.happening),
+            json!({ "resource": chapter.resource, "reason": chapter.reasons(Tense::Past) }),
+        )
+    });
+    json!({
+        "resource": why.resource,
+        "text": why.tell(answer).join("\n"),
+        "time": tale.map(|tale| tale.at),
+        "input": tale.map(|tale| &tale.source),
+        "story": chapters,
+        "ask": answer.elsewhere.as_ref().map(|elsewhere| &elsewhere.nodes),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{cibs::Upgrader, report::tests::report};
+    use core_values::DateTime;
+    use core_xml::{Document, Limits};
+    use std::process::Command;
+    use testkit::scheduler_cases::{MISSING, Sources};
+
+    #[test]
+    fn the_state_has_no_secret_and_no_control_character() {
+        let text = line(&merged(state(&report()), json!({ "more": "\u{9b}31m" })));
+        assert!(!text.trim_end().contains(char::is_control) && !text.contains("secret"), "{text}");
+        assert_eq!(serde_json::from_str::<Value>(&text).expect("JSON")["more"], "\u{9b}31m");
+    }
+
+    /// Returns what `crm_mon` marks in a file: the list in the JSON, the id or name, the field, and its value.
+    fn marks_of_crm_mon(path: &std::path::Path) -> Option<Vec<(&'static str, String, &'static str, bool)>> {
+        let output = Command::new("/usr/sbin/crm_mon")
+            .args(["--output-as=xml", "--inactive"])
+            .env("CIB_file", path)
+            .output()
+            .ok()?;
+        let shown = Document::parse_file(output.stdout, Limits::default()).ok().filter(|_| output.status.success())?;
+        let kinds = [
+            ("resource", "resources", "id", "failed", true),
+            ("resource", "resources", "id", "blocked", true),
+            ("resource", "resources", "id", "managed", false),
+            ("node", "nodes", "name", "unclean", true),
+        ];
+        let marks = shown.walk(shown.root()).nodes().flat_map(|node| kinds.map(|kind| (node, kind)));
+        let marks = marks.filter_map(|(node, (element, list, key, field, value))| {
+            let is_marked = shown.is_named(node, element) && shown.attribute(node, field) == Some(&value.to_string());
+            Some((list, shown.attribute(node, key).filter(|_| is_marked)?.to_owned(), field, value))
+        });
+        Some(marks.collect())
+    }
+
+    #[test]
+    fn what_crm_mon_marks_in_the_scheduler_s_cases_is_marked() {
+        let program = std::env::current_exe().expect("the test's path");
+        let Some(sources) =
+            Sources::of_installed(&program.ancestors().nth(2).expect("the profile's folder").to_string_lossy())
+        else {
+            return println!("skipped: {MISSING}");
+        };
+        let files = std::fs::read_dir(sources.cases().join("xml")).expect("the cases");
+        let mut files: Vec<_> = files.map(|file| file.expect("a case").path()).collect();
+        files.sort();
+        let step = if std::env::var("CASES").is_ok_and(|cases| cases == "all") { 1 } else { 10 };
+        let (upgrader, mut marks, mut missed) = (Upgrader::open().expect("the schemas"), 0, Vec::new());
+        for path in files.iter().step_by(step) {
+            let Some(expected) = marks_of_crm_mon(path) else { continue };
+            let cib = upgrader.upgrade(crate::cibs::read(path).expect("a CIB"));
+            let found = state(&Report::of(cib, DateTime::from_timestamp(sys_cib::now().timestamp()), Vec::new(), None));
+            for (list, name, field, value) in expected {
+                let is_marked = |own: &Value| (own["id"] == name || own["name"] == name) && own[field] == value;
+                marks += 1;
+                if !found[list].as_array().expect("a list").iter().any(is_marked) || found["verdict"] == "ok" {
+                    missed.push(format!("{}: {name} {field}={value}", path.display()));
+                }
+            }
+        }
+        println!("{marks} marks");
+        assert!(marks > 20 && missed.is_empty(), "of {marks} marks, these are missing: {missed:#?}");
+    }
+}

@@ -1,0 +1,165 @@
+//! Serves the answers to questions, as pages or with `?json` as JSON.
+//!
+//! The page has no login. It therefore previews only shadow CIBs and accepts no configuration: with that, any local user could
+//! test guesses for a password.
+
+use super::Shared;
+use crate::{
+    cibs::{Upgrader, input_of},
+    corosync, json,
+    page::{self, answers},
+    questions::{self, Why},
+    report, surroundings,
+};
+use axum::{
+    Router,
+    extract::{Path, RawQuery, State},
+    http::{StatusCode, header},
+    response::{Html, IntoResponse, Response},
+    routing::get,
+};
+use core_types::paths;
+use core_xml::Document;
+use maud::Markup;
+use serde_json::Value;
+use std::{fs, time::Duration};
+use tokio::{sync::OwnedSemaphorePermit, task::spawn_blocking, time::timeout};
+
+/// Time for which a question waits for the earlier ones.
+const QUEUE_TIMEOUT: Duration = Duration::from_secs(10);
+/// The beginning of the names of shadow CIBs.
+const SHADOW: &str = "shadow.";
+
+/// A response, or the reason why there is none.
+type Reply = Result<Response, (StatusCode, String)>;
+
+pub(super) fn routes() -> Router<Shared> {
+    Router::new()
+        .route("/resource/{id}", get(serve_resource))
+        .route("/check", get(serve_check))
+        .route("/preview", get(serve_shadows))
+        .route("/preview/{name}", get(serve_preview))
+        .route("/why/{id}", get(serve_why))
+}
+
+/// Returns whether a request asks for JSON.
+pub(super) fn wants_json(RawQuery(query): &RawQuery) -> bool {
+    query.as_deref() == Some("json")
+}
+
+pub(super) fn json_response(value: &Value) -> Response {
+    ([(header::CONTENT_TYPE, "application/json")], json::line(value)).into_response()
+}
+
+fn page_response(title: &str, content: &Markup) -> Response {
+    Html(page::page(title, content, false)).into_response()
+}
+
+fn unavailable(reason: &str) -> (StatusCode, String) {
+    (StatusCode::SERVICE_UNAVAILABLE, format!("{reason}\n"))
+}
+
+fn not_found(reason: &str) -> (StatusCode, String) {
+    (StatusCode::NOT_FOUND, format!("{reason}\n"))
+}
+
+impl Shared {
+    /// Waits until no other question is being answered. Returns the turn, and the current CIB if there is one.
+    async fn take_turn(&self) -> Result<(OwnedSemaphorePermit, Option<Document>), (StatusCode, String)> {
+        let turn = timeout(QUEUE_TIMEOUT, self.turn.clone().acquire_owned()).await.ok().and_then(Result::ok);
+        let turn = turn.ok_or_else(|| unavailable("Another question is being answered. Try again soon."))?;
+        Ok((turn, self.viewer.cib().await))
+    }
+}
+
+/// Does long work on another thread. The turn ends with it, even if the viewer has gone.
+async fn work<T: Send + 'static>(
+    turn: OwnedSemaphorePermit,
+    job: impl FnOnce() -> Result<T, String> + Send + 'static,
+) -> Result<T, (StatusCode, String)> {
+    let result = spawn_blocking(move || (job(), turn).0).await;
+    result.map_err(|_| unavailable("The answer could not be computed."))?.map_err(|reason| not_found(&reason))
+}
+
+async fn serve_resource(State(shared): State<Shared>, Path(id): Path<String>) -> Reply {
+    let (turn, cib) = shared.take_turn().await?;
+    let name = id.clone();
+    let explain = move || {
+        cib.and_then(|cib| report::explain(cib, sys_cib::now(), &name))
+            .ok_or_else(|| "There is no such resource.".to_owned())
+    };
+    Ok(page_response(&id, &answers::resource(&id, &work(turn, explain).await?)))
+}
+
+async fn serve_check(State(shared): State<Shared>, query: RawQuery) -> Reply {
+    let view = shared.viewer.view();
+    let reason = view.report.problem.as_deref().unwrap_or("The first check has not ended yet. Try again soon.");
+    let checked = view.checked.as_ref().ok_or_else(|| unavailable(reason))?;
+    Ok(if wants_json(&query) {
+        json_response(&json::check(checked))
+    } else {
+        page_response("Check", &answers::check(checked))
+    })
+}
+
+/// Returns the names of the shadow CIBs in the cluster's own folder.
+fn shadow_names() -> Vec<String> {
+    let files = fs::read_dir(paths::CIB)
+        .into_iter()
+        .flatten()
+        .flatten()
+        .filter_map(|entry| entry.file_name().into_string().ok());
+    let mut names: Vec<String> = files.filter_map(|file| Some(file.strip_prefix(SHADOW)?.to_owned())).collect();
+    names.sort();
+    names
+}
+
+async fn serve_shadows(query: RawQuery) -> Response {
+    let names = shadow_names();
+    if wants_json(&query) { json_response(&names.into()) } else { page_response("Preview", &answers::shadows(&names)) }
+}
+
+async fn serve_preview(State(shared): State<Shared>, Path(name): Path<String>, query: RawQuery) -> Reply {
+    if !shadow_names().contains(&name) {
+        return Err(not_found("There is no such shadow CIB."));
+    }
+    let (turn, cib) = shared.take_turn().await?;
+    let cib = cib.ok_or_else(|| unavailable("The cluster's state is not available."))?;
+    let path = std::path::Path::new(paths::CIB).join(format!("{SHADOW}{name}"));
+    // the messages of the schema can quote values
+    let refusal = |_| {
+        not_found(&format!(
+            "The shadow CIB cannot be used. For the reason, run: cluster-status preview {}",
+            path.display()
+        ))
+    };
+    let new = Upgrader::open().and_then(|upgrader| questions::read_change(&upgrader, &cib, &path)).map_err(refusal)?;
+    let mut found = surroundings::of_host(shared.viewer.view().report.corosync.as_ref(), &shared.viewer.disks).await;
+    for document in [&cib, &new] {
+        surroundings::add_agents(&mut found, document).await;
+    }
+    let previewed =
+        work(turn, move || Ok(questions::preview(input_of(cib, sys_cib::now()), new, &found, &mut |_, _, _| ())))
+            .await?;
+    Ok(if wants_json(&query) {
+        json_response(&json::preview(&previewed))
+    } else {
+        page_response(&name, &answers::preview(&name, &previewed))
+    })
+}
+
+async fn serve_why(State(shared): State<Shared>, Path(id): Path<String>, query: RawQuery) -> Reply {
+    let (turn, cib) = shared.take_turn().await?;
+    let node = corosync::local_name(shared.viewer.view().report.corosync.as_ref());
+    let why = Why { resource: id.clone(), until: None, folder: paths::SCHEDULER_INPUTS.into() };
+    let asked = why.clone();
+    let answer = work(turn, move || {
+        asked.answer(cib.map(|cib| (input_of(cib, sys_cib::now()), node.as_str())), &mut |_, _, _| ())
+    })
+    .await?;
+    Ok(if wants_json(&query) {
+        json_response(&json::why(&why, &answer))
+    } else {
+        page_response(&id, &answers::why(&id, &why.tell(&answer)))
+    })
+}

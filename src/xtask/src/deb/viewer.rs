@@ -1,0 +1,36 @@
+//! Runs the unit of `cluster-status` from its package, on a system with systemd.
+
+use super::{
+    QUICK,
+    migration::{install, run_on, to_text},
+    pack,
+};
+use crate::{Result, layout, stage::Stage};
+use testkit::{lan::Lan, machine::Machine};
+
+/// Gives sbd a device with the usual rights, and starts the service with a socket. The service must read both.
+const TRIAL: &str = r#"set -e
+mknod /dev/loop-control c 10 237
+device=$(losetup --find | cut -d' ' -f1)
+mknod -m 660 $device b 7 ${device#/dev/loop}
+chgrp disk $device
+truncate -s 4M /run/disk
+losetup $device /run/disk
+trap "losetup -d $device" EXIT
+sbd -d $device -1 7 -4 14 create
+echo SBD_DEVICE=$device > /etc/default/sbd
+echo 'CLUSTER_STATUS_OPTIONS="--socket /run/cluster-status/page"' > /etc/default/cluster-status
+systemctl start cluster-status
+get() { curl -sS --noproxy '*' --retry 20 --retry-delay 1 --retry-all-errors --unix-socket /run/cluster-status/page http://localhost$1; }
+get /metrics | grep 'sbd_timeouts{.*type="watchdog"} 7'
+get / | grep -q 'does not run on this node'"#;
+
+pub(crate) fn run(stage: &Stage) -> Result<()> {
+    let folder = layout::target()?.join("viewer");
+    let packages = folder.join("packages");
+    pack(stage, &packages, QUICK)?;
+    let lan = Lan::start(1, 1, 0, &folder.join("disks")).map_err(to_text)?;
+    let machine = lan.host(0).and_then(Machine::boot).map_err(to_text)?;
+    install(&machine, &packages)?;
+    run_on(&machine, TRIAL, &[]).map(drop)
+}

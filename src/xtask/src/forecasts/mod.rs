@@ -1,0 +1,99 @@
+//! `make pacemaker ONLY=forecasts`: compares the answers of `cluster-status` with what real clusters do.
+
+mod causes;
+mod changes;
+mod losses;
+
+use crate::{
+    Result,
+    layout::{self, VIEWER},
+    pacemaker, pool,
+    stage::Stage,
+    tally::Tally,
+};
+use serde_json::Value;
+use std::{fs, os::unix::fs::PermissionsExt, path::PathBuf, thread, time::Duration};
+use testkit::{
+    cluster::conf::NetworkSettings,
+    lan::host_name,
+    stack::{Stack, power::AGENT},
+};
+
+/// The agent of Debian's that the trials' own replaces.
+const AGENT_PATH: &str = "/usr/lib/ocf/resource.d/pacemaker/Stateful";
+/// Seconds for a command, and for the cluster to act.
+const TIMEOUT: u32 = 90;
+/// Number of clusters that run at the same time.
+const WIDTH: usize = 3;
+
+/// A running cluster whose agents note their calls.
+struct Lab {
+    stack: Stack,
+    /// The path of `cluster-status`.
+    viewer: String,
+    calls: PathBuf,
+}
+
+impl Lab {
+    /// Starts a cluster, and loads a configuration in the syntax of crmsh. In it, `NOTED` stands for the agent, and `POWER` for
+    /// the fence agent with the switch's address.
+    fn start(name: &str, (members, quorum): (&str, &str), configuration: &str, stage: &Stage) -> Result<Lab> {
+        let folder = layout::target()?.join("pacemaker/forecasts").join(name.replace(' ', "-"));
+        let settings = NetworkSettings { token: 2000, ..NetworkSettings::KNET };
+        let mut stack = pacemaker::start_hosts_in(&folder, members, settings, quorum, stage)?;
+        let (agent, calls) = (folder.join("agent"), folder.join("calls"));
+        fs::write(&agent, include_str!("agent").replace("@CALLS@", &calls.to_string_lossy()))
+            .and_then(|()| fs::set_permissions(&agent, fs::Permissions::from_mode(0o755)))
+            .and_then(|()| (0..members.len()).try_for_each(|host| stack.replace(host, &agent, AGENT_PATH)))
+            .map_err(|error| format!("{}: {error}", agent.display()))?;
+        stack.start_all()?;
+        let lab = Lab { stack, viewer: stage.program(VIEWER).to_string_lossy().into_owned(), calls };
+        lab.shell(0, &format!("crm --force configure load update - <<'END'\n{configuration}\nEND"))?;
+        lab.settle(0)?;
+        Ok(lab)
+    }
+
+    /// Runs a script on a host, with the same abbreviations as in configurations.
+    fn shell(&self, host: usize, script: &str) -> Result<String> {
+        let switch = self.stack.power.address;
+        let power = format!("stonith:{AGENT} params ip={} ipport={}", switch.ip(), switch.port());
+        let script = script.replace("NOTED", "ocf:pacemaker:Stateful").replace("POWER", &power);
+        self.stack.run_checked(host, TIMEOUT, &["sh", "-ec", &script])
+    }
+
+    /// Waits until the cluster has nothing to do.
+    fn settle(&self, host: usize) -> Result<()> {
+        thread::sleep(Duration::from_secs(1));
+        self.shell(host, "crm_resource --wait; until crmadmin -S $(crmadmin -Dq) | grep -q S_IDLE; do sleep 0.3; done")
+            .map(drop)
+    }
+
+    /// Asks `cluster-status` on a host, whatever its exit status.
+    fn ask(&self, host: usize, question: &str) -> Result<Value> {
+        let text = self.shell(host, &format!("'{}' {question} --json 2>&1 || true", self.viewer))?;
+        // lines of progress may come first
+        let answer = text.lines().last().unwrap_or_default();
+        serde_json::from_str(answer).map_err(|_| format!("{question} on {}: {text}", host_name(host)))
+    }
+}
+
+/// Returns the elements of a JSON list, or none for other values.
+fn items(value: &Value) -> &[Value] {
+    value.as_array().map_or(&[], Vec::as_slice)
+}
+
+/// Runs all comparisons, and counts each cluster as a test.
+pub(crate) fn run(stage: &Stage, tally: &mut Tally) {
+    type Job<'a> = Box<dyn FnOnce() -> (String, Result<()>) + Send + 'a>;
+    let mut jobs: Vec<Job<'_>> = vec![
+        Box::new(|| ("preview lists the calls that follow".to_owned(), changes::compare(stage))),
+        Box::new(|| ("why names the causes".to_owned(), causes::compare(stage))),
+    ];
+    for cluster in &losses::CLUSTERS {
+        for host in 0..cluster.members.len() {
+            let name = format!("check: {} without {}", cluster.name, host_name(host));
+            jobs.push(Box::new(move || (name, cluster.compare(host, stage))));
+        }
+    }
+    pool::run(jobs, WIDTH, |job| job(), |(name, outcome)| tally.record(&name, outcome));
+}
