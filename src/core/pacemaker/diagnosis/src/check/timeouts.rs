@@ -46,7 +46,7 @@ pub(super) fn of_fencing(bench: &Bench, members: &[&str], surroundings: &Surroun
         .collect();
     let mut rules = Vec::new();
     let mut add = |severity, name: &str, actual, least, reason| {
-        rules.push(Rule { name: name.to_owned(), actual, least, reason, severity })
+        rules.push(Rule { name: name.to_owned(), actual, least, reason, severity });
     };
     for (path, [watchdog, msgwait]) in &disks {
         let severity = if msgwait <= watchdog { Severity::Critical } else { Severity::Warning };
