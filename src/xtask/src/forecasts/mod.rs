@@ -64,7 +64,9 @@ impl Lab {
     /// Waits until the cluster has nothing to do.
     fn settle(&self, host: usize) -> Result<()> {
         thread::sleep(Duration::from_secs(1));
-        self.shell(host, "crm_resource --wait; until crmadmin -S $(crmadmin -Dq) | grep -q S_IDLE; do sleep 0.3; done")
+        // after clone-max was lowered, --wait does not return although the DC is idle
+        let wait = "timeout 15 crm_resource --wait || true";
+        self.shell(host, &format!("{wait}; until crmadmin -S $(crmadmin -Dq) | grep -q S_IDLE; do sleep 0.3; done"))
             .map(drop)
     }
 
