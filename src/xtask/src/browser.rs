@@ -4,8 +4,9 @@
 use crate::{
     Result,
     demo::failover::ADDRESS,
+    hosts,
     layout::{self, VIEWER},
-    pacemaker, packages, repeats,
+    packages, repeats,
     stage::{self, Stage},
 };
 use std::{collections::BTreeSet, fs};
@@ -40,7 +41,7 @@ pub(crate) fn browser(members: &str, staged: bool) -> Result<()> {
     }
     let folder = layout::target()?.join("browser");
     let quorum = if members.len() == 2 { "\ttwo_node: 1\n\twait_for_all: 0\n" } else { "" };
-    let mut stack = pacemaker::start_hosts_in(
+    let mut stack = hosts::start_hosts_in(
         &folder,
         members,
         NetworkSettings { crypto: true, ..NetworkSettings::KNET },

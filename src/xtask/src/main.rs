@@ -40,6 +40,7 @@ mod forecasts;
 mod former;
 mod fuzz;
 mod headers;
+mod hosts;
 mod install;
 mod lab;
 mod layout;

@@ -1,30 +1,25 @@
 //! `make pacemaker`: runs Debian's pacemaker and quorum device on clusters of Systole's corosync and mixed ones, with faults.
 
 use crate::{
-    Result,
-    builds::{self, DAEMONS},
-    cts_cli,
+    Result, builds, cts_cli,
     deb::{guide, migration, regression, viewer},
-    forecasts, layout, packages, run,
+    forecasts, hosts, layout, packages, run,
     stage::{self, Stage},
     tally::Tally,
 };
-use std::{path::Path, time::Instant};
+use std::time::Instant;
 use testkit::{
     cluster::conf::NetworkSettings,
     lan,
-    stack::{
-        Stack,
-        trials::{
-            ATTRIBUTES, CIB_MANAGER, DEVICE, EITHER_DC, EXECUTOR, FENCING, LAST_UPGRADE, PACEMAKER, QDEVICE, RELEASES,
-            REMOTES, REPLICATION, SCHEDULER, SESSIONS, SITES, Step, TWO_NODES, WHOLE,
-        },
+    stack::trials::{
+        ATTRIBUTES, CIB_MANAGER, DEVICE, EITHER_DC, EXECUTOR, FENCING, LAST_UPGRADE, PACEMAKER, QDEVICE, RELEASES,
+        REMOTES, REPLICATION, SCHEDULER, SESSIONS, SITES, Step, TWO_NODES, WHOLE,
     },
 };
 
 /// The members of each cluster, additional lines of the quorum section, and the steps. Each letter is a host: `o` with Systole's
 /// corosync, `r` with the reference's, `a` with all of Systole's daemons, `t` with Debian 13. The other letters have one of
-/// Systole's daemons on the reference's corosync ([`DAEMONS`]). A capital letter has the same parts of Systole on Debian 13. `rrt` and
+/// Systole's daemons on the reference's corosync ([`builds::DAEMONS`]). A capital letter has the same parts of Systole on Debian 13. `rrt` and
 /// `ttt` are the controls for the other clusters with Debian 13.
 const TRIALS: [(&str, &str, &[Step]); 54] = [
     ("ooo", "", &PACEMAKER),
@@ -192,7 +187,7 @@ fn run_trial(trial: &Trial, stage: &Stage, tally: &mut Tally) -> Result<()> {
     }
     let folder = layout::target()?.join("pacemaker").join(&trial.name);
     println!("{}: logs in {}", trial.name, folder.display());
-    let mut stack = start_hosts_in(&folder, trial.members, trial.settings, trial.quorum, stage)?;
+    let mut stack = hosts::start_hosts_in(&folder, trial.members, trial.settings, trial.quorum, stage)?;
     let mut steps = trial.steps.iter();
     for step in steps.by_ref() {
         let begin = Instant::now();
@@ -204,32 +199,5 @@ fn run_trial(trial: &Trial, stage: &Stage, tally: &mut Tally) -> Result<()> {
         }
     }
     steps.for_each(|step| tally.skip(&format!("{}: {}: an earlier step failed", trial.name, step.name)));
-    Ok(())
-}
-
-/// Starts a host for each letter of `members` (see [`TRIALS`]), with logs in `folder`. `quorum` has additional lines
-/// for the quorum section. No daemon runs yet.
-pub(crate) fn start_hosts_in(
-    folder: &Path,
-    members: &str,
-    settings: NetworkSettings,
-    quorum: &str,
-    stage: &Stage,
-) -> Result<Stack> {
-    let builds = builds::for_hosts(members, stage)?;
-    let mut stack = Stack::start(&builds, settings, quorum, folder).map_err(|error| error.to_string())?;
-    for (host, letter) in members.chars().enumerate() {
-        replace_daemons(&mut stack, host, letter, stage)?;
-    }
-    Ok(stack)
-}
-
-/// Replaces Debian's pacemaker daemons on a host by the staged ones that its letter selects in [`DAEMONS`]. `a` selects
-/// all of them.
-pub(crate) fn replace_daemons(stack: &mut Stack, host: usize, letter: char, stage: &Stage) -> Result<()> {
-    let letter = letter.to_ascii_lowercase();
-    for (_, name, path) in DAEMONS.into_iter().filter(|(own, ..)| ['a', *own].contains(&letter)) {
-        stack.replace(host, &stage.program(name), path).map_err(|error| error.to_string())?;
-    }
     Ok(())
 }

@@ -3,7 +3,7 @@
 use crate::{
     Result,
     demo::failover::{ADDRESS, await_ping_reply},
-    layout, pacemaker, packages,
+    hosts, layout, packages,
     stage::{self, Stage},
 };
 use clap::{Args, ValueEnum};
@@ -118,7 +118,7 @@ fn repeat_on_cluster(choice: &Choice, number: u32, rounds: u32, stage: &Stage) -
     let folder = layout::target()?.join("repeats").join(number.to_string());
     let settings = NetworkSettings { crypto: true, token: choice.token, ..NetworkSettings::KNET };
     let quorum = if choice.members.len() == 2 { "\ttwo_node: 1\n\twait_for_all: 0\n" } else { "" };
-    let mut stack = pacemaker::start_hosts_in(&folder, &choice.members, settings, quorum, stage)?;
+    let mut stack = hosts::start_hosts_in(&folder, &choice.members, settings, quorum, stage)?;
     stack.start_all()?;
     configure_fencing_and_address(
         &stack,

@@ -4,9 +4,9 @@
 pub(crate) mod failover;
 
 use crate::{
-    Result, builds,
+    Result, builds, hosts,
     layout::{self, Layout},
-    pacemaker, packages, run,
+    packages, run,
     stage::{self, Stage},
 };
 use std::{path::PathBuf, process::Command};
@@ -76,7 +76,7 @@ fn start_cluster(stage: &Stage) -> Result<Stack> {
     let stack = Stack::start(&[build.clone(), build], WIRE, TWO_NODES, &folder);
     let mut stack = stack.map_err(|error| format!("no virtual hosts: {error}"))?;
     for host in MEMBERS {
-        pacemaker::replace_daemons(&mut stack, host, 'a', stage)?;
+        hosts::replace_daemons(&mut stack, host, 'a', stage)?;
         stack.start_corosync(host).map_err(|error| format!("Systole's corosync: {error}"))?;
     }
     stack.await_ring(&MEMBERS)?;

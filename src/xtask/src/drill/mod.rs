@@ -15,9 +15,9 @@ mod status;
 mod watch;
 
 use crate::{
-    Result, builds, layout,
-    pacemaker::start_hosts_in,
-    packages, pool,
+    Result, builds,
+    hosts::start_hosts_in,
+    layout, packages, pool,
     stage::{self, Stage},
     tally::Tally,
 };

@@ -5,9 +5,9 @@ mod changes;
 mod losses;
 
 use crate::{
-    Result,
+    Result, hosts,
     layout::{self, VIEWER},
-    pacemaker, pool,
+    pool,
     stage::Stage,
     tally::Tally,
 };
@@ -40,7 +40,7 @@ impl Lab {
     fn start(name: &str, (members, quorum): (&str, &str), configuration: &str, stage: &Stage) -> Result<Lab> {
         let folder = layout::target()?.join("pacemaker/forecasts").join(name.replace(' ', "-"));
         let settings = NetworkSettings { token: 2000, ..NetworkSettings::KNET };
-        let mut stack = pacemaker::start_hosts_in(&folder, members, settings, quorum, stage)?;
+        let mut stack = hosts::start_hosts_in(&folder, members, settings, quorum, stage)?;
         let (agent, calls) = (folder.join("agent"), folder.join("calls"));
         fs::write(&agent, include_str!("agent").replace("@CALLS@", &calls.to_string_lossy()))
             .and_then(|()| fs::set_permissions(&agent, fs::Permissions::from_mode(0o755)))

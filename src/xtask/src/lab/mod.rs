@@ -4,7 +4,7 @@
 //! through `enter`, and starts their daemons with `service`.
 
 use crate::{
-    Result, layout, pacemaker, packages, pool, run,
+    Result, hosts, layout, packages, pool, run,
     stage::{self, Stage},
 };
 use clap::Args;
@@ -188,7 +188,7 @@ impl Lab<'_> {
     /// Runs a test on a new cluster. Fails if the cluster can't be set up.
     fn run_test(&self, test: &str) -> Result<Verdict> {
         let folder = self.folder.join(test);
-        let mut stack = pacemaker::start_hosts_in(&folder, self.members, NETWORK, "", &self.stage)?;
+        let mut stack = hosts::start_hosts_in(&folder, self.members, NETWORK, "", &self.stage)?;
         self.install(&mut stack, &folder).map_err(|error| format!("can't install the lab: {error}"))?;
         (0..stack.size()).try_for_each(|host| self.boot(&mut stack, host, &folder))?;
         let mut driver = self.start_driver(&stack, test, &folder).map_err(|error| format!("driver.py: {error}"))?;

@@ -1,0 +1,36 @@
+//! Starts the virtual hosts of a trial, each with the daemons that its letter selects.
+
+use crate::{
+    Result,
+    builds::{DAEMONS, for_hosts},
+    stage::Stage,
+};
+use std::path::Path;
+use testkit::{cluster::conf::NetworkSettings, stack::Stack};
+
+/// Starts a host for each letter of `members`, with logs in `folder`. `quorum` has additional lines
+/// for the quorum section. No daemon runs yet.
+pub(crate) fn start_hosts_in(
+    folder: &Path,
+    members: &str,
+    settings: NetworkSettings,
+    quorum: &str,
+    stage: &Stage,
+) -> Result<Stack> {
+    let builds = for_hosts(members, stage)?;
+    let mut stack = Stack::start(&builds, settings, quorum, folder).map_err(|error| error.to_string())?;
+    for (host, letter) in members.chars().enumerate() {
+        replace_daemons(&mut stack, host, letter, stage)?;
+    }
+    Ok(stack)
+}
+
+/// Replaces Debian's pacemaker daemons on a host by the staged ones that its letter selects in [`DAEMONS`]. `a` selects
+/// all of them.
+pub(crate) fn replace_daemons(stack: &mut Stack, host: usize, letter: char, stage: &Stage) -> Result<()> {
+    let letter = letter.to_ascii_lowercase();
+    for (_, name, path) in DAEMONS.into_iter().filter(|(own, ..)| ['a', *own].contains(&letter)) {
+        stack.replace(host, &stage.program(name), path).map_err(|error| error.to_string())?;
+    }
+    Ok(())
+}
