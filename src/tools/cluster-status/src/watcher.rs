@@ -383,7 +383,9 @@ impl Watcher {
     async fn answer_cib_requests(&self) {
         let mut requests = self.cib_requests.borrow_mut();
         while let Some(answer) = requests.recv().await {
-            let _ignored = self.upgraded_cib().map(|cib| answer.send(cib)); // the viewer may be gone
+            if let Some(cib) = self.upgraded_cib() {
+                let _ignored = answer.send(cib); // the viewer may be gone
+            }
         }
     }
 }

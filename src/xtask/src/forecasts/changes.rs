@@ -38,7 +38,7 @@ const CHANGES: [(&str, &str); 20] = [
     ("crm_attribute -N n2 -n standby -D", "standby of n2"),
     ("crm_resource -r dbs -m -p clone-max -v 2", "clone-max of dbs"),
     ("cibadmin -M -X '<op id=\"web-monitor-1000\" interval=\"2000\"/>'", ""),
-    ("crm configure primitive log NOTED; crm configure modgroup shop add log after ip", ""),
+    ("crm configure primitive log NOTED; crm configure modgroup shop add log after ip", "primitive log of shop"),
     (
         "cibadmin -D -X '<rsc_location id=\"mail-away\"/>'; cibadmin -D -X '<rsc_colocation id=\"mail-with-vm\"/>'; cibadmin -D -X '<primitive id=\"mail\"/>'",
         "mail",
