@@ -75,9 +75,9 @@ pub(super) fn compare(stage: &Stage) -> Result<()> {
         let there = (here + 1) % 3;
         let fill = |text: &str| text.replace("THERE", &host_name(there)).replace("HERE", &host_name(here));
         if cause.is_empty() {
-            lab.stack.power_off(here)
+            lab.stack.power_off(here);
         } else {
-            lab.shell(here, &fill(cause)).map(drop)?
+            lab.shell(here, &fill(cause)).map(drop)?;
         }
         lab.stack.wait_until(TIMEOUT.into(), &format!("a move after `{cause}`"), |_| {
             find(&lab, has_web).is_ok_and(|host| host != here)
