@@ -20,7 +20,8 @@ run attrd_updater -n color -Q -N other
 run attrd_updater -n color -Q --output-as=xml
 run attrd_updater -n unknown -Q
 run attrd_updater -n unknown -Y -d 5s
-run attrd_updater -n count -U value++
+# Debian's daemon loses an increment if the next one comes before its own message has returned
+run attrd_updater -n count -U value++; values
 run attrd_updater -n count -U value+=4; values
 run attrd_updater -n late -B x -d 3s
 run attrd_updater -n late -Q; values

@@ -1,4 +1,4 @@
-//! Reads the state of sbd's devices and of DRBD from their own tools, for the metrics.
+//! Reads the state of sbd's devices and of DRBD. Other processes do the reading, because a broken disk may never answer.
 
 use crate::drbd::resources_in;
 use core_types::paths;
@@ -13,6 +13,10 @@ use std::{
 };
 use tokio::{process::Command, sync::Mutex, task::JoinHandle, time::timeout};
 
+/// How a device of sbd begins: a mark and the version of the format.
+const SBD_MARK: &[u8] = b"SBD_SBD_\x02";
+/// Where its header has the timeouts `watchdog` and `msgwait`, as big-endian numbers of 32 bits.
+const SBD_TIMEOUT_OFFSETS: [usize; 2] = [16, 28];
 const DRBDSETUP: &str = "/sbin/drbdsetup";
 /// Folder in which DRBD's handler for split-brain leaves a file for each volume, and how their names begin.
 const SPLIT_BRAINS: (&str, &str) = ("/var/run/drbd/splitbrain", "drbd-split-brain-detected-");
@@ -60,7 +64,7 @@ pub(crate) struct Disks(Mutex<Reader>);
 struct Reader {
     last: Option<(Instant, State)>,
     /// Tools that did not end in time, by what they read. They are not started again before that.
-    hanging: HashMap<String, JoinHandle<Option<String>>>,
+    hanging: HashMap<String, JoinHandle<Option<Vec<u8>>>>,
 }
 
 impl Disks {
@@ -80,8 +84,8 @@ impl Disks {
 }
 
 impl Reader {
-    /// Reads the timeouts of each configured device with `sbd dump`. Returns `None` if sbd or its configuration is
-    /// missing. The answer is empty if this user may not open a device.
+    /// Reads the timeouts of each configured device. Returns `None` if sbd or its configuration is missing. The answer is
+    /// empty if this user may not open a device.
     async fn read_sbd(&mut self) -> Option<Answer<Vec<Device>>> {
         let begin = Instant::now();
         let configuration = sbd_configuration()?;
@@ -91,7 +95,8 @@ impl Reader {
                 // the device may be well
                 return Some(Answer { found: None, took: begin.elapsed() });
             }
-            let header = self.run_tool(paths::SBD, &["-d", &path, "dump"]).await;
+            // `sbd dump` would need the right to write
+            let header = self.run_tool("dd", &[&format!("if={path}"), "iflag=direct", "bs=4096", "count=1"]).await;
             devices.push(Device { path, timeouts: header.as_deref().and_then(timeouts_in) });
         }
         Some(Answer { found: Some(devices), took: begin.elapsed() })
@@ -105,10 +110,10 @@ impl Reader {
             return None;
         }
         let status = self.run_tool(DRBDSETUP, &["status", "--json"]).await;
-        let mut resources = status.and_then(|status| serde_json::from_str(&status).ok());
+        let mut resources = status.and_then(|status| serde_json::from_slice(&status).ok());
         if resources.is_none() {
             let events = self.run_tool(DRBDSETUP, &["events2", "--now", "--statistics"]).await;
-            resources = events.map(|events| resources_in(&events));
+            resources = events.map(|events| resources_in(&String::from_utf8_lossy(&events)));
         }
         let found =
             resources.map(|resources| Drbd { resources, split_brains: split_brains(Path::new(SPLIT_BRAINS.0)) });
@@ -117,7 +122,7 @@ impl Reader {
 
     /// Returns a tool's output, or `None` if it fails or exceeds [`TOOL_TIMEOUT`]. A tool that hangs is left running,
     /// and the same command is not started again until it ends.
-    async fn run_tool(&mut self, tool: &str, arguments: &[&str]) -> Option<String> {
+    async fn run_tool(&mut self, tool: &str, arguments: &[&str]) -> Option<Vec<u8>> {
         let name = format!("{tool} {}", arguments.join(" "));
         if self.hanging.get(&name).is_some_and(|earlier| !earlier.is_finished()) {
             return None;
@@ -127,7 +132,7 @@ impl Reader {
         command.args(arguments).stdin(Stdio::null()).stderr(Stdio::null()).kill_on_drop(true);
         let mut run = tokio::spawn(async move {
             let output = command.output().await.ok()?;
-            output.status.success().then(|| String::from_utf8_lossy(&output.stdout).into_owned())
+            output.status.success().then_some(output.stdout)
         });
         match timeout(TOOL_TIMEOUT, &mut run).await {
             Ok(output) => output.ok().flatten(),
@@ -158,13 +163,11 @@ fn devices_in(configuration: &str) -> Vec<String> {
     paths.filter(|path| !path.is_empty()).map(str::to_owned).collect()
 }
 
-/// Returns the timeouts that `sbd dump` prints.
-fn timeouts_in(header: &str) -> Option<[u32; 2]> {
-    let value = |name: &str| {
-        let line = header.lines().find_map(|line| line.strip_prefix("Timeout (")?.strip_prefix(name))?;
-        line.rsplit_once(':')?.1.trim().parse().ok()
-    };
-    Some([value("watchdog)")?, value("msgwait)")?])
+/// Returns the timeouts in the first sector of a device, or `None` if sbd has not initialized it.
+fn timeouts_in(header: &[u8]) -> Option<[u32; 2]> {
+    let [watchdog, msgwait] =
+        SBD_TIMEOUT_OFFSETS.map(|offset| header.get(offset..)?.first_chunk().copied().map(u32::from_be_bytes));
+    Some([watchdog?, msgwait?]).filter(|_| header.starts_with(SBD_MARK))
 }
 
 /// Returns the resources and volumes for which the handler has left a file.
@@ -192,8 +195,9 @@ mod tests {
 
     #[test]
     fn the_header_of_a_device_has_its_timeouts() {
-        let header = "==Dumping header on disk /dev/a\nTimeout (watchdog) : 5\nTimeout (allocate) : 2\nTimeout (msgwait)  : 10\n";
-        assert_eq!(timeouts_in(header), Some([5, 10]));
-        assert_eq!(timeouts_in("==Dumping header on disk /dev/a\n"), None);
+        let header = b"SBD_SBD_\x02\xff\0\0\0\0\x02\0\0\0\0\x05\0\0\0\x02\0\0\0\x01\0\0\x01\x2c";
+        assert_eq!(timeouts_in(header), Some([5, 300]));
+        assert_eq!(timeouts_in(&header[..31]), None);
+        assert_eq!(timeouts_in(&[0; 512]), None);
     }
 }

@@ -262,6 +262,7 @@ mod tests {
         };
         let files = std::fs::read_dir(sources.cases().join("xml")).expect("the cases");
         let mut files: Vec<_> = files.map(|file| file.expect("a case").path()).collect();
+        files.retain(|file| file.extension().is_some_and(|extension| extension == "xml"));
         files.sort();
         let step = if std::env::var("CASES").is_ok_and(|cases| cases == "all") { 1 } else { 10 };
         let (upgrader, mut marks, mut missed) = (Upgrader::open().expect("the schemas"), 0, Vec::new());

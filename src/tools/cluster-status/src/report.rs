@@ -4,7 +4,7 @@ use crate::{cibs::input_of, corosync::Corosync};
 use core_agents::ocf;
 use core_diagnosis::{Reach, Verdict};
 use core_messages::fencer::HistoryEntry;
-use core_scheduler::{Settings, Tense, schedule};
+use core_scheduler::{Settings, Tense, schedule, with_ticket_losses};
 use core_status::{Markup, Outline, Show, Status, Task, is_probe, without_instance};
 use core_types::leading_integer;
 use core_values::{DateTime, parse_score};
@@ -157,7 +157,7 @@ impl Report {
         let cib = &input.cib;
         let mut markup = Markup::new();
         markup.begin("status");
-        status.write(Show { pending: true, attributes: true, failures: None }, &mut markup);
+        with_ticket_losses(&status).write(Show { pending: true, attributes: true, failures: None }, &mut markup);
         let shown = Document::parse(&markup.into_text(), Limits::default());
         let shown = shown.unwrap_or_else(|_| Document::new("status")); // written above, and no longer than a CIB may be
         let field = |name| cib.attribute(cib.root(), name);

@@ -8,7 +8,8 @@ use super::{
 use crate::{Result, layout, stage::Stage};
 use testkit::{lan::Lan, machine::Machine};
 
-/// Gives sbd a device with the usual rights, and starts the service with a socket. The service must read both.
+/// Gives sbd a device with the usual rights, and starts the service with a socket. The service must read the
+/// device, and must not be able to open it for writing.
 const TRIAL: &str = r#"set -e
 mknod /dev/loop-control c 10 237
 device=$(losetup --find | cut -d' ' -f1)
@@ -20,6 +21,9 @@ trap "losetup -d $device" EXIT
 sbd -d $device -1 7 -4 14 create
 echo SBD_DEVICE=$device > /etc/default/sbd
 echo 'CLUSTER_STATUS_OPTIONS="--socket /run/cluster-status/page"' > /etc/default/cluster-status
+mkdir /etc/systemd/system/cluster-status.service.d
+printf '[Service]\nExecStartPre=/bin/sh -c "! dd of=%s count=0 conv=notrunc"\n' $device > /etc/systemd/system/cluster-status.service.d/try.conf
+systemctl daemon-reload
 systemctl start cluster-status
 get() { curl -sS --noproxy '*' --retry 20 --retry-delay 1 --retry-all-errors --unix-socket /run/cluster-status/page http://localhost$1; }
 get /metrics | grep 'sbd_timeouts{.*type="watchdog"} 7'

@@ -3,7 +3,7 @@
 use crate::{Finding, Severity, finding::remedy, plan};
 use core_agents::ocf;
 use core_messages::fencer::{HistoryEntry, State};
-use core_scheduler::{Ground, Happening, Plan, Tense, enumerate};
+use core_scheduler::{Ground, Happening, Plan, Tense, enumerate, with_ticket_losses};
 use core_status::{NodeId, Role, RscFlags, RscId, Status};
 use core_values::format_score;
 use std::collections::HashSet;
@@ -37,6 +37,7 @@ impl Verdict {
     #[must_use]
     pub fn of(status: &Status, reach: Reach<'_>) -> Verdict {
         let (plan, _) = plan(status.clone());
+        let status = &*with_ticket_losses(status);
         let mut findings = of_cluster(status);
         findings.extend(status.nodes.ids().filter_map(|node| of_node(status, node)));
         findings.extend(
@@ -190,8 +191,9 @@ fn of_state(status: &Status, rsc: RscId) -> Option<Finding> {
     let place = if nodes.is_empty() { String::new() } else { format!(" on {}", enumerate(&nodes)) };
     let is_lost = resource.running_on.iter().any(|node| status[*node].unclean);
     let is_unmanaged = !resource.is(RscFlags::MANAGED) && !status.options.maintenance_mode;
+    let cause = if resource.is(RscFlags::FAILED) { " after a failure" } else { "" };
     [
-        (resource.is(RscFlags::BLOCKED), Severity::Critical, "blocked", format!("is blocked after a failure{place}")),
+        (resource.is(RscFlags::BLOCKED), Severity::Critical, "blocked", format!("is blocked{cause}{place}")),
         (resource.is(RscFlags::FAILED), Severity::Critical, "failed", format!("is failed{place}")),
         (is_lost, Severity::Critical, "unclean", format!("is in an unknown state{place}")),
         (status.is_multiply_active(rsc), Severity::Critical, "multiply-active", format!("is active{place}")),

@@ -33,6 +33,7 @@ mod simulate;
 mod summary;
 
 pub use audit::{Remark, option_errors};
+pub use constraint::with_ticket_losses;
 pub use explain::{
     Advice, Ban, Bond, Breakdown, ChangeKind, Chapter, Contribution, ExplainedAction, ExplainedResource,
     ExplainedScore, Ground, Happening, Motive, NodeState, Obstacle, ProposedChange, Story, Tense, enumerate,

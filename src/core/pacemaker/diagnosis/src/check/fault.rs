@@ -181,8 +181,9 @@ impl Bench {
         let nodes = status.nodes.ids().filter(|node| !status.is_guest(*node)).map(|node| &status[node]);
         let nodes: Vec<&String> = nodes.filter(|node| node.online && !node.unclean).map(|node| &node.name).collect();
         let mut faults: Vec<Fault> = nodes.iter().map(|node| Fault::Loss { node: (*node).clone() }).collect();
+        let delegates = delegates(status);
         for node in nodes.into_iter().filter(|_| status.options.fencing_enabled) {
-            let devices = self.coverage.means(node, &delegates(status)).into_iter().map(|means| means.device);
+            let devices = self.coverage.means(node, &delegates).into_iter().map(|means| means.device);
             faults.extend(devices.map(|device| Fault::LossWithoutDevice { node: node.clone(), device }));
         }
         let mut primitives = status.resources.all_primitives();

@@ -80,6 +80,12 @@ fn after(status: &Status, events: &Events) -> Status {
     }
 }
 
+/// For the failure of a device, returns what follows the same loss while it works: the first outlook for its node.
+fn plain_loss(outlooks: &[Outlook], fault: &Fault) -> Option<Outlook> {
+    let is_about_device = matches!(fault, Fault::LossWithoutDevice { .. });
+    outlooks.iter().find(|outlook| is_about_device && outlook.fault.node() == fault.node()).cloned()
+}
+
 impl Check {
     /// Begins a check. It is about the cluster as it will be when it has done what it has to do now.
     #[must_use]
@@ -99,7 +105,10 @@ impl Check {
 
     /// Simulates the next fault. Returns false if none was left.
     pub fn step(&mut self) -> bool {
-        self.step_by(1, |trials| trials.into_iter().map(Trial::run).collect())
+        let Some(fault) = self.faults.pop_front() else { return false };
+        let loss = plain_loss(&self.outlooks, &fault);
+        self.outlooks.push(self.bench.try_fault(fault, loss));
+        true
     }
 
     /// Has `run` simulate up to `count` faults of one kind, and return their outlooks in the same order. Returns false if no
@@ -107,12 +116,8 @@ impl Check {
     pub fn step_by(&mut self, count: usize, run: impl FnOnce(Vec<Trial>) -> Vec<Outlook>) -> bool {
         let Some(kind) = self.faults.front().map(Fault::kind) else { return false };
         let count = self.faults.iter().take(count).take_while(|fault| fault.kind() == kind).count();
-        let prepare = |fault: Fault| {
-            // the first outlook for a node is that of its plain loss
-            let is_about_device = matches!(fault, Fault::LossWithoutDevice { .. });
-            let loss = self.outlooks.iter().find(|outlook| is_about_device && outlook.fault.node() == fault.node());
-            Trial { bench: self.bench.clone(), loss: loss.cloned(), fault }
-        };
+        // threads cannot share a state, because it has caches
+        let prepare = |fault| Trial { bench: self.bench.clone(), loss: plain_loss(&self.outlooks, &fault), fault };
         let outlooks = run(self.faults.drain(..count).map(prepare).collect());
         self.outlooks.extend(outlooks);
         true

@@ -11,9 +11,38 @@ pub(crate) use colocation::{Colocation, ColocationId, Colocations, Place, Side};
 pub(crate) use order::{End, Order, Orders};
 pub(crate) use ticket::Tickets;
 
-use crate::{Draft, Trace};
+use crate::{Draft, Settings, Trace};
 use configured::Constraint;
 use core_placement::{Locations, apply_criteria_with_observer, is_in_effect};
+use core_status::{Input, Status};
+use core_xml::NodeId as Element;
+use std::borrow::Cow;
+
+/// Returns the elements of the configured constraints.
+fn configured(input: &Input) -> impl Iterator<Item = Element> {
+    let elements = input.section("constraints").into_iter().flat_map(|section| input.cib.elements(section));
+    elements.filter(|element| input.cib.id(*element).is_some())
+}
+
+/// Returns the state that users are shown: a revoked ticket blocks resources or makes their nodes unclean, as its
+/// `loss-policy` says. Do not [`schedule`](crate::schedule) the result.
+#[must_use]
+pub fn with_ticket_losses(status: &Status) -> Cow<'_, Status> {
+    let cib = &status.input.cib;
+    let elements: Vec<Element> =
+        configured(&status.input).filter(|element| cib.is_named(*element, "rsc_ticket")).collect();
+    if elements.is_empty() {
+        return Cow::Borrowed(status);
+    }
+    let (mut trace, mut tickets) = (Trace::new(status, Settings::default()), Tickets::default());
+    let mut draft = Draft::new(status.clone(), Settings::default());
+    for element in elements {
+        if is_in_effect(&mut draft.status, element) {
+            tickets.add(Constraint { draft: &mut draft, cib, element }.read_ticket(), &mut draft, &mut trace);
+        }
+    }
+    Cow::Owned(draft.status)
+}
 
 /// Reads the configured constraints and adds the cluster's own. Orders go into the draft. Applies everything to the scores of
 /// resources that does not depend on where others run.
@@ -23,8 +52,8 @@ pub(crate) fn read(draft: &mut Draft, trace: &mut Trace) -> (Locations, Colocati
     locations.add_health(&mut draft.status);
     let input = draft.status.input.clone();
     let cib = &input.cib;
-    for element in input.section("constraints").into_iter().flat_map(|section| cib.elements(section)) {
-        if cib.id(element).is_none() || !is_in_effect(&mut draft.status, element) {
+    for element in configured(&input) {
+        if !is_in_effect(&mut draft.status, element) {
             continue;
         }
         let mut constraint = Constraint { draft, cib, element };
@@ -32,11 +61,7 @@ pub(crate) fn read(draft: &mut Draft, trace: &mut Trace) -> (Locations, Colocati
             Some("rsc_location") => locations.unpack(&mut draft.status, element),
             Some("rsc_colocation") => constraint.read_colocation(&mut colocations),
             Some("rsc_order") => constraint.read_order(),
-            Some("rsc_ticket") => {
-                for dependence in constraint.read_ticket() {
-                    tickets.add(draft, trace, dependence);
-                }
-            }
+            Some("rsc_ticket") => tickets.add(constraint.read_ticket(), draft, trace),
             _ => {}
         }
     }

@@ -66,20 +66,16 @@ impl Dependence {
 pub(crate) struct Tickets(HashSet<RscId>);
 
 impl Tickets {
-    /// Applies the `loss-policy` of a ticket that is not granted or in standby.
-    pub(super) fn add(&mut self, draft: &mut Draft, trace: &mut Trace, dependence: Dependence) {
-        if dependence.is_usable {
-            return;
+    /// Applies the `loss-policy` of each ticket that is not granted or in standby.
+    pub(super) fn add(&mut self, dependences: Vec<Dependence>, draft: &mut Draft, trace: &mut Trace) {
+        for dependence in dependences.into_iter().filter(|dependence| !dependence.is_usable) {
+            if dependence.role == Role::Promoted {
+                self.0.insert(dependence.rsc);
+            }
+            for rsc in draft.status.resources.primitives(dependence.rsc) {
+                dependence.apply(draft, trace, rsc);
+            }
         }
-        if dependence.role == Role::Promoted {
-            self.0.insert(dependence.rsc);
-        }
-        draft
-            .status
-            .resources
-            .primitives(dependence.rsc)
-            .into_iter()
-            .for_each(|rsc| dependence.apply(draft, trace, rsc));
     }
 
     pub(crate) fn forbid_promotion(&self, clone: RscId) -> bool {
