@@ -63,7 +63,7 @@ pub(crate) fn browser(members: &str, staged: bool) -> Result<()> {
     })?;
     stack.wait_until(TIMEOUT, "the check", |stack| {
         let page = stack.run(own, 5, &["curl", "-s", &format!("{PAGE}check")]);
-        page.is_ok_and(|output| output.stdout.contains("keeps failing"))
+        page.is_ok_and(|output| output.stdout.contains("does not work"))
     })?;
     save_screenshots(&stack, own, "before", "")?;
     save_screenshots(&stack, own, "check", "check")?;

@@ -134,10 +134,15 @@ fn binary_items(layout: &Layout, built: &Path) -> Vec<Item> {
         items.push(Item::new(folder.join(loaded), Content::Link(file.clone()), 0o777));
         items.push(Item::new(folder.join(linked), Content::Link(file), 0o777));
     }
-    for name in layout::programs() {
-        items.push(Item::new(layout.with_destdir(&layout.program(name)), Content::Copy(built.join(name)), 0o755));
-    }
+    items.extend(layout::programs().flat_map(|name| program_items(layout, name, built.join(name))));
     items
+}
+
+/// Returns a program, which is a copy of the file `from`, and the links to it.
+pub(crate) fn program_items(layout: &Layout, program: &str, from: PathBuf) -> Vec<Item> {
+    let item = |name: &str, content, mode| Item::new(layout.with_destdir(&layout.program(name)), content, mode);
+    let links = layout::links(program).iter().map(|name| item(name, Content::Link(program.to_owned()), 0o777));
+    [item(program, Content::Copy(from), 0o755)].into_iter().chain(links).collect()
 }
 
 /// Returns the pkg-config files, systemd units and configuration files, with the layout's paths filled in.

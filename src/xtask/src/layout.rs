@@ -76,7 +76,22 @@ pub(crate) const DAEMONS: [&str; 8] = [
 ];
 
 /// The command-line programs that replace Debian's.
-pub(crate) const TOOLS: [&str; 1] = ["crm_simulate"];
+pub(crate) const TOOLS: [&str; 2] = ["corosync-tools", "crm_simulate"];
+
+/// Returns the tools that are symbolic links to a program, in its folder.
+pub(crate) fn links(program: &str) -> &'static [&'static str] {
+    match program {
+        "corosync-tools" => {
+            &["corosync-cfgtool", "corosync-cmapctl", "corosync-cpgtool", "corosync-keygen", "corosync-quorumtool"]
+        }
+        _ => &[],
+    }
+}
+
+/// Returns the name of a program, and those of the links to it. Each has a manual page.
+pub(crate) fn names(program: &'static str) -> impl Iterator<Item = &'static str> {
+    std::iter::once(program).chain(links(program).iter().copied())
+}
 
 /// A program that replaces nothing. It has a unit and a manual page with its name.
 pub(crate) const VIEWER: &str = "cluster-status";

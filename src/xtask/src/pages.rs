@@ -54,7 +54,7 @@ impl ProgramPage {
 
 /// Checks that each program has its page below `root`. The error names the first program without one.
 pub(crate) fn check_programs(root: &Path) -> Result<()> {
-    for program in layout::programs() {
+    for program in layout::programs().flat_map(layout::names) {
         let path = Layout::below(root).with_destdir(&ProgramPage::find(program)?.installed_path(""));
         if !path.is_file() {
             return Err(format!("the manual page of {program} is not installed as {}", path.display()));
@@ -91,15 +91,12 @@ pub(crate) fn groff_warnings(root: &Path) -> Result<(usize, Vec<String>)> {
     Ok((count, found))
 }
 
-/// Returns the pages of the reference's packages that Systole lacks. Pages of programs that it does not replace don't count.
+/// Returns the pages of the reference's packages that Systole lacks. Those of programs don't count: see [`check_programs`].
 pub(crate) fn missing(root: &Path) -> Result<Vec<String>> {
     let listed = run::output(Command::new("dpkg").arg("-L").args(PACKAGES))?;
     let pages = listed.lines().filter(|path| path.starts_with("/usr/share/man/") && path.ends_with(".gz"));
     let pages = pages.map(|path| path.trim_start_matches('/').trim_end_matches(".gz"));
-    let is_replaced = |path: &&str| {
-        let tool = path.contains("/man8/") && !path.ends_with("/corosync.8");
-        !tool && !path.ends_with("/corosync.xml.5")
-    };
+    let is_replaced = |path: &&str| !path.contains("/man8/") && !path.ends_with("/corosync.xml.5");
     Ok(pages.filter(is_replaced).filter(|path| !root.join(path).exists()).map(str::to_owned).collect())
 }
 

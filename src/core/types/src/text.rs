@@ -5,7 +5,7 @@
 //! read `für` even if a program wrote it in Latin-1, and [`to_bytes`] restores the byte. Characters that XML or
 //! pacemaker cannot pass on have stand-ins of the same form.
 
-use std::borrow::Cow;
+use std::{borrow::Cow, ffi::OsString, os::unix::ffi::OsStringExt, path::PathBuf};
 
 /// The character after each stand-in: an invisible variation selector (VS14) that no script uses.
 pub const MARK: char = '\u{fe0d}';
@@ -53,6 +53,12 @@ pub fn to_bytes(text: &str) -> Cow<'_, [u8]> {
     }
     bytes.extend_from_slice(rest.as_bytes());
     Cow::Owned(bytes)
+}
+
+/// Returns the path whose bytes [`from_bytes`] decoded.
+#[must_use]
+pub fn to_path(text: &str) -> PathBuf {
+    OsString::from_vec(to_bytes(text).into_owned()).into()
 }
 
 /// Appends the stand-in of a character: markup, a control character, or a character that XML does not permit.

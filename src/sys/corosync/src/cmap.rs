@@ -10,9 +10,10 @@ use core_cmap::wire::{
     self, AdjustRequest, GetRequest, GetResponse, HandleRequest, HandleResponse, IterNextResponse, KeyRequest,
     NotifyEvent, SetMapRequest, SetRequest, TrackRequest, request,
 };
-use core_icmap::VALUE_MAX;
+use core_icmap::{VALUE_MAX, Value};
 use core_types::CsError;
 use core_types::mar::{MarName, NAME_MAX, RequestHeader};
+use core_types::text::{from_vec, to_bytes};
 use std::collections::BTreeMap;
 use std::ffi::CStr;
 use std::os::fd::{AsFd, BorrowedFd, RawFd};
@@ -182,6 +183,55 @@ impl<T: Clone> Cmap<T> {
             _ => value.get(..length).ok_or(CsError::Library)?.to_vec(),
         };
         Ok(GetResult { kind: head.kind, length, value })
+    }
+
+    /// Returns the value of a key.
+    pub fn value(&self, key: &str) -> Result<Value, CsError> {
+        let found = self.get(&to_bytes(key), GET_MAX)?;
+        // the NUL after a string of the maximum length does not count
+        let bytes = found.value.get(..VALUE_MAX).unwrap_or(&found.value);
+        Value::from_client(found.kind, bytes).map_err(|_| CsError::Library)
+    }
+
+    /// Returns the value of a key, or `None` if it cannot be read or is no string.
+    pub fn text(&self, key: &str) -> Option<String> {
+        match self.value(key) {
+            Ok(Value::String(bytes)) => Some(from_vec(bytes)),
+            _ => None,
+        }
+    }
+
+    /// Returns the value of a key, or `None` if it cannot be read or has no unsigned type.
+    pub fn number(&self, key: &str) -> Option<u64> {
+        match self.value(key).ok()? {
+            Value::U8(number) => Some(number.into()),
+            Value::U16(number) => Some(number.into()),
+            Value::U32(number) => Some(number.into()),
+            Value::U64(number) => Some(number),
+            _ => None,
+        }
+    }
+
+    /// Returns the keys that begin with a prefix.
+    pub fn keys(&self, prefix: &str) -> Result<Vec<String>, CsError> {
+        let (iteration, mut keys) = (self.iter_init(Some(&to_bytes(prefix)))?, Vec::new());
+        let end = loop {
+            match self.iter_next(iteration) {
+                Ok(entry) => keys.push(from_vec(entry.key)),
+                Err(end) => break end,
+            }
+        };
+        self.iter_finalize(iteration)?;
+        if end == CsError::NoSections { Ok(keys) } else { Err(end) }
+    }
+
+    /// Returns the ids of the configured nodes, with their names.
+    pub fn nodes(&self) -> Result<BTreeMap<u32, Option<String>>, CsError> {
+        let node = |key: &String| {
+            let name = format!("{}.name", key.strip_suffix(".nodeid")?);
+            Some((u32::try_from(self.number(key)?).ok()?, self.text(&name)))
+        };
+        Ok(self.keys("nodelist.node.")?.iter().filter_map(node).collect())
     }
 
     /// Starts an iteration over the keys with a prefix, or over all. Returns its handle.

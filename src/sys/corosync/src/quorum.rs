@@ -64,6 +64,17 @@ pub enum Event {
     },
 }
 
+/// A partition, and whether it is quorate.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Membership {
+    /// Whether it is quorate.
+    pub is_quorate: bool,
+    /// Its ring.
+    pub ring: RingId,
+    /// Its members.
+    pub members: Vec<u32>,
+}
+
 /// A connection to the quorum service.
 pub struct Quorum {
     client: Client,
@@ -130,6 +141,17 @@ impl Quorum {
             &mut [0; size_of::<ResponseHeader>()],
         )
         .map(|_| ())
+    }
+
+    /// Waits for the next [`Event::Quorum`]. `CS_ERR_LIBRARY` if the connection is lost.
+    pub fn next_membership(&self) -> Result<Membership, CsError> {
+        loop {
+            let mut next = None;
+            self.dispatch(Dispatch::One, |event| next.replace(event).is_some())?;
+            if let Event::Quorum { quorate, ring, members } = next.ok_or(CsError::Library)? {
+                return Ok(Membership { is_quorate: quorate != 0, ring, members });
+            }
+        }
     }
 
     /// Calls `on_event` with each event. Returns `CS_ERR_BAD_HANDLE` once the callback returns true because it

@@ -2,15 +2,11 @@
 
 use core_diagnosis::Votes;
 use core_types::{INTERFACE_MAX, mar::track};
-use std::{
-    str::from_utf8,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 use sys_client::{
-    Dispatch,
     cfg::Cfg,
-    cmap::{Cmap, GET_MAX},
-    quorum::{Event, Model, Quorum},
+    cmap::Cmap,
+    quorum::{Membership, Model, Quorum},
     votequorum::Votequorum,
 };
 use tokio::{
@@ -70,21 +66,6 @@ impl Corosync {
     }
 }
 
-/// Returns a cmap key's value as an unsigned number. Returns `None` if the key cannot be read or is longer than 8
-/// bytes.
-fn read_number(map: &Cmap<()>, key: &str) -> Option<u64> {
-    let value = map.get(key.as_bytes(), GET_MAX).ok()?.value;
-    let mut bytes = [0; 8];
-    bytes.get_mut(..value.len())?.copy_from_slice(&value);
-    Some(u64::from_le_bytes(bytes))
-}
-
-/// Returns a cmap key's value as a string. Returns `None` if the key cannot be read or is not UTF-8.
-fn read_string(map: &Cmap<()>, key: &str) -> Option<String> {
-    let value = map.get(key.as_bytes(), GET_MAX).ok()?.value;
-    Some(from_utf8(value.strip_suffix(&[0]).unwrap_or(&value)).ok()?.to_owned())
-}
-
 /// Returns the text before the first NUL. Invalid UTF-8 is replaced.
 fn text_before_nul(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes.split(|byte| *byte == 0).next().unwrap_or_default()).into_owned()
@@ -92,8 +73,8 @@ fn text_before_nul(bytes: &[u8]) -> String {
 
 /// Returns the id of the member whose half of the cluster keeps the quorum, if `auto_tie_breaker` is in effect.
 fn read_tie_breaker(map: &Cmap<()>, members: &[u32]) -> Option<u32> {
-    read_number(map, "runtime.votequorum.atb_type").filter(|kind| *kind != 0)?;
-    match read_string(map, "quorum.auto_tie_breaker_node").as_deref() {
+    map.number("runtime.votequorum.atb_type").filter(|kind| *kind != 0)?;
+    match map.text("quorum.auto_tie_breaker_node").as_deref() {
         None | Some("lowest") => members.iter().copied().min(),
         Some("highest") => members.iter().copied().max(),
         Some(list) => list.split_whitespace().filter_map(|id| id.parse().ok()).find(|id| members.contains(id)),
@@ -102,9 +83,9 @@ fn read_tie_breaker(map: &Cmap<()>, members: &[u32]) -> Option<u32> {
 
 /// Reads the settings that a check needs.
 fn read_facts(map: &Cmap<()>, votes: Votes) -> core_diagnosis::Corosync {
-    let millis = |key: &str| read_number(map, key).and_then(|millis| i64::try_from(millis).ok());
-    let has_link = |number: &usize| read_string(map, &format!("nodelist.node.0.ring{number}_addr")).is_some();
-    let has_device = read_string(map, "quorum.device.model").is_some();
+    let millis = |key: &str| map.number(key).and_then(|millis| i64::try_from(millis).ok());
+    let has_link = |number: &usize| map.text(&format!("nodelist.node.0.ring{number}_addr")).is_some();
+    let has_device = map.text("quorum.device.model").is_some();
     core_diagnosis::Corosync {
         votes,
         links: (0..INTERFACE_MAX).filter(has_link).count(),
@@ -139,32 +120,12 @@ fn read() -> Option<Corosync> {
     let begin = Instant::now();
     let (quorum, _) = Quorum::connect(Model::V1).ok()?;
     quorum.track_start(track::CURRENT).ok()?;
-    let mut state = None;
-    // the membership may come first
-    for _ in 0..2 {
-        let store_quorum = |event| {
-            if let Event::Quorum { quorate, ring, members } = event {
-                state = Some((quorate != 0, ring, members));
-            }
-            false
-        };
-        quorum.dispatch(Dispatch::One, store_quorum).ok()?;
-        if state.is_some() {
-            break;
-        }
-    }
-    let (is_quorate, ring, members) = state?;
+    let Membership { is_quorate, ring, members } = quorum.next_membership().ok()?;
     let votes = Votequorum::connect().ok()?;
     let own = votes.info(0).ok()?;
     let map: Cmap<()> = Cmap::connect().ok()?;
-    let names: Vec<(u32, String)> = (0..)
-        .map_while(|index| {
-            let id = read_number(&map, &format!("nodelist.node.{index}.nodeid"))?;
-            Some((u32::try_from(id).ok()?, read_string(&map, &format!("nodelist.node.{index}.name"))?))
-        })
-        .collect();
-    let name =
-        |id: u32| names.iter().find(|(known, _)| *known == id).map_or_else(|| id.to_string(), |(_, name)| name.clone());
+    let names = map.nodes().ok()?;
+    let name = |id: u32| names.get(&id).cloned().flatten().unwrap_or_else(|| id.to_string());
     let member = |id: &u32| {
         let votes = votes.info(*id).map_or(0, |info| info.votes);
         Member { id: *id, name: name(*id), votes }
@@ -210,7 +171,7 @@ fn read_links(map: &Cmap<()>, own: u32, members: &[u32]) -> (Vec<Link>, Vec<(u32
                 None => links.push(Link { number: number_of_link, address: text_before_nul(&link.source), is_faulty }),
             }
             let key = format!("stats.knet.node{node}.link{number_of_link}.latency_ave");
-            if let Some(latency) = read_number(map, &key).filter(|_| has_statistics) {
+            if let Some(latency) = map.number(&key).filter(|_| has_statistics) {
                 latencies.push((node, number_of_link, latency));
             }
         }

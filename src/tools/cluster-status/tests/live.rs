@@ -4,7 +4,7 @@ use std::{
     path::{Path, PathBuf},
     process::Stdio,
     thread,
-    time::Duration,
+    time::{Duration, Instant},
 };
 use testkit::{
     compile::{Against, compile},
@@ -166,14 +166,15 @@ fn many_pages_of_a_large_cluster_cost_little() {
         assert!(shell(&host, "pkill -x curl").success());
     }
     assert!(shell(&host, open).success());
-    let used =
-        "sleep 1; pid=$(pgrep -o -x cluster-status); cut -d' ' -f14,15 /proc/$pid/stat; grep VmRSS /proc/$pid/status";
-    let quiet = [shell(&host, used).stdout, shell(&host, &format!("sleep 10; {used}")).stdout];
-    assert!(shell(&host, change).success());
-    println!(
-        "ticks of 10 ms, before and after 10 s without changes: {quiet:?}; after 10 changes: {:?}",
-        shell(&host, used).stdout
-    );
-    assert!(shell(&host, &format!("pkill -STOP -x curl; {change}")).success());
-    println!("after 10 more, while nobody reads: {:?}", shell(&host, used).stdout);
+    let process = "/proc/$(pgrep -o -x cluster-status)";
+    let ticks = format!("awk '{{ print $14 + $15 }}' {process}/stat");
+    let paused = format!("pkill -STOP -x curl; {change}");
+    for (name, script) in
+        [("soon after changes", "sleep 10"), ("during changes", change), ("while nobody reads", &paused)]
+    {
+        let (begin, work) = (Instant::now(), format!("before=$({ticks}); {script}; echo $(($({ticks}) - before))"));
+        let ticks: f64 = shell(&host, &work).stdout.trim().parse().expect("ticks of 10 ms");
+        let memory = shell(&host, &format!("grep VmRSS {process}/status")).stdout;
+        print!("{name}: {:.1} % of a processor, {memory}", ticks / begin.elapsed().as_secs_f64());
+    }
 }

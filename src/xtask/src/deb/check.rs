@@ -162,7 +162,7 @@ fn check_installed(tally: &mut Tally, host: &Host, packages: &[PathBuf]) -> Resu
     run_on(host, INSTALL, packages)?;
     verify()?;
     tally.pass("packages install over Debian's");
-    for program in layout::programs() {
+    for program in layout::programs().flat_map(layout::names) {
         let page = ProgramPage::find(program)?;
         if run_on(host, "zcat \"$0.gz\"", &[page.installed_path("").into()])? != page.read()? {
             return Err(format!("the installed manual page of {program} is not Systole's"));

@@ -2,7 +2,7 @@
 
 use crate::{
     Result,
-    install::{Content, Item},
+    install::{Content, Item, program_items},
     layout::{self, LIBRARIES, LIBRARY_FOLDER, Layout, TOOLS, VIEWER},
     pages::ProgramPage,
     stage::Stage,
@@ -42,7 +42,7 @@ pub(super) struct Package {
 pub(super) enum Part {
     /// Libraries, by name and version. They are in a folder of their own, which the loader searches first.
     Libraries(&'static [(&'static str, &'static str)]),
-    /// A daemon or command-line program, by its name. It and its manual page take the place of Debian's, which are diverted.
+    /// A daemon or command-line program, by its name. It, the links to it and their manual pages take the place of Debian's, which are diverted.
     Program(&'static str),
     /// [`VIEWER`], which replaces nothing.
     Viewer,
@@ -59,7 +59,7 @@ pub(super) fn packages() -> Vec<Package> {
         name: format!("systole-{}", name.replace('_', "-")),
         part: if name == VIEWER { Part::Viewer } else { Part::Program(name) },
         family: match name {
-            name if TOOLS.contains(&name) => PACEMAKER_TOOLS,
+            name if name.starts_with("crm") => PACEMAKER_TOOLS,
             name if name.starts_with(PACEMAKER.name) => PACEMAKER,
             _ => COROSYNC,
         },
@@ -94,29 +94,22 @@ impl Package {
                 let text = format!("# {}: searched before Debian's libraries\n{}\n", self.name, library_folder());
                 libraries.chain([Item::new(layout.with_destdir(&setting), Content::Text(text), 0o644)]).collect()
             }
-            Part::Program(name) => {
-                vec![Item::new(layout.with_destdir(&layout.program(name)), Content::Copy(stage.program(name)), 0o755)]
-            }
+            Part::Program(name) => program_items(&layout, name, stage.program(name)),
             Part::Viewer => {
                 let unit = Layout::default().fill(include_str!("../../../../conf/cluster-status.service.in"));
-                vec![
-                    Item::new(
-                        layout.with_destdir(&layout.program(VIEWER)),
-                        Content::Copy(stage.program(VIEWER)),
-                        0o755,
-                    ),
-                    Item::new(layout.with_destdir(&layout.viewer_unit()), Content::Text(unit), 0o644),
-                ]
+                let mut items = program_items(&layout, VIEWER, stage.program(VIEWER));
+                items.push(Item::new(layout.with_destdir(&layout.viewer_unit()), Content::Text(unit), 0o644));
+                items
             }
         }
     }
 
-    /// Returns the manual page of the package's program, or `None` for libraries. Fails if the program has no page.
-    pub(super) fn page(&self) -> Result<Option<ProgramPage>> {
+    /// Returns the manual pages of the package's program and of the links to it. Fails if one is missing.
+    pub(super) fn pages(&self) -> Result<Vec<ProgramPage>> {
         match self.part {
-            Part::Libraries(_) => Ok(None),
-            Part::Program(name) => ProgramPage::find(name).map(Some),
-            Part::Viewer => ProgramPage::find(VIEWER).map(Some),
+            Part::Libraries(_) => Ok(Vec::new()),
+            Part::Program(name) => layout::names(name).map(ProgramPage::find).collect(),
+            Part::Viewer => Ok(vec![ProgramPage::find(VIEWER)?]),
         }
     }
 
@@ -154,6 +147,13 @@ impl Package {
                 )
             }
             Part::Viewer => String::new(),
+            Part::Program(name) if !layout::links(name).is_empty() => {
+                let names: String = layout::links(name).iter().map(|name| format!("  {name}\n")).collect();
+                format!(
+                    "Description: command-line tools of the cluster by Systole\n \
+                     They replace those of Debian's package {project},\n which stays installed:\n .\n{names}",
+                )
+            }
             Part::Program(name) => {
                 let kind = if TOOLS.contains(&name) { "program" } else { "daemon" };
                 format!(

@@ -133,7 +133,7 @@ impl Build<'_> {
             (doc.join("changelog"), self.changelog()?),
             (doc.join("copyright"), copyright),
         ];
-        if let Some(page) = package.page()? {
+        for page in package.pages()? {
             documents.push((Layout::below(tree).with_destdir(&page.installed_path("")), page.read()?));
         }
         Ok(documents.into_iter().map(|(path, text)| Item::new(path, Content::Text(text), 0o644)).collect())

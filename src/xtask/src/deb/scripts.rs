@@ -71,14 +71,14 @@ pub(super) fn items(package: &Package, tree: &Path) -> Result<Vec<Item>> {
         ]),
         Part::Viewer => {}
         Part::Program(name) => {
-            let file = Layout::default().program(name);
-            let page = ProgramPage::find(name)?;
+            let diversions = diversions(name)?;
             let fill = |script: &str| {
+                let calls =
+                    |function: &str| diversions.iter().map(|pair| format!("\t{function} {pair}\n")).collect::<String>();
                 script
-                    .replace("@FILE@", &file)
+                    .replace("@DIVERT@\n", &calls("divert"))
+                    .replace("@RESTORE@\n", &calls("restore"))
                     .replace("@FEATURES@", PACEMAKER_FEATURES)
-                    .replace("@PAGE@", &page.installed_path(""))
-                    .replace("@DEBIAN_PAGE@", &page.installed_path(".debian"))
             };
             items.extend([
                 text("DEBIAN/preinst", &fill(include_str!("preinst")), 0o755),
@@ -94,6 +94,17 @@ pub(super) fn items(package: &Package, tree: &Path) -> Result<Vec<Item>> {
         }
     }
     Ok(items)
+}
+
+/// Returns each file of Debian's that a program replaces, followed by the name under which it is kept.
+fn diversions(program: &'static str) -> Result<Vec<String>> {
+    let mut pairs = Vec::new();
+    for name in layout::names(program) {
+        let (file, page) = (Layout::default().program(name), ProgramPage::find(name)?);
+        pairs.push(format!("{file} {file}.debian"));
+        pairs.push(format!("{}.gz {}.gz", page.installed_path(""), page.installed_path(".debian")));
+    }
+    Ok(pairs)
 }
 
 /// Returns the line from which dpkg-shlibdeps learns which package a program needs: Debian's.

@@ -64,8 +64,8 @@ impl Lab {
     /// Waits until the cluster has nothing to do.
     fn settle(&self, host: usize) -> Result<()> {
         thread::sleep(Duration::from_secs(1));
-        // after clone-max was lowered, --wait does not return although the DC is idle
-        let wait = "timeout 15 crm_resource --wait || true";
+        // the DC leaves a move that only its last transition made possible to its next check, which a new attribute brings on
+        let wait = "until timeout 15 crm_resource --wait; do attrd_updater -n recheck -U value++; done";
         self.shell(host, &format!("{wait}; until crmadmin -S $(crmadmin -Dq) | grep -q S_IDLE; do sleep 0.3; done"))
             .map(drop)
     }

@@ -50,11 +50,11 @@ pub struct Reload {
 const IN_PROGRESS: &str = "config.reload_in_progress";
 
 /// The key with the reason why the last reload failed. `corosync-cfgtool -R` prints it since 3.1.9.
-const ERROR_MESSAGE: &str = "config.reload_error_message";
+pub const RELOAD_ERROR: &str = "config.reload_error_message";
 
 /// Publishes why a reload, or a part of it, failed. The next [`reload`] removes the text.
 pub fn set_reload_error(map: &mut Map, reason: &str) {
-    let _ignored = map.set(ERROR_MESSAGE, reason); // the log has the reason, too
+    let _ignored = map.set(RELOAD_ERROR, reason); // the log has the reason, too
 }
 
 /// Publishes the first error among a reload's log lines, if there is one.
@@ -78,7 +78,7 @@ pub fn without_reloads(changes: &[Change]) -> impl Iterator<Item = &Change> {
 /// Reloads the files into the live map. `running` is totem's current configuration.
 pub fn reload(files: &Files, system: &dyn SystemInfo, map: &mut Map, running: &TotemConfig) -> Reload {
     let mut lines = Vec::new();
-    let _ignored = map.delete(ERROR_MESSAGE); // it exists only after a failure
+    let _ignored = map.delete(RELOAD_ERROR); // it exists only after a failure
     let _ignored = map.set("config.totemconfig_reload_in_progress", 1u8); // the name is valid
     let mut new = Map::new();
     let sources = match parse(files, system, &mut new) {

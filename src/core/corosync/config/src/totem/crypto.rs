@@ -4,12 +4,14 @@ use crate::error::Error;
 use crate::system_info::{KeyError, SystemInfo};
 use core_icmap::{Map, Type};
 use core_types::paths::COROSYNC_KEY;
-use std::fmt;
+use std::{fmt, ops::RangeInclusive};
 
 /// Minimum length of a key in bytes (`KNET_MIN_KEY_LEN`).
 const KEY_MIN: usize = 128;
 /// Maximum length of a key in bytes (`KNET_MAX_KEY_LEN`).
 const KEY_MAX: usize = 4096;
+/// The lengths that a key may have, in bytes.
+pub const KEY_LENGTHS: RangeInclusive<usize> = KEY_MIN..=KEY_MAX;
 /// The settings that decide whether frames are encrypted and authenticated.
 pub(super) const CRYPTO_KEYS: [&str; 3] = ["totem.crypto_hash", "totem.crypto_cipher", "totem.secauth"];
 

@@ -16,7 +16,7 @@ use core_icmap::{Change, Map};
 use core_types::{INTERFACE_MAX, NodeId, PROCESSOR_COUNT_MAX};
 use std::net::IpAddr;
 
-pub use crypto::Crypto;
+pub use crypto::{Crypto, KEY_LENGTHS};
 pub use plan::{TransportChange, setting_changes, transport_changes};
 pub use timers::Timers;
 

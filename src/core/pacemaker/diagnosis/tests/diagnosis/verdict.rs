@@ -80,3 +80,13 @@ fn failed_fencing_counts_until_a_later_attempt_succeeds() {
     assert_eq!(judge(&cib, &[entry(State::Done), entry(State::Failed)]).0, Severity::Ok);
     assert_eq!(judge(&edited(&cib, "have-quorum=\"1\"", "have-quorum=\"0\""), &[]).0, Severity::Critical);
 }
+
+#[test]
+fn a_revoked_ticket_blocks_what_it_freezes() {
+    let setup = Setup { resources: primitive("db", ""), constraints: String::new(), ..Setup::shop() };
+    let cib = setup.and("<rsc_ticket id='t' rsc='db' ticket='site' loss-policy='freeze'/>").running();
+    let cib = transit(&after(&cib, &Events { granted: vec!["site".to_owned()], ..Events::default() }));
+    assert_eq!(judge(&cib, &[]).0, Severity::Ok);
+    let (severity, texts) = judge(&after(&cib, &Events { revoked: vec!["site".to_owned()], ..Events::default() }), &[]);
+    assert_eq!((severity, &texts[0][..16]), (Severity::Critical, "db is blocked on"));
+}

@@ -1,0 +1,179 @@
+//! `corosync-quorumtool`: shows the quorum and the members, and changes votes.
+
+mod report;
+
+use crate::{
+    daemon::Deadline,
+    tool::{Explain, Failure, Outcome, Output, Tool},
+};
+use clap::{Parser, value_parser};
+use core_types::{COROSYNC_VERSION, mar::track};
+use core_votequorum::wire::ipc::info;
+use report::{Member, Style};
+use std::num::NonZeroU32;
+use sys_client::{
+    cfg::Cfg,
+    cmap::Cmap,
+    quorum::{Membership, Model, Quorum},
+    votequorum::Votequorum,
+};
+
+/// Of these options, the last one counts.
+const COMMANDS: [&str; 6] = ["status", "monitor", "list", "expected", "votes", "forget_device"];
+/// The exit status in a partition without quorum.
+const NOT_QUORATE: u8 = 2;
+
+/// Shows whether this node's partition has quorum, and changes votes.
+#[derive(Debug, Parser)]
+#[command(name = "corosync-quorumtool", args_override_self = true)]
+pub(crate) struct Arguments {
+    /// Show the quorum and the members (default). Exit with 2 if there is no quorum
+    #[arg(short, overrides_with_all = COMMANDS)]
+    status: bool,
+    /// Show the same after each change, until corosync ends
+    #[arg(short, overrides_with_all = COMMANDS)]
+    monitor: bool,
+    /// Show only the members
+    #[arg(short, overrides_with_all = COMMANDS)]
+    list: bool,
+    #[command(flatten)]
+    style: Style,
+    /// Set the votes that all members expect. With too few, two partitions can both have quorum
+    #[arg(short, value_name = "VOTES", overrides_with_all = COMMANDS, value_parser = value_parser!(i32).range(1..))]
+    expected: Option<i32>,
+    /// Set the votes of a node
+    #[arg(short, value_name = "VOTES", overrides_with_all = COMMANDS, value_parser = value_parser!(i32).range(0..))]
+    votes: Option<i32>,
+    /// The node for -v, instead of this one
+    #[arg(short, value_name = "NODEID")]
+    node: Option<NonZeroU32>,
+    /// Unregister this node's quorum device. Its votes are lost, and with them maybe the quorum
+    #[arg(short, overrides_with_all = COMMANDS)]
+    forget_device: bool,
+    /// Print the version of corosync that this tool replaces
+    #[arg(short = 'V')]
+    version: bool,
+}
+
+/// The connections to corosync.
+struct Services {
+    map: Cmap<()>,
+    quorum: Quorum,
+    cfg: Cfg,
+    /// The name of the quorum provider.
+    provider: Option<String>,
+    /// `None` with another provider, or without one.
+    votes: Option<Votequorum>,
+    own: u32,
+}
+
+impl Services {
+    fn connect() -> Outcome<Services> {
+        let map = Cmap::connect().map_err(|_| Failure::new("Cannot initialize CMAP service"))?;
+        let (quorum, kind) =
+            Quorum::connect(Model::V1).map_err(|_| Failure::new("Cannot initialize QUORUM service"))?;
+        let no_cfg = |_| Failure::new("Cannot initialise CFG service");
+        let cfg = Cfg::connect().map_err(no_cfg)?;
+        let provider = map.text("quorum.provider").filter(|_| kind != 0);
+        let votes = (provider.as_deref() == Some("corosync_votequorum")).then(Votequorum::connect).transpose();
+        let votes = votes.map_err(|_| Failure::new("Cannot initialise VOTEQUORUM service"))?;
+        Ok(Services { own: cfg.local_node().map_err(no_cfg)?, map, quorum, cfg, provider, votes })
+    }
+
+    /// Returns the service that is needed to `act`.
+    fn votes_for(&self, act: &str) -> Outcome<&Votequorum> {
+        let missing = || Failure::new(format_args!("You cannot {act}, corosync is not using votequorum"));
+        self.votes.as_ref().ok_or_else(missing)
+    }
+
+    /// Asks for the membership, and with [`track::CHANGES`] for all later ones.
+    fn track(&self, flags: u32) -> Outcome {
+        self.quorum.track_start(flags).or_named("Unable to start quorum status tracking:")
+    }
+
+    fn next_membership(&self) -> Outcome<Membership> {
+        self.quorum.next_membership().or_named("Unable to dispatch quorum status:")
+    }
+
+    /// Returns what is known about the members. One that has just left lacks its votes.
+    fn describe(&self, membership: &Membership, style: &Style) -> Vec<Member> {
+        let mut names = self.map.nodes().unwrap_or_default();
+        let describe = |id: &u32| {
+            let addresses =
+                self.cfg.node_addresses(*id).or_named(format_args!("Unable to get node address for nodeid {id}:"));
+            let name =
+                style.name(names.remove(id).flatten(), &addresses.inspect_err(Failure::warn).unwrap_or_default());
+            let info = self.votes.as_ref().and_then(|votes| votes.info(*id).ok());
+            Member { id: *id, is_local: *id == self.own, name, info }
+        };
+        membership.members.iter().map(describe).collect()
+    }
+
+    fn print_members(&self, membership: &Membership, style: &Style, output: &mut Output) {
+        style.print_members(self.describe(membership, style), self.votes.is_some(), output);
+    }
+
+    fn print_status(&self, membership: &Membership, style: &Style, output: &mut Output) -> Outcome {
+        style.print_quorum(membership, self.provider.as_deref(), self.own, output);
+        if let Some(votes) = &self.votes {
+            report::print_votes(&votes.info(self.own).or_named("Unable to get node info:")?, output);
+            self.print_members(membership, style, output);
+        }
+        Ok(())
+    }
+
+    fn forget_device(&self) -> Outcome {
+        let votes = self.votes_for("unregister quorum device")?;
+        let own = votes.info(self.own).or_named("Unable to get quorum device info:")?;
+        if own.flags & info::QDEVICE_REGISTERED == 0 {
+            return Ok(());
+        }
+        votes.qdevice_unregister(own.qdevice_name).or_named("Unable to unregister quorum device:")
+    }
+}
+
+impl Tool for Arguments {
+    fn run(self, output: &mut Output) -> Outcome {
+        if self.version {
+            output.line(format_args!("corosync-quorumtool version: {COROSYNC_VERSION}"));
+            return Ok(());
+        }
+        let deadline = Deadline::start();
+        let services = Services::connect()?;
+        match self {
+            Arguments { expected: Some(votes), .. } => {
+                let changed = services.votes_for("change expected votes")?.set_expected(votes.unsigned_abs());
+                changed.or_named("Unable to set expected votes:")
+            }
+            Arguments { votes: Some(votes), node, .. } => {
+                let node = node.map_or(services.own, NonZeroU32::get);
+                let changed = services.votes_for("change node votes")?.set_votes(node, votes.unsigned_abs());
+                changed.or_named(format_args!("Unable to set votes {votes} for nodeid: {node}:"))
+            }
+            Arguments { forget_device: true, .. } => services.forget_device(),
+            Arguments { list: true, style, .. } => {
+                services.track(track::CURRENT)?;
+                services.print_members(&services.next_membership()?, &style, output);
+                Ok(())
+            }
+            Arguments { monitor: true, style, .. } if services.provider.is_some() => {
+                services.track(track::CHANGES)?;
+                drop(deadline);
+                loop {
+                    services.print_status(&services.next_membership()?, &style, output)?;
+                    output.line("");
+                    output.flush()?;
+                }
+            }
+            Arguments { monitor, style, .. } => {
+                if monitor {
+                    output.line("\nQuorum is not configured - cannot monitor");
+                }
+                services.track(track::CURRENT)?;
+                let membership = services.next_membership()?;
+                services.print_status(&membership, &style, output)?;
+                if membership.is_quorate { Ok(()) } else { Err(Failure::silent(NOT_QUORATE)) }
+            }
+        }
+    }
+}

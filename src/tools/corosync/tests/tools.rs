@@ -1,0 +1,148 @@
+//! Runs Debian's tools and Systole's with the same command lines, below Debian's corosync on virtual hosts.
+
+use std::{path::Path, process::Stdio};
+use testkit::{
+    host::Host,
+    lan::{self, Lan},
+    needs,
+    pacemaker::{Running, prepare, shell},
+};
+
+const COROSYNC: &str = "/usr/sbin/corosync";
+/// The folder with the links to Systole's tools.
+const LINKS: &str = "/run/systole";
+
+/// Two hosts with two networks, whose configuration has a third one.
+struct Cluster {
+    daemons: Vec<Running>,
+    lan: Lan,
+}
+
+impl Cluster {
+    fn boot(test: &str) -> Option<Cluster> {
+        if let Some(reason) = lan::skip_reason() {
+            println!("skipped: {reason}");
+            return None;
+        }
+        needs::has_files(&[COROSYNC, "/usr/include/corosync/votequorum.h"], "corosync libvotequorum-dev")
+            .then_some(())?;
+        let disks = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("corosync-tools-{test}"));
+        let lan = Lan::start(2, 2, 0, &disks).expect("two hosts");
+        let script = format!(
+            "mkdir {LINKS}
+             for tool in cfgtool cmapctl cpgtool keygen quorumtool; do ln -s {} {LINKS}/corosync-$tool; done
+             cc -o /run/client {}/tests/client.c -lcfg -lcpg -lvotequorum",
+            env!("CARGO_BIN_EXE_corosync-tools"),
+            env!("CARGO_MANIFEST_DIR"),
+        );
+        prepare(lan.host(0).expect("a host"), &script).expect("the links and the client");
+        Some(Cluster { daemons: Vec::new(), lan })
+    }
+
+    fn first(&self) -> &Host {
+        self.lan.host(0).expect("a host")
+    }
+
+    /// Starts corosync on both hosts, with these lines in the section `quorum`, and waits for `condition` on the first.
+    fn start(&mut self, transport: &str, quorum: &str, condition: &str) {
+        let links = if transport == "knet" { 2 } else { 1 };
+        let node = |host: usize| {
+            let address = |link| format!("ring{link}_addr: {}\n", lan::address(host, link));
+            let name = ["zeta", "beta", "gamma"][host];
+            format!("node {{\nnodeid: {}\nname: {name}\n{}}}\n", host + 1, (0..links).map(address).collect::<String>())
+        };
+        let text = format!(
+            "totem {{\nversion: 2\ncluster_name: tools\ntransport: {transport}\n}}\nquorum {{\n{quorum}\n}}\n\
+             system {{\nmove_to_root_cgroup: no\nsched_rr: no\n}}\nnodelist {{\n{}}}\n",
+            (0..3).map(node).collect::<String>()
+        );
+        for host in [0, 1].map(|host| self.lan.host(host).expect("a host")) {
+            host.write("/etc/corosync/corosync.conf", &text).expect("the configuration");
+            self.daemons.push(Running::spawn(host, COROSYNC, &["-f"], Stdio::null()).expect("corosync"));
+        }
+        let wait = format!("for try in $(seq 300); do {condition} && exit; sleep 0.1; done; exit 1");
+        prepare(self.first(), &wait).expect("a cluster");
+    }
+
+    /// Returns what a script prints with the tools in a folder. It may use the functions of `session.sh`.
+    fn printed(&self, folder: &str, script: &str) -> String {
+        shell(self.first(), &format!("PATH={folder}:$PATH\n{}\n{script}", include_str!("session.sh"))).stdout
+    }
+
+    /// Asserts that a script prints the same with both tools, and that this contains a text.
+    fn compare(&self, script: &str, text: &str) {
+        let [expected, printed] = ["/usr/sbin", LINKS].map(|folder| self.printed(folder, script));
+        assert!(expected.contains(text) && !expected.contains("never: "), "{script}: {expected}");
+        let differing = printed.lines().zip(expected.lines()).find(|(printed, expected)| printed != expected);
+        assert!(printed == expected, "{script}: {differing:?}\n{printed}");
+    }
+}
+
+const VOTES: &str = "provider: corosync_votequorum";
+/// Holds when both links work and have their final packet size.
+const SETTLED: &str = "corosync-quorumtool -s && [ $(corosync-cfgtool -n | grep -c 'connected mtu: 1...') = 2 ]";
+
+#[test]
+fn all_tools_print_what_the_reference_prints() {
+    let Some(mut cluster) = Cluster::boot("same") else { return };
+    cluster.compare("no_daemon", "Cannot initialize CMAP service");
+    cluster.compare("keygen", "400 4096");
+    cluster.start("knet", VOTES, SETTLED);
+    cluster.compare("cfgtool", "status\t= n31");
+    cluster.compare("quorumtool", "zeta (local)");
+    cluster.compare("cmapctl", "modify> t.a (u8) = 2");
+}
+
+#[test]
+fn groups_a_quorum_device_and_udpu_are_shown_as_by_the_reference() {
+    let Some(mut cluster) = Cluster::boot("device") else { return };
+    cluster.start(
+        "udpu",
+        &format!("{VOTES}\ndevice {{\nvotes: 1\ntimeout: 600000\n}}"),
+        "corosync-quorumtool -l | grep -q beta",
+    );
+    cluster.compare("for options in -s -sb -n; do run corosync-cfgtool $options; done", "transport udpu");
+    cluster.compare("run corosync-quorumtool", "Activity blocked");
+    cluster.compare("client", "A,V,NMW");
+}
+
+#[test]
+fn faults_of_the_reference_are_not_copied() {
+    let Some(mut cluster) = Cluster::boot("faults") else { return };
+    cluster.start("knet", VOTES, "corosync-quorumtool -s");
+    let script = r"
+        corosync-quorumtool -v 2 -n 2; await 'corosync-quorumtool -s | grep -q Total.*3'
+        corosync-quorumtool -l -on | tail -n 2 | xargs
+        printf '\377' | corosync-cmapctl -s t.a bin -; corosync-cmapctl -bqg t.a
+        printf 't.b u8 1\nt.c u8 2x\n' > /run/changes; corosync-cmapctl -p /run/changes 2>&1; status corosync-cmapctl -g t.b
+        corosync-keygen -k /run/key > /dev/null; corosync-keygen -k /run/key -r /dev/null 2>&1 > /dev/null; wc -c < /run/key
+        corosync-cmapctl 2>&1 > /dev/full
+        /run/client 0 > /run/ready 2>&1 & await 'grep -q ready /run/ready'
+        status corosync-cfgtool -H
+        corosync-quorumtool -m > /run/followed 2>&1 & monitor=$!; await 'grep -q beta /run/followed'
+        corosync-cfgtool -k 2; await '! corosync-quorumtool -l | grep -q beta'
+        status corosync-cfgtool -H --force; wait $monitor; echo $?";
+    let expected = "2 2 beta 1 1 zeta (local)
+\\xFF
+/run/changes, line 2: 2x is not valid u8 type value
++ corosync-cmapctl -g t.b = 1
+corosync-keygen: Could not read /dev/null: it has fewer than 256 bytes
+256
+Could not write the output: No space left on device (os error 28)
++ corosync-cfgtool -H = 1
+Killing node 2
++ corosync-cfgtool -H --force = 0
+1
+";
+    assert_eq!(cluster.printed(LINKS, script), expected);
+}
+
+#[test]
+fn a_cluster_without_a_quorum_provider_has_a_status() {
+    let Some(mut cluster) = Cluster::boot("free") else { return };
+    cluster.start("knet", "", "corosync-cpgtool");
+    cluster
+        .compare("for options in -f '-e 1' '-v 1'; do run corosync-quorumtool $options; done", "not using votequorum");
+    let printed = cluster.printed(LINKS, "run corosync-quorumtool");
+    assert!(printed.contains("= 0\n") && printed.contains("Quorum provider:  Not configured\n"), "{printed}");
+}
