@@ -4,12 +4,13 @@
 #include <corosync/votequorum.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
-static int has_voted;
+static votequorum_ring_id_t current;
 
-static void vote(votequorum_handle_t handle, uint64_t cast, votequorum_ring_id_t ring, uint32_t count, uint32_t nodes[])
+static void note_ring(votequorum_handle_t handle, uint64_t context, votequorum_ring_id_t ring, uint32_t count, uint32_t nodes[])
 {
-	has_voted = votequorum_qdevice_poll(handle, "Qdevice", cast, ring) == CS_OK;
+	current = ring;
 }
 
 static void object(corosync_cfg_handle_t handle, corosync_cfg_shutdown_flags_t flags)
@@ -20,22 +21,25 @@ static void object(corosync_cfg_handle_t handle, corosync_cfg_shutdown_flags_t f
 int main(int count, char **words)
 {
 	struct cpg_name groups[] = {{5, "plain"}, {4, "a\\b"}};
-	votequorum_callbacks_t votequorum = {.votequorum_nodelist_notify_fn = vote};
+	votequorum_callbacks_t votequorum = {.votequorum_nodelist_notify_fn = note_ring};
 	corosync_cfg_callbacks_t cfg = {object};
-	uint64_t handle;
+	uint64_t handle, device;
 
 	for (int i = 0; i < 2; i++) {
 		cpg_initialize(&handle, NULL);
 		cpg_join(handle, &groups[i]);
 	}
-	votequorum_initialize(&handle, &votequorum);
-	votequorum_qdevice_register(handle, "Qdevice");
-	votequorum_trackstart(handle, atoi(words[1]), CS_TRACK_CURRENT);
-	while (!has_voted && votequorum_dispatch(handle, CS_DISPATCH_ONE) == CS_OK)
-		;
+	votequorum_initialize(&device, &votequorum);
+	votequorum_qdevice_register(device, "Qdevice");
+	votequorum_trackstart(device, 0, CS_TRACK_CURRENT);
 	corosync_cfg_initialize(&handle, &cfg);
 	corosync_cfg_trackstart(handle, 0);
 	puts("ready");
 	fflush(stdout);
-	return corosync_cfg_dispatch(handle, CS_DISPATCH_BLOCKING);
+	while (corosync_cfg_dispatch(handle, CS_DISPATCH_ALL) == CS_OK) {
+		votequorum_dispatch(device, CS_DISPATCH_ALL);
+		votequorum_qdevice_poll(device, "Qdevice", atoi(words[1]), current);
+		usleep(50000);
+	}
+	return 0;
 }

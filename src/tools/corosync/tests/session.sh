@@ -34,7 +34,7 @@ client() {
   for vote in 0 1; do
     /run/client $vote > /run/ready &
     await 'grep -q ready /run/ready && [ $(corosync-cpgtool -n | wc -l) = 2 ]'
-    await "corosync-quorumtool | grep -q 'Total votes: *$((2 + vote))' && corosync-quorumtool -l | grep -q ' A,'"
+    await "corosync-quorumtool -l | grep -q ' A,'"
     for options in -s -l -lH; do run corosync-quorumtool $options; done
     for options in '' -n -e '-d ,' '-n -d:'; do run corosync-cpgtool $options | sed "s/ *\b$!\b/PID/" | tr '\0' @; done
     run corosync-quorumtool -f

@@ -31,8 +31,12 @@ impl Cluster {
         let script = format!(
             "mkdir {LINKS}
              for tool in cfgtool cmapctl cpgtool keygen quorumtool; do ln -s {} {LINKS}/corosync-$tool; done
+             printf '{} second-link-%s\\n{} second-link-%s\\n' 1 2 > /run/hosts
+             mount --bind /run/hosts /etc/hosts
              cc -o /run/client {}/tests/client.c -lcfg -lcpg -lvotequorum",
             env!("CARGO_BIN_EXE_corosync-tools"),
+            lan::address(0, 1),
+            lan::address(1, 1),
             env!("CARGO_MANIFEST_DIR"),
         );
         prepare(lan.host(0).expect("a host"), &script).expect("the links and the client");
@@ -98,7 +102,7 @@ fn groups_a_quorum_device_and_udpu_are_shown_as_by_the_reference() {
     let Some(mut cluster) = Cluster::boot("device") else { return };
     cluster.start(
         "udpu",
-        &format!("{VOTES}\ndevice {{\nvotes: 1\ntimeout: 600000\n}}"),
+        &format!("{VOTES}\nwait_for_all: 1\ndevice {{\nvotes: 1\n}}"),
         "corosync-quorumtool -l | grep -q beta",
     );
     cluster.compare("for options in -s -sb -n; do run corosync-cfgtool $options; done", "transport udpu");
