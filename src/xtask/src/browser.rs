@@ -1,5 +1,5 @@
 //! `make browser`: shows the page of cluster-status in Chromium, and that it follows a failover without being loaded again. All nodes
-//! must name the failover alike in their events.
+//! must name the failover alike in their events, and tell a clean stop from a loss.
 
 use crate::{
     Result,
@@ -91,13 +91,32 @@ pub(crate) fn browser(members: &str, staged: bool) -> Result<()> {
     }
     println!("{} nodes name the incident {:?}", others.len(), ids[0]);
     println!("pictures are in {}", folder.display());
-    Ok(())
+    others.get(1).map_or(Ok(()), |other| stop_cleanly(&stack, *other, own))
+}
+
+/// Stops the cluster on a host. The events of the `witness` must say once that it is stopped, and never that it is lost.
+fn stop_cleanly(stack: &Stack, host: usize, witness: usize) -> Result<()> {
+    let stop = "pkill -x pacemakerd; while pgrep -x -r R,S,D pacemakerd; do sleep 0.2; done; corosync-cfgtool -H";
+    stack.run_checked(host, TIMEOUT as u32, &["sh", "-c", stop])?;
+    stack.wait_until(TIMEOUT, "the loss of quorum in the events", |stack| {
+        events(&stack.output(witness, EVENTS)).any(|event| event["event"] == "quorum" && event["quorate"] == false)
+    })?;
+    let (name, log) = (lan::host_name(host), stack.output(witness, EVENTS));
+    let changes = events(&log).filter(|event| event["event"] == "membership" && event["node"] == name);
+    match changes.map(|event| event["state"].clone()).collect::<Vec<_>>() {
+        states if states == ["stopped"] => Ok(()),
+        states => Err(format!("after its clean stop, the events of {name} are {states:?}")),
+    }
+}
+
+/// Returns the events in a log.
+fn events(log: &str) -> impl Iterator<Item = serde_json::Value> {
+    log.lines().filter_map(|line| serde_json::from_str(line).ok())
 }
 
 /// Returns the ids of the incidents in a log of events.
 fn incident_ids(log: &str) -> BTreeSet<String> {
-    let events = log.lines().filter_map(|line| serde_json::from_str::<serde_json::Value>(line).ok());
-    events.filter_map(|event| Some(event["incident"].as_str()?.to_owned())).collect()
+    events(log).filter_map(|event| Some(event["incident"].as_str()?.to_owned())).collect()
 }
 
 /// Options for a browser without a screen, as root, on a host without a bus.

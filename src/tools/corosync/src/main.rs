@@ -1,4 +1,4 @@
-//! The command-line tools of corosync. Each one is a symbolic link to this executable.
+//! The command-line tools of corosync. Each one is a link to this executable.
 //!
 //! Only the link's name selects the tool, so that a sudo rule for one tool permits no other. Options, output and exit statuses
 //! are those of the reference's `tools/`.

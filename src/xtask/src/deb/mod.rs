@@ -36,6 +36,8 @@ const MANUAL: &str = "systole-migration";
 /// a commit must give the same bytes.
 const PACK: &str = "
 strip --strip-unneeded --remove-section=.comment \"$@\"
+# hard links, because `dpkg --verify` would compare a symbolic one with the checksum of Debian's diverted file
+for link in $(find tree -path '*/sbin/*' -type l); do ln -f $(realpath $link) $link; done
 dpkg-shlibdeps -Tsubstvars \"$@\"
 gzip -9n tree/usr/share/man/man?/* tree/usr/share/doc/*/changelog
 dpkg-gencontrol -fdebian/files -Tsubstvars -Ptree
