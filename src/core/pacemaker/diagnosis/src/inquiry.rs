@@ -170,11 +170,10 @@ impl Inquiry {
         let Some((later, rsc)) = self.start.take() else { return tale };
         let planned = tale.story.end().happening.clone();
         let Happening::Starts(node) = later.story(rsc).end().happening.clone() else { return tale };
-        let origin = planned.interrupted_on().and_then(|name| later.status().nodes.find(name));
-        match (planned.started_on(), origin) {
-            (None, _) => tale.return_to = Some((later.status().input.now.timestamp(), node)),
-            (Some(target), Some(origin)) if target != node => tale.story = later.story_from(rsc, origin),
-            (Some(_), _) => {}
+        match planned.started_on() {
+            None => tale.return_to = Some((later.status().input.now.timestamp(), node)),
+            Some(target) if target != node => tale.story = later.story_after(rsc, &tale.story),
+            Some(_) => {}
         }
         tale
     }

@@ -10,7 +10,7 @@ use crate::{
     graph, link, log, summary,
 };
 use core_placement::Locations;
-use core_status::{Markup, NodeId, Outline, RscId, Status};
+use core_status::{Markup, Outline, RscId, Status};
 use core_types::{Change, Level, LogLine, Release};
 use core_xml::Document;
 
@@ -150,13 +150,13 @@ impl Plan {
     /// Tells what happens to a resource and why. Needs [`Settings::explain`].
     #[must_use]
     pub fn story(&self, rsc: RscId) -> Story {
-        self.explainer().story(rsc, None)
+        self.explainer().story(rsc, &[])
     }
 
-    /// Tells the story of a resource that an earlier transition has stopped on `origin`, as if it still ran there.
+    /// Tells the story of a resource that was stopped in an `earlier` story, as if all in that one still ran where they did.
     #[must_use]
-    pub fn story_from(&self, rsc: RscId, origin: NodeId) -> Story {
-        self.explainer().story(rsc, Some(origin))
+    pub fn story_after(&self, rsc: RscId, earlier: &Story) -> Story {
+        self.explainer().story(rsc, earlier.chapters())
     }
 
     /// Returns the location constraints that ban resources from nodes.

@@ -56,6 +56,8 @@ fn a_move_that_takes_two_transitions_has_the_later_reason() {
     let banned = reconfigured(&stopped, &Setup::shop().and(&location("away", "db", "n1", "-INFINITY")));
     let answer = ask("db", None, &[&failed, &banned, &transit(&banned)], None);
     assert_eq!(told(&answer), "db moved from n1 to n2 at 0, because location away kept it from n1.");
+    let follower = told(&ask("web", None, &[&failed, &banned, &transit(&banned)], None));
+    assert_eq!(follower, told(&answer) + " web followed it (colocation web-with-db).");
 }
 
 #[test]

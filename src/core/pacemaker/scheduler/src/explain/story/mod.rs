@@ -289,17 +289,24 @@ impl Explainer<'_> {
         parts.into_iter().min_by_key(rank).unwrap_or(rsc)
     }
 
-    /// Tells what happens to a resource. `origin` is the node on which it has run before, if it is stopped by now.
-    pub(crate) fn story(&self, asked: RscId, origin: Option<NodeId>) -> Story {
+    /// Returns the course of a primitive. Its start is a move if an `earlier` transition has interrupted it on another node.
+    fn course_after(&self, rsc: RscId, earlier: Option<&Chapter>) -> Course {
         let status = &self.draft.status;
-        let rsc = self.most_affected(asked);
         let mut course = self.course(rsc);
+        let origin = earlier.and_then(|chapter| status.nodes.find(chapter.happening.interrupted_on()?));
         if let (Some(from), Happening::Starts(to)) = (origin.filter(|from| Some(*from) != course.to), &course.happening)
         {
             course.happening = Happening::Moves(status[from].name.clone(), to.clone());
             course.from = Some(from);
         }
-        let mut told = self.follow_causes(rsc, course);
+        course
+    }
+
+    /// Tells what happens to a resource. `earlier` are the chapters of a transition that has stopped it, if there was one.
+    pub(crate) fn story(&self, asked: RscId, earlier: &[Chapter]) -> Story {
+        let status = &self.draft.status;
+        let rsc = self.most_affected(asked);
+        let mut told = self.follow_causes(rsc, earlier);
         told.reverse();
         let group_of = |index: usize| status[told[index].0].parent.filter(|parent| status[*parent].is_group());
         // members that only pass a cause on to the next member
@@ -318,9 +325,13 @@ impl Explainer<'_> {
     }
 
     /// Returns the chapter of a primitive, then that of its cause, and so on.
-    fn follow_causes(&self, rsc: RscId, course: Course) -> Vec<(RscId, Chapter)> {
+    fn follow_causes(&self, rsc: RscId, earlier: &[Chapter]) -> Vec<(RscId, Chapter)> {
         let mut told: Vec<(RscId, Chapter)> = Vec::new();
-        let mut next = Some((rsc, course, None));
+        let course_of = |lead: RscId| {
+            let name = self.draft.status.resources.printable_id(lead);
+            self.course_after(lead, earlier.iter().find(|chapter| chapter.resource == name))
+        };
+        let mut next = Some((rsc, self.course_after(rsc, earlier.last()), None));
         while let Some((rsc, course, known)) = next.take().filter(|_| told.len() < CHAPTERS_MAX) {
             let mut inquest = Inquest::new(*self, rsc);
             let motives = known.unwrap_or_else(|| inquest.motives(&course));
@@ -335,7 +346,7 @@ impl Explainer<'_> {
                     told[index].1.motives = vec![motive];
                 }
                 (Some(_), None) => {}
-                (None, motive) => next = Some((lead.rsc, self.course(lead.rsc), motive.map(|motive| vec![motive]))),
+                (None, motive) => next = Some((lead.rsc, course_of(lead.rsc), motive.map(|motive| vec![motive]))),
             }
         }
         told
