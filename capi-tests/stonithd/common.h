@@ -102,7 +102,7 @@ T_UNUSED static void await(int count)
 	pending -= count;
 }
 
-/* Runs the main loop as long as something arrives within this time. */
+/* Runs the main loop for this time, to show that nothing more arrives. Await what must arrive: a busy machine delays it. */
 T_UNUSED static void settle(int ms)
 {
 	long long until = t_now() + ms;

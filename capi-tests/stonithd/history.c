@@ -33,11 +33,11 @@ int main(void)
 	NUM(CALL(st, fence, SYNC, "t1", "off", 3, 0));
 	NUM(with_device(st, "bad", "mode", "slow"));
 	IS(CALL(st, fence, 0, "t2", "off", 9, 0) > 0);
-	t_sleep(100);
+	t_sleep(1500);
 	history(st, SYNC, "t2");
 	history(st, SYNC, "t3");
 	history(st, SYNC | st_opt_cleanup, "t1");
-	t_sleep(200);
+	t_sleep(1000);
 	history(st, SYNC, "t1");
 	stonith_history_free(NULL);
 	stonith_api_delete(st);

@@ -42,7 +42,7 @@ int main(void)
 	NUM(CALL(st, register_callback, monitor(st, "bad"), 0, 0, "bad", "callback", on_result));
 	await(1);
 	NUM(CALL(st, register_callback, monitor(st, "bad"), 5, st_opt_report_only_success, "bad", "callback", on_result));
-	settle(2500);
+	settle(4000);
 	/* calls that failed at once */
 	NUM(CALL(st, register_callback, -ENODEV, 5, 0, "failed", "callback", on_result));
 	NUM(CALL(st, register_callback, -ENODEV, 5, st_opt_report_only_success, "failed", "callback", on_result));

@@ -16,6 +16,7 @@ int main(void)
 	/* a Linux-HA plugin */
 	NUM(CALL(st, register_device, SYNC, "d", NULL, "null", NULL));
 	NUM(CALL(st, register_device, SYNC, "e", "heartbeat", "null", NULL));
+	await(4);
 	settle(100);
 	/* without waiting */
 	IS(CALL(st, register_device, 0, "f", NULL, "fence_test", NULL) > 0);
@@ -24,6 +25,7 @@ int main(void)
 	NUM(CALL(st, remove_device, SYNC, "a"));
 	NUM(CALL(st, remove_device, SYNC, "f"));
 	IS(CALL(st, remove_device, 0, "b") > 0);
+	await(4);
 	settle(200);
 	stonith_key_value_freeall(params, 1, 1);
 	stonith_api_delete(st);

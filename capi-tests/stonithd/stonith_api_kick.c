@@ -30,7 +30,8 @@ int main(void)
 	NUM(CALL(st, remove_device, SYNC, "good"));
 	NUM(with_device(st, "slow", "delay", "3"));
 	IS(CALL(st, fence, 0, "t1", "off", 9, 0) > 0);
-	t_sleep(200);
+	while (!stonith_api_time(0, "t1", true))
+		t_sleep(10);
 	NUM(stonith_api_time(0, "t1", true) > 0);
 	stonith_api_delete(st);
 	return T_END();

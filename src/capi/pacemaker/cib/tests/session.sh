@@ -3,7 +3,7 @@ D=$1
 cd "$D" || exit 1
 export CIB_file=$D/c.xml
 # replaces what differs between runs: the folder and times
-normal() { sed "s#$D#DIR#g; s#20[0-9][0-9]#Y#g; s#[A-Z][a-z][a-z] [A-Z][a-z][a-z] [ 0-9][0-9] [0-9:]*#T#g; s#[0-9][0-9]:[0-9][0-9]:[0-9][0-9]#T#g; s#\"1[0-9]\{9\}\"#E#g; s#^(\([a-z_]*\)@[^)]*)#(\1)#"; }
+normal() { sed "s#$D#DIR#g; s#\b20[0-9][0-9]\b#Y#g; s#[A-Z][a-z][a-z] [A-Z][a-z][a-z] [ 0-9][0-9] [0-9:]*#T#g; s#[0-9][0-9]:[0-9][0-9]:[0-9][0-9]#T#g; s#\"1[0-9]\{9\}\"#E#g; s#^(\([a-z_]*\)@[^)]*)#(\1)#"; }
 run() {
   echo "\$ $*" | normal
   timeout 60 "$@" 2>&1 | normal

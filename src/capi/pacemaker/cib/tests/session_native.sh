@@ -2,7 +2,7 @@
 D=$1
 cd "$D" || exit 1
 # replaces what differs between runs: the folder and times
-normal() { sed "s#$D#DIR#g; s#cib-last-written=\"[^\"]*\"##g; s#update-origin=\"[^\"]*\"##g; s#20[0-9][0-9]#Y#g; s#[A-Z][a-z][a-z] [A-Z][a-z][a-z] [ 0-9][0-9] [0-9:]*#T#g; s#[0-9][0-9]:[0-9][0-9]:[0-9][0-9]#T#g; s#\"1[0-9]\{9\}\"#E#g"; }
+normal() { sed "s#$D#DIR#g; s#cib-last-written=\"[^\"]*\"##g; s#update-origin=\"[^\"]*\"##g; s#\b20[0-9][0-9]\b#Y#g; s#[A-Z][a-z][a-z] [A-Z][a-z][a-z] [ 0-9][0-9] [0-9:]*#T#g; s#[0-9][0-9]:[0-9][0-9]:[0-9][0-9]#T#g; s#\"1[0-9]\{9\}\"#E#g"; }
 run() {
   echo "\$ $*" | normal
   timeout 60 "$@" 2>&1 | normal

@@ -4,7 +4,7 @@ D=$1
 PROGRAM=$2
 cd "$D" || exit 1
 # replaces what differs between runs: times
-normal() { sed "s#cib-last-written=\"[^\"]*\"##g; s#update-client=\"[^\"]*\"##g; s#20[0-9][0-9]#Y#g; s#[A-Z][a-z][a-z] [A-Z][a-z][a-z] [ 0-9][0-9] [0-9:]*#T#g"; }
+normal() { sed "s#cib-last-written=\"[^\"]*\"##g; s#update-client=\"[^\"]*\"##g; s#\b20[0-9][0-9]\b#Y#g; s#[A-Z][a-z][a-z] [A-Z][a-z][a-z] [ 0-9][0-9] [0-9:]*#T#g"; }
 run() {
   echo "\$ $*"
   timeout 60 "$@" 2>&1 < /dev/null | normal
