@@ -14,6 +14,7 @@
 #                        two hours
 #   make soak            runs only the soak test, which finds leaks of descriptors and memory; MINUTES=30
 #   make pacemaker       runs Debian's pacemaker and quorum device on Systole's and mixed clusters (as root)
+#                        ONLY=long: only the long tests that make check leaves out
 #                        ONLY=ffa: only the cluster with these members; ONLY=paf or booth: only PostgreSQL with PAF, or booth
 #                        ONLY=upgrade: only that from Debian 12 to 13; ONLY=regression: only Debian 13's cts-exec and cts-fencing
 #                        ONLY=guide: only the commands in the guides to the first cluster and to the libraries
@@ -31,6 +32,7 @@
 #   make bench           compares the reference with Systole and saves the tables in target/bench
 #                        ONLY=alone: corosync on one node; ONLY=ring: rings (as root); ONLY=cib: CIB managers;
 #                        ONLY=execd: executors (as root); ONLY=fenced: fencers (as root); ONLY=scheduler: schedulers
+#                        ONLY=tools: the tools that agents call (as root)
 #                        FIGURE=start, death, plain or encrypted: only these figures of rings; the table is printed, not saved
 #                        ONLY=scheduler FIGURE=slow: only the cases for which the reference needs ten minutes;
 #                        FIGURE=3.0.0: against Debian 13's scheduler
@@ -61,8 +63,8 @@ MINUTES ?= 30
 
 CARGO ?= cargo
 PROFILE = dev
-XTASK = @command -v $(CARGO) >/dev/null || { echo "cargo is missing: install Rust 1.90 or later, https://rustup.rs" >&2; exit 1; }; \
-	$(CARGO) run --quiet --profile $(PROFILE) --package xtask --
+XTASK = @command -v $(CARGO) >/dev/null || { echo "cargo is missing: install Rust 1.90 or later, https://rustup.rs" >&2; exit 1; }; $(RUN)
+RUN = $(CARGO) run --quiet --profile $(PROFILE) --package xtask --
 LAYOUT = --destdir "$(DESTDIR)" --prefix "$(prefix)" --libdir "$(libdir)" --sbindir "$(sbindir)" \
 	--includedir "$(includedir)" --sysconfdir "$(sysconfdir)" --localstatedir "$(localstatedir)" \
 	--mandir "$(mandir)" --unitdir "$(unitdir)"
@@ -73,6 +75,10 @@ all:
 demo: PROFILE = demo
 demo clusters deb tarball:
 	$(XTASK) $@
+
+# With a test among its targets, cargo gives xtask's dependencies the features that all tests need, and builds them only once.
+check pacemaker: RUN = $(CARGO) build --bin xtask --test manual && "$(TARGET_FOLDER)/debug/xtask"
+TARGET_FOLDER = $(shell $(CARGO) metadata --format-version 1 --no-deps | sed 's/.*"target_directory":"\([^"]*\)".*/\1/')
 
 check:
 	$(XTASK) check --only "$(ONLY)"

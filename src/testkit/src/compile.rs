@@ -105,7 +105,7 @@ pub fn compile(source: &Path, include_tests: &Path, against: Against, output: &P
         _ => ("cc", "-std=gnu11"),
     };
     let mut command = Command::new(compiler);
-    command.args([standard, "-Wall", "-O1", "-g", "-pthread", "-I"]).arg(include_tests);
+    command.args([standard, "-Wall", "-O1", "-pipe", "-pthread", "-I"]).arg(include_tests);
     if let Against::Systole { include, libdir } = against {
         command.arg("-I").arg(include).arg("-I").arg(include.join("pacemaker")).arg("-L").arg(libdir);
     }

@@ -1,4 +1,4 @@
-//! `make check`: runs all tests and prints a summary.
+//! `make check`: runs all but the long tests, and prints a summary.
 
 use crate::{
     Result, abi, clusters,
@@ -34,14 +34,7 @@ const DRILL: &str = "random administration and faults (drill)";
 /// files use those of an earlier run if the parts `Rust tests` and `stage` are left out.
 pub(crate) fn check(only: &str) -> Result<()> {
     let (mut tally, mut parts) = (Tally::default(), Parts::new(only));
-    if let Err(reason) = packages::for_check() {
-        println!("note: {reason}");
-    }
-    if layout::pacemaker_libraries().is_empty() {
-        return Err(
-            "the tests compare Systole with the installed pacemaker, which must be 2.1.5: run them on Debian 12".into(),
-        );
-    }
+    install_reference()?;
     if parts.begin("format") {
         tally.record("cargo fmt", run::run(run::cargo().args(["fmt", "--all", "--check"])));
     }
@@ -70,6 +63,32 @@ pub(crate) fn check(only: &str) -> Result<()> {
     tally.print_summary()
 }
 
+/// Runs the tests for which [`check`] has no time: some test programs, and those of the Debian packages.
+pub(crate) fn run_long_tests(tally: &mut Tally) -> Result<()> {
+    install_reference()?;
+    // the second reference. Without it, those tests are skipped
+    if let Err(reason) = debian_13::system() {
+        println!("{reason}");
+    }
+    let programs = build_tests(tally).into_iter().filter(TestProgram::is_long).collect();
+    run_programs(tally, programs)?;
+    deb::check::check(tally, &stage::stage_for_tests()?);
+    Ok(())
+}
+
+/// Installs the packages that the tests need. Fails if the system has another release of pacemaker.
+fn install_reference() -> Result<()> {
+    if let Err(reason) = packages::for_check() {
+        println!("note: {reason}");
+    }
+    if layout::pacemaker_libraries().is_empty() {
+        return Err(
+            "the tests compare Systole with the installed pacemaker, which must be 2.1.5: run them on Debian 12".into(),
+        );
+    }
+    Ok(())
+}
+
 /// Runs clippy and builds the crates' documentation, with the lowest priority and with warnings denied.
 fn run_linters() -> [(&'static str, Result<()>); 2] {
     let lint = |arguments: &[&str]| {
@@ -79,13 +98,18 @@ fn run_linters() -> [(&'static str, Result<()>); 2] {
     };
     [
         ("cargo clippy", lint(&["clippy", "--quiet", "--workspace", "--all-targets", "--", "-D", "warnings"])),
-        ("cargo doc", lint(&["doc", "--workspace", "--no-deps", "--keep-going"])),
+        // with examples, dependencies have the same features as for clippy, and are not checked again
+        ("cargo doc", lint(&["doc", "--workspace", "--lib", "--bins", "--examples", "--no-deps", "--keep-going"])),
     ]
 }
 
 /// Runs the test programs, and the parts that need what was built with them.
 fn run_tests(tally: &mut Tally, parts: &mut Parts, programs: Vec<TestProgram>) {
     if !programs.is_empty() && parts.begin("Rust tests") {
+        let (long, programs): (Vec<_>, Vec<_>) = programs.into_iter().partition(TestProgram::is_long);
+        for name in long.iter().map(|program| program.name.as_str()).chain(["Debian packages"]) {
+            tally.skip(&format!("{name}: takes long: make pacemaker ONLY=long"));
+        }
         match run_programs(tally, programs) {
             Ok(times) => parts.set_details(times),
             Err(reason) => tally.fail(&reason),
@@ -116,9 +140,6 @@ fn check_staged(tally: &mut Tally, parts: &mut Parts, stage: &Stage) {
         if parts.begin("ABI") {
             check_abi(tally, stage);
         }
-        if parts.begin("Debian packages") {
-            deb::check::check(tally, stage);
-        }
         if parts.begin("C programs and tools in all combinations") {
             compare_with_reference(tally, stage, None);
         }
@@ -144,14 +165,8 @@ pub(crate) fn compare_only(folder: Option<&str>) -> Result<()> {
 
 /// Builds the crates' tests, and meanwhile downloads what they need. Returns no program if the build fails.
 fn build_tests(tally: &mut Tally) -> Vec<TestProgram> {
-    let download = || {
-        // its scheduler is the second reference. Without it, those tests are skipped
-        if let Err(reason) = debian_13::root() {
-            println!("{reason}");
-        }
-        // they have the scheduler's cases
-        DEBIAN.map(packages::pacemaker_source_of)
-    };
+    // they have the scheduler's cases
+    let download = || DEBIAN.map(packages::pacemaker_source_of);
     thread::scope(|scope| {
         let sources = scope.spawn(download);
         let programs = test_programs::build().inspect_err(|reason| tally.fail(reason));

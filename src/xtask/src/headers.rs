@@ -17,17 +17,17 @@ struct Family {
     base: &'static str,
     /// The headers' folder below the base.
     folder: &'static str,
-    /// A regular expression for the paths of the headers whose declarations are compared.
+    /// A regular expression for the headers in that folder whose declarations are compared.
     compared_files: &'static str,
     packages: &'static [&'static str],
 }
 
 const FAMILIES: [Family; 2] = [
-    Family { base: "", folder: "corosync", compared_files: ".*/corosync/[a-z]+\\.h", packages: &[] },
+    Family { base: "", folder: "corosync", compared_files: "[a-z]+\\.h", packages: &[] },
     Family {
         base: "pacemaker",
         folder: "crm",
-        compared_files: ".*/crm/(cib(/[a-z_]+)?|lrmd|services(_compat)?|stonith-ng)\\.h",
+        compared_files: "(cib(/[a-z_]+)?|lrmd|services(_compat)?|stonith-ng)\\.h",
         packages: &["glib-2.0", "libxml-2.0"],
     },
 ];
@@ -42,6 +42,9 @@ pub(crate) fn find_differences() -> Result<(usize, Vec<String>)> {
         for header in list_files(&base.join(family.folder))? {
             let name = header.strip_prefix(&base).unwrap_or(&header);
             let expected = family.declarations(Path::new(REFERENCE), name)?;
+            if !expected.contains("pub ") {
+                return Err(format!("{}: bindgen finds no declaration", name.display()));
+            }
             count += 1;
             match family.declarations(&systole, name) {
                 Ok(declarations) => {
@@ -73,9 +76,12 @@ impl Family {
     fn declarations(&self, include: &Path, name: &Path) -> Result<String> {
         let header = include.join(self.base).join(name).display().to_string();
         let folders = [include, Path::new(REFERENCE)].map(|include| format!("-I{}", include.join(self.base).display()));
+        // bindgen tries the pattern for each of GLib's declarations. With a fixed beginning, it fails at once
+        let [own, other] =
+            [include, Path::new(REFERENCE)].map(|include| literal(&include.join(self.base).join(self.folder)));
         let mut builder = bindgen::Builder::default()
             .header(&header)
-            .allowlist_file(self.compared_files)
+            .allowlist_file(format!("({own}|{other})/{}", self.compared_files))
             .clang_args(folders)
             .generate_comments(false)
             .generate_inline_functions(true)
@@ -91,6 +97,11 @@ impl Family {
         let text = bindings.to_string().replace("namespace :", "name_space :").replace("namespace:", "name_space:");
         Ok(text.replace(';', ";\n").replace('}', "}\n"))
     }
+}
+
+/// Returns a regular expression that matches only this path.
+fn literal(path: &Path) -> String {
+    path.to_string_lossy().chars().map(|character| character.escape_unicode().to_string()).collect()
 }
 
 /// Returns the first pair of lines that differ, with `(nothing)` for a missing line. `None` if all lines are equal.

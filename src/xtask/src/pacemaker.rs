@@ -1,7 +1,7 @@
 //! `make pacemaker`: runs Debian's pacemaker and quorum device on clusters of Systole's corosync and mixed ones, with faults.
 
 use crate::{
-    Result, builds, cts_cli,
+    Result, builds, check, cts_cli,
     deb::{guide, migration, regression, viewer},
     forecasts, hosts, layout, packages, run,
     stage::{self, Stage},
@@ -79,6 +79,9 @@ const TRIALS: [(&str, &str, &[Step]); 54] = [
     ("ro", DEVICE, &QDEVICE),
 ];
 
+/// The name of the tests that `make check` leaves out. They need no release build.
+const LONG: &str = "long";
+
 /// The name that selects only the administrators' sessions.
 const SHELLS: &str = "shells";
 
@@ -148,12 +151,18 @@ fn select_trials(only: &str) -> Vec<Trial<'_>> {
 /// Runs the parts and trials that `only` selects; see [`select_trials`]. Skips trials with a message if this machine can't
 /// run them.
 pub(crate) fn pacemaker(only: &str, staged: bool) -> Result<()> {
+    let mut tally = Tally::default();
+    if only.is_empty() || only == LONG {
+        check::run_long_tests(&mut tally)?;
+    }
+    if only == LONG {
+        return tally.print_summary();
+    }
     let stage = if staged { Stage::for_release()? } else { stage::build_and_stage()? };
     if let Some(reason) = packages::for_pacemaker().err().or_else(lan::skip_reason) {
-        println!("skipped: all trials: {reason}");
-        return Ok(());
+        tally.skip(&format!("all trials: {reason}"));
+        return tally.print_summary();
     }
-    let mut tally = Tally::default();
     let alone: [(&str, &dyn Fn() -> Result<()>); 7] = [
         (SHELLS, &test_shells),
         (TOOLS, &|| cts_cli::run(&stage)),

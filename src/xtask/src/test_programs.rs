@@ -4,6 +4,7 @@
 use crate::{Result, layout, pool, run};
 use serde_json::Value;
 use std::{
+    env,
     fs::{self, File},
     path::{Path, PathBuf},
     process::{Command, Stdio},
@@ -14,15 +15,27 @@ use testkit::library::BUILT;
 /// Programs that run at the same time, for each processor.
 const PER_PROCESSOR: usize = 2;
 
-/// Programs that take longest. They start first, so that none of them runs alone at the end.
-const SLOWEST: [&str; 8] = [
+/// Programs that `make check` leaves to `make pacemaker`. They take minutes, or need a system with Debian 13.
+const LONG: [&str; 10] = [
     "daemons/based remote",
     "daemons/corosync startup",
-    "testkit/pacemaker sim",
     "capi/pacemaker/cib file",
-    "daemons/based based",
+    "core/pacemaker/scheduler complexity",
     "capi/pacemaker/lrmd remote",
+    "tools/pacemaker tools",
+    "sys/xml reference",
+    "daemons/schedulerd schedulerd",
     "tools/crm_simulate random",
+    "tools/crm_simulate reference",
+];
+
+/// Of the others, these take longest. Both lists start first, so that no slow program runs alone at the end.
+const SLOWEST: [&str; 6] = [
+    "testkit/pacemaker sim",
+    "daemons/based based",
+    "tools/crm_simulate golden",
+    "daemons/controld controld",
+    "daemons/attrd attrd",
     "fuzz replay",
 ];
 
@@ -51,14 +64,20 @@ pub(crate) struct Outcome {
 /// for all keeps cargo from building dependencies again with other features.
 pub(crate) fn build() -> Result<Vec<TestProgram>> {
     let mut cargo = run::cargo();
-    cargo.args(["build", "--workspace", "--all-targets", "--message-format", "json-render-diagnostics"]);
+    cargo.args(["build", "--workspace", "--lib", "--bins", "--tests", "--examples"]);
+    cargo.args(["--message-format", "json-render-diagnostics"]);
+    if env::var_os("RUSTC_WRAPPER").is_none() {
+        cargo.env("RUSTC_WRAPPER", layout::root().join("src/xtask/rustc-for-tests"));
+    }
     let output = cargo.stderr(Stdio::inherit()).output().map_err(|error| format!("cargo build: {error}"))?;
     if !output.status.success() {
         return Err(format!("the tests do not build: {}", output.status));
     }
     let mut programs: Vec<TestProgram> =
         String::from_utf8_lossy(&output.stdout).lines().filter_map(parse_test_program).collect();
-    programs.sort_by_key(|program| SLOWEST.iter().position(|slow| *slow == program.name).unwrap_or(usize::MAX));
+    programs.sort_by_key(|program| {
+        LONG.iter().chain(&SLOWEST).position(|slow| *slow == program.name).unwrap_or(usize::MAX)
+    });
     Ok(programs)
 }
 
@@ -83,6 +102,11 @@ pub(crate) fn run_all(programs: Vec<TestProgram>, report: impl FnMut(Outcome)) -
 }
 
 impl TestProgram {
+    /// Returns whether `make check` leaves the program out.
+    pub(crate) fn is_long(&self) -> bool {
+        LONG.contains(&self.name.as_str())
+    }
+
     /// Runs the program to its end and returns its output, duration and failure. Keeps the output in a file in `logs`.
     fn run(&self, logs: &Path) -> Outcome {
         let log = logs.join(format!("{}.log", self.name.replace([' ', '/'], "-")));
