@@ -41,14 +41,22 @@ impl Node {
         if program != reference {
             replace(&host, reference, Path::new(program)).expect("a bind mount");
         }
+        Some(Node::start_on(host, reference.rsplit('/').next().unwrap_or_default()))
+    }
+
+    /// Starts the daemons that a host has. [`Node::log`] is about `daemon`.
+    ///
+    /// # Panics
+    /// If the resource does not start.
+    #[must_use]
+    pub fn start_on(host: Host, daemon: &'static str) -> Node {
         let corosync = pacemaker::corosync(&host, COROSYNC).expect("corosync");
         prepare(&host, CIB).expect("a CIB");
         let settings = ["PCMK_logfile=/run/log", "PCMK_stderr=no", "pacemakerd"];
         let pacemakerd = Running::spawn(&host, "env", &settings, Stdio::null()).expect("nsenter runs");
-        let daemon = reference.rsplit('/').next().unwrap_or_default();
         let node = Node { host, daemon, _corosync: corosync, _pacemakerd: pacemakerd };
         assert!(shell(&node.host, AWAIT_RESOURCE).success(), "the resource does not start: {}", node.log());
-        Some(node)
+        node
     }
 
     /// Returns the log lines about the replaced daemon.

@@ -2,7 +2,7 @@
 
 use crate::{
     daemon::Transport,
-    host::{Host, Outcome},
+    host::{Host, Outcome, System},
     needs,
 };
 use std::{
@@ -85,7 +85,12 @@ pub fn host(test: &str, needed: &[&str], more: &[&str]) -> Option<Host> {
 
 /// Starts a host called `n1` with pacemaker's folders and `more` empty ones.
 pub fn boot(more: &[&str]) -> io::Result<Host> {
-    let host = Host::boot("n1", None, &[&VOLATILE, more].concat(), None)?;
+    boot_system(None, more)
+}
+
+/// Does the same as [`boot`], with this machine's system or another one.
+pub fn boot_system(system: Option<&System>, more: &[&str]) -> io::Result<Host> {
+    let host = Host::boot("n1", system, &[&VOLATILE, more].concat(), None)?;
     prepare(&host, FOLDERS)?;
     Ok(host)
 }

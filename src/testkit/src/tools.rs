@@ -87,6 +87,13 @@ fn without_connection(key: &str) -> String {
     }
 }
 
+/// Returns what a script prints on a host if the tools in `folder` come first. It may use the functions in `session.sh`.
+#[must_use]
+pub fn session(host: &crate::host::Host, folder: &str, script: &str) -> String {
+    let script = format!("PATH={folder}:$PATH\n{}\n{script}", include_str!("session.sh"));
+    crate::pacemaker::shell(host, &script).stdout
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

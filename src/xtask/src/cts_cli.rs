@@ -45,9 +45,9 @@ pub(crate) fn run(stage: &Stage) -> Result<()> {
 /// Starts a host on which the staged programs replace Debian's.
 fn start_host(stage: &Stage) -> io::Result<Host> {
     let host = pacemaker::boot(&[])?;
-    let daemons = DAEMONS.map(|(_, name, path)| (name, path));
-    for (name, path) in daemons.into_iter().chain([("crm_simulate", "/usr/sbin/crm_simulate")]) {
-        pacemaker::replace(&host, path, &stage.program(name))?;
+    let tools = layout::links("pacemaker-tools").iter().copied().chain(["crm_simulate"]);
+    for name in DAEMONS.into_iter().map(|(_, name, _)| name).chain(tools) {
+        pacemaker::replace(&host, &layout::Layout::default().program(name), &stage.program(name))?;
     }
     Ok(host)
 }

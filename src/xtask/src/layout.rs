@@ -76,7 +76,7 @@ pub(crate) const DAEMONS: [&str; 8] = [
 ];
 
 /// The command-line programs that replace Debian's.
-pub(crate) const TOOLS: [&str; 2] = ["corosync-tools", "crm_simulate"];
+pub(crate) const TOOLS: [&str; 3] = ["corosync-tools", "crm_simulate", "pacemaker-tools"];
 
 /// Returns the tools that are symbolic links to a program, in its folder.
 pub(crate) fn links(program: &str) -> &'static [&'static str] {
@@ -84,6 +84,7 @@ pub(crate) fn links(program: &str) -> &'static [&'static str] {
         "corosync-tools" => {
             &["corosync-cfgtool", "corosync-cmapctl", "corosync-cpgtool", "corosync-keygen", "corosync-quorumtool"]
         }
+        "pacemaker-tools" => &["attrd_updater", "crm_attribute", "crm_master", "crm_node", "crm_standby"],
         _ => &[],
     }
 }
@@ -180,7 +181,8 @@ impl Layout {
     }
     /// Returns the path of a daemon or command-line program.
     pub(crate) fn program(&self, name: &str) -> String {
-        let folder = if name.starts_with("pacemaker-") { self.pacemaker_daemons() } else { self.sbindir() };
+        let is_daemon = name.starts_with("pacemaker-") && !TOOLS.contains(&name);
+        let folder = if is_daemon { self.pacemaker_daemons() } else { self.sbindir() };
         format!("{folder}/{name}")
     }
     /// Returns `--includedir`, by default `PREFIX/include`.

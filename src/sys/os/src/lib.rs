@@ -16,11 +16,11 @@ pub use crash::{abort_on_panic, on_crash};
 pub use lock_file::{LockError, LockFile};
 pub use names::{Family, InterfaceAddress, group_id, interface_addresses, local_addresses, name_of};
 pub use names::{is_listed_in_group, node_name, resolve, user_id, user_ids, user_name};
-pub use print::{print, print_error};
+pub use print::{print, print_error, prompt_secret};
 pub use process::{
     become_user, cpu_time, descriptor_limit, detach, effective_user, limit_malloc_retention, process_name, thread_time,
 };
-pub use process::{process_users, random, trim_heap, uuid, write_pid_to};
+pub use process::{process_users, random, trim_heap, uuid, variable, write_pid_to};
 pub use ready::notify_ready;
 pub use schedule::{
     MemoryLockError, highest_rr_priority, lock_memory, move_to_root_cgroup, round_robin, set_group_priority,

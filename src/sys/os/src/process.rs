@@ -124,6 +124,12 @@ pub fn uuid() -> io::Result<String> {
     std::fs::read_to_string("/proc/sys/kernel/random/uuid").map(|text| text.trim_end().to_owned())
 }
 
+/// Returns a variable of the environment as text, whatever its bytes are.
+#[must_use]
+pub fn variable(name: &str) -> Option<String> {
+    std::env::var_os(name).map(|value| core_types::text::from_vec(value.into_encoded_bytes()))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -36,7 +36,16 @@ impl Certificates {
     /// Returns the files that the environment names, or `None` unless it names an authority, a certificate and a key.
     #[must_use]
     pub fn from_environment() -> Option<Certificates> {
-        let path = |name| std::env::var(name).ok().filter(|path| !path.is_empty());
+        Certificates::named_by(path_in)
+    }
+
+    /// Does the same as [`Certificates::from_environment`], but also reads variables such as `CIB_ca_file`.
+    #[must_use]
+    pub fn of_cib_client() -> Option<Certificates> {
+        Certificates::named_by(|name| path_in(name).or_else(|| path_in(&name.replace("PCMK_", "CIB_"))))
+    }
+
+    fn named_by(path: fn(&str) -> Option<String>) -> Option<Certificates> {
         Some(Certificates {
             authority: path(AUTHORITY)?,
             revoked: path(REVOKED),
@@ -44,6 +53,11 @@ impl Certificates {
             key: path(KEY)?,
         })
     }
+}
+
+/// Returns the path in a variable of the environment, unless it is empty.
+fn path_in(variable: &str) -> Option<String> {
+    std::env::var(variable).ok().filter(|path| !path.is_empty())
 }
 
 /// GnuTLS's credentials of one end, freed when this is dropped.

@@ -3,7 +3,7 @@
 use crate::Session;
 use std::io::{self, Read, Write};
 use std::net::TcpStream;
-use std::os::fd::{AsRawFd, RawFd};
+use std::os::fd::{AsFd, AsRawFd, BorrowedFd, RawFd};
 
 /// GnuTLS's priorities for ciphers if `PCMK_tls_priorities` is not set.
 const PRIORITIES: &str = "NORMAL";
@@ -65,11 +65,17 @@ impl Write for Stream {
     }
 }
 
+impl AsFd for Stream {
+    fn as_fd(&self) -> BorrowedFd<'_> {
+        match self {
+            Stream::Clear(stream) => stream.as_fd(),
+            Stream::Tls(session) => session.stream.as_fd(),
+        }
+    }
+}
+
 impl AsRawFd for Stream {
     fn as_raw_fd(&self) -> RawFd {
-        match self {
-            Stream::Clear(stream) => stream.as_raw_fd(),
-            Stream::Tls(session) => session.as_raw_fd(),
-        }
+        self.as_fd().as_raw_fd()
     }
 }

@@ -1,14 +1,4 @@
 # Uses corosync's tools on n1, and prints what they say. n2 runs, n3 does not. The state is as before at the end.
-run() {
-  echo "+ $*"
-  "$@" > /run/out 2> /run/err
-  echo "= $?"
-  sed 's/^Date: .* 2[0-9][0-9][0-9]$/Date/' /run/out
-  sed 's/^/! /' /run/err
-}
-# for messages that are Systole's own
-status() { "$@" > /dev/null 2>&1; echo "+ $* = $?"; }
-await() { for try in $(seq 300); do eval "$1" > /dev/null 2>&1 && return; sleep 0.1; done; echo "never: $1"; }
 
 cfgtool() {
   for options in -s -sb '--status --brief' '-i 0 -s' -n '-s -n' '-a 1' '--address=2' '-a 9' -R -L '-k 9'; do

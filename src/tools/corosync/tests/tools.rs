@@ -5,7 +5,8 @@ use testkit::{
     host::Host,
     lan::{self, Lan},
     needs,
-    pacemaker::{Running, prepare, shell},
+    pacemaker::{Running, prepare},
+    tools::session,
 };
 
 const COROSYNC: &str = "/usr/sbin/corosync";
@@ -70,7 +71,7 @@ impl Cluster {
 
     /// Returns what a script prints with the tools in a folder. It may use the functions of `session.sh`.
     fn printed(&self, folder: &str, script: &str) -> String {
-        shell(self.first(), &format!("PATH={folder}:$PATH\n{}\n{script}", include_str!("session.sh"))).stdout
+        session(self.first(), folder, &format!("{}\n{script}", include_str!("session.sh")))
     }
 
     /// Asserts that a script prints the same with both tools, and that this contains a text.

@@ -245,15 +245,6 @@ fn add_event(events: &mut Events, letter: u8, value: Option<String>) {
     list.extend(value);
 }
 
-/// Returns a command line as a shell accepts it (`pcmk__quote_cmdline()`).
-pub fn quote(arguments: impl Iterator<Item = OsString>) -> String {
-    let quoted = arguments.map(|argument| {
-        let argument = argument.to_string_lossy();
-        if argument.contains(' ') { format!("'{}'", argument.replace('\'', "\\'")) } else { argument.into_owned() }
-    });
-    quoted.collect::<Vec<String>>().join(" ")
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -1,16 +1,15 @@
 //! Reads CIBs, and upgrades them to a schema that the scheduler knows.
 
 use crate::{Source, exit};
-use core_schema::{Acceptance, Refusal, Schemas};
-use core_types::paths;
-use core_xml::{Document, Limits};
-use std::{
-    env, io,
-    path::{Path, PathBuf},
-    process::{Command, Stdio},
+use core_messages::{
+    cib::{self, CallOptions, CibError, Operation},
+    results::Code,
 };
-use sys_cib::{FileError, read_plain, shadow_file};
-use sys_pcmk_client::{QueryError, query_cib};
+use core_schema::{Acceptance, Refusal, Schemas};
+use core_xml::Document;
+use std::{io, path::Path};
+use sys_cib::{FileError, read_plain, selected_file};
+use sys_pcmk_client::{CibManager, RequestError};
 use sys_xml::Folder;
 
 /// Why a CIB cannot be used.
@@ -21,10 +20,7 @@ pub enum InputError {
     File(String, FileError),
     /// The CIB manager did not send the CIB.
     #[error("CIB query failed: {0}")]
-    Live(#[from] QueryError),
-    /// The CIB manager of another host did not send the CIB. Contains the reason.
-    #[error("CIB query failed: {0}")]
-    Remote(String),
+    Live(#[from] RequestError),
     /// The document is no CIB. Contains the name of its outermost element.
     #[error("The input is no CIB: it begins with the element {0}")]
     NoCib(String),
@@ -41,10 +37,7 @@ impl InputError {
     #[must_use]
     pub fn code(&self) -> u8 {
         match self {
-            InputError::File(_, FileError::Io(_))
-            | InputError::Live(_)
-            | InputError::Remote(_)
-            | InputError::NoCib(_) => exit::NO_INPUT,
+            InputError::File(_, FileError::Io(_)) | InputError::Live(_) | InputError::NoCib(_) => exit::NO_INPUT,
             InputError::File(_, FileError::Xml(_)) => exit::DATA,
             InputError::Schema(_) | InputError::Invalid(_) => exit::CONFIGURATION,
         }
@@ -99,32 +92,12 @@ fn read_file(path: &Path) -> Result<Document, InputError> {
     read_plain(path).map_err(|error| InputError::File(name, error))
 }
 
-/// Returns the file of the shadow CIB that the environment selects, if any. It stands in for the running cluster.
-#[must_use]
-pub fn active_shadow() -> Option<PathBuf> {
-    let name = env::var_os("CIB_shadow").filter(|name| !name.is_empty())?;
-    Some(shadow_file(&name, Path::new(paths::CIB), &mut Vec::new()))
-}
-
-/// Returns the CIB that the environment selects: a shadow CIB, a file, or by default that of the running cluster (`cib_new()`).
+/// Returns the CIB that the environment selects: a shadow CIB, a file, or by default that of a running cluster.
 fn read_live() -> Result<Document, InputError> {
-    if let Some(path) = active_shadow() {
+    if let Some(path) = selected_file(&mut Vec::new()) {
         return read_file(&path);
     }
-    match env::var_os("CIB_file") {
-        Some(path) => read_file(&PathBuf::from(path)),
-        None if env::var_os("CIB_port").is_some() => read_remote(),
-        None => Ok(query_cib("crm_simulate")?),
-    }
-}
-
-/// Returns the CIB of another host. `cibadmin` logs in there as the environment says, and may ask for the password.
-fn read_remote() -> Result<Document, InputError> {
-    let query = Command::new("cibadmin").arg("--query").stdin(Stdio::inherit()).stderr(Stdio::inherit()).output();
-    let output = query.map_err(|error| InputError::Remote(format!("cibadmin: {error}")))?;
-    if !output.status.success() {
-        return Err(InputError::Remote(format!("cibadmin ended with {}", output.status)));
-    }
-    Document::parse_file(output.stdout, Limits::default())
-        .map_err(|error| InputError::Remote(format!("cibadmin: {error}")))
+    let query = cib::Command::new(Operation::Query, CallOptions::SYNC_CALL | CallOptions::SCOPE_LOCAL);
+    let cib = CibManager::connect("crm_simulate", drop)?.perform(&query)?;
+    cib.ok_or(InputError::Live(Code::from(CibError::NoMessage).into()))
 }

@@ -5,14 +5,14 @@
 #![forbid(unsafe_code)]
 
 mod arguments;
-pub mod exit;
 mod input;
 mod output;
 mod profile;
 mod simulate;
 
-pub use arguments::{Command, Depth, Format, Options, Refusal, Sections, Source, parse, quote};
-pub use input::{InputError, Reader, active_shadow};
+pub use arguments::{Command, Depth, Format, Options, Refusal, Sections, Source, parse};
+pub use core_messages::exit;
+pub use input::{InputError, Reader};
 pub use output::{Output, Text, version};
 pub use profile::profile;
 pub use simulate::{Report, report};

@@ -5,10 +5,7 @@ use core_log::level_name;
 use core_types::Release;
 use core_types::{Level, LogLine};
 use core_xml::{Document, Escapes, Form, cib_digest};
-use crm_simulate::{
-    Command, Options, Output, Reader, Refusal, Report, Source, active_shadow, exit, parse, profile, quote, report,
-    version,
-};
+use crm_simulate::{Command, Options, Output, Reader, Refusal, Report, Source, exit, parse, profile, report, version};
 use nix::errno::Errno;
 use std::{
     env, fs, io,
@@ -20,7 +17,7 @@ use std::{
 type Failure = (u8, String);
 
 fn main() -> ExitCode {
-    let request = quote(env::args_os());
+    let request = core_status::command_line(env::args_os());
     let release = sys_pcmk_client::nearest_release();
     let code = match parse(env::args_os().skip(1)) {
         Command::Print(text) => {
@@ -61,7 +58,7 @@ fn run(options: &Options, release: Release, request: &str) -> Result<u8, Failure
         opened.map_err(|error| (exit::NO_SUCH_OBJECT, describe_write_error(path, &error)))?;
     }
     // events and simulated actions change a shadow CIB, also without --in-place
-    let shadow = if options.source == Source::Live { active_shadow() } else { None };
+    let shadow = if options.source == Source::Live { sys_cib::selected_shadow(&mut Vec::new()) } else { None };
     let shadow = shadow.map(|path| (path, cib_digest(&cib, cib.root())));
     let report = report(cib, options, &host, request);
     if options.verbosity == 0 && env::var("PCMK_stderr").is_ok_and(|value| core_values::is_true(&value)) {

@@ -4,7 +4,7 @@
 use std::process::Stdio;
 use testkit::{
     host::Host,
-    library::{build_library, daemon},
+    library::daemon,
     pacemaker::{self, Running, shell},
 };
 
@@ -58,13 +58,12 @@ fn the_cib_of_another_host_is_read() {
     let _manager = pacemaker::cib_manager(&host, &manager.to_string_lossy(), Stdio::null()).expect("a CIB manager");
     pacemaker::await_changes(&host).expect("the CIB can be changed");
     assert!(shell(&host, "cibadmin -C -o nodes -X '<node id=\"1\" uname=\"node3\"/>'").success());
-    let library = build_library("cib", 27);
-    let environment = format!(
-        "LD_LIBRARY_PATH={} CIB_port=1234 CIB_encrypted=false CIB_server=127.0.0.1 CIB_user=hacluster",
-        library.0.display()
-    );
+    let environment = "CIB_port=1234 CIB_encrypted=false CIB_server=127.0.0.1 CIB_user=hacluster";
     let found = shell(&host, &format!("{environment} CIB_passwd=secret {SYSTOLE} -L"));
     assert!(found.success() && found.stdout.contains("node3"), "{found:?}");
     let refused = shell(&host, &format!("{environment} CIB_passwd=wrong {SYSTOLE} -L"));
-    assert!(refused.status == "exit 66" && refused.stderr.contains("CIB query failed: cibadmin"), "{refused:?}");
+    assert!(
+        refused.status == "exit 66" && refused.stderr.contains("login of hacluster was not accepted"),
+        "{refused:?}"
+    );
 }

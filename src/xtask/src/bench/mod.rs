@@ -7,6 +7,7 @@ mod fenced;
 mod rings;
 mod scheduler;
 mod table;
+mod tools;
 mod trace;
 
 use crate::{
@@ -52,6 +53,8 @@ enum Part {
     Fenced,
     /// Schedulers.
     Scheduler,
+    /// The tools that agents call.
+    Tools,
 }
 
 /// Measures both implementations, prints the tables and saves them.
@@ -77,6 +80,9 @@ pub(crate) fn bench(choice: &Choice) -> Result<()> {
     }
     if is_chosen(Part::Fenced) {
         fenced::measure(choice.seconds)?;
+    }
+    if is_chosen(Part::Tools) {
+        tools::measure(&stage)?;
     }
     if is_chosen(Part::Scheduler) {
         scheduler::measure("")?;

@@ -59,7 +59,7 @@ pub(super) fn packages() -> Vec<Package> {
         name: format!("systole-{}", name.replace('_', "-")),
         part: if name == VIEWER { Part::Viewer } else { Part::Program(name) },
         family: match name {
-            name if name.starts_with("crm") => PACEMAKER_TOOLS,
+            "crm_simulate" | "pacemaker-tools" => PACEMAKER_TOOLS,
             name if name.starts_with(PACEMAKER.name) => PACEMAKER,
             _ => COROSYNC,
         },
@@ -151,7 +151,7 @@ impl Package {
                 let names: String = layout::links(name).iter().map(|name| format!("  {name}\n")).collect();
                 format!(
                     "Description: command-line tools of the cluster by Systole\n \
-                     They replace those of Debian's package {project},\n which stays installed:\n .\n{names}",
+                     They replace those of Debian's packages, which stay installed:\n .\n{names}",
                 )
             }
             Part::Program(name) => {

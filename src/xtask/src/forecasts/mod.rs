@@ -64,7 +64,7 @@ impl Lab {
     /// Waits until the cluster has nothing to do.
     fn settle(&self, host: usize) -> Result<()> {
         thread::sleep(Duration::from_secs(1));
-        // the DC leaves a move that only its last transition made possible to its next check, which a new attribute brings on
+        // A transition can make another move possible, which the DC only finds when it plans again. A new value makes it plan.
         let wait = "until timeout 15 crm_resource --wait; do attrd_updater -n recheck -U value++; done";
         self.shell(host, &format!("{wait}; until crmadmin -S $(crmadmin -Dq) | grep -q S_IDLE; do sleep 0.3; done"))
             .map(drop)

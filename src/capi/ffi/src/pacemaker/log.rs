@@ -1,6 +1,6 @@
 //! Writes to the process's log, which belongs to libqb. The program sets it up, either with libcrmcommon or directly.
 
-use core_types::Level;
+use core_types::{Level, LogLine};
 use std::ffi::{CStr, CString, c_char};
 
 #[link(name = "qb")]
@@ -53,6 +53,11 @@ const LINES: u32 = 4096;
 pub fn log_line_of(level: Level, function: &str, file: &CStr, text: &str) {
     let number = function.bytes().fold(0, |number: u32, byte| (number * 31 + u32::from(byte)) % LINES);
     log_line(level, &CString::new(function).unwrap_or_default(), file, number, text);
+}
+
+/// Logs a line about a connection to another host.
+pub fn log_remote(line: LogLine) {
+    log_line_of(line.level, line.function, c"remote.c", &line.text);
 }
 
 /// Logs a line: `log!(Info, c"cib_new", "Defaulting to user: {user}")`.

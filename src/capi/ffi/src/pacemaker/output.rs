@@ -195,7 +195,7 @@ impl Output {
     pub unsafe fn prompt_secret(self, question: &str) -> Option<CString> {
         let object = match self {
             Output::Object(object) => object,
-            Output::Console => return prompt_at_terminal(question),
+            Output::Console => return sys_os::prompt_secret(question).as_deref().map(c_text),
             Output::Log => return None,
         };
         // SAFETY: null or live, by the caller's contract
@@ -213,28 +213,4 @@ impl Output {
         unsafe { libc::free(answer.cast()) };
         Some(copied)
     }
-}
-
-/// Prompts on standard error, reads a line without echo, and returns its first word (`pcmk__text_prompt()`). Returns
-/// `None` for an empty line, or if standard input is not a terminal.
-fn prompt_at_terminal(question: &str) -> Option<CString> {
-    // SAFETY: numbers and arrays of numbers, for which any value is valid
-    let mut settings: libc::termios = unsafe { std::mem::zeroed() };
-    // SAFETY: tcgetattr(3): a valid pointer
-    if unsafe { libc::tcgetattr(libc::STDIN_FILENO, &mut settings) } != 0 {
-        return None;
-    }
-    let silent = libc::termios { c_lflag: settings.c_lflag & !libc::ECHO, ..settings };
-    // SAFETY: tcsetattr(3): settings that were read
-    if unsafe { libc::tcsetattr(libc::STDIN_FILENO, libc::TCSANOW, &silent) } != 0 {
-        return None;
-    }
-    sys_os::print_error(format_args!("{question}: "));
-    let mut line = String::new();
-    let read = std::io::stdin().read_line(&mut line);
-    sys_os::print_error("\n");
-    // SAFETY: the same
-    unsafe { libc::tcsetattr(libc::STDIN_FILENO, libc::TCSANOW, &settings) };
-    read.ok()?;
-    line.split_whitespace().next().map(c_text)
 }

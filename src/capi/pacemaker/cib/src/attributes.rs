@@ -2,171 +2,107 @@
 //!
 //! Counterpart: `lib/cib/cib_attrs.c` (2.1.5).
 
-use crate::attribute_location::{AttributeLocation, INVALID, Setting, new_attribute, new_nvpair};
-use crate::convert::{EINVAL, c_text, malloc_text, text, to_c_node};
+use crate::convert::{EINVAL, c_text, malloc_text, set_with, text, to_c_node};
 use crate::requests::cib_internal_op;
 use crate::types::Cib;
 use capi_ffi::pacemaker::{Output, OutputObject, functions, results};
-use core_messages::cib::{CallOptions, Operation};
+use core_cib::attribute::{AttributeError, Location, Node, Store};
+use core_messages::{
+    cib::{CallOptions, Command},
+    results::Code,
+};
 use core_xml::Document;
 use glib_sys::{GFALSE, gboolean};
 use std::ffi::{CStr, c_char, c_int};
 use std::ptr::{null, null_mut};
 use sys_xml::node::{self, XmlNode};
 
-/// Standard codes: several attributes match, or none exists.
-const NOT_UNIQUE: c_int = libc::ENOTUNIQ;
-const NOT_FOUND: c_int = libc::ENXIO;
+/// Standard code for invalid arguments.
+const INVALID: c_int = libc::EINVAL;
 
-/// Carries out a request. Returns the output of an XPath request, which the caller frees, and null for other requests.
-/// An error is a standard code.
-///
-/// # Safety
-/// `cib` is null or of this library.
-pub(crate) unsafe fn request(
+/// A caller's connection, and the destination of its messages.
+pub(crate) struct Caller {
     cib: *mut Cib,
-    operation: Operation,
-    section: &str,
-    data: Option<&Document>,
-    options: CallOptions,
-    user: Option<&CStr>,
-) -> Result<*mut XmlNode, c_int> {
-    let (operation, section) = (c_text(operation.name()), c_text(section));
-    let user = user.map_or(null(), CStr::as_ptr);
-    let data = data.map_or(null_mut(), to_c_node);
-    let mut output_node = null_mut();
-    let output = if options.contains(CallOptions::XPATH) { &raw mut output_node } else { null_mut() };
-    let options = options.bits().cast_signed();
-    // SAFETY: the caller's contract; strings, a node and a pointer that outlive the call
-    let code =
-        unsafe { cib_internal_op(cib, operation.as_ptr(), null(), section.as_ptr(), data, output, options, user) };
-    // SAFETY: null or created above
-    unsafe { node::free(data) };
-    if code < 0 {
-        // SAFETY: null or owned by this function
-        unsafe { node::free(output_node) };
-        return Err(results::legacy_to_rc(code));
-    }
-    Ok(output_node)
-}
-
-/// Options for a local query with an XPath.
-pub(crate) const FIND: CallOptions = CallOptions::SYNC_CALL.union(CallOptions::SCOPE_LOCAL).union(CallOptions::XPATH);
-
-/// Queries the local CIB for the `nvpair` elements that match `at`. The caller frees the result. An error is a standard
-/// code.
-///
-/// # Safety
-/// `cib` is null or of this library.
-unsafe fn query_attributes(cib: *mut Cib, at: &AttributeLocation) -> Result<*mut XmlNode, c_int> {
-    // SAFETY: the caller's contract, passed on
-    unsafe { request(cib, Operation::Query, &at.xpath()?, None, FIND, at.user.as_deref()) }
-}
-
-/// Finds one attribute. If several match, lists them on `output` and returns [`NOT_UNIQUE`].
-///
-/// # Safety
-/// As for [`query_attributes`]; an output object is live or null.
-unsafe fn find_one(cib: *mut Cib, at: &AttributeLocation, output: Output) -> Result<Document, c_int> {
-    const FUNCTION: &CStr = c"handle_multiples";
-    // SAFETY: the caller's contract, passed on; this function owns the result
-    let found = unsafe {
-        let answer = query_attributes(cib, at)?;
-        let found = node::read(answer);
-        node::free(answer);
-        found.ok_or(NOT_FOUND)?
-    };
-    let root = found.root();
-    if found.first_child(root).is_none() {
-        return Ok(found);
-    }
-    let or_null = |text: Option<&str>| text.unwrap_or("(null)").to_owned();
-    let line = format!("Multiple attributes match name={}", or_null(at.name.as_deref()));
-    // SAFETY: the caller's contract, passed on
-    unsafe { output.info(FUNCTION, &line) };
-    for child in found.children(root) {
-        let (value, id) = (or_null(found.attribute(child, "value")), or_null(found.id(child)));
-        // SAFETY: the same
-        unsafe { output.info(FUNCTION, &format!("  Value: {value} \t(id={id})")) };
-    }
-    Err(NOT_UNIQUE)
-}
-
-/// Sets the attribute at `at` to `value`, and creates it with its set if it does not exist. Fails without a name or id,
-/// or if several attributes match. An error is a standard code; `output` gets the messages.
-///
-/// # Safety
-/// As [`find_one`].
-pub(crate) unsafe fn update_attribute(
-    cib: *mut Cib,
-    at: &AttributeLocation,
-    value: &str,
-    node_type: Option<&str>,
-    options: CallOptions,
     output: Output,
-) -> Result<(), c_int> {
-    if at.name.is_none() && at.id.is_none() {
-        return Err(INVALID);
-    }
-    // SAFETY: the caller's contract, passed on
-    let Setting { data, section, set } = match unsafe { find_one(cib, at, output) } {
-        Ok(found) => {
-            let data = new_nvpair(found.id(found.root()), at.name.as_deref(), Some(value));
-            Setting { data, section: at.section.clone(), set: at.set.clone() }
-        }
-        Err(NOT_FOUND) => new_attribute(at, value, node_type)?,
-        Err(code) => return Err(code),
-    };
-    let options = options | CallOptions::QUORUM_OVERRIDE;
-    // SAFETY: the caller's contract, passed on
-    let done = unsafe { request(cib, Operation::Modify, &section, Some(&data), options, at.user.as_deref()) };
-    done.map(drop).inspect_err(|code| {
-        let name = at.name.as_deref().or(at.id.as_deref()).unwrap_or("(null)");
-        let set = set.as_deref().unwrap_or("<null>");
-        let reason = results::describe(results::rc_to_legacy(*code));
-        let line = format!("Error setting {name}={value} (section={section}, set={set}): {reason}");
-        // SAFETY: the caller's contract, passed on
-        unsafe { output.error(c"cib__update_node_attr", &line) };
-    })
 }
 
-/// Deletes the attribute at `at` and reports this on `output`. Without an id, looks it up first; if several match,
-/// lists them, deletes nothing and succeeds. An error is a standard code.
-///
-/// # Safety
-/// As [`find_one`].
-unsafe fn delete_attribute(
-    cib: *mut Cib,
-    at: &AttributeLocation,
-    value: Option<&str>,
-    options: CallOptions,
-    output: Output,
-) -> Result<(), c_int> {
-    if at.name.is_none() && at.id.is_none() {
-        return Err(INVALID);
-    }
-    let mut found = None;
-    if at.id.is_none() {
-        // SAFETY: the caller's contract, passed on
-        match unsafe { find_one(cib, at, output) } {
-            Ok(one) => found = one.id(one.root()).map(str::to_owned),
-            // the matches were listed; counts as success, as in the reference
-            Err(NOT_UNIQUE) => return Ok(()),
-            Err(code) => return Err(code),
+impl Store for Caller {
+    /// Only a request with an XPath has an output.
+    fn perform(&mut self, command: Command) -> Result<Option<Document>, Code> {
+        let texts = [Some(command.operation), command.section, command.user].map(|text| text.as_deref().map(c_text));
+        let [operation, section, user] = texts.each_ref().map(|text| text.as_deref().map_or(null(), CStr::as_ptr));
+        let data = command.data.as_ref().map_or(null_mut(), to_c_node);
+        let mut answer = null_mut();
+        let output = if command.options.contains(CallOptions::XPATH) { &raw mut answer } else { null_mut() };
+        let options = command.options.bits().cast_signed();
+        // SAFETY: the contract of `Caller::new`; strings and a pointer that outlive the call; this function owns both nodes
+        unsafe {
+            let code = cib_internal_op(self.cib, operation, null(), section, data, output, options, user);
+            let found = node::read(answer);
+            node::free(data);
+            node::free(answer);
+            if code < 0 { Err(Code::new(code)) } else { Ok(found) }
         }
     }
-    let data = new_nvpair(found.as_deref().or(at.id.as_deref()), at.name.as_deref(), value);
-    let options = options | CallOptions::QUORUM_OVERRIDE;
-    // SAFETY: the caller's contract, passed on
-    unsafe { request(cib, Operation::Delete, &at.section, Some(&data), options, at.user.as_deref())? };
-    let what = if at.node.is_some() { "attribute" } else { "option" };
-    let field =
-        |word: &str, text: &Option<String>| text.as_ref().map_or_else(String::new, |text| format!(" {word}={text}"));
-    let id = found.as_deref().unwrap_or("(null)");
-    let line = format!("Deleted {} {what}: id={id}{}{}", at.section, field("set", &at.set), field("name", &at.name));
-    // SAFETY: the caller's contract, passed on
-    unsafe { output.info(c"cib__delete_node_attr", &line) };
-    Ok(())
+}
+
+impl Caller {
+    /// # Safety
+    /// While the result lives, `cib` is null or of this library, and an output object is null or live.
+    pub(crate) unsafe fn new(cib: *mut Cib, output: Output) -> Caller {
+        Caller { cib, output }
+    }
+
+    fn inform(&self, function: &CStr, line: &str) {
+        // SAFETY: the contract of `Caller::new`
+        unsafe { self.output.info(function, line) };
+    }
+
+    /// Writes an error's lines for the user, and returns its standard code.
+    fn report(&self, error: &AttributeError) -> c_int {
+        match error {
+            AttributeError::Ambiguous(lines) => lines.iter().for_each(|line| self.inform(c"handle_multiples", line)),
+            // SAFETY: the contract of `Caller::new`
+            AttributeError::Refused(_, line) => unsafe { self.output.error(c"cib__update_node_attr", line) },
+            AttributeError::Other(_) => {}
+        }
+        error.code().standard()
+    }
+
+    /// Sets an attribute. Returns a standard code.
+    pub(crate) fn update(
+        mut self,
+        mut at: Location,
+        value: &str,
+        node_type: Option<&str>,
+        options: CallOptions,
+    ) -> c_int {
+        if let Some(node) = &mut at.node {
+            node.is_remote = node_type.is_some_and(|kind| kind.eq_ignore_ascii_case("remote"));
+        }
+        let done = at.update(&mut self, value, options, sys_pcmk_client::nearest_release());
+        done.map_or_else(|error| self.report(&error), |()| 0)
+    }
+
+    /// Deletes an attribute. Returns a standard code. Several matches are only listed, which counts as success.
+    fn delete(mut self, at: &Location, value: Option<&str>, options: CallOptions) -> c_int {
+        match at.delete(&mut self, value, options) {
+            Ok(line) => self.inform(c"cib__delete_node_attr", &line),
+            Err(error @ AttributeError::Ambiguous(_)) => _ = self.report(&error),
+            Err(error) => return self.report(&error),
+        }
+        0
+    }
+}
+
+/// Reads a C function's arguments. Returns `None` without a section.
+///
+/// # Safety
+/// All are null or strings.
+unsafe fn read_location(section: *const c_char, others: [*const c_char; 6]) -> Option<Location> {
+    // SAFETY: null or strings, by the caller's contract
+    let (section, [node, set_type, set, id, name, user]) = unsafe { (text(section)?, others.map(|other| text(other))) };
+    Some(Location { section, node: node.map(|id| Node { id, is_remote: false }), set_type, set, id, name, user })
 }
 
 /// Returns the destination of messages that a C caller's `to_console` argument selects.
@@ -191,13 +127,10 @@ functions! {
     ) -> c_int, or INVALID => {
         // SAFETY: the caller's contract, passed on
         unsafe {
-            let (Some(at), Some(value)) = (AttributeLocation::read(section, node, [set_type, set, id, name, user]), text(value)) else {
+            let (Some(at), Some(value)) = (read_location(section, [node, set_type, set, id, name, user]), text(value)) else {
                 return INVALID;
             };
-            let node_type = text(node_type);
-            update_attribute(cib, &at, &value, node_type.as_deref(), call_options(options), Output::Object(out))
-                .err()
-                .unwrap_or(0)
+            Caller::new(cib, Output::Object(out)).update(at, &value, text(node_type).as_deref(), call_options(options))
         }
     }
 
@@ -212,18 +145,9 @@ functions! {
         // SAFETY: the caller's contract, passed on
         unsafe {
             capi_ffi::set(result, null_mut());
-            let Some(at) = AttributeLocation::read(section, node, [set_type, set, id, name, user]) else { return INVALID };
-            match query_attributes(cib, &at) {
-                Ok(found) if result.is_null() => {
-                    node::free(found);
-                    0
-                }
-                Ok(found) => {
-                    capi_ffi::set(result, found);
-                    0
-                }
-                Err(code) => code,
-            }
+            let Some(at) = read_location(section, [node, set_type, set, id, name, user]) else { return INVALID };
+            let found = at.query(&mut Caller::new(cib, Output::Log));
+            found.map(|found| set_with(result, || to_c_node(&found))).map_or_else(Code::standard, |()| 0)
         }
     }
 
@@ -238,10 +162,8 @@ functions! {
     ) -> c_int, or INVALID => {
         // SAFETY: the caller's contract, passed on
         unsafe {
-            let Some(at) = AttributeLocation::read(section, node, [set_type, set, id, name, user]) else { return INVALID };
-            delete_attribute(cib, &at, text(value).as_deref(), call_options(options), Output::Object(out))
-                .err()
-                .unwrap_or(0)
+            let Some(at) = read_location(section, [node, set_type, set, id, name, user]) else { return INVALID };
+            Caller::new(cib, Output::Object(out)).delete(&at, text(value).as_deref(), call_options(options))
         }
     }
 
@@ -256,16 +178,12 @@ functions! {
     ) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
         unsafe {
-            let (Some(at), Some(field)) = (AttributeLocation::read(section, node, [set_type, set, id, name, user]), text(field)) else {
+            let (Some(at), Some(field)) = (read_location(section, [node, set_type, set, id, name, user]), text(field)) else {
                 return EINVAL;
             };
-            match find_one(cib, &at, console_or_log(console)) {
-                Ok(found) => {
-                    replace_string(value, found.attribute(found.root(), &field));
-                    0
-                }
-                Err(code) => results::rc_to_legacy(code),
-            }
+            let mut caller = Caller::new(cib, console_or_log(console));
+            let found = at.find_one(&mut caller).map(|pair| replace_string(value, pair.field(&field)));
+            found.map_or_else(|error| results::rc_to_legacy(caller.report(&error)), |()| 0)
         }
     }
 
@@ -280,14 +198,11 @@ functions! {
     ) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
         unsafe {
-            let (Some(at), Some(value)) = (AttributeLocation::read(section, node, [set_type, set, id, name, user]), text(value)) else {
+            let (Some(at), Some(value)) = (read_location(section, [node, set_type, set, id, name, user]), text(value)) else {
                 return EINVAL;
             };
-            let node_type = text(node_type);
-            let done = update_attribute(
-                cib, &at, &value, node_type.as_deref(), call_options(options), console_or_log(console),
-            );
-            results::rc_to_legacy(done.err().unwrap_or(0))
+            let caller = Caller::new(cib, console_or_log(console));
+            results::rc_to_legacy(caller.update(at, &value, text(node_type).as_deref(), call_options(options)))
         }
     }
 
@@ -301,20 +216,9 @@ functions! {
     ) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
         unsafe {
-            let Some(at) = AttributeLocation::read(section, node, [set_type, set, id, name, user]) else { return EINVAL };
-            let output = match query_attributes(cib, &at) {
-                Ok(output) => output,
-                Err(code) => return results::rc_to_legacy(code),
-            };
-            let found = node::read(output);
-            node::free(output);
-            match found {
-                Some(found) if found.first_child(found.root()).is_none() => {
-                    replace_string(value, found.attribute(found.root(), "value"));
-                    0
-                }
-                _ => results::rc_to_legacy(NOT_UNIQUE),
-            }
+            let Some(at) = read_location(section, [node, set_type, set, id, name, user]) else { return EINVAL };
+            let found = at.find_one(&mut Caller::new(cib, Output::Log)).map(|pair| replace_string(value, pair.field("value")));
+            found.map_or_else(|error| results::rc_to_legacy(error.code().standard()), |()| 0)
         }
     }
 
@@ -329,10 +233,9 @@ functions! {
     ) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
         unsafe {
-            let Some(at) = AttributeLocation::read(section, node, [set_type, set, id, name, user]) else { return EINVAL };
-            let done =
-                delete_attribute(cib, &at, text(value).as_deref(), call_options(options), console_or_log(console));
-            results::rc_to_legacy(done.err().unwrap_or(0))
+            let Some(at) = read_location(section, [node, set_type, set, id, name, user]) else { return EINVAL };
+            let caller = Caller::new(cib, console_or_log(console));
+            results::rc_to_legacy(caller.delete(&at, text(value).as_deref(), call_options(options)))
         }
     }
 }

@@ -7,16 +7,15 @@ use core_types::LogLine;
 use std::ffi::{CStr, c_char, c_int};
 use std::path::{Path, PathBuf};
 use std::ptr::null_mut;
-use sys_cib::{Failed, Owner, ReadError, digest_path, read_and_verify};
+use sys_cib::{Failed, ReadError, digest_path, read_and_verify};
 use sys_xml::node::{self, XmlNode};
 
-/// `pcmk_err_cib_corrupt`, `pcmk_err_cib_modified`, `pcmk_err_cib_backup`, `pcmk_err_cib_save`.
+/// `pcmk_err_cib_corrupt`, `pcmk_err_cib_modified`, `pcmk_err_cib_save`.
 const CORRUPT: c_int = 212;
-const MODIFIED: c_int = 208;
-const BACKUP: c_int = 209;
-const SAVE: c_int = 210;
+const MODIFIED: c_int = Failed::Modified.code();
+const SAVE: c_int = Failed::Save.code();
 
-const SOURCE: &CStr = c"cib_file.c";
+pub(crate) const SOURCE: &CStr = c"cib_file.c";
 
 /// Writes collected lines to the log, as if they came from the reference's source file `source`.
 pub(crate) fn log_lines(lines: &[LogLine], source: &CStr) {
@@ -25,31 +24,14 @@ pub(crate) fn log_lines(lines: &[LogLine], source: &CStr) {
     }
 }
 
-/// Returns the positive `pcmk_err_cib_*` code for a failed write.
-fn code_of(failed: Failed) -> c_int {
-    match failed {
-        Failed::Modified => MODIFIED,
-        Failed::Backup => BACKUP,
-        Failed::Save => SAVE,
-    }
-}
-
 /// Backs up the old CIB and writes the new one with its digest to `directory/name`. An error is a positive
 /// `pcmk_err_cib_*` code.
-fn write_with_digest(directory: &Path, name: &str, cib: &Cib, owner: Option<Owner>) -> Result<(), c_int> {
+fn write_with_digest(directory: &Path, name: &str, cib: &Cib) -> Result<(), c_int> {
     let (mut lines, now) = (Vec::new(), sys_os::local_time().text());
     let stored = core_cib::stored::store(cib, &now, core_xml::Escapes::of_release(sys_pcmk_client::nearest_release()));
-    let written = sys_cib::write((directory, name), &stored, owner, &mut None, &mut lines);
+    let written = sys_cib::write((directory, name), &stored, None, &mut None, &mut lines);
     log_lines(&lines, SOURCE);
-    written.map_err(code_of)
-}
-
-/// Writes the cluster's own CIB file with backup and digest, as [`write_with_digest`]. A path without a directory is in
-/// the current one.
-pub(crate) fn write_live(path: &Path, cib: &Cib, owner: Option<Owner>) -> Result<(), c_int> {
-    let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    let name = path.file_name().map_or_else(String::new, |name| name.to_string_lossy().into_owned());
-    write_with_digest(directory, &name, cib, owner)
+    written.map_err(Failed::code)
 }
 
 functions! {
@@ -93,6 +75,6 @@ functions! {
         let (document, directory, name) = unsafe { (node::read(root), text(directory), text(name)) };
         let (Some(document), Some(directory), Some(name)) = (document, directory, name) else { return SAVE };
         let Ok(cib) = Cib::new(document) else { return SAVE };
-        write_with_digest(Path::new(&directory), &name, &cib, None).err().unwrap_or(0)
+        write_with_digest(Path::new(&directory), &name, &cib).err().unwrap_or(0)
     }
 }

@@ -10,41 +10,26 @@ use crate::requests::read_command;
 use crate::types::{Cib as CibHandle, Dnotify, connection, state, variant};
 use crate::{disk, schemas};
 use capi_ffi::pacemaker::{functions, log, results};
-use core_cib::{
-    Access, Answer, CallOptions, Cib, CibError, Failure, Operation, Options, Origin, Request, Versioning, part_of,
-};
-use core_messages::DAEMON_USER;
+use core_cib::{CibError, Failure};
 use core_messages::cib::Command;
-use core_types::paths;
 use core_xml::{Document, Form};
 use std::cell::RefCell;
 use std::ffi::{CStr, c_char, c_int, c_uint};
 use std::path::{Path, PathBuf};
 use std::ptr::{null, null_mut};
-use sys_cib::{FileError, Owner, read_plain, write_plain};
+use sys_cib::{CibFile, FileError, Outcome as Done, SaveError};
 use sys_xml::node::XmlNode;
 
 /// The private data of a file variant.
 struct FileCib {
     path: PathBuf,
-    /// Whether it is the cluster's own CIB file, which has a digest and backups.
-    is_cluster_cib: bool,
-    open: RefCell<Option<LoadedCib>>,
-}
-
-/// The content of a file between sign-on and sign-off.
-struct LoadedCib {
-    cib: Cib,
-    changed: bool,
+    /// The content between sign-on and sign-off.
+    open: RefCell<Option<CibFile>>,
 }
 
 /// Creates a disconnected `cib_t` for a file, which is not read yet.
 pub(crate) fn new_handle(path: &Path) -> *mut CibHandle {
-    let is_cluster_cib = match (path.canonicalize(), Path::new(paths::CIB).join("cib.xml").canonicalize()) {
-        (Ok(path), Ok(cluster)) => path == cluster,
-        _ => false,
-    };
-    let own = Box::into_raw(Box::new(FileCib { path: path.to_owned(), is_cluster_cib, open: RefCell::default() }));
+    let own = Box::into_raw(Box::new(FileCib { path: path.to_owned(), open: RefCell::default() }));
     object::new_handle(variant::FILE, own.cast(), |cib, operations| {
         cib.delegate = Some(cib_file_perform_op_delegate);
         operations.signon = Some(cib_file_signon);
@@ -70,8 +55,8 @@ unsafe fn private_data<'a>(cib: *mut CibHandle) -> Option<&'a FileCib> {
 impl FileCib {
     /// Reads and validates the file, and adds a missing status section. Fails with `-ENXIO` if the file does not exist,
     /// and with the schema error for every other problem.
-    fn read(&self) -> Result<LoadedCib, c_int> {
-        let mut document = read_plain(&self.path).map_err(|error| match error {
+    fn read(&self) -> Result<CibFile, c_int> {
+        let mut document = CibFile::read(&self.path).map_err(|error| match error {
             FileError::Io(_) if !schemas::is_standard_input(&self.path) && !self.path.exists() => ENXIO,
             error => {
                 log!(Error, c"filename2xml", "Couldn't parse {}: {error}", self.path.display());
@@ -79,39 +64,12 @@ impl FileCib {
             }
         })?;
         let root = document.root();
-        if document.child(root, Some("status")).is_none() {
-            document.append_element(root, "status");
-        }
         if !schemas::is_valid(&mut document, &self.path) {
             let schema = document.attribute(root, "validate-with").unwrap_or("(null)");
             log!(Error, c"load_file_cib", "CIB does not validate against {schema}");
             return Err(CibError::Schema.rc());
         }
-        Ok(LoadedCib { cib: Cib::with_any_root(document), changed: false })
-    }
-
-    /// Writes the CIB to the file; the cluster's own file also gets a backup and a digest. For that file, users other
-    /// than root and the daemon user write nothing but get `Ok`. An error is a text for the log.
-    fn write(&self, cib: &Cib) -> Result<(), String> {
-        if !self.is_cluster_cib {
-            return write_plain(&self.path, cib.document()).map_err(|error| error.to_string());
-        }
-        let daemon = nix::unistd::User::from_name(DAEMON_USER).ok().flatten().ok_or("there is no such user")?;
-        let user = nix::unistd::geteuid();
-        if !user.is_root() && user != daemon.uid {
-            // counts as written, as in the reference
-            log!(Error, c"cib_file_write_live", "Must be root or {DAEMON_USER} to modify live CIB");
-            return Ok(());
-        }
-        let owner = user.is_root().then(|| Owner { user: daemon.uid.as_raw(), group: daemon.gid.as_raw() });
-        disk::write_live(&self.path, cib, owner).map_err(results::describe)
-    }
-
-    /// Returns the user's access rules, or `None` if none apply.
-    fn access(cib: &Cib, user: Option<&str>) -> Option<Access> {
-        let user = user.filter(|user| Access::is_needed_by(user))?;
-        let enabled = Options::of(cib.document(), &sys_cib::now()).access_rules;
-        enabled.then(|| Access::of(cib.document(), user, &|group| sys_os::is_listed_in_group(user, group)))
+        Ok(CibFile::new(&self.path, document))
     }
 }
 
@@ -121,55 +79,25 @@ struct Outcome {
     output: Option<Document>,
 }
 
-impl Outcome {
-    /// Returns an outcome with the error's code and no output.
-    fn failed(error: CibError) -> Outcome {
-        Outcome { result: error.rc(), output: None }
-    }
-}
-
-/// Returns a copy of the queried part of the CIB, filtered by the user's ACLs. The result is `-EACCES` if the user may
-/// read nothing.
-fn query(cib: &Cib, request: &Command) -> Outcome {
-    let filtered = match FileCib::access(cib, request.user.as_deref()).map(|access| cib.readable_by(&access)) {
-        None => None,
-        Some(Ok(Some(readable))) => Some(readable),
-        Some(Ok(None)) => return Outcome { result: -libc::EACCES, output: None },
-        Some(Err(error)) => return Outcome::failed(error),
-    };
-    let cib = filtered.as_ref().unwrap_or(cib);
-    let section = request.section.as_deref().filter(|section| !section.eq_ignore_ascii_case("all"));
-    match cib.query(section, request.options) {
-        Ok(Answer::Element(element)) => Outcome { result: 0, output: Some(cib.document().extract(element)) },
-        Ok(Answer::Made(made)) => Outcome { result: 0, output: Some(made) },
-        Err(error) => Outcome::failed(error),
-    }
-}
-
-/// Applies a modifying request to the CIB in memory, so that sign-off writes it. If the new CIB is rejected, prints it
-/// with line numbers to standard error.
-fn apply_change(open: &mut LoadedCib, operation: Operation, command: &Command) -> Outcome {
-    let access = FileCib::access(&open.cib, command.user.as_deref());
-    let data = command.data.as_ref();
-    let data = data.and_then(|data| Some((data, part_of(data, data.root(), command.section.as_deref())?)));
-    let request = Request {
-        operation,
-        section: command.section.as_deref(),
-        options: command.options,
-        data,
-        digest: None,
-        origin: Origin::default(),
-        access: access.as_ref(),
-        newest_schema: None,
-    };
-    let outcome = open.cib.change(&request, Versioning::Managed, &schemas::Installed::for_call(command.options));
-    trace_decisions(access.as_ref());
-    match outcome {
-        Ok(mut change) => {
-            if let Some(patch) = &mut change.patch {
-                finish_patchset(patch, &open.cib, command.options);
+/// Carries out a query or a change on the CIB in memory. The result is `-ENOTCONN` before sign-on. If the new CIB is rejected,
+/// prints it with line numbers to standard error.
+fn perform(own: &FileCib, request: &Command) -> Outcome {
+    log!(
+        Info,
+        c"cib_file_perform_op_delegate",
+        "Handling {} operation for {} as {}",
+        request.operation,
+        request.section.as_deref().unwrap_or("entire CIB"),
+        request.user.as_deref().unwrap_or("default user")
+    );
+    let mut open = own.open.borrow_mut();
+    let Some(open) = open.as_mut() else { return Outcome { result: ENOTCONN, output: None } };
+    match open.perform(request, &schemas::Installed::for_call(request.options), trace_decisions) {
+        Ok(Done::Found(found)) => Outcome { result: 0, output: Some(found) },
+        Ok(Done::Changed(patch)) => {
+            if let Some(mut patch) = patch {
+                finish_patchset(&mut patch, open.cib(), request.options);
             }
-            open.changed = true;
             Outcome { result: 0, output: None }
         }
         Err(Failure { error, answer, rejected, .. }) => {
@@ -179,34 +107,6 @@ fn apply_change(open: &mut LoadedCib, operation: Operation, command: &Command) -
             }
             Outcome { result: error.rc(), output: answer.map(|answer| *answer) }
         }
-    }
-}
-
-/// Returns the request's operation, or `None` if it is unknown or needs a CIB manager.
-fn operation_of(request: &Command) -> Option<Operation> {
-    use Operation::{ApplyPatch, Bump, Create, Delete, Erase, Modify, Query, Replace, Upgrade};
-    Operation::named(&request.operation.to_ascii_lowercase()).filter(|operation| {
-        matches!(operation, Query | Modify | ApplyPatch | Bump | Replace | Create | Delete | Erase | Upgrade)
-    })
-}
-
-/// Carries out a query or a change on the CIB in memory. The result is `-ENOTCONN` before sign-on, and
-/// `-EPROTONOSUPPORT` for an operation that needs a CIB manager.
-fn perform(own: &FileCib, mut request: Command) -> Outcome {
-    log!(
-        Info,
-        c"cib_file_perform_op_delegate",
-        "Handling {} operation for {} as {}",
-        request.operation,
-        request.section.as_deref().unwrap_or("entire CIB"),
-        request.user.as_deref().unwrap_or("default user")
-    );
-    request.options |= CallOptions::NO_MTIME | CallOptions::INHIBIT_BROADCAST | CallOptions::SCOPE_LOCAL;
-    let Some(operation) = operation_of(&request) else { return Outcome { result: UNSUPPORTED, output: None } };
-    match (own.open.borrow_mut().as_mut(), operation) {
-        (None, _) => Outcome { result: ENOTCONN, output: None },
-        (Some(open), Operation::Query) => query(&open.cib, &request),
-        (Some(open), operation) => apply_change(open, operation, &request),
     }
 }
 
@@ -268,12 +168,20 @@ functions! {
             (*cib).state = state::DISCONNECTED;
             (*cib).kind = connection::NONE;
         }
-        let open = own.open.borrow_mut().take();
-        let Some(open) = open.filter(|open| open.changed) else { return 0 };
+        let Some(open) = own.open.take() else { return 0 };
         let path = own.path.display();
-        match own.write(&open.cib) {
-            Ok(()) => {
+        let mut lines = Vec::new();
+        let saved = open.save(sys_pcmk_client::nearest_release(), &mut lines);
+        disk::log_lines(&lines, disk::SOURCE);
+        match saved {
+            Ok(false) => 0,
+            Ok(true) => {
                 log!(Info, FUNCTION, "Wrote CIB to {path}");
+                0
+            }
+            // counts as written, as in the reference
+            Err(reason @ SaveError::Unprivileged) => {
+                log!(Error, c"cib_file_write_live", "{reason}");
                 0
             }
             Err(reason) => {
@@ -333,7 +241,7 @@ functions! {
         unsafe { set(output, null_mut()) };
         // SAFETY: the caller's contract, passed on
         let Some(request) = (unsafe { read_command(operation, host, section, data, options, user) }) else { return EINVAL };
-        if operation_of(&request).is_none() {
+        if CibFile::operation_of(&request).is_none() {
             return UNSUPPORTED;
         }
         // SAFETY: of this library
@@ -341,7 +249,7 @@ functions! {
             (*cib).call_id = (*cib).call_id.wrapping_add(1);
             ((*cib).call_id, (*cib).op_callback)
         };
-        let done = perform(own, request);
+        let done = perform(own, &request);
         let answer = done.output.as_ref().map_or(null_mut(), to_c_node);
         if let Some(callback) = callback {
             // SAFETY: the caller's function

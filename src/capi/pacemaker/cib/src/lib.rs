@@ -6,7 +6,6 @@
 //!
 //! As in the reference, only one thread at a time may use the library.
 
-mod attribute_location;
 mod attributes;
 mod callbacks;
 mod convert;

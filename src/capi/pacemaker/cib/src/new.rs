@@ -6,56 +6,24 @@ use crate::disk::log_lines;
 use crate::file;
 use crate::types::{Cib, variant};
 use crate::{native, object, remote};
-use capi_ffi::pacemaker::{functions, log, malloc_bytes};
-use core_messages::DAEMON_USER;
-use core_types::{
-    paths,
-    text::{from_bytes, to_bytes},
-};
+use capi_ffi::pacemaker::{functions, malloc_bytes};
+use core_types::{paths, text::to_bytes};
 use std::ffi::{CStr, OsStr, c_char};
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 use std::ptr::null_mut;
-
-/// Returns an environment variable as text, or `None` if it is not set.
-fn env_text(name: &str) -> Option<String> {
-    std::env::var_os(name).map(|value| from_bytes(value.as_bytes()).into_owned())
-}
+use sys_pcmk_client::Address;
 
 /// Creates the `cib_t` that the environment selects: a shadow CIB, a file, another host's manager, or by default this host's
 /// manager.
 fn from_environment() -> *mut Cib {
-    if let Some(shadow) = env_text("CIB_shadow").filter(|shadow| !shadow.is_empty()) {
-        return file::new_handle(&shadow_file(&shadow));
+    let mut lines = Vec::new();
+    let file = sys_cib::selected_file(&mut lines);
+    log_lines(&lines, c"cib_utils.c");
+    match file {
+        Some(path) => file::new_handle(&path),
+        None => Address::from_environment().map_or_else(native::new_handle, remote::new_handle),
     }
-    if let Some(path) = std::env::var_os("CIB_file") {
-        return file::new_handle(Path::new(&path));
-    }
-    match env_text("CIB_port") {
-        Some(port) => remote::new_handle(remote_of_environment(&port)),
-        None => native::new_handle(),
-    }
-}
-
-/// Returns the address of another host's manager from the environment.
-fn remote_of_environment(port: &str) -> remote::Address {
-    const FUNCTION: &CStr = c"cib_new";
-    let encrypted = env_text("CIB_encrypted").is_none_or(|text| core_values::is_true(&text));
-    if !encrypted {
-        log!(Info, FUNCTION, "Disabling TLS");
-    }
-    let user = env_text("CIB_user").unwrap_or_else(|| {
-        log!(Info, FUNCTION, "Defaulting to user: {DAEMON_USER}");
-        DAEMON_USER.to_owned()
-    });
-    let server = env_text("CIB_server").unwrap_or_else(|| {
-        log!(Info, FUNCTION, "Defaulting to localhost");
-        "localhost".to_owned()
-    });
-    let password = env_text("CIB_passwd");
-    // the sign-on fails with an invalid port
-    let port = port.trim().parse().unwrap_or(-1);
-    remote::Address { server: Some(server), user: Some(user), password, port, encrypted }
 }
 
 /// Returns the path of a shadow CIB.

@@ -2,12 +2,12 @@
 //!
 //! Counterpart: `lib/cib/cib_attrs.c` (2.1.5).
 
-use crate::attribute_location::AttributeLocation;
-use crate::attributes::{FIND, request, update_attribute};
+use crate::attributes::Caller;
 use crate::convert::{EINVAL, ENXIO, c_text, malloc_text, set, set_with, text};
 use crate::requests::cib_internal_op;
 use crate::types::Cib;
 use capi_ffi::pacemaker::{Output, functions, log, results};
+use core_cib::attribute::{Location, Node};
 use core_messages::cib::{CallOptions, Operation};
 use core_xml::NodeId;
 use std::ffi::{CStr, c_char, c_int};
@@ -31,8 +31,8 @@ functions! {
         };
         let Some(name) = name else { return EINVAL };
         // SAFETY: the caller's contract, passed on
-        match unsafe { find_node(cib, &name) } {
-            Some((found, remote)) => {
+        match Node::find(&mut unsafe { Caller::new(cib, Output::Log) }, &name) {
+            Ok(Node { id: found, is_remote: remote }) => {
                 log!(Info, FUNCTION, "Mapped node name '{name}' to UUID {found}");
                 // SAFETY: null or valid for a write, by the caller's contract
                 unsafe { set_with(id, || malloc_text(&found)) };
@@ -40,7 +40,7 @@ functions! {
                 unsafe { set(is_remote, c_int::from(remote)) };
                 0
             }
-            None => {
+            Err(_) => {
                 log!(Debug, FUNCTION, "Could not map node name '{name}' to a UUID: {}", results::describe(ENXIO));
                 ENXIO
             }
@@ -97,59 +97,15 @@ functions! {
         let transient = scope.is_some_and(|scope| ["reboot", "status"].iter().any(|word| scope.eq_ignore_ascii_case(word)));
         let (section, prefix) = if transient { ("status", "transient-standby") } else { ("nodes", "standby") };
         let short: String = node.chars().take(256).collect();
-        let at = AttributeLocation {
+        let at = Location {
             section: section.to_owned(),
             id: Some(format!("{prefix}-{short}")),
-            node: Some(node),
-            set_type: None,
-            set: None,
+            node: Some(Node { id: node, is_remote: false }),
             name: Some("standby".to_owned()),
-            user: None,
+            ..Location::default()
         };
         // SAFETY: the caller's contract, passed on
-        let done = unsafe { update_attribute(cib, &at, &value, None, CallOptions::SYNC_CALL, Output::Console) };
-        results::rc_to_legacy(done.err().unwrap_or(0))
+        let caller = unsafe { Caller::new(cib, Output::Console) };
+        results::rc_to_legacy(caller.update(at, &value, None, CallOptions::SYNC_CALL))
     }
-}
-
-/// Finds a node by its name, ignoring case. Returns its id, and whether it is a remote or guest node.
-///
-/// # Safety
-/// `cib` is null or of this library.
-unsafe fn find_node(cib: *mut Cib, name: &str) -> Option<(String, bool)> {
-    const FOLD: &str = "'ABCDEFGHIJKLMNOPQRSTUVWXYZ','abcdefghijklmnopqrstuvwxyz'";
-    let name = name.to_ascii_lowercase();
-    let equals = |attribute: &str| format!("[translate(@{attribute},{FOLD}) ='{name}']");
-    let configuration = "/cib/configuration";
-    let xpath = format!(
-        "{configuration}/nodes/node{}\
-         |{configuration}/resources/primitive[@class='ocf'][@provider='pacemaker'][@type='remote']{}\
-         |{configuration}/resources/primitive/meta_attributes/nvpair[@name='remote-node']{}\
-         |/cib/status/node_state[@remote_node='true']{}",
-        equals("uname"),
-        equals("id"),
-        equals("value"),
-        equals("id")
-    );
-    // SAFETY: the caller's contract, passed on; this function owns the result
-    let found = unsafe {
-        let output = request(cib, Operation::Query, &xpath, None, FIND, None).ok()?;
-        let found = node::read(output);
-        node::free(output);
-        found?
-    };
-    let root = found.root();
-    let element = if found.name(root) == Some("xpath-query") { found.child(root, None)? } else { root };
-    let attribute = |name| found.attribute(element, name);
-    let (id, remote) = match found.name(element)? {
-        "node" if attribute("type").is_some_and(|kind| kind.eq_ignore_ascii_case("remote")) => {
-            (attribute("uname"), true)
-        }
-        "node" => (found.id(element), false),
-        "primitive" => (found.id(element), true),
-        "nvpair" => (attribute("value"), true),
-        "node_state" => (attribute("uname"), attribute("remote_node").is_some_and(|value| value == "true")),
-        _ => (None, false),
-    };
-    id.map(|id| (id.to_owned(), remote))
 }

@@ -388,8 +388,3 @@ static SECTIONS: [Section; 14] = [
 pub(crate) fn section_named(name: Option<&str>) -> Option<&'static Section> {
     SECTIONS.iter().find(|section| name.is_none_or(|name| section.name == name))
 }
-
-/// Returns the XPath of a section, or `None` for an unknown one.
-pub(crate) fn path_of(section: &str) -> Option<&'static str> {
-    section_named(Some(section)).and_then(|section| section.path.to_str().ok())
-}

@@ -9,7 +9,7 @@ use crate::object;
 use crate::requests::read_command;
 use crate::types::{Cib, Dnotify, connection, state, variant};
 use crate::watch::{Ready, Watch, Watched};
-use capi_ffi::pacemaker::{Output, OutputObject, Remote, RemoteError, functions, log, results};
+use capi_ffi::pacemaker::{Output, OutputObject, Remote, RemoteError, Security, functions, log, log_remote, results};
 use core_messages::cib::{
     COMMAND, CallOptions, CibError, Command, Subscription, call_of, client_id, login, output_of, rc_of,
     remote_registration,
@@ -23,6 +23,7 @@ use std::ffi::{CStr, c_char, c_int, c_uint};
 use std::ptr::null_mut;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
+use sys_pcmk_client::Address;
 use sys_xml::node::XmlNode;
 
 /// Timeout for the reply to a login.
@@ -31,16 +32,6 @@ const LOGIN_TIMEOUT: Duration = Duration::from_secs(60);
 const TIMEOUT: u64 = 60;
 /// Minimum distance to the expected call id at which a higher id is an old one, from before the ids restarted at 1.
 const WRAP_DISTANCE: c_int = 10_000;
-
-/// The address of a manager and the login data.
-#[derive(Debug)]
-pub(crate) struct Address {
-    pub(crate) server: Option<String>,
-    pub(crate) user: Option<String>,
-    pub(crate) password: Option<String>,
-    pub(crate) port: c_int,
-    pub(crate) encrypted: bool,
-}
 
 /// The private data of a remote variant.
 struct RemoteCib {
@@ -161,7 +152,8 @@ impl RemoteCib {
     fn log_in(&self, cib: *mut Cib, link: &Link, ready: fn(&RefCell<Remote>, &Watched) -> bool) -> Result<(), c_int> {
         let Address { server, user, port, encrypted, .. } = &self.address;
         let (Some(server), Some(user)) = (server, user) else { return Err(EINVAL) };
-        let remote = Remote::connect(server, *port, *encrypted).map_err(|refused| match refused {
+        let security = if *encrypted { Security::Anonymous } else { Security::None };
+        let remote = Remote::connect(server, *port, security, log_remote).map_err(|refused| match refused {
             RemoteError::Unreachable => {
                 let reason = results::describe(ENOTCONN);
                 log!(Info, LOG_IN, "Remote connection to {server}:{port} failed: {reason}");

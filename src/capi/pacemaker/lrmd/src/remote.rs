@@ -6,7 +6,9 @@ use crate::connection::{Connection, ENOMSG, ENOTCONN, Transport};
 use crate::foreign;
 use crate::key;
 use crate::types::event;
-use capi_ffi::pacemaker::{Remote as Session, RemoteError, Watch, Watched, c_callback, guarded, log, parse, results};
+use capi_ffi::pacemaker::{
+    Remote as Session, RemoteError, Security, Watch, Watched, c_callback, guarded, log, log_remote, parse, results,
+};
 use core_messages::executor::{REMOTE_ID, REMOTE_KIND, call_of, remote_kind, set_remote_id};
 use core_xml::Document;
 use glib_sys::{GFALSE, gboolean, gpointer};
@@ -195,9 +197,11 @@ impl Remote {
         let socket = unsafe { OwnedFd::from_raw_fd(socket) };
         let address = self.address();
         let session = key::load_key().map_err(|code| -code).and_then(|key| {
-            Session::with_key(TcpStream::from(socket), USER, &key).map_err(|refused| match refused {
-                RemoteError::Unreachable => ENOTCONN,
-                RemoteError::TlsFailed => -libc::EKEYREJECTED,
+            Session::over(TcpStream::from(socket), Security::Key(USER, &key), log_remote).map_err(|refused| {
+                match refused {
+                    RemoteError::Unreachable => ENOTCONN,
+                    RemoteError::TlsFailed => -libc::EKEYREJECTED,
+                }
             })
         });
         let session = session.inspect_err(|code| {

@@ -40,26 +40,29 @@ pub const IPC_LIMIT: ClusterOption = ClusterOption {
     kind: "integer",
     default: c"500",
     short: "How many unread events another daemon may have before it is disconnected",
-    long: "Large clusters may need more, about one for each resource on each node. The log line &quot;Evicting client&quot; \
+    long: "Large clusters may need more, about one for each resource on each node. The log line \"Evicting client\" \
            with the process id of a daemon shows that the limit is too low.",
     is_valid: is_positive,
 };
 /// All options of the CIB manager.
 pub const CLUSTER_OPTIONS: [ClusterOption; 2] = [ENABLE_ACL, IPC_LIMIT];
 
-/// Returns the options' metadata in the format of resource agents.
-#[must_use]
-pub fn metadata(release: Release) -> String {
-    let defaults = CLUSTER_OPTIONS.map(|option| option.default.to_string_lossy());
-    let options = CLUSTER_OPTIONS.iter().zip(&defaults);
-    let options = options.map(|(ClusterOption { name, kind, short, long, .. }, default)| Description {
+/// Describes the options.
+pub fn option_descriptions() -> impl Iterator<Item = Description<'static>> {
+    CLUSTER_OPTIONS.into_iter().map(|ClusterOption { name, kind, default, short, long, .. }| Description {
         name,
         kind,
-        default: Some(default),
+        default: default.to_str().ok(),
         short,
         long,
         words: &[],
-    });
+    })
+}
+
+/// Returns the options' metadata in the format of resource agents.
+#[must_use]
+pub fn metadata(release: Release) -> String {
+    let options = option_descriptions();
     let purpose = "Options that decide who may use the CIB, and how far its clients may fall behind";
     core_values::metadata("pacemaker-based", "Cluster options of the CIB manager", purpose, options, release)
 }

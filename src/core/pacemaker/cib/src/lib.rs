@@ -8,6 +8,7 @@
 #![forbid(unsafe_code)]
 
 mod access;
+pub mod attribute;
 mod change;
 pub mod cluster_options;
 mod follower;

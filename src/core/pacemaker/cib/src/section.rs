@@ -26,6 +26,16 @@ pub(crate) fn path(section: Option<&str>) -> Vec<&str> {
     }
 }
 
+/// Returns whether a name is that of a section or of the whole CIB.
+fn is_known(section: Option<&str>) -> bool {
+    !path(section).is_empty() || matches!(section, Some("cib" | "all"))
+}
+
+/// Returns the XPath of a section, or `None` for an unknown one.
+pub(crate) fn xpath(section: &str) -> Option<String> {
+    is_known(Some(section)).then(|| [vec!["/cib"], path(Some(section))].concat().join("/"))
+}
+
 /// Returns the element of a section, or `None` if it is missing (`pcmk_find_cib_element()`). If the document has another root,
 /// searches the first `<cib>` in it.
 pub(crate) fn find(cib: &Document, section: Option<&str>) -> Option<NodeId> {
@@ -38,8 +48,7 @@ pub(crate) fn find(cib: &Document, section: Option<&str>) -> Option<NodeId> {
 #[must_use]
 pub fn part_of(document: &Document, data: NodeId, section: Option<&str>) -> Option<NodeId> {
     let path = path(section);
-    let known = !path.is_empty() || matches!(section, Some("cib" | "all"));
-    if !known || document.name(data) != Some("cib") {
+    if !is_known(section) || document.name(data) != Some("cib") {
         return Some(data);
     }
     let wholes = document.walk(data).nodes().filter(|node| document.name(*node) == Some("cib")).collect();

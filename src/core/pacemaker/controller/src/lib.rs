@@ -53,6 +53,6 @@ pub use core_types::Now;
 pub use executor::Agent;
 pub use interface::{Action, Alert, Settings};
 pub use load::Load;
-pub use options::metadata;
+pub use options::{metadata, option_descriptions};
 pub use remote::{ConnectFailure, Greeting, RemoteAction, SessionRequest};
 pub use state::State;

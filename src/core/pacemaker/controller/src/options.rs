@@ -63,17 +63,22 @@ fn policies(release: Release) -> &'static [&'static str] {
     if release.has(Change::QuorumPolicyFence) { &POLICIES } else { &POLICIES[..5] }
 }
 
-/// Returns the metadata of the options, in the format of resource agents.
-#[must_use]
-pub fn metadata(release: Release) -> String {
-    let options = OPTIONS.map(|(name, kind, default, text)| Description {
+/// Describes the controller's cluster options.
+pub fn option_descriptions(release: Release) -> impl Iterator<Item = Description<'static>> {
+    OPTIONS.into_iter().map(move |(name, kind, default, text)| Description {
         name,
         kind,
         default: Some(default).filter(|default| !default.is_empty()),
         short: text,
         long: text,
         words: if kind == "select" { policies(release) } else { &[] },
-    });
+    })
+}
+
+/// Returns the options' metadata in the format of resource agents.
+#[must_use]
+pub fn metadata(release: Release) -> String {
+    let options = option_descriptions(release);
     let purpose = "Options for elections, joining nodes, transitions and reactions to fencing";
     core_values::metadata("pacemaker-controld", "Cluster options of the controller", purpose, options, release)
 }

@@ -1,6 +1,6 @@
 //! Messages between attribute daemons and with their clients (`daemons/attrd/attrd_messages.c`, `lib/common/ipc_attrd.c`, 2.1.5).
 
-use crate::{cib::Acknowledgement, exit, set_attributes, set_root_attributes};
+use crate::{cib::Acknowledgement, exit, nodes::NodeKey, set_attributes, set_root_attributes};
 use core_types::Release;
 use core_xml::{Document, NodeId};
 use std::collections::BTreeMap;
@@ -340,6 +340,23 @@ pub fn command(task: Task, host: Option<&str>) -> Document {
     message
 }
 
+/// Creates a query for an attribute's value on one node, or on all.
+#[must_use]
+pub fn query(name: &str, host: Option<&str>) -> Document {
+    let mut message = command(Task::Query, host);
+    set_root_attributes(&mut message, &[(ATTRIBUTE, Some(name))]);
+    message
+}
+
+/// Creates a client's request to forget a node and its values.
+#[must_use]
+pub fn forget(node: NodeKey<'_>) -> Document {
+    let mut message = command(Task::RemovePeer, None);
+    node.write_as(&mut message, HOST_ID, HOST);
+    set_root_attributes(&mut message, &[(FORGETS_NODE, Some("true"))]);
+    message
+}
+
 /// Creates the message for peers from a client's `request` to remove a node's values. Passes on whether they forget the node.
 #[must_use]
 pub fn removal(request: &Document, host: &str) -> Document {
@@ -367,6 +384,12 @@ impl SyncPoint {
             "cluster" => Some(SyncPoint::Cluster),
             _ => None,
         }
+    }
+
+    /// Makes a client's request wait for this point.
+    pub fn add_to(self, request: &mut Document) {
+        let name = if self == SyncPoint::Local { "local" } else { "cluster" };
+        set_root_attributes(request, &[(SYNC_POINT, Some(name))]);
     }
 }
 

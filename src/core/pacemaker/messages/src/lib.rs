@@ -18,6 +18,8 @@ pub mod executor;
 pub mod exit;
 pub mod fencer;
 pub mod launcher;
+pub mod nodes;
+pub mod results;
 pub mod scheduler;
 mod user;
 

@@ -153,7 +153,7 @@ impl Plan {
         self.explainer().story(rsc, &[])
     }
 
-    /// Tells the story of a resource that was stopped in an `earlier` story, as if all in that one still ran where they did.
+    /// Tells the story of a resource that an `earlier` transition has stopped. All that it stopped count as still running.
     #[must_use]
     pub fn story_after(&self, rsc: RscId, earlier: &Story) -> Story {
         self.explainer().story(rsc, earlier.chapters())

@@ -5,6 +5,7 @@ use crate::{
     parts::Parts,
 };
 use core_cib::{CibError, Upgraded};
+use core_types::Release;
 use core_xml::Document;
 use std::{cell::RefCell, collections::BTreeMap, sync::Arc};
 
@@ -16,6 +17,7 @@ const STATUS_MIN: usize = 5000;
 pub struct Schemas<E> {
     catalogue: Catalogue,
     engine: E,
+    release: Release,
     lines: RefCell<Vec<Line>>,
     /// Independent parts by schema, if known.
     parts: RefCell<BTreeMap<String, Option<Arc<Parts>>>>,
@@ -25,7 +27,13 @@ impl<E: Engine> Schemas<E> {
     /// Creates schemas from a catalogue and an engine.
     #[must_use]
     pub fn new(catalogue: Catalogue, engine: E) -> Schemas<E> {
-        Schemas { catalogue, engine, lines: RefCell::default(), parts: RefCell::default() }
+        Schemas { catalogue, engine, release: Release::OLDEST, lines: RefCell::default(), parts: RefCell::default() }
+    }
+
+    /// Sets the release by whose rules a CIB with these schemas changes. The default is the oldest one.
+    #[must_use]
+    pub fn for_release(self, release: Release) -> Schemas<E> {
+        Schemas { release, ..self }
     }
 
     /// Returns the catalogue.
@@ -168,6 +176,10 @@ impl<E: Engine> core_cib::Schemas for Schemas<E> {
 
     fn allows_change_origin(&self, schema: &str) -> bool {
         self.catalogue.allows_change_origin(schema)
+    }
+
+    fn release(&self) -> Release {
+        self.release
     }
 
     fn upgrade(&self, cib: &Document, newest: Option<&str>) -> Result<Option<Upgraded>, CibError> {

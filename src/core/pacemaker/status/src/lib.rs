@@ -42,14 +42,14 @@ pub use history::{Failure, History, HistoryEntry, PARAMETER_CHANGE};
 pub use ids::{DefinitionId, NodeId, RscId};
 pub use input::Input;
 pub use log::Log;
-pub use metadata::metadata;
+pub use metadata::{metadata, option_descriptions};
 pub use node::{Node, NodeKind, Nodes};
 pub use operation::{OnFail, Operations, Settings, is_probe, parse_at_least};
 pub use options::{
     HealthStrategy, NoQuorumPolicy, Options, PlacementStrategy, default_option, resolve_option_names,
     set_cluster_option,
 };
-pub use print::{Counts, Markup, Outline, Show, TimeFormat, printable};
+pub use print::{Counts, Markup, Outline, Show, TimeFormat, command_line, printable, version_line};
 pub use recheck::Recheck;
 pub use resource::{
     ActiveSummary, Bundle, CloneKind, Definition, Group, Kind, NodeIds, Operation, Recovery, Replica, Resource,

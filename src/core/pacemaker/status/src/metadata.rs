@@ -5,7 +5,7 @@ use core_types::Release;
 use core_values::Description;
 
 /// What each option does: in a few words, and what else users should know.
-const TEXTS: [(&str, &str, &str); 30] = [
+const TEXTS: [(&str, &str, &str); 32] = [
     ("no-quorum-policy", "What resources do in a partition without quorum", ""),
     ("symmetric-cluster", "Whether resources can run on every node by default", ""),
     ("maintenance-mode", "Whether the cluster leaves all resources alone", ""),
@@ -74,14 +74,19 @@ const TEXTS: [(&str, &str, &str); 30] = [
     ("node-health-yellow", "Score of the health value yellow", SCORES),
     ("node-health-red", "Score of the health value red", SCORES),
     ("placement-strategy", "How resources are distributed among nodes", ""),
+    (
+        "node-pending-timeout",
+        "How long a member may stay without a controller before it is fenced",
+        "0 means without limit.",
+    ),
+    ("fence-remote-without-quorum", "Whether a partition without quorum may fence remote nodes", ""),
 ];
 const SERIES: &str = "0 saves none, -1 saves all.";
 const SCORES: &str = "For the strategies custom and progressive.";
 
-/// Returns the metadata of the scheduler's cluster options, in the format of resource agents.
-#[must_use]
-pub fn metadata(release: Release) -> String {
-    let options = options_of(release).zip(TEXTS).map(|((name, kind, default), (_, short, long))| {
+/// Describes the scheduler's cluster options.
+pub fn option_descriptions(release: Release) -> impl Iterator<Item = Description<'static>> {
+    options_of(release).zip(TEXTS).map(|((name, kind, default), (_, short, long))| {
         let (kind, words): (_, &[&str]) = match kind {
             Kind::Boolean => ("boolean", &[]),
             Kind::Time => ("time", &[]),
@@ -96,7 +101,13 @@ pub fn metadata(release: Release) -> String {
             long: if long.is_empty() { short } else { long },
             words,
         }
-    });
+    })
+}
+
+/// Returns the options' metadata in the format of resource agents.
+#[must_use]
+pub fn metadata(release: Release) -> String {
+    let options = option_descriptions(release);
     let purpose = "Options that decide where resources run and when nodes are fenced";
     core_values::metadata("pacemaker-schedulerd", "Cluster options of the scheduler", purpose, options, release)
 }
@@ -104,10 +115,12 @@ pub fn metadata(release: Release) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::options::KNOWN;
 
     #[test]
     fn each_option_has_its_text() {
-        assert_eq!(KNOWN.map(|(name, ..)| name), TEXTS.map(|(name, ..)| name));
+        for release in Release::KNOWN {
+            let names: Vec<&str> = options_of(release).map(|(name, ..)| name).collect();
+            assert!(TEXTS.map(|(name, ..)| name).starts_with(&names), "{release:?}");
+        }
     }
 }

@@ -73,6 +73,21 @@ changes! {
     /// `pacemakerd --features` lists `lsb` and `service`, and neither `nagios` nor `remote`.
     NewFeatureNames: [3, 0, 0];
 
+    // the tools
+
+    /// `crm_node` reports errors as the other tools do, gives 0 without quorum, and ends no list with a space.
+    NodeToolHasFormats: [2, 1, 7];
+    /// The tools find `container-attribute-target` among an agent's parameters.
+    ToolsFollowAttributeTarget: [2, 1, 8];
+    /// Lines with an attribute have single spaces, and escapes for quotes and line breaks.
+    AttributeLinesAreEscaped: [2, 1, 8];
+    /// `attrd_updater --query` shows the local node by default, and not all nodes.
+    QueriesAreLocal: [3, 0, 0];
+    /// The id of a new attribute has a dot for each character that XML forbids there.
+    AttributeIdsAreValid: [3, 0, 0];
+    /// The list of options has neither `remove-after-stop` nor the action `poweroff`.
+    OldOptionsAreUnlisted: [3, 0, 0];
+
     // the scheduler: fixes for all releases, see `Change::is_for_all`
 
     /// A monitor that is still recorded as pending after a stop does not stop other instances of its clone.

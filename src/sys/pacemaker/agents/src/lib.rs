@@ -8,7 +8,7 @@
 use core_agents::{Class, FENCE_PREFIX};
 use core_types::{
     paths,
-    text::{from_bytes, to_bytes},
+    text::{from_bytes, to_bytes, to_path},
 };
 use nix::errno::Errno;
 use std::ffi::{OsStr, OsString};
@@ -116,7 +116,7 @@ pub fn exists(class: Class, provider: &str, kind: &str) -> bool {
 /// Returns the path of an agent's file, with the bytes that the name had before it became text. `None` if
 /// [`core_agents::path`] has none for this agent.
 fn agent_path(class: Class, provider: &str, kind: &str) -> Option<PathBuf> {
-    core_agents::path(class, provider, kind).map(|path| OsString::from_vec(to_bytes(&path).into_owned()).into())
+    core_agents::path(class, provider, kind).map(|path| to_path(&path))
 }
 
 /// Returns the meta-data of an init script.

@@ -5,13 +5,15 @@
 #![forbid(unsafe_code)]
 
 mod clock;
+mod file;
 mod plain;
 mod shadow;
 mod write;
 
 pub use clock::{now, to_date_time};
+pub use file::{CibFile, Outcome, SaveError};
 pub use plain::{FileError, read_plain, write_plain};
-pub use shadow::shadow_file;
+pub use shadow::{selected_file, selected_shadow, shadow_file};
 pub use write::{Failed, FileStamps, Owner, write};
 
 use core_cib::stored::{self, Digest, LoadError};

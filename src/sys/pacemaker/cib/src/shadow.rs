@@ -1,6 +1,6 @@
 //! Finds shadow CIBs: copies of the CIB that users change without consequences (`get_shadow_file()`).
 
-use core_types::{Level, LogLine};
+use core_types::{Level, LogLine, paths};
 use nix::unistd::{User, geteuid};
 use std::{
     env,
@@ -14,6 +14,17 @@ use std::{
 const FUNCTION: &str = "get_shadow_file";
 /// Users whose shadow CIBs are beside the cluster's CIB.
 const PRIVILEGED: [&str; 2] = ["root", core_messages::DAEMON_USER];
+
+/// Returns the shadow CIB that `CIB_shadow` selects. Adds problems to `lines`.
+pub fn selected_shadow(lines: &mut Vec<LogLine>) -> Option<PathBuf> {
+    let name = env::var_os("CIB_shadow").filter(|name| !name.is_empty())?;
+    Some(shadow_file(&name, Path::new(paths::CIB), lines))
+}
+
+/// Returns the file that stands in for the running cluster: a shadow CIB, or else `CIB_file`. Adds problems to `lines`.
+pub fn selected_file(lines: &mut Vec<LogLine>) -> Option<PathBuf> {
+    selected_shadow(lines).or_else(|| env::var_os("CIB_file").map(PathBuf::from))
+}
 
 /// Returns the path of a shadow CIB. `folder` is the folder of the cluster's own CIB. Adds problems to `lines`.
 pub fn shadow_file(name: &OsStr, folder: &Path, lines: &mut Vec<LogLine>) -> PathBuf {

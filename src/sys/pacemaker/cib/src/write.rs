@@ -30,6 +30,18 @@ pub enum Failed {
     Save,
 }
 
+impl Failed {
+    /// Returns the positive `pcmk_err_cib_*` code.
+    #[must_use]
+    pub const fn code(self) -> i32 {
+        match self {
+            Failed::Modified => 208,
+            Failed::Backup => 209,
+            Failed::Save => 210,
+        }
+    }
+}
+
 const FUNCTION: &str = "cib_file_write_with_digest";
 
 /// Metadata of a CIB's files after they were written and verified. Files with the same metadata need not be read again.

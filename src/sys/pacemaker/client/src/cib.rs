@@ -1,64 +1,109 @@
-//! Requests the CIB from this host's CIB manager.
+//! A tool's connection to the CIB manager of this host or of another one. Requests block.
 
-use crate::{ConnectError, ReplyError, connect, encode_request, receive_reply, send_request};
-use core_messages::cib::{CallOptions, Command, Operation, client_id, output_of, rc_of, registration, socket};
-use core_pcmk_ipc::Flags;
-use core_xml::{Document, Form, Limits};
+use crate::{
+    address::Address,
+    daemon::{Daemon, RequestError, TIMEOUT, parse},
+    remote::{Log, Remote},
+    request::message_text,
+};
+use core_messages::{
+    cib::{CibError, Command, call_of, client_id, login, output_of, rc_of, registration, remote_registration, socket},
+    results::Code,
+};
+use core_xml::Document;
 use nix::errno::Errno;
-use std::time::{Duration, Instant};
-use sys_qb::Client;
+use std::time::Instant;
 
 /// Size of the IPC buffer that a large CIB needs at least, in bytes. Compressed, it holds the results of 90,000 operations.
 pub const CIB_BUFFER_MIN: usize = 1 << 20;
-/// Timeout for each reply (`PCMK__IPC_TIMEOUT`).
-const TIMEOUT: Duration = Duration::from_secs(120);
 
-/// The reason why the CIB manager did not send the CIB.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum QueryError {
-    /// There is no connection.
-    #[error("could not connect to the CIB manager: {0}")]
-    Connect(#[from] ConnectError),
-    /// The connection was lost, or the reply took too long.
-    #[error("no reply from the CIB manager: {}", .0.desc())]
-    Lost(Errno),
-    /// The manager refused the request.
-    #[error("the CIB manager refused the request: {}", .0.desc())]
-    Refused(Errno),
-    /// The reply makes no sense.
-    #[error("invalid reply from the CIB manager")]
-    Invalid,
+/// A connection to a CIB manager.
+#[derive(Debug)]
+pub struct CibManager {
+    link: Link,
+    /// The id that the manager has given this client.
+    token: String,
+    last_call: i32,
 }
 
-/// Returns the CIB of this host's CIB manager. `name` is the name of the program for the manager's log.
-///
-/// # Errors
-/// See [`QueryError`].
-pub fn query_cib(name: &str) -> Result<Document, QueryError> {
-    let client = connect(socket::QUERIES, CIB_BUFFER_MIN)?;
-    let welcome = call(&client, 1, &registration(Some(name)))?;
-    let token = client_id(&welcome).ok().flatten().ok_or(QueryError::Invalid)?;
-    let options = CallOptions::SYNC_CALL | CallOptions::SCOPE_LOCAL;
-    let query = Command { operation: Operation::Query.name().to_owned(), options, ..Command::default() };
-    let reply = call(&client, 2, &query.document(2, token))?;
-    match rc_of(&reply) {
-        Some(0) => output_of(&reply).ok_or(QueryError::Invalid),
-        Some(code) => Err(QueryError::Refused(Errno::from_raw(code.saturating_neg()))),
-        None => Err(QueryError::Invalid),
+#[derive(Debug)]
+enum Link {
+    Local(Box<Daemon>),
+    Remote(Remote),
+}
+
+impl CibManager {
+    /// Connects to the manager that the environment names, by default to this host's. `name` is the program's, which the CIB
+    /// records with each change. May ask the user for a password.
+    ///
+    /// # Errors
+    /// The manager cannot be reached, or refuses the user.
+    pub fn connect(name: &str, log: Log) -> Result<CibManager, RequestError> {
+        let (link, token) = match Address::from_environment() {
+            Some(address) => log_in(&address, name, log)?,
+            None => register(name)?,
+        };
+        Ok(CibManager { link, token, last_call: 1 })
+    }
+
+    /// Sends a synchronous request, and returns its output if it has one.
+    ///
+    /// # Errors
+    /// There is no reply, or the manager has refused the request.
+    pub fn perform(&mut self, command: &Command) -> Result<Option<Document>, RequestError> {
+        self.last_call += 1;
+        let request = command.document(self.last_call, &self.token);
+        let reply = match &mut self.link {
+            Link::Local(daemon) => daemon.call(&request)?,
+            Link::Remote(remote) => call_remote(remote, &request, self.last_call)?,
+        };
+        match rc_of(&reply).ok_or(Errno::EPROTO)? {
+            // the managers repair that among themselves
+            code if code == 0 || code == CibError::DiffResync.rc() => Ok(output_of(&reply)),
+            code => Err(Code::new(code).into()),
+        }
     }
 }
 
-/// Sends a request with this message id to the CIB manager and returns its parsed reply. Blocks for up to [`TIMEOUT`].
-fn call(client: &Client, id: i32, request: &Document) -> Result<Document, QueryError> {
-    let text = request.text(request.root(), Form::Compact);
-    let message = encode_request(client, text, id, Flags::CLIENT_RESPONSE).map_err(|_| QueryError::Invalid)?;
-    let deadline = Some(Instant::now() + TIMEOUT);
-    send_request(client, &message, deadline).map_err(QueryError::Lost)?;
-    let reply = receive_reply(client, &mut vec![0; client.max_message()], id, deadline, drop);
-    let reply = reply.map_err(|error| match error {
-        ReplyError::TimedOut => QueryError::Lost(Errno::ETIMEDOUT),
-        ReplyError::Lost(errno) => QueryError::Lost(errno),
-        ReplyError::Invalid(_) => QueryError::Invalid,
+/// Returns the client's id in a manager's first message.
+fn token_in(welcome: &Document) -> Result<String, Errno> {
+    client_id(welcome).ok().flatten().map(str::to_owned).ok_or(Errno::EPROTO)
+}
+
+fn register(name: &str) -> Result<(Link, String), RequestError> {
+    let mut daemon = Daemon::connect(socket::COMMANDS, CIB_BUFFER_MIN).map_err(|error| {
+        // agents search for the words "not connected"
+        let not_connected = Code::from(CibError::NotConnected);
+        if error == Errno::ECONNREFUSED.into() {
+            not_connected.into()
+        } else {
+            RequestError::because(not_connected, error)
+        }
     })?;
-    Document::parse(&reply, Limits::default()).map_err(|_| QueryError::Invalid)
+    let token = token_in(&daemon.call(&registration(Some(name)))?)?;
+    Ok((Link::Local(Box::new(daemon)), token))
+}
+
+fn log_in(address: &Address, name: &str, log: Log) -> Result<(Link, String), RequestError> {
+    let user = address.user.as_deref().ok_or(Errno::EINVAL)?;
+    let password = address.password.clone().or_else(|| sys_os::prompt_secret("Password"));
+    let mut remote = address.connect(log)?;
+    remote.send(login(user, password.as_deref()).direct_text())?;
+    let refused = |_| RequestError::because(Errno::EPROTO, format!("the login of {user} was not accepted"));
+    let token = token_in(&parse(remote.receive(TIMEOUT).map_err(refused)?)?)?;
+    remote.send(message_text(&remote_registration(Some(name), &token)))?;
+    Ok((Link::Remote(remote), token))
+}
+
+/// Sends a request and returns its reply. Discards other messages.
+fn call_remote(remote: &mut Remote, request: &Document, call: i32) -> Result<Document, RequestError> {
+    remote.send(message_text(request))?;
+    let deadline = Instant::now() + TIMEOUT;
+    while let Some(left) = deadline.checked_duration_since(Instant::now()) {
+        let message = parse(remote.receive(left)?)?;
+        if call_of(&message) == Some(call) {
+            return Ok(message);
+        }
+    }
+    Err(Errno::ETIME.into())
 }

@@ -1,22 +1,29 @@
-//! Connects to pacemaker's daemons, sends requests and waits for replies. Also queries the CIB, and finds the host's release and
+//! Connects to pacemaker's daemons, sends requests and waits for replies. Also finds the host's release and
 //! the key for connections to remote nodes.
 //!
 //! Counterpart: `crm_ipc_connect()` in `lib/common/ipc_client.c` and `cib__signon_query()` in `lib/cib/cib_utils.c` (2.1.5).
 #![forbid(unsafe_code)]
 
+mod address;
 mod cib;
+mod daemon;
 mod release;
+mod remote;
 mod remote_key;
 mod request;
 
-pub use cib::{CIB_BUFFER_MIN, QueryError, query_cib};
+pub use address::Address;
+pub use cib::{CIB_BUFFER_MIN, CibManager};
+pub use daemon::{Daemon, RequestError};
 pub use release::{RELEASE_VARIABLE, ReleaseError, find_release, nearest_release};
+pub use remote::{Log, Remote, RemoteError, Security};
 pub use remote_key::{KeyLocation, find_key, key_locations, read_key};
-pub use request::{ReplyError, encode_request, receive_reply, send_request};
+pub use request::{ReplyError, encode_request, message_text, receive_reply, send_request};
 
 use core_messages::{DAEMON_GROUP, DAEMON_USER};
 use core_pcmk_ipc::buffer_size;
 use nix::errno::Errno;
+use std::time::Instant;
 use sys_qb::Client;
 
 /// The reason why there is no connection.
@@ -45,8 +52,13 @@ pub enum ConnectError {
 /// # Errors
 /// See [`ConnectError`].
 pub fn connect(service: &str, least: usize) -> Result<Client, ConnectError> {
+    connect_until(service, least, None)
+}
+
+/// Does the same as [`connect`]. Fails if the daemon has not accepted the connection by the deadline.
+fn connect_until(service: &str, least: usize, deadline: Option<Instant>) -> Result<Client, ConnectError> {
     let setting = ["PCMK_ipc_buffer", "HA_ipc_buffer"].into_iter().find_map(|name| std::env::var(name).ok());
-    let client = Client::connect(service, least.max(buffer_size(setting.as_deref()) as usize))?;
+    let client = Client::connect_until(service, least.max(buffer_size(setting.as_deref()) as usize), deadline)?;
     verify_server_user(&client)?;
     Ok(client)
 }

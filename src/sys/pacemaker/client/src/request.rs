@@ -2,7 +2,9 @@
 
 use crate::nearest_release;
 use core_pcmk_ipc::{DecodeError, EncodeError, Flags, Format, TEXT_MAX, decode, encode};
+use core_xml::{Document, Escapes, Form};
 use nix::errno::Errno;
+use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 use sys_qb::Client;
 
@@ -20,6 +22,13 @@ pub enum ReplyError {
     Lost(Errno),
     /// The daemon sent an invalid message.
     Invalid(DecodeError),
+}
+
+/// Returns the text of a message as the host's release writes it. Up to 2.1.7, values lose their tabs and line breaks.
+#[must_use]
+pub fn message_text(message: &Document) -> String {
+    static ESCAPES: LazyLock<Escapes> = LazyLock::new(|| Escapes::of_release(nearest_release()));
+    message.text_with(message.root(), Form::Compact, *ESCAPES)
 }
 
 /// Encodes a request for [`send_request`].
@@ -61,21 +70,34 @@ pub fn receive_reply(
     buffer: &mut [u8],
     id: i32,
     deadline: Option<Instant>,
+    on_late: impl FnMut(i32),
+) -> Result<String, ReplyError> {
+    receive(client, buffer, Some(id), deadline, on_late)
+}
+
+/// Does the same as [`receive_reply`], but returns the next event if there is no `id`.
+pub(crate) fn receive(
+    client: &Client,
+    buffer: &mut [u8],
+    id: Option<i32>,
+    deadline: Option<Instant>,
     mut on_late: impl FnMut(i32),
 ) -> Result<String, ReplyError> {
+    let next = if id.is_some() { Client::receive } else { Client::event };
+    let is_late = |found| id.is_some_and(|id| id != found);
     let mut format = Format::default();
     loop {
         let left = deadline.map_or(POLL_INTERVAL, |deadline| deadline.saturating_duration_since(Instant::now()));
         let milliseconds = left.min(POLL_INTERVAL).as_micros().div_ceil(1000) as i32;
-        match client.receive(buffer, milliseconds) {
+        match next(client, buffer, milliseconds) {
             Ok(length) => {
                 let mut message = buffer[..length].to_vec();
                 match format.receive(&mut message).then(|| decode(&message, TEXT_MAX)) {
                     None => {}
-                    Some(Ok(reply)) if reply.id == id => return Ok(reply.text),
+                    Some(Ok(reply)) if !is_late(reply.id) => return Ok(reply.text),
                     Some(Ok(reply)) => on_late(reply.id),
                     // the first parts of a late reply may have gone to an earlier call
-                    Some(Err((_, Some((late, _))))) if late != id => on_late(late),
+                    Some(Err((_, Some((late, _))))) if is_late(late) => on_late(late),
                     Some(Err((error, _))) => return Err(ReplyError::Invalid(error)),
                 }
             }

@@ -36,11 +36,9 @@ pub use processes::Processes;
 pub use remote::{Ended, RemoteLink};
 pub use request::{Request, Unreadable};
 pub use reset::{find_process, reset_host, sbd_pid};
-pub use sys_pcmk_client::{RELEASE_VARIABLE, nearest_release};
+pub use sys_pcmk_client::{RELEASE_VARIABLE, message_text, nearest_release};
 
 use core_types::{Level, Release, paths::CORES};
-use core_xml::{Document, Escapes, Form};
-use std::sync::LazyLock;
 
 /// Permissions that new files do not have.
 const UMASK: u32 = 0o026;
@@ -53,13 +51,6 @@ pub fn release() -> Release {
         sys_os::print_error(format_args!("Cannot start: {error}\n"));
         std::process::exit(exit::FATAL.into())
     })
-}
-
-/// Returns the text of a message as the host's release writes it. Up to 2.1.7, values lose their tabs and line breaks.
-#[must_use]
-pub fn message_text(message: &Document) -> String {
-    static ESCAPES: LazyLock<Escapes> = LazyLock::new(|| Escapes::of_release(nearest_release()));
-    message.text_with(message.root(), Form::Compact, *ESCAPES)
 }
 
 /// Changes to the folder for core dumps, and sets the umask so that only the owner can write to new files.

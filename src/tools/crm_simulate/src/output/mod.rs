@@ -11,8 +11,6 @@ use std::path::Path;
 use text::TextWriter;
 use xml::XmlWriter;
 
-const SYSTOLE_VERSION: &str = env!("CARGO_PKG_VERSION");
-
 /// When the cluster has a state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Phase {

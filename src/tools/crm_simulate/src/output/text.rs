@@ -1,6 +1,6 @@
 //! Writes the output as text.
 
-use super::{Item, Phase, SYSTOLE_VERSION, status_options};
+use super::{Item, Phase, status_options};
 use crate::Sections;
 use core_scheduler::{Step, Tense};
 use core_status::{Outline, Status, printable};
@@ -68,7 +68,7 @@ impl TextWriter {
                 }
             }
             Item::Version => {
-                self.outline.line(format_args!("Pacemaker {} (Systole {SYSTOLE_VERSION})", self.release.version()));
+                self.outline.line(core_status::version_line(self.release));
             }
             Item::Time(_) | Item::Status(..) | Item::Summary(_) => {}
         }

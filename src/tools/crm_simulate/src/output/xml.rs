@@ -1,7 +1,7 @@
 //! Writes the output as XML, by the schemas in the folder `api` of pacemaker's schemas.
 
-use super::{Item, Phase, SYSTOLE_VERSION, status_options};
-use crate::{Sections, exit};
+use super::{Item, Phase, status_options};
+use crate::Sections;
 use core_scheduler::Tense;
 use core_status::Markup;
 use core_types::Release;
@@ -18,11 +18,7 @@ pub(super) struct XmlWriter {
 impl XmlWriter {
     /// Opens the root element `pacemaker-result`. `request` is the command line.
     pub(super) fn new(sections: Sections, release: Release, request: &str) -> XmlWriter {
-        let mut markup = Markup::new();
-        markup
-            .begin("pacemaker-result")
-            .attribute("api-version", release.output_schema())
-            .attribute("request", request);
+        let markup = Markup::for_result(release, request);
         XmlWriter { sections, release, markup, errors: Vec::new(), has_timings: false }
     }
 
@@ -79,8 +75,7 @@ impl XmlWriter {
                 }
             }
             Item::Version => {
-                markup.begin("version").attribute("program", "Pacemaker").attribute("version", self.release.version());
-                markup.attribute("author", "Systole").attribute("build", SYSTOLE_VERSION).attribute("features", "");
+                markup.begin_version(self.release);
             }
         }
         markup.end();
@@ -97,11 +92,6 @@ impl XmlWriter {
         if has_timings {
             markup.end();
         }
-        markup.begin("status").attribute("code", code).attribute("message", exit::describe(code));
-        if !errors.is_empty() {
-            markup.begin("errors");
-            errors.into_iter().for_each(|error| markup.text_element("error", error));
-        }
-        markup.into_text()
+        markup.into_result(code, &errors)
     }
 }

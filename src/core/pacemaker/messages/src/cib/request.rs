@@ -24,6 +24,12 @@ pub struct Command {
 }
 
 impl Command {
+    /// Creates a request for the whole CIB, without data.
+    #[must_use]
+    pub fn new(operation: super::Operation, options: CallOptions) -> Command {
+        Command { operation: operation.name().to_owned(), options, ..Command::default() }
+    }
+
     /// Returns the request's message. `token` is the client id that the manager assigned.
     #[must_use]
     pub fn document(&self, call: i32, token: &str) -> Document {

@@ -1,7 +1,26 @@
 //! XML as pacemaker's tools print it (`lib/common/output_xml.c`, 2.1.5).
 
+use core_messages::exit;
+use core_types::Release;
 use core_xml::{escape_output_attribute, escape_output_text};
-use std::fmt::Display;
+use std::{ffi::OsString, fmt::Display};
+
+const SYSTOLE_VERSION: &str = env!("CARGO_PKG_VERSION");
+
+/// Returns a tool's version as text. Agents read the second word.
+#[must_use]
+pub fn version_line(release: Release) -> String {
+    format!("Pacemaker {} (Systole {SYSTOLE_VERSION})", release.version())
+}
+
+/// Returns a command line as a shell accepts it (`pcmk__quote_cmdline()`).
+pub fn command_line(arguments: impl Iterator<Item = OsString>) -> String {
+    let quoted = arguments.map(|argument| {
+        let argument = argument.to_string_lossy();
+        if argument.contains(' ') { format!("'{}'", argument.replace('\'', "\\'")) } else { argument.into_owned() }
+    });
+    quoted.collect::<Vec<String>>().join(" ")
+}
 
 /// XML that is written from top to bottom, with one line for each element.
 #[derive(Clone, Debug, Default)]
@@ -18,6 +37,34 @@ impl Markup {
     #[must_use]
     pub fn new() -> Markup {
         Markup::default()
+    }
+
+    /// Begins the output of a tool. `request` is its [`command_line`].
+    #[must_use]
+    pub fn for_result(release: Release, request: &str) -> Markup {
+        let mut markup = Markup::new();
+        markup
+            .begin("pacemaker-result")
+            .attribute("api-version", release.output_schema())
+            .attribute("request", request);
+        markup
+    }
+
+    /// Begins the element with a tool's version.
+    pub fn begin_version(&mut self, release: Release) -> &mut Markup {
+        self.begin("version").attribute("program", "Pacemaker").attribute("version", release.version());
+        self.attribute("author", "Systole").attribute("build", SYSTOLE_VERSION).attribute("features", "")
+    }
+
+    /// Ends the output of a tool with its exit code and its errors, and returns the text.
+    #[must_use]
+    pub fn into_result(mut self, code: u8, errors: &[String]) -> String {
+        self.begin("status").attribute("code", code).attribute("message", exit::describe(code));
+        if !errors.is_empty() {
+            self.begin("errors");
+            errors.iter().for_each(|error| self.text_element("error", error));
+        }
+        self.into_text()
     }
 
     /// Begins an element. Its attributes follow, and then its content.
@@ -59,10 +106,16 @@ impl Markup {
 
     /// Adds an element that only contains text.
     pub fn text_element(&mut self, name: &str, content: impl Display) {
-        self.begin_line();
-        self.text.extend(["<", name, ">"]);
+        self.begin(name).end_with_text(content);
+    }
+
+    /// Ends the element that was begun last, with text as its only content.
+    pub fn end_with_text(&mut self, content: impl Display) {
+        let Some(name) = self.open.pop() else { return };
+        self.text.push('>');
         escape_output_text(&content.to_string(), &mut self.text);
-        self.text.extend(["</", name, ">\n"]);
+        self.text.extend(["</", &name, ">\n"]);
+        self.is_in_tag = false;
     }
 
     /// Ends all elements and returns the text.

@@ -9,7 +9,7 @@ mod outline;
 mod resource;
 mod xml;
 
-pub use markup::Markup;
+pub use markup::{Markup, command_line, version_line};
 pub use outline::{Outline, printable};
 
 use crate::{RscFlags, Status};

@@ -3,14 +3,15 @@
 //! Counterpart: the client's part of `lib/common/remote.c` (2.1.5).
 
 use core_pcmk_ipc::{REMOTE_HEADER_SIZE, StreamDecoder, encode_remote};
+use core_types::{Level, LogLine};
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
-use std::ffi::{CStr, c_int};
+use std::ffi::CStr;
 use std::io::{self, Read, Write};
 use std::net::TcpStream;
-use std::os::fd::{AsRawFd, BorrowedFd, RawFd};
+use std::os::fd::{AsFd, AsRawFd, RawFd};
 use std::time::{Duration, Instant};
-use sys_tls::Stream;
+use sys_tls::{Identity, Session, Stream};
 
 /// Timeout of a TLS handshake.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -28,49 +29,56 @@ pub enum RemoteError {
     TlsFailed,
 }
 
+/// How a connection is protected.
+#[derive(Debug)]
+pub enum Security<'a> {
+    /// Not at all.
+    None,
+    /// By TLS in which neither side is authenticated.
+    Anonymous,
+    /// By TLS with a key that the server knows for a user.
+    Key(&'a CStr, &'a [u8]),
+    /// By TLS with certificates on both sides.
+    Certificate(Identity),
+}
+
+/// Receives the details of failures.
+pub type Log = fn(LogLine);
+
 /// A connection to a daemon on another host.
 #[derive(Debug)]
 pub struct Remote {
     stream: Stream,
     incoming: StreamDecoder,
     sent: u64,
+    log: Log,
 }
 
 impl Remote {
-    /// Connects to a server, with anonymous TLS if `encrypted` is set. Blocks until the handshake has ended.
+    /// Connects to a server. Blocks until the handshake has ended.
     ///
     /// # Errors
     /// [`RemoteError`]; the log has the details.
-    pub fn connect(server: &str, port: c_int, encrypted: bool) -> Result<Remote, RemoteError> {
-        const FUNCTION: &CStr = c"pcmk__connect_remote";
-        crate::log!(Info, FUNCTION, "Attempting remote connection to {server}:{port}");
+    pub fn connect(server: &str, port: i32, security: Security<'_>, log: Log) -> Result<Remote, RemoteError> {
+        const FUNCTION: &str = "pcmk__connect_remote";
+        log(LogLine::new(Level::Info, FUNCTION, format!("Attempting remote connection to {server}:{port}")));
         let port = u16::try_from(port).map_err(|_| RemoteError::Unreachable)?;
-        let connected = TcpStream::connect((server, port)).and_then(|stream| {
-            stream.set_nonblocking(true)?;
-            Ok(stream)
-        });
-        let stream = connected.map_err(|error| {
-            crate::log!(Warning, FUNCTION, "Could not connect socket: {error}");
+        let stream = TcpStream::connect((server, port)).map_err(|error| {
+            log(LogLine::new(Level::Warning, FUNCTION, format!("Could not connect socket: {error}")));
             RemoteError::Unreachable
         })?;
-        let stream = if encrypted { Stream::Tls(start_anonymous_session(stream)?) } else { Stream::Clear(stream) };
-        Ok(Remote::from_stream(stream))
+        Remote::over(stream, security, log)
     }
 
-    /// Starts a TLS session over a connected stream. `key` is the key that the server knows for `user`.
+    /// Does the same as [`Remote::connect`] with a stream that is connected.
     ///
     /// # Errors
     /// [`RemoteError`]; the log has the details.
-    pub fn with_key(stream: TcpStream, user: &CStr, key: &[u8]) -> Result<Remote, RemoteError> {
+    pub fn over(stream: TcpStream, security: Security<'_>, log: Log) -> Result<Remote, RemoteError> {
         stream.set_nonblocking(true).map_err(|_| RemoteError::Unreachable)?;
-        let session =
-            start_session("PSK", |priorities, least| sys_tls::Session::with_key(stream, user, key, priorities, least));
-        session.map(Stream::Tls).map(Remote::from_stream)
-    }
-
-    /// Wraps a stream that is connected, non-blocking and past its TLS handshake, if it has one.
-    fn from_stream(stream: Stream) -> Remote {
-        Remote { stream, incoming: StreamDecoder::default(), sent: 0 }
+        let mut stream = protect(stream, security, log)?;
+        shake_hands(&mut stream, log)?;
+        Ok(Remote { stream, incoming: StreamDecoder::default(), sent: 0, log })
     }
 
     /// Returns the descriptor that is readable when data has arrived.
@@ -95,16 +103,16 @@ impl Remote {
     /// Writes all bytes, waiting up to `SEND_TIMEOUT` each time the socket is full. Returns `ETIME` after that, and
     /// `ENOTCONN` if a write fails.
     fn write_all(&mut self, mut rest: &[u8]) -> Result<(), Errno> {
-        const FUNCTION: &CStr = c"pcmk__remote_send_xml";
+        const FUNCTION: &str = "pcmk__remote_send_xml";
         while !rest.is_empty() {
             match self.stream.write(rest) {
                 Ok(written) => rest = &rest[written..],
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
-                    await_fd(self.stream.as_raw_fd(), PollFlags::POLLOUT, SEND_TIMEOUT)?;
+                    await_fd(&self.stream, PollFlags::POLLOUT, SEND_TIMEOUT)?;
                 }
                 Err(error) => {
-                    crate::log!(Error, FUNCTION, "Could not send remote message: {error}");
+                    (self.log)(LogLine::new(Level::Error, FUNCTION, format!("Could not send remote message: {error}")));
                     return Err(Errno::ENOTCONN);
                 }
             }
@@ -117,11 +125,11 @@ impl Remote {
     /// # Errors
     /// `ENOTCONN` if the connection has ended, `EPROTO` if the message is invalid.
     pub fn try_receive(&mut self) -> Result<Option<String>, Errno> {
-        const FUNCTION: &CStr = c"pcmk__read_remote_message";
+        const FUNCTION: &str = "pcmk__read_remote_message";
         let mut piece = [0; READ_SIZE];
         loop {
             let next = self.incoming.next_text().map_err(|error| {
-                crate::log!(Error, FUNCTION, "{error}");
+                (self.log)(LogLine::new(Level::Error, FUNCTION, error.to_string()));
                 Errno::EPROTO
             })?;
             if next.is_some() {
@@ -133,7 +141,7 @@ impl Remote {
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Ok(None),
                 Err(error) => {
-                    crate::log!(Debug, FUNCTION, "Error receiving remote data: {error}");
+                    (self.log)(LogLine::new(Level::Debug, FUNCTION, format!("Error receiving remote data: {error}")));
                     return Err(Errno::ENOTCONN);
                 }
             }
@@ -150,40 +158,41 @@ impl Remote {
             if let Some(text) = self.try_receive()? {
                 return Ok(text);
             }
-            await_fd(self.stream.as_raw_fd(), PollFlags::POLLIN, limit.saturating_duration_since(Instant::now()))?;
+            await_fd(&self.stream, PollFlags::POLLIN, limit.saturating_duration_since(Instant::now()))?;
         }
     }
 }
 
-/// Starts a TLS session in which neither side is authenticated, and does the handshake.
-fn start_anonymous_session(stream: TcpStream) -> Result<sys_tls::Session, RemoteError> {
-    start_session("anonymous", |priorities, least| sys_tls::Session::anonymous(stream, priorities, least))
-}
-
-/// Creates a TLS session with `make` and does the handshake within `HANDSHAKE_TIMEOUT`. `make` gets the priorities and
-/// the minimum prime size from the environment. `kind` is only for the log.
-fn start_session(
-    kind: &str,
-    make: impl FnOnce(&str, u32) -> Result<sys_tls::Session, sys_tls::TlsError>,
-) -> Result<sys_tls::Session, RemoteError> {
-    let priorities = sys_tls::priorities();
-    let mut session = make(&priorities, sys_tls::min_prime_bits()).map_err(|error| {
+/// Creates the stream's TLS session, if it needs one, with the settings in the environment.
+fn protect(stream: TcpStream, security: Security<'_>, log: Log) -> Result<Stream, RemoteError> {
+    let (priorities, least) = (sys_tls::priorities(), sys_tls::min_prime_bits());
+    let (kind, session) = match security {
+        Security::None => return Ok(Stream::Clear(stream)),
+        Security::Anonymous => ("anonymous", Session::anonymous(stream, &priorities, least)),
+        Security::Key(user, key) => ("PSK", Session::with_key(stream, user, key, &priorities, least)),
+        Security::Certificate(identity) => ("X509", Session::with_certificate(stream, identity, &priorities)),
+    };
+    session.map(Stream::Tls).map_err(|error| {
         let rc = error.0;
         let text = format!("Could not initialize {kind} TLS client session: {error} | rc={rc} priority='{priorities}'");
-        crate::log!(Error, c"pcmk__new_tls_session", "{text}");
+        log(LogLine::new(Level::Error, "pcmk__new_tls_session", text));
         RemoteError::TlsFailed
-    })?;
+    })
+}
+
+/// Does the handshake within `HANDSHAKE_TIMEOUT`.
+fn shake_hands(stream: &mut Stream, log: Log) -> Result<(), RemoteError> {
     let limit = Instant::now() + HANDSHAKE_TIMEOUT;
     loop {
-        match session.handshake() {
-            Ok(()) => return Ok(session),
+        match stream.handshake() {
+            Ok(()) => return Ok(()),
             Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
                 let rest = limit.saturating_duration_since(Instant::now());
-                await_fd(session.as_raw_fd(), PollFlags::POLLIN, rest).map_err(|_| RemoteError::TlsFailed)?;
+                await_fd(stream, PollFlags::POLLIN, rest).map_err(|_| RemoteError::TlsFailed)?;
             }
             Err(error) => {
-                crate::log!(Info, c"pcmk__tls_client_handshake", "TLS handshake failed: {error}");
+                log(LogLine::new(Level::Info, "pcmk__tls_client_handshake", format!("TLS handshake failed: {error}")));
                 return Err(RemoteError::TlsFailed);
             }
         }
@@ -191,13 +200,12 @@ fn start_session(
 }
 
 /// Waits until a descriptor is ready or has an error. Returns `ETIME` after the timeout.
-fn await_fd(fd: RawFd, events: PollFlags, timeout: Duration) -> Result<(), Errno> {
+fn await_fd(stream: &Stream, events: PollFlags, timeout: Duration) -> Result<(), Errno> {
     let limit = Instant::now() + timeout;
     loop {
         let rest = limit.saturating_duration_since(Instant::now());
         let poll_timeout = PollTimeout::try_from(rest).unwrap_or(PollTimeout::MAX);
-        // SAFETY: the caller's stream owns the descriptor and keeps it open meanwhile
-        let mut fds = [PollFd::new(unsafe { BorrowedFd::borrow_raw(fd) }, events)];
+        let mut fds = [PollFd::new(stream.as_fd(), events)];
         match poll(&mut fds, poll_timeout) {
             Ok(0) if Instant::now() >= limit => return Err(Errno::ETIME),
             Ok(0) | Err(Errno::EINTR) => {}

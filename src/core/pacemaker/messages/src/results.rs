@@ -1,7 +1,8 @@
 //! Converts and describes result codes: the negative ones of old functions, and the standard ones of new functions
 //! (`crm/common/results.h`).
 
-use std::ffi::CStr;
+use crate::{cib::CibError, exit};
+use std::{fmt, io};
 
 /// A general error, as an old function's result without its sign (`pcmk_err_generic`).
 pub const ERR_GENERIC: i32 = 201;
@@ -53,9 +54,67 @@ pub fn describe(old: i32) -> String {
         Some(own) => own.2.to_owned(),
         None if old == 0 => "OK".to_owned(),
         None => {
-            // SAFETY: strerror(3): any number; a string, copied before the next call
-            unsafe { CStr::from_ptr(libc::strerror(old)) }.to_string_lossy().into_owned()
+            let text = io::Error::from_raw_os_error(old).to_string();
+            text.rsplit_once(" (os error").map_or(&*text, |(words, _)| words).to_owned()
         }
+    }
+}
+
+/// The reason why a request has failed: an errno or one of pacemaker's own codes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Code(i32);
+
+impl Code {
+    /// Converts a legacy result or an errno, whatever its sign.
+    #[must_use]
+    pub fn new(old: i32) -> Code {
+        Code(old.saturating_abs())
+    }
+
+    /// Returns the standard code.
+    #[must_use]
+    pub fn standard(self) -> i32 {
+        legacy_to_rc(self.0)
+    }
+
+    /// Returns the exit code of a tool that fails for this reason.
+    #[must_use]
+    pub fn exit(self) -> u8 {
+        match self.0 {
+            libc::EACCES => exit::NO_PRIVILEGE,
+            libc::ENOTSUP => exit::UNIMPLEMENTED,
+            libc::ENODEV | libc::ENOENT | libc::ENXIO => exit::NO_SUCH_OBJECT,
+            libc::EEXIST => exit::EXISTS,
+            libc::ENOTUNIQ => exit::MULTIPLE,
+            libc::EAGAIN | libc::EBUSY => exit::UNSATISFIED,
+            libc::ETIME | libc::ETIMEDOUT => exit::TIMEOUT,
+            libc::ECONNABORTED | libc::ECONNREFUSED | libc::ECONNRESET | libc::ENOTCONN => exit::DISCONNECT,
+            libc::EBADMSG | libc::EMSGSIZE | libc::ENOMSG | libc::EPROTO | libc::EPROTONOSUPPORT => exit::PROTOCOL,
+            libc::EBADF | libc::EFAULT | libc::EINVAL | libc::ENOSYS | libc::EOVERFLOW => exit::SOFTWARE,
+            libc::ECOMM | libc::ENOMEM => exit::SYSTEM,
+            libc::EIO => exit::IO,
+            _ if self == CibError::Schema || self == CibError::Transform => exit::CONFIGURATION,
+            _ if self == CibError::OldData => exit::OLD,
+            _ => exit::ERROR,
+        }
+    }
+}
+
+impl From<CibError> for Code {
+    fn from(error: CibError) -> Code {
+        Code::new(error.rc())
+    }
+}
+
+impl PartialEq<CibError> for Code {
+    fn eq(&self, error: &CibError) -> bool {
+        *self == Code::from(*error)
+    }
+}
+
+impl fmt::Display for Code {
+    fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
+        to.write_str(&describe(self.0))
     }
 }
 

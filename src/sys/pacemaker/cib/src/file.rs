@@ -1,0 +1,174 @@
+//! Answers requests from a CIB in a file, without a CIB manager. The file is read once, and written only after a change.
+
+use crate::{
+    clock::now,
+    plain::{FileError, read_plain, write_plain},
+    write::{Failed, Owner, write},
+};
+use core_cib::{
+    Access, Answer, CallOptions, Cib, CibError, Failure, Operation, Options, Origin, Request, Schemas, Versioning,
+    part_of, stored,
+};
+use core_messages::{DAEMON_USER, cib::Command};
+use core_types::{LogLine, Release, paths};
+use core_xml::{Document, Escapes};
+use nix::unistd::{User, geteuid};
+use std::{
+    io,
+    path::{Path, PathBuf},
+};
+
+/// The name of the cluster's own file, which has a digest and backups.
+const CLUSTER_FILE: &str = "cib.xml";
+
+/// A CIB from a file.
+#[derive(Debug)]
+pub struct CibFile {
+    path: PathBuf,
+    cib: Cib,
+    is_changed: bool,
+}
+
+/// What a request has done.
+#[derive(Debug)]
+pub enum Outcome {
+    /// A query has found this.
+    Found(Document),
+    /// A change has succeeded. It has a patchset if the CIB is different now.
+    Changed(Option<Document>),
+}
+
+/// The reason why a CIB was not written.
+#[derive(Debug, thiserror::Error)]
+pub enum SaveError {
+    /// The file can't be written.
+    #[error("{0}")]
+    Io(#[from] io::Error),
+    /// This user may not write the cluster's own file.
+    #[error("Must be root or {DAEMON_USER} to modify live CIB")]
+    Unprivileged,
+    /// The cluster's own file can't be replaced.
+    #[error("{}", core_messages::results::describe(.0.code()))]
+    Cluster(Failed),
+}
+
+impl CibFile {
+    /// Reads a file, and adds a missing status section.
+    ///
+    /// # Errors
+    /// See [`FileError`].
+    pub fn read(path: &Path) -> Result<Document, FileError> {
+        let mut document = read_plain(path)?;
+        if document.child(document.root(), Some("status")).is_none() {
+            document.append_element(document.root(), "status");
+        }
+        Ok(document)
+    }
+
+    /// Takes what [`CibFile::read`] has returned, once the caller has validated it.
+    #[must_use]
+    pub fn new(path: &Path, document: Document) -> CibFile {
+        CibFile { path: path.to_owned(), cib: Cib::with_any_root(document), is_changed: false }
+    }
+
+    /// Returns the file's path.
+    #[must_use]
+    pub fn path(&self) -> &Path {
+        &self.path
+    }
+
+    /// Returns the CIB with all changes so far.
+    #[must_use]
+    pub fn cib(&self) -> &Cib {
+        &self.cib
+    }
+
+    /// Returns a request's operation, or `None` if it is unknown or needs a CIB manager.
+    #[must_use]
+    pub fn operation_of(command: &Command) -> Option<Operation> {
+        use Operation::{ApplyPatch, Bump, Create, Delete, Erase, Modify, Query, Replace, Upgrade};
+        Operation::named(&command.operation.to_ascii_lowercase()).filter(|operation| {
+            matches!(operation, Query | Modify | ApplyPatch | Bump | Replace | Create | Delete | Erase | Upgrade)
+        })
+    }
+
+    /// Carries out a request in memory, within its user's access rules. After a change, `trace` gets these rules with their
+    /// decisions.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub fn perform(
+        &mut self,
+        command: &Command,
+        schemas: &dyn Schemas,
+        trace: impl FnOnce(Option<&Access>),
+    ) -> Result<Outcome, Failure> {
+        let operation = CibFile::operation_of(command).ok_or(CibError::Unsupported)?;
+        let access = command.user.as_deref().and_then(|user| self.access(user));
+        if operation == Operation::Query {
+            return Ok(Outcome::Found(self.query(command, access)?));
+        }
+        let section = command.section.as_deref();
+        let request = Request {
+            operation,
+            section,
+            options: command.options
+                | CallOptions::NO_MTIME
+                | CallOptions::INHIBIT_BROADCAST
+                | CallOptions::SCOPE_LOCAL,
+            data: command.data.as_ref().and_then(|data| Some((data, part_of(data, data.root(), section)?))),
+            digest: None,
+            origin: Origin::default(),
+            access: access.as_ref(),
+            newest_schema: None,
+        };
+        let change = self.cib.change(&request, Versioning::Managed, schemas);
+        trace(access.as_ref());
+        self.is_changed |= change.is_ok();
+        Ok(Outcome::Changed(change?.patch))
+    }
+
+    /// Returns a user's access rules, or `None` if none apply.
+    fn access(&self, user: &str) -> Option<Access> {
+        let cib = self.cib.document();
+        let applies = Access::is_needed_by(user) && Options::of(cib, &now()).access_rules;
+        applies.then(|| Access::of(cib, user, &|group| sys_os::is_listed_in_group(user, group)))
+    }
+
+    /// Returns a copy of the queried part, as far as the access rules allow.
+    fn query(&self, command: &Command, access: Option<Access>) -> Result<Document, CibError> {
+        let readable = access.map(|access| self.cib.readable_by(&access)?.ok_or(CibError::Denied)).transpose()?;
+        let cib = readable.as_ref().unwrap_or(&self.cib);
+        let section = command.section.as_deref().filter(|section| !section.eq_ignore_ascii_case("all"));
+        Ok(match cib.query(section, command.options)? {
+            Answer::Element(element) => cib.document().extract(element),
+            Answer::Made(made) => made,
+        })
+    }
+
+    /// Writes the CIB if it has changed, and returns whether it has. Adds details to `lines`.
+    ///
+    /// # Errors
+    /// See [`SaveError`].
+    pub fn save(&self, release: Release, lines: &mut Vec<LogLine>) -> Result<bool, SaveError> {
+        if !self.is_changed {
+            return Ok(false);
+        }
+        let folder = Path::new(paths::CIB);
+        let cluster_file = folder.join(CLUSTER_FILE).canonicalize();
+        if !cluster_file.is_ok_and(|file| self.path.canonicalize().is_ok_and(|path| path == file)) {
+            write_plain(&self.path, self.cib.document())?;
+            return Ok(true);
+        }
+        let daemon = User::from_name(DAEMON_USER).ok().flatten();
+        let daemon = daemon.ok_or_else(|| io::Error::other(format!("there is no user {DAEMON_USER}")))?;
+        let owner = match geteuid() {
+            user if user.is_root() => Some(Owner { user: daemon.uid.as_raw(), group: daemon.gid.as_raw() }),
+            user if user == daemon.uid => None,
+            _ => return Err(SaveError::Unprivileged),
+        };
+        let stored = stored::store(&self.cib, &sys_os::local_time().text(), Escapes::of_release(release));
+        write((folder, CLUSTER_FILE), &stored, owner, &mut None, lines).map_err(SaveError::Cluster)?;
+        Ok(true)
+    }
+}

@@ -1,0 +1,43 @@
+//! How a tool, or a step of it, ends.
+
+use core_messages::exit;
+use std::fmt::Display;
+use sys_pcmk_client::RequestError;
+
+pub(crate) type Outcome<T = ()> = Result<T, Failure>;
+
+/// An exit code other than 0, and its reason.
+#[derive(Debug)]
+pub(crate) struct Failure {
+    pub(super) code: u8,
+    /// Empty if the output has it already.
+    pub(super) reason: String,
+}
+
+impl Failure {
+    pub(crate) fn new(code: u8, reason: impl Display) -> Failure {
+        Failure { code, reason: reason.to_string() }
+    }
+
+    /// Returns the failure of a wrong command line.
+    pub(crate) fn usage(reason: impl Display) -> Failure {
+        Failure::new(exit::USAGE, reason)
+    }
+
+    /// Returns an exit code that needs no explanation.
+    pub(crate) fn silent(code: u8) -> Failure {
+        Failure::new(code, "")
+    }
+}
+
+/// Turns the errors of requests into the messages and exit codes that scripts know.
+pub(crate) trait Explain<T> {
+    /// Fails with a text that the error's description follows.
+    fn or_fail(self, text: impl Display) -> Outcome<T>;
+}
+
+impl<T, E: Into<RequestError>> Explain<T> for Result<T, E> {
+    fn or_fail(self, text: impl Display) -> Outcome<T> {
+        self.map_err(Into::into).map_err(|error| Failure::new(error.code.exit(), format_args!("{text}: {error}")))
+    }
+}

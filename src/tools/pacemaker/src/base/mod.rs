@@ -1,0 +1,88 @@
+//! What all tools share: the command line, the output, and the exit code.
+
+mod failure;
+mod output;
+
+pub(crate) use failure::{Explain, Failure, Outcome};
+pub(crate) use output::Output;
+
+use clap::{ArgAction, Args, Command, FromArgMatches};
+use core_messages::exit;
+use core_types::Release;
+use output::Settings;
+
+/// The options of a tool, and what it does with them.
+pub(crate) trait Tool: Args {
+    /// The tool's name.
+    const NAME: &str;
+    /// The ids of the options that are commands. The last one on a command line counts.
+    const COMMANDS: &[&str];
+    /// The exit code for a wrong command line.
+    const USAGE: u8 = exit::USAGE;
+
+    /// Returns the word before the tool's error messages.
+    fn error_prefix(_release: Release) -> &'static str {
+        Self::NAME
+    }
+
+    /// Does the work.
+    fn run(self, output: &mut Output, release: Release) -> Outcome;
+}
+
+#[derive(Args)]
+#[command(next_help_heading = "Options of all tools")]
+struct Common {
+    #[command(flatten)]
+    output: Settings,
+    /// Show the version and exit
+    #[arg(short = '$', long)]
+    version: bool,
+    /// Describe the options and exit
+    #[arg(short = 'h', short_alias = '?', long, alias = "help-all", action = ArgAction::Help)]
+    help: (),
+    /// Scripts pass words that belong to no option, and the reference ignores them
+    #[arg(hide = true)]
+    _others: Vec<String>,
+}
+
+/// Returns all options of a tool.
+fn options_of<T: Tool>() -> Command {
+    let own = T::augment_args(Command::new(T::NAME)).mut_args(|option| {
+        // such as -INFINITY
+        let needs_value = option.get_action().takes_values() && option.get_num_args().is_none();
+        let is_command = T::COMMANDS.contains(&option.get_id().as_str());
+        option.allow_hyphen_values(needs_value).overrides_with_all(if is_command { T::COMMANDS } else { &[] })
+    });
+    Common::augment_args(own).disable_help_flag(true).args_override_self(true).infer_long_args(true)
+}
+
+/// Runs a tool with a command line, and returns its exit code.
+pub(crate) fn run<T: Tool>(words: &[String]) -> u8 {
+    let matches = options_of::<T>().try_get_matches_from(words);
+    let parsed = matches.and_then(|matches| Ok((T::from_arg_matches(&matches)?, Common::from_arg_matches(&matches)?)));
+    let (tool, common) = match parsed {
+        Ok(parsed) => parsed,
+        Err(error) if error.use_stderr() => {
+            sys_os::print_error(format_args!("{}: {}", T::NAME, error.to_string().trim_start_matches("error: ")));
+            return T::USAGE;
+        }
+        Err(help) => {
+            sys_os::print(help);
+            return exit::OK;
+        }
+    };
+    let release = sys_pcmk_client::nearest_release();
+    let prefix = T::error_prefix(release);
+    let finished = Output::open(common.output, prefix, release).and_then(|mut output| {
+        if common.version {
+            output.version(release);
+            return output.finish(Ok(()));
+        }
+        let outcome = tool.run(&mut output, release);
+        output.finish(outcome)
+    });
+    finished.unwrap_or_else(|failure| {
+        sys_os::print_error(format_args!("{prefix}: {}\n", failure.reason));
+        failure.code
+    })
+}
