@@ -297,6 +297,16 @@ pub(crate) fn is_written_by_peer(notification: &Document, own: &str) -> bool {
     field(CLIENT_NAME) == Some(NAME) && field(ORIGIN).is_some_and(|origin| !origin.eq_ignore_ascii_case(own))
 }
 
+/// Returns the ids of the cluster nodes from which a notification's request has deleted all attributes.
+pub(crate) fn erased_nodes(notification: &Document) -> Vec<u32> {
+    let changes = changes_in(notification).filter(|_| !is_replacement(notification)).unwrap_or_default();
+    let id_in = |path: &str| {
+        let (_, last) = path.rsplit_once('/')?;
+        last.strip_prefix(ATTRIBUTES)?.strip_prefix("[@id='")?.strip_suffix("']")?.parse().ok()
+    };
+    changes.iter().filter(|change| change.operation == "delete").filter_map(|change| id_in(change.path)).collect()
+}
+
 /// Returns whether a notification may report that nodes changed, or that attributes were removed or replaced.
 pub(crate) fn is_relevant(notification: &Document) -> bool {
     const NODE: [&str; 4] = ["crmd", "in_ccm", "uname", "remote_node"];

@@ -5,7 +5,7 @@
 
 use crate::table::key;
 use core_peers::Host;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A `node_state`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,6 +35,8 @@ pub(crate) struct Nodes {
     states: BTreeMap<String, Node>,
     /// Ids of the CIB's remote nodes, by [`key`].
     remote_ids: BTreeMap<String, String>,
+    /// Ids of members whose controllers have stopped, as long as the CIB does not say so.
+    stopped: BTreeSet<u32>,
 }
 
 impl Nodes {
@@ -45,6 +47,7 @@ impl Nodes {
 
     /// Sets the members of the group, and returns the former ones.
     pub(crate) fn set_members(&mut self, members: &[Host]) -> Vec<Host> {
+        self.stopped.retain(|id| members.iter().any(|member| member.node == *id));
         std::mem::replace(&mut self.members, members.to_vec())
     }
 
@@ -53,6 +56,17 @@ impl Nodes {
         let remotes = states.iter().filter(|(_, node)| node.is_remote);
         self.remote_ids = remotes.map(|(id, node)| (key(node.name.as_ref().unwrap_or(id)), id.clone())).collect();
         self.states = states;
+        self.stopped = self.stopped.iter().copied().filter(|id| !self.is_lost(*id)).collect();
+    }
+
+    /// Records that a member's controller has stopped. Its values are no longer written.
+    pub(crate) fn mark_stopped(&mut self, host: &str) {
+        self.stopped.extend(self.member(host).map(|member| member.node));
+    }
+
+    /// Records that a member has a controller. Returns whether it counted as stopped.
+    pub(crate) fn mark_running(&mut self, host: &str) -> bool {
+        self.member(host).map(|member| member.node).is_some_and(|id| self.stopped.remove(&id))
     }
 
     /// Returns the member with this name, ignoring case.
@@ -77,8 +91,11 @@ impl Nodes {
         }
     }
 
-    /// Returns where a node's values are written. `None` if it has no id, or is offline.
+    /// Returns where a node's values are written. `None` if it has no id, has stopped, or is offline.
     pub(crate) fn target(&self, host: &str, is_remote: bool) -> Option<Target> {
+        if self.member(host).is_some_and(|member| self.stopped.contains(&member.node)) {
+            return None;
+        }
         let id = self.id_of(host, is_remote)?;
         if let Some(state) = self.states.get(&id) {
             return (state.is_online != Some(false)).then_some(Target { id, new_name: None });

@@ -191,6 +191,9 @@ impl Attributes {
         if source == Source::Client && self.nodes.member(host).is_none() {
             self.remotes.count_request(host, change.is_remote);
         }
+        if source == Source::Client {
+            self.detect_controller(name, host);
+        }
         let result = self.table.set(name, host, change.value.as_deref(), source, now.monotonic);
         let Some(value) = self.table.value_mut(name, host) else { return };
         value.is_remote |= change.is_remote || self.remotes.has(host);

@@ -9,7 +9,7 @@ use crate::{
     outbox::{Need, Request, Slot},
 };
 use core_messages::{
-    attributes::FEATURE_SET_ATTRIBUTE,
+    attributes::{FEATURE_SET_ATTRIBUTE, SHUTDOWN_ATTRIBUTE},
     cib::{CibError, may_have_lost_states},
 };
 use core_types::{Change, Level, Now};
@@ -57,11 +57,29 @@ impl Attributes {
         for name in cib::names_written_by_client(notification) {
             self.strays.keep(name);
         }
+        cib::erased_nodes(notification).into_iter().for_each(|id| self.handle_erasure(id));
         let must_restore = self.release.has(Change::ForeignValuesAreOverwritten) && may_have_lost_states(notification);
         if must_restore || cib::is_relevant(notification) {
             self.outbox.invalidate();
         } else if self.is_writer() && cib::is_written_by_peer(notification, &self.own.name) {
             self.outbox.record_rival();
+        }
+    }
+
+    /// Handles the deletion of a node's attributes. If it was stopping, its controller has ended. The CIB only says so once there
+    /// is a DC. A request to stop that was restored meanwhile could outlive this daemon, and end the node's next controller.
+    fn handle_erasure(&mut self, id: u32) {
+        let Some(host) = self.nodes.name_of(id).map(str::to_owned) else { return };
+        let request = self.table.value(SHUTDOWN_ATTRIBUTE, &host).and_then(|value| value.wanted());
+        if request.is_some_and(|time| time != "0") {
+            self.nodes.mark_stopped(&host);
+        }
+    }
+
+    /// Writes a stopped node's values again if a client's update shows that it has a controller.
+    pub(crate) fn detect_controller(&mut self, name: &str, host: &str) {
+        if matches!(name, FEATURE_SET_ATTRIBUTE | SHUTDOWN_ATTRIBUTE) && self.nodes.mark_running(host) {
+            self.outbox.invalidate();
         }
     }
 

@@ -296,6 +296,21 @@ fn a_value_that_a_client_has_written_to_the_cib_stays() {
     assert_eq!(group.names_in_cib("n1"), ["standby"]);
 }
 
+/// The reference's controllers delete them when the DC stops, and mark it as offline only after their election.
+#[test]
+fn the_values_of_a_stopped_node_return_only_with_its_next_controller() {
+    let mut group = Group::new(2);
+    for (index, host) in ["n1", "n2"].into_iter().enumerate() {
+        group.request(index, &update("a", "1"));
+        group.request(index, &update("shutdown", "1000"));
+        group.remove_attributes(host);
+        group.pass_seconds(10);
+        assert_eq!(group.names_in_cib(host), [""; 0]);
+        group.request(index, &Change { value: None, ..update("shutdown", "") });
+        assert_eq!(group.names_in_cib(host), ["a"]);
+    }
+}
+
 #[test]
 fn a_resource_id_is_no_pattern() {
     let mut group = Group::new(1);

@@ -4,6 +4,7 @@ use crate::{
     Action, Context, Decision, State, cib::Fields, executor::Executor, leadership::Leadership, message::Message,
     node_entries::write_states, peers::Expected, timers::Timer,
 };
+pub(crate) use core_messages::attributes::SHUTDOWN_ATTRIBUTE as ATTRIBUTE;
 use core_messages::{
     controller::task,
     exit::{ERROR, FATAL},
@@ -14,8 +15,6 @@ use std::time::Duration;
 
 /// Minimum time between requests to stop, if the DC has nothing to do and this node still runs.
 pub(crate) const REPEAT_INTERVAL: Duration = Duration::from_secs(10);
-/// Name of the node attribute that makes the scheduler stop a node. Its value is the time of the request.
-pub(crate) const ATTRIBUTE: &str = "shutdown";
 /// Attribute of a controller's last message before an orderly exit. The reference ignores it.
 const HAS_STOPPED: &str = "has_stopped";
 

@@ -21,12 +21,14 @@ pub const LAST_FAILURE: &str = "last-failure-";
 pub const PROTOCOL_ATTRIBUTE: &str = "#attrd-protocol";
 /// Attribute with the feature set of a node's controller. The writer writes it after the node's other values.
 pub const FEATURE_SET_ATTRIBUTE: &str = "#feature-set";
+/// Attribute that makes the scheduler stop a node. Its value is the time of the request.
+pub const SHUTDOWN_ATTRIBUTE: &str = "shutdown";
 
 /// Returns whether the controller or the scheduler gives an attribute a meaning.
 #[must_use]
 pub fn is_used_by_cluster(name: &str) -> bool {
     ["#", FAIL_COUNT, LAST_FAILURE, "master-"].iter().any(|prefix| name.starts_with(prefix))
-        || matches!(name, "shutdown" | "terminate" | "standby" | "maintenance" | "probe_complete")
+        || matches!(name, SHUTDOWN_ATTRIBUTE | "terminate" | "standby" | "maintenance" | "probe_complete")
 }
 
 /// Returns the version of the protocol between the daemons that a release announces.
