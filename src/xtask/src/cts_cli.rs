@@ -7,7 +7,8 @@ use testkit::{host::Host, pacemaker};
 
 /// Prepares the script of the sources in `$2` as pacemaker's build does, runs it in the folder `$1`, and prints the differences.
 /// The lowest priority leaves the processors to other tests. Two things are in Systole's own words and are not compared: the
-/// daemons' descriptions of their options, and what `crm_simulate` logs about the schemas that it tries.
+/// daemons' descriptions of their options, and what `crm_simulate` logs about the schemas that it tries. `crm_attribute` has no
+/// trace lines.
 const SESSION: &str = r#"
 cp -r "$2/cts/cli" "$1" && cd "$1" || exit
 sed -e 's|@BASH_PATH@|/bin/bash|' -e 's|@CRM_DAEMON_DIR@|/usr/lib/pacemaker|g' -e 's|@CRM_SCHEMA_DIRECTORY@|/usr/share/pacemaker|' \
@@ -15,6 +16,7 @@ sed -e 's|@BASH_PATH@|/bin/bash|' -e 's|@CRM_DAEMON_DIR@|/usr/lib/pacemaker|g' -
 nice -n 19 timeout 1200 bash ./cts-cli -s > summary 2>&1 || { grep -v '^\* \(Passed\|Running\)' summary; exit 1; }
 comparable() {
   sed -E -e '/Begin test: Get .* metadata/,/End test/{/<(long|short)desc/d}' \
+    -e '/Begin test: niceguy: Set (enable-acl|stonith-enabled)/,/End test/{/\ttrace: /d}' \
     -e '/Begin test: Run crm_simulate with .* CIB/,/End test/{/\t(trace|debug|info): |validity error|^Schema validation/d;s/^crm_simulate: //}' "$1"
 }
 for output in cli/regression.*.exp; do

@@ -83,6 +83,7 @@ permanent() {
 -N n2
 -N n2 -P '^s'
 -N n2 -P nothing
+-N n2 -P '^s' -v south
 -N n2 -n rack -D -q
 -N n9 -n site
 -N far -n site -v west

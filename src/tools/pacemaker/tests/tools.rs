@@ -140,7 +140,7 @@ fn faults_of_the_reference_are_not_copied() {
         crm_attribute -n a -v 1; crm_attribute -n a -s other -v 2; status crm_attribute -n a -D
         crm_attribute -s other --attr-name a --delete-attr
         status crm_attribute -n "x' or @name='a"
-        crm_attribute -P a -v Köln; crm_attribute -n a -q; status crm_attribute -P b
+        SYSTOLE_PACEMAKER_RELEASE=2.1.6 crm_attribute -P a -v Köln; crm_attribute -n a -q; status crm_attribute -P b
         crm_attribute -n a 2>&1 > /dev/full
         sed 's/$/\r/' $CIB_file | iconv -t UTF-16 > /run/saved; CIB_file=/run/saved crm_attribute -n a -q
         crm_standby -v on; mount --bind -o ro $CIB_file $CIB_file; run crm_standby -Dq"#;

@@ -75,6 +75,8 @@ changes! {
 
     // the tools
 
+    /// `crm_attribute --pattern` changes permanent attributes and options, too.
+    PatternsChangeAllSections: [2, 1, 6];
     /// `crm_node` reports errors as the other tools do, gives 0 without quorum, and ends no list with a space.
     NodeToolHasFormats: [2, 1, 7];
     /// The tools find `container-attribute-target` among an agent's parameters.

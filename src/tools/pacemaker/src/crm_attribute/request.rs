@@ -18,7 +18,7 @@ use core_messages::{
     results::Code,
 };
 use core_types::{
-    Change::{AttributeLinesAreEscaped, IncrementsOnRequest, TransientUtilization},
+    Change::{AttributeLinesAreEscaped, IncrementsOnRequest, PatternsChangeAllSections, TransientUtilization},
     Release,
 };
 use regex::Regex;
@@ -164,6 +164,11 @@ impl Request {
         }
         if self.pattern.is_none() {
             return self.change(&self.at, value, cib, output);
+        }
+        if self.at.scope() != Scope::Transient && !self.release.has(PatternsChangeAllSections) {
+            return Err(Failure::usage(
+                "Error: pattern can only be used with query, or with till-reboot update or delete",
+            ));
         }
         self.find(cib)?.iter().try_for_each(|pair| {
             let at = Location { name: pair.field("name").map(str::to_owned), ..self.at.clone() };
