@@ -15,8 +15,8 @@ use testkit::library::BUILT;
 /// Programs that run at the same time, for each processor.
 const PER_PROCESSOR: usize = 2;
 
-/// Programs that `make check` leaves to `make pacemaker`. They take minutes, or need a system with Debian 13.
-const LONG: [&str; 10] = [
+/// Programs that `make check` leaves to `make pacemaker`. They take about a minute or more, or need a system with Debian 13.
+const LONG: [&str; 16] = [
     "daemons/based remote",
     "daemons/corosync startup",
     "capi/pacemaker/cib file",
@@ -27,12 +27,17 @@ const LONG: [&str; 10] = [
     "daemons/schedulerd schedulerd",
     "tools/crm_simulate random",
     "tools/crm_simulate reference",
+    "daemons/based based",
+    "capi/pacemaker/lrmd session",
+    "capi/pacemaker/cib remote",
+    "core/pacemaker/rules reference",
+    "daemons/execd execd",
+    "tools/corosync tools",
 ];
 
 /// Of the others, these take longest. Both lists start first, so that no slow program runs alone at the end.
-const SLOWEST: [&str; 6] = [
+const SLOWEST: [&str; 5] = [
     "testkit/pacemaker sim",
-    "daemons/based based",
     "tools/crm_simulate golden",
     "daemons/controld controld",
     "daemons/attrd attrd",

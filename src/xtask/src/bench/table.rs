@@ -51,7 +51,9 @@ pub(super) fn format_comparison_with(
         let (reference_values, systole_values) =
             (sorted_values(reference, name, size), sorted_values(systole, name, size));
         let (Some(a), Some(b)) = (pick(&reference_values), pick(&systole_values)) else { continue };
-        let (name, bytes) = (name.replace('_', " "), format_size(size));
+        // a command keeps its underscores
+        let name = if name.starts_with('`') { name.to_owned() } else { name.replace('_', " ") };
+        let bytes = format_size(size);
         let (noise, ratio) = (spread(&reference_values), b / a);
         // Writing to a string can't fail.
         let _ignored = writeln!(
