@@ -30,6 +30,9 @@ const SEED: u64 = 1;
 const LINTERS: &str = "clippy, and the documentation of crates";
 const DRILL: &str = "random administration and faults (drill)";
 
+/// The part that runs only if it is named, and with the long tests.
+const PACKAGES: &str = "Debian packages";
+
 /// Runs all parts, or those whose names contain `only`. Returns an error if anything failed. Parts that need staged
 /// files use those of an earlier run if the parts `Rust tests` and `stage` are left out.
 pub(crate) fn check(only: &str) -> Result<()> {
@@ -55,6 +58,9 @@ pub(crate) fn check(only: &str) -> Result<()> {
     });
     if parts.begin("prototypes of the Rust libraries") {
         check_prototypes(&mut tally);
+    }
+    if !only.is_empty() && parts.begin(PACKAGES) {
+        deb::check::check(&mut tally, &Stage::for_tests()?);
     }
     println!("{parts}");
     if parts.is_empty() {
@@ -107,7 +113,7 @@ fn run_linters() -> [(&'static str, Result<()>); 2] {
 fn run_tests(tally: &mut Tally, parts: &mut Parts, programs: Vec<TestProgram>) {
     if !programs.is_empty() && parts.begin("Rust tests") {
         let (long, programs): (Vec<_>, Vec<_>) = programs.into_iter().partition(TestProgram::is_long);
-        for name in long.iter().map(|program| program.name.as_str()).chain(["Debian packages"]) {
+        for name in long.iter().map(|program| program.name.as_str()).chain([PACKAGES]) {
             tally.skip(&format!("{name}: takes long: make pacemaker ONLY=long"));
         }
         match run_programs(tally, programs) {

@@ -23,8 +23,8 @@ const CASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tools/crm_simula
 const CLIENT: &str = "SYSTOLE_TEST_CLIENT";
 /// Maximum size of messages in bytes.
 const BUFFER: usize = 16 << 20;
-/// Timeout for replies in milliseconds.
-const TIMEOUT: i32 = 60_000;
+/// Timeout for replies in milliseconds. Beside other tests, the tests' build needs over a minute to reach the limit of work.
+const TIMEOUT: i32 = 500_000;
 
 /// Cases with an attribute whose value may differ between the replies.
 const MAY_DIFFER: [(&str, &str); 2] = [
@@ -55,7 +55,7 @@ fn replies_as(program: &str, release: Option<&str>, folder: &Path) -> Option<Vec
 fn client_on(host: &Host, folder: &Path) -> String {
     let this = std::env::current_exe().expect("this program");
     let mut client = host.command("timeout");
-    client.arg("300").arg(this).args(testkit::library::child_arguments("the_client")).env(CLIENT, folder);
+    client.arg("900").arg(this).args(testkit::library::child_arguments("the_client")).env(CLIENT, folder);
     let outcome = Outcome::of(&client.output().expect("nsenter runs"));
     assert!(outcome.success(), "{}\n{}", outcome.stdout, outcome.stderr);
     outcome.stdout

@@ -182,8 +182,6 @@ END
   cibadmin -Q -o status | grep -o 'id="[^"]*-t-.*' | sort
   for options in -n -i -l -p '-l -p' -q '-N 1' '--force -R n3' '-f -R 2'; do run crm_node $options; done
   status crm_node -N 9
-  settle
-  run attrd_updater -n t-d -A
   cibadmin -Q -o nodes
   cibadmin -Q -o crm_config | grep -v 'dc-version\|have-watchdog\|cluster-' | sort
 }

@@ -136,6 +136,8 @@ fn faults_of_the_reference_are_not_copied() {
         status attrd_updater -n a -U value++ -W local
         attrd_updater -n late -U 1 -d 1h; settle; status crm_attribute -l reboot -n late
         status attrd_updater -P '(' -D
+        # the reference may disconnect before the attribute daemon has read the removal
+        attrd_updater -n gone -U 5 -p -N n3 -W local; crm_node -f -R n3; settle; attrd_updater -n gone -A 2>&1 | grep n3
         new_file
         crm_attribute -n a -v 1; crm_attribute -n a -s other -v 2; status crm_attribute -n a -D
         crm_attribute -s other --attr-name a --delete-attr
