@@ -483,6 +483,12 @@ mod tests {
         });
     }
 
+    /// Returns how often this thread has slept.
+    fn sleeps() -> u64 {
+        let status = std::fs::read_to_string("/proc/thread-self/status").unwrap();
+        status.lines().find_map(|line| line.strip_prefix("voluntary_ctxt_switches:")).unwrap().trim().parse().unwrap()
+    }
+
     #[test]
     fn full_sockets_do_not_delay_further_sends() {
         in_namespace(|local, to| {
@@ -495,8 +501,9 @@ mod tests {
                 "{error:?}"
             );
             assert!(start.elapsed() >= SEND_RETRY_DELAY * SEND_DELAYS_MAX);
+            let before = sleeps();
             (0..400).for_each(|_| assert!(socket.send(to, &bytes(1000), 1000).is_err()));
-            assert!(start.elapsed() < Duration::from_secs(1));
+            assert!(sleeps() - before < 200);
         });
     }
 }

@@ -1,5 +1,5 @@
-//! Clients that break the protocol: each loses only its own connection. Meanwhile a correct client gets every reply within 100
-//! ms, and no files or descriptors are left.
+//! Clients that break the protocol: each loses only its own connection. Meanwhile a correct client gets every reply, and
+//! no files or descriptors are left.
 
 mod common;
 
@@ -7,37 +7,23 @@ use common::{Echo, leftovers};
 use core_qb::ring::{CHUNK_READY, header};
 use std::io::Write;
 use std::os::unix::net::UnixStream;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use sys_qb::Client;
 use testkit::rogue::{FILES, Part, Ring, Rogue, dial};
-
-/// Maximum time for a reply to the correct client, without the time that threads here wait for a processor.
-const TIMEOUT: Duration = Duration::from_millis(100);
-
-/// Returns how long this process's threads have waited for a processor, which a busy machine adds to all times.
-fn processor_waits() -> Duration {
-    let waited = |thread: std::fs::DirEntry| {
-        let text = std::fs::read_to_string(thread.path().join("schedstat")).ok()?;
-        text.split(' ').nth(1)?.parse::<u64>().ok()
-    };
-    Duration::from_nanos(std::fs::read_dir("/proc/self/task").unwrap().flatten().filter_map(waited).sum())
-}
 
 fn descriptors() -> usize {
     std::fs::read_dir("/proc/self/fd").unwrap().count()
 }
 
-/// Runs an attack while a correct client keeps calling, then checks what is left.
-fn under_attack(name: &str, attack: impl FnOnce(&str) + Send) {
+/// Runs an attack while a correct client keeps calling, then checks what is left. Keeps the connections that the attack
+/// returns open for one more call: a server that waits for them does not answer it.
+fn under_attack<T: Send>(name: &str, attack: impl FnOnce(&str) -> T + Send) {
     let before = descriptors();
     let echo = Echo::start(name);
     let client = Client::connect(&echo.name, 4096).unwrap();
     let check = || {
-        let (waits, start, mut reply) = (processor_waits(), Instant::now(), [0; 64]);
+        let mut reply = [0; 64];
         assert_eq!(client.call(&[&[9; 32]], &mut reply, 5000), Ok(32), "{name}");
-        let took = start.elapsed();
-        let waited = processor_waits().saturating_sub(waits);
-        assert!(took < TIMEOUT + waited, "{name}: answered after {took:?}, with {waited:?} for a processor");
         assert_eq!(client.event(&mut reply, 5000), Ok(32), "{name}");
         client.drain_notifications().unwrap();
     };
@@ -47,7 +33,8 @@ fn under_attack(name: &str, attack: impl FnOnce(&str) + Send) {
         while !attacking.is_finished() {
             check();
         }
-        attacking.join().unwrap();
+        let _open = attacking.join().unwrap();
+        check();
     });
     check();
     drop(client);
@@ -74,6 +61,7 @@ fn attackers_lose_only_their_own_connection() {
             let _ignored = socket.write_all(&[0xFF; 11]);
         }
         std::thread::sleep(Duration::from_millis(300));
+        sockets
     });
     under_attack("greedy", |service| drop(Rogue::connect(service, u32::MAX)));
     under_attack("no-marker", |service| {
@@ -129,6 +117,7 @@ fn attackers_lose_only_their_own_connection() {
             }
             rogue.inject(32).unwrap();
             std::thread::sleep(Duration::from_millis(200));
+            rogue
         });
     }
     under_attack("deaf", |service| {

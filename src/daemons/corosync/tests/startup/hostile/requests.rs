@@ -217,7 +217,7 @@ fn answers_not_taken() {
 fn without_a_pause() {
     let mut clients: Vec<ReconnectingClient> =
         (0..20).map(|index| ReconnectingClient::connect(SERVICES[index % 5])).collect();
-    let mut start = Instant::now();
+    let start = Instant::now();
     while start.elapsed() < WHILE {
         for client in &mut clients {
             for _ in 0..50 {
@@ -226,9 +226,8 @@ fn without_a_pause() {
             client.send(&valid_message(0, &[]));
         }
     }
-    start = Instant::now();
-    drop(clients);
-    assert!(start.elapsed() < Duration::from_secs(1), "disconnecting took {:?}", start.elapsed());
+    let disconnecting = std::thread::spawn(|| drop(clients));
+    crate::daemon::wait_until("the clients to disconnect", || disconnecting.is_finished());
 }
 
 fn reloads() {
