@@ -27,16 +27,13 @@ fn main() {
         .header_contents("wrapper.h", HEADERS)
         .clang_args(flags.split_whitespace())
         .allowlist_function(FUNCTIONS.replace(char::is_whitespace, ""))
-        .allowlist_type("xmlError|xmlErrorDomain|xmlParserOption")
-        .allowlist_var("xmlFree")
+        .allowlist_type("xmlFreeFunc|xmlError|xmlErrorDomain|xmlParserOption")
         .opaque_type("_xslt.*|_xmlParserInput|_xmlParserCtxt|_xmlDict|_xmlDtd|_xmlNs|_xmlXPath.*")
         .layout_tests(false)
         .generate()
         .expect("libxslt's headers can't be read: install them with 'apt-get install libxslt1-dev libclang-dev'");
     let out = PathBuf::from(std::env::var_os("OUT_DIR").expect("cargo sets OUT_DIR"));
-    bindings.write_to_file(out.join("libxml.rs")).expect("OUT_DIR is writable");
+    let on_demand = bindings.to_string().replace("unsafe extern \"C\" {", "on_demand! {");
+    std::fs::write(out.join("libxml.rs"), on_demand).expect("OUT_DIR is writable");
     cc::Build::new().file("src/message.c").compile("systole_xml_message");
-    // After the object of message.c, which needs neither, so that the linker searches them last.
-    println!("cargo:rustc-link-lib=xslt");
-    println!("cargo:rustc-link-lib=xml2");
 }

@@ -15,7 +15,8 @@ pub(crate) fn build() -> Result<PathBuf> {
 
 /// Builds only what the demo runs, without optimisation: the daemons and corosync's libraries. Returns the folder with the results.
 pub(crate) fn build_for_demo() -> Result<PathBuf> {
-    run::run(&mut cargo_build("demo", layout::LIBRARIES.into_iter().map(|(name, _)| name).chain(layout::DAEMONS))?)?;
+    let libraries = layout::LIBRARIES.into_iter().map(|(name, _)| name);
+    run::run(&mut cargo_build("demo", libraries.chain(layout::DAEMONS).chain(layout::TOOLS))?)?;
     Ok(layout::target()?.join("demo"))
 }
 

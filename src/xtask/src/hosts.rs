@@ -3,13 +3,14 @@
 use crate::{
     Result,
     builds::{DAEMONS, for_hosts},
+    layout::{Layout, TOOLS, links},
     stage::Stage,
 };
 use std::path::Path;
 use testkit::{cluster::conf::NetworkSettings, stack::Stack};
 
 /// Starts a host for each letter of `members`, with logs in `folder`. `quorum` has additional lines
-/// for the quorum section. No daemon runs yet.
+/// for the quorum section. No daemon runs yet. The remote node has the tools of the first member.
 pub(crate) fn start_hosts_in(
     folder: &Path,
     members: &str,
@@ -22,15 +23,27 @@ pub(crate) fn start_hosts_in(
     for (host, letter) in members.chars().enumerate() {
         replace_daemons(&mut stack, host, letter, stage)?;
     }
+    if members.starts_with(['a', 'A']) {
+        let remote = stack.remote();
+        replace_tools(&mut stack, remote, stage)?;
+    }
     Ok(stack)
 }
 
 /// Replaces Debian's pacemaker daemons on a host by the staged ones that its letter selects in [`DAEMONS`]. `a` selects
-/// all of them.
+/// all of them, and the tools.
 pub(crate) fn replace_daemons(stack: &mut Stack, host: usize, letter: char, stage: &Stage) -> Result<()> {
     let letter = letter.to_ascii_lowercase();
     for (_, name, path) in DAEMONS.into_iter().filter(|(own, ..)| ['a', *own].contains(&letter)) {
         stack.replace(host, &stage.program(name), path).map_err(|error| error.to_string())?;
     }
-    Ok(())
+    if letter == 'a' { replace_tools(stack, host, stage) } else { Ok(()) }
+}
+
+/// Replaces Debian's tools on a host. `crm_simulate` stays, so that another scheduler judges the results.
+fn replace_tools(stack: &mut Stack, host: usize, stage: &Stage) -> Result<()> {
+    TOOLS.into_iter().flat_map(links).try_for_each(|name| {
+        let old = Layout::default().program(name);
+        stack.replace_tool(host, &stage.program(name), &old).map_err(|error| format!("{old}: {error}"))
+    })
 }

@@ -84,7 +84,26 @@ pub(crate) fn links(program: &str) -> &'static [&'static str] {
         "corosync-tools" => {
             &["corosync-cfgtool", "corosync-cmapctl", "corosync-cpgtool", "corosync-keygen", "corosync-quorumtool"]
         }
-        "pacemaker-tools" => &["attrd_updater", "crm_attribute", "crm_master", "crm_node", "crm_standby"],
+        "pacemaker-tools" => &[
+            "attrd_updater",
+            "cibadmin",
+            "crm_attribute",
+            "crm_diff",
+            "crm_error",
+            "crm_failcount",
+            "crm_master",
+            "crm_mon",
+            "crm_node",
+            "crm_resource",
+            "crm_rule",
+            "crm_shadow",
+            "crm_standby",
+            "crm_ticket",
+            "crm_verify",
+            "crmadmin",
+            "iso8601",
+            "stonith_admin",
+        ],
         _ => &[],
     }
 }

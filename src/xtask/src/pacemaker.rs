@@ -13,7 +13,7 @@ use testkit::{
     lan,
     stack::trials::{
         ATTRIBUTES, CIB_MANAGER, DEVICE, EITHER_DC, EXECUTOR, FENCING, LAST_UPGRADE, PACEMAKER, QDEVICE, RELEASES,
-        REMOTES, REPLICATION, SCHEDULER, SESSIONS, SITES, Step, TWO_NODES, WHOLE,
+        REMOTES, REPLICATION, SCHEDULER, SESSIONS, SITES, Step, TWO_NODES, WAITS, WHOLE,
     },
 };
 
@@ -112,8 +112,9 @@ const FORECASTS: &str = "forecasts";
 /// The name of the part that runs the unit of `cluster-status`.
 const SERVICE: &str = "service";
 
-/// Trials of real services: the name, the members unless others are asked for, and the steps.
-const SERVICES: [(&str, &str, &[Step]); 2] = [("paf", "aaa", &REPLICATION), ("booth", "aaaa", &SITES)];
+/// Trials of real services and tools: the name, the members unless others are asked for, and the steps.
+const SERVICES: [(&str, &str, &[Step]); 4] =
+    [("paf", "aaa", &REPLICATION), ("booth", "aaaa", &SITES), ("waits", "aaa", &WAITS), ("sessions", "aaa", &SESSIONS)];
 
 /// The token timeout of clusters with real services, in milliseconds. The services keep the machine busy.
 const SERVICE_TOKEN: u32 = 5000;

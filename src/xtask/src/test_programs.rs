@@ -16,13 +16,14 @@ use testkit::library::BUILT;
 const PER_PROCESSOR: usize = 2;
 
 /// Programs that `make check` leaves to `make pacemaker`. They take about a minute or more, or need a system with Debian 13.
-const LONG: [&str; 16] = [
+const LONG: [&str; 17] = [
     "daemons/based remote",
     "daemons/corosync startup",
     "capi/pacemaker/cib file",
     "core/pacemaker/scheduler complexity",
     "capi/pacemaker/lrmd remote",
     "tools/pacemaker tools",
+    "tools/pacemaker cases",
     "sys/xml reference",
     "daemons/schedulerd schedulerd",
     "tools/crm_simulate random",

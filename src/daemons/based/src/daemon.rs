@@ -4,15 +4,19 @@ use crate::SERVICES;
 use crate::disk::Disk;
 use crate::remote::clients::Remotes;
 use crate::schemas::ThisHost;
-use core_cib::manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Exit, Manager, System};
+use core_cib::manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Exit, Manager, RawReply, System};
 use core_messages::cib::Login;
 use core_types::Level;
 use core_xml::{Document, Limits};
 use std::cell::{Cell, RefCell};
+use std::collections::VecDeque;
 use std::rc::Rc;
 use std::time::Duration;
 use sys_pcmk::{Cluster, ClusterEvent, Connections, Environment, Logger, Peer, Request, Service, Unreadable, exit};
-use tokio::sync::Notify;
+use tokio::{sync::Notify, task::spawn_blocking};
+
+/// Maximum number of replies that await their compression. Further ones are compressed at once, which slows all clients down.
+const RAW_REPLIES_MAX: usize = 8;
 
 /// The CIB manager's daemon.
 pub(crate) struct Daemon {
@@ -27,6 +31,9 @@ pub(crate) struct Daemon {
     exiting: Notify,
     /// Notified when the manager's deadline may have changed.
     rescheduled: Notify,
+    /// Replies that await their compression.
+    raw_replies: RefCell<VecDeque<RawReply>>,
+    has_raw_reply: Notify,
     shutting_down: Cell<bool>,
     logger: Rc<Logger>,
     disk: Rc<Disk>,
@@ -48,11 +55,26 @@ impl Daemon {
             remotes: Remotes::new(logger.clone()),
             cluster,
             exit: Cell::new(None),
+            raw_replies: RefCell::default(),
+            has_raw_reply: Notify::new(),
             exiting: Notify::new(),
             rescheduled: Notify::new(),
             shutting_down: Cell::new(false),
             logger,
             disk: Rc::new(disk),
+        }
+    }
+
+    /// Compresses long replies on another thread, one after the other.
+    pub(crate) async fn compress_replies(self: Rc<Self>) {
+        loop {
+            let Some(reply) = self.raw_replies.borrow_mut().pop_front() else {
+                self.has_raw_reply.notified().await;
+                continue;
+            };
+            if let Ok((compressed, reply)) = spawn_blocking(move || (reply.compress(), reply)).await {
+                self.run_actions(reply.into_actions(compressed));
+            }
         }
     }
 
@@ -62,6 +84,14 @@ impl Daemon {
         for action in actions {
             match action {
                 Action::Reply(to, message) => self.connections.respond(to, &message),
+                Action::Compress(reply) if self.raw_replies.borrow().len() < RAW_REPLIES_MAX => {
+                    self.raw_replies.borrow_mut().push_back(reply);
+                    self.has_raw_reply.notify_one();
+                }
+                Action::Compress(reply) => {
+                    let compressed = reply.compress();
+                    self.run_actions(reply.into_actions(compressed));
+                }
                 Action::Event(to, message) => self.connections.event(to, message),
                 Action::Remote(to, message) => self.remotes.send(to, message),
                 Action::QueueLimit(to, limit) => self.connections.set_queue_limit(to, limit),

@@ -68,6 +68,7 @@ fn serve(options: Options, environment: &Environment, logger: &Rc<Logger>) -> Re
         logger.log(Level::Notice, "main", "Pacemaker CIB manager successfully started and accepting connections");
         spawn_local(daemon.clone().listen());
         spawn_local(daemon.clone().run_timers());
+        spawn_local(daemon.clone().compress_replies());
         let code = tokio::select! {
             code = daemon.wait_for_exit() => code,
             code = catch_signals(&daemon) => code,

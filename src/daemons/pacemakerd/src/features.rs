@@ -1,28 +1,8 @@
 //! What `--features` and `--version` print. pcs and other programs read it.
 
-use core_types::{Change, Release};
+use core_messages::launcher::{BUILD, features};
+use core_types::Release;
 use core_xml::{Document, Form};
-
-/// Stands for the commit of a build of pacemaker.
-const BUILD: &str = concat!("systole-", env!("CARGO_PKG_VERSION"));
-
-/// Returns what Debian's pacemaker and Systole's parts of it support together, and the distribution's defaults.
-fn features(release: Release) -> Vec<&'static str> {
-    let mut names = vec![
-        "agent-manpages",
-        "cibsecrets",
-        "corosync-ge-2",
-        "generated-manpages",
-        "lha",
-        "monotonic",
-        "ncurses",
-        "systemd",
-    ];
-    names.extend(if release.has(Change::NewFeatureNames) { ["lsb", "service"] } else { ["nagios", "remote"] });
-    names.extend(release.chosen_default());
-    names.sort_unstable();
-    names
-}
 
 /// Returns the list as a text.
 pub(crate) fn text(release: Release) -> String {

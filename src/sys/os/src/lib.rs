@@ -10,6 +10,7 @@ mod process;
 mod ready;
 mod schedule;
 mod syslog;
+mod terminal;
 mod time;
 
 pub use crash::{abort_on_panic, on_crash};
@@ -26,4 +27,5 @@ pub use schedule::{
     MemoryLockError, highest_rr_priority, lock_memory, move_to_root_cgroup, round_robin, set_group_priority,
 };
 pub use syslog::Syslog;
+pub use terminal::Terminal;
 pub use time::{LocalTime, format_time, local_time, local_time_at, text_of_time};

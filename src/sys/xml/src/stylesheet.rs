@@ -61,8 +61,7 @@ impl Stylesheet {
         }
         // SAFETY: xsltSaveResultToString(): `length` bytes, which belong to the caller
         let copy = from_vec(unsafe { std::slice::from_raw_parts(text, length) }.to_vec());
-        // SAFETY: xmlFree: libxml2's own function for what it allocated, set when the library is loaded
-        if let Some(free) = unsafe { ffi::xmlFree } {
+        if let Some(free) = ffi::xmlFree() {
             // SAFETY: xsltSaveResultToString(): the caller frees the text, once
             unsafe { free(text.cast()) };
         }

@@ -59,8 +59,10 @@ pub struct Stack {
     pacemaker: Vec<Option<Program>>,
     /// Programs that run as long as the cluster.
     others: Vec<Program>,
-    /// Replaced programs of Debian's: the host, the new program, and the path of the old one.
+    /// Replaced daemons of Debian's: the host, the new program, and the path of the old one.
     replaced: Vec<(usize, PathBuf, &'static str)>,
+    /// The same for all replaced programs, daemons and tools.
+    mounted: Vec<(usize, PathBuf, String)>,
     folder: PathBuf,
 }
 
@@ -90,6 +92,7 @@ impl Stack {
             pacemaker: builds.iter().map(|_| None).collect(),
             others: Vec::new(),
             replaced: Vec::new(),
+            mounted: Vec::new(),
             folder: folder.to_owned(),
         };
         (0..hosts).try_for_each(|host| stack.prepare(host))?;
@@ -152,7 +155,7 @@ impl Stack {
             return Err(io::Error::other(reason));
         }
         drop(lan);
-        let mut replaced = self.replaced.iter().filter(|(on, ..)| *on == host);
+        let mut replaced = self.mounted.iter().filter(|(on, ..)| *on == host);
         replaced.try_for_each(|(_, new, old)| self.mount_over(host, new, old))
     }
 
@@ -168,14 +171,21 @@ impl Stack {
         power::install_script(&self.folder.join("agents"), name, script)
     }
 
-    /// Replaces one of Debian's programs on a host. A running program stays until its next start.
-    pub fn replace(&mut self, host: usize, new: &Path, old: &'static str) -> io::Result<()> {
+    /// Replaces one of Debian's tools on a host.
+    pub fn replace_tool(&mut self, host: usize, new: &Path, old: &str) -> io::Result<()> {
         self.mount_over(host, new, old)?;
+        self.mounted.push((host, new.to_owned(), old.to_owned()));
+        Ok(())
+    }
+
+    /// Replaces one of Debian's daemons on a host. A running one stays until its next start.
+    pub fn replace(&mut self, host: usize, new: &Path, old: &'static str) -> io::Result<()> {
+        self.replace_tool(host, new, old)?;
         self.replaced.push((host, new.to_owned(), old));
         Ok(())
     }
 
-    /// Returns the replaced programs of Debian's: the host, the new program, and the path of the old one.
+    /// Returns the replaced daemons of Debian's: the host, the new program, and the path of the old one.
     #[must_use]
     pub fn replacements(&self) -> &[(usize, PathBuf, &'static str)] {
         &self.replaced

@@ -12,10 +12,12 @@ mod remotes;
 mod replication;
 mod servers;
 mod sites;
+mod waits;
 
 pub use handover::{EITHER_DC, SESSIONS};
 pub use replication::REPLICATION;
 pub use sites::SITES;
+pub use waits::WAITS;
 
 use super::{Stack, power::AGENT};
 use crate::lan::host_name;

@@ -2,7 +2,6 @@
 
 use crate::cibs::{BUFFER, NAME};
 use core_messages::fencer::{self, Call, Details, Event, HistoryEntry, Notification, Options, Request};
-use std::cmp::Reverse;
 use sys_pcmk::{CALL_TIMEOUT, Connection};
 use tokio::sync::Notify;
 
@@ -28,7 +27,7 @@ impl Fencer {
         let reply =
             self.connection.call(HISTORY_CALL, &call.document(&self.token, HISTORY_CALL), CALL_TIMEOUT).await.ok()?;
         let mut history = fencer::history_in(&reply);
-        history.sort_by_key(|entry| (entry.ended.0 > 0, Reverse(entry.ended)));
+        fencer::sort_history(&mut history, HistoryEntry::end);
         Some(history)
     }
 

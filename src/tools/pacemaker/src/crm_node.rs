@@ -5,10 +5,9 @@ use crate::{
     cluster::{self, attributes::Attributes, cib::Cib, nodes::query},
 };
 use clap::Args;
-use core_cib::attribute::Store;
 use core_messages::{
     attributes,
-    cib::{CallOptions, Command, Operation},
+    cib::Operation,
     controller, exit, fencer,
     nodes::{self, KnownNode, NodeKey},
 };
@@ -67,7 +66,7 @@ impl Tool for Arguments {
             Arguments { remove: Some(node), .. } => Err(Failure::usage(format_args!(
                 "This deletes the attributes and the history of {node}. Add --force if it is stopped."
             ))),
-            _ => Err(Failure::usage("A command is missing, such as --name or --list; see --help")),
+            _ => Err(Failure::no_command("--name or --list")),
         }
     }
 }
@@ -149,9 +148,7 @@ fn remove(name: &str, output: &mut Output, release: Release) -> Outcome {
         for (section, element) in [("nodes", "node"), ("status", "node_state")] {
             let mut data = Document::new(element);
             node.write(&mut data);
-            let delete = Command::new(Operation::Delete, CallOptions::SYNC_CALL);
-            cib.perform(Command { section: Some(section.to_owned()), data: Some(data), ..delete })
-                .or_fail(problem("the CIB"))?;
+            cib.change(Operation::Delete, section, data).or_fail(problem("the CIB"))?;
         }
         Ok(())
     })

@@ -4,11 +4,25 @@
 //! those of the reference's `tools/` in the host's release. Options of later releases work in earlier ones where they can.
 #![forbid(unsafe_code)]
 
+mod agents;
 mod attrd_updater;
 mod base;
+mod cibadmin;
 mod cluster;
 mod crm_attribute;
+mod crm_diff;
+mod crm_error;
+mod crm_failcount;
+mod crm_mon;
 mod crm_node;
+mod crm_resource;
+mod crm_rule;
+mod crm_shadow;
+mod crm_ticket;
+mod crm_verify;
+mod crmadmin;
+mod iso8601;
+mod stonith_admin;
 
 use base::run;
 use core_messages::exit;
@@ -19,12 +33,25 @@ use std::process::ExitCode;
 /// Runs a tool with a command line, and returns its exit code.
 type Main = fn(&[String]) -> u8;
 
-const TOOLS: [(&str, Main); 5] = [
+const TOOLS: [(&str, Main); 18] = [
     ("attrd_updater", run::<attrd_updater::Arguments>),
+    ("cibadmin", run::<cibadmin::Arguments>),
     ("crm_attribute", run::<crm_attribute::Arguments>),
+    ("crm_diff", run::<crm_diff::Arguments>),
+    ("crm_error", run::<crm_error::Arguments>),
+    ("crm_failcount", run::<crm_failcount::Arguments>),
     ("crm_master", run::<shortcuts::Master>),
+    ("crm_mon", run::<crm_mon::Arguments>),
     ("crm_node", run::<crm_node::Arguments>),
+    ("crm_resource", run::<crm_resource::Arguments>),
+    ("crm_rule", run::<crm_rule::Arguments>),
+    ("crm_shadow", run::<crm_shadow::Arguments>),
     ("crm_standby", run::<shortcuts::Standby>),
+    ("crm_ticket", run::<crm_ticket::Arguments>),
+    ("crm_verify", run::<crm_verify::Arguments>),
+    ("crmadmin", run::<crmadmin::Arguments>),
+    ("iso8601", run::<iso8601::Arguments>),
+    ("stonith_admin", run::<stonith_admin::Arguments>),
 ];
 
 fn main() -> ExitCode {

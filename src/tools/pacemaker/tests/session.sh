@@ -199,6 +199,8 @@ attrd_updater -n u-c
 END
   settle
   cibadmin -Q --xpath '//transient_attributes/utilization/nvpair'
-  crm_attribute --list-options=cluster --output-as=xml | grep '<parameter \|<content\|<option\|<deprecated' |
+  for list in 'crm_attribute --list-options=cluster' 'crm_resource --list-options=primitive' 'crm_resource --list-options=fencing'; do
+    $list --output-as=xml
+  done | grep '<parameter \|<content\|<option\|<deprecated' |
     awk '/<parameter/ { name = $2 } { print name $0 }' | sort
 }

@@ -4,6 +4,7 @@ use std::{
     fs,
     path::Path,
     process::{Command, Stdio},
+    thread,
 };
 use testkit::{
     host::{Host, System},
@@ -18,7 +19,9 @@ const REFERENCE: &str = "/usr/sbin";
 /// The folder with the links to Systole's tools.
 const LINKS: &str = "/run/systole";
 const TEMPORARY: &str = env!("CARGO_TARGET_TMPDIR");
-const TOOLS: &str = "attrd_updater crm_attribute crm_master crm_node crm_standby";
+const DAEMONS: [&str; 4] = ["pacemaker-attrd", "pacemaker-based", "pacemaker-controld", "pacemaker-fenced"];
+const TOOLS: &str = "attrd_updater cibadmin crm_attribute crm_diff crm_error crm_failcount crm_master crm_mon \
+    crm_node crm_resource crm_rule crm_shadow crm_standby crm_ticket crm_verify crmadmin iso8601 stonith_admin";
 
 /// Starts a host with this release of Debian and with the links. Returns `None` if the test is skipped.
 fn boot(debian: u8) -> Option<Host> {
@@ -38,24 +41,29 @@ fn boot(debian: u8) -> Option<Host> {
 }
 
 fn printed(host: &Host, folder: &str, script: &str) -> String {
-    session(host, folder, &format!("{}\n{script}", include_str!("session.sh")))
+    session(
+        host,
+        folder,
+        &[include_str!("session.sh"), include_str!("admin.sh"), include_str!("improvements.sh"), script].concat(),
+    )
 }
 
 /// Asserts that both tools have printed the same, and that this contains a text.
 fn assert_same(test: &str, expected: &str, printed: &str, text: &str) {
-    assert!(expected.contains(text) && !expected.contains("never: "), "{expected}");
     let files = [("reference", expected), ("systole", printed)].map(|(tools, text)| {
         let file = format!("{TEMPORARY}/tools-{test}-{tools}");
         fs::write(&file, text).expect("a file");
         file
     });
+    assert!(expected.contains(text) && !expected.contains("never: "), "{expected}");
     let difference = Command::new("diff").arg("-U2").args(files).output().expect("diff runs");
     assert!(difference.status.success(), "{}", String::from_utf8_lossy(&difference.stdout));
 }
 
 fn compare_without_cluster(debian: u8) {
     let Some(host) = boot(debian) else { return };
-    let [expected, printed] = [REFERENCE, LINKS].map(|folder| printed(&host, folder, "no_cluster; files"));
+    let [expected, printed] =
+        [REFERENCE, LINKS].map(|folder| printed(&host, folder, "no_cluster; alone | timeless; files"));
     assert_same(&format!("files-{debian}"), &expected, &printed, r#"name="master-db" value="7""#);
 }
 
@@ -69,7 +77,12 @@ fn printed_in_cluster(debian: u8, daemons: &[&str], folder: &str, script: &str) 
 }
 
 fn compare_in_cluster(debian: u8, daemons: &[&str], script: &str) {
-    let outputs = [REFERENCE, LINKS].map(|folder| printed_in_cluster(debian, daemons, folder, script));
+    let script = &format!("{{ resources; tickets; }} | timeless; {script}; fencing | timeless");
+    let outputs = thread::scope(|scope| {
+        [REFERENCE, LINKS]
+            .map(|folder| scope.spawn(move || printed_in_cluster(debian, daemons, folder, script)))
+            .map(|session| session.join().expect("the session ends"))
+    });
     let [Some(expected), Some(printed)] = outputs else { return };
     assert_same(&format!("cluster-{debian}-{}", daemons.len()), &expected, &printed, "name=t-e value=7");
 }
@@ -96,11 +109,7 @@ fn a_cluster_changes_as_with_debian_13() {
 
 #[test]
 fn a_cluster_of_systoles_daemons_changes_as_with_debians_tools() {
-    compare_in_cluster(
-        12,
-        &["pacemaker-attrd", "pacemaker-based", "pacemaker-controld", "pacemaker-fenced"],
-        "cluster",
-    );
+    compare_in_cluster(12, &DAEMONS, "cluster");
 }
 
 #[test]
@@ -163,4 +172,21 @@ Köln
 "#;
     let Some(printed) = printed_in_cluster(12, &[], LINKS, script) else { return };
     assert_same("faults", expected, &printed, "");
+}
+
+#[test]
+fn bad_input_changes_nothing_and_waiting_tools_follow_the_cluster() {
+    let Some(printed) = printed_in_cluster(12, &DAEMONS, LINKS, "{ bad_input; waits; monitors; } 2>&1; echo end")
+    else {
+        return;
+    };
+    assert_same("improvements", "end\n", &printed, "");
+}
+
+#[test]
+fn large_replies_reach_both_sets_of_tools() {
+    let Some(printed) = printed_in_cluster(12, &["pacemaker-based"], LINKS, "large_replies 2>&1; echo end") else {
+        return;
+    };
+    assert_same("large", "end\n", &printed, "");
 }

@@ -1,48 +1,133 @@
-//! The tools that agents call: Debian's, then Systole's, below Debian's daemons on one node.
+//! pacemaker's tools: Debian's, then Systole's. The small cluster is one node with Debian's daemons. The large one is a file,
+//! and Systole's CIB manager with that file's content.
 
-use super::table::{self, Figure};
-use crate::{Result, run, stage::Stage};
-use std::path::Path;
-use testkit::{host::Host, node::Node, stack::trials::CONTROLLER_PATH};
+use super::{
+    compile_program,
+    scheduler::inputs::{Cluster, Kind, Situation},
+    table::{self, Figure},
+};
+use crate::{Result, layout, run, stage::Stage};
+use core_types::Release;
+use std::{
+    fs, io,
+    path::{Path, PathBuf},
+    process::{Command, Stdio},
+    time::Instant,
+};
+use testkit::{node::Node, pacemaker, stack::trials::CONTROLLER_PATH};
 
-/// Number of rounds. The table has the medians.
-const ROUNDS: usize = 3;
-/// Number of calls for each figure.
-const CALLS: u32 = 100;
+const SMALL: Cluster = Cluster { kind: Kind::Primitives, resources: 10, nodes: 3, situation: Situation::Settled };
+const LARGE: Cluster = Cluster { resources: 1000, nodes: 16, ..SMALL };
 
-const COMMANDS: [(&str, &str); 6] = [
-    ("crm_attribute", "-N n1 -l reboot -n a -v 1"),
-    ("crm_attribute", "-N n1 -l reboot -n a -Gq"),
-    ("attrd_updater", "-n a -U 1"),
-    ("crm_node", "-n"),
-    ("crm_master", "-r r -N n1 -l reboot -v 1"),
-    ("crm_standby", "-G"),
+/// Numbers of calls of a command that takes milliseconds, and of one that takes seconds. The table has the medians.
+const MANY: usize = 101;
+const FEW: usize = 5;
+
+const OF_AGENTS: [&str; 7] = [
+    "crm_attribute -N n1 -l reboot -n a -v 1",
+    "crm_attribute -N n1 -l reboot -n a -Gq",
+    "attrd_updater -n a -U 1",
+    "crm_node -n",
+    "crm_master -r r -N n1 -l reboot -v 1",
+    "crm_standby -G",
+    "crm_failcount -G -r r",
 ];
+const ON_NODE: [&str; 3] = ["crm_mon -1", "crm_resource -W -r r", "cibadmin -Q"];
+const WAITING: [&str; 2] = ["crm_resource --wait", "crm_resource --restart -r r"];
+const ON_FILE: [&str; 5] =
+    ["crm_mon -1", "crm_mon --output-as=xml", "crm_resource -W -r rsc1", "crm_verify -L", "cibadmin -Q"];
+const ON_MANAGER: [&str; 3] = ["crm_resource -W -r rsc1", "crm_resource -r rsc1 --meta -g priority", "cibadmin -Q"];
+
+/// What is measured of a call.
+#[derive(Clone, Copy)]
+enum Cost {
+    Processor,
+    Memory,
+    Elapsed,
+}
+
+/// The figures of both implementations.
+struct Comparison<'a> {
+    stage: &'a Stage,
+    /// The program that runs a tool and prints its costs.
+    meter: PathBuf,
+    figures: [Vec<Figure>; 2],
+}
+
+impl Comparison<'_> {
+    /// Runs each command line with both tools in turn. `start` returns a command for a program in the right place.
+    fn add(
+        &mut self,
+        place: &str,
+        lines: &[&str],
+        cost: Cost,
+        calls: usize,
+        start: impl Fn(&Path) -> Command,
+    ) -> Result<()> {
+        println!("tools, {place}");
+        for line in lines.iter().flat_map(|line| std::iter::repeat_n(line, calls)) {
+            let words: Vec<&str> = line.split(' ').collect();
+            for (tool, figures) in [words[0].into(), self.stage.program(words[0])].iter().zip(&mut self.figures) {
+                let begin = Instant::now();
+                let printed = run::output(start(&self.meter).arg("0").arg(tool).args(&words[1..]))?;
+                let read = |start| printed.lines().find_map(|line| line.strip_prefix(start)?.parse::<f64>().ok());
+                let (unit, value) = match cost {
+                    Cost::Processor => ("µs of processor time", read("CPU_ms 0 ").map(|time| time * 1e3)),
+                    Cost::Memory => ("KiB", read("peak_KiB 0 ")),
+                    Cost::Elapsed => ("ms until it returns", Some(begin.elapsed().as_secs_f64() * 1e3)),
+                };
+                let value = value.ok_or_else(|| format!("{line}: no figure in `{printed}`"))?;
+                figures.push(Figure::without_size(&format!("`{line}`, {place}, {unit}"), value));
+            }
+        }
+        Ok(())
+    }
+
+    fn on_node(&mut self) -> Result<()> {
+        let node = Node::start("make bench", CONTROLLER_PATH, CONTROLLER_PATH).ok_or("no virtual host")?;
+        let start = |program: &Path| node.host.command(program);
+        self.add("one node", &[&OF_AGENTS[..], &ON_NODE].concat(), Cost::Processor, MANY, start)?;
+        self.add("one node", &WAITING, Cost::Elapsed, FEW, start)
+    }
+
+    /// Saves a cluster's CIB in a file, and measures the tools on it.
+    fn on_file(&mut self, file: &Path, cluster: Cluster, calls: usize) -> Result<()> {
+        fs::write(file, cluster.cib(Release::default())).map_err(|error| format!("{}: {error}", file.display()))?;
+        let start = |program: &Path| {
+            let mut command = Command::new(program);
+            command.env("CIB_file", file);
+            command
+        };
+        let place = format!("file with {} resources", cluster.resources);
+        self.add(&place, &ON_FILE, Cost::Processor, calls, start)?;
+        self.add(&place, &ON_FILE[..1], Cost::Memory, FEW, start)
+    }
+
+    /// Loads the large file into a CIB manager, and measures the tools on it.
+    fn on_manager(&mut self, file: &Path) -> Result<()> {
+        let to_text = |error: io::Error| format!("no CIB manager: {error}");
+        let host = pacemaker::boot_system(None, &[]).map_err(to_text)?;
+        let _corosync = pacemaker::corosync(&host, "/usr/sbin/corosync").map_err(to_text)?;
+        let manager = self.stage.program("pacemaker-based");
+        let _manager = pacemaker::cib_manager(&host, &manager.to_string_lossy(), Stdio::null()).map_err(to_text)?;
+        pacemaker::await_changes(&host).map_err(to_text)?;
+        run::output(host.command(self.stage.program("cibadmin")).args(["--replace", "--xml-file"]).arg(file))?;
+        let place = format!("live CIB with {} resources", LARGE.resources);
+        self.add(&place, &ON_MANAGER, Cost::Processor, FEW, |program| host.command(program))
+    }
+}
 
 /// Measures both implementations, prints the table and saves it.
 pub(super) fn measure(stage: &Stage) -> Result<()> {
-    let node = Node::start("make bench", CONTROLLER_PATH, CONTROLLER_PATH).ok_or("no virtual host")?;
-    let (mut reference, mut systole) = (Vec::new(), Vec::new());
-    for round in 1..=ROUNDS {
-        println!("tools, round {round} of {ROUNDS}");
-        for (tool, options) in COMMANDS {
-            let figure = |value| Figure::without_size(&format!("`{tool} {options}`, µs of processor time"), value);
-            reference.push(figure(cost(&node.host, Path::new(tool), options)?));
-            systole.push(figure(cost(&node.host, &stage.program(tool), options)?));
-        }
-    }
+    let mut comparison = Comparison { stage, meter: compile_program("cost")?, figures: Default::default() };
+    let file = layout::target()?.join("bench-tools.xml");
+    comparison.on_node()?;
+    comparison.on_file(&file, SMALL, MANY)?;
+    comparison.on_file(&file, LARGE, FEW)?;
+    comparison.on_manager(&file)?;
+    let [reference, systole] = comparison.figures;
     let rows = table::format_comparison("", &reference, &systole);
     println!("\n{rows}");
-    let heading = table::pacemaker_heading(&format!("medians of {ROUNDS} rounds of {CALLS} calls"));
+    let heading = table::pacemaker_heading(&format!("medians of {MANY} short or {FEW} long calls"));
     table::save("tools", &format!("{heading}\n\n{rows}"))
-}
-
-/// Returns the processor time of a call in microseconds, with that of the shell which makes it.
-fn cost(host: &Host, tool: &Path, options: &str) -> Result<f64> {
-    let script = format!(
-        r#"TIMEFORMAT='%U %S'; {{ time for call in {{1..{CALLS}}}; do "$0" {options} >&3 2>&3; done; }} 3>&2 2>&1"#
-    );
-    let times = run::output(host.command("bash").args(["-ec", &script]).arg(tool).env("LC_ALL", "C"))?;
-    let seconds = times.split_whitespace().map(|time| time.parse::<f64>().map_err(|error| format!("{times}: {error}")));
-    Ok(seconds.sum::<Result<f64>>()? * 1e6 / f64::from(CALLS))
 }

@@ -131,13 +131,15 @@ impl Package {
     pub(super) fn control(&self) -> String {
         if matches!(self.part, Part::Viewer) {
             return format!(
-                "Package: {}\nArchitecture: any\nDepends: ${{shlibs:Depends}}\nDescription: shows the state of a cluster, by Systole\n \
+                "Package: {}\nArchitecture: any\nDepends: ${{shlibs:Depends}}, libxslt1.1\nDescription: shows the state of a cluster, by Systole\n \
                  In a terminal, as a web page, as metrics for Prometheus, and as events. It\n only reads, and also works with \
                  Debian's own corosync and pacemaker.\n .\n The service is disabled: systemctl enable --now {VIEWER}\n{CREDIT}",
                 self.name
             );
         }
         let Family { name: project, from, before } = self.family;
+        // sys/xml loads it on first use
+        let loaded = if project == "pacemaker" { ", libxslt1.1" } else { "" };
         let fields = match self.part {
             Part::Libraries(list) => {
                 let names: String = list.iter().map(|(name, _)| format!("  lib{name}\n")).collect();
@@ -169,7 +171,7 @@ impl Package {
             before.trim_end_matches('~'),
         );
         format!(
-            "Package: {}\nArchitecture: any\nDepends: ${{shlibs:Depends}}\n{fields} .\n \
+            "Package: {}\nArchitecture: any\nDepends: ${{shlibs:Depends}}{loaded}\n{fields} .\n \
              Installing, updating and removing this package restarts nothing.\n \
              systole-migration(7) has the commands to migrate a running cluster, and back.\n{CREDIT}",
             self.name,

@@ -1,5 +1,5 @@
 //! `make demo`: runs a cluster of two virtual hosts on this machine with Systole's daemons. A C program built with pkg-config
-//! communicates across it, Debian's own tools configure it and show its state, and an address moves when a host loses its power.
+//! communicates across it, Debian's `crm` configures it, our tools show its state, and an address moves when a host loses its power.
 
 pub(crate) mod failover;
 
@@ -25,7 +25,7 @@ const MEMBERS: [usize; 2] = [0, 1];
 /// The cluster's network: kronosnet, encrypted and signed.
 const WIRE: NetworkSettings = NetworkSettings { crypto: true, ..NetworkSettings::KNET };
 
-/// Debian's tools, with an explanation of their output.
+/// corosync's tools, with an explanation of their output.
 const TOOLS: [(&[&str], &str); 3] = [
     (&["corosync-quorumtool", "-s"], "The votes and the quorum. `two_node` allows one of two hosts to continue alone."),
     (&["corosync-cfgtool", "-n"], "The other host, and the link to it."),
@@ -33,8 +33,7 @@ const TOOLS: [(&[&str], &str); 3] = [
 ];
 
 /// Shown while the two programs run.
-const GROUPS: (&[&str], &str) =
-    (&["corosync-cpgtool"], "Debian's tool for process groups: alice on node 1 and bob on node 2.");
+const GROUPS: (&[&str], &str) = (&["corosync-cpgtool"], "The process groups: alice on node 1 and bob on node 2.");
 
 /// Runs the demo.
 pub(crate) fn demo() -> Result<()> {
@@ -44,7 +43,7 @@ pub(crate) fn demo() -> Result<()> {
         return Err(format!("can't start virtual hosts: {reason}"));
     }
     println!(
-        "all packages are installed\n\n2. Building Systole's daemons and corosync's libraries, without optimisation"
+        "all packages are installed\n\n2. Building Systole's daemons, its tools and corosync's libraries, without optimisation"
     );
     let stage = stage::build_and_stage_for_demo()?;
     println!("\n3. Building a C program as its author would, with Systole's headers and pkg-config");
@@ -58,11 +57,11 @@ pub(crate) fn demo() -> Result<()> {
     let mut stack = start_cluster(&stage)?;
     println!("\n5. Running the program on both hosts. Both copies receive all lines in the same order");
     run_chat(&stack, &chat)?;
-    println!("\n6. More of Debian's tools, unmodified, with Systole's libraries and daemon");
+    println!("\n6. More tools, with the options and the output of Debian's");
     TOOLS.iter().try_for_each(|(command, explanation)| show_command(&stack, 0, command, explanation))?;
     failover::show(&mut stack)?;
     println!(
-        "\nAll daemons and corosync's libraries were Systole's. The tools and agents were Debian's. The virtual hosts end now and \
+        "\nThe daemons, the tools and corosync's libraries were Systole's. crm and the agents were Debian's. The virtual hosts end now and \
          leave nothing behind."
     );
     Ok(())

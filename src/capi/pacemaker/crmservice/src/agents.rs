@@ -7,7 +7,7 @@ use glib_sys::{GFALSE, GList, GTRUE, gboolean};
 use std::ffi::{CStr, OsStr, OsString, c_char};
 use std::os::unix::ffi::OsStrExt;
 use std::ptr::{null, null_mut};
-use sys_agents::EntryFilter;
+use sys_agents::{Catalogue, EntryFilter};
 
 /// Copies names to a `GList` in the same order. The caller frees the list and its strings.
 fn to_glist(names: Vec<OsString>) -> *mut GList {
@@ -18,59 +18,8 @@ fn to_glist(names: Vec<OsString>) -> *mut GList {
     })
 }
 
-/// Returns the real class of a `service` agent, LSB or systemd, or `None` if it does not exist. Checks init scripts
-/// first, because that needs no call to systemd.
-pub(crate) fn service_class(agent: &str) -> Option<Class> {
-    if sys_agents::exists(Class::Lsb, "", agent) {
-        return Some(Class::Lsb);
-    }
-    units::exists(agent).then_some(Class::Systemd)
-}
-
-/// Returns OCF, LSB and `service`, and also systemd and Nagios if this host has such agents. Queries systemd.
-fn available_classes() -> Vec<Class> {
-    let mut found = vec![Class::Ocf, Class::Lsb, Class::Service];
-    if !units::list().is_empty() {
-        found.push(Class::Systemd);
-    }
-    if !sys_agents::nagios_plugins().is_empty() {
-        found.push(Class::Nagios);
-    }
-    found
-}
-
-/// Returns the names of this host's agents of a class. `None` stands for LSB, OCF and systemd. `provider` only counts
-/// for OCF.
-fn list_agents(class: Option<Class>, provider: Option<&OsStr>) -> Vec<OsString> {
-    let units = || units::list().into_iter().map(OsString::from).collect::<Vec<_>>();
-    match class {
-        None => [sys_agents::init_scripts(), sys_agents::ocf_agents(None), units()].concat(),
-        Some(Class::Service) => [sys_agents::init_scripts(), units()].concat(),
-        Some(Class::Lsb) => sys_agents::init_scripts(),
-        Some(Class::Systemd) => units(),
-        Some(Class::Ocf) => sys_agents::ocf_agents(provider),
-        Some(Class::Nagios) => sys_agents::nagios_plugins(),
-        Some(_) => Vec::new(),
-    }
-}
-
-/// Returns whether this host has the agent. Returns false if `provider` is missing for a class that has providers, or
-/// given for another one.
-fn agent_exists(standard: &str, provider: Option<&str>, agent: &str) -> bool {
-    // unlike elsewhere, class names are case-sensitive here
-    let Some(class) = available_classes().into_iter().find(|class| class.name() == standard) else { return false };
-    if class.has_providers() != provider.is_some() {
-        return false;
-    }
-    if provider.is_some_and(|provider| !sys_agents::ocf_providers().iter().any(|known| known == provider)) {
-        return false;
-    }
-    match class {
-        Class::Service => service_class(agent).is_some(),
-        Class::Systemd => units::exists(agent),
-        class => sys_agents::exists(class, provider.unwrap_or_default(), agent),
-    }
-}
+/// This host's agents, with the units that systemd names on its bus.
+pub(crate) const AGENTS: Catalogue = Catalogue { units: units::list, has_unit: units::exists };
 
 functions! {
     /// Returns the entries of all folders in a colon-separated list.
@@ -96,7 +45,7 @@ functions! {
     /// # Safety
     /// As every function of this library, only one thread at a time may call this.
     export fn resources_list_standards() -> *mut GList, or null_mut() => {
-        to_glist(available_classes().into_iter().map(|class| class.name().into()).collect())
+        to_glist(AGENTS.classes().into_iter().map(|class| class.name().into()).collect())
     }
 
     /// Returns the providers of a class's agents.
@@ -118,7 +67,7 @@ functions! {
     export fn resources_list_agents(standard: *const c_char, provider: *const c_char) -> *mut GList, or null_mut() => {
         // SAFETY: null or strings, by the caller's contract
         let (standard, provider) = unsafe { (text(standard), text(provider)) };
-        to_glist(list_agents(standard.as_deref().map(Class::of), provider.as_deref().map(OsStr::new)))
+        to_glist(AGENTS.agents(standard.as_deref().map(Class::of), provider.as_deref().map(OsStr::new)))
     }
 
     /// Returns the init scripts.
@@ -139,7 +88,7 @@ functions! {
         // SAFETY: null or strings, by the caller's contract
         let (standard, provider, agent) = unsafe { (text(standard), text(provider), text(agent)) };
         let (Some(standard), Some(agent)) = (standard, agent) else { return GFALSE };
-        if agent_exists(&standard, provider.as_deref(), &agent) { GTRUE } else { GFALSE }
+        if AGENTS.contains(&standard, provider.as_deref(), &agent) { GTRUE } else { GFALSE }
     }
 
     /// Returns the class of a service, or null if it does not exist.
@@ -148,7 +97,7 @@ functions! {
     /// `agent` is null or a string.
     export fn resources_find_service_class(agent: *const c_char) -> *const c_char, or null() => {
         // SAFETY: null or a string, by the caller's contract
-        match unsafe { text(agent) }.and_then(|agent| service_class(&agent)) {
+        match unsafe { text(agent) }.and_then(|agent| AGENTS.service_class(&agent)) {
             Some(Class::Lsb) => c"lsb".as_ptr(),
             Some(_) => c"systemd".as_ptr(),
             None => null(),

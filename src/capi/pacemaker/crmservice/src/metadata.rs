@@ -1,6 +1,6 @@
 //! Generates the meta-data of classes whose agents have no action for it.
 
-use crate::agents::service_class;
+use crate::agents::AGENTS;
 use crate::results;
 use crate::types::Op;
 use capi_ffi::pacemaker::log;
@@ -26,7 +26,7 @@ pub(crate) fn generate(op: Op) -> Option<bool> {
             let text = format!("Meta-data requested for agent {agent} without specifying class");
             return refused(ExecStatus::ErrorFatal, "Agent standard not specified", text);
         }
-        Class::Service => match service_class(&agent) {
+        Class::Service => match AGENTS.service_class(&agent) {
             Some(class) => class,
             None => {
                 let text = format!("Meta-data requested for {agent}, but could not determine class");

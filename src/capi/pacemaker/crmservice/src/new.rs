@@ -1,6 +1,6 @@
 //! Creates actions.
 
-use crate::agents::service_class;
+use crate::agents::AGENTS;
 use crate::types::Op;
 use crate::{results, run, schedule};
 use capi_ffi::pacemaker::{ServiceAction, c_text, functions, log, text};
@@ -63,7 +63,7 @@ fn prepare(op: Op, spec: &ActionSpec<'_>) {
 
 /// Returns the class of a service, or LSB if the service does not exist.
 fn find_service_class(resource: &str, agent: &str) -> Class {
-    let found = service_class(agent);
+    let found = AGENTS.service_class(agent);
     match found {
         Some(class) => {
             let name = class.name();

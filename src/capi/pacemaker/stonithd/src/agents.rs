@@ -1,13 +1,13 @@
 //! This host's fence agents: programs `/usr/sbin/fence_*` and Linux-HA plugins.
 
 use crate::client::EINVAL;
-use crate::plugins;
 use crate::types::Stonith;
 use capi_ffi::pacemaker::{Builder, KeyValue, functions, log, text};
 use core_messages::fencer::provider_namespace;
 use std::ffi::{CStr, CString, c_char, c_int, c_uint};
 use std::os::unix::ffi::OsStringExt;
 use std::ptr::null;
+use sys_agents::plugins;
 
 /// The kind of an agent (`enum stonith_namespace`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,12 +3,12 @@
 //! Counterpart: parts of `lib/fencing/{st_client,st_output}.c` (2.1.5).
 
 use crate::foreign::{self, show_time};
-use crate::history::has_ended;
+use crate::history::to_entry;
 use crate::results::{stonith__event_execution_status, stonith__event_exit_reason, stonith__event_exit_status};
 use crate::types::{Event, History};
 use capi_ffi::pacemaker::{free, functions, malloc_text, text};
-use core_agents::{ExecStatus, targets_in};
-use core_messages::fencer::State;
+use core_agents::{ExecStatus, Outcome, targets_in};
+use core_messages::fencer::{Details, Wording};
 use glib_sys::{GList, gpointer};
 use std::ffi::{CStr, c_char, c_uint};
 use std::ptr::{null, null_mut};
@@ -31,56 +31,16 @@ pub(crate) fn format_time(time: libc::time_t) -> String {
     }
 }
 
-/// Returns a more readable name of a fence action.
-fn readable_action(action: Option<&str>) -> &str {
-    match action {
-        None => "fencing",
-        Some("on") => "unfencing",
-        Some("off") => "turning off",
-        Some(action) => action,
-    }
-}
-
 /// Describes an operation. `later` is the name of the node that later succeeded with a failed one. If `is_full` is not set, the
 /// description is for a list that has only the last operation of each kind.
 ///
 /// # Safety
 /// The strings of `history` are null or live.
 pub(crate) unsafe fn describe(history: &History, is_full: bool, later: Option<&str>, options: u32) -> String {
-    // SAFETY: null or strings, by the caller's contract
-    let read = |field: *mut c_char| unsafe { text(field) };
-    let [target, client, origin] =
-        [history.target, history.client, history.origin].map(|field| read(field).unwrap_or_default());
-    let (action, delegate) = (read(history.action), read(history.delegate).filter(|_| has_ended(history)));
-    let time = has_ended(history).then(|| format_time(history.completed));
-    let has_failed = State::of(history.state) == State::Failed;
-    let (state, reason) = match State::of(history.state) {
-        State::Failed => ("failed", read(history.exit_reason)),
-        State::Done => ("successful", None),
-        _ => ("pending", None),
-    };
-    let reason = reason.map_or_else(String::new, |reason| format!(" ({reason})"));
-    let mut described = format!("{} of {target}", readable_action(action.as_deref()));
-    if options & SHOW_DETAIL == 0 {
-        described += &delegate.map_or_else(String::new, |delegate| format!(" by {delegate}"));
-        let last = if is_full { "" } else { " last" };
-        described += &format!(" for {client}@{origin}{last} {state}{reason}");
-        described += &time.map_or_else(String::new, |time| format!(" at {time}"));
-    } else {
-        described += &format!(" {state}{reason}: ");
-        described += &delegate.map_or_else(String::new, |delegate| format!("delegate={delegate}, "));
-        described += &format!("client={client}, origin={origin}");
-        let label = match (is_full, has_failed) {
-            (true, _) => "completed",
-            (false, true) => "last-failed",
-            (false, false) => "last-successful",
-        };
-        described += &time.map_or_else(String::new, |time| format!(", {label}='{time}'"));
-    }
-    if let Some(later) = later.filter(|_| has_failed) {
-        described += &format!(" (a later attempt from {later} succeeded)");
-    }
-    described
+    let wording =
+        Wording { is_technical: options & SHOW_DETAIL != 0, is_full, time: &format_time(history.completed), later };
+    // SAFETY: the caller's contract, passed on
+    unsafe { to_entry(history) }.describe(wording)
 }
 
 functions! {
@@ -93,8 +53,7 @@ functions! {
         let Some(fields) = (unsafe { event.as_ref() }) else { return null_mut() };
         // SAFETY: null or strings
         let read = |field: *const c_char| unsafe { text(field) };
-        let or = |field: *const c_char, otherwise: &str| read(field).unwrap_or_else(|| otherwise.to_owned());
-        let device = or(fields.device, "unknown");
+        let device = read(fields.device).unwrap_or_else(|| "unknown".to_owned());
         let operation = read(fields.operation);
         let described = match operation.as_deref() {
             Some("st_notify_history") => "Fencing history may have changed".to_owned(),
@@ -108,21 +67,16 @@ functions! {
                     let status = ExecStatus::of(stonith__event_execution_status(event));
                     (status, stonith__event_exit_status(event), read(stonith__event_exit_reason(event)))
                 };
-                let result = match (status, exit) {
-                    (ExecStatus::Done, 0) => "OK",
-                    (ExecStatus::Done, _) => ExecStatus::Error.name(),
-                    (status, _) => status.name(),
+                let details = Details {
+                    fencing: read(fields.id),
+                    target: read(fields.target),
+                    action: read(fields.action).or(operation),
+                    origin: read(fields.origin),
+                    delegate: read(fields.executioner),
+                    client_name: read(fields.client),
+                    ..Details::new(Outcome { code: exit, status, reason }.into())
                 };
-                format!(
-                    "Operation {} of {} by {} for {}@{}: {result}{} (ref={})",
-                    read(fields.action).or(operation).as_deref().unwrap_or("(unknown)"),
-                    or(fields.target, "no node"),
-                    or(fields.executioner, "the cluster"),
-                    or(fields.client, "a client"),
-                    or(fields.origin, "a node"),
-                    reason.map_or_else(String::new, |reason| format!(" ({reason})")),
-                    or(fields.id, "(none)"),
-                )
+                details.describe()
             }
         };
         malloc_text(&described)

@@ -5,9 +5,7 @@ use crate::client::{Answer, Client, EINVAL};
 use crate::lists::pairs;
 use crate::types::Stonith;
 use capi_ffi::pacemaker::{Builder, KeyValue, c_text, functions, malloc_text, text};
-use core_agents::PLUGIN_AGENT;
 use core_messages::fencer::{Device, Offers, Request};
-use std::collections::BTreeMap;
 use std::ffi::{c_char, c_int, c_uint};
 use std::ptr::{null, null_mut};
 use sys_xml::node::{self, XmlNode};
@@ -26,20 +24,7 @@ unsafe fn build_device(
     let namespace = if namespace == Namespace::Any { Namespace::of_agent(&agent, None) } else { namespace };
     // SAFETY: the caller's contract, passed on
     let given = unsafe { pairs(params) }.filter_map(|(name, value)| Some((name?, value?)));
-    let is_plugin = namespace == Namespace::Plugin;
-    let plugin = is_plugin.then(|| ("plugin".to_owned(), agent.clone()));
-    let mut parameters = BTreeMap::new();
-    for (name, value) in plugin.into_iter().chain(given) {
-        // of several values for a parameter, the first one counts
-        parameters.entry(name).or_insert(value);
-    }
-    Device {
-        id,
-        agent: if is_plugin { PLUGIN_AGENT.to_owned() } else { agent },
-        namespace: (namespace != Namespace::Invalid).then(|| namespace.name().to_owned()),
-        provides,
-        parameters,
-    }
+    Device { provides, ..Device::new(id, agent, (namespace != Namespace::Invalid).then(|| namespace.name()), given) }
 }
 
 /// Sends a request and discards any output. Returns 0 or a negative errno, or the call id of an asynchronous request.

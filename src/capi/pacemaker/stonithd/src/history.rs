@@ -5,8 +5,8 @@
 use crate::client::{Answer, Client, EINVAL};
 use crate::types::{History, Stonith};
 use capi_ffi::pacemaker::{Builder, allocate, free, functions, malloc_text, text};
-use core_messages::fencer::{HistoryEntry, Options, Request, State, history_in};
-use std::cmp::Reverse;
+use core_agents::{ExecStatus, Outcome};
+use core_messages::fencer::{HistoryEntry, Options, Request, State, history_in, sort_history};
 use std::ffi::{c_char, c_int, c_void};
 use std::ptr::{null, null_mut};
 
@@ -27,7 +27,7 @@ pub(crate) unsafe fn elements(list: *mut History) -> impl Iterator<Item = *mut H
 }
 
 /// Returns whether an operation has ended.
-pub(crate) fn has_ended(operation: &History) -> bool {
+fn has_ended(operation: &History) -> bool {
     State::of(operation.state).has_ended()
 }
 
@@ -53,40 +53,42 @@ fn to_c_history(entry: &HistoryEntry) -> *mut History {
     place
 }
 
+/// Copies a `stonith_history_t`, which has only the reason of a result.
+///
+/// # Safety
+/// Its strings are null or live.
+pub(crate) unsafe fn to_entry(history: &History) -> HistoryEntry {
+    // SAFETY: null or strings, by the caller's contract
+    let read = |field: *mut c_char| unsafe { text(field) };
+    HistoryEntry {
+        id: None,
+        target: read(history.target).unwrap_or_default(),
+        action: read(history.action).unwrap_or_default(),
+        origin: read(history.origin),
+        delegate: read(history.delegate),
+        client_name: read(history.client),
+        ended: (history.completed, history.nanoseconds),
+        state: State::of(history.state),
+        result: Outcome { code: 0, status: ExecStatus::Unknown, reason: read(history.exit_reason) }.into(),
+    }
+}
+
 /// Returns the delegate that later succeeded with the same action on the target of `failed`, or null. Prefers the
 /// delegate that failed. Searches only the elements before `failed`, so the list must be sorted.
 ///
 /// # Safety
 /// `failed` is an element of `list`.
 pub(crate) unsafe fn later_success(failed: *const History, list: *mut History) -> *const c_char {
-    // SAFETY: null or strings, by the caller's contract
-    let is_same = |one: *const c_char, other: *const c_char| unsafe { text(one) == text(other) };
-    let is_same_node = |one: *const c_char, other: *const c_char| {
-        // SAFETY: the same
-        let [one, other] = [one, other].map(|each| unsafe { text(each) }.map(|text| text.to_ascii_lowercase()));
-        one == other
+    // SAFETY: the caller's contract, passed on; elements and their strings are live
+    let ((delegates, before), failed): ((Vec<_>, Vec<_>), _) = unsafe {
+        let before = elements(list).take_while(|each| each.cast_const() != failed);
+        (before.map(|each| ((*each).delegate, to_entry(&*each))).unzip(), to_entry(&*failed))
     };
-    // SAFETY: live, by the caller's contract
-    let event = unsafe { &*failed };
-    let time = |operation: &History| (operation.completed, operation.nanoseconds);
-    // SAFETY: the caller's contract, passed on; elements are live
-    let before = unsafe { elements(list) }.take_while(|each| each.cast_const() != failed).map(|each| unsafe { &*each });
-    let successes = before.filter(|each| {
-        State::of(each.state) == State::Done
-            && is_same_node(each.target, event.target)
-            && is_same(each.action, event.action)
-            && time(each) > time(event)
-    });
-    let mut other: *const c_char = null();
-    for success in successes {
-        if event.delegate.is_null() || is_same_node(event.delegate, success.delegate) {
-            return success.delegate;
-        }
-        if other.is_null() {
-            other = if success.delegate.is_null() { c"some node".as_ptr() } else { success.delegate };
-        }
+    match failed.later_success(&before).map(|place| delegates[place]) {
+        Some(delegate) if delegate.is_null() && failed.delegate.is_some() => c"some node".as_ptr(),
+        Some(delegate) => delegate,
+        None => null(),
     }
-    other
 }
 
 functions! {
@@ -142,12 +144,9 @@ functions! {
     /// `history` is null or a list.
     export fn stonith__sort_history(history: *mut History) -> *mut History, or history => {
         // SAFETY: the caller's contract, passed on; elements are live
-        let (mut ended, mut sorted): (Vec<_>, Vec<_>) =
-            unsafe { elements(history) }.partition(|each| has_ended(unsafe { &**each }));
-        sorted.reverse();
+        let mut sorted: Vec<_> = unsafe { elements(history) }.collect();
         // SAFETY: elements are live
-        ended.sort_by_key(|each| unsafe { Reverse(((**each).completed, (**each).nanoseconds)) });
-        sorted.append(&mut ended);
+        sort_history(&mut sorted, |each| unsafe { has_ended(&**each).then(|| ((**each).completed, (**each).nanoseconds)) });
         let mut next = null_mut();
         for element in sorted.into_iter().rev() {
             // SAFETY: elements are live, and nothing else uses them

@@ -4,7 +4,7 @@
 
 use crate::descriptions::{describe, format_time};
 use crate::foreign;
-use crate::history::{elements, has_ended, later_success};
+use crate::history::{elements, later_success, to_entry};
 use crate::types::History;
 use capi_ffi::pacemaker::{OutputObject, c_text, call, functions, text};
 use core_messages::fencer::State;
@@ -285,26 +285,8 @@ functions! {
 /// # Safety
 /// `out` is live. The strings of `event` are null or live.
 unsafe fn print_xml_event(out: *mut OutputObject, event: &History) {
-    // SAFETY: null or strings, by the caller's contract
-    let read = |field: *mut c_char| unsafe { text(field) };
-    let (state, pending) = (State::of(event.state), event.state.to_string());
-    let (status, reason, extended) = match state {
-        State::Failed => ("failed", read(event.exit_reason), None),
-        State::Done => ("success", None, None),
-        _ => ("pending", None, Some(&*pending)),
-    };
-    let completed = has_ended(event).then(|| format_time(event.completed));
-    let attributes = [
-        ("action", read(event.action)),
-        ("target", read(event.target)),
-        ("client", read(event.client)),
-        ("origin", read(event.origin)),
-        ("status", Some(status.to_owned())),
-        ("extended-status", extended.map(str::to_owned)),
-        ("exit-reason", reason),
-        ("delegate", read(event.delegate)),
-        ("completed", completed),
-    ];
+    // SAFETY: the caller's contract, passed on
+    let attributes = unsafe { to_entry(event) }.attributes(&format_time(event.completed));
     let attributes = attributes.each_ref().map(|(name, value)| (*name, value.as_deref()));
     // SAFETY: live, by the caller's contract
     unsafe { add_element(out, c"fence_event", &attributes) };

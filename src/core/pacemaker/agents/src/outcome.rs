@@ -41,6 +41,19 @@ pub enum ExecStatus {
 }
 
 impl ExecStatus {
+    /// Returns the name that the tools of a release show.
+    #[must_use]
+    pub fn name_in(self, release: core_types::Release) -> &'static str {
+        match self {
+            _ if !release.has(core_types::Change::NewExitWords) => self.name(),
+            ExecStatus::Pending => "Pending",
+            ExecStatus::Done => "Done",
+            ExecStatus::Timeout => "Timed out",
+            ExecStatus::NotSupported => "Unsupported",
+            _ => self.name(),
+        }
+    }
+
     /// Returns the status's name in the log (`pcmk_exec_status_str()`).
     #[must_use]
     pub fn name(self) -> &'static str {

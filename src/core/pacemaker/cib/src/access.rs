@@ -54,6 +54,17 @@ pub(crate) struct Allowed<'a> {
     known: HashSet<NodeId>,
 }
 
+/// What a user may do with an element.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Permission {
+    /// Nothing.
+    None,
+    /// Read it.
+    Read,
+    /// Read and change it.
+    Write,
+}
+
 impl Access {
     /// Returns whether rules apply to a user if the CIB enables them (`pcmk_acl_required()`).
     #[must_use]
@@ -204,6 +215,21 @@ impl Access {
     pub(crate) fn evaluate<'a>(&'a self, cib: &Document) -> Result<Allowed<'a>, CibError> {
         let marks = self.mark_elements(cib)?;
         Ok(Allowed { access: self, marks, known: cib.walk(cib.root()).nodes().collect() })
+    }
+
+    /// Returns what the user may do with each element and comment.
+    ///
+    /// # Errors
+    /// [`CibError::Denied`] if the evaluation of a rule costs too much.
+    pub fn permissions(&self, cib: &Document) -> Result<HashMap<NodeId, Permission>, CibError> {
+        let allowed = self.evaluate(cib)?;
+        let permission =
+            |node| match successors(Some(node), |node| cib.parent(*node)).find_map(|node| allowed.marks.get(&node)) {
+                _ if allowed.can_write(cib, node) => Permission::Write,
+                Some(marks) if !marks.contains(Marks::DENY) => Permission::Read,
+                _ => Permission::None,
+            };
+        Ok(cib.walk(cib.root()).nodes().map(|node| (node, permission(node))).collect())
     }
 
     /// Returns the elements that the rules select, each with the kinds of its rules. Skips invalid XPaths. Returns

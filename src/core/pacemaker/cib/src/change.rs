@@ -2,13 +2,13 @@
 
 use crate::{
     Access, CallOptions, Cib, CibError, Operation,
+    difference::needs_old_patchset,
     merge::{Data, Increments, Merger, delete_targets, find_target},
     section,
 };
 use core_types::{Change as Since, Release};
 use core_values::evaluate_increment;
-use core_xml::{Document, NodeId, Patchset, Touched, Version, compare_versions, is_cib_digest};
-use std::cmp::Ordering;
+use core_xml::{Document, NodeId, Patchset, Touched, Version, is_cib_digest};
 
 /// The origin of a request, for the attributes that record the last change.
 #[derive(Clone, Copy, Debug, Default)]
@@ -216,7 +216,7 @@ impl Cib {
                 self.perform_at_xpath(request, increments)?;
             }
             Operation::Modify => self.modify(request, increments)?,
-            Operation::Create => self.create(request, increments)?,
+            Operation::Create => self.create(request, increments, schemas.release())?,
             Operation::Replace => self.replace(request)?,
             Operation::Delete => self.delete(request)?,
             _ => return Err(CibError::Invalid.into()),
@@ -269,9 +269,7 @@ impl Cib {
     /// Returns the patchset of the change. It has format 1 if the CIB's feature set was older than 3.0.9. Changes in place always
     /// use format 2, because the reference then has no old copy to compare with.
     fn patchset(&self, request: &Request<'_>, before: &Document, release: Release) -> Option<Patchset> {
-        let feature_set = before.attribute(before.root(), "crm_feature_set");
-        let is_old = feature_set.is_none_or(|set| compare_versions(set, "3.0.8") != Ordering::Greater);
-        if is_old && !release.has(Since::OldPatchesAreGone) && !request.options.contains(CallOptions::ZERO_COPY) {
+        if needs_old_patchset(before, release) && !request.options.contains(CallOptions::ZERO_COPY) {
             let mut old = self.document.clone();
             old.revert();
             self.document.patchset_v1(&old, &release.feature_set().to_string())
@@ -434,7 +432,7 @@ impl Cib {
 
     /// Adds the request's element to its section, or its children if it is the section itself. Stops at the first
     /// error, which `<failed>` describes. A request for the whole CIB is handled as a modification.
-    fn create(&mut self, request: &Request<'_>, increments: Increments) -> Result<(), Failure> {
+    fn create(&mut self, request: &Request<'_>, increments: Increments, release: Release) -> Result<(), Failure> {
         let (data, element) = request.data.ok_or(CibError::Invalid)?;
         let name = data.name(element).unwrap_or_default();
         let is_whole_cib = matches!(request.section, None | Some("all" | "cib")) || name == "cib";
@@ -452,7 +450,10 @@ impl Cib {
                     .map_or(Ok(()), |access| access.check_new_element(&self.document, section, (data, element)))
             });
             if let Err(error) = outcome {
-                return Err(Failure { answer: Some(Box::new(failure_report((data, element), error))), ..error.into() });
+                return Err(Failure {
+                    answer: Some(Box::new(failure_report((data, element), error, release))),
+                    ..error.into()
+                });
             }
         }
         Ok(())
@@ -549,13 +550,16 @@ fn version(document: &Document, node: NodeId) -> Version {
 }
 
 /// Creates `<failed>` with the rejected element and the reason.
-fn failure_report((data, element): Data<'_>, error: CibError) -> Document {
+fn failure_report((data, element): Data<'_>, error: CibError, release: Release) -> Document {
     let mut failed = Document::new("failed");
     let update = failed.append_element(failed.root(), "failed_update");
     failed.insert_copy(update, None, data, element);
     let texts = [
         ("id", data.id(element).unwrap_or_default()),
-        ("object_type", data.name(element).unwrap_or_default()),
+        (
+            if release.has(Since::RefusalsAreShort) { "object-type" } else { "object_type" },
+            data.name(element).unwrap_or_default(),
+        ),
         ("operation", Operation::Create.name()),
     ];
     for (name, value) in texts {

@@ -11,6 +11,7 @@ mod access;
 pub mod attribute;
 mod change;
 pub mod cluster_options;
+mod difference;
 mod follower;
 pub mod manager;
 mod merge;
@@ -19,8 +20,9 @@ mod section;
 pub mod startup;
 pub mod stored;
 
-pub use access::{Access, Decision};
+pub use access::{Access, Decision, Permission};
 pub use change::{Change, Failure, Origin, Request, Schemas, Upgraded, Versioning};
+pub use difference::{Checks, difference, versioned_digest};
 pub use follower::{Follower, Update};
 pub use manager::{Options, patch_lines, properties};
 pub use query::Answer;

@@ -146,7 +146,11 @@ impl SimulatedCluster {
                 assert_eq!(how, Exit::Done);
                 self.hosts[host].as_mut().expect("a running node").left = true;
             }
-            Action::Reply(..) | Action::Remote(..) | Action::QueueLimit(..) | Action::Log(..) => {}
+            Action::Reply(..)
+            | Action::Compress(..)
+            | Action::Remote(..)
+            | Action::QueueLimit(..)
+            | Action::Log(..) => {}
         }
     }
 

@@ -146,6 +146,7 @@ fn record_unknown_state(node: &Entry, id: &str, agent: &Agent, context: &mut Con
         time: context.now.epoch,
         parameters: None,
         origin: REPEATED,
+        node: None,
         run: None,
     };
     record.write(&mut status, resource);

@@ -30,7 +30,7 @@ pub use clients::{Address, ClientIdentity};
 pub use core_types::Now;
 pub use coverage::{Coverage, Means};
 pub use machine::{Fencer, Settings};
-pub use metadata::metadata;
+pub use metadata::{ADVANCED, PARAMETERS_PURPOSE, PARAMETERS_TITLE, metadata, with_parameters};
 use output::Output;
 
 /// Maximum length of a stored text in bytes. Requests and messages with longer names are refused; reasons are cut.

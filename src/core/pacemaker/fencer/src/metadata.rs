@@ -59,13 +59,25 @@ const GENERAL: [(&str, &str, &str, &str, &str); 7] = [
     ),
 ];
 /// The beginning of short descriptions by which pcs recognizes parameters that it shows only on request.
-const ADVANCED: &str = "Advanced use only: ";
+pub const ADVANCED: &str = "Advanced use only: ";
+/// The title of the parameters.
+pub const PARAMETERS_TITLE: &str = "Common parameters of fence devices";
+/// What they are for.
+pub const PARAMETERS_PURPOSE: &str =
+    "Parameters that all resources of class stonith have and that the cluster uses itself";
 /// Actions that have parameters of their own.
 const ACTIONS: [&str; 6] = ["reboot", "off", "on", "list", "monitor", "status"];
 
 /// Returns the metadata of the parameters that all fence devices have, in the format of resource agents.
 #[must_use]
 pub fn metadata(release: Release) -> String {
+    with_parameters(|options| {
+        core_values::metadata("pacemaker-fenced", PARAMETERS_TITLE, PARAMETERS_PURPOSE, options, release)
+    })
+}
+
+/// Calls a function with the descriptions of the parameters that all fence devices have.
+pub fn with_parameters<T>(consume: impl FnOnce(Vec<Description<'_>>) -> T) -> T {
     let general = GENERAL.into_iter().map(|(name, kind, default, short, long)| {
         let mark = if name == core_agents::HOST_ARGUMENT { ADVANCED } else { "" };
         (name.to_owned(), kind, default, format!("{mark}{short}"), long)
@@ -101,8 +113,7 @@ pub fn metadata(release: Release) -> String {
         long: if long.is_empty() { short } else { long },
         words: &[],
     });
-    let purpose = "Parameters that all resources of class stonith have and that the cluster uses itself";
-    core_values::metadata("pacemaker-fenced", "Common parameters of fence devices", purpose, options, release)
+    consume(options.collect())
 }
 
 #[cfg(test)]

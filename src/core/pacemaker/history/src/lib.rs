@@ -21,8 +21,6 @@ const NO_CONTROLLER: &str = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
 pub struct Run<'a> {
     /// The [`TransitionKey`] of the action. `None` if no transition caused it.
     pub transition: Option<&'a str>,
-    /// Name of the node.
-    pub node: &'a str,
     /// Feature set of the current DC. Digests get the form that its scheduler computes.
     pub dc_feature_set: &'a str,
     /// Duration in milliseconds.
@@ -58,6 +56,8 @@ pub struct Record<'a> {
     pub parameters: Option<&'a BTreeMap<String, String>>,
     /// The program or function that writes the record.
     pub origin: &'a str,
+    /// Name of the node. Simulations of older releases leave it out.
+    pub node: Option<&'a str>,
     /// `None` in simulations.
     pub run: Option<Run<'a>>,
 }
@@ -165,7 +165,7 @@ impl Entry<'_> {
             ("transition-key", &transition),
             ("transition-magic", &format!("{status}:{};{transition}", record.code)),
             ("exit-reason", exit_reason),
-            ("on_node", record.run.map_or("", |run| run.node)),
+            ("on_node", record.node.unwrap_or_default()),
             ("call-id", &number(record.call.into())),
             ("rc-code", &number(record.code.into())),
             ("op-status", &status),
@@ -174,7 +174,7 @@ impl Entry<'_> {
             ("exec-time", &number(times.0.into())),
             ("queue-time", &number(times.1.into())),
         ] {
-            if name != "on_node" || record.run.is_some() {
+            if name != "on_node" || record.node.is_some() {
                 cib.set_attribute(entry, name, value);
             }
         }
@@ -215,6 +215,7 @@ mod tests {
             time: 1_000_000,
             parameters: None,
             origin: "test",
+            node: None,
             run: None,
         }
     }
@@ -254,7 +255,7 @@ mod tests {
         let parameters = [("text", "it's"), ("crm_feature_set", "3.16.1")];
         let parameters = parameters.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
         let digest = |dc_feature_set| {
-            let run = Run { transition: None, node: "n1", dc_feature_set, execution: 0, queue: 0, agent: None };
+            let run = Run { transition: None, dc_feature_set, execution: 0, queue: 0, agent: None };
             let record = Record { parameters: Some(&parameters), run: Some(run), ..record("start", 0, 0) };
             let mut cib = Document::new("lrm_resource");
             let history = cib.root();

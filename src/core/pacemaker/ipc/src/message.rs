@@ -46,6 +46,8 @@ bitflags! {
         const PART = 0x8_0000;
         /// The last of several parts (since 3.0.1).
         const LAST_PART = 0x10_0000;
+        /// Systole's flag for a request with the older header: its client reads both formats. The reference ignores it.
+        const OFFERS_PARTS = 0x2000_0000;
         /// Internal flag of received messages: the client takes long messages in parts, so that replies need no compression.
         const TAKES_PARTS = 0x4000_0000;
     }

@@ -33,7 +33,7 @@ const TEXT_OF_PART_MAX: usize = BUFFER_DEFAULT as usize - HEADER_SIZE - 1;
 /// The format that a client uses, and the parts of its unfinished message.
 #[derive(Debug, Default)]
 pub struct Format {
-    /// Whether the client's messages have the newer header.
+    /// Whether the client reads messages with the newer header.
     is_newer: bool,
     /// Whether the client passes replies on to another host. It does not wait for them.
     is_proxy: bool,
@@ -63,7 +63,13 @@ impl Format {
         let Ok((header, text)) = Header::read_from_prefix(message) else { return true };
         self.is_newer = header.older_version == 0 && header.version != 0;
         if !self.is_newer {
-            self.is_proxy |= flags_of(message).contains(Flags::PROXIED);
+            let flags = flags_of(message);
+            self.is_proxy |= flags.contains(Flags::PROXIED);
+            // a proxy passes on the flags of its client, and may not know parts itself
+            if flags.contains(Flags::OFFERS_PARTS) && !self.is_proxy {
+                self.is_newer = true;
+                *message = add_flags(message, Flags::TAKES_PARTS);
+            }
             return true;
         }
         let flags = Flags::from_bits_retain(header.flags);

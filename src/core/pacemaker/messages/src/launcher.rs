@@ -2,7 +2,7 @@
 
 use crate::cib::Acknowledgement;
 use crate::{envelope, set_root_attributes};
-use core_types::Release;
+use core_types::{Change, Release};
 use core_xml::Document;
 
 /// Pacemakerd's socket.
@@ -72,6 +72,77 @@ pub fn stopping(request: &Document, is_allowed: bool, release: Release) -> Docum
 pub fn accepts_stop(event: &Document) -> bool {
     let status = event.walk(event.root()).nodes().find_map(|node| event.attribute(node, "op-status"));
     status.is_none_or(|status| status == "0")
+}
+
+/// Stands for the commit of a build of pacemaker.
+pub const BUILD: &str = concat!("systole-", env!("CARGO_PKG_VERSION"));
+
+/// Returns what Debian's pacemaker and Systole's parts of it support together, and the distribution's defaults.
+#[must_use]
+pub fn features(release: Release) -> Vec<&'static str> {
+    let mut names = vec![
+        "agent-manpages",
+        "cibsecrets",
+        "corosync-ge-2",
+        "generated-manpages",
+        "lha",
+        "monotonic",
+        "ncurses",
+        "systemd",
+    ];
+    names.extend(if release.has(Change::NewFeatureNames) { ["lsb", "service"] } else { ["nagios", "remote"] });
+    names.extend(release.chosen_default());
+    names.sort_unstable();
+    names
+}
+
+/// Creates the request for pacemakerd's state. `client` is the name in its log.
+#[must_use]
+pub fn ping(client: &str, release: Release) -> Document {
+    envelope::Request { task: "ping", to: NAME, from: client, host: None, reference: "ping" }.document("ping", release)
+}
+
+/// What pacemakerd answers to a [`ping`].
+#[derive(Clone, Debug)]
+pub struct Health {
+    /// The name of its state, such as `running`.
+    pub state: String,
+    /// The time of the last check that a daemon passed, in seconds since 1970.
+    pub last_success: i64,
+}
+
+impl Health {
+    /// The state that tools show on a remote node, which has no pacemakerd.
+    pub const REMOTE: &str = "remote";
+
+    /// Reads an answer.
+    #[must_use]
+    pub fn of(answer: &Document) -> Option<Health> {
+        let field = |name| answer.attribute(crate::controller::data_in(answer)?, name);
+        let last_success = field("crm-timestamp").and_then(|time| time.parse().ok()).unwrap_or(0);
+        Some(Health { state: field("pacemakerd_state")?.to_owned(), last_success })
+    }
+
+    /// Returns whether the CIB is worth a query. Agents need it while they stop.
+    #[must_use]
+    pub fn has_cib(&self) -> bool {
+        matches!(self.state.as_str(), "running" | "shutting_down" | Health::REMOTE)
+    }
+
+    /// Describes the state for users.
+    #[must_use]
+    pub fn describe(&self) -> &'static str {
+        match self.state.as_str() {
+            "init" => "Initializing pacemaker",
+            "starting_daemons" => "Pacemaker daemons are starting",
+            "wait_for_ping" => "Waiting for startup trigger from SBD",
+            "running" => "Pacemaker is running",
+            "shutting_down" => "Pacemaker daemons are shutting down",
+            "shutdown_complete" => "Pacemaker daemons are shut down (reporting to SBD)",
+            Health::REMOTE => "pacemaker-remoted is running (on a Pacemaker Remote node)",
+            _ => "Invalid pacemakerd state",
+        }
+    }
 }
 
 #[cfg(test)]

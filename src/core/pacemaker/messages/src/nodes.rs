@@ -101,3 +101,37 @@ impl KnownNode {
 pub fn has_quorum(answer: &Document) -> bool {
     data_in(answer).and_then(|node| answer.attribute(node, "have-quorum")).is_some_and(core_values::is_true)
 }
+
+/// Creates the request for the state of a node's controller, by default of the DC's. An absent one does not answer.
+#[must_use]
+pub fn ping(host: Option<&str>, release: Release) -> Document {
+    let to = if host.is_some() { controller::NAME } else { controller::part::LEADER };
+    Request { task: task::PING, to, from: "client", host, reference: task::PING }.document(task::PING, release)
+}
+
+/// What a controller answers to a [`ping`].
+#[derive(Clone, Debug)]
+pub struct Pong {
+    /// Its node.
+    pub host: String,
+    /// The name of its state, such as `S_NOT_DC`.
+    pub state: String,
+    /// `ok`.
+    pub result: String,
+}
+
+impl Pong {
+    /// Reads an answer.
+    #[must_use]
+    pub fn of(answer: &Document) -> Option<Pong> {
+        let field = |name| answer.attribute(data_in(answer)?, name).map(str::to_owned);
+        let host = answer.attribute(answer.root(), "src").unwrap_or_default().to_owned();
+        Some(Pong { host, state: field("crmd_state")?, result: field("result")? })
+    }
+
+    /// Returns whether this is a DC that neither plans nor runs a transition.
+    #[must_use]
+    pub fn is_idle(&self) -> bool {
+        self.state == "S_IDLE"
+    }
+}

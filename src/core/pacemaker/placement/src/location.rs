@@ -64,6 +64,11 @@ pub fn is_in_effect(status: &mut Status, constraint: Element) -> bool {
 }
 
 impl Locations {
+    /// Returns all constraints, the newest first.
+    pub fn all(&self) -> impl Iterator<Item = &Location> {
+        self.all.iter().rev().map(|location| &**location)
+    }
+
     /// Adds the preferences that come from the health of nodes (`pcmk__apply_node_health()`).
     pub fn add_health(&mut self, status: &mut Status) {
         let strategy = status.options.health;

@@ -7,7 +7,9 @@ use core_xml::{Document, NodeId};
 /// Returns whether an expression is true (`pe_eval_subexpr()`). Expressions about a role are false, because no caller knows one.
 pub(crate) fn holds(document: &Document, expression: NodeId, context: &Context<'_>) -> bool {
     match document.name(expression) {
-        Some("date_expression") => matches_date(document, expression, context),
+        Some("date_expression") => {
+            matches!(Timing::of(document, expression, context), Timing::Within | Timing::Matching)
+        }
         Some("rsc_expression") => context.matches_agent(document, expression),
         Some("op_expression") => context.matches_operation(document, expression),
         Some("expression") if document.attribute(expression, "attribute") != Some("#role") => {
@@ -17,53 +19,54 @@ pub(crate) fn holds(document: &Document, expression: NodeId, context: &Context<'
     }
 }
 
-/// Returns whether a date expression is true (`pe__eval_date_expr()`). Without a needed attribute, it is false. Records
-/// when the result changes, except for a `date_spec`.
-fn matches_date(document: &Document, expression: NodeId, context: &Context<'_>) -> bool {
-    let now = context.now;
-    let moment = |name| document.attribute(expression, name).and_then(|text| DateTime::parse(text, now));
-    let second_after = |mut time: DateTime| {
-        time.add_seconds(1);
-        time
-    };
-    let (start, mut end) = (moment("start"), moment("end"));
-    if let (Some(start), None) = (&start, end)
-        && let Some(duration) = document.child(expression, Some("duration"))
-    {
-        end = Some(spec::end_of(document, duration, start));
-    }
-    let operation = document.attribute(expression, "operation").map(str::to_ascii_lowercase);
-    match (operation.as_deref(), start, end) {
-        (None | Some("in_range"), Some(start), _) if *now < start => {
-            context.record_next_change(start);
-            false
-        }
-        (None | Some("in_range"), _, Some(end)) => {
-            let has_ended = *now > end;
-            if !has_ended {
-                context.record_next_change(second_after(end));
+/// Where a time lies for a date expression.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Timing {
+    /// Before its range.
+    Before,
+    /// In its range.
+    Within,
+    /// It matches the `date_spec`.
+    Matching,
+    /// After its range.
+    After,
+    /// The expression lacks an attribute.
+    Unknown,
+}
+
+impl Timing {
+    /// Evaluates a date expression. Records when the result changes, except for a `date_spec`.
+    #[must_use]
+    pub fn of(document: &Document, expression: NodeId, context: &Context<'_>) -> Timing {
+        let now = context.now;
+        let moment = |name| document.attribute(expression, name).and_then(|text| DateTime::parse(text, now));
+        let second_after = |mut time: DateTime| {
+            time.add_seconds(1);
+            time
+        };
+        let start = moment("start");
+        let end = moment("end")
+            .or_else(|| Some(spec::end_of(document, document.child(expression, Some("duration"))?, &start?)));
+        // the first second in the range, and the first one after it
+        let range = match document.attribute(expression, "operation").map(str::to_ascii_lowercase).as_deref() {
+            None | Some("in_range") => (start, end.map(second_after)),
+            Some("gt") => (start.map(second_after), None),
+            Some("lt") => (None, end),
+            Some("date_spec") => {
+                let spec = document.child(expression, Some("date_spec"));
+                return spec.map_or(Timing::Matching, |spec| spec::timing(document, spec, now));
             }
-            !has_ended
+            _ => (None, None),
+        };
+        let (timing, next_change) = match range {
+            (None, None) => (Timing::Unknown, None),
+            (Some(first), _) if *now < first => (Timing::Before, Some(first)),
+            (_, Some(after)) if *now >= after => (Timing::After, None),
+            (_, after) => (Timing::Within, after),
+        };
+        if let Some(time) = next_change {
+            context.record_next_change(time);
         }
-        (None | Some("in_range"), start, None) => start.is_some(),
-        (Some("gt"), Some(start), _) => {
-            let has_begun = *now > start;
-            if !has_begun {
-                context.record_next_change(second_after(start));
-            }
-            has_begun
-        }
-        (Some("lt"), _, Some(end)) => {
-            let is_before = *now < end;
-            if is_before {
-                context.record_next_change(end);
-            }
-            is_before
-        }
-        (Some("date_spec"), ..) => {
-            let spec = document.child(expression, Some("date_spec"));
-            spec.is_none_or(|spec| spec::matches(document, spec, now))
-        }
-        _ => false,
+        timing
     }
 }

@@ -11,5 +11,6 @@ mod sets;
 mod spec;
 
 pub use context::{Agent, Context, Location, expand_captures};
+pub use expression::Timing;
 pub use rule::{referenced, rules_hold};
 pub use sets::{FIRST_OPTION_SET, effective_values, sets_among, sets_in};

@@ -1,5 +1,6 @@
 //! Evaluates calendar conditions (`date_spec`) and durations.
 
+use crate::Timing;
 use core_types::leading_integer;
 use core_values::DateTime;
 use core_xml::{Document, NodeId};
@@ -44,8 +45,8 @@ impl Range {
     }
 }
 
-/// Returns whether a time matches a `date_spec` (`pe_cron_range_satisfied()`).
-pub(crate) fn matches(document: &Document, spec: NodeId, now: &DateTime) -> bool {
+/// Compares a time with a `date_spec`. The first field that does not match decides.
+pub(crate) fn timing(document: &Document, spec: NodeId, now: &DateTime) -> Timing {
     let (year, month, day) = now.date().to_calendar_date();
     let (week_year, week, weekday) = now.date().to_iso_week_date();
     let fields = [
@@ -61,10 +62,12 @@ pub(crate) fn matches(document: &Document, spec: NodeId, now: &DateTime) -> bool
         ("weekdays", weekday.number_from_monday().into()),
         ("moon", phase_of_the_moon(year, now.date().ordinal().into())),
     ];
-    fields.into_iter().all(|(name, value)| {
-        let range = document.attribute(spec, name).and_then(Range::parse);
-        range.is_none_or(|range| range.contains(value.into()))
-    })
+    let mismatch = fields.into_iter().find_map(|(name, value)| {
+        let range =
+            document.attribute(spec, name).and_then(Range::parse).filter(|range| !range.contains(value.into()))?;
+        Some(if i64::from(value) < range.low { Timing::Before } else { Timing::After })
+    });
+    mismatch.unwrap_or(Timing::Matching)
 }
 
 /// Returns the phase of the moon: 0 for new moon, 4 for full moon. Uses NetHack's approximation: a cycle of 30 days that repeats

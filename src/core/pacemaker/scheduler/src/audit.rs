@@ -71,6 +71,14 @@ pub fn option_errors(status: &Status) -> Vec<LogLine> {
     audit.remarks.into_iter().map(|remark| remark.line).filter(|line| line.level == Level::Error).collect()
 }
 
+/// Returns all errors and warnings about the configuration, for the state of a plan or of [`crate::Constraints`].
+#[must_use]
+pub fn errors_and_warnings(status: &Status) -> Vec<LogLine> {
+    let remarks = remarks(status).into_iter().filter(|remark| !remark.is_harmless).map(|remark| remark.line);
+    let lines = remarks.chain(config_problems(status).cloned());
+    lines.filter(|line| matches!(line.level, Level::Error | Level::Warning)).collect()
+}
+
 /// Reports invalid and deprecated cluster options, disabled schema validation, and fencing without a device.
 fn audit_options(status: &Status, audit: &mut Audit) {
     let options = &status.options;
@@ -135,11 +143,9 @@ pub(crate) fn remarks(status: &Status) -> Vec<Remark> {
     audit.remarks
 }
 
-/// Returns whether planning reported a problem of exactly this level that the configuration causes. Remarks of
-/// [`crate::Plan::audit`] do not count.
-pub(crate) fn has_config_problem(status: &Status, level: Level) -> bool {
-    let mut problems = status.log.problems().iter();
-    problems.any(|line| line.level == level && !NOT_OF_CONFIGURATION.contains(&line.function))
+/// Returns the problems that planning has reported and that the configuration causes.
+pub(crate) fn config_problems(status: &Status) -> impl Iterator<Item = &LogLine> {
+    status.log.problems().iter().filter(|line| !NOT_OF_CONFIGURATION.contains(&line.function))
 }
 
 /// Reports duplicate node names, unknown and deprecated node types, and states of nodes that are not configured.

@@ -32,8 +32,8 @@ mod plan;
 mod simulate;
 mod summary;
 
-pub use audit::{Remark, option_errors};
-pub use constraint::with_ticket_losses;
+pub use audit::{Remark, errors_and_warnings, option_errors};
+pub use constraint::{Colocation, Constraints, Side, with_ticket_losses};
 pub use explain::{
     Advice, Ban, Bond, Breakdown, ChangeKind, Chapter, Contribution, ExplainedAction, ExplainedResource,
     ExplainedScore, Ground, Happening, Motive, NodeState, Obstacle, ProposedChange, Story, Tense, enumerate,
@@ -43,7 +43,7 @@ pub use simulate::{Events, NodeEvent, Simulation, Step, TicketEvent, UnknownNode
 
 use action::{Action, ActionFlags, ActionId, ActionIds, Actions, Key, Reason};
 use assign::Assignments;
-use constraint::{Colocation, ColocationId, Colocations, End, Order, Orders};
+use constraint::{ColocationId, Colocations, End, Order, Orders};
 use draft::Draft;
 use explain::{Cause, Trace};
 use link::{Link, LinkId, Links, OrderFlags};

@@ -1,8 +1,8 @@
 //! The passes that plan a transition, and their result.
 
 use crate::{
-    Advice, Assignments, Ban, Colocations, Draft, ExplainedResource, ExplainedScore, Happening, Obstacle, Remark,
-    Story, Trace,
+    ActionFlags, Advice, Assignments, Ban, Colocations, Draft, ExplainedResource, ExplainedScore, Happening, Obstacle,
+    Remark, Story, Trace,
     action::{self, Notifications},
     assign::{self, Placing},
     audit, constraint,
@@ -10,7 +10,7 @@ use crate::{
     graph, link, log, summary,
 };
 use core_placement::Locations;
-use core_status::{Markup, Outline, RscId, Status};
+use core_status::{Markup, Outline, RscId, Status, Task};
 use core_types::{Change, Level, LogLine, Release};
 use core_xml::Document;
 
@@ -120,6 +120,23 @@ impl Plan {
         summary::lines(&self.draft)
     }
 
+    /// Describes the actions that nodes will carry out, without notifications. There are none in a cluster that has settled.
+    #[must_use]
+    pub fn pending_actions(&self) -> Vec<String> {
+        let Draft { actions, status, .. } = &self.draft;
+        let pending = actions.newest_first().map(|id| (id, &actions[id])).filter(|(_, action)| {
+            action.is_required()
+                && action.is_runnable()
+                && !action.is(ActionFlags::PSEUDO)
+                && action.task != Task::Notify
+        });
+        let lines = pending.map(|(id, action)| {
+            let node = action.node.map(|node| format!("\ton {}", status[node].name)).unwrap_or_default();
+            format!("Action {}: {}{node}", id.number(), action.key_text(status))
+        });
+        lines.collect()
+    }
+
     /// Adds the summary of the transition to a document.
     pub fn write_summary(&self, markup: &mut Markup) {
         summary::write(&self.draft, markup);
@@ -189,7 +206,7 @@ impl Plan {
     /// [`Plan::audit`] do not count.
     #[must_use]
     pub fn has_config_problem(&self, level: Level) -> bool {
-        audit::has_config_problem(self.status(), level)
+        audit::config_problems(self.status()).any(|line| line.level == level)
     }
 
     /// Returns the lines for the log: `remarks` about the configuration, what was found in the cluster's state, problems, and the

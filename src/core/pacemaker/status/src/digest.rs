@@ -190,15 +190,49 @@ impl Digests {
         node: NodeId,
         entry: Option<&HistoryEntry>,
     ) -> Digests {
-        let input = status.input.clone();
+        // the reference creates a temporary action, which can change the desired role
+        status.check_runnable(rsc, task, Some(node), StartRequirement::of(task, status[rsc].flags), false);
+        let sets = Digested::of(status, rsc, (task, interval), node, entry, &Parameters::new());
+        let digest = |parameters| status.digests.digest_of(parameters, &status.input.cib);
+        let change = if interval == 0 && sets.has_own { Difference::Restart } else { Difference::None };
+        Digests { change, all: digest(sets.all), public: digest(sets.public), restart: sets.restart.map(digest) }
+    }
+}
+
+/// The parameters that an operation's digests are made of.
+#[derive(Clone, Debug)]
+pub struct Digested {
+    /// All of them.
+    pub all: Parameters,
+    /// Those that are not private.
+    pub public: Parameters,
+    /// Those that require a restart, if the recorded operation tells them apart.
+    pub restart: Option<Parameters>,
+    /// Whether the operation has parameters of its own.
+    has_own: bool,
+}
+
+impl Digested {
+    /// Selects the parameters for a task with an interval. `entry` is its record. `overrides` replace configured values.
+    #[must_use]
+    pub fn of(
+        status: &Status,
+        rsc: RscId,
+        (task, interval): (&Task, u32),
+        node: NodeId,
+        entry: Option<&HistoryEntry>,
+        overrides: &Parameters,
+    ) -> Digested {
+        let input = &status.input;
         let recorded = |name| entry.and_then(|entry| input.cib.attribute(entry.element, name));
         let own_version = input.release.feature_set().to_string();
         let version = recorded("crm_feature_set")
             .or_else(|| input.cib.attribute(input.cib.root(), "crm_feature_set"))
             .unwrap_or(&own_version);
-        // the reference creates a temporary action, which can change the desired role
-        status.check_runnable(rsc, task, Some(node), StartRequirement::of(task, status[rsc].flags), false);
-        let parameters = status.parameters(rsc, Some(node));
+        let mut parameters = status.parameters(rsc, Some(node));
+        if !overrides.is_empty() {
+            parameters.to_mut().extend(overrides.clone());
+        }
         let extra = status.operations(rsc).parameters(task.name(), interval, node);
         let mut all = Parameters::new();
         if let Some(host) = status.host_name_of(rsc) {
@@ -212,7 +246,8 @@ impl Digests {
         all.retain(|name, _| !is_internal(name));
         if interval > 0 {
             let meta = status.operations(rsc).meta(task.name(), interval, task);
-            all.extend(meta.get("timeout").map(|timeout| ("CRM_meta_timeout".to_owned(), timeout.clone())));
+            let timeout = overrides.get("CRM_meta_timeout").or(meta.get("timeout"));
+            all.extend(timeout.map(|timeout| ("CRM_meta_timeout".to_owned(), timeout.clone())));
         }
         let is_old = version != own_version && compare_versions(version, SECURE_WITH_META) == Ordering::Less;
         let private = match entry {
@@ -235,10 +270,8 @@ impl Digests {
             if let Some(list) = recorded("op-force-restart") {
                 restart.retain(|name, _| is_in(list, name));
             }
-            status.digests.digest_of(restart, &input.cib)
+            restart
         });
-        let change = if interval == 0 && !extra.is_empty() { Difference::Restart } else { Difference::None };
-        let [all, public] = [all, public].map(|parameters| status.digests.digest_of(parameters, &input.cib));
-        Digests { change, all, public, restart }
+        Digested { all, public, restart, has_own: !extra.is_empty() }
     }
 }

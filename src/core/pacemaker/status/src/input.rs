@@ -42,7 +42,7 @@ impl Input {
     }
 
     /// Returns the children of the section `status` that have this name.
-    pub(crate) fn status_elements<'a>(&'a self, name: &'a str) -> impl Iterator<Item = Element> + 'a {
+    pub fn status_elements<'a>(&'a self, name: &'a str) -> impl Iterator<Item = Element> + 'a {
         let section = self.cib.child(self.cib.root(), Some("status"));
         section
             .into_iter()
@@ -51,7 +51,7 @@ impl Input {
     }
 
     /// Returns the histories of resources (`lrm_resource`) in a `node_state`, in document order.
-    pub(crate) fn histories_in(&self, state: Element) -> impl Iterator<Item = Element> + '_ {
+    pub fn histories_in(&self, state: Element) -> impl Iterator<Item = Element> + '_ {
         let cib = &self.cib;
         let list = cib.child(state, Some("lrm")).and_then(|executor| cib.child(executor, Some("lrm_resources")));
         list.into_iter().flat_map(|list| cib.elements(list)).filter(|history| cib.is_named(*history, "lrm_resource"))
@@ -65,7 +65,8 @@ impl Input {
     }
 
     /// Returns the recorded operations of a resource on a node in document order.
-    pub(crate) fn recorded_operations(&self, node: &str, rsc: &str) -> Vec<HistoryEntry> {
+    #[must_use]
+    pub fn recorded_operations(&self, node: &str, rsc: &str) -> Vec<HistoryEntry> {
         let histories = self.histories.get_or_init(|| self.index_histories());
         let elements = histories.get(node).and_then(|of_node| of_node.get(rsc));
         let operations = elements.into_iter().flatten().flat_map(|element| self.cib.elements(*element));

@@ -36,7 +36,7 @@ mod ticket;
 mod work;
 
 pub use demand::{DeferredCheck, Demands, Request, RequiredAction, Runnability, StartRequirement};
-pub use digest::{Difference, Digest, Digests, digested_parameters, parameters_digest};
+pub use digest::{Difference, Digest, Digested, Digests, digested_parameters, parameters_digest};
 pub use failcount::{FailCount, Failures};
 pub use history::{Failure, History, HistoryEntry, PARAMETER_CHANGE};
 pub use ids::{DefinitionId, NodeId, RscId};
@@ -49,7 +49,9 @@ pub use options::{
     HealthStrategy, NoQuorumPolicy, Options, PlacementStrategy, default_option, resolve_option_names,
     set_cluster_option,
 };
-pub use print::{Counts, Markup, Outline, Show, TimeFormat, command_line, printable, version_line};
+pub use print::{
+    Counts, Details, Health, Markup, Outline, Show, TimeFormat, View, command_line, printable, version_line,
+};
 pub use recheck::Recheck;
 pub use resource::{
     ActiveSummary, Bundle, CloneKind, Definition, Group, Kind, NodeIds, Operation, Recovery, Replica, Resource,

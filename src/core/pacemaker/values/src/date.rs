@@ -16,6 +16,19 @@ pub struct DateTime {
     offset: i32,
 }
 
+/// The way in which a time is written.
+#[derive(Clone, Copy, Debug)]
+pub enum Notation {
+    /// `2005-05-01 12:00:00`.
+    Calendar,
+    /// The same, with these microseconds.
+    Precise(i64),
+    /// `2005-121 12:00:00`.
+    Ordinal,
+    /// `2005-W17-7 12:00:00`.
+    Week,
+}
+
 impl DateTime {
     /// The beginning of 1970 in UTC.
     pub const EPOCH: DateTime = DateTime { date: UtcDateTime::UNIX_EPOCH.date(), seconds: 0, offset: 0 };
@@ -67,6 +80,26 @@ impl DateTime {
         let next = seconds == DAY;
         let date = if next { self.date.next_day()? } else { self.date };
         Some(DateTime { date, seconds: if next { 0 } else { seconds }, offset })
+    }
+
+    /// Returns the time as text, followed by its offset or by `Z`.
+    #[must_use]
+    pub fn text(&self, notation: Notation) -> String {
+        let DateTime { date, seconds, offset } = *self;
+        let time = format!("{:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60);
+        let zone = match offset.abs() / 60 {
+            0 => "Z".to_owned(),
+            minutes => format!(" {}{:02}:{:02}", if offset < 0 { '-' } else { '+' }, minutes / 60, minutes % 60),
+        };
+        match notation {
+            Notation::Calendar => format!("{date} {time}{zone}"),
+            Notation::Precise(micros) => format!("{date} {time}.{micros:06}{zone}"),
+            Notation::Ordinal => format!("{}-{:03} {time}{zone}", date.year(), date.ordinal()),
+            Notation::Week => {
+                let (year, week, day) = date.to_iso_week_date();
+                format!("{year}-W{week:02}-{} {time}{zone}", day.number_from_monday())
+            }
+        }
     }
 
     /// Returns the date.

@@ -1,6 +1,6 @@
 //! Lengths of time: parsed from options, and formatted for the log.
 
-use core_types::leading_integer;
+use crate::Span;
 
 const BLANKS: [char; 5] = [' ', '\t', '\n', '\r', '\u{c}'];
 /// Prefixes of units in the order in which they are tried, ignoring case. Milliseconds are the number times the first factor,
@@ -39,32 +39,7 @@ pub fn parse_interval(text: &str) -> Option<u32> {
 
 /// Returns the seconds of an ISO 8601 duration. The first day and the first year do not count, as in the reference.
 fn parse_duration(text: &str) -> Option<i64> {
-    let (mut days, mut seconds, mut is_time) = (0, 0, false);
-    let (mut years, mut months) = (0, 0);
-    let mut rest = text.strip_prefix('P')?.split(['/', ' ', '\t', '\n']).next()?;
-    if rest.is_empty() {
-        return None;
-    }
-    while !rest.is_empty() {
-        if let Some(time) = rest.strip_prefix('T') {
-            (is_time, rest) = (true, time);
-            continue;
-        }
-        let (number, behind) = leading_integer(rest)?;
-        let number = i64::from(i32::try_from(number).ok()?);
-        let unit = behind.chars().next()?;
-        match unit {
-            'Y' => years = number,
-            'M' if is_time => seconds += number * 60,
-            'M' => months = number,
-            'W' => days += number * 7,
-            'D' => days += number,
-            'H' => seconds += number * 3600,
-            'S' => seconds += number,
-            _ => return None,
-        }
-        rest = &behind[unit.len_utf8()..];
-    }
+    let Span { years, months, days, seconds } = Span::parse(text)?;
     let leap_days = (years - 1) / 4 - (years - 1) / 100 + (years - 1) / 400;
     let year_days = if years > 1 { (years - 1) * 365 + leap_days } else { 0 };
     Some((year_days + months.max(0) * 30 + (days - 1).max(0)) * 86_400 + seconds)

@@ -13,13 +13,15 @@ mod metadata;
 mod node_state;
 mod pairs;
 mod score;
+mod span;
 mod watchdog;
 
 pub use boolean::{is_true, parse_boolean};
-pub use date::DateTime;
+pub use date::{DateTime, Notation};
 pub use duration::{format_millis, parse_interval, parse_millis};
 pub use metadata::{Description, metadata};
 pub use node_state::{is_controller_online, is_member};
 pub use pairs::{append_pairs, pairs_in};
 pub use score::{INFINITY, add_scores, evaluate_increment, format_score, is_positive, parse_score};
+pub use span::{Span, counted, parse_period};
 pub use watchdog::watchdog_timeout;

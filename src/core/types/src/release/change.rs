@@ -77,6 +77,38 @@ changes! {
 
     /// `crm_attribute --pattern` changes permanent attributes and options, too.
     PatternsChangeAllSections: [2, 1, 6];
+    /// `cibadmin` and `crm_shadow` report errors as the other tools do, and `crm_shadow` gives shorter instructions.
+    CibToolsNameThemselves: [2, 1, 6];
+    /// If `crm_verify`, `crm_rule` or `crmadmin` cannot read the CIB, the exit code names the cause.
+    UnreadCibHasItsCause: [2, 1, 6];
+    /// `crm_mon` has the launcher's state and the local node in its summary. Only its console follows changes by default.
+    SummaryNamesItsSource: [2, 1, 6];
+    /// The status has the descriptions of all kinds of resources, in brackets.
+    DescriptionsAreShown: [2, 1, 6];
+    /// The history of fencing has microseconds.
+    FencingHasMicroseconds: [2, 1, 6];
+    /// The status has the feature set only of nodes that have joined.
+    FeatureSetNeedsJoin: [2, 1, 7];
+    /// There are result codes below -1033.
+    MoreResultCodes: [2, 1, 7];
+    /// `crm_ticket` and `crm_mon` show tickets alike, and a change without `--force` counts as unsafe.
+    TicketToolHasFormats: [2, 1, 8];
+    /// `crm_resource` has new words for bans and deletions, and shows the attribute of each colocation.
+    ResourceToolHasNewWords: [2, 1, 8];
+    /// `crm_verify` reports problems as errors of its output, and has a new summary.
+    VerifyListsProblems: [3, 0, 0];
+    /// `cibadmin` shows neither an invalid file nor what a user may not create. A report of a failure has `object-type`.
+    RefusalsAreShort: [3, 0, 0];
+    /// A failed connection to a daemon is one line of a tool, and a missing answer of the controller counts as unsatisfied.
+    ConnectionErrorsAreShort: [3, 0, 0];
+    /// `crm_resource` lists the class `service` before `lsb`, and reports a list without agents as an error of its output.
+    AgentListsAreReworked: [3, 0, 0];
+    /// `crm_rule` does not mention the moon.
+    MoonIsUnmentioned: [3, 0, 0];
+    /// `crm_shadow --reset` needs `--force`.
+    ShadowResetNeedsForce: [3, 0, 0];
+    /// The status calls the policy `suicide` `fence`.
+    SuicideIsShownAsFence: [3, 0, 0];
     /// `crm_node` reports errors as the other tools do, gives 0 without quorum, and ends no list with a space.
     NodeToolHasFormats: [2, 1, 7];
     /// The tools find `container-attribute-target` among an agent's parameters.

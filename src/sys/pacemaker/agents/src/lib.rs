@@ -3,7 +3,11 @@
 //!
 //! Counterparts (2.1.5): listing and existence in `lib/services` (`services_linux.c`, `services_ocf.c`, `services_lsb.c`,
 //! `services_nagios.c`), `lib/common/cib_secrets.c`.
-#![forbid(unsafe_code)]
+
+mod catalogue;
+pub mod plugins;
+
+pub use catalogue::Catalogue;
 
 use core_agents::{Class, FENCE_PREFIX};
 use core_types::{

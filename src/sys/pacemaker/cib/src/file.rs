@@ -83,6 +83,12 @@ impl CibFile {
         &self.cib
     }
 
+    /// Returns the CIB, and leaves the file as it is.
+    #[must_use]
+    pub fn into_cib(self) -> Cib {
+        self.cib
+    }
+
     /// Returns a request's operation, or `None` if it is unknown or needs a CIB manager.
     #[must_use]
     pub fn operation_of(command: &Command) -> Option<Operation> {

@@ -10,7 +10,7 @@ mod plain;
 mod shadow;
 mod write;
 
-pub use clock::{now, to_date_time};
+pub use clock::{local, now, to_date_time};
 pub use file::{CibFile, Outcome, SaveError};
 pub use plain::{FileError, read_plain, write_plain};
 pub use shadow::{selected_file, selected_shadow, shadow_file};

@@ -2,17 +2,21 @@
 
 use crate::{
     address::Address,
-    daemon::{Daemon, RequestError, TIMEOUT, parse},
+    daemon::{Daemon, RequestError, parse},
     remote::{Log, Remote},
+    request::TIMEOUT,
     request::message_text,
 };
 use core_messages::{
-    cib::{CibError, Command, call_of, client_id, login, output_of, rc_of, registration, remote_registration, socket},
+    cib::{
+        CALLBACK, COMMAND, CibError, Command, Notification, Subscription, call_of, client_id, login, output_of, rc_of,
+        registration, remote_registration, socket,
+    },
     results::Code,
 };
 use core_xml::Document;
 use nix::errno::Errno;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 /// Size of the IPC buffer that a large CIB needs at least, in bytes. Compressed, it holds the results of 90,000 operations.
 pub const CIB_BUFFER_MIN: usize = 1 << 20;
@@ -24,6 +28,8 @@ pub struct CibManager {
     /// The id that the manager has given this client.
     token: String,
     last_call: i32,
+    /// Time limit for each request.
+    pub timeout: Duration,
 }
 
 #[derive(Debug)]
@@ -43,7 +49,13 @@ impl CibManager {
             Some(address) => log_in(&address, name, log)?,
             None => register(name)?,
         };
-        Ok(CibManager { link, token, last_call: 1 })
+        Ok(CibManager { link, token, last_call: 1, timeout: TIMEOUT })
+    }
+
+    /// Returns whether the manager is this host's.
+    #[must_use]
+    pub fn is_local(&self) -> bool {
+        matches!(self.link, Link::Local(_))
     }
 
     /// Sends a synchronous request, and returns its output if it has one.
@@ -51,16 +63,52 @@ impl CibManager {
     /// # Errors
     /// There is no reply, or the manager has refused the request.
     pub fn perform(&mut self, command: &Command) -> Result<Option<Document>, RequestError> {
+        let (refusal, output) = self.call(command)?;
+        // the managers repair that among themselves
+        refusal.filter(|code| *code != CibError::DiffResync).map_or(Ok(output), |code| Err(code.into()))
+    }
+
+    /// Does the same, but returns a refusal together with its output.
+    ///
+    /// # Errors
+    /// There is no reply.
+    pub fn call(&mut self, command: &Command) -> Result<(Option<Code>, Option<Document>), RequestError> {
         self.last_call += 1;
         let request = command.document(self.last_call, &self.token);
         let reply = match &mut self.link {
-            Link::Local(daemon) => daemon.call(&request)?,
-            Link::Remote(remote) => call_remote(remote, &request, self.last_call)?,
+            Link::Local(daemon) => {
+                daemon.timeout = self.timeout;
+                daemon.call(&request)?
+            }
+            Link::Remote(remote) => call_remote(remote, &request, self.last_call, self.timeout)?,
         };
-        match rc_of(&reply).ok_or(Errno::EPROTO)? {
-            // the managers repair that among themselves
-            code if code == 0 || code == CibError::DiffResync.rc() => Ok(output_of(&reply)),
-            code => Err(Code::new(code).into()),
+        let code = rc_of(&reply).ok_or(Errno::EPROTO)?;
+        Ok(((code != 0).then(|| Code::new(code)), output_of(&reply)))
+    }
+
+    /// Requests a notification for each change. Those from another host are lost if they arrive during a request.
+    ///
+    /// # Errors
+    /// The connection is lost.
+    pub fn subscribe(&mut self) -> Result<(), RequestError> {
+        let subscription = Subscription { event: Some(Notification::Diff.name()), enabled: 1 };
+        match &mut self.link {
+            Link::Local(daemon) => daemon.call(&subscription.document(CALLBACK)).map(drop),
+            Link::Remote(remote) => Ok(remote.send(message_text(&subscription.document(COMMAND)))?),
+        }
+    }
+
+    /// Returns the next notification; `None` if none arrives in time.
+    ///
+    /// # Errors
+    /// The connection is lost.
+    pub fn notification(&mut self, time: Duration) -> Result<Option<Document>, RequestError> {
+        match &mut self.link {
+            Link::Local(daemon) => daemon.event_within(time),
+            Link::Remote(remote) => match remote.receive(time) {
+                Err(Errno::ETIME) => Ok(None),
+                received => parse(received?).map(Some),
+            },
         }
     }
 }
@@ -96,9 +144,14 @@ fn log_in(address: &Address, name: &str, log: Log) -> Result<(Link, String), Req
 }
 
 /// Sends a request and returns its reply. Discards other messages.
-fn call_remote(remote: &mut Remote, request: &Document, call: i32) -> Result<Document, RequestError> {
+fn call_remote(
+    remote: &mut Remote,
+    request: &Document,
+    call: i32,
+    timeout: Duration,
+) -> Result<Document, RequestError> {
     remote.send(message_text(request))?;
-    let deadline = Instant::now() + TIMEOUT;
+    let deadline = Instant::now() + timeout;
     while let Some(left) = deadline.checked_duration_since(Instant::now()) {
         let message = parse(remote.receive(left)?)?;
         if call_of(&message) == Some(call) {

@@ -8,6 +8,8 @@ use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 use sys_qb::Client;
 
+/// Timeout for a connection, and for each reply (`PCMK__IPC_TIMEOUT`).
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(120);
 /// Delay before a request is sent again to a daemon whose buffer is full.
 const RETRY_DELAY: Duration = Duration::from_millis(1);
 /// Maximum time between checks of the connection while a reply is awaited.
@@ -80,7 +82,7 @@ pub(crate) fn receive(
     client: &Client,
     buffer: &mut [u8],
     id: Option<i32>,
-    deadline: Option<Instant>,
+    mut deadline: Option<Instant>,
     mut on_late: impl FnMut(i32),
 ) -> Result<String, ReplyError> {
     let next = if id.is_some() { Client::receive } else { Client::event };
@@ -93,6 +95,8 @@ pub(crate) fn receive(
             Ok(length) => {
                 let mut message = buffer[..length].to_vec();
                 match format.receive(&mut message).then(|| decode(&message, TEXT_MAX)) {
+                    // the rest of an event is on its way, and would be unreadable for the next call
+                    None if id.is_none() => deadline = deadline.map(|end| end.max(Instant::now() + TIMEOUT)),
                     None => {}
                     Some(Ok(reply)) if !is_late(reply.id) => return Ok(reply.text),
                     Some(Ok(reply)) => on_late(reply.id),

@@ -158,6 +158,7 @@ impl Cluster {
         let mut last_event: Option<(Rc<[u8]>, Rc<Document>)> = None;
         for action in actions {
             match action {
+                Action::Compress(_) => unreachable!("simulated clients have no limit"),
                 Action::Reply(to, bytes) => self.send_to_cib_client(node, to, true, decode_message(&bytes)),
                 Action::Event(to, bytes) => {
                     let known = last_event.take().filter(|(last, _)| Rc::ptr_eq(last, &bytes));

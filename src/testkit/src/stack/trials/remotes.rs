@@ -87,7 +87,7 @@ location vip-near vip -inf: {REMOTE}
     resource_start_stamp(stack).map(drop)
 }
 
-/// Runs Debian's tools on the remote node: the owner of the connection relays them to its daemons.
+/// Runs the tools on the remote node: the owner of the connection relays them to its daemons.
 pub(super) fn check_remote_tools(stack: &mut Stack) -> Result<(), String> {
     let remote = stack.remote();
     let expected: [(&[&str], &str); 8] = [

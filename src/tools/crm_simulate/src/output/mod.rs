@@ -135,28 +135,10 @@ pub fn version(options: &Options, release: Release, request: &str) -> Output {
 
 /// Returns what is shown of a cluster's state. Operations that have not ended are only known before a simulation.
 fn status_options(sections: Sections, phase: Phase) -> Show {
-    const FORMAT: TimeFormat = TimeFormat { readable: sys_os::text_of_time, iso: format_iso };
+    const FORMAT: TimeFormat = TimeFormat { readable: sys_os::text_of_time, local: sys_cib::local };
     Show {
         pending: phase == Phase::Current,
         attributes: sections.attributes,
         failures: sections.failures.then_some(FORMAT),
     }
-}
-
-/// Converts seconds since 1970 to local time. Negative times count as 0.
-fn local_time(seconds: i64) -> sys_os::LocalTime {
-    sys_os::local_time_at(u64::try_from(seconds).unwrap_or(0))
-}
-
-/// Formats seconds since 1970 as local time, such as `2026-12-24 06:01:02 +01:00`. UTC ends with `Z`.
-fn format_iso(seconds: i64) -> String {
-    let time = local_time(seconds);
-    let zone = match time.offset / 60 {
-        0 => "Z".to_owned(),
-        offset => {
-            format!(" {}{:02}:{:02}", if offset < 0 { '-' } else { '+' }, offset.abs() / 60, offset.abs() % 60)
-        }
-    };
-    let sys_os::LocalTime { year, month, day, hour, minute, second, .. } = time;
-    format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}{zone}")
 }

@@ -9,9 +9,9 @@ pub(crate) type Outcome<T = ()> = Result<T, Failure>;
 /// An exit code other than 0, and its reason.
 #[derive(Debug)]
 pub(crate) struct Failure {
-    pub(super) code: u8,
+    pub(crate) code: u8,
     /// Empty if the output has it already.
-    pub(super) reason: String,
+    pub(crate) reason: String,
 }
 
 impl Failure {
@@ -27,6 +27,15 @@ impl Failure {
     /// Returns an exit code that needs no explanation.
     pub(crate) fn silent(code: u8) -> Failure {
         Failure::new(code, "")
+    }
+
+    /// Returns the failure of a command line without a command.
+    pub(crate) fn no_command(examples: &str) -> Failure {
+        Failure::usage(format_args!("A command is missing, such as {examples}; see --help"))
+    }
+
+    pub(super) fn message(&self, prefix: &str) -> String {
+        if prefix.is_empty() { self.reason.clone() } else { format!("{prefix}: {}", self.reason) }
     }
 }
 

@@ -1,10 +1,17 @@
 //! What all tools share: the command line, the output, and the exit code.
 
+mod command_line;
 mod failure;
+mod input;
+pub(crate) mod option_list;
 mod output;
+mod signals;
 
+pub(crate) use command_line::{CommandLine, duration, given, pair};
 pub(crate) use failure::{Explain, Failure, Outcome};
-pub(crate) use output::Output;
+pub(crate) use input::Xml;
+pub(crate) use output::{Output, TIMES, write_list, write_streams};
+pub(crate) use signals::Signals;
 
 use clap::{ArgAction, Args, Command, FromArgMatches};
 use core_messages::exit;
@@ -16,13 +23,18 @@ pub(crate) trait Tool: Args {
     /// The tool's name.
     const NAME: &str;
     /// The ids of the options that are commands. The last one on a command line counts.
-    const COMMANDS: &[&str];
+    const COMMANDS: &[&str] = &[];
     /// The exit code for a wrong command line.
     const USAGE: u8 = exit::USAGE;
 
-    /// Returns the word before the tool's error messages.
+    /// Returns the word before the tool's error messages, which may be empty.
     fn error_prefix(_release: Release) -> &'static str {
         Self::NAME
+    }
+
+    /// Takes what the options' fields cannot hold, such as their order, and selects the output.
+    fn prepare(&mut self, _line: &mut CommandLine, _release: Release) -> Outcome {
+        Ok(())
     }
 
     /// Does the work.
@@ -38,11 +50,11 @@ struct Common {
     #[arg(short = '$', long)]
     version: bool,
     /// Describe the options and exit
-    #[arg(short = 'h', short_alias = '?', long, alias = "help-all", action = ArgAction::Help)]
+    #[arg(short = '?', long, alias = "help-all", action = ArgAction::Help)]
     help: (),
-    /// Scripts pass words that belong to no option, and the reference ignores them
+    /// Scripts pass words that belong to no option, and most of the reference's tools ignore them
     #[arg(hide = true)]
-    _others: Vec<String>,
+    others: Vec<String>,
 }
 
 /// Returns all options of a tool.
@@ -53,14 +65,17 @@ fn options_of<T: Tool>() -> Command {
         let is_command = T::COMMANDS.contains(&option.get_id().as_str());
         option.allow_hyphen_values(needs_value).overrides_with_all(if is_command { T::COMMANDS } else { &[] })
     });
-    Common::augment_args(own).disable_help_flag(true).args_override_self(true).infer_long_args(true)
+    let is_h_free = own.get_arguments().all(|option| option.get_short() != Some('h'));
+    let all = Common::augment_args(own).mut_arg("help", |help| help.visible_short_alias(is_h_free.then_some('h')));
+    all.disable_help_flag(true).args_override_self(true).infer_long_args(true)
 }
 
 /// Runs a tool with a command line, and returns its exit code.
 pub(crate) fn run<T: Tool>(words: &[String]) -> u8 {
     let matches = options_of::<T>().try_get_matches_from(words);
-    let parsed = matches.and_then(|matches| Ok((T::from_arg_matches(&matches)?, Common::from_arg_matches(&matches)?)));
-    let (tool, common) = match parsed {
+    let parsed =
+        matches.and_then(|matches| Ok((T::from_arg_matches(&matches)?, Common::from_arg_matches(&matches)?, matches)));
+    let (mut tool, common, matches) = match parsed {
         Ok(parsed) => parsed,
         Err(error) if error.use_stderr() => {
             sys_os::print_error(format_args!("{}: {}", T::NAME, error.to_string().trim_start_matches("error: ")));
@@ -73,7 +88,9 @@ pub(crate) fn run<T: Tool>(words: &[String]) -> u8 {
     };
     let release = sys_pcmk_client::nearest_release();
     let prefix = T::error_prefix(release);
-    let finished = Output::open(common.output, prefix, release).and_then(|mut output| {
+    let mut line = CommandLine { matches, output: common.output, others: common.others };
+    let prepared = if common.version { Ok(()) } else { tool.prepare(&mut line, release) };
+    let finished = prepared.and_then(|()| Output::open(line.output, prefix, release)).and_then(|mut output| {
         if common.version {
             output.version(release);
             return output.finish(Ok(()));
@@ -82,7 +99,7 @@ pub(crate) fn run<T: Tool>(words: &[String]) -> u8 {
         output.finish(outcome)
     });
     finished.unwrap_or_else(|failure| {
-        sys_os::print_error(format_args!("{prefix}: {}\n", failure.reason));
+        sys_os::print_error(format_args!("{}\n", failure.message(prefix)));
         failure.code
     })
 }

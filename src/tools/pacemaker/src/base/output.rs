@@ -3,11 +3,12 @@
 use super::failure::{Failure, Outcome};
 use clap::{ArgAction, Args};
 use core_messages::exit;
-use core_status::{Markup, command_line, version_line};
+use core_status::{Markup, TimeFormat, command_line, version_line};
 use core_types::{
     Release,
     text::{to_bytes, to_path},
 };
+use core_xml::{Document, Escapes, Form, NodeId};
 use std::{
     fmt::Display,
     fs::File,
@@ -18,15 +19,18 @@ use sys_pcmk_client::Log;
 /// The exit code of a program that SIGPIPE has ended.
 const READER_IS_GONE: u8 = 141;
 
+/// Shows times in the local zone.
+pub(crate) const TIMES: TimeFormat = TimeFormat { readable: sys_os::text_of_time, local: sys_cib::local };
+
 #[derive(Args)]
-pub(super) struct Settings {
-    /// Write text, xml or none
-    #[arg(long, value_name = "FORMAT", default_value = "text")]
-    output_as: String,
+pub(crate) struct Settings {
+    /// Write text (default), xml or none
+    #[arg(long, value_name = "FORMAT")]
+    pub(crate) output_as: Option<String>,
     /// Write to this file instead of standard output
     #[arg(long, value_name = "FILE")]
-    output_to: Option<String>,
-    /// Show details of connections to other hosts
+    pub(crate) output_to: Option<String>,
+    /// Show more details; may be repeated
     #[arg(short = 'V', long, action = ArgAction::Count)]
     verbose: u8,
     #[arg(long = "text-fancy", aliases = ["xml-simple-list", "xml-substitute"], hide = true)]
@@ -46,16 +50,22 @@ pub(crate) struct Output {
     destination: Box<dyn Write>,
     /// The word before the reason of a failure.
     prefix: &'static str,
-    is_verbose: bool,
+    release: Release,
+    /// The first error of writing.
+    written: io::Result<()>,
+    /// How often `--verbose` is given.
+    pub(crate) verbosity: u8,
+    /// Whether remarks are left out.
+    pub(crate) is_quiet: bool,
 }
 
 impl Output {
     /// Fails before the tool has changed anything if the format is unknown or the file cannot be created.
     pub(super) fn open(settings: Settings, prefix: &'static str, release: Release) -> Outcome<Output> {
-        let format = settings.output_as;
+        let format = settings.output_as.as_deref().unwrap_or("text");
         let refuse =
             |cause: &str| Failure::new(exit::ERROR, format_args!("Error creating output format {format}: {cause}"));
-        let content = match format.as_str() {
+        let content = match format {
             "text" => Content::Text(String::new()),
             "xml" => Content::Xml(Markup::for_result(release, &command_line(std::env::args_os())), Vec::new()),
             "none" => Content::None,
@@ -65,14 +75,80 @@ impl Output {
             Some(path) => Box::new(File::create(to_path(&path)).map_err(|error| refuse(&format!("{path}: {error}")))?),
             None => Box::new(io::stdout()),
         };
-        Ok(Output { content, destination, prefix, is_verbose: settings.verbose > 0 })
+        Ok(Output {
+            content,
+            destination,
+            prefix,
+            release,
+            written: Ok(()),
+            verbosity: settings.verbose,
+            is_quiet: false,
+        })
     }
 
-    /// Adds a line to a text. Does nothing in other formats.
-    pub(crate) fn line(&mut self, line: impl Display) {
+    pub(crate) fn is_xml(&self) -> bool {
+        matches!(self.content, Content::Xml(..))
+    }
+
+    /// Adds to a text. Does nothing in other formats.
+    pub(crate) fn text(&mut self, more: &str) {
         if let Content::Text(text) = &mut self.content {
-            text.extend([&line.to_string(), "\n"]);
+            text.push_str(more);
         }
+    }
+
+    /// Adds a line to a text.
+    pub(crate) fn line(&mut self, line: impl Display) {
+        self.text(&format!("{line}\n"));
+    }
+
+    /// Adds a line to a text that is not quiet.
+    pub(crate) fn remark(&mut self, line: impl Display) {
+        if !self.is_quiet {
+            self.line(line);
+        }
+    }
+
+    /// Adds a line to a text: the bare value if it is quiet, and else the sentence.
+    pub(crate) fn answer(&mut self, value: &str, sentence: impl Display) {
+        if self.is_quiet { self.line(value) } else { self.line(sentence) }
+    }
+
+    /// Returns an element with a line for each one inside it, as the release writes it.
+    pub(crate) fn formatted(&self, document: &Document, element: NodeId) -> String {
+        document.text_with(element, Form::Formatted, Escapes::of_release(self.release))
+    }
+
+    /// Adds XML that is text: as it is to a text, and inside an element to a document.
+    pub(crate) fn verbatim(&mut self, name: &str, content: &str) {
+        self.text(content);
+        self.xml(|markup| markup.verbatim_element(name, content));
+    }
+
+    /// Adds a whole document as [`Output::verbatim`] does.
+    pub(crate) fn document(&mut self, name: &str, document: &Document) {
+        self.verbatim(name, &self.formatted(document, document.root()));
+    }
+
+    /// Writes a text as far as it is, before the tool waits for something.
+    pub(crate) fn flush(&mut self) {
+        if let Content::Text(text) = &mut self.content
+            && self.written.is_ok()
+        {
+            self.written =
+                self.destination.write_all(&to_bytes(&std::mem::take(text))).and_then(|()| self.destination.flush());
+        }
+    }
+
+    /// Returns whether writing has failed. The end of the tool reports that.
+    pub(crate) fn is_broken(&self) -> bool {
+        self.written.is_err()
+    }
+
+    /// Adds an error without the tool's name, and returns the failure.
+    pub(crate) fn refuse(&mut self, code: u8, reason: impl Display) -> Failure {
+        self.error(reason);
+        Failure::silent(code)
     }
 
     /// Adds to a document. Does nothing in other formats.
@@ -94,13 +170,13 @@ impl Output {
     /// Adds the reason of a failure as an error.
     pub(crate) fn explain(&mut self, failure: &Failure) {
         if !failure.reason.is_empty() {
-            self.error(format!("{}: {}", self.prefix, failure.reason));
+            self.error(failure.message(self.prefix));
         }
     }
 
     /// Returns the function that receives details of connections.
     pub(crate) fn log(&self) -> Log {
-        if self.is_verbose { |line| sys_os::print_error(format_args!("{}\n", line.text)) } else { drop }
+        if self.verbosity > 0 { |line| sys_os::print_error(format_args!("{}\n", line.text)) } else { drop }
     }
 
     pub(super) fn version(&mut self, release: Release) {
@@ -112,15 +188,34 @@ impl Output {
     pub(super) fn finish(mut self, outcome: Outcome) -> Outcome<u8> {
         let code =
             outcome.inspect_err(|failure| self.explain(failure)).map_or_else(|failure| failure.code, |()| exit::OK);
-        let text = match self.content {
-            Content::Text(text) => text,
-            Content::Xml(markup, errors) => markup.into_result(code, &errors),
-            Content::None => return Ok(code),
-        };
-        match self.destination.write_all(&to_bytes(&text)).and_then(|()| self.destination.flush()) {
+        if let Content::Xml(markup, errors) = self.content {
+            self.content = Content::Text(markup.into_result(code, &errors));
+        }
+        self.flush();
+        match self.written {
             Ok(()) => Ok(code),
             Err(error) if error.kind() == ErrorKind::BrokenPipe => Ok(READER_IS_GONE),
             Err(error) => Err(Failure::new(exit::IO, format_args!("Could not write the output: {error}"))),
         }
     }
+}
+
+/// Adds names that have no element of their own: a line for each, or a `list` whose items have a label.
+pub(crate) fn write_list(title: &str, label: Option<&str>, items: &[impl Display], output: &mut Output) {
+    items.iter().for_each(|item| output.line(item));
+    output.xml(|markup| {
+        markup.begin("list").attribute("name", title).attribute("count", items.len());
+        items.iter().for_each(|item| markup.begin("item").optional("name", label).end_with_text(item));
+        markup.end();
+    });
+}
+
+/// Adds what an agent has written to its standard output and standard error.
+pub(crate) fn write_streams(code: i32, streams: [&str; 2], output: &mut Output) {
+    output.xml(|markup| _ = markup.begin("command").attribute("code", code));
+    for (source, text) in ["stdout", "stderr"].into_iter().zip(streams).filter(|(_, text)| !text.is_empty()) {
+        output.line(text);
+        output.xml(|markup| markup.begin("output").attribute("source", source).end_with_text(text));
+    }
+    output.xml(Markup::end);
 }

@@ -1,5 +1,7 @@
-//! The tools' requests to the cluster: to the CIB, the attribute daemon and the controller.
+//! The tools' requests to the cluster's daemons.
 
 pub(crate) mod attributes;
 pub(crate) mod cib;
+pub(crate) mod fencer;
 pub(crate) mod nodes;
+pub(crate) mod watch;

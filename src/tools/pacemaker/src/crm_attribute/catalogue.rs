@@ -1,7 +1,9 @@
 //! `--list-options`: the cluster options of all daemons in one list. pcs and crmsh check users' values against it.
 
-use crate::base::Output;
-use core_status::Markup;
+use crate::base::{
+    Output,
+    option_list::{Entry, OptionList},
+};
 use core_types::{Change, Release};
 use core_values::Description;
 use std::collections::BTreeMap;
@@ -54,51 +56,12 @@ pub(super) fn show(wants_all: bool, output: &mut Output, release: Release) {
         .filter(|option| option.name != "remove-after-stop" || !release.has(Change::OldOptionsAreUnlisted))
         .map(|option| (option.name, refine(option, release)))
         .collect();
-    output.line(format_args!("{TITLE}\n\n{PURPOSE}"));
-    for (name, option) in &options {
-        let remarks = [(is_deprecated(name, release), " (deprecated)"), (ADVANCED.contains(name), " (advanced)")];
-        let remark = remarks.into_iter().find_map(|(applies, remark)| applies.then_some(remark));
-        if wants_all || remark.is_none() {
-            write_text(option, remark.unwrap_or_default(), output);
-        }
-    }
-    output.xml(|markup| {
-        markup.begin("resource-agent").attribute("name", "cluster-options").attribute("version", release.version());
-        markup.text_element("version", "1.1");
-        write_descriptions(PURPOSE, TITLE, markup);
-        markup.begin("parameters");
-        options.values().for_each(|option| write_xml(option, markup, release));
-        markup.end();
-        markup.end();
+    let entries = options.into_iter().map(|(name, option)| Entry {
+        option,
+        is_advanced: ADVANCED.contains(&name),
+        is_generated: GENERATED.contains(&name),
+        is_deprecated: is_deprecated(name, release),
     });
-}
-
-fn write_text(option: &Description<'_>, remark: &str, output: &mut Output) {
-    let Description { name, kind, default, short, long, words } = *option;
-    output.line(format_args!("\n  * {name}{remark}: {short}"));
-    if long != short {
-        output.line(format_args!("    * {long}"));
-    }
-    let values = if words.is_empty() { kind } else { &words.join(", ") };
-    let default = default.map_or_else(|| "no default".to_owned(), |value| format!("default: \"{value}\""));
-    output.line(format_args!("    * Possible values: {values} ({default})"));
-}
-
-fn write_xml(option: &Description<'_>, markup: &mut Markup, release: Release) {
-    let Description { name, kind, default, short, long, words } = *option;
-    markup.begin("parameter").attribute("name", name).attribute("advanced", u8::from(ADVANCED.contains(&name)));
-    markup.attribute("generated", u8::from(GENERATED.contains(&name)));
-    if is_deprecated(name, release) {
-        markup.begin("deprecated").end();
-    }
-    write_descriptions(long, short, markup);
-    markup.begin("content").attribute("type", kind).optional("default", default);
-    words.iter().for_each(|word| markup.begin("option").attribute("value", word).end());
-    markup.end();
-    markup.end();
-}
-
-fn write_descriptions(long: &str, short: &str, markup: &mut Markup) {
-    markup.begin("longdesc").attribute("lang", "en").end_with_text(long);
-    markup.begin("shortdesc").attribute("lang", "en").end_with_text(short);
+    OptionList { name: "cluster-options", title: TITLE, purpose: PURPOSE, entries: entries.collect() }
+        .show(wants_all, output, release);
 }

@@ -46,8 +46,8 @@ pub(crate) struct Arguments {
     /// Has no effect: value++ and value+=N always add to the old value
     #[arg(long = "score")]
     _score: bool,
-    /// Describe the options that the cluster knows
-    #[arg(short = 'L', long, value_name = "TYPE", value_parser = ["cluster"])]
+    /// Describe the options that the cluster knows; TYPE must be cluster
+    #[arg(short = 'L', long, value_name = "TYPE")]
     list_options: Option<String>,
     /// Describe advanced and deprecated options, too
     #[arg(short, long)]
@@ -61,7 +61,12 @@ impl Tool for Arguments {
     const COMMANDS: &[&str] = &["query", "update", "delete", "list_options"];
 
     fn run(self, output: &mut Output, release: Release) -> Outcome {
-        if self.list_options.is_some() {
+        if let Some(kind) = &self.list_options {
+            if kind != "cluster" {
+                return Err(Failure::usage(format_args!(
+                    "Invalid --list-options value '{kind}'. Allowed values: cluster"
+                )));
+            }
             catalogue::show(self.all, output, release);
             return Ok(());
         }
@@ -71,7 +76,9 @@ impl Tool for Arguments {
             Arguments { basics: Basics { node: Some(_), .. }, .. } => "nodes",
             _ => "crm_config",
         };
-        let no_resource = || Failure::usage("Outside a resource agent, --promotion needs the resource's id");
+        let no_resource = || {
+            Failure::usage("-p/--promotion must be called from an OCF resource agent or with a resource ID specified")
+        };
         let score =
             self.promotion.map(|resource| promotion_score(Some(resource)).ok_or_else(no_resource)).transpose()?;
         let mut request =

@@ -11,7 +11,7 @@ const RECURRING_DIGEST: &str = "4811cef7f7f94e3a35a70be7916cb2fd";
 
 /// What the cluster is doing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Situation {
+pub(crate) enum Situation {
     /// All nodes just joined, and nothing is known about any resource.
     Cold,
     /// Everything runs where it should.
@@ -22,7 +22,7 @@ pub(super) enum Situation {
 
 /// The kind of resources.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Kind {
+pub(crate) enum Kind {
     /// Primitives with preferences. Every tenth follows the one before it.
     Primitives,
     /// Clones with an instance on each node.
@@ -33,16 +33,16 @@ pub(super) enum Kind {
 
 /// A generated cluster.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Cluster {
-    pub(super) kind: Kind,
-    pub(super) resources: usize,
-    pub(super) nodes: usize,
-    pub(super) situation: Situation,
+pub(crate) struct Cluster {
+    pub(crate) kind: Kind,
+    pub(crate) resources: usize,
+    pub(crate) nodes: usize,
+    pub(crate) situation: Situation,
 }
 
 impl Cluster {
     /// Returns the cluster's CIB.
-    pub(super) fn cib(&self, release: core_types::Release) -> String {
+    pub(crate) fn cib(&self, release: core_types::Release) -> String {
         let mut random = Random::new((self.resources * 1000 + self.nodes) as u64);
         let mut writer = Writer { cluster: *self, resources: String::new(), constraints: String::new() };
         let mut places = vec![0];

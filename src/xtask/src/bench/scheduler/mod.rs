@@ -1,6 +1,6 @@
 //! Planning transitions: the reference's `crm_simulate`, then Systole's, on the same generated CIBs.
 
-mod inputs;
+pub(super) mod inputs;
 
 use super::table::{self, Figure};
 use crate::{Result, debian_13, layout, packages, run};

@@ -501,9 +501,7 @@ impl Manager {
         }
         let id = caller.map_or(0, |caller| caller.message);
         let flags = if sync { Flags::empty() } else { Flags::SERVER_EVENT };
-        if !self.send(to, id, reply, flags) {
-            self.send(to, id, &messages::error(reply, CibError::TooLong), flags);
-        }
+        self.send(to, id, reply, flags);
     }
 
     /// Logs that a request is forwarded to the node `to`, or to all nodes if it is `None`.

@@ -14,6 +14,7 @@ mod diff_log;
 mod options;
 mod peers;
 pub mod remote;
+mod reply;
 mod route;
 mod sender;
 mod transaction;
@@ -29,6 +30,7 @@ use core_xml::{Document, Escapes, Form, Limits};
 pub use diff_log::lines as patch_lines;
 use messages::{Notification, Subscription};
 pub use options::{Options, properties};
+pub use reply::RawReply;
 use std::collections::{BTreeMap, HashSet, VecDeque};
 use std::rc::Rc;
 
@@ -100,6 +102,8 @@ pub struct System<'a> {
 pub enum Action {
     /// Send a reply.
     Reply(ClientId, Vec<u8>),
+    /// Compress a reply on another thread, and then carry out its actions.
+    Compress(RawReply),
     /// Send an event after the earlier ones.
     Event(ClientId, Rc<[u8]>),
     /// Send a message to a client on another host, after the earlier ones.
@@ -395,30 +399,6 @@ impl Manager {
         if envelope.flags.contains(Flags::CLIENT_RESPONSE) {
             self.send(to, envelope.id, &ack.document(), envelope.flags);
         }
-    }
-
-    /// Sends a message made for one client: a reply, or with `SERVER_EVENT` an event. Returns false if it is too long.
-    fn send(&mut self, to: ClientId, id: i32, message: &Document, flags: Flags) -> bool {
-        let Some(client) = self.clients.get(&to) else { return true };
-        let Channel::Local { pid, buffer, .. } = client.identity.channel else {
-            self.send_remote(&[to], &self.text_of(message));
-            return true;
-        };
-        let is_event = flags.contains(Flags::SERVER_EVENT);
-        let id = if is_event { self.next_event_id() } else { id };
-        let text = self.text_of(message);
-        self.longest = self.longest.max(text.len());
-        match core_pcmk_ipc::encode(&text, id, flags | Flags::SERVER_FREE, buffer) {
-            Ok(bytes) if is_event => self.actions.push(Action::Event(to, bytes.into())),
-            Ok(bytes) => self.actions.push(Action::Reply(to, bytes)),
-            Err(error) => {
-                self.log(Level::Error, "pcmk__ipc_prepare_iov", error.to_string());
-                let reason = format!("IPC message to pid {pid} failed: Message too long | rc=90");
-                self.log(Level::Notice, "pcmk__ipc_send_xml", reason);
-                return false;
-            }
-        }
-        true
     }
 
     /// Sends a notification to all its subscribers.

@@ -174,9 +174,9 @@ pub(super) fn write_result(
         time: finished.time(),
         parameters: Some(&operation.parameters),
         origin,
+        node: Some(node),
         run: Some(Run {
             transition: operation.key.as_deref(),
-            node,
             dc_feature_set: &context.dc_feature_set,
             execution: finished.execution,
             queue: finished.queue,

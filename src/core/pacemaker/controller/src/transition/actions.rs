@@ -190,9 +190,9 @@ impl Run {
             time: context.now.epoch,
             parameters: Some(parameters),
             origin: "controld_record_action_event",
+            node: Some(host),
             run: Some(Details {
                 transition: Some(&transition),
-                node: host,
                 dc_feature_set: &context.dc_feature_set,
                 execution: 0,
                 queue: 0,

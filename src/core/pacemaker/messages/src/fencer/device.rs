@@ -35,6 +35,23 @@ pub fn provider_namespace(provider: &str) -> Option<&'static str> {
 }
 
 impl Device {
+    /// Returns a definition. A Linux-HA plugin becomes a parameter of the agent that runs plugins. Of several values for a
+    /// parameter, the first one counts.
+    pub fn new(
+        id: String,
+        agent: String,
+        namespace: Option<&str>,
+        given: impl Iterator<Item = (String, String)>,
+    ) -> Device {
+        let is_plugin = namespace == Some("heartbeat");
+        let mut parameters = BTreeMap::new();
+        for (name, value) in is_plugin.then(|| ("plugin".to_owned(), agent.clone())).into_iter().chain(given) {
+            parameters.entry(name).or_insert(value);
+        }
+        let agent = if is_plugin { core_agents::PLUGIN_AGENT.to_owned() } else { agent };
+        Device { id, agent, namespace: namespace.map(str::to_owned), provides: None, parameters }
+    }
+
     /// Creates the element that defines the device.
     #[must_use]
     pub fn element(&self) -> Document {

@@ -12,6 +12,7 @@ mod notification;
 mod offer;
 mod report;
 mod result;
+mod words;
 
 pub use call::{ACK, Call, NACK, Request, client_id, registration, subscription, welcome};
 pub use device::{Device, Level, Target, provider_namespace};
@@ -23,6 +24,7 @@ pub use notification::{Details, Event, Notification, device_change, fenced, mark
 pub use offer::{ActionSettings, Offer, Offers, Supports};
 pub use report::{Report, reply_to};
 pub use result::{FenceResult, code, errno, without_output};
+pub use words::{Wording, sort_history};
 
 use bitflags::bitflags;
 use core_xml::{Document, NodeId};

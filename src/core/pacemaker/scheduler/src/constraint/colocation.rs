@@ -13,8 +13,10 @@ pub(crate) struct ColocationId(u32);
 
 /// The part that a resource has in a colocation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Side {
+pub enum Side {
+    /// It follows.
     Dependent,
+    /// It is placed first.
     Primary,
 }
 
@@ -30,20 +32,23 @@ pub(crate) enum Place {
 
 /// A constraint that places a resource with or without another one.
 #[derive(Clone, Debug)]
-pub(crate) struct Colocation {
+pub struct Colocation {
     /// The resource that follows.
-    pub(crate) dependent: RscId,
+    pub dependent: RscId,
     /// The resource that is placed first.
-    pub(crate) primary: RscId,
-    pub(crate) dependent_role: Role,
-    pub(crate) primary_role: Role,
-    pub(crate) score: i32,
+    pub primary: RscId,
+    /// The role in which the dependent follows. [`Role::Unknown`] for all.
+    pub dependent_role: Role,
+    /// The role that it follows. [`Role::Unknown`] for all.
+    pub primary_role: Role,
+    /// The score, which is not 0.
+    pub score: i32,
     /// The node attribute that must be the same. `None` for the node itself.
-    pub(crate) attribute: Option<Arc<str>>,
+    pub attribute: Option<Arc<str>>,
     /// Whether the dependent's preferences count for the primary, even if that is active.
     pub(crate) has_influence: bool,
     /// The constraint. `None` for colocations that the cluster adds.
-    pub(crate) source: Option<Element>,
+    pub source: Option<Element>,
 }
 
 impl Colocation {
@@ -87,7 +92,8 @@ impl Colocation {
     }
 
     /// Returns the resource on a side.
-    pub(crate) fn end(&self, side: Side) -> RscId {
+    #[must_use]
+    pub fn end(&self, side: Side) -> RscId {
         if side == Side::Dependent { self.dependent } else { self.primary }
     }
 
@@ -104,7 +110,9 @@ impl Colocation {
 }
 
 impl Side {
-    pub(crate) fn opposite(self) -> Side {
+    /// Returns the other side.
+    #[must_use]
+    pub fn opposite(self) -> Side {
         if self == Side::Dependent { Side::Primary } else { Side::Dependent }
     }
 }

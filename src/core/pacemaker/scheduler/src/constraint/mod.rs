@@ -7,14 +7,15 @@ mod internal;
 mod order;
 mod ticket;
 
-pub(crate) use colocation::{Colocation, ColocationId, Colocations, Place, Side};
+pub use colocation::{Colocation, Side};
+pub(crate) use colocation::{ColocationId, Colocations, Place};
 pub(crate) use order::{End, Order, Orders};
 pub(crate) use ticket::Tickets;
 
 use crate::{Draft, Settings, Trace};
 use configured::Constraint;
 use core_placement::{Locations, apply_criteria_with_observer, is_in_effect};
-use core_status::{Input, Status};
+use core_status::{Input, RscId, Status};
 use core_xml::NodeId as Element;
 use std::borrow::Cow;
 
@@ -44,12 +45,35 @@ pub fn with_ticket_losses(status: &Status) -> Cow<'_, Status> {
     Cow::Owned(draft.status)
 }
 
-/// Reads the configured constraints and adds the cluster's own. Orders go into the draft. Applies everything to the scores of
-/// resources that does not depend on where others run.
-pub(crate) fn read(draft: &mut Draft, trace: &mut Trace) -> (Locations, Colocations, Tickets) {
-    let (mut locations, mut colocations, mut tickets) =
-        (Locations::default(), Colocations::new(&draft.status), Tickets::default());
-    locations.add_health(&mut draft.status);
+/// The configured constraints, as tools show them.
+#[derive(Debug)]
+pub struct Constraints {
+    /// The cluster's state, with the consequences of lost tickets. Do not [`schedule`](crate::schedule) it.
+    pub status: Status,
+    /// The location constraints.
+    pub locations: Locations,
+    colocations: Colocations,
+}
+
+impl Constraints {
+    /// Reads the constraints, and plans nothing.
+    #[must_use]
+    pub fn read(status: Status) -> Constraints {
+        let (mut trace, mut locations) = (Trace::new(&status, Settings::default()), Locations::default());
+        let mut draft = Draft::new(status, Settings::default());
+        let (colocations, _) = read_configured(&mut draft, &mut locations, &mut trace);
+        Constraints { status: draft.status, locations, colocations }
+    }
+
+    /// Returns the colocations in which a resource is on this side, the most important first.
+    pub fn colocations(&self, rsc: RscId, side: Side) -> impl DoubleEndedIterator<Item = &Colocation> {
+        self.colocations.own(rsc, side).iter().map(|id| &self.colocations[*id])
+    }
+}
+
+/// Reads the configured constraints. Orders go into the draft.
+fn read_configured(draft: &mut Draft, locations: &mut Locations, trace: &mut Trace) -> (Colocations, Tickets) {
+    let (mut colocations, mut tickets) = (Colocations::new(&draft.status), Tickets::default());
     let input = draft.status.input.clone();
     let cib = &input.cib;
     for element in configured(&input) {
@@ -65,6 +89,15 @@ pub(crate) fn read(draft: &mut Draft, trace: &mut Trace) -> (Locations, Colocati
             _ => {}
         }
     }
+    (colocations, tickets)
+}
+
+/// Reads the configured constraints and adds the cluster's own. Applies everything to the scores of resources that does not
+/// depend on where others run.
+pub(crate) fn read(draft: &mut Draft, trace: &mut Trace) -> (Locations, Colocations, Tickets) {
+    let mut locations = Locations::default();
+    locations.add_health(&mut draft.status);
+    let (mut colocations, tickets) = read_configured(draft, &mut locations, trace);
     apply_criteria_with_observer(&mut draft.status, &mut locations, &mut |status, rsc, criterion| {
         trace.record_criterion(status, rsc, criterion);
     });

@@ -223,6 +223,7 @@ impl Injector<'_> {
             time: self.now,
             parameters: None,
             origin: ORIGIN,
+            node: None,
             run: None,
         };
         self.section.record(specification.node, history, &record);

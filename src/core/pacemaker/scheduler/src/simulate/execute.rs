@@ -184,6 +184,7 @@ impl Simulator<'_> {
             time: self.now,
             parameters: Some(&parameters),
             origin: ORIGIN,
+            node: None,
             run: None,
         };
         self.section.record(node, history, &record);

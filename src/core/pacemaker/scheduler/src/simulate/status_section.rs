@@ -179,14 +179,12 @@ impl StatusSection {
     pub(super) fn record(&mut self, node: &str, history: Element, record: &Record<'_>) {
         let calls = self.cib.elements(history).filter_map(|entry| self.cib.integer(entry, "call-id"));
         let call = calls.max().unwrap_or(0).max(0).saturating_add(1);
-        Record { call, ..record.clone() }.write(&mut self.cib, history);
-        let written: Vec<Element> =
-            self.cib.elements(history).filter(|entry| self.cib.integer(*entry, "call-id") == Some(call)).collect();
-        for entry in written {
-            if self.release.has(Change::SimulationsRecordAsControllers) {
-                self.cib.set_attribute(entry, "on_node", node);
-            }
-            if self.drops_stale_digests {
+        let node = self.release.has(Change::SimulationsRecordAsControllers).then_some(node);
+        Record { call, node, ..record.clone() }.write(&mut self.cib, history);
+        if self.drops_stale_digests {
+            let written: Vec<Element> =
+                self.cib.elements(history).filter(|entry| self.cib.integer(*entry, "call-id") == Some(call)).collect();
+            for entry in written {
                 self.cib.remove_attributes(entry, |name| ["op-restart-digest", "op-secure-digest"].contains(&name));
             }
         }

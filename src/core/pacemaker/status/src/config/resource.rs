@@ -9,6 +9,7 @@ use crate::{
     RscFlags, RscId, Scores, Status, parse_at_least,
 };
 use core_types::Change;
+use core_types::Level;
 use core_values::{INFINITY, is_true, parse_boolean, parse_interval, parse_score};
 use core_xml::NodeId as Element;
 
@@ -17,9 +18,17 @@ pub(super) fn read_resources(status: &mut Status) {
     let input = status.input.clone();
     let cib = &input.cib;
     for element in input.section("resources").into_iter().flat_map(|section| cib.elements(section)) {
-        let is_resource = !cib.is_named(element, "template") && cib.id(element).is_some_and(|id| !id.is_empty());
-        if is_resource && let Some(rsc) = create_configured(status, element, None, None) {
+        let Some(id) = cib.id(element).filter(|id| !id.is_empty() && !cib.is_named(element, "template")) else {
+            continue;
+        };
+        if let Some(rsc) = create_configured(status, element, None, None) {
             status.resources.add_outermost(rsc);
+        } else if !status.is_too_complex() {
+            let text = format!(
+                "Ignoring <{}> resource '{id}' because configuration is invalid",
+                cib.name(element).unwrap_or_default()
+            );
+            status.log.report(Level::Error, "unpack_resources", text);
         }
     }
 }
@@ -229,7 +238,14 @@ fn check_primitive(status: &mut Status, rsc: RscId, is_promotable: bool) -> Opti
     if !can_be_unique && status[rsc].is(RscFlags::UNIQUE) && status[top].is_clone() {
         make_anonymous(status, top, rsc);
     }
-    (is_ocf || !is_promotable).then_some(())
+    if is_promotable && !is_ocf {
+        let (id, class) = (&status[rsc].id, status.resources.definition(rsc).class.as_deref().unwrap_or_default());
+        let text =
+            format!("Resource {id} is of type {class} and therefore cannot be used as a promotable clone resource");
+        status.log.report(Level::Error, "native_unpack", text);
+        return None;
+    }
+    Some(())
 }
 
 /// Reads a group's options and creates its members. Skips invalid members, and never returns `None`.

@@ -63,3 +63,29 @@ fn role_key(operation: &Operation) -> String {
         .filter(|role| !["Started", "Unpromoted", "Slave"].iter().any(|default| default.eq_ignore_ascii_case(role)));
     format!("{}-{}", operation.name, role.unwrap_or("Unknown"))
 }
+
+impl Input {
+    /// Returns a copy of a resource's element with all that it inherits from its template.
+    #[must_use]
+    pub fn expanded(&self, element: Element) -> Document {
+        let cib = &self.cib;
+        let Some(parts @ Parts { template: Some(template), .. }) = Parts::of(self, element) else {
+            return cib.extract(element);
+        };
+        let mut whole = Document::new(cib.name(element).unwrap_or_default());
+        let root = whole.root();
+        cib.attributes(template).for_each(|attribute| whole.set_attribute(root, attribute.name(), attribute.value()));
+        whole.set_attribute(root, "id", cib.id(element).unwrap_or_default());
+        let lists = [template, element].map(|part| cib.child(part, Some("operations")));
+        for child in parts.children(cib).filter(|child| lists[1].is_none() || lists[0] != Some(*child)) {
+            let copy = whole.insert_copy(root, None, cib, child);
+            let operations = if lists[1] == Some(child) { parts.operations(self) } else { Vec::new() };
+            for inherited in
+                operations.iter().filter_map(|operation| operation.element).filter(|op| cib.parent(*op) == lists[0])
+            {
+                whole.insert_copy(copy, None, cib, inherited);
+            }
+        }
+        whole
+    }
+}

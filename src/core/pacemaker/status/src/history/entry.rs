@@ -107,7 +107,8 @@ impl HistoryEntry {
     }
 
     /// Returns whether this is the entry that keeps a resource's last failure.
-    pub(super) fn is_last_failure(&self) -> bool {
+    #[must_use]
+    pub fn is_last_failure(&self) -> bool {
         self.id.ends_with("_last_failure_0")
     }
 

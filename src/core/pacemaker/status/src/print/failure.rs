@@ -1,101 +1,92 @@
-//! Shows how often resources failed, and which operations did.
+//! Shows the operations that have failed.
 
-use super::{Outline, TimeFormat};
-use crate::{FailCount, Failure, NodeId, RscId, Status};
+use super::{Details, Markup, Outline, TimeFormat, View};
+use crate::{Failure, Status, is_probe, split_operation_key};
 use core_agents::{ExecStatus, ocf};
+use core_values::{Notation, format_millis};
+use core_xml::escaped;
 
-/// Failures of a resource on a node.
-pub(super) struct ResourceFailures {
-    /// The resource's name in the history.
-    pub(super) id: String,
-    pub(super) rsc: RscId,
-    pub(super) failures: FailCount,
-}
+impl<'a> View<'a> {
+    /// Returns the failed operations that are shown. A probe that cannot succeed on a node is no failure for users.
+    fn failures(self) -> impl Iterator<Item = &'a Failure> {
+        self.status.failures.iter().filter(move |Failure { entry, node, .. }| {
+            let is_wanted = split_operation_key(&entry.key).is_some_and(|(id, ..)| self.wants_id(id));
+            is_wanted && self.has_node(*node) && !entry.is_impossible_probe()
+        })
+    }
 
-/// Returns how often resources failed, for each node that is online.
-pub(super) fn shown_fail_counts(status: &Status) -> Vec<(NodeId, Vec<ResourceFailures>)> {
-    let (input, cib) = (&status.input, &status.input.cib);
-    let mut nodes = Vec::new();
-    for state in input.status_elements("node_state") {
-        let is_meant = |id: &str| cib.id(state).is_some_and(|own| own.eq_ignore_ascii_case(id));
-        let Some(node) = status.nodes.ids().find(|node| is_meant(&status[*node].id)) else { continue };
-        if !status[node].online {
-            continue;
-        }
-        let mut counts = Vec::new();
-        for id in input.recorded_resources(&status[node].name).into_iter().filter_map(|element| cib.id(element)) {
-            let Some(rsc) = status.resources.find(id) else { continue };
-            let failures = status.recorded_failures(node, rsc);
-            if failures.count > 0 {
-                counts.push(ResourceFailures { id: id.to_owned(), rsc, failures });
+    /// Shows failed operations.
+    pub fn print_failures(self, format: TimeFormat, outline: &mut Outline) {
+        let describe = if self.has(Details::TECHNICAL) { as_values } else { as_sentence };
+        outline.section("Failed Resource Actions");
+        self.failures().for_each(|failure| outline.item(describe(self.status, failure, format)));
+        outline.end_or_remove();
+    }
+
+    /// Writes `<failures>`, unless there are none.
+    pub fn write_failures(self, format: TimeFormat, markup: &mut Markup) {
+        let status = self.status;
+        markup.list("failures", self.failures(), |markup, Failure { entry, node, .. }| {
+            let field = |name| status.input.cib.attribute(entry.element, name);
+            markup
+                .begin("failure")
+                .attribute(if field("operation_key").is_some() { "op_key" } else { "id" }, &entry.key)
+                .attribute("node", &status[*node].name)
+                .attribute("exitstatus", ocf::describe_in(status.input.release, entry.code))
+                // the reference escapes this twice
+                .attribute("exitreason", escaped(field("exit-reason").unwrap_or("none")))
+                .attribute("exitcode", entry.code)
+                .optional("call", field("call-id"))
+                .attribute("status", ExecStatus::of(entry.status).name_in(status.input.release));
+            if let Some(time) = entry.changed.filter(|time| *time > 0) {
+                markup
+                    .attribute("last-rc-change", (format.local)(time).text(Notation::Calendar))
+                    .optional("queued", field("queue-time"))
+                    .optional("exec", field("exec-time"))
+                    .attribute("interval", entry.interval)
+                    .attribute("task", entry.task.name());
             }
-        }
-        nodes.push((node, counts));
+            markup.end();
+        });
     }
-    nodes
 }
 
-/// Shows the fail counts on nodes that are online.
-pub(super) fn print_fail_counts(status: &Status, format: TimeFormat, outline: &mut Outline) {
-    let nodes = shown_fail_counts(status);
-    if nodes.is_empty() {
-        return;
+fn as_values(status: &Status, Failure { entry, node, .. }: &Failure, format: TimeFormat) -> String {
+    let field = |name| status.input.cib.attribute(entry.element, name).filter(|value| !value.is_empty());
+    let mut text = format!(
+        "{} on {} '{}' ({}): call={}, status='{}'",
+        entry.key,
+        status[*node].name,
+        ocf::describe_in(status.input.release, entry.code),
+        entry.code,
+        field("call-id").unwrap_or("unknown"),
+        ExecStatus::of(entry.status).name_in(status.input.release)
+    );
+    text.extend(field("exit-reason").map(|reason| format!(", exitreason='{reason}'")));
+    text.extend(entry.changed.map(|time| format!(", last-rc-change='{}'", (format.readable)(time))));
+    for (label, name) in [("queued", "queue-time"), ("exec", "exec-time")] {
+        text.extend(field(name).map(|millis| format!(", {label}={millis}ms")));
     }
-    outline.blank();
-    outline.begin("Migration Summary");
-    for (node, resources) in nodes.into_iter().filter(|(_, resources)| !resources.is_empty()) {
-        outline.begin(format_args!("Node: {}", status[node].name));
-        for ResourceFailures { id, rsc, failures } in resources {
-            let (threshold, count) = (status[rsc].migration_threshold, failures.count);
-            let last = if failures.last > 0 {
-                format!(" last-failure='{}'", (format.readable)(failures.last))
-            } else {
-                String::new()
-            };
-            outline.item(format_args!("{id}: migration-threshold={threshold} fail-count={count}{last}"));
-        }
-        outline.end();
-    }
-    outline.end();
+    text
 }
 
-/// Returns the failed operations that are shown. A probe that cannot succeed on a node is no failure for users.
-pub(super) fn shown_failures(status: &Status) -> Vec<&Failure> {
-    status.failures.iter().filter(|failure| !failure.entry.is_impossible_probe()).collect()
-}
-
-/// Shows failed operations.
-pub(super) fn print_failures(status: &Status, format: TimeFormat, outline: &mut Outline) {
-    let failures = shown_failures(status);
-    if failures.is_empty() {
-        return;
-    }
-    outline.blank();
-    outline.begin("Failed Resource Actions");
-    for failure in failures {
-        let entry = &failure.entry;
-        let field = |name| status.input.cib.attribute(entry.element, name).filter(|value| !value.is_empty());
-        let mut text = format!(
-            "{} on {} '{}' ({}): call={}, status='{}'",
-            entry.key,
-            status[failure.node].name,
-            ocf::describe_in(status.input.release, entry.code),
-            entry.code,
-            field("call-id").unwrap_or("unknown"),
-            ExecStatus::of(entry.status).name()
-        );
-        if !entry.exit_reason.is_empty() {
-            text += &format!(", exitreason='{}'", entry.exit_reason);
-        }
-        if let Some(time) = entry.changed {
-            text += &format!(", last-rc-change='{}'", (format.readable)(time));
-        }
-        for (label, name) in [("queued", "queue-time"), ("exec", "exec-time")] {
-            if let Some(millis) = field(name) {
-                text += &format!(", {label}={millis}ms");
-            }
-        }
-        outline.item(text);
-    }
-    outline.end();
+fn as_sentence(status: &Status, Failure { entry, node, .. }: &Failure, format: TimeFormat) -> String {
+    let (id, task, interval) = split_operation_key(&entry.key).unwrap_or_default();
+    let operation = match interval {
+        _ if is_probe(task, interval) => "probe",
+        0 => task,
+        _ => &format!("{}-interval {task}", format_millis(interval.into())),
+    };
+    let code = ocf::describe_in(status.input.release, entry.code);
+    let result = match (ExecStatus::of(entry.status), entry.exit_reason.as_str()) {
+        (ExecStatus::Done, "") => format!("returned '{code}'"),
+        (ExecStatus::Done, reason) => format!("returned '{code}' ({reason})"),
+        (other, "") => format!("could not be executed ({})", other.name_in(status.input.release)),
+        (other, reason) => format!("could not be executed ({}: {reason})", other.name_in(status.input.release)),
+    };
+    let mut text = format!("{id} {operation} on {} {result}", status[*node].name);
+    text.extend(entry.changed.map(|time| format!(" at {}", (format.readable)(time))));
+    let duration = status.input.cib.attribute(entry.element, "exec-time").and_then(|millis| millis.parse().ok());
+    text.extend(duration.filter(|millis| *millis > 0).map(|millis| format!(" after {}", format_millis(millis))));
+    text
 }

@@ -2,7 +2,7 @@
 
 use core_messages::exit;
 use core_types::Release;
-use core_xml::{escape_output_attribute, escape_output_text};
+use core_xml::{Document, Kind, NodeId, escape_output_attribute, escape_output_text};
 use std::{ffi::OsString, fmt::Display};
 
 const SYSTOLE_VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -102,6 +102,43 @@ impl Markup {
             self.begin_line();
             self.text.extend(["</", &name, ">\n"]);
         }
+    }
+
+    /// Adds an element with something for each item, unless there are no items.
+    pub fn list<T>(&mut self, name: &str, items: impl IntoIterator<Item = T>, mut write: impl FnMut(&mut Markup, T)) {
+        let mut items = items.into_iter().peekable();
+        if items.peek().is_some() {
+            self.begin(name);
+            items.for_each(|item| write(self, item));
+            self.end();
+        }
+    }
+
+    /// Adds a copy of an element with all that it contains.
+    pub fn copy(&mut self, from: &Document, element: NodeId) {
+        self.begin(from.name(element).unwrap_or_default()).attributes_of(from, element);
+        let texts = from.children(element).filter_map(|child| match from.kind(child) {
+            Kind::Text(text) | Kind::Cdata(text) => Some(text),
+            _ => None,
+        });
+        match (from.child(element, None), texts.collect::<String>()) {
+            (None, text) if !text.is_empty() => self.end_with_text(text),
+            _ => {
+                from.elements(element).for_each(|child| self.copy(from, child));
+                self.end();
+            }
+        }
+    }
+
+    /// Adds the attributes of another document's element to the element that was begun last.
+    pub fn attributes_of(&mut self, from: &Document, element: NodeId) -> &mut Markup {
+        from.attributes(element).fold(self, |markup, attribute| markup.attribute(attribute.name(), attribute.value()))
+    }
+
+    /// Adds an element that contains text without escapes.
+    pub fn verbatim_element(&mut self, name: &str, content: &str) {
+        self.begin_line();
+        self.text.extend(["<", name, "><![CDATA[", &content.replace("]]>", "]]]]><![CDATA[>"), "]]></", name, ">\n"]);
     }
 
     /// Adds an element that only contains text.

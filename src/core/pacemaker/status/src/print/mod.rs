@@ -2,25 +2,31 @@
 //!
 //! There is a text for people and XML for programs. Scripts parse both, so their layout equals that of the reference's tools.
 
+mod collective;
 mod failure;
+mod history;
 mod markup;
 mod node;
 mod outline;
 mod resource;
+mod view;
 mod xml;
 
 pub use markup::{Markup, command_line, version_line};
+pub use node::Health;
 pub use outline::{Outline, printable};
+pub use view::{Details, View};
 
 use crate::{RscFlags, Status};
+use core_values::DateTime;
 
 /// Formats times in seconds since 1970 for users, in their time zone.
 #[derive(Clone, Copy, Debug)]
 pub struct TimeFormat {
     /// As ctime(3) does: `Mon Nov 23 03:27:16 2026`.
     pub readable: fn(i64) -> String,
-    /// With the distance from UTC: `2026-11-23 03:27:16 +01:00`, or `2026-11-23 02:27:16Z`.
-    pub iso: fn(i64) -> String,
+    /// Converts to local time.
+    pub local: fn(i64) -> DateTime,
 }
 
 /// What is shown beside nodes and resources.
@@ -61,19 +67,36 @@ impl Status {
         counts
     }
 
+    fn whole_view(&self, show: Show) -> View<'_> {
+        let pending = if show.pending { Details::PENDING } else { Details::empty() };
+        View::new(self, Details::INACTIVE | Details::TECHNICAL | pending)
+    }
+
     /// Adds the state of the cluster to a text.
     pub fn print(&self, show: Show, outline: &mut Outline) {
-        let has_nodes = node::print_nodes(self, outline);
-        if has_nodes {
-            outline.blank();
-        }
-        resource::print_resources(self, show, outline);
+        let view = self.whole_view(show);
+        view.print_nodes(outline);
+        view.print_resources(outline);
         if show.attributes {
-            node::print_attributes(self, outline);
+            view.print_attributes(outline);
         }
         if let Some(format) = show.failures {
-            failure::print_fail_counts(self, format, outline);
-            failure::print_failures(self, format, outline);
+            view.print_histories(format, outline);
+            view.print_failures(format, outline);
+        }
+    }
+
+    /// Adds the state of the cluster to a document.
+    pub fn write(&self, show: Show, markup: &mut Markup) {
+        let view = self.whole_view(show);
+        view.write_nodes(markup);
+        view.write_resources(markup);
+        if show.attributes {
+            view.write_attributes(markup);
+        }
+        if let Some(format) = show.failures {
+            view.write_histories(format, markup);
+            view.write_failures(format, markup);
         }
     }
 }

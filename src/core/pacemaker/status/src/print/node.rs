@@ -1,19 +1,25 @@
 //! Shows nodes and their attributes.
 
-use super::Outline;
+use super::{Details, Outline, View};
 use crate::{HealthStrategy, NodeId, RscId, Status};
-use core_types::leading_integer;
+use core_messages::attributes::FEATURE_SET_ATTRIBUTE;
+use core_types::{Change, leading_integer};
 
 /// Attributes that are not shown, by the beginnings of their names.
 const HIDDEN_ATTRIBUTES: [&str; 6] = ["fail-count", "last-failure", "shutdown", "terminate", "standby", "#"];
 /// Name of the attribute that agents which check connections set by default.
 const CONNECTIVITY: &str = "pingd";
+/// Stands for the feature set of controllers that do not write it.
+const OLD_FEATURE_SET: &str = "<3.15.1";
 
 /// How healthy a node is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Health {
+pub enum Health {
+    /// Healthy.
     Green,
+    /// It may fail.
     Yellow,
+    /// It fails.
     Red,
 }
 
@@ -48,33 +54,117 @@ impl ShownAttribute<'_> {
     }
 }
 
-/// Shows all nodes. Those in a special state have a line of their own. Returns false if there are none.
-pub(super) fn print_nodes(status: &Status, outline: &mut Outline) -> bool {
-    if status.nodes.count() == 0 {
-        return false;
-    }
-    outline.begin("Node List");
-    let (special, normal): (Vec<NodeId>, Vec<NodeId>) =
-        status.nodes.ids().partition(|node| needs_own_line(status, *node));
-    for node in special {
-        outline.item(describe_node(status, node));
-    }
-    // guests that are offline are not worth a line, because their containers are shown
-    for (label, is_online, kind) in [
-        ("Online", true, "Node"),
-        ("OFFLINE", false, "Node"),
-        ("RemoteOnline", true, "RemoteNode"),
-        ("RemoteOFFLINE", false, "RemoteNode"),
-        ("GuestOnline", true, "GuestNode"),
-    ] {
-        let is_listed = |node: &&NodeId| status[**node].online == is_online && kind_name(status, **node) == kind;
-        let names: Vec<&str> = normal.iter().filter(is_listed).map(|node| status[*node].name.as_str()).collect();
-        if !names.is_empty() {
-            outline.labelled_item(label, format_args!("[ {} ]", names.join(" ")));
+impl<'a> View<'a> {
+    /// Shows the nodes. Those in a special state have a line of their own.
+    pub fn print_nodes(self, outline: &mut Outline) {
+        let status = self.status;
+        if self.shown_nodes().next().is_none() {
+            return;
         }
+        outline.section("Node List");
+        let (special, normal): (Vec<NodeId>, Vec<NodeId>) = self
+            .shown_nodes()
+            .partition(|node| self.has(Details::BY_NODE | Details::INTERNALS) || needs_own_line(status, *node));
+        special.into_iter().for_each(|node| self.print_node(node, outline));
+        // guests that are offline are not worth a line, because their containers are shown
+        for (label, is_online, kind) in [
+            ("Online", true, "Node"),
+            ("OFFLINE", false, "Node"),
+            ("RemoteOnline", true, "RemoteNode"),
+            ("RemoteOFFLINE", false, "RemoteNode"),
+            ("GuestOnline", true, "GuestNode"),
+        ] {
+            let is_listed = |node: &&NodeId| status[**node].online == is_online && kind_name(status, **node) == kind;
+            let names: Vec<&str> = normal.iter().filter(is_listed).map(|node| status[*node].name.as_str()).collect();
+            if !names.is_empty() {
+                outline.labelled_item(
+                    if is_online { "online" } else { "offline" },
+                    label,
+                    format_args!("[ {} ]", names.join(" ")),
+                );
+            }
+        }
+        outline.end();
     }
-    outline.end();
-    true
+
+    /// Shows a node's line, such as `Node n1: standby (health is RED)`, and its resources if they belong there.
+    fn print_node(self, id: NodeId, outline: &mut Outline) {
+        let (status, node) = (self.status, &self.status[id]);
+        let (class, health) = match status.health(id) {
+            Health::Red => ("health_red", " (health is RED)"),
+            Health::Yellow => ("health_yellow", " (health is YELLOW)"),
+            Health::Green if !node.online || node.unclean => ("offline", ""),
+            Health::Green if node.standby => ("standby", ""),
+            Health::Green => (if node.maintenance { "maint" } else { "online" }, ""),
+        };
+        let mut line = format!("{} {}: {}{health}", kind_name(status, id), self.node_name(id), node.state());
+        if let Some(version) = status.feature_set(id).filter(|_| self.has(Details::INTERNALS)) {
+            line.extend([", feature set ", version]);
+        }
+        if !self.has(Details::BY_NODE) {
+            return outline.styled_item(class, line);
+        }
+        if self.has(Details::BRIEF) && self.counted(&node.running).next().is_none() {
+            return;
+        }
+        let inside = View { details: self.details - Details::INACTIVE, ..self }.with(Details::NO_NODES);
+        outline.begin(line);
+        outline.begin("Resources");
+        if self.has(Details::BRIEF) {
+            inside.print_counts(&node.running, outline);
+        } else {
+            node.running.iter().for_each(|rsc| inside.print_resource(*rsc, outline));
+        }
+        outline.end();
+        outline.end();
+    }
+
+    /// Returns a node's name, with its id and a guest's host if they are shown.
+    #[must_use]
+    pub fn node_name(self, id: NodeId) -> String {
+        let (status, node) = (self.status, &self.status[id]);
+        let mut name = node.name.clone();
+        if self.has(Details::INTERNALS) {
+            if let Some(container) = status.guest_container(id) {
+                name.extend(["@", status.current_node(container).map_or("", |host| &status[host].name)]);
+            }
+            if !node.id.eq_ignore_ascii_case(&node.name) {
+                name.extend([" (", &node.id, ")"]);
+            }
+        }
+        name
+    }
+
+    /// Returns the attributes that are shown, by node. Only nodes that are online have any.
+    pub(super) fn shown_attributes(self) -> Vec<(NodeId, Vec<ShownAttribute<'a>>)> {
+        let status = self.status;
+        let is_shown = |name: &str| !HIDDEN_ATTRIBUTES.iter().any(|start| name.starts_with(start));
+        let attributes_of = |node: NodeId| {
+            let attributes = status[node].attributes.iter().filter(|(name, _)| is_shown(name));
+            let attributes = attributes.map(|(name, value)| {
+                let expected =
+                    status[node].running.iter().find_map(|rsc| expected_connectivity(status, node, *rsc, name));
+                ShownAttribute { name, value, expected }
+            });
+            (node, attributes.collect::<Vec<_>>())
+        };
+        let online = self.shown_nodes().filter(|node| status[*node].online).map(attributes_of);
+        online.filter(|(_, attributes)| !attributes.is_empty()).collect()
+    }
+
+    /// Shows the attributes of nodes that are online.
+    pub fn print_attributes(self, outline: &mut Outline) {
+        outline.section("Node Attributes");
+        for (node, attributes) in self.shown_attributes() {
+            outline.begin(format_args!("Node: {}", self.node_name(node)));
+            for attribute in attributes {
+                let ShownAttribute { name, value, .. } = attribute;
+                outline.item(format_args!("{name:<32}\t: {value:<10}{}", attribute.remark()));
+            }
+            outline.end();
+        }
+        outline.end_or_remove();
+    }
 }
 
 /// Returns whether a node is unclean, pending, in standby, in maintenance or not healthy.
@@ -85,7 +175,7 @@ fn needs_own_line(status: &Status, id: NodeId) -> bool {
         || node.standby
         || node.maintenance
         || (node.standby_on_fail && node.online)
-        || health(status, id) > Health::Green
+        || status.health(id) > Health::Green
 }
 
 /// Returns the label of a node's type: `GuestNode`, `RemoteNode` or `Node`.
@@ -99,67 +189,34 @@ fn kind_name(status: &Status, node: NodeId) -> &'static str {
     }
 }
 
-/// Returns a node's line in the node list, such as `Node n1: standby (health is RED)`.
-fn describe_node(status: &Status, id: NodeId) -> String {
-    let (node, state) = (&status[id], status[id].state());
-    let health = match health(status, id) {
-        Health::Green => "",
-        Health::Yellow => " (health is YELLOW)",
-        Health::Red => " (health is RED)",
-    };
-    format!("{} {}: {state}{health}", kind_name(status, id), node.name)
-}
-
-/// Returns the worst health that an attribute of a node reports.
-pub(super) fn health(status: &Status, node: NodeId) -> Health {
-    if status.options.health == HealthStrategy::None {
-        return Health::Green;
-    }
-    let [red, yellow, green] = status.options.health_scores;
-    let attributes = status[node].attributes.iter().filter(|(name, _)| name.starts_with("#health"));
-    let health = attributes.map(|(_, value)| match status.options.score(value) {
-        // the scores of two colours can be the same
-        _ if value.eq_ignore_ascii_case("red") => Health::Red,
-        _ if value.eq_ignore_ascii_case("yellow") => Health::Yellow,
-        score if score <= red => Health::Red,
-        score if score <= yellow && yellow != green => Health::Yellow,
-        _ => Health::Green,
-    });
-    health.max().unwrap_or(Health::Green)
-}
-
-/// Returns the attributes that are shown, by node. Only nodes that are online have any.
-pub(super) fn shown_attributes(status: &Status) -> Vec<(NodeId, Vec<ShownAttribute<'_>>)> {
-    let is_shown = |name: &str| !HIDDEN_ATTRIBUTES.iter().any(|start| name.starts_with(start));
-    let attributes_of = |node: NodeId| {
-        let attributes = status[node].attributes.iter().filter(|(name, _)| is_shown(name));
-        let attributes = attributes.map(|(name, value)| {
-            let expected = status[node].running.iter().find_map(|rsc| expected_connectivity(status, node, *rsc, name));
-            ShownAttribute { name, value, expected }
-        });
-        (node, attributes.collect::<Vec<_>>())
-    };
-    let online = status.nodes.ids().filter(|node| status[*node].online).map(attributes_of);
-    online.filter(|(_, attributes)| !attributes.is_empty()).collect()
-}
-
-/// Shows the attributes of nodes that are online.
-pub(super) fn print_attributes(status: &Status, outline: &mut Outline) {
-    let nodes = shown_attributes(status);
-    if nodes.is_empty() {
-        return;
-    }
-    outline.blank();
-    outline.begin("Node Attributes");
-    for (node, attributes) in nodes {
-        outline.begin(format_args!("Node: {}", status[node].name));
-        for attribute in attributes {
-            let ShownAttribute { name, value, .. } = attribute;
-            outline.item(format_args!("{name:<32}\t: {value:<10}{}", attribute.remark()));
+impl Status {
+    /// Returns the worst health that an attribute of a node reports.
+    #[must_use]
+    pub fn health(&self, node: NodeId) -> Health {
+        if self.options.health == HealthStrategy::None {
+            return Health::Green;
         }
-        outline.end();
+        let [red, yellow, green] = self.options.health_scores;
+        let attributes = self[node].attributes.iter().filter(|(name, _)| name.starts_with("#health"));
+        let health = attributes.map(|(_, value)| match self.options.score(value) {
+            // the scores of two colours can be the same
+            _ if value.eq_ignore_ascii_case("red") => Health::Red,
+            _ if value.eq_ignore_ascii_case("yellow") => Health::Yellow,
+            score if score <= red => Health::Red,
+            score if score <= yellow && yellow != green => Health::Yellow,
+            _ => Health::Green,
+        });
+        health.max().unwrap_or(Health::Green)
     }
-    outline.end();
+
+    /// Returns the feature set of a node's controller; `None` if it has none or is offline.
+    #[must_use]
+    pub fn feature_set(&self, id: NodeId) -> Option<&str> {
+        let node = &self[id];
+        let is_known =
+            node.online && !self.is_guest_or_remote(id) && (node.expected_up || !self.has(Change::FeatureSetNeedsJoin));
+        is_known.then(|| node.attribute(FEATURE_SET_ATTRIBUTE).unwrap_or(OLD_FEATURE_SET))
+    }
 }
 
 /// Returns the value that an attribute has if a resource reaches all hosts that it checks. Returns `None` if the resource does

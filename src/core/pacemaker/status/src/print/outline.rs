@@ -1,13 +1,29 @@
 //! Text in nested lists, as pacemaker's tools print it (`lib/common/output_text.c`).
 
+use core_xml::escape_output_text;
 use std::fmt::{self, Display, Write as _};
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Style {
+    #[default]
+    Bullets,
+    Plain,
+    Html,
+}
+
+/// A list that has not ended, by the places in the text at which it and its content begin.
+#[derive(Clone, Copy, Debug, Default)]
+struct List {
+    start: usize,
+    content: usize,
+}
 
 /// Text in nested lists.
 #[derive(Clone, Debug, Default)]
 pub struct Outline {
     text: String,
-    depth: usize,
-    is_plain: bool,
+    open: Vec<List>,
+    style: Style,
 }
 
 impl Outline {
@@ -20,49 +36,102 @@ impl Outline {
     /// Creates an empty text that leaves out titles, indentation and labels. Tools print scores this way.
     #[must_use]
     pub fn plain() -> Outline {
-        Outline { is_plain: true, ..Outline::default() }
+        Outline { style: Style::Plain, ..Outline::default() }
+    }
+
+    /// Creates the empty body of a web page.
+    #[must_use]
+    pub fn html() -> Outline {
+        Outline { style: Style::Html, ..Outline::default() }
     }
 
     /// Begins a list with a title.
     pub fn begin(&mut self, title: impl Display) {
-        if !self.is_plain {
-            self.write_line(format_args!("{title}:"));
+        self.begin_after("", title);
+    }
+
+    /// Begins a list, after an empty line unless it is the first thing in its place.
+    pub fn section(&mut self, title: impl Display) {
+        self.begin_after(if self.is_list_empty() { "" } else { "\n" }, title);
+    }
+
+    fn begin_after(&mut self, gap: &str, title: impl Display) {
+        let start = self.text.len();
+        self.text.push_str(gap);
+        match self.style {
+            Style::Bullets => self.item(format_args!("{title}:")),
+            Style::Plain => {}
+            Style::Html if self.open.is_empty() => self.write_html("<h2>", title, "</h2>\n<ul>"),
+            Style::Html => self.write_html("<li>", title, "\n<ul>"),
         }
-        self.indent();
+        self.open.push(List { start, content: self.text.len() });
     }
 
     /// Begins a list without a title.
     pub fn indent(&mut self) {
-        self.depth += 1;
+        match self.style {
+            Style::Html => self.begin(""),
+            _ => self.open.push(List { start: self.text.len(), content: self.text.len() }),
+        }
+    }
+
+    /// Returns whether the innermost list has nothing yet.
+    #[must_use]
+    pub fn is_list_empty(&self) -> bool {
+        self.text.len() == self.open.last().map_or(0, |list| list.content)
     }
 
     /// Ends the innermost list.
     pub fn end(&mut self) {
-        self.depth = self.depth.saturating_sub(1);
+        if self.open.pop().is_some() && self.style == Style::Html {
+            self.text.push_str(if self.open.is_empty() { "</ul>\n" } else { "</ul></li>\n" });
+        }
+    }
+
+    /// Ends the innermost list, or removes it if it is empty.
+    pub fn end_or_remove(&mut self) {
+        if self.is_list_empty() {
+            self.text.truncate(self.open.pop().unwrap_or_default().start);
+        } else {
+            self.end();
+        }
     }
 
     /// Adds an item to the innermost list.
     pub fn item(&mut self, text: impl Display) {
-        self.write_line(format_args!("{text}"));
+        self.styled_item("", text);
+    }
+
+    /// Adds an item that has a class on a web page.
+    pub fn styled_item(&mut self, class: &'static str, text: impl Display) {
+        match (self.style, self.open.len() * 2) {
+            (Style::Plain, _) | (_, 0) => self.line(text),
+            (Style::Bullets, width) => self.write(format_args!("{:width$}* {text}\n", "")),
+            (Style::Html, _) if class.is_empty() => self.write_html("<li>", text, "</li>"),
+            (Style::Html, _) => self.write_html(&format!("<li class=\"{class}\">"), text, "</li>"),
+        }
     }
 
     /// Adds an item that begins with a label.
-    pub fn labelled_item(&mut self, label: &str, text: impl Display) {
-        if self.is_plain {
+    pub fn labelled_item(&mut self, class: &'static str, label: &str, text: impl Display) {
+        if self.style == Style::Plain {
             self.item(text);
         } else {
-            self.item(format_args!("{label}: {text}"));
+            self.styled_item(class, format_args!("{label}: {text}"));
         }
     }
 
     /// Adds a line that belongs to no list.
     pub fn line(&mut self, text: impl Display) {
-        self.write(format_args!("{text}\n"));
+        match self.style {
+            Style::Html => self.write_html("<p>", text, "</p>"),
+            _ => self.write(format_args!("{text}\n")),
+        }
     }
 
     /// Adds an empty line.
     pub fn blank(&mut self) {
-        self.line("");
+        self.text.push('\n');
     }
 
     /// Returns the text.
@@ -71,13 +140,10 @@ impl Outline {
         self.text
     }
 
-    /// Appends a line. Inside a list, indents it and adds a bullet, unless the text is plain.
-    fn write_line(&mut self, text: fmt::Arguments<'_>) {
-        if self.is_plain || self.depth == 0 {
-            self.write(format_args!("{text}\n"));
-        } else {
-            self.write(format_args!("{:width$}* {text}\n", "", width = self.depth * 2));
-        }
+    fn write_html(&mut self, before: &str, text: impl Display, after: &str) {
+        self.text.push_str(before);
+        escape_output_text(&text.to_string(), &mut self.text);
+        self.text.extend([after, "\n"]);
     }
 
     /// Appends formatted text without indentation or a line break.
@@ -98,7 +164,7 @@ mod tests {
 
     fn example(mut outline: Outline) -> String {
         outline.begin("Nodes");
-        outline.labelled_item("Online", "[ node1 ]");
+        outline.labelled_item("", "Online", "[ node1 ]");
         outline.begin("Node node2");
         outline.item("standby");
         outline.end();

@@ -32,6 +32,13 @@ impl Resources {
         self.find_whole(name).or_else(|| self.ids().find(is_copy).map(|copy| self.top_level(copy)))
     }
 
+    /// Returns the resource with this id, or else the first instance that is made from the element with this id.
+    #[must_use]
+    pub fn find_or_instance(&self, name: &str) -> Option<RscId> {
+        let is_copy = |rsc: &RscId| without_instance(&self[*rsc].id) == name;
+        self.find(name).or_else(|| self.ids().find(is_copy))
+    }
+
     /// Returns resources in the order of the list of all resources, in which parents come before their children.
     fn in_tree_order(&self, rscs: &[RscId]) -> Vec<RscId> {
         if rscs.len() < 2 {

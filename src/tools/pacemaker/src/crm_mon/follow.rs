@@ -1,0 +1,196 @@
+//! Shows the state again after each change, and connects again when the cluster returns.
+
+use super::{
+    Arguments,
+    console::Console,
+    notify::Notifier,
+    page::{Format, Snapshot},
+    session::{NO_CLUSTER, PATIENCE, Source},
+};
+use crate::{
+    base::{Explain, Failure, Outcome, Output, Signals, Tool},
+    cluster::{
+        cib::{self, Cib},
+        fencer::Fencer,
+        watch::Watch,
+    },
+};
+use core_admin::monitor::Sections;
+use core_messages::{
+    exit,
+    fencer::{Event, Notification},
+};
+use core_types::text::{to_bytes, to_path};
+use nix::{
+    errno::Errno,
+    poll::{PollFd, PollFlags, poll},
+    sys::signal::Signal,
+};
+use std::{
+    ops::ControlFlow,
+    os::fd::AsFd,
+    time::{Duration, Instant},
+};
+use sys_os::LockFile;
+use sys_pcmk_client::RequestError;
+
+/// Milliseconds for which changes are collected into one report.
+const TICK: u16 = 500;
+
+/// The connections that tell of changes.
+struct Links {
+    cib: Cib,
+    watch: Watch,
+    fencer: Option<Fencer>,
+}
+
+struct Follower {
+    arguments: Arguments,
+    source: Source,
+    links: Result<Links, RequestError>,
+    next_attempt: Instant,
+    notifier: Option<Notifier>,
+    console: Option<Console>,
+}
+
+/// Runs until a signal or the user ends it.
+pub(super) fn run(arguments: Arguments, source: Source, output: &mut Output) -> Outcome {
+    let notifier = arguments
+        .external_agent
+        .clone()
+        .map(|program| Notifier::new(program, arguments.external_recipient.clone(), source.release));
+    let mut follower = Follower {
+        arguments,
+        source,
+        links: Err(Errno::ENOTCONN.into()),
+        next_attempt: Instant::now(),
+        notifier,
+        console: None,
+    };
+    let _pid_file = if follower.arguments.daemonize { follower.detach(output)? } else { None };
+    // this may ask for a password
+    follower.connect(output);
+    let signals = Signals::catch(&[Signal::SIGWINCH])?;
+    if follower.arguments.page.format == Format::Console && follower.arguments.destination.is_none() {
+        follower.console = Console::open();
+    }
+    follower.show(output)?;
+    while let ControlFlow::Continue(is_stale) = follower.await_user(&signals) {
+        if [is_stale, follower.read_changes(), follower.connect(output)].contains(&true) {
+            follower.show(output)?;
+        }
+    }
+    Ok(())
+}
+
+impl Follower {
+    /// Moves to the background. Tries the files first, while the user can still see an error.
+    fn detach(&mut self, output: &mut Output) -> Outcome<Option<LockFile>> {
+        let path = self.arguments.pid_file.clone();
+        let lock = |path: &str| {
+            LockFile::acquire(&to_path(path))
+                .map_err(|error| Failure::new(exit::ERROR, format_args!("{path}: {error}")))
+        };
+        drop(path.as_deref().map(lock).transpose()?);
+        if self.arguments.destination.is_some() {
+            self.show(output)?;
+        }
+        sys_os::detach().map_err(|(_, errno)| errno).or_fail("Could not move to the background")?;
+        path.as_deref().map(lock).transpose()
+    }
+
+    /// Waits one tick for a key or a signal. Continues with whether the report must be shown again.
+    fn await_user(&mut self, signals: &Signals) -> ControlFlow<(), bool> {
+        let stdin = std::io::stdin();
+        let mut sources = [signals.as_fd(), stdin.as_fd()].map(|source| PollFd::new(source, PollFlags::POLLIN));
+        let is_ready = poll(&mut sources[..=usize::from(self.console.is_some())], TICK).is_ok_and(|count| count > 0);
+        if signals.take().is_some_and(|signal| signal != Signal::SIGWINCH) {
+            return ControlFlow::Break(());
+        }
+        if let Some(console) = self.console.as_mut().filter(|_| sources[1].any() == Some(true)) {
+            console.read_key(&mut self.arguments.choice)?;
+        }
+        ControlFlow::Continue(is_ready)
+    }
+
+    /// Makes the missing connections if it is time for that. Returns whether there is a new one.
+    fn connect(&mut self, output: &Output) -> bool {
+        if Instant::now() < self.next_attempt {
+            return false;
+        }
+        self.next_attempt = Instant::now() + self.arguments.interval();
+        let was_missing = self.links.is_err();
+        if was_missing {
+            self.links = self
+                .source
+                .open(output)
+                .and_then(|mut cib| Ok(Links { watch: Watch::begin(&mut cib)?, cib, fencer: None }));
+        }
+        let Ok(links) = &mut self.links else { return false };
+        if links.fencer.is_some() || !links.cib.is_local() {
+            return was_missing;
+        }
+        let subscribe = |mut fencer: Fencer| {
+            fencer.subscribe(Event::Fence).and_then(|()| fencer.subscribe(Event::History)).map(|()| fencer)
+        };
+        links.fencer = Fencer::connect(Arguments::NAME, PATIENCE).and_then(subscribe).ok();
+        was_missing || links.fencer.is_some()
+    }
+
+    /// Reads the notifications that have arrived. Returns whether there were any, or a connection is lost.
+    fn read_changes(&mut self) -> bool {
+        let notifier = &mut self.notifier;
+        notifier.iter_mut().for_each(|notifier| notifier.reap(Duration::ZERO));
+        let Ok(Links { cib, watch, fencer }) = &mut self.links else { return false };
+        let mut has_fencing = false;
+        while let Some(news) = fencer.as_mut().and_then(|fencer| fencer.notification(Duration::ZERO).transpose()) {
+            has_fencing = true;
+            match (news, notifier.as_mut().filter(|_| self.arguments.watch_fencing)) {
+                (Ok(Notification::Event(name, end)), Some(notifier)) if name == Event::Fence.name() => {
+                    notifier.report_fencing(&end);
+                }
+                (Ok(_), _) => {}
+                (Err(_), _) => *fencer = None,
+            }
+        }
+        let update = watch.update(cib, Duration::ZERO, |change| {
+            notifier.iter_mut().for_each(|notifier| notifier.report_change(change));
+        });
+        update.map_err(|error| self.links = Err(error)) != Ok(false) || has_fencing
+    }
+
+    fn snapshot(&mut self) -> Outcome<Snapshot> {
+        let whole =
+            self.links.as_mut().map_err(|error| error.clone()).and_then(|links| links.watch.current(&mut links.cib));
+        let whole = whole.inspect_err(|error| self.links = Err(error.clone()));
+        let whole = whole.or_fail(format_args!("Waiting until cluster is available on this node ...\n{NO_CLUSTER}"))?;
+        let choice = &self.arguments.choice;
+        let mut surroundings = self.source.surroundings(self.source.health().ok().flatten(), choice);
+        if let Some(Ok(history)) =
+            surroundings.fencing.as_mut().filter(|_| !choice.sections.contains(Sections::FENCING))
+        {
+            history.drop_repetitions();
+        }
+        Ok(Snapshot { heading: None, cluster: Some((cib::status_of(whole, self.source.release)?, surroundings)) })
+    }
+
+    fn show(&mut self, output: &mut Output) -> Outcome {
+        if self.arguments.daemonize && self.arguments.destination.is_none() {
+            return Ok(());
+        }
+        let snapshot = self.snapshot();
+        let Arguments { page, choice, destination, .. } = &self.arguments;
+        let report = page.render(snapshot, choice, self.source.release);
+        match (&self.console, destination) {
+            (Some(console), _) => console.show(&report, choice),
+            (None, Some(path)) => {
+                std::fs::write(to_path(path), to_bytes(&report)).or_fail(format_args!("Could not write {path}"))?;
+            }
+            (None, None) => {
+                output.text(&report);
+                output.flush();
+            }
+        }
+        if output.is_broken() { Err(Failure::silent(exit::IO)) } else { Ok(()) }
+    }
+}

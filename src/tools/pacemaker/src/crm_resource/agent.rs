@@ -1,0 +1,296 @@
+//! Lists agents, and runs one without the cluster.
+
+use super::{Job, Options, arguments::Commands, options};
+use crate::{
+    agents::{self, AGENTS, Report, class_of, fence_agents, texts},
+    base::{Failure, Outcome, Output, write_list, write_streams},
+};
+use core_admin::restart::timeout;
+use core_agents::{Agent, Backend, Class, ExecStatus, ocf};
+use core_messages::exit;
+use core_status::{Markup, RscFlags, Task, in_hash_order};
+use core_types::Release;
+use core_xml::{Document, Limits};
+use std::{collections::BTreeMap, ffi::OsStr, time::Duration};
+use sys_process::Input;
+
+/// Time limit for an agent without a resource.
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// Carries out a command that describes this host's agents. Returns `None` for other commands.
+pub(super) fn describe(
+    commands: &Commands,
+    options: &Options,
+    output: &mut Output,
+    release: Release,
+) -> Option<Outcome> {
+    let providers = || texts(sys_agents::ocf_providers());
+    let is_reworked = release.has(core_types::Change::AgentListsAreReworked);
+    let empty = |code: u8, reason: String, output: &mut Output| {
+        if is_reworked { output.refuse(code, reason) } else { Failure::new(code, reason) }
+    };
+    Some(match commands {
+        Commands { list_options: Some(kind), .. } => {
+            options::show(*kind, options.all, output, release);
+            Ok(())
+        }
+        Commands { list_standards: true, .. } => {
+            let mut classes = AGENTS.classes();
+            if is_reworked {
+                classes.sort_by_key(|class| !matches!(class, Class::Ocf | Class::Service));
+            }
+            classes.extend((!fence_agents().is_empty()).then_some(Class::Stonith));
+            write_list("standards", None, &classes.into_iter().map(Class::name).collect::<Vec<_>>(), output);
+            Ok(())
+        }
+        Commands { list_ocf_providers: true, .. } => {
+            show_names("provider", [("standard", Some("ocf"))], &providers(), output)
+                .ok_or_else(|| empty(exit::NO_SUCH_OBJECT, "No OCF providers found".to_owned(), output))
+        }
+        Commands { list_ocf_alternatives: Some(agent), .. } => {
+            let found: Vec<String> =
+                providers().into_iter().filter(|provider| sys_agents::exists(Class::Ocf, provider, agent)).collect();
+            show_names("provider", [("for", Some(agent))], &found, output)
+                .ok_or_else(|| empty(exit::NO_SUCH_OBJECT, format!("No OCF providers found for {agent}"), output))
+        }
+        Commands { list_agents: Some(name), .. } => {
+            let (standard, provider) =
+                name.split_once(':').map_or((&**name, None), |(standard, provider)| (standard, Some(provider)));
+            let found = match Class::of(standard) {
+                Class::Stonith => fence_agents(),
+                class => texts(AGENTS.agents(Some(class), provider.map(OsStr::new))),
+            };
+            show_names("agent", [("standard", Some(standard)), ("provider", provider)], &found, output).ok_or_else(
+                || {
+                    let provider = provider.map(|provider| format!(" and provider '{provider}'")).unwrap_or_default();
+                    empty(exit::ERROR, format!("No agents found for standard '{standard}'{provider}"), output)
+                },
+            )
+        }
+        Commands { show_metadata: Some(name), .. } => metadata(name)
+            .map(|text| output.verbatim("metadata", &text))
+            .map_err(|reason| Failure::new(exit::NO_SUCH_OBJECT, reason)),
+        _ => return None,
+    })
+}
+
+/// Shows names, each one as this element. Returns `None` if there are none.
+fn show_names<const N: usize>(
+    element: &str,
+    attributes: [(&str, Option<&str>); N],
+    names: &[String],
+    output: &mut Output,
+) -> Option<()> {
+    names.first()?;
+    names.iter().for_each(|name| output.line(name));
+    output.xml(|markup| {
+        attributes
+            .into_iter()
+            .fold(markup.begin(&format!("{element}s")), |markup, (name, value)| markup.optional(name, value));
+        names.iter().for_each(|name| markup.text_element(element, name));
+        markup.end();
+    });
+    Some(())
+}
+
+fn metadata(name: &str) -> Result<String, String> {
+    let split = |text| str::split_once(text, ':').filter(|(head, rest)| !head.is_empty() && !rest.is_empty());
+    let parts = split(name).and_then(|(standard, rest)| match Class::of(standard).has_providers() {
+        true => split(rest).map(|(provider, kind)| (standard, Some(provider), kind)),
+        false => Some((standard, None, rest)),
+    });
+    let (standard, provider, kind) = parts.ok_or_else(|| format!("'{name}' is not a valid agent specification"))?;
+    agents::metadata(standard, provider, kind)
+        .ok_or_else(|| format!("Metadata query for {name} failed: No such device or address"))
+}
+
+/// Runs the agent that the command line describes.
+pub(super) fn run_unconfigured(
+    commands: &Commands,
+    options: &Options,
+    output: &mut Output,
+    release: Release,
+) -> Outcome {
+    let [class, provider, kind] =
+        [&options.class, &options.provider, &options.agent].map(|part| part.as_deref().unwrap_or_default());
+    let refusal = match class {
+        _ if options.resource.is_some() => "--resource cannot be used with --class, --agent, and --provider",
+        _ if commands.action().is_none() => {
+            "--class, --agent, and --provider can only be used with --validate and --force-*"
+        }
+        "stonith" if options.provider.is_some() => "stonith does not support providers",
+        "stonith" if !fence_agents().iter().any(|known| known == kind) => {
+            &format!("{kind} is not a known stonith agent")
+        }
+        _ if class != "stonith" && !AGENTS.contains(class, options.provider.as_deref(), kind) => {
+            &format!("{class}:{provider}:{kind} is not a known resource")
+        }
+        _ => {
+            let run =
+                Run { commands, options, resource: None, class, provider: options.provider.as_deref(), kind, release };
+            return run.perform(options.option.iter().cloned().collect(), DEFAULT_TIMEOUT, output);
+        }
+    };
+    Err(Failure::usage(refusal))
+}
+
+impl Job<'_> {
+    pub(super) fn run_agent(&mut self, commands: &Commands) -> Outcome {
+        let (status, options, (command, action), mut rsc) =
+            (self.status, self.options, commands.action().unwrap_or_default(), self.rsc()?);
+        if status[rsc].is_clone() {
+            if matches!(action, "start" | "promote" | "demote")
+                && !options.force
+                && !status.resources.active_nodes(rsc).is_empty()
+            {
+                self.output.error(format_args!(
+                    "It is not safe to {command} {} here: the cluster claims it is already active",
+                    status[rsc].id
+                ));
+                return Err(self
+                    .output
+                    .refuse(exit::UNSAFE, "Try setting target-role=Stopped first or specifying the force option"));
+            }
+            rsc = status[rsc].children.first().copied().unwrap_or(rsc);
+        }
+        if !status[rsc].is_primitive() || status.resources.is_bundled(rsc) {
+            let kind = if status[rsc].is_group() { "group" } else { "bundled" };
+            return Err(self.output.refuse(
+                exit::UNIMPLEMENTED,
+                format_args!("Sorry, the {command} option doesn't support {kind} resources"),
+            ));
+        }
+        let definition = status.resources.definition(rsc);
+        let mut parameters = status.parameters(rsc, self.node()).into_owned();
+        let meta =
+            definition.meta.iter().map(|(name, value)| (format!("CRM_meta_{}", name.replace('-', "_")), value.clone()));
+        parameters
+            .extend(meta.chain(status[rsc].instance.map(|number| ("CRM_meta_clone".to_owned(), number.to_string()))));
+        // the name by which the cluster calls the agent
+        let resource = Some(if status[rsc].is(RscFlags::UNIQUE) { status[rsc].id.as_str() } else { &definition.id });
+        let [class, kind] = [&definition.class, &definition.agent].map(|part| part.as_deref().unwrap_or_default());
+        let run = Run {
+            commands,
+            options,
+            resource,
+            class,
+            provider: definition.provider.as_deref(),
+            kind,
+            release: status.input.release,
+        };
+        run.perform(parameters, timeout(status, rsc, &Task::of(action)), self.output)
+    }
+}
+
+/// A run of an agent.
+struct Run<'a> {
+    commands: &'a Commands,
+    options: &'a Options,
+    resource: Option<&'a str>,
+    class: &'a str,
+    provider: Option<&'a str>,
+    kind: &'a str,
+    release: Release,
+}
+
+impl Run<'_> {
+    fn perform(&self, mut parameters: BTreeMap<String, String>, timeout: Duration, output: &mut Output) -> Outcome {
+        let ((command, action), timeout) =
+            (self.commands.action().unwrap_or_default(), self.options.timeout.unwrap_or(timeout));
+        parameters.insert("CRM_meta_timeout".to_owned(), timeout.as_millis().to_string());
+        parameters.insert("crm_feature_set".to_owned(), self.release.feature_set().to_string());
+        parameters.extend(self.options.overrides.clone());
+        let class = class_of(self.class, self.kind);
+        let agent = Agent {
+            resource: self.resource.unwrap_or("test"),
+            class: Some(class.name()),
+            provider: self.provider,
+            kind: Some(self.kind),
+        };
+        let report = match (class, agent.select_backend(action, false, &parameters)) {
+            (Class::Ocf | Class::Lsb, Ok(Backend::Process(_, mut invocation))) => {
+                invocation.environment.extend(self.variables(output));
+                let mut report = agents::run(class, action, &invocation, Input::Nothing, timeout);
+                report.outcome.code = class.to_ocf(action, report.outcome.code);
+                report
+            }
+            (Class::Ocf | Class::Lsb, Err(outcome)) => outcome.into(),
+            _ => {
+                let reason = format!("Manual execution of the {} standard is unsupported", class.name());
+                core_agents::Outcome::with_reason(ocf::UNIMPLEMENTED, ExecStatus::Error, reason).into()
+            }
+        };
+        self.show(command, &report, output);
+        if report.outcome.code == ocf::OK {
+            Ok(())
+        } else {
+            Err(Failure::silent(report.outcome.code.try_into().unwrap_or(exit::ERROR)))
+        }
+    }
+
+    /// Returns the variables that tell an agent how much to check and to show.
+    fn variables(&self, output: &Output) -> impl Iterator<Item = (String, String)> + use<> {
+        let variables = [
+            (
+                "OCF_CHECK_LEVEL",
+                self.commands.validate.or(self.commands.force_check).flatten().map(|level| level.to_string()),
+            ),
+            ("HA_debug", Some(output.verbosity.min(1).to_string())),
+            ("OCF_TRACE_RA", (output.verbosity > 1).then(|| "1".to_owned())),
+            ("OCF_TRACE_FILE", sys_os::variable("OCF_TRACE_FILE").or_else(|| Some("/dev/stderr".to_owned()))),
+            ("OCF_OUTPUT_FORMAT", Some(if output.is_xml() { "xml" } else { "text" }.to_owned())),
+        ];
+        variables.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?)))
+    }
+
+    fn show(&self, command: &str, Report { outcome, stdout, stderr }: &Report, output: &mut Output) {
+        let Run { resource, class, provider, kind, .. } = *self;
+        let (code, meaning, status) = (outcome.code, ocf::describe_in(self.release, outcome.code), outcome.status);
+        output.xml(|markup| {
+            markup
+                .begin("resource-agent-action")
+                .attribute("action", command)
+                .attribute("class", class)
+                .attribute("type", kind);
+            markup.optional("rsc", resource).optional("provider", provider).begin("overrides");
+        });
+        for (name, value) in in_hash_order(&self.options.overrides) {
+            let owner = resource.map(|id| format!(" for '{id}'")).unwrap_or_default();
+            output.line(format_args!("Overriding the cluster configuration{owner} with '{name}' = '{value}'"));
+            output.xml(|markup| {
+                markup
+                    .begin("override")
+                    .attribute("name", name)
+                    .attribute("value", value)
+                    .optional("rsc", resource)
+                    .end();
+            });
+        }
+        output.xml(|markup| {
+            markup.end();
+            markup
+                .begin("agent-status")
+                .attribute("code", code)
+                .attribute("message", meaning)
+                .attribute("execution_code", status as i32);
+            markup
+                .attribute("execution_message", status.name_in(self.release))
+                .optional("reason", outcome.reason.as_ref())
+                .end();
+        });
+        let [owner, provider, reason] = [(" for ", resource), (":", provider), (": ", outcome.reason.as_deref())]
+            .map(|(before, text)| text.map(|text| [before, text].concat()).unwrap_or_default());
+        let operation = format!("Operation {command}{owner} ({class}{provider}:{kind})");
+        if status == ExecStatus::Done {
+            output.remark(format_args!("{operation} returned {code} ({meaning}{reason})"));
+        } else if !output.is_xml() {
+            output.error(format_args!("{operation} could not be executed ({}{reason})", status.name_in(self.release)));
+        }
+        if stdout.trim_start().starts_with('<') && Document::parse(stdout, Limits::default()).is_ok() {
+            output.verbatim("command", stdout);
+        } else if !stdout.is_empty() || !stderr.is_empty() {
+            write_streams(code, [stdout, stderr], output);
+        }
+        output.xml(Markup::end);
+    }
+}

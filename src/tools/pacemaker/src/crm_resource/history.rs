@@ -1,0 +1,128 @@
+//! Shows recorded operations, and the digests that they are compared with.
+
+use super::Job;
+use crate::base::{Failure, Outcome};
+use core_agents::ExecStatus;
+use core_messages::exit;
+use core_status::{Details, Digested, History, HistoryEntry, Markup, Task, View, in_hash_order, parameters_digest};
+use core_values::parse_interval;
+use core_xml::Escapes;
+
+impl Job<'_> {
+    pub(super) fn show_operations(&mut self, wants_all: bool) -> Outcome {
+        let (status, input) = (self.status, &self.status.input);
+        let mut operations = Vec::new();
+        for state in input.status_elements("node_state") {
+            let node = input.cib.attribute(state, "uname").and_then(|name| status.nodes.find(name));
+            let node = node.filter(|node| {
+                self.node().is_none_or(|wanted| wanted == *node)
+                    && (status[*node].online || status.options.fencing_enabled)
+            });
+            for (node, id, element) in
+                input.histories_in(state).filter_map(|history| Some((node?, input.cib.id(history)?, history)))
+            {
+                let history = History::read(input, element);
+                if self.options.resource.as_ref().is_none_or(|wanted| wanted.eq_ignore_ascii_case(id))
+                    && (wants_all || !history.is_stopped())
+                {
+                    let first = history.start.filter(|_| !wants_all).unwrap_or(0);
+                    operations
+                        .extend(history.entries.into_iter().skip(first).map(|entry| (&status[node].name, id, entry)));
+                }
+            }
+        }
+        if !operations.is_empty() {
+            self.output.xml(|markup| _ = markup.begin("operations"));
+            operations.iter().for_each(|(node, id, entry)| self.show_operation(node, id, entry));
+            self.output.xml(Markup::end);
+        }
+        Ok(())
+    }
+
+    fn show_operation(&mut self, node: &str, id: &str, entry: &HistoryEntry) {
+        let (resources, view) = (&self.status.resources, View::new(self.status, Details::NO_NODES | Details::PENDING));
+        let (HistoryEntry { key, call, code, .. }, state, rsc) =
+            (entry, ExecStatus::of(entry.status).name_in(self.status.input.release), resources.find(id));
+        let (time, duration) = (
+            entry.changed.map(sys_os::text_of_time),
+            entry.changed.and(self.status.input.cib.attribute(entry.element, "exec-time")),
+        );
+        let resource = rsc.map_or_else(
+            || format!("Unknown resource {id}"),
+            |rsc| view.describe_primitive(rsc, resources.printable_id(rsc), None),
+        );
+        let times =
+            time.as_ref().map(|time| format!(", last-rc-change='{time}', exec={}ms", duration.unwrap_or("(null)")));
+        self.output.line(format_args!(
+            "{resource}: {key} (node={node}, call={call}, rc={code}{}): {state}",
+            times.unwrap_or_default()
+        ));
+        self.output.xml(|markup| {
+            markup
+                .begin("operation")
+                .attribute("op", key)
+                .attribute("node", node)
+                .attribute("call", call)
+                .attribute("rc", code)
+                .attribute("status", state);
+            if let Some(rsc) = rsc {
+                let definition = resources.definition(rsc);
+                let agent = [&definition.class, &definition.provider, &definition.agent]
+                    .map(|part| part.as_deref().unwrap_or_default());
+                markup.attribute("rsc", resources.printable_id(rsc)).attribute("agent", agent.join(":"));
+            }
+            markup.optional("last-rc-change", time).optional("exec-time", duration).end();
+        });
+    }
+
+    pub(super) fn show_digests(&mut self) -> Outcome {
+        let (status, rsc, node, overrides) = (self.status, self.rsc()?, self.required_node()?, &self.options.overrides);
+        let (input, id) = (&status.input, &status[rsc].id);
+        if !status[rsc].is_primitive() {
+            return Err(Failure::silent(exit::UNIMPLEMENTED));
+        }
+        // the record that the scheduler checks for changes
+        let entry = input
+            .recorded_operations(&status[node].name, status[rsc].history_name.as_ref().unwrap_or(id))
+            .into_iter()
+            .max_by_key(|entry| {
+                let is_activation = entry.interval == 0
+                    && matches!(entry.task, Task::Start | Task::Monitor | Task::Promote | Task::MigrateFrom);
+                (
+                    is_activation,
+                    entry.interval > 0,
+                    !entry.is_last_failure(),
+                    input.cib.attribute(entry.element, "op-restart-digest").is_some(),
+                    entry.call,
+                )
+            });
+        let task = entry.as_ref().map_or(&Task::Start, |entry| &entry.task);
+        let interval = overrides.get("CRM_meta_interval").and_then(|millis| parse_interval(&format!("{millis}ms")));
+        let interval = interval.or(entry.as_ref().map(|entry| entry.interval)).unwrap_or(0);
+        let Digested { all, public, restart, .. } =
+            Digested::of(status, rsc, (task, interval), node, entry.as_ref(), overrides);
+        self.output.xml(|markup| {
+            markup.begin("digests").attribute("resource", id).attribute("node", &status[node].name);
+            markup.attribute("task", task).attribute("interval", format_args!("{interval}ms"));
+        });
+        for (kind, parameters) in [("all", all), ("non-private", public)]
+            .into_iter()
+            .chain(restart.map(|restart| ("non-reloadable", restart)))
+        {
+            let hash = parameters_digest(&parameters, Escapes::of_cib(&input.cib));
+            self.output.line(format_args!("{hash} ({kind} parameters)"));
+            self.output.xml(|markup| {
+                markup.begin("digest").attribute("type", kind.replace('-', "")).attribute("hash", hash);
+                let mut pairs = in_hash_order(&parameters);
+                pairs.sort_by_key(|(name, _)| name.starts_with("CRM_meta_"));
+                pairs
+                    .into_iter()
+                    .fold(markup.begin("parameters"), |markup, (name, value)| markup.attribute(name, value))
+                    .end();
+                markup.end();
+            });
+        }
+        self.output.xml(Markup::end);
+        Ok(())
+    }
+}

@@ -1,0 +1,133 @@
+//! Restarts a resource, and restores the configuration in any case.
+
+use super::{
+    Job,
+    parameter::SECTION,
+    pin, refused,
+    wait::{QUIET, Waiter},
+};
+use crate::{
+    base::{Failure, Outcome, Output},
+    cluster::cib::Cib,
+};
+use core_admin::{
+    forecast,
+    parameter::{META, Parameter, Slot},
+    pin::Pin,
+    restart::{Refusal, Restart, Stop},
+};
+use core_messages::exit;
+use core_status::Task;
+use std::time::Instant;
+
+/// What keeps a resource stopped.
+enum Brake<'a> {
+    Ban(Pin<'a>),
+    /// The places of `target-role`, with their values before.
+    Roles(Vec<Slot>),
+}
+
+impl<'a> Job<'a> {
+    pub(super) fn restart(&mut self, cib: &mut Cib) -> Outcome {
+        let (name, release, brake) = (self.name()?, self.status.input.release, self.brake(cib)?);
+        let mut waiter = Waiter::for_change(cib, self.options.timeout, release)?;
+        let stopped = self.stop(cib, &brake, &mut waiter);
+        match &brake {
+            Brake::Ban(ban) => waiter.undo(
+                cib,
+                &format!("crm_resource --clear --resource {} --node {}", ban.resource, ban.node),
+                |cib| pin::remove(cib, ban),
+            ),
+            Brake::Roles(slots) => waiter.undo(
+                cib,
+                &format!("crm_resource --resource {name} --meta --delete-parameter target-role"),
+                |cib| slots.iter().try_for_each(|slot| self.store(cib, slot, slot.value.as_deref())),
+            ),
+        }?;
+        self.await_task(cib, &stopped?, &Task::Start, &mut waiter)
+    }
+
+    fn brake(&mut self, cib: &mut Cib) -> Outcome<Brake<'a>> {
+        let (status, name, node) = (self.status, self.name()?, self.node().map(|node| self.status[node].name.as_str()));
+        match Stop::of(status, self.configured_rsc()?, node) {
+            Err(Refusal::Inactive) => {
+                let place = node.map_or_else(|| "anywhere".to_owned(), |node| format!("on {node}"));
+                Err(self.output.refuse(
+                    exit::NO_SUCH_OBJECT,
+                    format_args!("{name} is not running {place} and so cannot be restarted"),
+                ))
+            }
+            Err(Refusal::Unmanaged) => {
+                Err(self.output.refuse(exit::UNSATISFIED, "Unmanaged resources cannot be restarted."))
+            }
+            Ok(Stop::Ban(whole)) => {
+                let ban = Pin { is_promotion: false, ..self.ban(&status[whole].id, self.required_node()?) };
+                if Pin::all(status).any(|old| old.id() == ban.id() && old.end.is_none_or(|end| end > status.input.now))
+                {
+                    return Err(Failure::new(
+                        exit::EXISTS,
+                        format_args!("A restart would remove the constraint {}; see --clear", ban.id()),
+                    ));
+                }
+                self.output.is_quiet = true;
+                Ok(Brake::Ban(ban))
+            }
+            Ok(Stop::Disable(rsc)) => {
+                let stored = cib.query(Some(SECTION)).map_err(refused)?;
+                let parameter =
+                    Parameter { status, stored: &stored, kind: Some(META), name: "target-role", set: None, id: None };
+                let owners = self.owners(parameter, rsc, "update");
+                self.slots(parameter, &owners).map(Brake::Roles)
+            }
+        }
+    }
+
+    fn stop(&mut self, cib: &mut Cib, brake: &Brake<'_>, waiter: &mut Waiter) -> Outcome<Restart> {
+        match brake {
+            Brake::Ban(ban) => self.add(cib, ban),
+            Brake::Roles(slots) => slots.iter().try_for_each(|slot| self.store(cib, slot, Some("stopped"))),
+        }?;
+        let [stopped, untouched] = [&waiter.status(cib)?, self.status].map(|status| forecast::after(status, |_| ()));
+        let restart =
+            Restart::new(self.status, &stopped, &untouched, self.node().map(|node| self.status[node].name.as_str()));
+        if restart.remaining(self.status, &Task::Stop).is_empty() {
+            return Err(Failure::new(
+                exit::UNSATISFIED,
+                format_args!("The cluster cannot stop {}; see crm_simulate --explain", self.name()?),
+            ));
+        }
+        self.await_task(cib, &restart, &Task::Stop, waiter).map(|()| restart)
+    }
+
+    /// Waits for all stops or starts. Without `--timeout`, fails if none of them ends within the longest timeout.
+    fn await_task(&mut self, cib: &mut Cib, restart: &Restart, task: &Task, waiter: &mut Waiter) -> Outcome {
+        let (verb, noun) = if *task == Task::Stop { ("stop", "shutdown") } else { ("start again", "restart") };
+        let patience = self.options.timeout.unwrap_or_else(|| restart.patience(self.status, task));
+        let (mut remaining, mut progress) = (restart.remaining(&waiter.status(cib)?, task), Instant::now());
+        let all = if *task == Task::Stop { restart.remaining(self.status, task) } else { remaining.clone() };
+        self.show_names(all, |output, count| output.remark(format_args!("Waiting for {count} resources to {verb}:")));
+        while !remaining.is_empty() {
+            if Instant::now() >= waiter.deadline.min(progress + patience) {
+                let name = self.name()?;
+                self.show_names(remaining, |output, count| {
+                    output.error(format_args!("Could not complete {noun} of {name}, {count} resources remaining"));
+                });
+                return Err(Failure::silent(exit::TIMEOUT));
+            }
+            if waiter.changes(cib, QUIET)? {
+                let before = std::mem::replace(&mut remaining, restart.remaining(&waiter.status(cib)?, task));
+                if remaining.len() < before.len() {
+                    progress = Instant::now();
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn show_names(&mut self, mut names: Vec<&str>, heading: impl FnOnce(&mut Output, usize)) {
+        names.dedup();
+        heading(self.output, names.len());
+        names.iter().for_each(|name| self.output.remark(format_args!(" * {name}")));
+        self.output.flush();
+    }
+}

@@ -1,0 +1,124 @@
+//! `crm_verify`: checks a configuration against its schema, and with the scheduler.
+
+use crate::{
+    base::{Explain, Failure, Outcome, Output, Tool, Xml},
+    cluster::cib,
+};
+use clap::Args;
+use core_log::level_name;
+use core_messages::exit;
+use core_scheduler::{Constraints, Settings, errors_and_warnings, schedule};
+use core_types::{Change::VerifyListsProblems, Level, LogLine, Release, text::to_path};
+use core_xml::Document;
+
+const INVALID: &str = "CIB did not pass schema validation";
+
+/// Checks a whole CIB. Exits with 78 if it has errors or warnings; -V shows the errors, -VV also the warnings
+#[derive(Args)]
+pub(crate) struct Arguments {
+    /// Check the cluster's CIB
+    #[arg(short = 'L', long)]
+    live_check: bool,
+    /// Check this file
+    #[arg(short, long, value_name = "FILE")]
+    xml_file: Option<String>,
+    /// Check standard input
+    #[arg(short = 'p', long)]
+    xml_pipe: bool,
+    /// Check this text
+    #[arg(short = 'X', long, value_name = "XML")]
+    xml_text: Option<String>,
+    /// Also save the CIB to this file
+    #[arg(short = 'S', long, value_name = "FILE")]
+    save_xml: Option<String>,
+    /// Leave out the summary
+    #[arg(short, long)]
+    quiet: bool,
+}
+
+impl Tool for Arguments {
+    const NAME: &str = "crm_verify";
+
+    fn run(self, output: &mut Output, release: Release) -> Outcome {
+        let is_new = release.has(VerifyListsProblems);
+        let cib = match Xml::first(self.xml_file.as_deref(), self.xml_text.as_deref(), self.xml_pipe) {
+            Some(place) => place
+                .read()
+                .map_err(|cause| Failure::new(if is_new { exit::CONFIGURATION } else { exit::ERROR }, cause))?,
+            None if self.live_check => cib::read(Self::NAME, "CIB query failed", output, release)?,
+            None => {
+                return Err(Failure::new(exit::ERROR, "A CIB is missing: add --live-check or --xml-file; see --help"));
+            }
+        };
+        if !cib.is_named(cib.root(), "cib") {
+            let reason = "This tool can only check complete configurations (i.e. those starting with <cib>).";
+            return Err(Failure::new(if is_new { exit::CONFIGURATION } else { exit::PROTOCOL }, reason));
+        }
+        if let Some(path) = &self.save_xml {
+            sys_cib::write_plain(&to_path(path), &cib).or_fail(format_args!("Could not write {path}"))?;
+        }
+        let problems = problems_in(cib, output, release);
+        if problems.is_empty() {
+            return Ok(());
+        }
+        let has_errors = problems.iter().any(|line| line.level == Level::Error);
+        output.verbosity = output.verbosity.saturating_sub(self.quiet.into());
+        output.is_quiet = self.quiet;
+        (if is_new { report } else { log })(&problems, has_errors, output);
+        Err(Failure::silent(exit::CONFIGURATION))
+    }
+}
+
+/// Returns the errors and warnings. What violates the schema goes to the output at once.
+fn problems_in(mut cib: Document, output: &mut Output, release: Release) -> Vec<LogLine> {
+    let has_status = cib.child(cib.root(), Some("status")).is_some();
+    if !has_status {
+        cib.append_element(cib.root(), "status");
+    }
+    let schemas = cib::schemas(release);
+    if !schemas.is_valid(&cib) {
+        schemas.take_messages().iter().for_each(|message| output.error(message));
+        return vec![LogLine::new(Level::Error, "main", INVALID)];
+    }
+    drop(schemas);
+    match cib::status_of(cib, release) {
+        Ok(status) if has_status => errors_and_warnings(schedule(status, Settings::default()).status()),
+        // crmsh checks a bare configuration, for which a plan would fence all nodes
+        Ok(status) => errors_and_warnings(&Constraints::read(status).status),
+        Err(failure) => vec![LogLine::new(Level::Error, "main", failure.reason)],
+    }
+}
+
+/// Shows problems as lines of a log, on standard error in all formats.
+fn log(problems: &[LogLine], has_errors: bool, output: &mut Output) {
+    for LogLine { level, function, text } in problems {
+        if output.verbosity > u8::from(*level != Level::Error) {
+            sys_os::print_error(format_args!("({function}) \t{}: {text}\n", level_name(*level)));
+        }
+    }
+    let summary = if has_errors {
+        "Errors found during check: config not valid"
+    } else {
+        "Warnings found during check: config may not be valid"
+    };
+    let hint = if output.verbosity == 0 { "-V may provide more details\n" } else { "" };
+    if !output.is_quiet {
+        sys_os::print_error(format_args!("{}: {summary}\n{hint}", Arguments::NAME));
+    }
+}
+
+/// Shows problems as errors of the output.
+fn report(problems: &[LogLine], has_errors: bool, output: &mut Output) {
+    let is_verbose = output.verbosity > 0 || output.is_xml();
+    let lines = problems.iter().map(|line| (line.level, line.text.as_str())).filter(|(_, text)| *text != INVALID);
+    for (level, text) in lines.chain(has_errors.then_some((Level::Error, INVALID))).filter(|_| is_verbose) {
+        output.error(format_args!("{}: {text}", level_name(level)));
+    }
+    let hint = if is_verbose { "" } else { " (-V may provide more detail)" };
+    if !output.is_quiet {
+        output.error(format_args!(
+            "Configuration invalid (with {}){hint}",
+            if has_errors { "errors" } else { "warnings" }
+        ));
+    }
+}

@@ -1,0 +1,99 @@
+//! Runs Debian's tools and Systole's on the CIBs of the reference's scheduler tests.
+//!
+//! `SYSTOLE_EVERY=1` takes all of them, which needs 10 minutes for each release.
+
+use core_xml::{Document, Form, Limits};
+use std::{fs, os::unix::process::CommandExt, path::PathBuf, process::Command};
+use testkit::{
+    pacemaker::RELEASE_VARIABLE,
+    scheduler_cases::{MISSING, Sources},
+};
+
+/// Distance between the cases that are taken by default.
+const EVERY: usize = 40;
+
+const COMMANDS: [&str; 7] = [
+    "crm_mon -1 --include all --exclude times --inactive --timing-details",
+    "crm_mon --output-as=xml --exclude times",
+    "crm_verify --xml-file FILE",
+    "crm_verify --xml-file BARE",
+    "crm_resource --list",
+    "crm_resource --locate --resource RESOURCE",
+    "crm_resource --constraints --recursive --resource RESOURCE",
+];
+
+/// Returns the exit code and all output, without the line that has the program's path.
+fn printed(command: &mut Command) -> Vec<String> {
+    let output = command.output().expect("the tool runs");
+    let text = format!("{}\n{}", output.status, String::from_utf8_lossy(&[output.stdout, output.stderr].concat()));
+    text.lines().filter(|line| !line.starts_with("<pacemaker-result")).map(str::to_owned).collect()
+}
+
+/// Returns a resource that others are colocated with, or else any.
+fn resource_in(cib: &Document) -> Option<String> {
+    let first = |element, name| {
+        cib.walk(cib.root())
+            .nodes()
+            .filter(|node| cib.is_named(*node, element))
+            .find_map(|node| cib.attribute(node, name))
+    };
+    first("rsc_colocation", "with-rsc").or_else(|| first("primitive", "id")).map(str::to_owned)
+}
+
+fn compare(version: &str) {
+    let sources = Sources::find(env!("CARGO_TARGET_TMPDIR"), version);
+    let Some((mut launcher, sources)) = sources.and_then(|sources| Some((sources.simulator()?, sources))) else {
+        return println!("skipped: the tools on the cases of {version}: there is no such reference, or {MISSING}");
+    };
+    let simulator = launcher.pop().expect("a program");
+    let mut files: Vec<PathBuf> =
+        fs::read_dir(sources.cases().join("xml")).expect("cases").map(|file| file.expect("a case").path()).collect();
+    files.sort();
+    assert!(files.len() > 700);
+    let mut differences = Vec::new();
+    for file in
+        files.iter().step_by(std::env::var("SYSTOLE_EVERY").map_or(EVERY, |every| every.parse().expect("a number")))
+    {
+        let mut cib = Document::parse_file(fs::read(file).expect("a case"), Limits::default()).expect("a CIB");
+        if let Some(status) = cib.child(cib.root(), Some("status")) {
+            cib.remove(status);
+        }
+        let bare = format!("{}/tools-without-status-{version}.xml", env!("CARGO_TARGET_TMPDIR"));
+        fs::write(&bare, cib.text(cib.root(), Form::Formatted)).expect("a file");
+        let (path, resource) = (file.to_string_lossy(), resource_in(&cib).unwrap_or_else(|| "none".to_owned()));
+        for line in COMMANDS {
+            let words: Vec<&str> = line
+                .split(' ')
+                .map(|word| match word {
+                    "RESOURCE" => &resource,
+                    "FILE" => &*path,
+                    "BARE" => &bare,
+                    _ => word,
+                })
+                .collect();
+            let [mut reference, mut systole] = ["env", env!("CARGO_BIN_EXE_pacemaker-tools")].map(Command::new);
+            reference.args(&launcher).arg(simulator.with_file_name(words[0]));
+            systole
+                .arg0(words[0])
+                .env(RELEASE_VARIABLE, format!("{version}-exact"))
+                .env("PCMK_schema_directory", sources.schemas());
+            let [expected, found] =
+                [reference, systole].map(|mut tool| printed(tool.args(&words[1..]).env("CIB_file", file)));
+            if expected != found {
+                let first = expected.iter().zip(&found).find(|(one, other)| one != other);
+                differences.push(format!("{path}: {line}: {first:?}"));
+            }
+        }
+    }
+    assert!(differences.is_empty(), "{}", differences.join("\n"));
+}
+
+#[test]
+fn cases_look_as_with_debian_12() {
+    compare("2.1.5");
+}
+
+#[test]
+fn cases_look_as_with_debian_13() {
+    compare("3.0.0");
+}
