@@ -249,8 +249,11 @@ fn stay_busy(stack: &Stack) -> Result<Option<Duration>> {
 
 /// Cuts the power of the node with the address. Returns the time until the address answers again.
 fn fail_over(stack: &mut Stack) -> Result<Option<Duration>> {
-    // the returned node may take the address or the fence device
+    // the returned node is probed for each resource, and may take the address or the fence device
     thread::sleep(SURVIVAL);
+    stack.wait_until(START_TIMEOUT, "the cluster has settled", |stack| {
+        stack.run_checked(0, 60, &["crm_resource", "--wait"]).is_ok()
+    })?;
     stack.wait_until(TIMEOUT, "the address on a node", |stack| stack.holders(ADDRESS).len() == 1)?;
     let lost = stack.holders(ADDRESS).first().copied().unwrap_or_default();
     let begin = SystemTime::now();

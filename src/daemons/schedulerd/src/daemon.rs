@@ -1,6 +1,6 @@
 //! The state that all clients share, and the handling of their requests.
 
-use crate::inputs::{ERRORS, Inputs, OTHERS, Saved, WARNINGS};
+use crate::inputs::{ERRORS, Inputs, OTHERS, Unsaved, WARNINGS};
 use core_messages::scheduler::{ACK, ACK_INVALID, NACK, Request, reply};
 use core_pcmk_ipc::ClientId;
 use core_scheduler::{Settings, first_transition, schedule};
@@ -54,8 +54,8 @@ impl Daemon {
         }
     }
 
-    /// Plans the transition for a CIB, and saves the CIB. Returns the reply.
-    fn reply_with_transition(&self, request: &Document, mut cib: Document) -> Document {
+    /// Plans the transition for a CIB, and sends it. Saves the CIB last, because its compression takes longer than the plan.
+    fn reply_with_transition(&self, to: ClientId, request: &Document, cib: Document) {
         let outcome = self.plan(&cib);
         let (series, level, remark) = match (outcome.has_errors, outcome.has_warnings) {
             (true, _) => (ERRORS, Level::Error, " (with errors)"),
@@ -65,18 +65,10 @@ impl Daemon {
         let limit = outcome.options.as_ref().and_then(|options| options.text(series.option));
         let time = sys_pcmk::time_of_day().as_secs();
         let mut inputs = self.inputs.borrow_mut();
-        let saved = inputs.save(&mut cib, time, series, limit);
+        let slot = inputs.reserve(&cib, series, limit);
         let place = inputs.last_file().map_or_else(String::new, |file| format!(", saving inputs in {file}"));
         let text = format!("Calculated transition {}{remark}{place}", outcome.number);
         self.log(level, "pcmk__log_transition_summary", &text);
-        match saved {
-            Saved::Written => {}
-            Saved::Unchanged => {
-                self.log(Level::Info, PLAN, "Input has not changed since last time, not saving to disk");
-            }
-            Saved::Disabled => self.log(Level::Debug, PLAN, "Not saving input to disk (disabled by configuration)"),
-            Saved::Failed(error) => self.log(Level::Error, PLAN, &format!("Could not save the input: {error}")),
-        }
         let mut reply = reply(request, &outcome.graph, self.release);
         let has_flags = !self.release.has(Change::RepliesWithoutProblems);
         let flag = |flag| has_flags.then_some(if flag { "1" } else { "0" });
@@ -91,7 +83,17 @@ impl Daemon {
                 reply.set_attribute(reply.root(), name, value);
             }
         }
-        reply
+        self.send(to, Delivery::Event, &reply, Escapes::of_cib(&cib));
+        match slot.map(|slot| inputs.save(slot, cib, time)) {
+            Ok(Ok(())) => {}
+            Err(Unsaved::Unchanged) => {
+                self.log(Level::Info, PLAN, "Input has not changed since last time, not saving to disk");
+            }
+            Err(Unsaved::Disabled) => {
+                self.log(Level::Debug, PLAN, "Not saving input to disk (disabled by configuration)")
+            }
+            Ok(Err(error)) => self.log(Level::Error, PLAN, &format!("Could not save the input: {error}")),
+        }
     }
 
     /// Plans the transition for a CIB, after upgrading its schema if necessary, and logs the scheduler's messages. A
@@ -193,9 +195,7 @@ impl Service for Daemon {
         }
         match (message, request) {
             (Ok(message), Ok(Request::Plan(cib))) => {
-                let cib = message.extract(cib);
-                let escapes = Escapes::of_cib(&cib);
-                self.send(from, Delivery::Event, &self.reply_with_transition(message, cib), escapes);
+                self.reply_with_transition(from, message, message.extract(cib));
             }
             (_, Ok(Request::Hello | Request::Plan(_))) => {}
             (_, Ok(Request::Reply)) => self.log(Level::Info, "pe_ipc_dispatch", "Ignoring IPC reply"),

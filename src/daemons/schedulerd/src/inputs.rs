@@ -18,17 +18,22 @@ pub(crate) const ERRORS: Series = Series { name: "pe-error", option: "pe-error-s
 pub(crate) const WARNINGS: Series = Series { name: "pe-warn", option: "pe-warn-series-max" };
 pub(crate) const OTHERS: Series = Series { name: "pe-input", option: "pe-input-series-max" };
 
-/// What happened to an input.
+/// The file that an input is to be written to, and the number of the one after it.
 #[derive(Debug)]
-pub(crate) enum Saved {
-    /// It was written to a new file.
-    Written,
+pub(crate) struct Slot {
+    file: PathBuf,
+    counter: PathBuf,
+    next: String,
+    digest: String,
+}
+
+/// Why an input is not saved.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Unsaved {
     /// It is the same as last time, and is not written again.
     Unchanged,
     /// The cluster's options forbid to save such inputs.
     Disabled,
-    /// It could not be written.
-    Failed(io::Error),
 }
 
 /// The saved inputs.
@@ -52,27 +57,32 @@ impl Inputs {
         Inputs { folder, last_digest: None, last_file: None }
     }
 
-    /// Saves an input, unless it has just been saved or the limit is 0. `limit` is the value of the series' option.
-    /// Before writing, sets the CIB's `execution-date` to `time`, in seconds since 1970.
-    pub(crate) fn save(&mut self, cib: &mut Document, time: u64, series: Series, limit: Option<&str>) -> Saved {
+    /// Chooses the file for an input. `limit` is the value of the series' option.
+    pub(crate) fn reserve(&mut self, cib: &Document, series: Series, limit: Option<&str>) -> Result<Slot, Unsaved> {
         let parse = |limit: &str| limit.parse().ok();
         let limit = limit.and_then(parse).or_else(|| default_option(series.option).and_then(parse)).unwrap_or(-1);
         if limit == 0 {
             (self.last_digest, self.last_file) = (None, None);
-            return Saved::Disabled;
+            return Err(Unsaved::Disabled);
         }
         let digest = cib_digest(cib, cib.root());
         if self.last_digest.as_ref() == Some(&digest) {
-            return Saved::Unchanged;
+            return Err(Unsaved::Unchanged);
         }
         let counter = self.folder.join(format!("{}.last", series.name));
         let number = fs::read_to_string(&counter).ok().and_then(|text| text.trim().parse::<u32>().ok()).unwrap_or(0);
         let file = self.folder.join(format!("{}-{number}.bz2", series.name));
+        (self.last_digest, self.last_file) = (None, Some(file.clone()));
+        Ok(Slot { file, counter, next: next_number(number, limit), digest })
+    }
+
+    /// Writes an input, with `time` as its `execution-date`, in seconds since 1970.
+    pub(crate) fn save(&mut self, slot: Slot, mut cib: Document, time: u64) -> io::Result<()> {
         cib.set_attribute(cib.root(), "execution-date", &time.to_string());
-        let written = sys_cib::write_plain(&file, cib).and_then(|()| fs::write(counter, next_number(number, limit)));
-        self.last_digest = written.is_ok().then_some(digest);
-        self.last_file = Some(file);
-        written.map_or_else(Saved::Failed, |()| Saved::Written)
+        sys_cib::write_plain(&slot.file, &cib)?;
+        fs::write(slot.counter, slot.next)?;
+        self.last_digest = Some(slot.digest);
+        Ok(())
     }
 
     /// Returns the file with the last input.
@@ -95,14 +105,13 @@ mod tests {
     fn an_input_is_saved_again_only_after_a_failed_write() {
         let folder = std::env::temp_dir().join(format!("systole-inputs-{}", std::process::id()));
         let mut inputs = Inputs::new(folder.clone());
-        let mut save = || inputs.save(&mut Document::new("cib"), 0, OTHERS, None);
+        let cib = Document::new("cib");
+        let mut save = || inputs.reserve(&cib, OTHERS, None).map(|slot| inputs.save(slot, cib.clone(), 0).is_ok());
         let without_folder = save();
         fs::create_dir(&folder).unwrap();
         let (with_folder, repeated) = (save(), save());
         fs::remove_dir_all(&folder).unwrap();
-        assert!(matches!(without_folder, Saved::Failed(_)), "{without_folder:?}");
-        assert!(matches!(with_folder, Saved::Written), "{with_folder:?}");
-        assert!(matches!(repeated, Saved::Unchanged), "{repeated:?}");
+        assert_eq!([without_folder, with_folder, repeated], [Ok(false), Ok(true), Err(Unsaved::Unchanged)]);
     }
 
     #[test]
