@@ -16,6 +16,7 @@
 #   make pacemaker       runs Debian's pacemaker and quorum device on Systole's and mixed clusters (as root)
 #                        ONLY=long: only the long tests that make check leaves out
 #                        ONLY=ffa: only the cluster with these members; ONLY=paf or booth: only PostgreSQL with PAF, or booth
+#                        ONLY=tools: only pacemaker's cts-cli; ONLY=sessions: crmsh and pcs; ONLY=waits: crm_resource --wait
 #                        ONLY=upgrade: only that from Debian 12 to 13; ONLY=regression: only Debian 13's cts-exec and cts-fencing
 #                        ONLY=guide: only the commands in the guides to the first cluster and to the libraries
 #                        ONLY=forecasts: only the comparison of check, preview and why with real clusters
@@ -32,7 +33,7 @@
 #   make bench           compares the reference with Systole and saves the tables in target/bench
 #                        ONLY=alone: corosync on one node; ONLY=ring: rings (as root); ONLY=cib: CIB managers;
 #                        ONLY=execd: executors (as root); ONLY=fenced: fencers (as root); ONLY=scheduler: schedulers
-#                        ONLY=tools: the tools that agents call (as root)
+#                        ONLY=tools: pacemaker's tools (as root)
 #                        FIGURE=start, death, plain or encrypted: only these figures of rings; the table is printed, not saved
 #                        ONLY=scheduler FIGURE=slow: only the cases for which the reference needs ten minutes;
 #                        FIGURE=3.0.0: against Debian 13's scheduler

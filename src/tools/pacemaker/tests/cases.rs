@@ -48,6 +48,7 @@ fn compare(version: &str) {
     let simulator = launcher.pop().expect("a program");
     let mut files: Vec<PathBuf> =
         fs::read_dir(sources.cases().join("xml")).expect("cases").map(|file| file.expect("a case").path()).collect();
+    files.retain(|file| file.extension().is_some_and(|extension| extension == "xml"));
     files.sort();
     assert!(files.len() > 700);
     let mut differences = Vec::new();

@@ -92,7 +92,9 @@ impl Comparison<'_> {
 
     /// Saves a cluster's CIB in a file, and measures the tools on it.
     fn on_file(&mut self, file: &Path, cluster: Cluster, calls: usize) -> Result<()> {
-        fs::write(file, cluster.cib(Release::default())).map_err(|error| format!("{}: {error}", file.display()))?;
+        // a CIB manager takes only a CIB that is newer than its own
+        let cib = cluster.cib(Release::default()).replacen(r#"admin_epoch="0""#, r#"admin_epoch="1000""#, 1);
+        fs::write(file, cib).map_err(|error| format!("{}: {error}", file.display()))?;
         let start = |program: &Path| {
             let mut command = Command::new(program);
             command.env("CIB_file", file);

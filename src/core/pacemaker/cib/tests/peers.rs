@@ -19,9 +19,13 @@ fn parse(text: &str) -> Document {
 
 /// Creates the manager of n1 with one client, `c-1`.
 fn manager() -> Manager {
+    manager_of(Cib::empty("none", 5, core_types::Release::OLDEST))
+}
+
+fn manager_of(cib: Cib) -> Manager {
     let setup =
         Setup { host: "n1".to_owned(), alone: false, user: "root".to_owned(), release: core_types::Release::OLDEST };
-    let mut manager = Manager::new(Cib::empty("none", 5, core_types::Release::OLDEST), None, setup, &DateTime::EPOCH);
+    let mut manager = Manager::new(cib, None, setup, &DateTime::EPOCH);
     let identity = ClientIdentity {
         uuid: "c-1".to_owned(),
         user: "root".to_owned(),
@@ -344,5 +348,19 @@ fn routine_messages_of_peers_cause_no_warning() {
             |action: &Action| matches!(action, Action::Log(line) if line.level as u8 <= Level::Warning as u8);
         let actions = manager.take_actions();
         assert!(!actions.iter().any(is_warning), "{actions:?}");
+    }
+}
+
+#[test]
+fn only_tools_wait_for_the_compression_of_a_long_reply() {
+    for (name, waits) in [("cibadmin", true), ("crmd", false)] {
+        let mut cib = Cib::empty("none", 5, core_types::Release::OLDEST).into_document();
+        cib.set_attribute(cib.root(), "note", &"x".repeat(1 << 20));
+        let mut manager = manager_of(Cib::new(cib).unwrap());
+        let options = CallOptions::SYNC_CALL | CallOptions::SCOPE_LOCAL;
+        call(&mut manager, "cib_query", 7, options.bits(), &format!("cib_clientname='{name}'"));
+        let actions = manager.take_actions();
+        assert_eq!(actions.iter().any(|action| matches!(action, Action::Compress(_))), waits, "{name}");
+        assert_eq!(actions.iter().any(|action| matches!(action, Action::Reply(..))), !waits, "{name}");
     }
 }
