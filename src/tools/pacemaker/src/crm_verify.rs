@@ -41,7 +41,10 @@ impl Tool for Arguments {
 
     fn run(self, output: &mut Output, release: Release) -> Outcome {
         let is_new = release.has(VerifyListsProblems);
-        let cib = match Xml::first(self.xml_file.as_deref(), self.xml_text.as_deref(), self.xml_pipe) {
+        let place = Xml::first(self.xml_file.as_deref(), self.xml_text.as_deref(), self.xml_pipe);
+        // the file that stands in for a cluster opens only if it is valid
+        let is_validated = place.is_none() && cib::selected_file().is_some();
+        let cib = match place {
             Some(place) => place
                 .read()
                 .map_err(|cause| Failure::new(if is_new { exit::CONFIGURATION } else { exit::ERROR }, cause))?,
@@ -57,7 +60,7 @@ impl Tool for Arguments {
         if let Some(path) = &self.save_xml {
             sys_cib::write_plain(&to_path(path), &cib).or_fail(format_args!("Could not write {path}"))?;
         }
-        let problems = problems_in(cib, output, release);
+        let problems = problems_in(cib, is_validated, output, release);
         if problems.is_empty() {
             return Ok(());
         }
@@ -70,13 +73,13 @@ impl Tool for Arguments {
 }
 
 /// Returns the errors and warnings. What violates the schema goes to the output at once.
-fn problems_in(mut cib: Document, output: &mut Output, release: Release) -> Vec<LogLine> {
+fn problems_in(mut cib: Document, is_validated: bool, output: &mut Output, release: Release) -> Vec<LogLine> {
     let has_status = cib.child(cib.root(), Some("status")).is_some();
     if !has_status {
         cib.append_element(cib.root(), "status");
     }
     let schemas = cib::schemas(release);
-    if !schemas.is_valid(&cib) {
+    if !is_validated && !schemas.is_valid(&cib) {
         schemas.take_messages().iter().for_each(|message| output.error(message));
         return vec![LogLine::new(Level::Error, "main", INVALID)];
     }

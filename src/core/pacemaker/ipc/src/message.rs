@@ -1,6 +1,6 @@
 //! Encodes and decodes single messages.
 
-use crate::packing::{as_c_text, pack, unpack};
+use crate::packing::{as_c_text, deflate, pack, unpack};
 use bitflags::bitflags;
 use core_types::mar::ResponseHeader;
 use zerocopy::{FromBytes, Immutable, IntoBytes, KnownLayout};
@@ -46,10 +46,26 @@ bitflags! {
         const PART = 0x8_0000;
         /// The last of several parts (since 3.0.1).
         const LAST_PART = 0x10_0000;
+        /// Systole's flag for a request: its client reads zlib's format beside bzip2's. The reference ignores or repeats it.
+        const OFFERS_ZLIB = 0x0800_0000;
+        /// Systole's answer to that offer: both ends read zlib's format, and a long text may have it.
+        const ALLOWS_ZLIB = 0x1000_0000;
         /// Systole's flag for a request with the older header: its client reads both formats. The reference ignores it.
         const OFFERS_PARTS = 0x2000_0000;
         /// Internal flag of received messages: the client takes long messages in parts, so that replies need no compression.
         const TAKES_PARTS = 0x4000_0000;
+    }
+}
+
+impl Flags {
+    /// Returns what a request with these flags adds to all later messages for its client. A proxy's offers are not its own.
+    #[must_use]
+    pub fn accepted_offers(self) -> Flags {
+        if self.contains(Flags::OFFERS_ZLIB) && !self.contains(Flags::PROXIED) {
+            Flags::ALLOWS_ZLIB
+        } else {
+            Flags::empty()
+        }
     }
 }
 
@@ -199,7 +215,9 @@ pub fn encode(text: impl AsRef<[u8]>, id: i32, flags: Flags, limit: usize) -> Re
         message.extend_from_slice(text);
         message.push(0);
     } else {
-        pack(text, limit, &mut message).ok_or(error)?;
+        if !flags.contains(Flags::ALLOWS_ZLIB) || deflate(text, limit, &mut message).is_none() {
+            pack(text, limit, &mut message).ok_or(error)?;
+        }
         header.flags |= Flags::COMPRESSED.bits();
         header.size_compressed = u32::try_from(message.len() - HEADER_SIZE).map_err(|_| error)?;
     }
@@ -215,6 +233,21 @@ mod tests {
     use proptest::prelude::*;
 
     /// Checks the layout with `<ack/>` as pacemaker 2.1.5 sends it.
+    #[test]
+    fn zlib_needs_an_offer_and_enough_room() {
+        let text = "<a b='c'/>".repeat(100_000);
+        for (request, limit, is_bzip2) in [
+            (Flags::OFFERS_ZLIB, 100_000, false),
+            (Flags::OFFERS_ZLIB, 500, true),
+            (Flags::OFFERS_ZLIB | Flags::PROXIED, 100_000, true),
+            (Flags::empty(), 100_000, true),
+        ] {
+            let message = encode(&text, 1, request.accepted_offers(), limit).unwrap();
+            assert_eq!(message[HEADER_SIZE..].starts_with(b"BZh"), is_bzip2, "{request:?}, {limit}");
+            assert!(decode(&message, TEXT_MAX).unwrap().text == text);
+        }
+    }
+
     #[test]
     fn short_messages_consist_of_header_and_text_with_nul() {
         let bytes = encode("<ack/>", 7, Flags::CLIENT_RESPONSE, 1000).unwrap();

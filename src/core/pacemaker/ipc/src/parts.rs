@@ -37,6 +37,8 @@ pub struct Format {
     is_newer: bool,
     /// Whether the client passes replies on to another host. It does not wait for them.
     is_proxy: bool,
+    /// See [`Flags::accepted_offers`].
+    accepted: Flags,
     /// Id and flags of the unfinished message.
     begun: Option<(i32, Flags)>,
     text: Vec<u8>,
@@ -57,6 +59,12 @@ impl Format {
         if self.is_newer { usize::MAX } else { buffer }
     }
 
+    /// Returns the flags that messages for the client get.
+    #[must_use]
+    pub fn accepted_offers(&self) -> Flags {
+        self.accepted
+    }
+
     /// Converts a received message to the older format. Returns false if more parts follow. An invalid part becomes an invalid
     /// message, which the service refuses.
     pub fn receive(&mut self, message: &mut Vec<u8>) -> bool {
@@ -65,6 +73,7 @@ impl Format {
         if !self.is_newer {
             let flags = flags_of(message);
             self.is_proxy |= flags.contains(Flags::PROXIED);
+            self.accepted |= flags.accepted_offers();
             // a proxy passes on the flags of its client, and may not know parts itself
             if flags.contains(Flags::OFFERS_PARTS) && !self.is_proxy {
                 self.is_newer = true;

@@ -321,11 +321,13 @@ impl Connections {
     /// [`EncodeError`] if the text is too long even with compression. A client that has gone has no room for any text.
     pub fn try_send_text(&self, to: ClientId, delivery: Delivery, text: &str) -> Result<(), EncodeError> {
         let limit = self.message_limit.unwrap_or_else(|| self.max_message(to));
+        let flags =
+            Flags::SERVER_FREE | self.with_client(to, |client| client.format.accepted_offers()).unwrap_or_default();
         match delivery {
-            Delivery::Reply(id) => self.respond(to, &encode(text, id, Flags::SERVER_FREE, limit)?),
+            Delivery::Reply(id) => self.respond(to, &encode(text, id, flags, limit)?),
             Delivery::Event => {
                 let id = self.last_event.get().wrapping_add(1);
-                let bytes = encode(text, id, Flags::SERVER_EVENT | Flags::SERVER_FREE, limit)?;
+                let bytes = encode(text, id, flags | Flags::SERVER_EVENT, limit)?;
                 self.last_event.set(id);
                 self.event(to, bytes.into());
             }

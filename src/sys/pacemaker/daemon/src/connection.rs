@@ -4,7 +4,10 @@ use core_pcmk_ipc::{EncodeError, Flags, Format, TEXT_MAX, decode};
 use core_xml::{Document, Limits};
 use nix::errno::Errno;
 use std::{
-    sync::{Arc, Mutex, PoisonError},
+    sync::{
+        Arc, Mutex, PoisonError,
+        atomic::{AtomicBool, Ordering},
+    },
     time::{Duration, Instant},
 };
 use sys_pcmk_client::{connect, encode_request, receive_reply, send_request};
@@ -34,6 +37,8 @@ pub struct Connection {
     call_lock: Arc<Mutex<()>>,
     /// Locked while a request is sent, so that no other one comes between its parts.
     send_lock: Arc<Mutex<()>>,
+    /// Whether an event has shown that the daemon reads zlib's format.
+    allows_zlib: Arc<AtomicBool>,
 }
 
 impl Connection {
@@ -44,7 +49,12 @@ impl Connection {
     }
 
     fn new(client: Client) -> Connection {
-        Connection { client: Arc::new(client), call_lock: Arc::default(), send_lock: Arc::default() }
+        Connection {
+            client: Arc::new(client),
+            call_lock: Arc::default(),
+            send_lock: Arc::default(),
+            allows_zlib: Arc::default(),
+        }
     }
 
     /// Connects and sends `hello` as the first request. Returns the connection and the reply; `None` if a step fails.
@@ -71,7 +81,10 @@ impl Connection {
     /// # Errors
     /// [`CallError`]
     pub async fn call(&self, id: i32, message: &Document, timeout: Duration) -> Result<Document, CallError> {
-        let message = self.encode(id, message, Flags::CLIENT_RESPONSE)?;
+        // bzip2 would delay each transition of a large cluster by seconds
+        let mut flags = Flags::CLIENT_RESPONSE | Flags::OFFERS_ZLIB;
+        flags.set(Flags::ALLOWS_ZLIB, self.allows_zlib.load(Ordering::Relaxed));
+        let message = self.encode(id, message, flags)?;
         let connection = self.clone();
         let exchange = move || {
             let Connection { client, call_lock, .. } = &connection;
@@ -119,6 +132,7 @@ impl Connection {
                     if format.receive(&mut event)
                         && let Some((flags, message)) = decode_message(&event)
                     {
+                        self.allows_zlib.fetch_or(flags.contains(Flags::ALLOWS_ZLIB), Ordering::Relaxed);
                         handle(flags, message);
                     }
                 }

@@ -148,6 +148,8 @@ struct Client {
     identity: ClientIdentity,
     /// Name from the client's first message; `None` before.
     name: Option<String>,
+    /// See [`Flags::accepted_offers`].
+    accepted: Flags,
     calls: calls::Calls,
     notifications: HashSet<Notification>,
 }
@@ -272,7 +274,10 @@ impl Manager {
             Channel::Remote { name } => name.clone(),
             Channel::Local { .. } => None,
         };
-        self.clients.insert(id, Client { identity, name, calls: calls::Calls::default(), notifications });
+        self.clients.insert(
+            id,
+            Client { identity, name, accepted: Flags::empty(), calls: calls::Calls::default(), notifications },
+        );
     }
 
     /// Removes a client.
@@ -308,6 +313,7 @@ impl Manager {
         let Some(client) = self.clients.get_mut(&from) else { return };
         let Channel::Local { pid, trusted, buffer } = &mut client.identity.channel else { return };
         let (pid, trusted) = (*pid, *trusted);
+        client.accepted |= envelope.flags.accepted_offers();
         if envelope.flags.contains(Flags::TAKES_PARTS) {
             *buffer = usize::MAX;
         }

@@ -56,11 +56,12 @@ impl Manager {
         let Channel::Local { buffer, .. } = client.identity.channel else { return self.send_remote(&[to], &text) };
         // daemons and subscribers rely on the order of their messages
         let may_wait = client.notifications.is_empty() && !client.name.as_deref().is_some_and(sender::is_daemon);
+        let flags = flags | client.accepted | Flags::SERVER_FREE;
         let id = if is_event { self.next_event_id() } else { id };
         self.longest = self.longest.max(text.len());
         let needs_compression = text.len().saturating_add(HEADER_SIZE + 1) >= buffer;
         let refusal = if needs_compression { self.text_of(&error(message, CibError::TooLong)) } else { String::new() };
-        let reply = RawReply { to, id, flags: flags | Flags::SERVER_FREE, buffer, text, refusal };
+        let reply = RawReply { to, id, flags, buffer, text, refusal };
         if may_wait && needs_compression && reply.text.len() > SHORT_MAX {
             self.actions.push(Action::Compress(reply));
         } else {
