@@ -42,7 +42,9 @@ impl Merger {
         (data, element): Data<'_>,
     ) -> Result<bool, CibError> {
         let same = |node: &NodeId| cib.name(*node) == data.name(element) && cib.id(*node) == data.id(element);
-        let Some(found) = cib.walk(top).nodes().find(same) else { return Ok(false) };
+        // each result of an operation would otherwise visit the histories of all earlier nodes
+        let state = data.is_named(element, "node_state").then(|| cib.elements(top).find(same)).flatten();
+        let Some(found) = state.or_else(|| cib.walk(top).nodes().find(same)) else { return Ok(false) };
         self.merge(cib, found, (data, element))?;
         Ok(true)
     }
