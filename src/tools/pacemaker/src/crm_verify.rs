@@ -85,9 +85,9 @@ fn problems_in(mut cib: Document, is_validated: bool, output: &mut Output, relea
     }
     drop(schemas);
     match cib::status_of(cib, release) {
-        Ok(status) if has_status => errors_and_warnings(schedule(status, Settings::default()).status()),
+        Ok(status) if has_status => errors_and_warnings(schedule(status, Settings::default()).status(), true),
         // crmsh checks a bare configuration, for which a plan would fence all nodes
-        Ok(status) => errors_and_warnings(&Constraints::read(status).status),
+        Ok(status) => errors_and_warnings(&Constraints::read(status).status, false),
         Err(failure) => vec![LogLine::new(Level::Error, "main", failure.reason)],
     }
 }

@@ -1,6 +1,6 @@
 //! Runs Debian's tools and Systole's on the CIBs of the reference's scheduler tests.
 //!
-//! `SYSTOLE_EVERY=1` takes all of them, which needs 10 minutes for each release.
+//! `SYSTOLE_EVERY=1` takes all of them, which needs an hour, and also shows the differences that the manual lists.
 
 use core_xml::{Document, Form, Limits};
 use std::{fs, os::unix::process::CommandExt, path::PathBuf, process::Command};
@@ -10,7 +10,11 @@ use testkit::{
 };
 
 /// Distance between the cases that are taken by default.
-const EVERY: usize = 40;
+const EVERY: usize = 100;
+
+/// Cases that are always taken, because few others have their features.
+const RARE: [&str; 6] =
+    ["594", "anon-instance-pending", "bug-lf-2606", "bundle-order-partial", "order-sets", "ticket-group-12"];
 
 const COMMANDS: [&str; 7] = [
     "crm_mon -1 --include all --exclude times --inactive --timing-details",
@@ -52,9 +56,9 @@ fn compare(version: &str) {
     files.sort();
     assert!(files.len() > 700);
     let mut differences = Vec::new();
-    for file in
-        files.iter().step_by(std::env::var("SYSTOLE_EVERY").map_or(EVERY, |every| every.parse().expect("a number")))
-    {
+    let every = std::env::var("SYSTOLE_EVERY").map_or(EVERY, |every| every.parse().expect("a number"));
+    let rare = RARE.map(|name| sources.cases().join(format!("xml/{name}.xml")));
+    for file in files.iter().step_by(every).chain(&rare) {
         let mut cib = Document::parse_file(fs::read(file).expect("a case"), Limits::default()).expect("a CIB");
         if let Some(status) = cib.child(cib.root(), Some("status")) {
             cib.remove(status);

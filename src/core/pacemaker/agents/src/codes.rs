@@ -55,6 +55,7 @@ pub mod ocf {
         match code {
             _ if !release.has(core_types::Change::NewExitWords) => describe(code),
             OK => "OK",
+            UNKNOWN => "No exit status available",
             UNKNOWN_ERROR => "Error occurred",
             INVALID_PARAMETER => "Invalid parameter",
             UNIMPLEMENTED => "Unimplemented",

@@ -5,7 +5,7 @@
 
 use core_placement::{Target, resolve, sets_of};
 use core_status::{DefinitionId, Operation, Role, RscFlags, RscId, Status};
-use core_types::{Level, LogLine};
+use core_types::{Change, Level, LogLine};
 use core_values::{parse_boolean, parse_score};
 use core_xml::NodeId as Element;
 use std::collections::{HashMap, HashSet};
@@ -13,6 +13,12 @@ use std::collections::{HashMap, HashSet};
 /// Functions whose problems are not problems of the configuration (`pe_proc_err()`, `pe_proc_warn()`).
 const NOT_OF_CONFIGURATION: [&str; 3] =
     ["determine_online_status", "check_recoverable", "pcmk__primitive_create_actions"];
+
+/// Functions whose problems the reference finds only while it plans. crmsh would refuse a configuration that has them.
+const OF_OPERATIONS: [&str; 4] = ["is_recurring_history", "is_op_dup", "unpack_operation", "unpack_operation_on_fail"];
+
+/// Functions whose problems concern the cluster's state.
+const OF_STATE: [&str; 3] = ["schedule_fencing", "process_rsc_state", "unpack_node_state"];
 
 /// A remark about the configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -71,12 +77,17 @@ pub fn option_errors(status: &Status) -> Vec<LogLine> {
     audit.remarks.into_iter().map(|remark| remark.line).filter(|line| line.level == Level::Error).collect()
 }
 
-/// Returns all errors and warnings about the configuration, for the state of a plan or of [`crate::Constraints`].
+/// Returns the errors and warnings that make a configuration invalid. `status` is that of a plan, or else of
+/// [`crate::Constraints`].
 #[must_use]
-pub fn errors_and_warnings(status: &Status) -> Vec<LogLine> {
+pub fn errors_and_warnings(status: &Status, is_planned: bool) -> Vec<LogLine> {
     let remarks = remarks(status).into_iter().filter(|remark| !remark.is_harmless).map(|remark| remark.line);
-    let lines = remarks.chain(config_problems(status).cloned());
-    lines.filter(|line| matches!(line.level, Level::Error | Level::Warning)).collect()
+    let counts = |line: &LogLine| {
+        matches!(line.level, Level::Error | Level::Warning)
+            && (is_planned || !OF_OPERATIONS.contains(&line.function))
+            && !(status.has(Change::VerifyListsProblems) && OF_STATE.contains(&line.function))
+    };
+    remarks.chain(config_problems(status).cloned()).filter(counts).collect()
 }
 
 /// Reports invalid and deprecated cluster options, disabled schema validation, and fencing without a device.

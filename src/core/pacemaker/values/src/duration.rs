@@ -47,16 +47,23 @@ fn parse_duration(text: &str) -> Option<i64> {
 
 /// Formats a time for the log (`pcmk__readable_interval()`). A unit is only used for more than one of it.
 #[must_use]
-pub fn format_millis(mut millis: u64) -> String {
+pub fn format_millis(millis: u64) -> String {
+    format_millis_with(millis, false)
+}
+
+/// Formats a time as [`format_millis`] does. With `has_single_units`, a unit is also used for exactly one of it.
+#[must_use]
+pub fn format_millis_with(mut millis: u64, has_single_units: bool) -> String {
+    let fills = |millis: u64, length: u64| millis > length || (has_single_units && millis == length);
     let mut text = String::new();
     for (unit, length) in [("d", 86_400_000), ("h", 3_600_000), ("m", 60_000)] {
-        if millis > length {
+        if fills(millis, length) {
             text += &format!("{}{unit}", millis / length);
             millis %= length;
         }
     }
     match millis {
-        1001.. => {
+        _ if fills(millis, 1000) => {
             text += &(millis / 1000).to_string();
             if !millis.is_multiple_of(1000) {
                 text += &format!(".{:03}", millis % 1000);

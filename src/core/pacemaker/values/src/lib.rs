@@ -18,7 +18,7 @@ mod watchdog;
 
 pub use boolean::{is_true, parse_boolean};
 pub use date::{DateTime, Notation};
-pub use duration::{format_millis, parse_interval, parse_millis};
+pub use duration::{format_millis, format_millis_with, parse_interval, parse_millis};
 pub use metadata::{Description, metadata};
 pub use node_state::{is_controller_online, is_member};
 pub use pairs::{append_pairs, pairs_in};

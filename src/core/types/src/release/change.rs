@@ -95,7 +95,7 @@ changes! {
     TicketToolHasFormats: [2, 1, 8];
     /// `crm_resource` has new words for bans and deletions, and shows the attribute of each colocation.
     ResourceToolHasNewWords: [2, 1, 8];
-    /// `crm_verify` reports problems as errors of its output, and has a new summary.
+    /// `crm_verify` reports problems as errors of its output, ignores those of the cluster's state, and has a new summary.
     VerifyListsProblems: [3, 0, 0];
     /// `cibadmin` shows neither an invalid file nor what a user may not create. A report of a failure has `object-type`.
     RefusalsAreShort: [3, 0, 0];
@@ -103,6 +103,8 @@ changes! {
     ConnectionErrorsAreShort: [3, 0, 0];
     /// `crm_resource` lists the class `service` before `lsb`, and reports a list without agents as an error of its output.
     AgentListsAreReworked: [3, 0, 0];
+    /// Times of failed operations have `1m` in place of `60s`, and likewise for other units.
+    TimesHaveSingleUnits: [3, 0, 0];
     /// `crm_rule` does not mention the moon.
     MoonIsUnmentioned: [3, 0, 0];
     /// `crm_shadow --reset` needs `--force`.

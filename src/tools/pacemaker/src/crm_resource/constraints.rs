@@ -89,7 +89,7 @@ impl<'a> Tree<'a> {
 
     fn add_colocation(&mut self, colocation: &Colocation, side: Side, is_loop: bool) {
         let status = &self.constraints.status;
-        let id = colocation.source.and_then(|element| status.input.cib.id(element)).unwrap_or_default();
+        let id = colocation.configured_id(status).unwrap_or_default();
         let (score, role) = (format_score(colocation.score), colocation.primary_role);
         let details = match side {
             _ if is_loop => format!("id={id} - loop"),

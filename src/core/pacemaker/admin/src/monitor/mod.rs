@@ -12,7 +12,7 @@ pub use summary::one_line;
 use core_messages::launcher::Health;
 use core_placement::{Location, Locations};
 use core_scheduler::Constraints;
-use core_status::{Details, Markup, NodeId, Outline, Role, Status, TimeFormat, View};
+use core_status::{Counts, Details, Markup, NodeId, Outline, Role, Status, TimeFormat, View};
 
 /// What the user wants to see.
 #[derive(Clone, Debug, Default)]
@@ -44,6 +44,8 @@ pub struct Surroundings {
 #[derive(Debug)]
 pub struct Monitor<'a> {
     status: Status,
+    /// The numbers of resources, before lost tickets have blocked any.
+    counts: Counts,
     locations: Locations,
     choice: &'a Choice,
     surroundings: &'a Surroundings,
@@ -56,6 +58,7 @@ impl<'a> Monitor<'a> {
     /// Prepares a report. Reads the constraints only if a section needs them.
     #[must_use]
     pub fn new(status: Status, choice: &'a Choice, surroundings: &'a Surroundings, format: TimeFormat) -> Monitor<'a> {
+        let counts = status.counts();
         let (status, locations) = if choice.sections.intersects(Sections::BANS | Sections::TICKETS) {
             let Constraints { status, locations, .. } = Constraints::read(status);
             (status, locations)
@@ -78,7 +81,7 @@ impl<'a> Monitor<'a> {
                 Some(rsc) => vec![status.resources.printable_id(rsc).to_owned()],
                 None => tagged(id).to_vec(),
             });
-        Monitor { status, locations, choice, surroundings, format, nodes, resources }
+        Monitor { status, counts, locations, choice, surroundings, format, nodes, resources }
     }
 
     fn has(&self, sections: Sections) -> bool {

@@ -88,7 +88,7 @@ impl Monitor<'_> {
             outline.item(format_args!("Last change:  {change}"));
         }
         if self.has(Sections::COUNTS) {
-            let Counts { all, disabled, blocked } = status.counts();
+            let Counts { all, disabled, blocked } = self.counts;
             let remarks = match (disabled, blocked) {
                 (0, 0) => String::new(),
                 (_, 0) => format!(" ({disabled} DISABLED)"),
@@ -158,7 +158,7 @@ impl Monitor<'_> {
             markup.end();
         }
         if self.has(Sections::COUNTS) {
-            let Counts { all, disabled, blocked } = status.counts();
+            let Counts { all, disabled, blocked } = self.counts;
             markup.begin("nodes_configured").attribute("number", status.nodes.count()).end();
             markup
                 .begin("resources_configured")

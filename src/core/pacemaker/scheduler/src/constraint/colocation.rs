@@ -52,6 +52,15 @@ pub struct Colocation {
 }
 
 impl Colocation {
+    /// Returns the id of the resource set that has both ends, or else of the constraint.
+    #[must_use]
+    pub fn configured_id(&self, status: &Status) -> Option<String> {
+        let (source, ends) = (self.source?, [Some(self.dependent), Some(self.primary)]);
+        let mut sets = core_placement::sets_of(status, source).into_iter().flatten();
+        let set = sets.find(|set| ends.iter().all(|end| set.members.contains(end)));
+        set.map(|set| set.id).or_else(|| status.input.cib.id(source).map(str::to_owned))
+    }
+
     /// Returns a colocation that the cluster adds. It holds for all roles.
     pub(crate) fn internal(dependent: RscId, primary: RscId, score: i32) -> Colocation {
         let (dependent_role, primary_role) = (Role::Unknown, Role::Unknown);

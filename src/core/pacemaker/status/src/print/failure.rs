@@ -3,7 +3,7 @@
 use super::{Details, Markup, Outline, TimeFormat, View};
 use crate::{Failure, Status, is_probe, split_operation_key};
 use core_agents::{ExecStatus, ocf};
-use core_values::{Notation, format_millis};
+use core_values::{Notation, format_millis_with};
 use core_xml::escaped;
 
 impl<'a> View<'a> {
@@ -72,6 +72,7 @@ fn as_values(status: &Status, Failure { entry, node, .. }: &Failure, format: Tim
 
 fn as_sentence(status: &Status, Failure { entry, node, .. }: &Failure, format: TimeFormat) -> String {
     let (id, task, interval) = split_operation_key(&entry.key).unwrap_or_default();
+    let format_millis = |millis| format_millis_with(millis, status.has(core_types::Change::TimesHaveSingleUnits));
     let operation = match interval {
         _ if is_probe(task, interval) => "probe",
         0 => task,
