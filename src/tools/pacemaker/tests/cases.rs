@@ -16,6 +16,9 @@ const EVERY: usize = 100;
 const RARE: [&str; 6] =
     ["594", "anon-instance-pending", "bug-lf-2606", "bundle-order-partial", "order-sets", "ticket-group-12"];
 
+/// Cases for which the reference prints freed memory as the id of a colocation.
+const RANDOM_IDS: [&str; 3] = ["tags-coloc-order-2.xml", "template-rsc-sets-1.xml", "template-rsc-sets-3.xml"];
+
 const COMMANDS: [&str; 7] = [
     "crm_mon -1 --include all --exclude times --inactive --timing-details",
     "crm_mon --output-as=xml --exclude times",
@@ -66,7 +69,8 @@ fn compare(version: &str) {
         let bare = format!("{}/tools-without-status-{version}.xml", env!("CARGO_TARGET_TMPDIR"));
         fs::write(&bare, cib.text(cib.root(), Form::Formatted)).expect("a file");
         let (path, resource) = (file.to_string_lossy(), resource_in(&cib).unwrap_or_else(|| "none".to_owned()));
-        for line in COMMANDS {
+        let has_random_ids = RANDOM_IDS.iter().any(|name| file.ends_with(name));
+        for line in COMMANDS.into_iter().filter(|line| !(has_random_ids && line.contains("--constraints"))) {
             let words: Vec<&str> = line
                 .split(' ')
                 .map(|word| match word {

@@ -33,6 +33,8 @@ class Shell(RemoteExec):
     """Runs commands on virtual hosts."""
 
     def _fixcmd(self, cmd: str) -> str:
+        # the lab's dummy resource lacks a `>`, which only cibadmin before 3.0 guesses
+        cmd = cmd.replace('name="monitor"/\n', 'name="monitor"/>\n')
         # crm_diff no longer has -f
         return super()._fixcmd(cmd.replace("crm_diff -VV -cf", "crm_diff -VV -c"))
 

@@ -67,6 +67,7 @@ pub mod ocf {
             FAILED_PROMOTED => "Failed in promoted role",
             DEGRADED => "Service is active but might fail soon",
             DEGRADED_PROMOTED => "Service is promoted but might fail soon",
+            129..255 => "Interrupted by signal",
             _ => "Unknown exit status",
         }
     }
