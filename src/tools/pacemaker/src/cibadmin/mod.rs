@@ -319,7 +319,7 @@ impl Arguments {
         match rejected {
             Some(_) if !cib.is_live() && is_short => {}
             Some(rejected) if !cib.is_live() => {
-                sys_os::print_error(numbered(&output.formatted(rejected, rejected.root())))
+                sys_os::print_error(numbered(&output.formatted(rejected, rejected.root())));
             }
             _ => self.show(answer.filter(|_| !is_short || code != CibError::Denied), output),
         }
