@@ -90,7 +90,7 @@ impl Daemon {
                 self.log(Level::Info, PLAN, "Input has not changed since last time, not saving to disk");
             }
             Err(Unsaved::Disabled) => {
-                self.log(Level::Debug, PLAN, "Not saving input to disk (disabled by configuration)")
+                self.log(Level::Debug, PLAN, "Not saving input to disk (disabled by configuration)");
             }
             Ok(Err(error)) => self.log(Level::Error, PLAN, &format!("Could not save the input: {error}")),
         }
