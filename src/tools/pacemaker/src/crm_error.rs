@@ -34,7 +34,7 @@ impl Tool for Arguments {
     const COMMANDS: &[&str] = &["exit", "rc"];
 
     fn prepare(&mut self, line: &mut CommandLine, _: Release) -> Outcome {
-        let number = |word: &String| word.parse().map_err(|_| Failure::usage(format_args!("'{word}' is no number")));
+        let number = |word: &String| word.parse().map_err(|_| Failure::usage(format_args!("'{word}' is not a number")));
         self.codes = line.others.iter().map(number).collect::<Outcome<_>>()?;
         Ok(())
     }

@@ -34,6 +34,8 @@ waits() {
   holds 'role | grep Started'
   crm_resource -r r --restart > /dev/null 2>&1 &
   await 'role | grep stopped'
+  crm_resource -r r --restart -T 1s > /run/second 2>&1
+  holds '! grep "^Set " /run/second'
   kill $!; wait
   holds '! role | grep stopped'
   rm /run/hang-stop

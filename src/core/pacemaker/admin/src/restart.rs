@@ -131,7 +131,7 @@ impl Restart {
 
     /// Returns how long the next instance may need to complete a task.
     #[must_use]
-    pub fn patience(&self, status: &Status, task: &Task) -> Duration {
+    pub fn progress_timeout(&self, status: &Status, task: &Task) -> Duration {
         let rscs = self.affected.iter().filter_map(|affected| status.resources.find_or_instance(&affected.id));
         rscs.map(|rsc| timeout(status, rsc, task)).max().unwrap_or_default() + MARGIN
     }

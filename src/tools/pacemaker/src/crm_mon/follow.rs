@@ -5,7 +5,7 @@ use super::{
     console::Console,
     notify::Notifier,
     page::{Format, Snapshot},
-    session::{NO_CLUSTER, PATIENCE, Source},
+    session::{NO_CLUSTER, OPTIONAL_DAEMON_TIMEOUT, Source},
 };
 use crate::{
     base::{Explain, Failure, Outcome, Output, Signals, Tool},
@@ -133,7 +133,7 @@ impl Follower {
         let subscribe = |mut fencer: Fencer| {
             fencer.subscribe(Event::Fence).and_then(|()| fencer.subscribe(Event::History)).map(|()| fencer)
         };
-        links.fencer = Fencer::connect(Arguments::NAME, PATIENCE).and_then(subscribe).ok();
+        links.fencer = Fencer::connect(Arguments::NAME, OPTIONAL_DAEMON_TIMEOUT).and_then(subscribe).ok();
         was_missing || links.fencer.is_some()
     }
 

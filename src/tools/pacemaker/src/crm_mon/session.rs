@@ -25,7 +25,7 @@ use std::{path::PathBuf, time::Duration};
 use sys_pcmk_client::{Address, RequestError};
 
 /// Time limit for a daemon that the report can do without.
-pub(super) const PATIENCE: Duration = Duration::from_secs(5);
+pub(super) const OPTIONAL_DAEMON_TIMEOUT: Duration = Duration::from_secs(5);
 pub(super) const NO_CLUSTER: &str = "Connection to cluster failed";
 
 /// Where the state comes from.
@@ -46,16 +46,21 @@ impl Source {
 
     /// Returns the state of pacemakerd, if the cluster is this host's.
     pub(super) fn health(&self) -> Result<Option<Health>, RequestError> {
-        self.is_local().then(|| nodes::health(Arguments::NAME, PATIENCE, self.release)).transpose()
+        self.is_local().then(|| nodes::health(Arguments::NAME, OPTIONAL_DAEMON_TIMEOUT, self.release)).transpose()
     }
 
     /// Asks the controller and the fencer for what the sections need.
     pub(super) fn surroundings(&self, launcher: Option<Health>, choice: &Choice) -> Surroundings {
         let (release, is_named) = (self.release, self.release.has(SummaryNamesItsSource));
         let needs = |sections| self.is_local() && choice.sections.intersects(sections);
-        let name =
-            || KnownNode::described_in(&nodes::ask(controller::NAME, &describe(None, release), PATIENCE).ok()?).name;
-        let history = || Fencer::connect(Arguments::NAME, PATIENCE)?.history(None, Options::empty(), release);
+        let name = || {
+            KnownNode::described_in(
+                &nodes::ask(controller::NAME, &describe(None, release), OPTIONAL_DAEMON_TIMEOUT).ok()?,
+            )
+            .name
+        };
+        let history =
+            || Fencer::connect(Arguments::NAME, OPTIONAL_DAEMON_TIMEOUT)?.history(None, Options::empty(), release);
         Surroundings {
             launcher: launcher.filter(|_| is_named),
             node: (is_named && needs(Sections::TIMES)).then(name).flatten(),

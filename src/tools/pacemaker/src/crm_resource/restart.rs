@@ -4,7 +4,7 @@ use super::{
     Job,
     parameter::SECTION,
     pin, refused,
-    wait::{QUIET, Waiter},
+    wait::{QUIET_PERIOD, Waiter},
 };
 use crate::{
     base::{Failure, Outcome, Output},
@@ -17,11 +17,11 @@ use core_admin::{
     restart::{Refusal, Restart, Stop},
 };
 use core_messages::exit;
-use core_status::Task;
+use core_status::{Role, Task};
 use std::time::Instant;
 
 /// What keeps a resource stopped.
-enum Brake<'a> {
+enum StopMethod<'a> {
     Ban(Pin<'a>),
     /// The places of `target-role`, with their values before.
     Roles(Vec<Slot>),
@@ -29,16 +29,16 @@ enum Brake<'a> {
 
 impl<'a> Job<'a> {
     pub(super) fn restart(&mut self, cib: &mut Cib) -> Outcome {
-        let (name, release, brake) = (self.name()?, self.status.input.release, self.brake(cib)?);
+        let (name, release, method) = (self.name()?, self.status.input.release, self.choose_stop_method(cib)?);
         let mut waiter = Waiter::for_change(cib, self.options.timeout, release)?;
-        let stopped = self.stop(cib, &brake, &mut waiter);
-        match &brake {
-            Brake::Ban(ban) => waiter.undo(
+        let stopped = self.stop(cib, &method, &mut waiter);
+        match &method {
+            StopMethod::Ban(ban) => waiter.undo(
                 cib,
                 &format!("crm_resource --clear --resource {} --node {}", ban.resource, ban.node),
                 |cib| pin::remove(cib, ban),
             ),
-            Brake::Roles(slots) => waiter.undo(
+            StopMethod::Roles(slots) => waiter.undo(
                 cib,
                 &format!("crm_resource --resource {name} --meta --delete-parameter target-role"),
                 |cib| slots.iter().try_for_each(|slot| self.store(cib, slot, slot.value.as_deref())),
@@ -47,7 +47,7 @@ impl<'a> Job<'a> {
         self.await_task(cib, &stopped?, &Task::Start, &mut waiter)
     }
 
-    fn brake(&mut self, cib: &mut Cib) -> Outcome<Brake<'a>> {
+    fn choose_stop_method(&mut self, cib: &mut Cib) -> Outcome<StopMethod<'a>> {
         let (status, name, node) = (self.status, self.name()?, self.node().map(|node| self.status[node].name.as_str()));
         match Stop::of(status, self.configured_rsc()?, node) {
             Err(Refusal::Inactive) => {
@@ -70,22 +70,25 @@ impl<'a> Job<'a> {
                     ));
                 }
                 self.output.is_quiet = true;
-                Ok(Brake::Ban(ban))
+                Ok(StopMethod::Ban(ban))
             }
             Ok(Stop::Disable(rsc)) => {
                 let stored = cib.query(Some(SECTION)).map_err(refused)?;
                 let parameter =
                     Parameter { status, stored: &stored, kind: Some(META), name: "target-role", set: None, id: None };
                 let owners = self.owners(parameter, rsc, "update");
-                self.slots(parameter, &owners).map(Brake::Roles)
+                let mut slots = self.slots(parameter, &owners)?;
+                // another restart may have set this role, and restoring it would leave the resource stopped
+                slots.retain(|slot| slot.value.as_deref().and_then(Role::parse) != Some(Role::Stopped));
+                Ok(StopMethod::Roles(slots))
             }
         }
     }
 
-    fn stop(&mut self, cib: &mut Cib, brake: &Brake<'_>, waiter: &mut Waiter) -> Outcome<Restart> {
-        match brake {
-            Brake::Ban(ban) => self.add(cib, ban),
-            Brake::Roles(slots) => slots.iter().try_for_each(|slot| self.store(cib, slot, Some("stopped"))),
+    fn stop(&mut self, cib: &mut Cib, method: &StopMethod<'_>, waiter: &mut Waiter) -> Outcome<Restart> {
+        match method {
+            StopMethod::Ban(ban) => self.add(cib, ban),
+            StopMethod::Roles(slots) => slots.iter().try_for_each(|slot| self.store(cib, slot, Some("stopped"))),
         }?;
         let [stopped, untouched] = [&waiter.status(cib)?, self.status].map(|status| forecast::after(status, |_| ()));
         let restart =
@@ -102,19 +105,19 @@ impl<'a> Job<'a> {
     /// Waits for all stops or starts. Without `--timeout`, fails if none of them ends within the longest timeout.
     fn await_task(&mut self, cib: &mut Cib, restart: &Restart, task: &Task, waiter: &mut Waiter) -> Outcome {
         let (verb, noun) = if *task == Task::Stop { ("stop", "shutdown") } else { ("start again", "restart") };
-        let patience = self.options.timeout.unwrap_or_else(|| restart.patience(self.status, task));
+        let progress_timeout = self.options.timeout.unwrap_or_else(|| restart.progress_timeout(self.status, task));
         let (mut remaining, mut progress) = (restart.remaining(&waiter.status(cib)?, task), Instant::now());
         let all = if *task == Task::Stop { restart.remaining(self.status, task) } else { remaining.clone() };
         self.show_names(all, |output, count| output.remark(format_args!("Waiting for {count} resources to {verb}:")));
         while !remaining.is_empty() {
-            if Instant::now() >= waiter.deadline.min(progress + patience) {
+            if Instant::now() >= waiter.deadline.min(progress + progress_timeout) {
                 let name = self.name()?;
                 self.show_names(remaining, |output, count| {
                     output.error(format_args!("Could not complete {noun} of {name}, {count} resources remaining"));
                 });
                 return Err(Failure::silent(exit::TIMEOUT));
             }
-            if waiter.changes(cib, QUIET)? {
+            if waiter.changes(cib, QUIET_PERIOD)? {
                 let before = std::mem::replace(&mut remaining, restart.remaining(&waiter.status(cib)?, task));
                 if remaining.len() < before.len() {
                     progress = Instant::now();

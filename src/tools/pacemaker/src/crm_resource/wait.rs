@@ -18,9 +18,9 @@ use std::time::{Duration, Instant};
 
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(3600);
 /// Time without a change after which the effects of earlier commands have arrived.
-pub(super) const QUIET: Duration = Duration::from_millis(200);
+pub(super) const QUIET_PERIOD: Duration = Duration::from_millis(200);
 /// Time after which the state is checked although the CIB keeps changing. Also the time that the DC has for an answer.
-const RESTLESS: Duration = Duration::from_secs(2);
+const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 pub(super) const LOST: &str = "Could not obtain the current CIB";
 
 /// Waits for changes of the cluster.
@@ -71,7 +71,7 @@ impl Waiter {
 
     /// Returns whether the DC is idle. That of another host's cluster cannot be asked.
     fn is_idle(&self, cib: &Cib) -> Outcome<bool> {
-        match cib.is_local().then(|| nodes::ping(None, RESTLESS, self.release)) {
+        match cib.is_local().then(|| nodes::ping(None, CHECK_INTERVAL, self.release)) {
             None => Ok(true),
             Some(Err(error)) if error == Errno::EACCES.into() => Err(error).or_fail("Could not connect to controller"),
             // during an election, or while the controller restarts, nobody answers
@@ -83,8 +83,8 @@ impl Waiter {
     pub(super) fn settle(&mut self, cib: &mut Cib, output: &mut Output) -> Outcome<Status> {
         output.flush();
         loop {
-            let latest = self.deadline.min(Instant::now() + RESTLESS);
-            while self.changes(cib, QUIET)? && Instant::now() < latest {}
+            let latest = self.deadline.min(Instant::now() + CHECK_INTERVAL);
+            while self.changes(cib, QUIET_PERIOD)? && Instant::now() < latest {}
             let (is_idle, is_late) = (self.is_idle(cib)?, Instant::now() >= self.deadline);
             let is_quiet = !self.changes(cib, Duration::ZERO)? || Instant::now() >= latest;
             if !(is_idle && is_quiet || is_late) {
