@@ -205,7 +205,7 @@ impl Run {
 
     /// Returns the next ready action that the limits for jobs and migrations allow, and marks it as started in the
     /// graph. Unless nothing else can run, a node's shutdown waits for its operations, and changes of active resources wait
-    /// for probes: those may find what the resources depend on.
+    /// for probes: those may find what the resources depend on. Starts and promotions come first, because each ends an outage.
     fn next_action(&mut self, jobs: &Jobs, context: &Context) -> Option<Action> {
         if !context.leads || self.is_over() {
             return None;
@@ -238,8 +238,14 @@ impl Run {
             };
             (total_max == 0 || total < total_max) && hosts_of(document, action).iter().all(has_room)
         };
+        let is_urgent = |action: &Action| {
+            action.kind != ActionKind::Resource
+                || matches!(document.attribute(action.element, "operation"), Some("start" | "promote" | "migrate_from"))
+        };
+        let can_start = |action: &Action| !must_wait(action) && fits_limits(action);
+        let next = transition.start_allowed(|action| is_urgent(action) && can_start(action));
+        let next = next.or_else(|| transition.start_allowed(can_start));
         // operations that never start keep no node from stopping
-        let next = transition.start_allowed(|action| !must_wait(action) && fits_limits(action));
         next.or_else(|| if self.active.is_empty() { transition.start_allowed(fits_limits) } else { None })
     }
 
