@@ -2,6 +2,7 @@
 //! hosts have none of these. A script on each machine reports lines that begin with `ok: ` or `failed: `.
 
 use crate::{Result, deb, debootstrap, layout, packages, run};
+use nix::sched::{CloneFlags, unshare};
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -25,10 +26,11 @@ const COMMON: &str = include_str!("common.sh");
 const TRIAL_TIMEOUT: Duration = Duration::from_secs(900);
 
 /// A trial: its name, the number of machines, and the script that all of them run.
-const TRIALS: [(&str, usize, &str); 3] = [
+const TRIALS: [(&str, usize, &str); 4] = [
     ("systemd", 1, include_str!("systemd.sh")),
     ("watchdog", 3, include_str!("watchdog.sh")),
     ("disks", 2, include_str!("disks.sh")),
+    ("handlers", 2, include_str!("handlers.sh")),
 ];
 
 /// Builds the Debian packages and a disk image with them, and runs the trials whose names contain `only`. Returns an
@@ -47,6 +49,9 @@ pub(crate) fn machines(only: &str) -> Result<()> {
     let disk = folder.join("disk");
     let mut image = Command::new("sh");
     run::run(image.args(["-ec", IMAGE, "sh"]).arg(&system).arg(&disk).arg(target.join("deb")))?;
+    // the machines' frames stay out of this computer's network, and out of another run's
+    unshare(CloneFlags::CLONE_NEWNET).map_err(|error| format!("no network namespace: {error}"))?;
+    run::run(Command::new("ip").args(["link", "set", "lo", "up"]))?;
     let mut failed = 0;
     for (name, count, script) in TRIALS.iter().filter(|(name, ..)| name.contains(only)) {
         println!("{name}: {count} machines, logs in {}", folder.display());
@@ -122,8 +127,8 @@ impl Trial {
     }
 }
 
-/// Starts QEMU for machine `number`. `file` returns the path of the machine's file with an extension. All machines on
-/// this computer are in one network.
+/// Starts QEMU for machine `number`. `file` returns the path of the machine's file with an extension. All machines
+/// are in one network.
 fn start_machine(folder: &Path, number: usize, file: &impl Fn(&str) -> PathBuf) -> Result<Child> {
     let path = |name: &str| folder.join("system/boot").join(name).display().to_string();
     let drive = |kind: &str, format: &str| format!("file={},if=virtio,format={format}", file(kind).display());
