@@ -26,8 +26,8 @@ const LONG: [&str; 17] = [
     "tools/pacemaker cases",
     "sys/xml reference",
     "daemons/schedulerd schedulerd",
-    "tools/crm_simulate random",
-    "tools/crm_simulate reference",
+    "tools/pacemaker random",
+    "tools/pacemaker simulations",
     "daemons/based based",
     "capi/pacemaker/lrmd session",
     "capi/pacemaker/cib remote",
@@ -39,7 +39,7 @@ const LONG: [&str; 17] = [
 /// Of the others, these take longest. Both lists start first, so that no slow program runs alone at the end.
 const SLOWEST: [&str; 5] = [
     "testkit/pacemaker sim",
-    "tools/crm_simulate golden",
+    "tools/pacemaker golden",
     "daemons/controld controld",
     "daemons/attrd attrd",
     "fuzz replay",

@@ -18,7 +18,7 @@ use testkit::{
 const SYSTOLE: &str = env!("CARGO_BIN_EXE_pacemaker-schedulerd");
 const REFERENCE: &str = "/usr/lib/pacemaker/pacemaker-schedulerd";
 /// CIBs of the scheduler's own tests.
-const CASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tools/crm_simulate/tests/cases");
+const CASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tools/pacemaker/tests/golden/cases");
 /// Variable that makes this program the client: the folder with CIBs.
 const CLIENT: &str = "SYSTOLE_TEST_CLIENT";
 /// Maximum size of messages in bytes.

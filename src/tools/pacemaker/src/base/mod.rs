@@ -13,7 +13,10 @@ pub(crate) use input::Xml;
 pub(crate) use output::{Output, TIMES, write_list, write_streams};
 pub(crate) use signals::Signals;
 
-use clap::{ArgAction, Args, Command, FromArgMatches};
+use clap::{
+    ArgAction, Args, Command, FromArgMatches,
+    error::{ContextKind, ContextValue, ErrorKind},
+};
 use core_messages::exit;
 use core_types::Release;
 use output::Settings;
@@ -58,7 +61,7 @@ struct Common {
 }
 
 /// Returns all options of a tool.
-fn options_of<T: Tool>() -> Command {
+pub(crate) fn options_of<T: Tool>() -> Command {
     let own = T::augment_args(Command::new(T::NAME)).mut_args(|option| {
         // such as -INFINITY
         let needs_value = option.get_action().takes_values() && option.get_num_args().is_none();
@@ -70,15 +73,32 @@ fn options_of<T: Tool>() -> Command {
     all.disable_help_flag(true).args_override_self(true).infer_long_args(true)
 }
 
+/// Reads a command line. Also returns whether it asks for the version.
+pub(crate) fn parse<T: Tool>(words: &[String]) -> Result<(T, CommandLine, bool), clap::Error> {
+    let matches = options_of::<T>().try_get_matches_from(words)?;
+    let (tool, Common { output, others, version, .. }) =
+        (T::from_arg_matches(&matches)?, Common::from_arg_matches(&matches)?);
+    Ok((tool, CommandLine { matches, output, others }, version))
+}
+
+/// Describes a wrong command line. Scripts search for the reference's words about an unknown option and a missing value.
+fn describe(error: &clap::Error, words: &[String]) -> String {
+    let lacks_value = error.get(ContextKind::InvalidValue) == Some(&ContextValue::String(String::new()));
+    match (error.kind(), error.get(ContextKind::InvalidArg), words.last()) {
+        (ErrorKind::UnknownArgument, Some(option), _) => format!("Unknown option {option}\n"),
+        (ErrorKind::InvalidValue, _, Some(option)) if lacks_value && option.starts_with('-') => {
+            format!("Missing argument for {option}\n")
+        }
+        _ => error.to_string().trim_start_matches("error: ").to_owned(),
+    }
+}
+
 /// Runs a tool with a command line, and returns its exit code.
 pub(crate) fn run<T: Tool>(words: &[String]) -> u8 {
-    let matches = options_of::<T>().try_get_matches_from(words);
-    let parsed =
-        matches.and_then(|matches| Ok((T::from_arg_matches(&matches)?, Common::from_arg_matches(&matches)?, matches)));
-    let (mut tool, common, matches) = match parsed {
+    let (mut tool, mut line, wants_version) = match parse::<T>(words) {
         Ok(parsed) => parsed,
         Err(error) if error.use_stderr() => {
-            sys_os::print_error(format_args!("{}: {}", T::NAME, error.to_string().trim_start_matches("error: ")));
+            sys_os::print_error(format_args!("{}: {}", T::NAME, describe(&error, words)));
             return T::USAGE;
         }
         Err(help) => {
@@ -88,10 +108,9 @@ pub(crate) fn run<T: Tool>(words: &[String]) -> u8 {
     };
     let release = sys_pcmk_client::nearest_release();
     let prefix = T::error_prefix(release);
-    let mut line = CommandLine { matches, output: common.output, others: common.others };
-    let prepared = if common.version { Ok(()) } else { tool.prepare(&mut line, release) };
+    let prepared = if wants_version { Ok(()) } else { tool.prepare(&mut line, release) };
     let finished = prepared.and_then(|()| Output::open(line.output, prefix, release)).and_then(|mut output| {
-        if common.version {
+        if wants_version {
             output.version(release);
             return output.finish(Ok(()));
         }

@@ -33,7 +33,10 @@ pub(crate) struct Settings {
     /// Show more details; may be repeated
     #[arg(short = 'V', long, action = ArgAction::Count)]
     verbose: u8,
-    #[arg(long = "text-fancy", aliases = ["xml-simple-list", "xml-substitute"], hide = true)]
+    /// Keep the titles and indentation that some texts for programs lack
+    #[arg(long, hide = true)]
+    pub(crate) text_fancy: bool,
+    #[arg(long = "xml-simple-list", alias = "xml-substitute", hide = true)]
     _style: bool,
 }
 

@@ -66,7 +66,7 @@ pub(super) fn measure(figure: &str) -> Result<()> {
     };
     let target = layout::target()?;
     let mut cargo = run::cargo();
-    cargo.args(["build", "--release", "--package", "crm_simulate"]);
+    cargo.args(["build", "--release", "--package", "pacemaker-tools", "--bin", "crm_simulate"]);
     run::run(cargo.arg("--target-dir").arg(&target))?;
     let meter = super::compile_program("cost")?;
     let (release, programs) = programs(figure, target.join("release/crm_simulate"))?;

@@ -2,7 +2,7 @@
 //!
 //! The cases in `cases` are small, and each is about one rule of 2.1.5 that is easy to miss. Those of the reference's own regression
 //! test are in the sources of Debian's two releases, which `make check` downloads; without them they are skipped. To see why cases
-//! fail, name them: `cargo test -p crm_simulate --test golden -- 3.0.0/NAME...`. An asterisk at the end stands for any text.
+//! fail, name them: `cargo test -p pacemaker-tools --test golden -- 3.0.0/NAME...`. An asterisk at the end stands for any text.
 //!
 //! `SYSTOLE_RELEASES` can list other versions, such as `2.1.7`. Their sources must be in the target folder like Debian's. Only
 //! the actions of their cases and the order between them are compared.
@@ -14,7 +14,7 @@ use core_status::Outline;
 use core_types::Release;
 use core_values::{DateTime, add_scores, format_score};
 use core_xml::{Document, Form, Limits};
-use crm_simulate::{Depth, Host, Options, Reader, Sections, Source, exit, plan, plan_explained, report};
+use pacemaker_tools::crm_simulate::{Depth, Host, Reader, Request, Sections, Source, Text, simulate};
 use std::{
     collections::BTreeMap,
     env, fs,
@@ -73,7 +73,7 @@ fn main() -> ExitCode {
         };
         let mut cases = Case::list(&sources, sources.cases(), true);
         if sources.release == Release::OLDEST {
-            cases.extend(Case::list(&sources, Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cases"), false));
+            cases.extend(Case::list(&sources, Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden/cases"), false));
         }
         cases.retain(is_wanted);
         if env::args().any(|argument| argument == "--record") {
@@ -202,13 +202,17 @@ impl<'a> Case<'a> {
         let date = DATES.iter().find(|(case, _)| *case == self.name).map(|(_, date)| *date);
         let host = Host { clock: DateTime::from_timestamp(NOW), release };
         let depth = if self.is_upstream { Depth::Simulation } else { Depth::Plan };
-        let mut options = Options { sections: Sections { depth, ..Sections::default() }, ..Options::default() };
+        let mut request = Request { sections: Sections { depth, ..Sections::default() }, ..Request::default() };
         // 2.1.5 has no date in the run for its summaries
-        options.date = date.filter(|_| read("summary").contains("Setting effective")).map(str::to_owned);
-        let text = report(cib.clone(), &options, &host, "").text.finish(exit::OK);
-        let summary = with_new_words(&(text.errors + &text.output));
-        let explained = plan_explained(cib.clone(), date, &host);
-        let mut plan = plan(cib, date, &host, true);
+        request.date = date.filter(|_| read("summary").contains("Setting effective")).map(str::to_owned);
+        let mut text = Text::new(request.sections, host.release_for(&cib), false);
+        let report = simulate(cib.clone(), &request, &host, &mut |item| text.add(item));
+        let printed: Vec<String> = report.warning.into_iter().chain(report.errors).chain([text.finish()]).collect();
+        let summary = with_new_words(&printed.join("\n"));
+        request.date = date.map(str::to_owned);
+        request.sections.scores = true;
+        let mut plan = host.plan(cib.clone(), &request);
+        let explained = host.plan(cib, &Request { explain: Some(String::new()), ..request });
         let graph = plan.write_graph(first_transition(release));
         let dot = plan.write_dot(false, false);
         let mut outline = Outline::plain();

@@ -58,7 +58,7 @@ fn folder(test: &str) -> Option<PathBuf> {
 }
 
 fn own_case(name: &str) -> String {
-    format!("{}/tests/cases/{name}.xml", env!("CARGO_MANIFEST_DIR"))
+    format!("{}/tests/golden/cases/{name}.xml", env!("CARGO_MANIFEST_DIR"))
 }
 
 fn assert_equal(arguments: &[&str], folder: &Path) {

@@ -1,4 +1,4 @@
-//! Command-line tools of pacemaker. Each one is a link to this executable.
+//! Command-line tools of pacemaker. Each one but `crm_simulate` is a link to one executable.
 //!
 //! Only the link's name selects the tool, so that a sudo rule for one tool permits no other. Options, output and exit codes are
 //! those of the reference's `tools/` in the host's release. Options of later releases work in earlier ones where they can.
@@ -18,6 +18,7 @@ mod crm_node;
 mod crm_resource;
 mod crm_rule;
 mod crm_shadow;
+pub mod crm_simulate;
 mod crm_ticket;
 mod crm_verify;
 mod crmadmin;
@@ -28,7 +29,6 @@ use base::run;
 use core_messages::exit;
 use core_types::text::from_vec;
 use crm_attribute::shortcuts;
-use std::process::ExitCode;
 
 /// Runs a tool with a command line, and returns its exit code.
 type Main = fn(&[String]) -> u8;
@@ -54,13 +54,25 @@ const TOOLS: [(&str, Main); 18] = [
     ("stonith_admin", run::<stonith_admin::Arguments>),
 ];
 
-fn main() -> ExitCode {
-    let words: Vec<String> = std::env::args_os().map(|word| from_vec(word.into_encoded_bytes())).collect();
+fn command_line() -> Vec<String> {
+    std::env::args_os().map(|word| from_vec(word.into_encoded_bytes())).collect()
+}
+
+/// Runs `crm_simulate` with this process's command line, and returns its exit code.
+#[must_use]
+pub fn run_simulator() -> u8 {
+    run::<crm_simulate::Arguments>(&command_line())
+}
+
+/// Runs the tool that this process is named after, and returns its exit code.
+#[must_use]
+pub fn run_named() -> u8 {
+    let words = command_line();
     let name = words.first().and_then(|path| path.rsplit('/').next()).unwrap_or_default();
     if let Some((_, main)) = TOOLS.iter().find(|(tool, _)| *tool == name) {
-        return main(&words).into();
+        return main(&words);
     }
     let tools = TOOLS.map(|(tool, _)| tool).join(", ");
     sys_os::print_error(format_args!("{name}: call this program through a link with the name of a tool: {tools}\n"));
-    exit::USAGE.into()
+    exit::USAGE
 }

@@ -1,13 +1,13 @@
 //! Writes the output as text.
 
-use super::{Item, Phase, status_options};
-use crate::Sections;
+use super::{Item, Phase, Sections, item::status_options};
 use core_scheduler::{Step, Tense};
 use core_status::{Outline, Status, printable};
 use core_types::{Change, Release};
 
+/// A text that is being made.
 #[derive(Clone, Debug)]
-pub(super) struct TextWriter {
+pub struct Text {
     sections: Sections,
     release: Release,
     outline: Outline,
@@ -15,15 +15,20 @@ pub(super) struct TextWriter {
     has_section: bool,
 }
 
-impl TextWriter {
-    /// Creates an empty text. Without `is_fancy`, it has no titles and no indentation.
-    pub(super) fn new(sections: Sections, release: Release, is_fancy: bool) -> TextWriter {
-        let outline = if is_fancy { Outline::new() } else { Outline::plain() };
-        TextWriter { sections, release, outline, has_section: false }
+impl Text {
+    /// Creates an empty text. Programs read scores, so that one with scores has no titles and no indentation unless `is_fancy`.
+    #[must_use]
+    pub fn new(sections: Sections, release: Release, is_fancy: bool) -> Text {
+        let is_for_programs = match release.has(Change::NewWording) {
+            true => sections.scores && sections.is_quiet,
+            false => sections.scores || sections.utilization,
+        };
+        let outline = if is_for_programs && !is_fancy { Outline::plain() } else { Outline::new() };
+        Text { sections, release, outline, has_section: false }
     }
 
     /// Adds an item. With `--quiet`, leaves out the time, the status, the summary and the steps.
-    pub(super) fn add(&mut self, item: Item<'_>) {
+    pub fn add(&mut self, item: Item<'_>) {
         let Sections { is_quiet, scores, utilization, .. } = self.sections;
         match item {
             Item::Time(text) if !is_quiet => self.outline.line(text),
@@ -67,15 +72,13 @@ impl TextWriter {
                     None => {}
                 }
             }
-            Item::Version => {
-                self.outline.line(core_status::version_line(self.release));
-            }
             Item::Time(_) | Item::Status(..) | Item::Summary(_) => {}
         }
     }
 
     /// Returns the text of all items that were added.
-    pub(super) fn finish(self) -> String {
+    #[must_use]
+    pub fn finish(self) -> String {
         self.outline.into_text()
     }
 

@@ -1,16 +1,30 @@
 //! Reads CIBs, and upgrades them to a schema that the scheduler knows.
 
-use crate::{Source, exit};
 use core_messages::{
     cib::{self, CallOptions, CibError, Operation},
+    exit,
     results::Code,
 };
 use core_schema::{Acceptance, Refusal, Schemas};
 use core_xml::Document;
-use std::{io, path::Path};
+use std::{
+    io,
+    path::{Path, PathBuf},
+};
 use sys_cib::{FileError, read_plain, selected_file};
 use sys_pcmk_client::{CibManager, RequestError};
 use sys_xml::Folder;
+
+/// Where the CIB comes from.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Source {
+    /// A file.
+    File(PathBuf),
+    /// Standard input.
+    Pipe,
+    /// The CIB manager, or what stands for it in the environment.
+    Live,
+}
 
 /// Why a CIB cannot be used.
 #[derive(Debug, thiserror::Error)]

@@ -5,7 +5,7 @@ use core_scheduler::{Advice, ChangeKind, Obstacle, Plan};
 use core_status::RscFlags;
 use core_values::{DateTime, parse_score};
 use core_xml::{Document, Limits, NodeId as Element};
-use crm_simulate::{Reader, Source, plan};
+use pacemaker_tools::crm_simulate::{Host, Reader, Request, Source};
 use std::fs;
 use testkit::scheduler_cases::Sources;
 
@@ -15,12 +15,8 @@ const SHARE: usize = 6;
 const RESOURCES_MAX: usize = 40;
 
 fn plan_at(cib: Document) -> Plan {
-    plan(
-        cib,
-        None,
-        &crm_simulate::Host { clock: DateTime::from_timestamp(1_700_000_000), release: core_types::Release::OLDEST },
-        false,
-    )
+    let host = Host { clock: DateTime::from_timestamp(1_700_000_000), release: core_types::Release::OLDEST };
+    host.plan(cib, &Request::default())
 }
 
 /// Returns whether a primitive is placed on a node.

@@ -12,8 +12,8 @@ const REFERENCE: &str = "/usr/sbin/crm_simulate";
 const SYSTOLE: &str = env!("CARGO_BIN_EXE_crm_simulate");
 const MANAGER: &str = "/usr/lib/pacemaker/pacemaker-based";
 const COROSYNC: &str = "/usr/sbin/corosync";
-const CIB: &str = include_str!("cases/small-preferences.xml");
-const OTHER: &str = include_str!("cases/important-node-waits.xml");
+const CIB: &str = include_str!("golden/cases/small-preferences.xml");
+const OTHER: &str = include_str!("golden/cases/important-node-waits.xml");
 
 /// Runs both programs. Returns what Systole's printed, and how it ended.
 fn compare(host: &Host, environment: &str, arguments: &str) -> (String, String) {

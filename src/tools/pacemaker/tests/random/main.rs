@@ -2,7 +2,7 @@
 //! must be equal.
 //!
 //! There are two kinds of inputs: cases of the reference's regression test with random changes, and generated clusters. Each seed
-//! gives one input. `SEEDS=1000..11000 cargo test --release -p crm_simulate --test random` compares that many of each kind. Inputs
+//! gives one input. `SEEDS=1000..11000 cargo test --release -p pacemaker-tools --test random` compares that many of each kind. Inputs
 //! with different results stay in the folder that the test names.
 //!
 //! The inputs go to both of Debian's releases, or to the one that `RELEASE` names. Systole plans without its fixes for all releases.
@@ -14,7 +14,7 @@ mod histories;
 
 use core_values::DateTime;
 use core_xml::Form;
-use crm_simulate::{Command as Request, Host, Reader, parse, report};
+use pacemaker_tools::crm_simulate::{Depth, Host, Reader, Request, Sections, Source, Text, simulate};
 use std::{
     env, fs,
     ops::Range,
@@ -116,21 +116,21 @@ impl Comparison {
     }
 
     fn run_systole(&self, reader: &Reader, input: &Path) -> Outcome {
-        let arguments = ["-x".into(), input.into(), "-sSU".into()].into_iter();
-        let Request::Show(options) = parse(arguments) else { panic!("valid arguments") };
+        let sections = Sections { depth: Depth::Simulation, scores: true, utilization: true, ..Sections::default() };
         let refused = |code: u8| Outcome { refusal: Some(code.into()), text: String::new(), graph: String::new() };
-        let cib = match reader.read(&options.source) {
+        let cib = match reader.read(&Source::File(input.to_owned())) {
             Ok(cib) => cib,
             Err(error) => return refused(error.code()),
         };
         // later than all results in the cases, as the reference's clock is
         let host = Host { clock: DateTime::from_timestamp(1_790_000_000), release: self.sources.release.exact() };
-        let result = report(cib, &options, &host, "");
+        let mut text = Text::new(sections, host.release_for(&cib), false);
+        let result = simulate(cib, &Request { sections, ..Request::default() }, &host, &mut |item| text.add(item));
         if result.code != 0 {
             return refused(result.code);
         }
         let graph = result.graph.map(|graph| graph.text(graph.root(), Form::Formatted)).unwrap_or_default();
-        Outcome { refusal: None, text: without_intervals(&result.text.finish(0).output), graph }
+        Outcome { refusal: None, text: without_intervals(&text.finish()), graph }
     }
 
     /// Compares the outcomes for one input. Returns how they differ.

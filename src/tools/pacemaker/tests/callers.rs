@@ -5,8 +5,10 @@ use testkit::pacemaker::{self, shell};
 const REFERENCE: &str = "/usr/sbin/crm_simulate";
 const SYSTOLE: &str = env!("CARGO_BIN_EXE_crm_simulate");
 const SCRIPT: &str = include_str!("callers.sh");
-const CIBS: [&str; 2] =
-    [include_str!("cases/small-preferences.xml"), include_str!("cases/missing-node-attributes-match.xml")];
+const CIBS: [&str; 2] = [
+    include_str!("golden/cases/small-preferences.xml"),
+    include_str!("golden/cases/missing-node-attributes-match.xml"),
+];
 
 #[test]
 fn crmsh_and_pcs_accept_the_program() {
