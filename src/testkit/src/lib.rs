@@ -5,6 +5,7 @@ pub mod cluster;
 pub mod compile;
 pub mod daemon;
 pub mod differential;
+pub mod generation;
 pub mod host;
 pub mod lan;
 pub mod library;

@@ -73,7 +73,7 @@ pub fn daemon(package: &str) -> PathBuf {
 }
 
 /// Returns the folder of the program's own profile in cargo's target folder. Tests are in a folder `deps` in it.
-fn profile_folder() -> PathBuf {
+pub(crate) fn profile_folder() -> PathBuf {
     let program = env::current_exe().expect("a program has a path");
     let mut folders = program.ancestors().skip(1);
     folders.find(|folder| !folder.ends_with("deps")).expect("cargo puts programs in folders").to_owned()
@@ -93,7 +93,7 @@ pub const BUILT: &str = "SYSTOLE_BUILT";
 
 /// Builds a package's library or program in the test's own profile and target folder, unless [`BUILT`] is set: for a test,
 /// cargo builds no shared library and no other package's program. Returns the folder.
-fn build(package: &str) -> PathBuf {
+pub(crate) fn build(package: &str) -> PathBuf {
     let folder = profile_folder();
     if env::var_os(BUILT).is_some() {
         return folder;

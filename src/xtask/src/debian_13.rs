@@ -5,7 +5,7 @@ use std::{path::PathBuf, process::Command, sync::OnceLock};
 use testkit::host::System;
 
 /// Installs the packages `$@` in the system `$0`, without starting their daemons. Also unpacks `pacemaker-remoted`, whose package
-/// can't be installed beside pacemaker.
+/// can't be installed beside pacemaker, and pacemaker's headers.
 const ADD: &str = r##"
 mount -t proc proc "$0/proc"
 mount --rbind /dev "$0/dev"
@@ -15,16 +15,17 @@ chmod 755 /usr/sbin/policy-rc.d
 apt-get update
 apt-get install -y --no-install-recommends "$@"
 cd /var/cache/apt/archives
-apt-get download pacemaker-remote
+apt-get download pacemaker-remote pacemaker-dev
 dpkg-deb --fsys-tarfile pacemaker-remote_*.deb | tar -xC / ./usr/sbin/pacemaker-remoted
+dpkg-deb --fsys-tarfile pacemaker-dev_*.deb | tar -xC / ./usr/include
 apt-get clean' sh "$@""##;
 
 /// The packages that a cluster's host needs beside pacemaker.
 const FOR_HOSTS: &str = "cluster-glue corosync-notifyd crmsh faketime iproute2 iputils-ping kmod libxml2-utils pacemaker-cts pcs \
-                         systemd-sysv";
+                         sbd systemd-sysv";
 
 /// The file that [`ADD`] writes last.
-const LAST_FILE: &str = "usr/sbin/pacemaker-remoted";
+const LAST_FILE: &str = "usr/include/pacemaker/crm/crm.h";
 
 /// Returns the folder of a system with pacemaker and its tools. Makes it the first time, which takes two minutes and needs root.
 pub(crate) fn root() -> Result<PathBuf> {

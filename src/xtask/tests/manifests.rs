@@ -73,7 +73,11 @@ fn every_dependency_is_used() {
     let mut unused = BTreeSet::new();
     for (name, package) in packages() {
         let mut text = String::new();
-        read_sources(&package.folder, &mut text);
+        // the libraries of pacemaker 3.0 have the sources of the others
+        read_sources(
+            Path::new(&package.folder.to_string_lossy().replace("/capi/pacemaker-3/", "/capi/pacemaker/")),
+            &mut text,
+        );
         for (dependency, _) in package.dependencies {
             if GENERATED.contains(&dependency.as_str()) {
                 continue;

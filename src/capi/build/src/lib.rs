@@ -1,6 +1,10 @@
 //! Linker settings for the C libraries: SONAME and version nodes. Called from build scripts.
 #![forbid(unsafe_code)]
 
+mod pacemaker;
+
+pub use pacemaker::Pacemaker;
+
 use std::path::PathBuf;
 use std::process::Command;
 

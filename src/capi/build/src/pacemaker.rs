@@ -1,0 +1,75 @@
+//! The two generations of pacemaker's libraries. The crates in `capi/pacemaker-3` build the sources in `capi/pacemaker` again,
+//! with the option `pacemaker_3`.
+
+use std::{env, path::PathBuf, process::Command};
+
+/// Each library with the numbers of its SONAMEs in pacemaker 2.1 and 3.0.
+const MAJORS: [(&str, u32, u32); 8] = [
+    ("cib", 27, 54),
+    ("crmcluster", 29, 53),
+    ("crmcommon", 34, 68),
+    ("crmservice", 28, 53),
+    ("lrmd", 28, 52),
+    ("pe_rules", 26, 51),
+    ("pe_status", 28, 56),
+    ("stonithd", 26, 56),
+];
+
+/// The library of pacemaker that is being built.
+#[derive(Debug)]
+pub struct Pacemaker {
+    name: &'static str,
+    is_3: bool,
+    /// The folder `capi`.
+    capi: PathBuf,
+}
+
+impl Pacemaker {
+    /// Sets the SONAME of the library with this name, and `pacemaker_3` for the newer generation.
+    #[must_use]
+    pub fn library(name: &'static str) -> Pacemaker {
+        let folder = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").expect("cargo sets it"));
+        let family = folder.parent().expect("crates are in a family's folder");
+        let library = Pacemaker { name, is_3: family.ends_with("pacemaker-3"), capi: family.with_file_name("") };
+        println!("cargo:rustc-check-cfg=cfg(pacemaker_3)");
+        if library.is_3 {
+            println!("cargo:rustc-cfg=pacemaker_3");
+        }
+        let _watched = library.source("build.rs");
+        println!("cargo:rustc-cdylib-link-arg=-Wl,-soname,{}", library.soname(name));
+        library
+    }
+
+    fn soname(&self, name: &str) -> String {
+        let (_, older, newer) = MAJORS.iter().find(|row| row.0 == name).expect("one of pacemaker's libraries");
+        format!("lib{name}.so.{}", if self.is_3 { newer } else { older })
+    }
+
+    /// Returns the path of one of the library's files, and has a change of it repeat the build.
+    #[must_use]
+    pub fn source(&self, path: &str) -> PathBuf {
+        let path = self.capi.join("pacemaker").join(self.name).join(path);
+        println!("cargo:rerun-if-changed={}", path.display());
+        path
+    }
+
+    /// Returns the folder with this generation's headers.
+    #[must_use]
+    pub fn headers(&self) -> PathBuf {
+        self.capi.join("../../include").join(if self.is_3 { "pacemaker-3" } else { "pacemaker" })
+    }
+
+    /// Makes the loader load another of pacemaker's libraries with this one.
+    pub fn needs(&self, name: &str) {
+        self.needs_soname(&self.soname(name));
+    }
+
+    /// Does the same for any library. It need not exist yet: the linker gets an empty one with this SONAME.
+    pub fn needs_soname(&self, soname: &str) {
+        let empty = PathBuf::from(env::var_os("OUT_DIR").expect("cargo sets OUT_DIR")).join(soname);
+        let mut linker = Command::new(env::var_os("RUSTC_LINKER").unwrap_or_else(|| "cc".into()));
+        linker.args(["-shared", "-nostdlib", &format!("-Wl,-soname,{soname}"), "-xc", "/dev/null", "-o"]).arg(&empty);
+        assert!(linker.status().is_ok_and(|status| status.success()), "{linker:?} fails");
+        println!("cargo:rustc-cdylib-link-arg=-Wl,--push-state,--no-as-needed,{},--pop-state", empty.display());
+    }
+}

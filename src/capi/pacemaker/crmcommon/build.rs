@@ -1,0 +1,4 @@
+//! Sets the library's SONAME.
+fn main() {
+    let _library = capi_build::Pacemaker::library("crmcommon");
+}

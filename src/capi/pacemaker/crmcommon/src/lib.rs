@@ -1,0 +1,9 @@
+//! libcrmcommon: what all C programs of pacemaker share. It has the public functions of `lib/common` (2.1.5 and 3.0.0), and no
+//! internal ones.
+//!
+//! What exists once in a process, such as the log's level, signals and children, belongs to this library. As in the reference, only
+//! one thread at a time may use it.
+
+mod runtime;
+mod values;
+mod xml;

@@ -1,0 +1,1 @@
+//! The log, the main loop and connections to daemons.

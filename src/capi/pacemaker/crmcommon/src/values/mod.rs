@@ -1,0 +1,1 @@
+//! Texts, scores, times, agents and result codes.

@@ -1,0 +1,1 @@
+//! XML in libxml2's nodes.

@@ -1,0 +1,156 @@
+//! C programs that run on pacemaker's libraries of Debian 12 or 13, and on Systole's with the same SONAMEs.
+
+use crate::{
+    host::Outcome,
+    library::{Folder, assert_same_lines, build, profile_folder, skipped},
+    pacemaker::RELEASE_VARIABLE,
+};
+use std::{
+    fs,
+    os::unix::fs::symlink,
+    path::{Path, PathBuf},
+    process::Command,
+};
+
+/// One of Debian's releases of pacemaker.
+#[derive(Clone, Debug)]
+pub struct Generation {
+    /// Its version.
+    pub version: &'static str,
+    /// The folder that stands for `/` on its system.
+    pub root: PathBuf,
+}
+
+impl Generation {
+    /// Returns the generations whose headers are on this machine. Reports the others as skipped.
+    #[must_use]
+    pub fn all() -> Vec<Generation> {
+        let all = [("2.1.5", "/".into()), ("3.0.0", profile_folder().with_file_name("debian-13"))];
+        let is_there = |generation: &Generation| {
+            let is_there = generation.headers().exists();
+            if !is_there {
+                skipped(&format!("{} is missing: make pacemaker ONLY=long", generation.headers().display()));
+            }
+            is_there
+        };
+        all.map(|(version, root)| Generation { version, root }).into_iter().filter(is_there).collect()
+    }
+
+    /// Returns whether this is pacemaker 3.0. C programs then have the macro `PACEMAKER_3`.
+    #[must_use]
+    pub fn is_3(&self) -> bool {
+        self.version.starts_with('3')
+    }
+
+    fn headers(&self) -> PathBuf {
+        self.root.join("usr/include/pacemaker")
+    }
+
+    fn libraries(&self) -> PathBuf {
+        self.root.join(format!("usr/lib/{}-linux-gnu", std::env::consts::ARCH))
+    }
+
+    /// Returns the SONAME of one of the reference's libraries, and its number.
+    fn soname(&self, name: &str) -> (String, u32) {
+        let files = fs::read_dir(self.libraries()).expect("the system has libraries").flatten();
+        let mut names = files.filter_map(|file| file.file_name().into_string().ok());
+        let prefix = format!("lib{name}.so.");
+        let found = names.find_map(|file| Some((file.strip_prefix(&prefix)?.parse().ok()?, file)));
+        found.map(|(major, file)| (file, major)).unwrap_or_else(|| panic!("lib{name} is missing"))
+    }
+
+    /// Returns a folder with Systole's builds of these libraries, such as `crmcommon`, under this generation's SONAMEs.
+    #[must_use]
+    pub fn systole(&self, libraries: &[&str]) -> Folder {
+        let folder = Folder::new("libraries");
+        for name in libraries {
+            let (soname, major) = self.soname(name);
+            let product = if self.is_3() { format!("{name}{major}") } else { (*name).to_owned() };
+            let built = build(&format!("capi-{product}")).join(format!("lib{product}.so"));
+            symlink(built, folder.0.join(soname)).expect("a link");
+        }
+        folder
+    }
+
+    /// Compiles a program against the reference's headers. `libraries` are all of pacemaker's that it loads, directly or not.
+    #[must_use]
+    pub fn compile(&self, source: &Path, libraries: &[&str]) -> Program {
+        let folder = self.systole(libraries);
+        let path = folder.0.join("program");
+        let flags = Command::new("pkg-config").args(["--cflags", "--libs", "glib-2.0", "libxml-2.0", "libqb"]).output();
+        let mut cc = Command::new("cc");
+        cc.args(["-g", "-Wall", "-Werror", "-Wno-deprecated-declarations", "-Wl,--allow-shlib-undefined", "-o"]);
+        cc.arg(&path).arg(source).arg("-isystem").arg(self.headers()).args(self.is_3().then_some("-DPACEMAKER_3"));
+        cc.args(libraries.iter().map(|name| self.libraries().join(self.soname(name).0)));
+        cc.args(Outcome::of(&flags.expect("pkg-config runs")).stdout.split_whitespace());
+        let compiled = Outcome::of(&cc.output().expect("cc runs"));
+        assert!(compiled.success(), "{}: {}", self.version, compiled.stderr);
+        Program { generation: self.clone(), path, folder }
+    }
+}
+
+/// A C program for one generation.
+#[derive(Debug)]
+pub struct Program {
+    generation: Generation,
+    path: PathBuf,
+    /// The program's folder, which also has Systole's libraries.
+    folder: Folder,
+}
+
+impl Program {
+    /// Returns the words that run the program on Systole's libraries or on the reference's, also on a virtual host.
+    #[must_use]
+    pub fn words(&self, is_systole: bool) -> Vec<String> {
+        let Program { generation, path, folder } = self;
+        let own = if is_systole { format!("{}:", folder.0.display()) } else { String::new() };
+        let search = format!("{own}{}", generation.libraries().display());
+        let mut words = vec![
+            "env".to_owned(),
+            format!("{RELEASE_VARIABLE}={}-exact", generation.version),
+            format!("PCMK_schema_directory={}", generation.root.join("usr/share/pacemaker").display()),
+        ];
+        if generation.is_3() {
+            let loader = generation.libraries().join(if cfg!(target_arch = "x86_64") {
+                "ld-linux-x86-64.so.2"
+            } else {
+                "ld-linux-aarch64.so.1"
+            });
+            words.extend([loader.display().to_string(), "--library-path".to_owned(), search]);
+        } else {
+            words.push(format!("LD_LIBRARY_PATH={search}"));
+        }
+        words.push(path.display().to_string());
+        words
+    }
+
+    /// Runs the program with both libraries. It must succeed, and print the same lines. Returns them.
+    #[track_caller]
+    pub fn assert_same(&self, arguments: &[&str]) -> String {
+        let [expected, found] = [false, true].map(|is_systole| self.run(&self.words(is_systole), arguments));
+        assert_same_lines(&expected, &found);
+        found
+    }
+
+    /// Runs the program on Systole's libraries under valgrind, which must find no invalid access and no lost memory. Does nothing
+    /// for Debian 13, whose loader this machine's valgrind does not know.
+    #[track_caller]
+    pub fn assert_no_memory_errors(&self, arguments: &[&str]) {
+        if !self.generation.is_3() {
+            let mut words = self.words(true);
+            let valgrind =
+                ["valgrind", "-q", "--error-exitcode=99", "--leak-check=full", "--errors-for-leak-kinds=definite"];
+            words.splice(words.len() - 1..words.len() - 1, valgrind.map(str::to_owned));
+            self.run(&words, arguments);
+        }
+    }
+
+    #[track_caller]
+    fn run(&self, words: &[String], arguments: &[&str]) -> String {
+        let mut command = Command::new("timeout");
+        command.arg("600").args(words).args(arguments).envs([("LC_ALL", "C"), ("TZ", "Europe/Berlin")]);
+        let outcome = Outcome::of(&command.output().expect("timeout runs"));
+        assert!(outcome.success(), "{}: {words:?}: {}\n{}", self.generation.version, outcome.status, outcome.stderr);
+        outcome.stdout
+    }
+}
