@@ -48,3 +48,32 @@ macro_rules! functions {
         $crate::functions! { $($rest)* }
     };
 }
+
+/// Exports functions with variable arguments, which Rust cannot define. Each symbol jumps to a C function with the same
+/// parameters, so that the arguments stay in their registers and on the stack. (The linker exports only symbols that Rust
+/// defines.)
+///
+/// ```ignore
+/// capi_ffi::variadic! {
+///     /// Returns a formatted string. # Safety: ...
+///     export fn crm_strdup_printf => systole_strdup_printf;
+/// }
+/// ```
+#[macro_export]
+macro_rules! variadic {
+    ($($(#[$meta:meta])* export fn $name:ident => $target:ident;)*) => {$(
+        $(#[$meta])*
+        #[unsafe(no_mangle)]
+        #[unsafe(naked)]
+        unsafe extern "C" fn $name() {
+            unsafe extern "C" {
+                /// Only its address is used, so its parameters do not matter here.
+                fn $target();
+            }
+            #[cfg(target_arch = "x86_64")]
+            ::core::arch::naked_asm!("jmp {}", sym $target);
+            #[cfg(target_arch = "aarch64")]
+            ::core::arch::naked_asm!("b {}", sym $target);
+        }
+    )*};
+}

@@ -15,7 +15,7 @@ mod output;
 mod tables;
 mod watch;
 
-pub use crate::{c_callback, call, functions, is_unwinding, log};
+pub use crate::{c_callback, call, functions, is_unwinding, log, variadic};
 pub use action::{ActionCallback, ActionResult, CText, ServiceAction};
 pub use convert::{c_string, c_text, malloc_bytes, malloc_text, parse, text};
 pub use core_messages::results;
