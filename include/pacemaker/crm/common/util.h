@@ -1,0 +1,177 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * libcrmcommon: scores, booleans, lengths of time, keys of operations, versions, users and flags.
+ *
+ * The caller frees results of the type `char *` with free(3).
+ */
+#ifndef PACEMAKER_CRM_COMMON_UTIL_H_DEFINED
+#define PACEMAKER_CRM_COMMON_UTIL_H_DEFINED
+
+#include <glib.h>
+#include <libxml/tree.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <sys/types.h>
+
+#include <crm/common/acl.h>
+#include <crm/common/agents.h>
+#include <crm/common/results.h>
+#include <crm/lrmd.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* The states of a process on a node. */
+#define ONLINESTATUS "online"
+#define OFFLINESTATUS "offline"
+
+/* The timeout of an action that has none in the configuration. */
+#define CRM_DEFAULT_OP_TIMEOUT_S "20s"
+
+/* Converts a text to a score. NULL, colours and invalid texts are 0. */
+int char2score(const char *score);
+
+/* Returns a score as users write it. The next call overwrites the text. */
+const char *pcmk_readable_score(int score);
+
+/* Return whether a text is "INFINITY" or "+INFINITY", and whether it is "-INFINITY". */
+bool pcmk_str_is_infinity(const char *s);
+bool pcmk_str_is_minus_infinity(const char *s);
+
+/* Adds scores. Infinite ones stay infinite, and the negative one wins. */
+int pcmk__add_scores(int score1, int score2);
+
+/* Returns whether a text is "true", "on", "yes", "y" or "1", in any case. */
+gboolean crm_is_true(const char *s);
+
+/* Stores the value of such a text, or of "false", "off", "no", "n" or "0", and returns 1. Returns -1 for other texts. */
+int crm_str_to_boolean(const char *s, int *ret);
+
+/* Converts a number with an optional unit (us, ms, s, m or h; s by default) to milliseconds. Negative for an invalid text. */
+long long crm_get_msec(const char *input);
+
+/* Formats a string as printf(3) does. The caller frees it with free(3). */
+char *crm_strdup_printf(char const *format, ...) G_GNUC_PRINTF(1, 2);
+
+/* Converts a time as crm_get_msec() reads it, or a duration of ISO 8601, to milliseconds. An invalid one gives 0 and EINVAL. */
+guint crm_parse_interval_spec(const char *input);
+
+/* Removes the newlines at the end of a string, and returns that string. */
+char *crm_strip_trailing_newline(char *str);
+
+/*
+ * These functions split a text and return whether it is valid. Results that are NULL are left out. The caller frees the strings
+ * with free(3).
+ *   key of an operation  RESOURCE_ACTION_INTERVAL
+ *   transition key       ACTION:TRANSITION:EXPECTED_CODE:UUID
+ *   transition magic     STATUS:CODE;TRANSITION_KEY
+ */
+gboolean parse_op_key(const char *key, char **rsc_id, char **op_type, guint *interval_ms);
+gboolean decode_transition_key(const char *key, char **uuid, int *transition_id, int *action_id, int *target_rc);
+gboolean decode_transition_magic(
+	const char *magic,
+	char **uuid,
+	int *transition_id,
+	int *action_id,
+	int *op_status,
+	int *op_rc,
+	int *target_rc);
+
+/* Returns the expected code of the transition key in `user_data`: 0 without a key, and -1 for an invalid one. */
+int rsc_op_expected_rc(lrmd_event_data_t *event);
+
+/* Returns whether an operation has failed. Pending and cancelled ones have not. */
+gboolean did_rsc_op_fail(lrmd_event_data_t *event, int target_rc);
+
+/* Returns whether an operation's entry in the history needs the agent's metadata. One argument may be NULL, for any. */
+bool crm_op_needs_metadata(const char *rsc_class, const char *op);
+
+/* Creates an <op> element with the id PREFIX-TASK-INTERVAL. `parent` and `timeout` may be NULL. */
+xmlNode *crm_create_op_xml(
+	xmlNode *parent,
+	const char *prefix,
+	const char *task,
+	const char *interval_spec,
+	const char *timeout);
+
+/* Return whether an action, or an entry of a resource's history, is a monitor without an interval. */
+bool pcmk_is_probe(const char *task, guint interval);
+bool pcmk_xe_is_probe(xmlNode *xml_op);
+
+/* Returns whether an entry is a probe whose failure only shows that the resource cannot run on its node. */
+bool pcmk_xe_mask_probe_failure(xmlNode *xml_op);
+
+/* Returns the name of the parameter in which agents get a meta-attribute: "CRM_meta_on_fail" for "on-fail". */
+char *crm_meta_name(const char *field);
+
+/* Returns the value of that parameter in a table of strings, or NULL. */
+const char *crm_meta_value(GHashTable *hash, const char *field);
+
+/* Returns the name of this host. */
+char *pcmk_hostname(void);
+
+/* Returns whether a name is that of one of pacemaker's daemons. */
+bool crm_is_daemon_name(const char *name);
+
+#ifdef HAVE_GNUTLS_GNUTLS_H
+/* Initialises GnuTLS, and ignores SIGPIPE. */
+void crm_gnutls_global_init(void);
+#endif
+
+/* Logs a failed condition, and aborts the process. With `do_fork`, a child aborts instead if `do_core`, and the call returns. */
+void crm_abort(
+	const char *file,
+	const char *function,
+	int line,
+	const char *condition,
+	gboolean do_core,
+	gboolean do_fork);
+
+/*
+ * Returns the name of the node attribute with a resource's promotion score. The default for `rsc_id` is OCF_RESOURCE_INSTANCE.
+ * Returns NULL without either.
+ */
+char *pcmk_promotion_score_name(const char *rsc_id);
+
+/* Returns the port of remote nodes: PCMK_remote_port, or 3121. */
+int crm_default_remote_port(void);
+
+/* Compares versions such as "3.16.1" number by number. Returns -1, 0 or 1. NULL is lower than any version. */
+int compare_version(const char *version1, const char *version2);
+
+/* Returns the MD5 checksum of a string in hexadecimal. NULL counts as empty. */
+char *crm_md5sum(const char *buffer);
+
+/* Returns a new random UUID. */
+char *crm_generate_uuid(void);
+
+/* Store the ids of a user, or of the cluster's user, where they are not NULL. Return a legacy code. */
+int crm_user_lookup(const char *name, uid_t *uid, gid_t *gid);
+int pcmk_daemon_user(uid_t *uid, gid_t *gid);
+
+/* Returns whether at least one of the flags is set. */
+static inline bool pcmk_any_flags_set(uint64_t flag_group, uint64_t flags_to_check)
+{
+	return (flags_to_check & flag_group) > 0;
+}
+
+/* Return whether none of the flags is missing. */
+static inline bool pcmk_all_flags_set(uint64_t flag_group, uint64_t flags_to_check)
+{
+	return !pcmk_any_flags_set(~flag_group, flags_to_check);
+}
+#define pcmk_is_set(g, f) pcmk_all_flags_set(g, f)
+
+#ifdef __cplusplus
+}
+#endif
+
+#if !defined(PCMK_ALLOW_DEPRECATED) || (PCMK_ALLOW_DEPRECATED == 1)
+#include <crm/common/util_compat.h>
+#endif
+
+#endif
