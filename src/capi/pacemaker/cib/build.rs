@@ -1,4 +1,4 @@
-//! Sets the library's SONAME. Its symbols have no version nodes.
+//! Sets the library's SONAME.
 fn main() {
-    capi_build::shared_library("libcib.so.27", &[]);
+    let _library = capi_build::Pacemaker::library("cib");
 }

@@ -1,6 +1,5 @@
-//! Sets the library's SONAME (its symbols have no version nodes) and compiles its variadic function.
+//! Sets the library's SONAME and compiles its variadic function.
 fn main() {
-    println!("cargo:rerun-if-changed=src/format.c");
-    cc::Build::new().file("src/format.c").compile("systole_services_format");
-    capi_build::shared_library("libcrmservice.so.28", &[]);
+    let library = capi_build::Pacemaker::library("crmservice");
+    cc::Build::new().file(library.source("src/format.c")).compile("systole_services_format");
 }

@@ -1,11 +1,8 @@
-//! Sets the library's SONAME (its symbols have no version nodes) and compiles the variadic functions.
-
+//! Sets the library's SONAME and the libraries that it needs, and compiles the variadic functions.
 fn main() {
-    capi_build::shared_library("libstonithd.so.26", &[]);
-    println!("cargo:rerun-if-changed=src/variable.c");
-    cc::Build::new().file("src/variable.c").compile("systole_stonithd_variable");
-    // After Systole's own objects, so that the linker searches them last.
-    for library in ["crmcommon", "crmservice"] {
-        println!("cargo:rustc-link-lib={library}");
+    let library = capi_build::Pacemaker::library("stonithd");
+    for name in ["crmcommon", "crmservice"] {
+        library.needs(name);
     }
+    cc::Build::new().file(library.source("src/variable.c")).compile("systole_stonithd_variable");
 }

@@ -22,6 +22,7 @@ macro_rules! c_callback {
 
 /// Defines C functions that are `unsafe extern "C-unwind"` and have a panic boundary. The expression after `or` is the result
 /// after a panic. `export fn` defines a symbol of the library, `local fn` a function for a function table.
+/// `export_2_1 fn` defines a symbol that only the libraries of pacemaker 2.1 export: an internal one, or one that 3.0 has removed.
 ///
 /// ```ignore
 /// capi_ffi::functions! {
@@ -36,6 +37,15 @@ macro_rules! functions {
         $(#[$meta])*
         #[unsafe(no_mangle)]
         pub unsafe extern "C-unwind" fn $name($($arg: $type),*) -> $ret {
+            $crate::pacemaker::guarded($fallback, move || -> $ret { $body })
+        }
+        $crate::functions! { $($rest)* }
+    };
+    ($(#[$meta:meta])* export_2_1 fn $name:ident($($arg:ident: $type:ty),* $(,)?) -> $ret:ty, or $fallback:expr => $body:block $($rest:tt)*) => {
+        $(#[$meta])*
+        #[cfg_attr(not(pacemaker_3), unsafe(no_mangle))]
+        #[cfg_attr(pacemaker_3, allow(dead_code, reason = "the linker leaves it out unless another function calls it"))]
+        pub(crate) unsafe extern "C-unwind" fn $name($($arg: $type),*) -> $ret {
             $crate::pacemaker::guarded($fallback, move || -> $ret { $body })
         }
         $crate::functions! { $($rest)* }

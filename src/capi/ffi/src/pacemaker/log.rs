@@ -20,10 +20,8 @@ unsafe extern "C" {
 /// `LOG_INFO`.
 #[must_use]
 pub fn log_level() -> u32 {
-    // SAFETY: dlsym(3): a string that ends with NUL
-    let found = unsafe { libc::dlsym(libc::RTLD_DEFAULT, c"crm_log_level".as_ptr()) };
-    // SAFETY: null, or libcrmcommon's variable, an unsigned int (crm/common/logging.h)
-    unsafe { found.cast::<u32>().as_ref() }.map_or(Level::Info as u32, |level| *level)
+    // SAFETY: libcrmcommon's variable, an unsigned int (crm/common/logging.h)
+    super::find_symbol(c"crm_log_level").map_or(Level::Info as u32, |level| unsafe { level.cast::<u32>().read() })
 }
 
 /// Logs a line. `function` is the reference's function name, which appears in logs and which filters use. Does nothing if the

@@ -1,7 +1,9 @@
 //! Adds sources to the GLib main loop, which the program runs.
 
 use crate::c_callback;
-use glib_sys::{G_IO_ERR, G_IO_HUP, G_IO_IN, G_SOURCE_CONTINUE, G_SOURCE_REMOVE, GIOCondition, gboolean, gpointer};
+use glib_sys::{
+    G_IO_ERR, G_IO_HUP, G_IO_IN, G_IO_OUT, G_SOURCE_CONTINUE, G_SOURCE_REMOVE, GIOCondition, gboolean, gpointer,
+};
 use std::cell::Cell;
 use std::ffi::{c_int, c_uint};
 use std::os::fd::{AsRawFd, BorrowedFd};
@@ -44,7 +46,21 @@ impl Source {
     /// Calls `call` when the descriptor is readable or its peer has closed it, until `call` returns false. The source must be
     /// dropped before the descriptor is closed.
     pub fn readable(fd: BorrowedFd<'_>, priority: Priority, call: impl FnMut() -> bool + 'static) -> Source {
-        let condition = G_IO_IN | G_IO_HUP | G_IO_ERR;
+        Source::ready(fd, G_IO_IN, priority, call)
+    }
+
+    /// Like [`Source::readable`], for a descriptor that accepts data. A socket does so once it is connected.
+    pub fn writable(fd: BorrowedFd<'_>, priority: Priority, call: impl FnMut() -> bool + 'static) -> Source {
+        Source::ready(fd, G_IO_OUT, priority, call)
+    }
+
+    fn ready(
+        fd: BorrowedFd<'_>,
+        wanted: GIOCondition,
+        priority: Priority,
+        call: impl FnMut() -> bool + 'static,
+    ) -> Source {
+        let condition = wanted | G_IO_HUP | G_IO_ERR;
         let on_descriptor = c_callback!(on_descriptor, fn(c_int, GIOCondition, gpointer) -> gboolean);
         let free_callback = c_callback!(free_callback, fn(gpointer));
         Source::add(Box::new(call), |data| {

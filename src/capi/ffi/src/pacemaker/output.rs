@@ -1,8 +1,15 @@
 //! Prints through the output objects of pacemaker's tools (`pcmk__output_t`), which format text, XML or HTML.
+//!
+//! Only the reference's libcrmcommon creates such objects. Its internal functions for them are looked up at each call, so that
+//! the libraries also load without them.
 
 use super::c_text;
-use crate::call;
+use crate::{call, optional_function};
 use std::ffi::{CStr, CString, c_char, c_int, c_void};
+use std::ptr::{null, null_mut};
+
+/// A string, or null.
+type Text = *const c_char;
 
 /// `pcmk__output_t` with the layout of `crm/common/output_internal.h` (2.1.5). Fields that are not used here have no type.
 #[repr(C)]
@@ -73,7 +80,7 @@ impl OutputObject {
     /// # Safety
     /// `object` is live.
     pub unsafe fn begin_list(object: *mut OutputObject, title: &CStr) {
-        let none = std::ptr::null();
+        let none = null();
         // SAFETY: live, by the caller's contract
         if let Some(begin) = unsafe { (*object).begin_list } {
             // SAFETY: the object's own function; the format takes one string
@@ -86,7 +93,7 @@ impl OutputObject {
     /// # Safety
     /// `object` is live.
     pub unsafe fn item(object: *mut OutputObject, name: Option<&CStr>, text: &CStr) {
-        let name = name.map_or(std::ptr::null(), CStr::as_ptr);
+        let name = name.map_or(null(), CStr::as_ptr);
         // SAFETY: live, by the caller's contract
         if let Some(item) = unsafe { (*object).list_item } {
             // SAFETY: the object's own function; the format takes one string
@@ -146,6 +153,110 @@ impl OutputObject {
             call(|| unsafe { print(object, status, stdout, stderr) });
         }
     }
+
+    /// Adds messages to an object.
+    ///
+    /// # Safety
+    /// `object` is live. `table` is a static array of `pcmk__message_entry_t` that ends with an empty entry.
+    pub unsafe fn register_messages(object: *mut OutputObject, table: *const c_void) {
+        // SAFETY: the type in crm/common/output_internal.h; the caller's contract
+        unsafe {
+            if let Some(register) = optional_function!(c"pcmk__register_messages", fn(*mut Self, *const c_void)) {
+                register(object, table);
+            }
+        }
+    }
+
+    /// Prints text as it is.
+    ///
+    /// # Safety
+    /// `object` is live.
+    pub unsafe fn print(object: *mut OutputObject, text: &CStr) {
+        // SAFETY: the caller's contract, passed on
+        unsafe { OutputObject::print_with(c"pcmk__formatted_printf", object, text) };
+    }
+
+    /// Prints text with the indentation of the current list.
+    ///
+    /// # Safety
+    /// `object` is live.
+    pub unsafe fn print_indented(object: *mut OutputObject, text: &CStr) {
+        // SAFETY: the caller's contract, passed on
+        unsafe { OutputObject::print_with(c"pcmk__indented_printf", object, text) };
+    }
+
+    /// # Safety
+    /// `object` is live. `function` names a function that takes an object and the arguments of printf(3).
+    unsafe fn print_with(function: &CStr, object: *mut OutputObject, text: &CStr) {
+        // SAFETY: the caller's contract; the format takes one string
+        unsafe {
+            if let Some(print) = optional_function!(function, fn(*mut Self, Text, ...)) {
+                print(object, c"%s".as_ptr(), text.as_ptr());
+            }
+        }
+    }
+
+    /// Adds a `div` with a text to HTML output.
+    ///
+    /// # Safety
+    /// `object` is live.
+    pub unsafe fn add_block(object: *mut OutputObject, text: &CStr) {
+        // SAFETY: the type in crm/common/output_internal.h, in which id and class may be null; the caller's contract
+        unsafe {
+            let add = optional_function!(
+                c"pcmk__output_create_html_node",
+                fn(*mut Self, Text, Text, Text, Text) -> *mut c_void
+            );
+            if let Some(add) = add {
+                add(object, c"div".as_ptr(), null(), null(), text.as_ptr());
+            }
+        }
+    }
+
+    /// Adds an element with an optional text to XML output. Returns its `xmlNode`, or null without the reference's libcrmcommon.
+    ///
+    /// # Safety
+    /// `object` is live.
+    pub unsafe fn add_element(object: *mut OutputObject, name: &CStr, text: Option<&CStr>) -> *mut c_void {
+        // SAFETY: the types in crm/common/output_internal.h; null ends the attributes; the caller's contract
+        let added = unsafe {
+            match text {
+                Some(text) => {
+                    optional_function!(c"pcmk__output_create_xml_text_node", fn(*mut Self, Text, Text) -> *mut c_void)
+                        .map(|add| add(object, name.as_ptr(), text.as_ptr()))
+                }
+                None => optional_function!(c"pcmk__output_create_xml_node", fn(*mut Self, Text, ...) -> *mut c_void)
+                    .map(|add| add(object, name.as_ptr(), null::<c_char>())),
+            }
+        };
+        added.unwrap_or(null_mut())
+    }
+
+    /// Makes an element the parent of the following ones.
+    ///
+    /// # Safety
+    /// `object` is live. `element` is a result of [`OutputObject::add_element`] for it.
+    pub unsafe fn enter_element(object: *mut OutputObject, element: *mut c_void) {
+        // SAFETY: the type in crm/common/output_internal.h; the caller's contract
+        unsafe {
+            if let Some(push) = optional_function!(c"pcmk__output_xml_push_parent", fn(*mut Self, *mut c_void)) {
+                push(object, element);
+            }
+        }
+    }
+
+    /// Undoes the last [`OutputObject::enter_element`].
+    ///
+    /// # Safety
+    /// `object` is live.
+    pub unsafe fn leave_element(object: *mut OutputObject) {
+        // SAFETY: the type in crm/common/output_internal.h; the caller's contract
+        unsafe {
+            if let Some(pop) = optional_function!(c"pcmk__output_xml_pop_parent", fn(*mut Self)) {
+                pop(object);
+            }
+        }
+    }
 }
 
 impl Output {
@@ -200,7 +311,7 @@ impl Output {
         };
         // SAFETY: null or live, by the caller's contract
         let prompt = unsafe { object.as_ref() }.and_then(|object| object.prompt)?;
-        let (question, mut answer) = (c_text(question), std::ptr::null_mut());
+        let (question, mut answer) = (c_text(question), null_mut());
         let place = &raw mut answer;
         // SAFETY: the object's own function, which returns a string allocated with malloc(3) or nothing
         call(|| unsafe { prompt(question.as_ptr(), false, place) });

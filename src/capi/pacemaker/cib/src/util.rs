@@ -29,10 +29,9 @@ unsafe fn query_cib(cib: *mut Cib, output: *mut *mut XmlNode) -> c_int {
 
 /// Returns the program's name as libcrmcommon knows it, or null without libcrmcommon.
 fn system_name() -> *const c_char {
-    // SAFETY: dlsym(3): a string that ends with NUL
-    let found = unsafe { libc::dlsym(libc::RTLD_DEFAULT, c"crm_system_name".as_ptr()) };
-    // SAFETY: null, or libcrmcommon's variable, a pointer to a string
-    unsafe { found.cast::<*const c_char>().as_ref() }.map_or(null(), |name| *name)
+    let found = capi_ffi::pacemaker::find_symbol(c"crm_system_name");
+    // SAFETY: libcrmcommon's variable, a pointer to a string
+    found.map_or(null(), |name| unsafe { name.cast::<*const c_char>().read() })
 }
 
 functions! {

@@ -3,7 +3,7 @@
 use crate::types::Op;
 use capi_ffi::pacemaker::{ServiceAction, functions, log, text};
 use core_agents::{Class, ExecStatus, Outcome, ocf};
-use std::ffi::{CString, c_char, c_int, c_void};
+use std::ffi::{CString, c_char, c_int};
 use std::ptr::{null, null_mut};
 
 /// Sets an action's result.
@@ -97,30 +97,10 @@ functions! {
     }
 }
 
-unsafe extern "C" {
-    /// Defined in format.c.
-    fn systole_services_format_result(action: *mut c_void, agent_status: c_int, exec_status: c_int, ...);
-}
-
-/// Like `services__set_result()`, with a format and its arguments in place of the reason. Jumps to the C function, so that the
-/// arguments stay in their registers and on the stack.
-///
-/// # Safety
-/// `action` is null or of this library; format and arguments are printf(3)'s.
-#[cfg(target_arch = "x86_64")]
-#[unsafe(no_mangle)]
-#[unsafe(naked)]
-unsafe extern "C" fn services__format_result() {
-    std::arch::naked_asm!("jmp {}", sym systole_services_format_result)
-}
-
-/// Like the function above.
-///
-/// # Safety
-/// Like the function above.
-#[cfg(target_arch = "aarch64")]
-#[unsafe(no_mangle)]
-#[unsafe(naked)]
-unsafe extern "C" fn services__format_result() {
-    std::arch::naked_asm!("b {}", sym systole_services_format_result)
+capi_ffi::variadic! {
+    /// Like `services__set_result()`, with a format and its arguments in place of the reason.
+    ///
+    /// # Safety
+    /// `action` is null or of this library; format and arguments are printf(3)'s.
+    export fn services__format_result => systole_services_format_result;
 }

@@ -39,19 +39,14 @@ fn fence_agents() -> Vec<CString> {
     // SAFETY: stonith_api_new(): always safe; the result is used and freed only by its own functions
     unsafe {
         let fencer = foreign::stonith_api_new();
-        let Some(functions) = fencer.as_ref().and_then(|fencer| fencer.cmds.as_ref()) else {
+        let Some(functions) = fencer.as_ref().and_then(|fencer| fencer.functions.as_ref()) else {
             log!(Error, c"list_stonith_agents", "Could not list fence agents: API memory allocation failed");
             return Vec::new();
         };
         let (list, free) = (functions.list_agents, functions.free);
         let mut found = std::ptr::null_mut();
-        if let Some(list) = list {
-            let sync = foreign::stonith_call_options_st_opt_sync_call as c_int;
-            list(fencer, sync, std::ptr::null(), &raw mut found, 0);
-        }
-        if let Some(free) = free {
-            free(fencer);
-        }
+        list(fencer, foreign::SYNC_CALL, std::ptr::null(), &raw mut found, 0);
+        free(fencer);
         let elements = std::iter::successors(found.as_ref(), |each| each.next.as_ref());
         let names = elements.filter(|each| !each.value.is_null());
         let names = names.map(|each| CStr::from_ptr(each.value).to_owned()).collect();

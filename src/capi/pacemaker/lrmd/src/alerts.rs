@@ -1,12 +1,18 @@
 //! Sends alerts: the executor runs alert agents when something has happened in the cluster.
 
-use crate::foreign;
 use crate::lists::Pairs;
 use crate::types::{Event, Lrmd};
 use capi_ffi::pacemaker::{KeyValue, c_text, functions, log, results, text};
+use core_agents::{ExecStatus, ocf};
+use core_values::expand_fraction;
 use glib_sys::{GHashTable, GList, gpointer};
 use std::ffi::{CStr, CString, c_char, c_int};
-use std::ptr::null_mut;
+use std::time::{Duration, UNIX_EPOCH};
+
+unsafe extern "C" {
+    // libcrmcommon
+    fn rsc_op_expected_rc(event: *mut Event) -> c_int;
+}
 
 /// A flag of `enum pcmk__alert_flags` and the kind's name, which alert agents receive.
 type Kind = (u32, &'static str);
@@ -44,46 +50,14 @@ impl Pairs {
     }
 }
 
-/// The time of an event.
-struct EventTime {
-    time: *mut foreign::PreciseTime,
-    epoch: libc::time_t,
-}
-
-impl EventTime {
-    fn now() -> EventTime {
-        let mut epoch = 0;
-        // SAFETY: pcmk__time_hr_now(): a valid pointer; returns a structure for free(3), or null
-        let time = unsafe { foreign::pcmk__time_hr_now(&raw mut epoch) };
-        EventTime { time, epoch }
+/// Adds the variables `timestamp_epoch` and `timestamp_usec` and, with a format, `timestamp`. `time` counts from 1970.
+fn add_timestamps(variables: &mut Pairs, time: Duration, format: Option<&str>) {
+    if let Some(format) = format {
+        variables
+            .add("timestamp", &sys_os::format_time(&expand_fraction(format, time.subsec_micros()), time.as_secs()));
     }
-
-    /// Adds the variables `timestamp_epoch` and `timestamp_usec` and, unless `format` is null, `timestamp` in that
-    /// format.
-    ///
-    /// # Safety
-    /// `format` is null or a string.
-    unsafe fn add_timestamps(&self, format: *const c_char, variables: &mut Pairs) {
-        // SAFETY: null or libcrmcommon's
-        let Some(time) = (unsafe { self.time.as_ref() }) else { return };
-        // SAFETY: pcmk__time_format_hr(): a string and a time; returns a string for free(3), or null
-        unsafe {
-            let formatted = if format.is_null() { null_mut() } else { foreign::pcmk__time_format_hr(format, time) };
-            if let Some(stamp) = text(formatted) {
-                variables.add("timestamp", &stamp);
-            }
-            libc::free(formatted.cast());
-        }
-        variables.add("timestamp_epoch", &self.epoch.to_string());
-        variables.add("timestamp_usec", &format!("{:06}", time.useconds));
-    }
-}
-
-impl Drop for EventTime {
-    fn drop(&mut self) {
-        // SAFETY: free(3): null or libcrmcommon's malloc
-        unsafe { libc::free(self.time.cast()) };
-    }
+    variables.add("timestamp_epoch", &time.as_secs().to_string());
+    variables.add("timestamp_usec", &format!("{:06}", time.subsec_micros()));
 }
 
 /// Copies an entry of an alert's environment to the [`Pairs`] in `variables`, for `g_hash_table_foreach()`. Skips null.
@@ -119,12 +93,12 @@ impl Alert {
     ///
     /// # Safety
     /// The alert is valid, as libcrmcommon creates it.
-    unsafe fn variables(&self, common: &Pairs, moment: &EventTime) -> Pairs {
+    unsafe fn variables(&self, common: &Pairs, time: Duration) -> Pairs {
         let mut variables = Pairs(common.0.clone());
         // SAFETY: null or strings; null or a table
         unsafe {
             variables.add("recipient", &text(self.recipient).unwrap_or_default());
-            moment.add_timestamps(self.time_format, &mut variables);
+            add_timestamps(&mut variables, time, text(self.time_format).as_deref());
             if !self.environment.is_null() {
                 glib_sys::g_hash_table_foreach(self.environment, Some(add_variable), (&raw mut variables).cast());
             }
@@ -148,7 +122,7 @@ unsafe fn send_alerts(
     const FUNCTION: &CStr = c"exec_alert_list";
     common.add("kind", kind.1);
     common.add("version", &sys_pcmk_client::nearest_release().version().to_string());
-    let mut moment = None;
+    let now = UNIX_EPOCH.elapsed().unwrap_or_default();
     let (mut sent, mut failed) = (false, false);
     // SAFETY: null or an element of a list, by the caller's contract
     let elements = std::iter::successors(unsafe { list.as_ref() }, |each| unsafe { each.next.as_ref() });
@@ -161,7 +135,7 @@ unsafe fn send_alerts(
         }
         // SAFETY: a valid alert
         let (id, to, variables) = unsafe {
-            let variables = alert.variables(&common, moment.get_or_insert_with(EventTime::now));
+            let variables = alert.variables(&common, now);
             (text(alert.id).unwrap_or_default(), text(alert.recipient).unwrap_or_default(), variables)
         };
         log!(Info, FUNCTION, "Sending {} alert via {id} to {to}", kind.1);
@@ -215,7 +189,7 @@ unsafe fn variables_of<const N: usize>(pairs: [(&str, *const c_char); N]) -> Pai
 /// `event` is an event of this library.
 unsafe fn operation_variables(node: *const c_char, event: *mut Event) -> Option<Pairs> {
     // SAFETY: rsc_op_expected_rc(): an event
-    let expected = unsafe { foreign::rsc_op_expected_rc(event) };
+    let expected = unsafe { rsc_op_expected_rc(event) };
     // SAFETY: an event, by the caller's contract
     let event = unsafe { event.as_ref() }?;
     // SAFETY: null or a string
@@ -227,7 +201,8 @@ unsafe fn operation_variables(node: *const c_char, event: *mut Event) -> Option<
     let mut variables = unsafe {
         variables_of([("node", node), ("rsc", event.resource.cast_const()), ("task", event.action.cast_const())])
     };
-    let timed_out = event.status == foreign::pcmk_exec_status_PCMK_EXEC_TIMEOUT;
+    let status = ExecStatus::of(event.status);
+    let timed_out = status == ExecStatus::Timeout;
     // for a recurring operation that timed out, the executor reports no execution time
     let execution = if timed_out && event.execution == 0 { event.timeout } else { event.execution.cast_signed() };
     variables.add("interval", &event.interval.to_string());
@@ -235,16 +210,7 @@ unsafe fn operation_variables(node: *const c_char, event: *mut Event) -> Option<
     variables.add("status", &event.status.to_string());
     variables.add("rc", &event.code.to_string());
     variables.add("exec_time", &execution.to_string());
-    let done = event.status == foreign::pcmk_exec_status_PCMK_EXEC_DONE;
-    // SAFETY: strings of pacemaker's headers
-    let description = unsafe {
-        text(if done {
-            foreign::systole_lrmd_describe_exit(event.code)
-        } else {
-            foreign::systole_lrmd_describe_status(event.status)
-        })
-    };
-    variables.add("desc", &description.unwrap_or_default());
+    variables.add("desc", if status == ExecStatus::Done { ocf::describe(event.code) } else { status.name() });
     Some(variables)
 }
 

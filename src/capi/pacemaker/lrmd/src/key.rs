@@ -1,8 +1,8 @@
 //! Finds the key that remote executors and their clients share.
 
-use crate::foreign::{self, gnutls_datum_t};
 use capi_ffi::pacemaker::{functions, log, results};
-use std::ffi::{CStr, c_int};
+use std::ffi::{CStr, c_int, c_uint};
+use std::ptr::NonNull;
 use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 use sys_pcmk_client::{KeyLocation, key_locations, read_key};
@@ -73,18 +73,25 @@ pub(crate) fn load_key() -> Result<Vec<u8>, c_int> {
     Err(libc::ENOKEY)
 }
 
-/// Returns a copy of a key for GnuTLS. The caller frees it with `gnutls_free()`.
+/// `gnutls_datum_t`.
+#[repr(C)]
+#[derive(Debug)]
+pub(crate) struct Datum {
+    data: *mut u8,
+    size: c_uint,
+}
+
+/// Returns a copy of a key for GnuTLS. The caller frees it with `gnutls_free()`, which is always free(3) since GnuTLS 3.3.
 ///
 /// # Errors
 /// `ENOMEM` if there is no memory.
-pub(crate) fn to_gnutls_datum(key: &[u8]) -> Result<gnutls_datum_t, c_int> {
-    let size = u32::try_from(key.len()).map_err(|_| libc::ENOMEM)?;
-    // SAFETY: gnutls_malloc: a function of GnuTLS, set when the library is loaded
-    let place = unsafe { foreign::gnutls_malloc.map(|allocate| allocate(key.len())) };
-    let data = place.map(|place| place.cast::<u8>()).filter(|place| !place.is_null()).ok_or(libc::ENOMEM)?;
+fn to_gnutls_datum(key: &[u8]) -> Result<Datum, c_int> {
+    let size = c_uint::try_from(key.len()).map_err(|_| libc::ENOMEM)?;
+    // SAFETY: malloc(3): always safe
+    let data = NonNull::new(unsafe { libc::malloc(key.len()) }).ok_or(libc::ENOMEM)?.cast::<u8>().as_ptr();
     // SAFETY: allocated above with that size
     unsafe { data.copy_from_nonoverlapping(key.as_ptr(), key.len()) };
-    Ok(gnutls_datum_t { data, size })
+    Ok(Datum { data, size })
 }
 
 functions! {
@@ -92,7 +99,7 @@ functions! {
     ///
     /// # Safety
     /// `key` is null or valid for a write.
-    export fn lrmd__init_remote_key(key: *mut gnutls_datum_t) -> c_int, or libc::ENOKEY => {
+    export fn lrmd__init_remote_key(key: *mut Datum) -> c_int, or libc::ENOKEY => {
         if key.is_null() {
             return libc::ENOKEY;
         }

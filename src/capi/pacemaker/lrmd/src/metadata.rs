@@ -8,6 +8,7 @@ use crate::types::{Lrmd, ResourceInfo};
 use capi_ffi::pacemaker::{
     ActionCallback, ActionResult, KeyValue, ServiceAction, copy, free, functions, guarded, insert, log, table, text,
 };
+use core_agents::{ExecStatus, ocf};
 use glib_sys::GHashTable;
 use std::ffi::{CStr, c_char, c_int, c_uint, c_void};
 use std::ptr::null_mut;
@@ -15,8 +16,6 @@ use std::ptr::null_mut;
 const ACTION: &CStr = c"meta-data";
 /// Timeout of an agent in milliseconds (`CRMD_METADATA_CALL_TIMEOUT`).
 const TIMEOUT: c_int = 30_000;
-/// Exit status of an action that was not started (`PCMK_OCF_UNKNOWN`). No agent returns it.
-const NOT_STARTED: c_int = foreign::ocf_exitcode_PCMK_OCF_UNKNOWN as c_int;
 const EIO: c_int = -libc::EIO;
 
 /// An action of libcrmservice, which is freed on drop.
@@ -57,7 +56,7 @@ impl Action {
 
     /// Returns whether the action can be run. If not, libcrmservice has already set its result.
     fn can_start(&self) -> bool {
-        self.fields().rc.get() == NOT_STARTED
+        self.fields().rc.get() == ocf::UNKNOWN
     }
 }
 
@@ -76,16 +75,13 @@ unsafe fn fence_agent_metadata(provider: *const c_char, kind: *const c_char, out
     // SAFETY: stonith_api_new(): the result is used and freed only by its own functions; the caller's contract
     unsafe {
         let fencer = foreign::stonith_api_new();
-        let Some(functions) = fencer.as_ref().and_then(|fencer| fencer.cmds.as_ref()) else {
+        let Some(functions) = fencer.as_ref().and_then(|fencer| fencer.functions.as_ref()) else {
             log!(Error, c"stonith_get_metadata", "Could not get fence agent meta-data: API memory allocation failed");
             return -libc::ENOMEM;
         };
         let (metadata, free) = (functions.metadata, functions.free);
-        let sync = foreign::stonith_call_options_st_opt_sync_call as c_int;
-        let code = metadata.map_or(EINVAL, |metadata| metadata(fencer, sync, kind, provider, output, 0));
-        if let Some(free) = free {
-            free(fencer);
-        }
+        let code = metadata(fencer, foreign::SYNC_CALL, kind, provider, output, 0);
+        free(fencer);
         if code == 0 && (*output).is_null() { EIO } else { code }
     }
 }
@@ -147,9 +143,9 @@ impl Recipient {
     }
 
     /// Reports a failure before the agent was started.
-    fn report_failure(&self, code: c_uint, status: c_int, reason: &CStr) {
+    fn report_failure(&self, code: c_int, status: ExecStatus, reason: &CStr) {
         // SAFETY: a string; there is no output
-        unsafe { self.report(code.cast_signed(), status, reason.as_ptr(), [null_mut(); 2]) };
+        unsafe { self.report(code, status as c_int, reason.as_ptr(), [null_mut(); 2]) };
     }
 
     /// Calls the caller's callback with the result and the output of an action.
@@ -188,11 +184,7 @@ unsafe fn start_metadata_action(resource: &ResourceInfo, recipient: Recipient) -
     let names = [resource.standard, resource.provider, resource.kind].map(<*mut c_char>::cast_const);
     // SAFETY: null or strings, by the caller's contract
     let Some(action) = (unsafe { Action::new(name, names, null_mut()) }) else {
-        recipient.report_failure(
-            foreign::ocf_exitcode_PCMK_OCF_UNKNOWN_ERROR,
-            foreign::pcmk_exec_status_PCMK_EXEC_ERROR,
-            c"Out of memory",
-        );
+        recipient.report_failure(ocf::UNKNOWN_ERROR, ExecStatus::Error, c"Out of memory");
         return libc::ENOMEM;
     };
     if !action.can_start() {
@@ -201,11 +193,10 @@ unsafe fn start_metadata_action(resource: &ResourceInfo, recipient: Recipient) -
         return libc::EINVAL;
     }
     let recipient = Box::into_raw(Box::new(recipient));
-    let callback = capi_ffi::c_callback!(on_action_end, fn(*mut ServiceAction));
     // SAFETY: an action that was not started; once it is started, libcrmservice owns it
     unsafe {
         action.fields().cb_data.set(recipient.cast());
-        if foreign::services_action_async(action.0, Some(callback)) == 0 {
+        if foreign::services_action_async(action.0, Some(on_action_end)) == 0 {
             action.fields().cb_data.set(null_mut());
             drop(Box::from_raw(recipient));
             return capi_ffi::pacemaker::results::legacy_to_rc(capi_ffi::pacemaker::results::ERR_GENERIC);
@@ -274,11 +265,7 @@ functions! {
         // SAFETY: null or of this library, by the caller's contract
         let resource = unsafe { resource.as_ref() };
         let Some(resource) = resource.filter(|resource| !resource.standard.is_null() && !resource.kind.is_null()) else {
-            recipient.report_failure(
-                foreign::ocf_exitcode_PCMK_OCF_NOT_CONFIGURED,
-                foreign::pcmk_exec_status_PCMK_EXEC_ERROR_FATAL,
-                c"Invalid resource specification",
-            );
+            recipient.report_failure(ocf::NOT_CONFIGURED, ExecStatus::ErrorFatal, c"Invalid resource specification");
             return libc::EINVAL;
         };
         // SAFETY: strings; stonith__metadata_async() calls the caller's function

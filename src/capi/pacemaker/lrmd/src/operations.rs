@@ -8,6 +8,7 @@ use crate::types::{EventCallback, Lrmd, OperationInfo, Operations, ResourceInfo}
 use crate::{agents, metadata};
 use capi_ffi::pacemaker::{KeyValue, allocate, c_text, functions, log, malloc_text, results, text};
 use capi_ffi::set;
+use core_agents::Class;
 use core_messages::executor::{Command, Execution, RecurringOperation, Registration, recurring_in};
 use core_types::text::from_bytes;
 use core_xml::Document;
@@ -38,18 +39,11 @@ pub(crate) const TABLE: Operations = Operations {
     get_metadata_params: Some(metadata::get_metadata_params),
 };
 
-/// Returns whether agents of a standard have providers.
-pub(crate) fn has_providers(standard: &str) -> bool {
-    // SAFETY: pcmk_get_ra_caps(): a string
-    let abilities = unsafe { foreign::pcmk_get_ra_caps(c_text(standard).as_ptr()) };
-    abilities & foreign::pcmk_ra_caps_pcmk_ra_cap_provider != 0
-}
-
 /// Returns a new `lrmd_rsc_info_t` for the resource in a reply, or null if data is missing. The caller frees it.
 fn resource_info_in(id: &str, reply: &Document) -> *mut ResourceInfo {
     let Registration { class: standard, provider, kind, .. } = Registration::of(reply, reply.root());
     let (Some(standard), Some(kind)) = (standard, kind) else { return null_mut() };
-    if has_providers(standard) && provider.is_none() {
+    if Class::of(standard).has_providers() && provider.is_none() {
         return null_mut();
     }
     let provider = provider.map(c_text);
@@ -166,7 +160,7 @@ functions! {
         let (Some(connection), Some(id), Some(standard), Some(kind)) = (connection, id, standard, kind) else {
             return EINVAL;
         };
-        if has_providers(&standard) && provider.is_none() {
+        if Class::of(&standard).has_providers() && provider.is_none() {
             return EINVAL;
         }
         let resource =

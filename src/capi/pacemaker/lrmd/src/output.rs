@@ -1,26 +1,43 @@
 //! Formats lists of agents, providers and standards for the tools, as messages of libcrmcommon's output objects. `variable.c`
 //! reads their arguments from a va_list.
 
-use crate::foreign;
 use crate::lists::{lrmd_list_freeall, names};
-use crate::types::{List, Renderers};
-use capi_ffi::pacemaker::{OutputObject, functions};
-use core_types::text::from_bytes;
-use std::ffi::{CStr, CString, c_char, c_int};
+use crate::types::List;
+use capi_ffi::pacemaker::{OutputObject, functions, text};
+use std::ffi::{CStr, CString, c_char, c_int, c_void};
 use std::ptr::null;
-use sys_xml::node::{self, XmlNode};
+use sys_xml::node;
+
+/// Functions for the messages of output objects, which `variable.c` calls. Each one frees the list.
+#[repr(C)]
+#[derive(Debug)]
+struct Renderers {
+    list: unsafe extern "C-unwind" fn(*mut OutputObject, *mut List, *const c_char) -> c_int,
+    providers_for: unsafe extern "C-unwind" fn(*mut OutputObject, *mut List, *const c_char) -> c_int,
+    agents: unsafe extern "C-unwind" fn(*mut OutputObject, *mut List, *const c_char, *const c_char, bool) -> c_int,
+    providers: unsafe extern "C-unwind" fn(*mut OutputObject, *mut List, *const c_char) -> c_int,
+}
+
+unsafe extern "C" {
+    // variable.c
+    fn systole_lrmd_messages(renderers: *const Renderers) -> *const c_void;
+}
 
 static RENDERERS: Renderers = Renderers { list, providers_for, agents, providers };
 
-/// Adds an element to XML output and makes it the parent of the following ones. It has `attribute` unless `value` is
-/// null.
+/// Adds an element to XML output and makes it the parent of the following ones. Leaves out attributes without a value.
 ///
 /// # Safety
-/// `out` is a live object. `name` is a string, `value` is null or a string.
-unsafe fn begin_parent(out: *mut OutputObject, name: &CStr, attribute: &CStr, value: *const c_char) -> *mut XmlNode {
-    let end: *const c_char = null();
-    // SAFETY: pcmk__output_xml_create_parent(): pairs of strings, terminated by null; a null value ends them, too
-    unsafe { foreign::pcmk__output_xml_create_parent(out, name.as_ptr(), attribute.as_ptr(), value, end) }
+/// `out` is a live object. The values are null or strings.
+unsafe fn begin_parent(out: *mut OutputObject, name: &CStr, attributes: &[(&str, *const c_char)]) {
+    // SAFETY: the caller's contract; a new node
+    unsafe {
+        let element = OutputObject::add_element(out, name, None);
+        for (name, value) in attributes.iter().filter(|(_, value)| !value.is_null() && !element.is_null()) {
+            node::set_attribute(element.cast(), name, text(*value).as_deref());
+        }
+        OutputObject::enter_element(out, element);
+    }
 }
 
 /// Adds an element for each name, and frees the list. Returns 0.
@@ -31,7 +48,7 @@ unsafe fn add_name_elements(out: *mut OutputObject, items: *mut List, element: &
     // SAFETY: the caller's contract
     unsafe {
         for name in names(items) {
-            foreign::pcmk__output_create_xml_text_node(out, element.as_ptr(), name.as_ptr());
+            OutputObject::add_element(out, element, Some(name));
         }
         lrmd_list_freeall(items);
     }
@@ -69,7 +86,7 @@ functions! {
     local fn providers_for(out: *mut OutputObject, items: *mut List, agent: *const c_char) -> c_int, or libc::EINVAL => {
         // SAFETY: the caller's contract
         unsafe {
-            begin_parent(out, c"providers", c"for", agent);
+            begin_parent(out, c"providers", &[("for", agent)]);
             add_name_elements(out, items, c"provider")
         }
     }
@@ -85,10 +102,8 @@ functions! {
         unsafe {
             let provider = non_empty(provider);
             if xml {
-                let node = begin_parent(out, c"agents", c"standard", standard);
-                if let (Some(provider), false) = (provider, node.is_null()) {
-                    node::set_attribute(node, "provider", Some(&from_bytes(provider.to_bytes())));
-                }
+                let provider = provider.map_or(null(), CStr::as_ptr);
+                begin_parent(out, c"agents", &[("standard", standard), ("provider", provider)]);
                 return add_name_elements(out, items, c"agent");
             }
             let named = provider.or_else(|| non_empty(standard)).unwrap_or_default();
@@ -105,10 +120,7 @@ functions! {
     local fn providers(out: *mut OutputObject, items: *mut List, agent: *const c_char) -> c_int, or libc::EINVAL => {
         // SAFETY: the caller's contract
         unsafe {
-            let node = begin_parent(out, c"providers", c"standard", c"ocf".as_ptr());
-            if !agent.is_null() && !node.is_null() {
-                node::set_attribute(node, "agent", Some(&from_bytes(CStr::from_ptr(agent).to_bytes())));
-            }
+            begin_parent(out, c"providers", &[("standard", c"ocf".as_ptr()), ("agent", agent)]);
             add_name_elements(out, items, c"provider")
         }
     }
@@ -119,6 +131,6 @@ functions! {
     /// `out` is a live object.
     export fn lrmd__register_messages(out: *mut OutputObject) -> (), or () => {
         // SAFETY: a live object, by the caller's contract
-        unsafe { foreign::systole_lrmd_register(out, &raw const RENDERERS) };
+        unsafe { OutputObject::register_messages(out, systole_lrmd_messages(&raw const RENDERERS)) };
     }
 }

@@ -2,23 +2,49 @@
 //! to the remote executor. Each client has its own IPC connection of libcrmcommon to its daemon.
 
 use crate::connection::Connection;
-use crate::foreign::{self, crm_ipc_t, ipc_client_callbacks, mainloop_io_t};
 use crate::types::Lrmd;
-use capi_ffi::pacemaker::{allocate, copy, free, functions, log, parse, results, text};
+use capi_ffi::pacemaker::{IpcFlags, allocate, copy, free, functions, log, parse, results, text};
 use core_messages::executor::{
     PROXY_PAYLOAD, PROXY_USER, ProxyMessage, ProxyOperation, ProxyRequest, RELAYED_ROLE, lacks_node,
 };
+use core_messages::{acting_user, cib::ACL_USER};
 use core_xml::Document;
 use glib_sys::{GFALSE, GHashTable, GTRUE, gboolean, gpointer};
-use std::ffi::{CStr, c_char, c_int};
+use std::ffi::{CStr, c_char, c_int, c_void};
 use std::ptr::null_mut;
+use std::sync::LazyLock;
 use sys_xml::node::{self, XmlNode};
 
 /// Milliseconds that a daemon may take to accept a request, or to reply to one. Only old remote nodes need the reply at once.
 const TIMEOUT: c_int = 5000;
 const REPLY_TIMEOUT: c_int = 10_000;
-/// The controller's name.
-const CONTROLLER: &CStr = c"crmd";
+/// The controller's names, in messages and as a program.
+const CONTROLLER: [&str; 2] = ["crmd", "pacemaker-controld"];
+/// The user of a process whose id has no name. No access rule can name it.
+const UNKNOWN_USER: &str = "#unprivileged";
+
+/// `crm_ipc_t`, `mainloop_io_t` and `struct ipc_client_callbacks`, which only libcrmcommon accesses.
+type Ipc = c_void;
+type IpcSource = c_void;
+type IpcCallbacks = c_void;
+
+// libcrmcommon
+unsafe extern "C-unwind" {
+    static mut crm_system_name: *mut c_char;
+    fn crm_ipc_name(ipc: *mut Ipc) -> *const c_char;
+    fn crm_ipc_connected(ipc: *mut Ipc) -> bool;
+    fn crm_ipc_buffer_flags(ipc: *mut Ipc) -> u32;
+    fn crm_ipc_send(ipc: *mut Ipc, message: *mut XmlNode, flags: u32, timeout: i32, reply: *mut *mut XmlNode) -> c_int;
+    fn mainloop_add_ipc_client(
+        name: *const c_char,
+        priority: c_int,
+        size: usize,
+        data: *mut c_void,
+        callbacks: *mut IpcCallbacks,
+    ) -> *mut IpcSource;
+    fn mainloop_get_ipc_client(source: *mut IpcSource) -> *mut Ipc;
+    fn mainloop_del_ipc_client(source: *mut IpcSource);
+}
 
 /// `remote_proxy_t`. Callers read its fields.
 #[repr(C)]
@@ -28,8 +54,8 @@ pub(crate) struct Proxy {
     session: *mut c_char,
     /// Whether the caller itself is the daemon that the client wants. Then there is no IPC connection.
     is_local: gboolean,
-    ipc: *mut crm_ipc_t,
-    source: *mut mainloop_io_t,
+    ipc: *mut Ipc,
+    source: *mut IpcSource,
     last_request: u32,
     lrmd: *mut Lrmd,
 }
@@ -68,7 +94,7 @@ unsafe fn disconnect(proxy: *mut Proxy) {
     // SAFETY: null or live, by the caller's contract; the source calls `remote_proxy_disconnected()`
     unsafe {
         if let Some(source) = proxy.as_ref().map(|proxy| proxy.source).filter(|source| !source.is_null()) {
-            foreign::mainloop_del_ipc_client(source);
+            mainloop_del_ipc_client(source);
         }
     }
 }
@@ -78,8 +104,24 @@ unsafe fn disconnect(proxy: *mut Proxy) {
 /// # Safety
 /// `name` is null or a string.
 unsafe fn is_controller(name: *const c_char) -> bool {
-    // SAFETY: pcmk__message_name(): a string; returns a string
-    !name.is_null() && unsafe { CStr::from_ptr(foreign::pcmk__message_name(name)) } == CONTROLLER
+    // SAFETY: null or a string, by the caller's contract
+    unsafe { text(name) }.is_some_and(|name| CONTROLLER.contains(&name.as_str()))
+}
+
+/// Makes a remote node the user whose access rules apply to a request.
+///
+/// # Safety
+/// `request` is a node.
+unsafe fn set_user(request: *mut XmlNode, remote_node: &str) {
+    static OWN: LazyLock<Option<String>> = LazyLock::new(|| sys_os::user_name(sys_os::effective_user()).ok().flatten());
+    // SAFETY: a node, by the caller's contract
+    unsafe {
+        let requested = node::attribute(request, ACL_USER).or_else(|| node::attribute(request, PROXY_USER));
+        let user = acting_user(OWN.as_deref().unwrap_or(UNKNOWN_USER), remote_node, requested.as_deref()).to_owned();
+        for name in [ACL_USER, PROXY_USER] {
+            node::set_attribute(request, name, Some(&user));
+        }
+    }
 }
 
 /// Returns the daemon's name for the log.
@@ -88,7 +130,7 @@ unsafe fn is_controller(name: *const c_char) -> bool {
 /// `proxy` has a connection.
 unsafe fn daemon_name(proxy: &Proxy) -> String {
     // SAFETY: crm_ipc_name(): a connection; null or a string
-    unsafe { text(foreign::crm_ipc_name(proxy.ipc)) }.unwrap_or_default()
+    unsafe { text(crm_ipc_name(proxy.ipc)) }.unwrap_or_default()
 }
 
 /// Passes a client's request on to the daemon. With `crm_ipc_proxied`, does not wait: records `id` for the reply, or
@@ -98,15 +140,15 @@ unsafe fn daemon_name(proxy: &Proxy) -> String {
 /// `proxy` is live and has a connection. `request` is a node, which is changed.
 unsafe fn relay_request(proxy: *mut Proxy, request: *mut XmlNode, id: c_int, flags: u32) {
     const FUNCTION: &CStr = c"remote_proxy_cb";
-    let proxied = flags & foreign::crm_ipc_flags_crm_ipc_proxied != 0;
+    let proxied = flags & IpcFlags::PROXIED.bits() != 0;
     // SAFETY: live, by the caller's contract; nothing else changes it meanwhile
     unsafe {
         let mut reply = null_mut();
         let code = if proxied {
             set_default_node(&*proxy, request);
-            foreign::crm_ipc_send((*proxy).ipc, request, flags, TIMEOUT, null_mut())
+            crm_ipc_send((*proxy).ipc, request, flags, TIMEOUT, null_mut())
         } else {
-            foreign::crm_ipc_send((*proxy).ipc, request, flags, REPLY_TIMEOUT, &raw mut reply)
+            crm_ipc_send((*proxy).ipc, request, flags, REPLY_TIMEOUT, &raw mut reply)
         };
         if code < 0 {
             let (daemon, node) = (daemon_name(&*proxy), text((*proxy).node).unwrap_or_default());
@@ -184,13 +226,13 @@ unsafe fn handle_request(
             return;
         };
         let Some(own) = proxy.as_mut() else { return send_destroy(lrmd, session) };
-        if own.is_local != GFALSE || own.ipc.is_null() || !foreign::crm_ipc_connected(own.ipc) {
+        if own.is_local != GFALSE || own.ipc.is_null() || !crm_ipc_connected(own.ipc) {
             return disconnect(proxy);
         }
         own.last_request = 0;
         let request = request.as_ptr();
         node::set_attribute(request, RELAYED_ROLE.0, Some(RELAYED_ROLE.1));
-        foreign::pcmk__update_acl_user(request, capi_ffi::pacemaker::c_text(PROXY_USER).as_ptr(), node_name);
+        set_user(request, text(node_name).as_deref().unwrap_or(UNKNOWN_USER));
         relay_request(proxy, request, id, flags);
     }
 }
@@ -283,8 +325,8 @@ functions! {
                 return 1;
             };
             let Some(proxy) = proxy.cast::<Proxy>().as_mut() else { return 1 };
-            let flags = foreign::crm_ipc_buffer_flags(proxy.ipc);
-            if flags & foreign::crm_ipc_flags_crm_ipc_proxied_relay_response != 0 {
+            let flags = crm_ipc_buffer_flags(proxy.ipc);
+            if flags & IpcFlags::PROXIED_RELAY_RESPONSE.bits() != 0 {
                 let id = std::mem::take(&mut proxy.last_request);
                 send_response(proxy, &payload, id.cast_signed());
             } else {
@@ -323,7 +365,7 @@ functions! {
     /// # Safety
     /// `lrmd` is of this library. `callbacks` points to the connection's callbacks. The texts are null or strings.
     export fn remote_proxy_new(
-        lrmd: *mut Lrmd, callbacks: *mut ipc_client_callbacks, node_name: *const c_char, session: *const c_char,
+        lrmd: *mut Lrmd, callbacks: *mut IpcCallbacks, node_name: *const c_char, session: *const c_char,
         channel: *const c_char
     ) -> *mut Proxy, or null_mut() => {
         const LOW: c_int = glib_sys::G_PRIORITY_LOW;
@@ -339,11 +381,11 @@ functions! {
             proxy.node = copy(node_name);
             proxy.session = copy(session);
             proxy.lrmd = lrmd;
-            if is_controller(foreign::crm_system_name) && is_controller(channel) {
+            if is_controller(crm_system_name) && is_controller(channel) {
                 proxy.is_local = GTRUE;
             } else {
-                proxy.source = foreign::mainloop_add_ipc_client(channel, LOW, 0, place.cast(), callbacks);
-                proxy.ipc = foreign::mainloop_get_ipc_client(proxy.source);
+                proxy.source = mainloop_add_ipc_client(channel, LOW, 0, place.cast(), callbacks);
+                proxy.ipc = mainloop_get_ipc_client(proxy.source);
                 if proxy.source.is_null() {
                     remote_proxy_free(place.cast());
                     send_destroy(lrmd, session);

@@ -2,8 +2,8 @@
 //!
 //! Notifications that arrive during a synchronous call are reported in the main loop's next iteration.
 
+use crate::connecting::Connecting;
 use crate::connection::{Connection, ENOMSG, ENOTCONN, Transport};
-use crate::foreign;
 use crate::key;
 use crate::types::event;
 use capi_ffi::pacemaker::{
@@ -14,14 +14,14 @@ use core_xml::Document;
 use glib_sys::{GFALSE, gboolean, gpointer};
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
-use std::ffi::{CStr, CString, c_int, c_uint, c_void};
+use std::ffi::{CStr, CString, c_int, c_uint};
 use std::net::TcpStream;
-use std::os::fd::{FromRawFd, OwnedFd, RawFd};
-use std::ptr::null_mut;
+use std::os::fd::RawFd;
 use std::rc::Rc;
 use std::sync::Once;
 use std::sync::atomic::{AtomicI32, Ordering};
 use std::time::{Duration, Instant};
+use sys_pcmk_client::{Connect, connect_tcp};
 
 /// The TLS identity of this client (`DEFAULT_REMOTE_USERNAME`).
 const USER: &CStr = c"lrmd";
@@ -39,10 +39,8 @@ pub(crate) struct Remote {
     port: c_int,
     session: RefCell<Option<Shared>>,
     watch: RefCell<Option<Watch>>,
-    /// libcrmcommon's timer while a connection is being made.
-    timer: Cell<c_int>,
-    /// The callback's data while a connection is being made.
-    attempt: RefCell<Option<Box<Listener>>>,
+    /// The TCP connection while `connect_async()` makes it.
+    attempt: RefCell<Option<Connecting>>,
     /// Number of replies that will arrive for requests sent without waiting.
     unclaimed_replies: Cell<u32>,
     pending: RefCell<VecDeque<Document>>,
@@ -83,11 +81,12 @@ fn is_kind(message: &Document, kind: &str) -> bool {
     message.attribute(message.root(), REMOTE_KIND).is_some_and(|own| own.eq_ignore_ascii_case(kind))
 }
 
-/// Initializes GnuTLS through libcrmcommon. Only the first call in a process does anything.
-fn init_gnutls() {
+/// Makes writing to a lost connection fail instead of ending the process. Callers of the reference rely on that. Only the first
+/// call in a process does anything.
+fn ignore_sigpipe() {
     static ONCE: Once = Once::new();
-    // SAFETY: crm_gnutls_global_init(): called once per process, as libcrmcommon requires
-    ONCE.call_once(|| unsafe { foreign::crm_gnutls_global_init() });
+    // SAFETY: signal(2): no handler is installed
+    ONCE.call_once(|| _ = unsafe { libc::signal(libc::SIGPIPE, libc::SIG_IGN) });
 }
 
 /// Handles pending notifications in the main loop's next iteration.
@@ -107,19 +106,6 @@ unsafe extern "C-unwind" fn free_source_data(data: gpointer) {
     guarded((), || drop(unsafe { Box::from_raw(data.cast::<Listener>()) }));
 }
 
-/// Completes an asynchronous connection when libcrmcommon's TCP attempt has ended, and reports the result with an
-/// event. `code` is a standard code.
-unsafe extern "C-unwind" fn on_tcp_connected(data: *mut c_void, code: c_int, socket: c_int) {
-    guarded((), || {
-        // SAFETY: `attempt` of a transport that still has it: disconnecting stops libcrmcommon's timer
-        let Listener { remote, connection } = unsafe { &*data.cast::<Listener>() }.clone();
-        remote.timer.set(0);
-        drop(remote.attempt.take());
-        let result = remote.finish_connect(&connection, code, socket);
-        connection.report_event(event::CONNECT, result.err().unwrap_or(0));
-    });
-}
-
 impl Remote {
     /// Creates a transport for a server and port. Does not connect.
     pub(crate) fn new(server: CString, port: c_int) -> Remote {
@@ -128,7 +114,6 @@ impl Remote {
             port,
             session: RefCell::default(),
             watch: RefCell::default(),
-            timer: Cell::default(),
             attempt: RefCell::default(),
             unclaimed_replies: Cell::default(),
             pending: RefCell::default(),
@@ -148,11 +133,6 @@ impl Remote {
 
     /// Stops connecting. No event reports it.
     fn stop_attempt(&self) {
-        let timer = self.timer.take();
-        if timer > 0 {
-            // SAFETY: g_source_remove(): libcrmcommon's timer, which is active until `on_tcp_connected` is called
-            unsafe { glib_sys::g_source_remove(timer.cast_unsigned()) };
-        }
         drop(self.attempt.take());
     }
 
@@ -184,24 +164,24 @@ impl Remote {
         *self.watch.borrow_mut() = Some(Watch::new(fd, Rc::new(self.listener(connection))));
     }
 
-    /// Logs that the TCP connection failed, under the reference's function name `function`.
-    fn log_failure(&self, function: &CStr, code: c_int) {
-        let (address, reason) = (self.address(), results::describe(code));
-        log!(Warning, function, "Pacemaker Remote connection to {address} failed: {reason} | rc={code}");
+    /// Opens the TCP connection. Logs a failure under the reference's function name `function`, and returns `-ENOTCONN`.
+    fn open_stream(&self, function: &CStr, mode: Connect) -> Result<TcpStream, c_int> {
+        ignore_sigpipe();
+        connect_tcp(&self.server.to_string_lossy(), self.port, mode, log_remote).map_err(|_| {
+            let (address, reason, code) = (self.address(), results::describe(ENOTCONN), libc::ENOTCONN);
+            log!(Warning, function, "Pacemaker Remote connection to {address} failed: {reason} | rc={code}");
+            ENOTCONN
+        })
     }
 
     /// Starts a TLS session with the shared key over a connected socket, and returns the descriptor. After a failure,
     /// reports a disconnection and returns a negative errno.
-    fn start_tls_session(&self, connection: &Connection, function: &CStr, socket: c_int) -> Result<RawFd, c_int> {
-        // SAFETY: libcrmcommon passed the ownership of the socket
-        let socket = unsafe { OwnedFd::from_raw_fd(socket) };
+    fn start_tls_session(&self, connection: &Connection, function: &CStr, stream: TcpStream) -> Result<RawFd, c_int> {
         let address = self.address();
         let session = key::load_key().map_err(|code| -code).and_then(|key| {
-            Session::over(TcpStream::from(socket), Security::Key(USER, &key), log_remote).map_err(|refused| {
-                match refused {
-                    RemoteError::Unreachable => ENOTCONN,
-                    RemoteError::TlsFailed => -libc::EKEYREJECTED,
-                }
+            Session::over(stream, Security::Key(USER, &key), log_remote).map_err(|refused| match refused {
+                RemoteError::Unreachable => ENOTCONN,
+                RemoteError::TlsFailed => -libc::EKEYREJECTED,
             })
         });
         let session = session.inspect_err(|code| {
@@ -216,15 +196,15 @@ impl Remote {
     }
 
     /// Completes an asynchronous connection: creates the session and registers.
-    fn finish_connect(self: &Rc<Self>, connection: &Rc<Connection>, code: c_int, socket: c_int) -> Result<(), c_int> {
+    fn finish_connect(self: &Rc<Self>, connection: &Rc<Connection>, attempt: Connecting) -> Result<(), c_int> {
         const FUNCTION: &CStr = c"lrmd_tcp_connect_cb";
-        if code != 0 {
-            let (address, reason) = (self.address(), results::describe(results::rc_to_legacy(code)));
+        let stream = attempt.finish().map_err(|errno| {
+            let (address, reason) = (self.address(), results::describe(-errno));
             self.report_disconnection(connection);
-            log!(Info, FUNCTION, "Could not connect to Pacemaker Remote at {address}: {reason} | rc={code}");
-            return Err(results::rc_to_legacy(code));
-        }
-        let fd = self.start_tls_session(connection, FUNCTION, socket)?;
+            log!(Info, FUNCTION, "Could not connect to Pacemaker Remote at {address}: {reason} | rc={errno}");
+            -errno
+        })?;
+        let fd = self.start_tls_session(connection, FUNCTION, stream)?;
         self.watch(connection, fd);
         // the caller's name is not kept, as in the reference
         connection.register(Some(&format!("pacemaker-remote-{}", self.address())))
@@ -346,26 +326,9 @@ impl Transport for Remote {
 
     fn connect(self: Rc<Self>, connection: &Rc<Connection>, in_loop: bool) -> Result<RawFd, c_int> {
         const FUNCTION: &CStr = c"lrmd_tls_connect";
-        init_gnutls();
-        let mut socket = -1;
-        // SAFETY: pcmk__connect_remote(): a string, a valid pointer; without a callback it is synchronous
-        let code = unsafe {
-            foreign::pcmk__connect_remote(
-                self.server.as_ptr(),
-                self.port,
-                0,
-                null_mut(),
-                &raw mut socket,
-                null_mut(),
-                None,
-            )
-        };
-        if code != 0 || socket < 0 {
-            self.log_failure(FUNCTION, code);
-            self.report_disconnection(connection);
-            return Err(ENOTCONN);
-        }
-        let fd = self.start_tls_session(connection, FUNCTION, socket)?;
+        let stream =
+            self.open_stream(FUNCTION, Connect::Wait).inspect_err(|_| self.report_disconnection(connection))?;
+        let fd = self.start_tls_session(connection, FUNCTION, stream)?;
         if in_loop {
             self.watch(connection, fd);
         }
@@ -380,31 +343,15 @@ impl Transport for Remote {
         timeout: c_int,
     ) -> Result<(), c_int> {
         self.stop_attempt();
-        let attempt = Box::new(self.listener(connection));
-        let data = (&raw const *attempt).cast_mut();
-        *self.attempt.borrow_mut() = Some(attempt);
-        init_gnutls();
-        let (mut timer, mut socket) = (0, -1);
-        // SAFETY: pcmk__connect_remote(): a string, valid pointers, data that lives until the timer is stopped
-        let code = unsafe {
-            foreign::pcmk__connect_remote(
-                self.server.as_ptr(),
-                self.port,
-                timeout,
-                &raw mut timer,
-                &raw mut socket,
-                data.cast(),
-                Some(on_tcp_connected),
-            )
+        let stream = self.open_stream(c"lrmd_tls_connect_async", Connect::Start);
+        let stream = stream.inspect_err(|code| connection.report_event(event::CONNECT, *code))?;
+        let Listener { remote, connection } = self.listener(connection);
+        let ended = move || {
+            let Some(attempt) = remote.attempt.take() else { return };
+            let result = remote.finish_connect(&connection, attempt);
+            connection.report_event(event::CONNECT, result.err().unwrap_or(0));
         };
-        if code != 0 {
-            self.log_failure(c"lrmd_tls_connect_async", code);
-            drop(self.attempt.take());
-            let code = results::rc_to_legacy(code);
-            connection.report_event(event::CONNECT, code);
-            return Err(code);
-        }
-        self.timer.set(timer);
+        *self.attempt.borrow_mut() = Some(Connecting::new(stream, timeout, ended));
         Ok(())
     }
 

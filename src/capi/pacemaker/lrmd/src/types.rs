@@ -1,6 +1,6 @@
-//! The structures of `crm/lrmd.h` (2.1.5), and the one that this library shares with `variable.c`.
+//! The structures of `crm/lrmd.h`.
 
-use capi_ffi::pacemaker::{KeyValue, OutputObject};
+use capi_ffi::pacemaker::KeyValue;
 use glib_sys::{GHashTable, GList};
 use std::ffi::{c_char, c_int, c_uint, c_void};
 use sys_xml::node::XmlNode;
@@ -149,15 +149,4 @@ pub(crate) struct Lrmd {
     pub(crate) operations: *mut Operations,
     /// A counted reference to a `Connection`.
     pub(crate) own: *const c_void,
-}
-
-/// Functions for the messages of output objects, which `variable.c` calls. Each one frees the list.
-#[repr(C)]
-#[derive(Debug)]
-pub(crate) struct Renderers {
-    pub(crate) list: unsafe extern "C-unwind" fn(*mut OutputObject, *mut List, *const c_char) -> c_int,
-    pub(crate) providers_for: unsafe extern "C-unwind" fn(*mut OutputObject, *mut List, *const c_char) -> c_int,
-    pub(crate) agents:
-        unsafe extern "C-unwind" fn(*mut OutputObject, *mut List, *const c_char, *const c_char, bool) -> c_int,
-    pub(crate) providers: unsafe extern "C-unwind" fn(*mut OutputObject, *mut List, *const c_char) -> c_int,
 }

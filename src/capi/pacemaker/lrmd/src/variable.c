@@ -1,8 +1,9 @@
-/* What Rust cannot express: functions with a va_list, and inline functions of pacemaker's headers. */
+/* What Rust cannot express: functions with a va_list. */
 #include <stdarg.h>
 #include <stdbool.h>
 
-#include <crm/lrmd.h>
+/* Only Rust reads its elements. */
+typedef struct lrmd_list_s lrmd_list_t;
 
 /* Functions that format lists. They free the list. */
 struct renderers {
@@ -18,8 +19,6 @@ struct message {
 	const char *format;
 	int (*function)(void *out, va_list arguments);
 };
-
-extern void pcmk__register_messages(void *out, const struct message *table);
 
 static const struct renderers *renderers;
 
@@ -76,18 +75,9 @@ static const struct message messages[] = {
 	{ 0 },
 };
 
-void systole_lrmd_register(void *out, const struct renderers *functions)
+/* Returns the table of messages, which call these functions. */
+const struct message *systole_lrmd_messages(const struct renderers *functions)
 {
 	renderers = functions;
-	pcmk__register_messages(out, messages);
-}
-
-const char *systole_lrmd_describe_exit(int code)
-{
-	return services_ocf_exitcode_str((enum ocf_exitcode) code);
-}
-
-const char *systole_lrmd_describe_status(int status)
-{
-	return pcmk_exec_status_str((enum pcmk_exec_status) status);
+	return messages;
 }

@@ -1,6 +1,6 @@
 //! Declarations for the parts of libcrmcommon and libcrmservice that this library uses.
 
-use capi_ffi::pacemaker::{OutputObject, ServiceAction};
+use capi_ffi::pacemaker::ServiceAction;
 use std::ffi::{c_char, c_int};
 use sys_xml::node::XmlNode;
 
@@ -28,18 +28,6 @@ unsafe extern "C-unwind" {
     pub(crate) fn crm_time_as_string(time: *const Time, flags: c_int) -> *mut c_char;
     pub(crate) fn crm_time_free(time: *mut Time);
     pub(crate) fn dump_xml_formatted_with_text(node: *mut XmlNode) -> *mut c_char;
-    pub(crate) fn pcmk__indented_printf(out: *mut OutputObject, format: *const c_char, ...);
-    pub(crate) fn pcmk__formatted_printf(out: *mut OutputObject, format: *const c_char, ...);
-    pub(crate) fn pcmk__output_create_xml_node(out: *mut OutputObject, name: *const c_char, ...) -> *mut XmlNode;
-    pub(crate) fn pcmk__output_create_html_node(
-        out: *mut OutputObject,
-        element: *const c_char,
-        id: *const c_char,
-        class: *const c_char,
-        text: *const c_char,
-    ) -> *mut XmlNode;
-    pub(crate) fn pcmk__output_xml_push_parent(out: *mut OutputObject, parent: *mut XmlNode);
-    pub(crate) fn pcmk__output_xml_pop_parent(out: *mut OutputObject);
     // libcrmservice
     pub(crate) fn services_action_create_generic(
         path: *const c_char,

@@ -3,14 +3,12 @@
 //! Counterpart: `lib/fencing/st_output.c` (2.1.5).
 
 use crate::descriptions::{describe, format_time};
-use crate::foreign;
 use crate::history::{elements, later_success, to_entry};
 use crate::types::History;
 use capi_ffi::pacemaker::{OutputObject, c_text, call, functions, text};
 use core_messages::fencer::State;
 use glib_sys::GList;
-use std::ffi::{CStr, c_char, c_int, c_longlong, c_uint};
-use std::ptr::null;
+use std::ffi::{CStr, c_char, c_int, c_uint, c_void};
 use sys_xml::node::{self, XmlNode};
 
 /// Standard code if nothing was printed (`pcmk_rc_no_output`).
@@ -64,7 +62,7 @@ pub(crate) struct Renderers {
 
 unsafe extern "C-unwind" {
     // variable.c
-    fn systole_stonithd_register(out: *mut OutputObject, renderers: *const Renderers);
+    fn systole_stonithd_messages(renderers: *const Renderers) -> *const c_void;
 }
 
 static RENDERERS: Renderers = Renderers { list, event, last_fenced, validation };
@@ -74,11 +72,10 @@ static RENDERERS: Renderers = Renderers { list, event, last_fenced, validation }
 /// # Safety
 /// `out` is live.
 unsafe fn add_element(out: *mut OutputObject, name: &CStr, attributes: &[(&str, Option<&str>)]) -> *mut XmlNode {
-    let end: *const c_char = null();
-    // SAFETY: pcmk__output_create_xml_node(): a live object, strings, terminated by null; a new node
+    // SAFETY: a live object, by the caller's contract; a new node
     unsafe {
-        let node = foreign::pcmk__output_create_xml_node(out, name.as_ptr(), end);
-        for (name, value) in attributes {
+        let node = OutputObject::add_element(out, name, None).cast::<XmlNode>();
+        for (name, value) in attributes.iter().filter(|_| !node.is_null()) {
             node::set_attribute(node, name, *value);
         }
         node
@@ -90,13 +87,12 @@ unsafe fn add_element(out: *mut OutputObject, name: &CStr, attributes: &[(&str, 
 /// # Safety
 /// `out` is live.
 unsafe fn print_line(out: *mut OutputObject, line: &str) {
-    let line = c_text(line);
-    // SAFETY: a live object; the format takes one string
+    // SAFETY: a live object, by the caller's contract
     unsafe {
         if OutputObject::format(out) == c"html" {
-            foreign::pcmk__output_create_html_node(out, c"div".as_ptr(), null(), null(), line.as_ptr());
+            OutputObject::add_block(out, &c_text(line));
         } else {
-            foreign::pcmk__indented_printf(out, c"%s\n".as_ptr(), line.as_ptr());
+            OutputObject::print_indented(out, &c_text(&format!("{line}\n")));
         }
     }
 }
@@ -209,7 +205,7 @@ functions! {
                 let described = c_text(&describe(event, is_full, later.as_deref(), options));
                 OutputObject::item(out, Some(class), &described);
             } else if only_time {
-                foreign::pcmk__formatted_printf(out, c"%lld\n".as_ptr(), c_longlong::from(event.completed));
+                OutputObject::print(out, &c_text(&format!("{}\n", event.completed)));
             } else {
                 print_line(out, &describe(event, is_full, later.as_deref(), options));
             }
@@ -257,9 +253,9 @@ functions! {
             if OutputObject::format(out) == c"xml" {
                 let valid = if code == 0 { "true" } else { "false" };
                 let attributes = [("agent", Some(&*agent)), ("valid", Some(valid)), ("device", device.as_deref())];
-                foreign::pcmk__output_xml_push_parent(out, add_element(out, c"validate", &attributes));
+                OutputObject::enter_element(out, add_element(out, c"validate", &attributes).cast());
                 OutputObject::print_program_output(out, code, stdout, stderr);
-                foreign::pcmk__output_xml_pop_parent(out);
+                OutputObject::leave_element(out);
                 return code;
             }
             let device = device.map_or_else(String::new, |device| format!(" on {device}"));
@@ -276,7 +272,7 @@ functions! {
     /// `out` is a live object.
     export fn stonith__register_messages(out: *mut OutputObject) -> (), or () => {
         // SAFETY: a live object, by the caller's contract
-        unsafe { systole_stonithd_register(out, &raw const RENDERERS) };
+        unsafe { OutputObject::register_messages(out, systole_stonithd_messages(&raw const RENDERERS)) };
     }
 }
 

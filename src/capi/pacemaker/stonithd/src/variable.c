@@ -33,7 +33,6 @@ struct message {
 	int (*function)(void *out, va_list arguments);
 };
 
-extern void pcmk__register_messages(void *out, const struct message *table);
 extern void qb_log_from_external_source(const char *function, const char *file, const char *format, uint8_t priority,
                                         uint32_t line, uint32_t tags, ...);
 
@@ -116,10 +115,11 @@ static const struct message messages[] = {
 	{ 0 },
 };
 
-void systole_stonithd_register(void *out, const struct renderers *functions)
+/* Returns the table of messages, which call these functions. */
+const struct message *systole_stonithd_messages(const struct renderers *functions)
 {
 	renderers = functions;
-	pcmk__register_messages(out, messages);
+	return messages;
 }
 
 /* Logs for a Linux-HA plugin. The priorities are those of pils/plugin.h. */

@@ -8,7 +8,7 @@ use core_agents::{ExecStatus, ocf};
 use core_messages::cib::concerns;
 use core_rules::{effective_values, sets_in};
 use core_types::{Change, Release};
-use core_values::{DateTime, is_true, parse_millis};
+use core_values::{DateTime, expand_fraction, is_true, parse_millis};
 use core_xml::{Document, NodeId};
 use std::collections::BTreeMap;
 
@@ -16,8 +16,6 @@ use std::collections::BTreeMap;
 const TIMEOUT: i32 = 30_000;
 /// Default format of the time.
 const TIME_FORMAT: &str = "%H:%M:%S.%06N";
-/// Maximum number of digits of a fraction of a second.
-const DIGITS_MAX: usize = 6;
 /// The beginnings of variables' names: the old one and the current one.
 const PREFIXES: [&str; 2] = ["CRM_notify_", "CRM_alert_"];
 
@@ -285,28 +283,6 @@ pub fn is_relevant(notification: &Document) -> bool {
     concerns(notification, PATH)
 }
 
-/// Replaces `%1N` to `%6N` in a time format by that many digits of the fraction of a second (`pcmk__time_format_hr()`).
-/// Leaves other specifiers to strftime(3).
-fn expand_fraction(format: &str, micros: u32) -> String {
-    let mut result = String::new();
-    let mut rest = format;
-    while let Some((text, specifier)) = rest.split_once('%') {
-        result += text;
-        let width = specifier.bytes().take_while(u8::is_ascii_digit).count();
-        let (digits, after) = specifier.split_at(width);
-        if let Some(after) = after.strip_prefix('N') {
-            let digits = digits.parse().unwrap_or(0).min(DIGITS_MAX);
-            result += &format!("{micros:06}")[..digits];
-            rest = after;
-        } else {
-            let end = width + after.chars().next().map_or(0, char::len_utf8);
-            result += &format!("%{}", &specifier[..end]);
-            rest = &specifier[end..];
-        }
-    }
-    result + rest
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -375,15 +351,6 @@ mod tests {
         assert!(alerts[2].is_for(probe(0)) && !alerts[2].is_for(probe(7)));
         let variables = alerts[2].variables(probe(0), Moment { seconds: 0, micros: 0 }, str::to_owned);
         assert!(variables.contains(&("CRM_alert_desc".to_owned(), "ok".to_owned())), "{variables:?}");
-    }
-
-    #[test]
-    fn only_the_fraction_of_a_second_is_replaced() {
-        for (format, expected) in
-            [("%3N", "012"), ("%N", ""), ("%%3N%9Nx", "%%3N012345x"), ("%", "%"), ("%5d %H", "%5d %H")]
-        {
-            assert_eq!(expand_fraction(format, 12_345), expected, "{format}");
-        }
     }
 
     #[test]

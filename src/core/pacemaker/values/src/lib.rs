@@ -9,6 +9,7 @@
 mod boolean;
 mod date;
 mod duration;
+mod fraction;
 mod metadata;
 mod node_state;
 mod pairs;
@@ -19,6 +20,7 @@ mod watchdog;
 pub use boolean::{is_true, parse_boolean};
 pub use date::{DateTime, Notation};
 pub use duration::{format_millis, format_millis_with, parse_interval, parse_millis};
+pub use fraction::expand_fraction;
 pub use metadata::{Description, metadata};
 pub use node_state::{is_controller_online, is_member};
 pub use pairs::{append_pairs, pairs_in};

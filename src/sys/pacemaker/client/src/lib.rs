@@ -16,7 +16,7 @@ pub use address::Address;
 pub use cib::{CIB_BUFFER_MIN, CibManager};
 pub use daemon::{Daemon, RequestError};
 pub use release::{RELEASE_VARIABLE, ReleaseError, find_release, nearest_release};
-pub use remote::{Log, Remote, RemoteError, Security};
+pub use remote::{Connect, Log, Remote, RemoteError, Security, connect_tcp};
 pub use remote_key::{KeyLocation, find_key, key_locations, read_key};
 pub use request::{ReplyError, encode_request, message_text, receive_reply, send_request};
 

@@ -6,9 +6,10 @@ use core_pcmk_ipc::{REMOTE_HEADER_SIZE, StreamDecoder, encode_remote};
 use core_types::{Level, LogLine};
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
+use nix::sys::socket::{AddressFamily, SockFlag, SockType, SockaddrStorage, connect, socket};
 use std::ffi::CStr;
 use std::io::{self, Read, Write};
-use std::net::TcpStream;
+use std::net::{SocketAddr, TcpStream, ToSocketAddrs};
 use std::os::fd::{AsFd, AsRawFd, RawFd};
 use std::time::{Duration, Instant};
 use sys_tls::{Identity, Session, Stream};
@@ -42,6 +43,15 @@ pub enum Security<'a> {
     Certificate(Identity),
 }
 
+/// Whether [`connect_tcp`] blocks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Connect {
+    /// It returns a connected stream.
+    Wait,
+    /// It only starts to connect. The stream becomes writable at the end, and [`TcpStream::take_error`] has the result.
+    Start,
+}
+
 /// Receives the details of failures.
 pub type Log = fn(LogLine);
 
@@ -60,14 +70,7 @@ impl Remote {
     /// # Errors
     /// [`RemoteError`]; the log has the details.
     pub fn connect(server: &str, port: i32, security: Security<'_>, log: Log) -> Result<Remote, RemoteError> {
-        const FUNCTION: &str = "pcmk__connect_remote";
-        log(LogLine::new(Level::Info, FUNCTION, format!("Attempting remote connection to {server}:{port}")));
-        let port = u16::try_from(port).map_err(|_| RemoteError::Unreachable)?;
-        let stream = TcpStream::connect((server, port)).map_err(|error| {
-            log(LogLine::new(Level::Warning, FUNCTION, format!("Could not connect socket: {error}")));
-            RemoteError::Unreachable
-        })?;
-        Remote::over(stream, security, log)
+        Remote::over(connect_tcp(server, port, Connect::Wait, log)?, security, log)
     }
 
     /// Does the same as [`Remote::connect`] with a stream that is connected.
@@ -160,6 +163,39 @@ impl Remote {
             }
             await_fd(&self.stream, PollFlags::POLLIN, limit.saturating_duration_since(Instant::now()))?;
         }
+    }
+}
+
+/// Connects to the first of a server's addresses that does not fail. Resolving the name always blocks.
+///
+/// # Errors
+/// [`RemoteError::Unreachable`]; the log has the details.
+pub fn connect_tcp(server: &str, port: i32, mode: Connect, log: Log) -> Result<TcpStream, RemoteError> {
+    const FUNCTION: &str = "pcmk__connect_remote";
+    let port = u16::try_from(port).map_err(|_| RemoteError::Unreachable)?;
+    let mut addresses = (server, port).to_socket_addrs().map_err(|error| {
+        log(LogLine::new(Level::Error, FUNCTION, format!("Unable to get IP address info for {server}: {error}")));
+        RemoteError::Unreachable
+    })?;
+    let attempt = |address: SocketAddr| {
+        log(LogLine::new(Level::Info, FUNCTION, format!("Attempting remote connection to {}:{port}", address.ip())));
+        let stream = match mode {
+            Connect::Wait => TcpStream::connect(address),
+            Connect::Start => start_connecting(address),
+        };
+        let report = |error: &io::Error| format!("Could not connect socket: {error}");
+        stream.inspect_err(|error| log(LogLine::new(Level::Warning, FUNCTION, report(error)))).ok()
+    };
+    addresses.find_map(attempt).ok_or(RemoteError::Unreachable)
+}
+
+/// Returns a socket that does not block and is connecting to an address.
+fn start_connecting(address: SocketAddr) -> io::Result<TcpStream> {
+    let family = if address.is_ipv4() { AddressFamily::Inet } else { AddressFamily::Inet6 };
+    let socket = socket(family, SockType::Stream, SockFlag::SOCK_NONBLOCK | SockFlag::SOCK_CLOEXEC, None)?;
+    match connect(socket.as_raw_fd(), &SockaddrStorage::from(address)) {
+        Ok(()) | Err(Errno::EINPROGRESS) => Ok(socket.into()),
+        Err(errno) => Err(errno.into()),
     }
 }
 
