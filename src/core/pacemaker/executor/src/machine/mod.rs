@@ -14,7 +14,7 @@ mod unit;
 
 use alert::Alert;
 use core_agents::{ActionQueues, Invocation};
-use core_messages::executor::{new_client, options::DROP_RECURRING};
+use core_messages::executor::{new_client, options::DROP_RECURRING_BIT};
 use core_messages::fencer::Call;
 use core_pcmk_ipc::ClientId;
 use core_types::{Level, LogLine, Now, Release};
@@ -206,12 +206,12 @@ impl Executor {
         self.notify_all(new_client());
     }
 
-    /// Removes a client. Cancels its recurring operations on resources that were registered with [`DROP_RECURRING`].
+    /// Removes a client. Cancels its recurring operations on resources that were registered with [`DROP_RECURRING_BIT`].
     pub fn disconnect(&mut self, id: ClientId, now: Now) {
         if self.clients.remove(&id).is_none() {
             return;
         }
-        let is_dropping = |resource: &Resource| resource.options & DROP_RECURRING == DROP_RECURRING;
+        let is_dropping = |resource: &Resource| resource.options & DROP_RECURRING_BIT != 0;
         let names: Vec<String> =
             self.resources.iter().filter(|(_, resource)| is_dropping(resource)).map(|(name, _)| name.clone()).collect();
         for name in names {

@@ -85,6 +85,8 @@ pub mod options {
     pub const NOTIFY_CHANGES: i32 = 4;
     /// Option of a registration: recurring operations end when the client that requested them disconnects.
     pub const DROP_RECURRING: i32 = 3;
+    /// The bit that distinguishes [`DROP_RECURRING`] from the other options. Clients of pacemaker 3.0 send only this one.
+    pub const DROP_RECURRING_BIT: i32 = 1;
 }
 
 /// The operation of a request or notification.
