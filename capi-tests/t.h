@@ -49,6 +49,13 @@
 /* Ends the program if the expression is not CS_OK. For preparations that all later steps need. */
 #define NEED(expr) t_need(#expr, (int)(expr))
 
+/* Code that needs what pacemaker 3.0 has removed or keeps internal. */
+#ifdef PACEMAKER_3
+#define IN_2_1(...)
+#else
+#define IN_2_1(...) __VA_ARGS__
+#endif
+
 /* Prints the last line. Used as `return T_END();` in main, so that an early exit is visible. */
 #define T_END() (puts("end"), fflush(stdout), 0)
 

@@ -73,14 +73,14 @@ static void nodes(cib_t *cib)
 	for (size_t i = 0; i < sizeof(ids) / sizeof(*ids); i++) {
 		char *name = NULL;
 
-		NUM(query_node_uname(cib, ids[i], &name));
+		IN_2_1(NUM(query_node_uname(cib, ids[i], &name));)
 		printf("%s: %s\n", ids[i], name ? name : "none");
 		free(name);
 	}
 	for (size_t i = 0; i < sizeof(scopes) / sizeof(*scopes); i++) {
-		NUM(set_standby(cib, "1", scopes[i], "on"));
-		NUM(set_standby(cib, "7", scopes[i], "on"));
-		NUM(set_standby(cib, "2", scopes[i], NULL));
+		IN_2_1(NUM(set_standby(cib, "1", scopes[i], "on"));)
+		IN_2_1(NUM(set_standby(cib, "7", scopes[i], "on"));)
+		IN_2_1(NUM(set_standby(cib, "2", scopes[i], NULL));)
 		show_part(cib, "nodes", 0);
 		show_part(cib, "status", 0);
 	}

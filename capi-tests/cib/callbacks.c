@@ -22,14 +22,17 @@ static int query(cib_t *cib, char *name)
 int main(int argc, char **argv)
 {
 	cib_t *cib = started(argc, argv);
-	xmlNode *generation = cib_get_generation(cib);
 	int first, third;
+
+#ifndef PACEMAKER_3
+	xmlNode *generation = cib_get_generation(cib);
 
 	printf("%s\n", generation ? (const char *) generation->name : "none");
 	for (xmlAttr *each = generation ? generation->properties : NULL; each; each = each->next)
 		printf(" %s", (const char *) each->name);
 	printf("\n");
 	free_xml(generation);
+#endif
 	NUM(num_cib_op_callbacks());
 	first = query(cib, "first");
 	query(cib, "second");

@@ -1,11 +1,40 @@
 /* Shared parts of the programs: a CIB of the variant in the program's argument, and functions that print its parts. */
 #include "t.h"
 
+#include <libxml/parser.h>
 #include <stdbool.h>
 
 #include <crm/cib.h>
 #include <crm/common/xml.h>
 #include <crm/crm.h>
+
+#ifdef PACEMAKER_3
+/* Stand-ins for what pacemaker 3.0 has removed. */
+#define cib_quorum_override 0
+
+T_UNUSED static xmlNode *string2xml(const char *text)
+{
+	xmlDoc *document = xmlReadDoc((const xmlChar *) text, NULL, NULL, XML_PARSE_NOBLANKS);
+	xmlNode *copy = document ? copy_xml(xmlDocGetRootElement(document)) : NULL;
+
+	xmlFreeDoc(document);
+	return copy;
+}
+
+T_UNUSED static char *dump_xml_unformatted(xmlNode *xml)
+{
+	xmlBuffer *buffer = xmlBufferCreate();
+	char *text;
+
+	xmlNodeDump(buffer, xml->doc, xml, 0, 0);
+	text = strdup((const char *) xmlBufferContent(buffer));
+	xmlBufferFree(buffer);
+	return text;
+}
+
+#define dump_xml_formatted dump_xml_unformatted
+#define xml_remove_prop(xml, name) xmlUnsetProp((xml), (const xmlChar *) (name))
+#endif
 
 /* Options for most calls. Whether the manager has quorum on its own varies, so the calls must not depend on it. */
 #define SYNC (cib_sync_call | cib_quorum_override)

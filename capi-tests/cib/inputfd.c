@@ -1,4 +1,5 @@
 /* Only the variants that have inputfd. */
+/* T_ONLY_2_1 */
 #include "common.h"
 
 int main(void)

@@ -8,6 +8,7 @@ static const char *const sections[] = {
 	"acls", "tags", "fencing-topology", "alerts", "tickets", "all", "no-such", "", NULL,
 };
 
+#ifndef PACEMAKER_3
 /* Prints the meta-data without the words of its descriptions, which are each library's own. */
 static void metadata(void)
 {
@@ -51,6 +52,7 @@ static void places(void)
 	printf("%s\n", get_object_root("nodes", NULL) ? "found" : "none");
 	free_xml(cib);
 }
+#endif
 
 static void shadows(void)
 {
@@ -91,7 +93,7 @@ int main(void)
 	GHashTable *set = g_hash_table_new(g_str_hash, g_str_equal);
 
 	crm_xml_init();
-	places();
+	IN_2_1(places();)
 	for (int epoch = -1; epoch < 2; epoch++) {
 		xmlNode *empty = createEmptyCib(epoch);
 		char *text = dump_xml_formatted(empty);
@@ -100,6 +102,7 @@ int main(void)
 		free(text);
 		free_xml(empty);
 	}
+#ifndef PACEMAKER_3
 	for (int round = 0; round < 2; round++) {
 		for (size_t i = 0; i < sizeof(options) / sizeof(*options); i++) {
 			const char *value = cib_pref(set, options[i]);
@@ -110,8 +113,9 @@ int main(void)
 		g_hash_table_insert(set, "cluster-ipc-limit", "no number");
 		g_hash_table_insert(set, "no-such", "here");
 	}
-	g_hash_table_destroy(set);
 	metadata();
+#endif
+	g_hash_table_destroy(set);
 	shadows();
 	kinds();
 	return T_END();

@@ -1,4 +1,5 @@
 /* Applies change notifications to a CIB, with patchsets of both formats. */
+/* T_ONLY_2_1 */
 #include "common.h"
 
 #include <crm/cib/util.h>

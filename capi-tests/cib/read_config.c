@@ -1,4 +1,5 @@
 /* The cluster options that result from sets, their order, rules and references. */
+/* T_ONLY_2_1 */
 #include "common.h"
 
 /* No installed header declares this function. */

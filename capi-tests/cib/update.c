@@ -1,4 +1,5 @@
 /* T_VARIANTS native file */
+/* T_ONLY_2_1 */
 #include "common.h"
 
 static const struct change changes[] = {

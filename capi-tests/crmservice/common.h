@@ -18,6 +18,23 @@ void services__set_result(svc_action_t *action, int agent_status, enum pcmk_exec
 void services__format_result(svc_action_t *action, int agent_status, enum pcmk_exec_status exec_status,
 			     const char *format, ...);
 
+#ifdef PACEMAKER_3
+/* The public function returns no action that cannot run, and sets a result that the internal one leaves open. */
+T_UNUSED static svc_action_t *without_result(svc_action_t *op)
+{
+	if (op == NULL) {
+		op = services_action_create_generic(NULL, NULL);
+		op->id = strdup("refused");
+		op->rc = PCMK_OCF_NOT_INSTALLED;
+	} else {
+		op->rc = PCMK_OCF_UNKNOWN;
+	}
+	return op;
+}
+
+#define services__create_resource_action(...) without_result(resources_action_create(__VA_ARGS__))
+#endif
+
 #define AGENTS "/usr/lib/ocf/resource.d/test"
 
 /* The number of actions that have not ended yet. */
@@ -53,7 +70,7 @@ T_UNUSED static void show(const char *what, svc_action_t *op)
 	text("agent", op->agent);
 	printf(" params=%d", op->params ? (int) g_hash_table_size(op->params) : -1);
 	printf(" rc=%d status=%d cancel=%d flags=%d", op->rc, op->status, op->cancel, (int) op->flags);
-	text("reason", services__exit_reason(op));
+	IN_2_1(text("reason", services__exit_reason(op));)
 	text("out", op->stdout_data);
 	text("err", op->stderr_data);
 	text("data", op->cb_data);

@@ -1,3 +1,4 @@
+/* T_ONLY_2_1 */
 #include "common.h"
 
 int main(void)

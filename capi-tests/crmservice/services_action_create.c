@@ -1,4 +1,5 @@
 /* The reference returns null even for valid actions; Systole's library does not (docs/reference/differences.md). */
+/* T_ONLY_2_1 */
 #include "common.h"
 
 int main(void)

@@ -27,6 +27,11 @@ extern int lrmd__metadata_async(lrmd_rsc_info_t *rsc, void (*callback)(int, cons
 extern void lrmd__set_result(lrmd_event_data_t *event, enum ocf_exitcode rc, int status, const char *reason);
 extern void lrmd__reset_result(lrmd_event_data_t *event);
 
+#ifdef PACEMAKER_3
+#define lrmd__set_result(event, code, status, reason) \
+	((event)->rc = (code), (event)->op_status = (status), (event)->exit_reason = strdup(reason))
+#endif
+
 /* The number of events that no await() has counted yet. */
 static int pending_events;
 

@@ -1,3 +1,4 @@
+/* T_ONLY_2_1 */
 #include "common.h"
 
 static void on_metadata(int pid, const result_t *result, void *data)

@@ -27,6 +27,12 @@ extern int stonith__event_execution_status(stonith_event_t *event);
 extern const char *stonith__event_exit_reason(stonith_event_t *event);
 extern char *stonith__event_description(stonith_event_t *event);
 
+#ifdef PACEMAKER_3
+#define T_STONITH_NOTIFY_DISCONNECT "st_notify_disconnect"
+#define T_STONITH_NOTIFY_FENCE "st_notify_fence"
+#define T_STONITH_NOTIFY_HISTORY "st_notify_history"
+#endif
+
 /* Calls whose result is in the reply. */
 #define SYNC st_opt_sync_call
 
@@ -70,25 +76,26 @@ T_UNUSED static void show_client(const char *name)
 T_UNUSED static void on_event(stonith_t *st, stonith_event_t *event)
 {
 	pending++;
-	printf("event %s state=%d result=%d exit=%d status=%d", event->operation ? event->operation : "-", st->state,
-	       event->result, stonith__event_exit_status(event), stonith__event_execution_status(event));
-	show("reason", stonith__event_exit_reason(event));
+	printf("event %s state=%d result=%d", event->operation ? event->operation : "-", st->state, event->result);
+	IN_2_1(printf(" exit=%d status=%d", stonith__event_exit_status(event), stonith__event_execution_status(event));)
+	IN_2_1(show("reason", stonith__event_exit_reason(event));)
 	show("target", event->target);
 	show("action", event->action);
 	show("executioner", event->executioner);
 	show("device", event->device);
 	show_client(event->client_origin);
-	printf(" id=%d origin=%d type=%d message=%d\n", event->id != NULL, event->origin != NULL, event->type != NULL,
-	       event->message != NULL);
+	printf(" id=%d origin=%d", event->id != NULL, event->origin != NULL);
+	IN_2_1(printf(" type=%d message=%d", event->type != NULL, event->message != NULL);)
+	printf("\n");
 	fflush(stdout);
 }
 
 T_UNUSED static void on_result(stonith_t *st, stonith_callback_data_t *data)
 {
 	pending++;
-	printf("result of %d: %d exit=%d status=%d state=%d", data->call_id, data->rc, stonith__exit_status(data),
-	       stonith__execution_status(data), st->state);
-	show("reason", stonith__exit_reason(data));
+	printf("result of %d: %d state=%d", data->call_id, data->rc, st->state);
+	IN_2_1(printf(" exit=%d status=%d", stonith__exit_status(data), stonith__execution_status(data));)
+	IN_2_1(show("reason", stonith__exit_reason(data));)
 	show("data", data->userdata);
 	printf("\n");
 	fflush(stdout);

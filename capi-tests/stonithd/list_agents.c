@@ -23,9 +23,10 @@ int main(void)
 	show_values("more", CALL(st, list_agents, SYNC, "redhat", &list, 5), list);
 	NUM(CALL(st, list_agents, SYNC, NULL, NULL, 5));
 	for (size_t i = 0; i < G_N_ELEMENTS(agents); i++) {
-		printf("%s: %d %d %d %s\n", agents[i], stonith_agent_exists(agents[i], 0),
-		       stonith_get_namespace(agents[i], NULL), stonith_get_namespace(agents[i], "internal"),
-		       get_stonith_provider(agents[i], "heartbeat"));
+		printf("%s: %d %d %d", agents[i], stonith_agent_exists(agents[i], 0),
+		       stonith_get_namespace(agents[i], NULL), stonith_get_namespace(agents[i], "internal"));
+		IN_2_1(printf(" %s", get_stonith_provider(agents[i], "heartbeat"));)
+		printf("\n");
 	}
 	NUM(stonith_agent_exists(NULL, 5));
 	for (int i = -1; i < 6; i++)

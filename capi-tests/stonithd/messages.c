@@ -1,4 +1,5 @@
 /* Lists and descriptions of fencing as the tools print them. T_VARIANTS text xml html */
+/* T_ONLY_2_1 */
 #include "common.h"
 
 /* pcmk__output_t, whose header is not installed */

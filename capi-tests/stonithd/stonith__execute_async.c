@@ -1,4 +1,5 @@
 /* Actions of agents, as the fencer runs them. */
+/* T_ONLY_2_1 */
 #include "common.h"
 
 typedef struct action action_t;

@@ -1,3 +1,4 @@
+/* T_ONLY_2_1 */
 #include "common.h"
 
 extern int stonith__metadata_async(const char *agent, int timeout,

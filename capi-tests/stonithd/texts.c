@@ -1,4 +1,5 @@
 /* Functions that convert codes and describe events; they do not need the fencer. */
+/* T_ONLY_2_1 */
 #include "common.h"
 
 extern int stonith__legacy2status(int rc);
@@ -59,10 +60,6 @@ int main(void)
 		       stonith__result2rc(&(result_t) { 1, 2, NULL, NULL, errors[i] }));
 	for (size_t i = 0; i < G_N_ELEMENTS(lists); i++)
 		targets(lists[i]);
-	for (int i = -1; i < 6; i++)
-		puts(stonith_op_state_str(i));
-	printf("%s %s %s %s %s\n", stonith_action_str(NULL), stonith_action_str("on"), stonith_action_str("off"),
-	       stonith_action_str("reboot"), stonith_action_str("x"));
 	printf("%d %d %s\n", stonith__exit_status(NULL), stonith__execution_status(NULL),
 	       stonith__exit_reason(NULL) ? "reason" : "no reason");
 	printf("%d %d %s\n", stonith__event_exit_status(NULL), stonith__event_execution_status(NULL),

@@ -1,4 +1,5 @@
 /* Internal functions that create and read messages. */
+/* T_ONLY_2_1 */
 #include "common.h"
 
 #include <crm/common/xml.h>

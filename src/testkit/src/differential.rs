@@ -148,13 +148,13 @@ fn judge_result(
 }
 
 /// Returns whether two outcomes agree. Standard error is not compared: it has the libraries' own messages, if any.
-fn is_same_outcome(expected: &Outcome, actual: &Outcome) -> bool {
+pub(crate) fn is_same_outcome(expected: &Outcome, actual: &Outcome) -> bool {
     expected.status == actual.status && expected.stdout == actual.stdout
 }
 
 /// Describes how two outcomes differ: the status, up to [`SHOWN`] lines of output marked as by `diff`, and the first
 /// line of a different standard error.
-fn difference(expected: &Outcome, actual: &Outcome) -> String {
+pub(crate) fn difference(expected: &Outcome, actual: &Outcome) -> String {
     let mut text = String::new();
     if expected.status != actual.status {
         // writing to a string cannot fail
@@ -251,7 +251,7 @@ fn start_service(program: &Program, combination: &Combination, log: &Path) -> Re
 }
 
 /// Returns whether a source contains [`FRESH`]. False if it cannot be read.
-fn needs_fresh_daemon(source: &Path) -> bool {
+pub(crate) fn needs_fresh_daemon(source: &Path) -> bool {
     fs::read_to_string(source).is_ok_and(|text| text.contains(FRESH))
 }
 

@@ -42,16 +42,16 @@ impl Generation {
         self.version.starts_with('3')
     }
 
-    fn headers(&self) -> PathBuf {
+    pub(crate) fn headers(&self) -> PathBuf {
         self.root.join("usr/include/pacemaker")
     }
 
-    fn libraries(&self) -> PathBuf {
+    pub(crate) fn libraries(&self) -> PathBuf {
         self.root.join(format!("usr/lib/{}-linux-gnu", std::env::consts::ARCH))
     }
 
     /// Returns the SONAME of one of the reference's libraries, and its number.
-    fn soname(&self, name: &str) -> (String, u32) {
+    pub(crate) fn soname(&self, name: &str) -> (String, u32) {
         let files = fs::read_dir(self.libraries()).expect("the system has libraries").flatten();
         let mut names = files.filter_map(|file| file.file_name().into_string().ok());
         let prefix = format!("lib{name}.so.");

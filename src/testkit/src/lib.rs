@@ -1,6 +1,7 @@
 //! Virtual hosts, a simulated cluster, differential tests, and a client that breaks the protocol.
 #![forbid(unsafe_code)]
 
+pub mod client_programs;
 pub mod cluster;
 pub mod compile;
 pub mod daemon;

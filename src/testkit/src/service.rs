@@ -2,7 +2,7 @@
 
 use crate::{
     daemon::Daemon,
-    host::{Host, Outcome},
+    host::{Host, Outcome, System},
     pacemaker::{self, Running},
     stack::trials::{CIB_MANAGER_PATH, EXECUTOR_PATH, FENCER_PATH},
 };
@@ -50,7 +50,12 @@ impl Service {
     /// Boots a host, runs the `host.sh` in `folder` if there is one, and starts the daemons that the library `group`
     /// needs.
     pub fn pacemaker(group: &str, daemons: &Daemons, folder: &Path) -> io::Result<Service> {
-        let host = pacemaker::boot(&AGENTS)?;
+        Service::pacemaker_on(None, group, daemons, folder)
+    }
+
+    /// Does the same as [`Service::pacemaker`], with this machine's system or with Debian 13.
+    pub fn pacemaker_on(system: Option<&System>, group: &str, daemons: &Daemons, folder: &Path) -> io::Result<Service> {
+        let host = pacemaker::boot_system(system, &AGENTS)?;
         let script = folder.join(SCRIPT);
         if script.exists() {
             let made = Outcome::of(&host.command("sh").arg(script).output()?);
@@ -61,7 +66,7 @@ impl Service {
         let running = match group {
             "lrmd" => vec![start_executor(&host, &daemons.executor)?],
             "cib" => start_cib_manager(&host, daemons)?,
-            "stonithd" => start_fencer(&host, daemons)?,
+            "stonithd" => start_fencer(&host, daemons, if system.is_some() { "-s" } else { "-c" })?,
             _ => Vec::new(),
         };
         Ok(Service::Pacemaker(host, running))
@@ -109,7 +114,7 @@ fn start_cib_manager(host: &Host, daemons: &Daemons) -> io::Result<Vec<Running>>
 }
 
 /// Starts corosync and a fencer that needs no CIB, and waits until they serve clients. Returns both processes.
-fn start_fencer(host: &Host, daemons: &Daemons) -> io::Result<Vec<Running>> {
+fn start_fencer(host: &Host, daemons: &Daemons, without_cib: &str) -> io::Result<Vec<Running>> {
     let corosync = pacemaker::corosync(host, &daemons.corosync.display().to_string())?;
-    Ok(vec![corosync, pacemaker::fencer(host, put_in_place(host, &daemons.fencer, FENCER_PATH)?, &["-c"])?])
+    Ok(vec![corosync, pacemaker::fencer(host, put_in_place(host, &daemons.fencer, FENCER_PATH)?, &[without_cib])?])
 }

@@ -234,6 +234,21 @@ pub unsafe fn overwrite(node: *mut XmlNode, document: &Document) -> bool {
     true
 }
 
+/// Adds a copy of a document as the last child of an element. Returns false without any change if the document nests too deep.
+///
+/// # Safety
+/// As for [`set_attribute`].
+#[must_use]
+pub unsafe fn append(parent: *mut XmlNode, document: &Document) -> bool {
+    let Some(new) = create(document) else { return false };
+    // SAFETY: xmlDocCopyNode(), xmlAddChild(): this function's own node is copied for the element's document, and then freed
+    unsafe {
+        ffi::xmlAddChild(parent, ffi::xmlDocCopyNode(new.as_ptr(), (*parent).doc, 1));
+        free(new.as_ptr());
+    }
+    true
+}
+
 /// Frees a node with its content, and its document if it is the root (`free_xml()`). Ignores null.
 ///
 /// # Safety

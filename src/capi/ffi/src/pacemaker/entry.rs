@@ -44,7 +44,7 @@ macro_rules! functions {
     ($(#[$meta:meta])* export_2_1 fn $name:ident($($arg:ident: $type:ty),* $(,)?) -> $ret:ty, or $fallback:expr => $body:block $($rest:tt)*) => {
         $(#[$meta])*
         #[cfg_attr(not(pacemaker_3), unsafe(no_mangle))]
-        #[cfg_attr(pacemaker_3, allow(dead_code, reason = "the linker leaves it out unless another function calls it"))]
+        #[cfg_attr(pacemaker_3, allow(dead_code, non_snake_case, reason = "unless it is called, the linker omits it"))]
         pub(crate) unsafe extern "C-unwind" fn $name($($arg: $type),*) -> $ret {
             $crate::pacemaker::guarded($fallback, move || -> $ret { $body })
         }

@@ -120,7 +120,7 @@ functions! {
     ///
     /// # Safety
     /// `cib` is null or of this library. `out` is null or a live object. The texts are null or strings.
-    export fn cib__update_node_attr(
+    export_2_1 fn cib__update_node_attr(
         out: *mut OutputObject, cib: *mut Cib, options: c_int, section: *const c_char, node: *const c_char,
         set_type: *const c_char, set: *const c_char, id: *const c_char, name: *const c_char, value: *const c_char,
         user: *const c_char, node_type: *const c_char
@@ -138,7 +138,7 @@ functions! {
     ///
     /// # Safety
     /// As `cib__update_node_attr()`; `result` is null or valid for a write.
-    export fn cib__get_node_attrs(
+    export_2_1 fn cib__get_node_attrs(
         _out: *mut OutputObject, cib: *mut Cib, section: *const c_char, node: *const c_char, set_type: *const c_char,
         set: *const c_char, id: *const c_char, name: *const c_char, user: *const c_char, result: *mut *mut XmlNode
     ) -> c_int, or INVALID => {
@@ -155,7 +155,7 @@ functions! {
     ///
     /// # Safety
     /// As `cib__update_node_attr()`.
-    export fn cib__delete_node_attr(
+    export_2_1 fn cib__delete_node_attr(
         out: *mut OutputObject, cib: *mut Cib, options: c_int, section: *const c_char, node: *const c_char,
         set_type: *const c_char, set: *const c_char, id: *const c_char, name: *const c_char, value: *const c_char,
         user: *const c_char

@@ -5,7 +5,7 @@
 
 use crate::convert::{EINVAL, UNSUPPORTED, message_field, text, to_c_node};
 use crate::types::variant;
-use crate::types::{CallCallback, CallbackClient, Cib, FreeFunction, NotifyCallback, NotifyClient, OpCallback, Timer};
+use crate::types::{CallCallback, CallbackClient, Cib, FreeFunction, NotifyCallback, NotifyClient, Timer};
 use capi_ffi::pacemaker::{c_callback, call as call_user, functions, log, results};
 use core_messages::cib::{CALL_DATA, CibError, Kind, SUBTYPE, call_of, rc_of};
 use core_xml::Document;
@@ -232,7 +232,8 @@ functions! {
     ///
     /// # Safety
     /// `cib` is null or of this library.
-    export fn cib_client_set_op_callback(cib: *mut Cib, callback: Option<OpCallback>) -> c_int, or EINVAL => {
+    #[cfg(not(pacemaker_3))]
+    export_2_1 fn cib_client_set_op_callback(cib: *mut Cib, callback: Option<crate::types::OpCallback>) -> c_int, or EINVAL => {
         // SAFETY: null or of this library, by the caller's contract
         let Some(cib) = (unsafe { cib.as_mut() }) else { return EINVAL };
         if callback.is_none() {
@@ -246,7 +247,7 @@ functions! {
     ///
     /// # Safety
     /// `cib` is null or of this library; `event` is null or a string.
-    export fn cib_client_add_notify_callback(
+    export_2_1 fn cib_client_add_notify_callback(
         cib: *mut Cib, event: *const c_char, callback: Option<NotifyCallback>
     ) -> c_int, or EINVAL => {
         if cib.is_null() || event.is_null() {
@@ -277,7 +278,7 @@ functions! {
     ///
     /// # Safety
     /// As `cib_client_add_notify_callback()`.
-    export fn cib_client_del_notify_callback(
+    export_2_1 fn cib_client_del_notify_callback(
         cib: *mut Cib, event: *const c_char, callback: Option<NotifyCallback>
     ) -> c_int, or EINVAL => {
         if cib.is_null() || event.is_null() {
@@ -314,7 +315,7 @@ functions! {
     ///
     /// # Safety
     /// Both are items of a list of notifications.
-    export fn ciblib_GCompareFunc(a: *const c_void, b: *const c_void) -> c_int, or 0 => {
+    export_2_1 fn ciblib_GCompareFunc(a: *const c_void, b: *const c_void) -> c_int, or 0 => {
         // SAFETY: items, by the caller's contract
         let (a, b) = unsafe { (&*a.cast::<NotifyClient>(), &*b.cast::<NotifyClient>()) };
         if a.event.is_null() || b.event.is_null() {
@@ -330,7 +331,7 @@ functions! {
     ///
     /// # Safety
     /// `cib` is of this library. The callback accepts the data.
-    export fn cib_client_register_callback(
+    export_2_1 fn cib_client_register_callback(
         cib: *mut Cib, call: c_int, timeout: c_int, only_success: gboolean, user_data: *mut c_void,
         name: *const c_char, callback: Option<CallCallback>
     ) -> gboolean, or GFALSE => {
@@ -346,7 +347,7 @@ functions! {
     ///
     /// # Safety
     /// As `cib_client_register_callback()`; only this library frees the data.
-    export fn cib_client_register_callback_full(
+    export_2_1 fn cib_client_register_callback_full(
         cib: *mut Cib, call: c_int, timeout: c_int, only_success: gboolean, user_data: *mut c_void,
         name: *const c_char, callback: Option<CallCallback>, free_function: Option<FreeFunction>
     ) -> gboolean, or GFALSE => {
@@ -394,7 +395,7 @@ functions! {
     ///
     /// # Safety
     /// As `remove_cib_op_callback()`.
-    export fn cib__lookup_id(call: c_int) -> *mut CallbackClient, or null_mut() => {
+    export_2_1 fn cib__lookup_id(call: c_int) -> *mut CallbackClient, or null_mut() => {
         lock_calls().get(&call).map_or(null_mut(), |pending| pending.0)
     }
 
@@ -402,7 +403,7 @@ functions! {
     ///
     /// # Safety
     /// `cib` is null or of this library. `message` is null or a node.
-    export fn cib_native_callback(cib: *mut Cib, message: *mut XmlNode, call: c_int, result: c_int) -> (), or () => {
+    export_2_1 fn cib_native_callback(cib: *mut Cib, message: *mut XmlNode, call: c_int, result: c_int) -> (), or () => {
         const FUNCTION: &CStr = c"cib_native_callback";
         let (mut call, mut result, mut output) = (call, result, null_mut());
         // SAFETY: null or a node, by the caller's contract
@@ -416,7 +417,7 @@ functions! {
             result = 0;
         }
         // SAFETY: null or of this library, by the caller's contract
-        let global = unsafe { cib.as_ref() }.map(|cib| cib.op_callback);
+        let global = unsafe { cib.as_ref() }.map(Cib::op_callback);
         // SAFETY: as for every function of this library
         let client = unsafe { cib__lookup_id(call).as_ref() };
         let registered = client.map(|client| (client.callback, client.only_success, client.user_data));
@@ -443,7 +444,7 @@ functions! {
     ///
     /// # Safety
     /// `item` is null or an item of a list of notification callbacks. `message` is null or a node.
-    export fn cib_native_notify(item: *mut c_void, message: *mut c_void) -> (), or () => {
+    export_2_1 fn cib_native_notify(item: *mut c_void, message: *mut c_void) -> (), or () => {
         const FUNCTION: &CStr = c"cib_native_notify";
         let message: *mut XmlNode = message.cast();
         if message.is_null() {

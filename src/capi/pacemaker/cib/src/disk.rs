@@ -39,7 +39,7 @@ functions! {
     ///
     /// # Safety
     /// `path` and `digest` are null or strings. `root` is null or valid for a write.
-    export fn cib_file_read_and_verify(
+    export_2_1 fn cib_file_read_and_verify(
         path: *const c_char, digest: *const c_char, root: *mut *mut XmlNode
     ) -> c_int, or EINVAL => {
         // SAFETY: null or strings and valid for a write, by the caller's contract
@@ -68,7 +68,7 @@ functions! {
     ///
     /// # Safety
     /// `root` is null or a node. The texts are null or strings.
-    export fn cib_file_write_with_digest(
+    export_2_1 fn cib_file_write_with_digest(
         root: *mut XmlNode, directory: *const c_char, name: *const c_char
     ) -> c_int, or SAVE => {
         // SAFETY: null or a node and strings, by the caller's contract

@@ -3,7 +3,7 @@
 //! Counterpart: the file variant in `lib/cib/cib_file.c` (2.1.5). The file is read at sign-on and written at sign-off. Each
 //! `cib_t` has its own CIB; in the reference, all file variants of a process share one.
 
-use crate::convert::{EINVAL, ENOTCONN, ENXIO, UNSUPPORTED, set, text, to_c_node};
+use crate::convert::{EINVAL, ENOTCONN, ENXIO, UNSUPPORTED, c_text, set, text, to_c_node};
 use crate::object;
 use crate::perform::{finish_patchset, trace_decisions};
 use crate::requests::read_command;
@@ -14,7 +14,7 @@ use core_cib::{CibError, Failure};
 use core_messages::cib::Command;
 use core_xml::{Document, Form};
 use std::cell::RefCell;
-use std::ffi::{CStr, c_char, c_int, c_uint};
+use std::ffi::{CStr, CString, c_char, c_int, c_uint};
 use std::path::{Path, PathBuf};
 use std::ptr::{null, null_mut};
 use sys_cib::{CibFile, FileError, Outcome as Done, SaveError};
@@ -23,19 +23,26 @@ use sys_xml::node::XmlNode;
 /// The private data of a file variant.
 struct FileCib {
     path: PathBuf,
+    /// A random id. Only callers use it.
+    id: CString,
     /// The content between sign-on and sign-off.
     open: RefCell<Option<CibFile>>,
 }
 
 /// Creates a disconnected `cib_t` for a file, which is not read yet.
 pub(crate) fn new_handle(path: &Path) -> *mut CibHandle {
-    let own = Box::into_raw(Box::new(FileCib { path: path.to_owned(), open: RefCell::default() }));
+    let id = c_text(&sys_os::uuid().unwrap_or_default());
+    let own = Box::into_raw(Box::new(FileCib { path: path.to_owned(), id, open: RefCell::default() }));
     object::new_handle(variant::FILE, own.cast(), |cib, operations| {
         cib.delegate = Some(cib_file_perform_op_delegate);
         operations.signon = Some(cib_file_signon);
         operations.signoff = Some(cib_file_signoff);
         operations.free = Some(cib_file_free);
-        operations.inputfd = Some(no_descriptor);
+        #[cfg(not(pacemaker_3))]
+        {
+            operations.inputfd = Some(no_descriptor);
+        }
+        operations.client_id = Some(client_ids);
         operations.register_notification = Some(no_notification);
         operations.set_connection_dnotify = Some(no_dnotify);
     })
@@ -80,7 +87,7 @@ struct Outcome {
 }
 
 /// Carries out a query or a change on the CIB in memory. The result is `-ENOTCONN` before sign-on. If the new CIB is rejected,
-/// prints it with line numbers to standard error.
+/// pacemaker 2.1 prints it with line numbers to standard error.
 fn perform(own: &FileCib, request: &Command) -> Outcome {
     log!(
         Info,
@@ -101,7 +108,7 @@ fn perform(own: &FileCib, request: &Command) -> Outcome {
             Outcome { result: 0, output: None }
         }
         Err(Failure { error, answer, rejected, .. }) => {
-            if let Some(rejected) = rejected {
+            if let Some(rejected) = rejected.filter(|_| cfg!(not(pacemaker_3))) {
                 // the log contains the validator's messages
                 sys_os::print_error(core_schema::numbered(&rejected.text(rejected.root(), Form::Formatted)));
             }
@@ -111,7 +118,19 @@ fn perform(own: &FileCib, request: &Command) -> Outcome {
 }
 
 functions! {
+    /// Gives the id of this `cib_t` for both kinds of requests (`client_id()`).
+    local fn client_ids(
+        cib: *mut CibHandle, for_async: *mut *const c_char, for_sync: *mut *const c_char
+    ) -> c_int, or EINVAL => {
+        // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
+        unsafe {
+            let Some(own) = private_data(cib) else { return EINVAL };
+            object::report_ids([for_async, for_sync], [Some(&own.id); 2])
+        }
+    }
+
     /// Returns `-EPROTONOSUPPORT` for `inputfd()`: a file has no descriptor to poll.
+    #[cfg(not(pacemaker_3))]
     local fn no_descriptor(_cib: *mut CibHandle) -> c_int, or UNSUPPORTED => {
         UNSUPPORTED
     }
@@ -130,7 +149,7 @@ functions! {
     ///
     /// # Safety
     /// `cib` is null or of this library; `name` is null or a string.
-    export fn cib_file_signon(cib: *mut CibHandle, name: *const c_char, _kind: c_uint) -> c_int, or EINVAL => {
+    export_2_1 fn cib_file_signon(cib: *mut CibHandle, name: *const c_char, _kind: c_uint) -> c_int, or EINVAL => {
         const FUNCTION: &CStr = c"cib_file_signon";
         // SAFETY: the caller's contract, passed on
         let (Some(own), name) = (unsafe { (private_data(cib), text(name)) }) else { return EINVAL };
@@ -158,16 +177,13 @@ functions! {
     ///
     /// # Safety
     /// `cib` is null or of this library.
-    export fn cib_file_signoff(cib: *mut CibHandle) -> c_int, or EINVAL => {
+    export_2_1 fn cib_file_signoff(cib: *mut CibHandle) -> c_int, or EINVAL => {
         const FUNCTION: &CStr = c"cib_file_signoff";
         // SAFETY: the caller's contract, passed on
         let Some(own) = (unsafe { private_data(cib) }) else { return EINVAL };
         log!(Debug, FUNCTION, "Disconnecting from the CIB manager");
         // SAFETY: of this library
-        unsafe {
-            (*cib).state = state::DISCONNECTED;
-            (*cib).kind = connection::NONE;
-        }
+        unsafe { object::set_signed_off(cib) };
         let Some(open) = own.open.take() else { return 0 };
         let path = own.path.display();
         let mut lines = Vec::new();
@@ -195,7 +211,7 @@ functions! {
     ///
     /// # Safety
     /// `cib` is null or of this library. It is not used any more.
-    export fn cib_file_free(cib: *mut CibHandle) -> c_int, or EINVAL => {
+    export_2_1 fn cib_file_free(cib: *mut CibHandle) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
         unsafe {
             if private_data(cib).is_none() {
@@ -215,7 +231,7 @@ functions! {
     ///
     /// # Safety
     /// As `cib_internal_op()`.
-    export fn cib_file_perform_op(
+    export_2_1 fn cib_file_perform_op(
         cib: *mut CibHandle, operation: *const c_char, host: *const c_char, section: *const c_char, data: *mut XmlNode,
         output: *mut *mut XmlNode, options: c_int
     ) -> c_int, or EINVAL => {
@@ -227,7 +243,7 @@ functions! {
     ///
     /// # Safety
     /// As `cib_internal_op()`.
-    export fn cib_file_perform_op_delegate(
+    export_2_1 fn cib_file_perform_op_delegate(
         cib: *mut CibHandle, operation: *const c_char, host: *const c_char, section: *const c_char, data: *mut XmlNode,
         output: *mut *mut XmlNode, options: c_int, user: *const c_char
     ) -> c_int, or EINVAL => {
@@ -235,6 +251,10 @@ functions! {
         let Some(own) = (unsafe { private_data(cib) }) else { return EINVAL };
         // SAFETY: of this library
         if unsafe { (*cib).state } == state::DISCONNECTED {
+            if cfg!(pacemaker_3) {
+                // SAFETY: null or valid for a write, by the caller's contract
+                unsafe { set(output, null_mut()) };
+            }
             return ENOTCONN;
         }
         // SAFETY: null or valid for a write, by the caller's contract
@@ -245,10 +265,7 @@ functions! {
             return UNSUPPORTED;
         }
         // SAFETY: of this library
-        let (call, callback) = unsafe {
-            (*cib).call_id = (*cib).call_id.wrapping_add(1);
-            ((*cib).call_id, (*cib).op_callback)
-        };
+        let (call, callback) = unsafe { ((*cib).next_call(), (*cib).op_callback()) };
         let done = perform(own, &request);
         let answer = done.output.as_ref().map_or(null_mut(), to_c_node);
         if let Some(callback) = callback {

@@ -1,6 +1,6 @@
-//! `libcib.so.27`: reads and changes the cluster's configuration and status for C programs.
+//! `libcib.so.27` and `libcib.so.54`: reads and changes the cluster's configuration and status for C programs.
 //!
-//! Counterpart: `lib/cib` (2.1.5). The functions use nodes of libxml2 and types of GLib. Internally, a CIB is a document of
+//! Counterpart: `lib/cib` (2.1.5 and 3.0.0). The functions use nodes of libxml2 and types of GLib. Internally, a CIB is a document of
 //! `core_xml`, and `core_cib` carries out the requests. libcrmcommon isn't needed. The log is libqb's, callers pass the output
 //! objects of the tools, and libxml2 has the registrations for the nodes' private data.
 //!
@@ -15,12 +15,14 @@ mod native;
 mod new;
 mod nodes;
 mod object;
+#[cfg(not(pacemaker_3))]
 mod options;
 mod perform;
 mod process;
 mod remote;
 mod requests;
 mod schemas;
+mod transaction;
 mod types;
 mod util;
 mod watch;

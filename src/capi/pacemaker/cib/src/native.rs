@@ -4,9 +4,11 @@
 //! caller polls the descriptor itself, they are not delivered.
 
 use crate::callbacks::{dispatch, free_notify, remove_all_callbacks};
-use crate::convert::{COMM_CODES, ECOMM, EINVAL, ENOMSG, ENOTCONN, EPROTO, parse, set, set_with, text, to_c_node};
+use crate::convert::{
+    COMM_CODES, ECOMM, EINVAL, ENOMSG, ENOTCONN, EPROTO, c_text, parse, set, set_with, text, to_c_node,
+};
 use crate::object;
-use crate::requests::{is_consistent, read_command};
+use crate::requests::{client_name, is_consistent, read_command};
 use crate::types::{Cib, Dnotify, connection, state, variant};
 use crate::watch::{Watch, Watched};
 use capi_ffi::pacemaker::{Ipc, dispatch_events, functions, log, results};
@@ -16,7 +18,7 @@ use core_messages::cib::{
 };
 use core_xml::{Document, Form};
 use std::cell::{Cell, RefCell};
-use std::ffi::{CStr, c_char, c_int, c_uint};
+use std::ffi::{CStr, CString, c_char, c_int, c_uint};
 use std::ptr::null_mut;
 use std::rc::Rc;
 use std::time::Duration;
@@ -32,7 +34,7 @@ const MIN_BUFFER: usize = 512 << 10;
 struct Native {
     /// The IPC connection. The main loop's source shares it, so that it stays valid if a callback signs off.
     ipc: RefCell<Option<Rc<RefCell<Ipc>>>>,
-    token: RefCell<Option<String>>,
+    token: RefCell<Option<CString>>,
     dnotify: Cell<Option<Dnotify>>,
     watch: RefCell<Option<Watch>>,
 }
@@ -43,7 +45,11 @@ pub(crate) fn new_handle() -> *mut Cib {
     object::new_handle(variant::NATIVE, own.cast(), |cib, operations| {
         cib.delegate = Some(cib_native_perform_op_delegate);
         operations.signon = Some(cib_native_signon);
-        operations.signon_raw = Some(cib_native_signon_raw);
+        #[cfg(not(pacemaker_3))]
+        {
+            operations.signon_raw = Some(cib_native_signon_raw);
+        }
+        operations.client_id = Some(client_ids);
         operations.signoff = Some(cib_native_signoff);
         operations.free = Some(cib_native_free);
         operations.register_notification = Some(cib_native_register_notification);
@@ -91,7 +97,7 @@ impl Native {
             log!(Info, SIGNON, "Reply to CIB registration message has unknown type '{kind}'");
             EPROTO
         })?;
-        *self.token.borrow_mut() = Some(token.ok_or(EPROTO)?.to_owned());
+        *self.token.borrow_mut() = Some(c_text(token.ok_or(EPROTO)?));
         Ok(())
     }
 
@@ -180,6 +186,10 @@ unsafe fn sign_on(
             // SAFETY: valid for a write, by the caller's contract
             unsafe { set(event_fd, ipc.borrow().fd()) };
         }
+        if cfg!(pacemaker_3) {
+            // SAFETY: of this library; the registration counts as a call
+            unsafe { (*cib).next_call() };
+        }
         native.register(name)
     });
     match registered {
@@ -232,12 +242,11 @@ fn log_result(result: c_int, operation: &str) -> c_int {
 /// asynchronous one. `Err` is a negative errno for a failure to communicate or for inconsistent options.
 fn perform(cib: &mut Cib, native: &Native, request: &Command) -> Result<(c_int, Option<Document>), c_int> {
     let token = native.token.borrow().clone().ok_or(EPROTO)?;
-    cib.call_id = cib.call_id.checked_add(1).filter(|call| *call > 0).unwrap_or(1);
-    let (call, timeout) = (cib.call_id, cib.call_timeout);
+    let (call, timeout) = (cib.next_call(), cib.call_timeout);
     if !is_consistent(request.options) {
         return Err(EPROTO);
     }
-    let message = request.document(call, &token);
+    let message = request.document(call, &token.to_string_lossy());
     // as for libqb, 0 stands for five seconds and a negative value for no limit
     let limit = match timeout {
         0 => Some(Duration::from_secs(5)),
@@ -263,11 +272,22 @@ fn perform(cib: &mut Cib, native: &Native, request: &Command) -> Result<(c_int, 
 }
 
 functions! {
+    /// Gives the id that the manager has assigned, for both kinds of requests (`client_id()`).
+    local fn client_ids(
+        cib: *mut Cib, for_async: *mut *const c_char, for_sync: *mut *const c_char
+    ) -> c_int, or EINVAL => {
+        // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
+        unsafe {
+            let Some(own) = private_data(cib) else { return EINVAL };
+            object::report_ids([for_async, for_sync], [own.token.borrow().as_deref(); 2])
+        }
+    }
+
     /// Signs on (`signon()` of native variants).
     ///
     /// # Safety
     /// `cib` is null or of this library; `name` is null or a string.
-    export fn cib_native_signon(cib: *mut Cib, name: *const c_char, kind: c_uint) -> c_int, or ENOTCONN => {
+    export_2_1 fn cib_native_signon(cib: *mut Cib, name: *const c_char, kind: c_uint) -> c_int, or ENOTCONN => {
         // SAFETY: the caller's contract, passed on
         unsafe { cib_native_signon_raw(cib, name, kind, null_mut()) }
     }
@@ -277,12 +297,12 @@ functions! {
     ///
     /// # Safety
     /// As `cib_native_signon()`; `event_fd` is null or valid for a write.
-    export fn cib_native_signon_raw(
+    export_2_1 fn cib_native_signon_raw(
         cib: *mut Cib, name: *const c_char, kind: c_uint, event_fd: *mut c_int
     ) -> c_int, or ENOTCONN => {
         // SAFETY: the caller's contract, passed on
         unsafe {
-            let (Some(native), name) = (private_data(cib), text(name)) else { return EINVAL };
+            let (Some(native), name) = (private_data(cib), client_name(name)) else { return EINVAL };
             sign_on(cib, native, name.as_deref(), kind, event_fd).err().unwrap_or(0)
         }
     }
@@ -291,7 +311,7 @@ functions! {
     ///
     /// # Safety
     /// `cib` is null or of this library.
-    export fn cib_native_signoff(cib: *mut Cib) -> c_int, or EINVAL => {
+    export_2_1 fn cib_native_signoff(cib: *mut Cib) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
         let Some(native) = (unsafe { private_data(cib) }) else { return EINVAL };
         log!(Debug, c"cib_native_signoff", "Disconnecting from the CIB manager");
@@ -302,10 +322,7 @@ functions! {
         let ipc = native.ipc.borrow_mut().take();
         drop(ipc);
         // SAFETY: of this library
-        unsafe {
-            (*cib).state = state::DISCONNECTED;
-            (*cib).kind = connection::NONE;
-        }
+        unsafe { object::set_signed_off(cib) };
         // the caller's callback for a lost connection is called for a sign-off, too
         if let Some(notify) = native.dnotify.get().filter(|_| watched) {
             // SAFETY: the caller's function
@@ -318,7 +335,7 @@ functions! {
     ///
     /// # Safety
     /// `cib` is null or of this library. It is not used any more.
-    export fn cib_native_free(cib: *mut Cib) -> c_int, or EINVAL => {
+    export_2_1 fn cib_native_free(cib: *mut Cib) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
         unsafe {
             if private_data(cib).is_none() {
@@ -338,7 +355,7 @@ functions! {
     ///
     /// # Safety
     /// As `cib_internal_op()`.
-    export fn cib_native_perform_op(
+    export_2_1 fn cib_native_perform_op(
         cib: *mut Cib, operation: *const c_char, host: *const c_char, section: *const c_char, data: *mut XmlNode,
         output: *mut *mut XmlNode, options: c_int
     ) -> c_int, or EINVAL => {
@@ -350,7 +367,7 @@ functions! {
     ///
     /// # Safety
     /// As `cib_internal_op()`.
-    export fn cib_native_perform_op_delegate(
+    export_2_1 fn cib_native_perform_op_delegate(
         cib: *mut Cib, operation: *const c_char, host: *const c_char, section: *const c_char, data: *mut XmlNode,
         output: *mut *mut XmlNode, options: c_int, user: *const c_char
     ) -> c_int, or EINVAL => {
@@ -391,7 +408,7 @@ functions! {
     ///
     /// # Safety
     /// `cib` is null or of this library.
-    export fn cib_native_set_connection_dnotify(cib: *mut Cib, notify: Option<Dnotify>) -> c_int, or EINVAL => {
+    export_2_1 fn cib_native_set_connection_dnotify(cib: *mut Cib, notify: Option<Dnotify>) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
         if let Some(native) = unsafe { private_data(cib) } {
             native.dnotify.set(notify);
@@ -403,7 +420,7 @@ functions! {
     ///
     /// # Safety
     /// `cib` is null or of this library; `event` is null or a string.
-    export fn cib_native_register_notification(cib: *mut Cib, event: *const c_char, enabled: c_int) -> c_int, or EINVAL => {
+    export_2_1 fn cib_native_register_notification(cib: *mut Cib, event: *const c_char, enabled: c_int) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
         let (Some(native), event) = (unsafe { (private_data(cib), text(event)) }) else { return EINVAL };
         // SAFETY: of this library

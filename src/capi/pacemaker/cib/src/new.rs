@@ -43,21 +43,28 @@ functions! {
         from_environment()
     }
 
-    /// Like `cib_new()`, but ignores `CIB_shadow` and removes it from the environment.
+    /// Like `cib_new()`, but ignores `CIB_shadow`. For pacemaker 2.1, removes it from the environment.
     ///
     /// # Safety
     /// No other thread uses the environment.
     export fn cib_new_no_shadow() -> *mut Cib, or null_mut() => {
-        // SAFETY: unsetenv(3): a string; no other thread uses the environment, by the caller's contract
-        unsafe { libc::unsetenv(c"CIB_shadow".as_ptr()) };
-        from_environment()
+        const NAME: &str = "CIB_shadow";
+        let shadow = std::env::var_os(NAME);
+        // SAFETY: no other thread uses the environment, by the caller's contract
+        unsafe { std::env::remove_var(NAME) };
+        let cib = from_environment();
+        if let Some(shadow) = shadow.filter(|_| cfg!(pacemaker_3)) {
+            // SAFETY: the same
+            unsafe { std::env::set_var(NAME, shadow) };
+        }
+        cib
     }
 
     /// Creates a `cib_t` without a variant, which cannot connect yet.
     ///
     /// # Safety
     /// As every function of this library, only one thread at a time may call this.
-    export fn cib_new_variant() -> *mut Cib, or null_mut() => {
+    export_2_1 fn cib_new_variant() -> *mut Cib, or null_mut() => {
         object::new_handle(variant::UNDEFINED, null_mut(), |_, _| {})
     }
 

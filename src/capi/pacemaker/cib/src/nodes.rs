@@ -51,7 +51,7 @@ functions! {
     ///
     /// # Safety
     /// `cib` is null or of this library. `id` is null or a string. `name` is null or valid for a write.
-    export fn query_node_uname(cib: *mut Cib, id: *const c_char, name: *mut *mut c_char) -> c_int, or ENXIO => {
+    export_2_1 fn query_node_uname(cib: *mut Cib, id: *const c_char, name: *mut *mut c_char) -> c_int, or ENXIO => {
         // SAFETY: null or a string, by the caller's contract
         let Some(id) = (unsafe { text(id) }).filter(|_| !name.is_null()) else { return EINVAL };
         let options = (CallOptions::SYNC_CALL | CallOptions::SCOPE_LOCAL).bits().cast_signed();
@@ -89,7 +89,7 @@ functions! {
     ///
     /// # Safety
     /// `cib` is null or of this library. The texts are null or strings.
-    export fn set_standby(
+    export_2_1 fn set_standby(
         cib: *mut Cib, node: *const c_char, scope: *const c_char, value: *const c_char
     ) -> c_int, or EINVAL => {
         // SAFETY: null or strings, by the caller's contract

@@ -179,7 +179,7 @@ functions! {
     /// Texts are null or strings. Nodes are null or live, and nothing else uses them. `function` is null or points to an
     /// operation that accepts the other arguments. `current` is a CIB's root. `changed`, `result`, `output` and `diff` are null
     /// or valid for writes.
-    export fn cib_perform_op(
+    export_2_1 fn cib_perform_op(
         operation: *const c_char, options: c_int, function: *mut Option<Process>, is_query: gboolean,
         section: *const c_char, request: *mut XmlNode, input: *mut XmlNode, manage_counters: gboolean,
         changed: *mut gboolean, current: *mut XmlNode, result: *mut *mut XmlNode, diff: *mut *mut XmlNode,

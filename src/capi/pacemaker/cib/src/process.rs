@@ -134,7 +134,7 @@ macro_rules! operations {
                 /// # Safety
                 /// Texts are null or strings. Nodes are null or live, and nothing else uses them meanwhile. `result` points to a
                 /// CIB's root. `answer` is null or valid for a write.
-                export fn $name(
+                export_2_1 fn $name(
                     _operation: *const c_char, options: c_int, section: *const c_char, request: *mut XmlNode,
                     input: *mut XmlNode, existing: *mut XmlNode, result: *mut *mut XmlNode, answer: *mut *mut XmlNode
                 ) -> c_int, or EINVAL => {
@@ -199,7 +199,7 @@ functions! {
     ///
     /// # Safety
     /// As for the other operations; `operation` is null or a string.
-    export fn cib_process_xpath(
+    export_2_1 fn cib_process_xpath(
         operation: *const c_char, options: c_int, section: *const c_char, request: *const XmlNode,
         input: *mut XmlNode, existing: *mut XmlNode, result: *mut *mut XmlNode, answer: *mut *mut XmlNode
     ) -> c_int, or EINVAL => {
@@ -224,7 +224,7 @@ functions! {
     ///
     /// # Safety
     /// `element` is null or an element. `name` is null or a string.
-    export fn cib_update_counter(element: *mut XmlNode, name: *const c_char, reset: gboolean) -> c_int, or EINVAL => {
+    export_2_1 fn cib_update_counter(element: *mut XmlNode, name: *const c_char, reset: gboolean) -> c_int, or EINVAL => {
         // SAFETY: null or an element and a string, by the caller's contract
         let (Some(about), Some(name)) = (unsafe { (node::attributes_of(element), text(name)) }) else { return EINVAL };
         let old = if reset == GFALSE { root_integer(&about, &name) } else { None };
@@ -239,7 +239,7 @@ functions! {
     ///
     /// # Safety
     /// `last` and `next` are null or nodes, `diff` is null or points to null or a node.
-    export fn cib_config_changed(last: *mut XmlNode, next: *mut XmlNode, diff: *mut *mut XmlNode) -> gboolean, or GFALSE => {
+    export_2_1 fn cib_config_changed(last: *mut XmlNode, next: *mut XmlNode, diff: *mut *mut XmlNode) -> gboolean, or GFALSE => {
         // SAFETY: null, or a pointer to null or a node, by the caller's contract
         let Some(place) = (unsafe { diff.as_mut() }) else { return GFALSE };
         // SAFETY: null or nodes, by the caller's contract
@@ -256,7 +256,7 @@ functions! {
     ///
     /// # Safety
     /// `diff` is null or a node.
-    export fn cib_internal_config_changed(diff: *mut XmlNode) -> gboolean, or GFALSE => {
+    export_2_1 fn cib_internal_config_changed(diff: *mut XmlNode) -> gboolean, or GFALSE => {
         // SAFETY: null or a node, by the caller's contract
         let Some(diff) = (unsafe { node::read(diff) }) else { return GFALSE };
         const OPTIONS: &str = "//crm_config | //change[contains(@path,'/crm_config/')]";
@@ -268,7 +268,7 @@ functions! {
     ///
     /// # Safety
     /// `failed` is null or an element that nothing else uses. `target` is null or a node. `operation` is null or a string.
-    export fn update_results(
+    export_2_1 fn update_results(
         failed: *mut XmlNode, target: *mut XmlNode, operation: *const c_char, code: c_int
     ) -> gboolean, or GTRUE => {
         if code == 0 {
@@ -302,7 +302,7 @@ functions! {
     ///
     /// # Safety
     /// `section` is a string, or null for the whole CIB.
-    export fn get_object_path(section: *const c_char) -> *const c_char, or std::ptr::null() => {
+    export_2_1 fn get_object_path(section: *const c_char) -> *const c_char, or std::ptr::null() => {
         // SAFETY: null or a string, by the caller's contract
         let section = unsafe { text(section) };
         section_named(section.as_deref()).map_or(std::ptr::null(), |section| section.path.as_ptr())
@@ -312,7 +312,7 @@ functions! {
     ///
     /// # Safety
     /// As `get_object_path()`.
-    export fn get_object_parent(section: *const c_char) -> *const c_char, or std::ptr::null() => {
+    export_2_1 fn get_object_parent(section: *const c_char) -> *const c_char, or std::ptr::null() => {
         // SAFETY: null or a string, by the caller's contract
         let section = unsafe { text(section) };
         let parent = section_named(section.as_deref()).and_then(|section| section.parent);
@@ -323,7 +323,7 @@ functions! {
     ///
     /// # Safety
     /// As `get_object_path()`; `root` is null or a node.
-    export fn get_object_root(section: *const c_char, root: *mut XmlNode) -> *mut XmlNode, or null_mut() => {
+    export_2_1 fn get_object_root(section: *const c_char, root: *mut XmlNode) -> *mut XmlNode, or null_mut() => {
         // SAFETY: null or a string and a node, by the caller's contract
         let (read, section) = unsafe { (node::read_with_nodes(root), text(section)) };
         let (Some(read), Some(known)) = (read, section_named(section.as_deref())) else { return root };

@@ -4,12 +4,12 @@
 //! carries asynchronous requests, their replies and events. Each one needs a login with user name and password.
 
 use crate::callbacks::dispatch;
-use crate::convert::{EINVAL, ENOMSG, ENOTCONN, EPROTO, UNSUPPORTED, parse, set, set_with, text, to_c_node};
+use crate::convert::{EINVAL, ENOMSG, ENOTCONN, EPROTO, UNSUPPORTED, c_text, parse, set, set_with, text, to_c_node};
 use crate::object;
-use crate::requests::read_command;
+use crate::requests::{client_name, read_command};
 use crate::types::{Cib, Dnotify, connection, state, variant};
 use crate::watch::{Ready, Watch, Watched};
-use capi_ffi::pacemaker::{Output, OutputObject, Remote, RemoteError, Security, functions, log, log_remote, results};
+use capi_ffi::pacemaker::{Output, OutputObject, Remote, functions, log, log_remote, results};
 use core_messages::cib::{
     COMMAND, CallOptions, CibError, Command, Subscription, call_of, client_id, login, output_of, rc_of,
     remote_registration,
@@ -19,7 +19,7 @@ use core_xml::{Document, Form};
 use glib_sys::{GFALSE, gboolean, gpointer};
 use nix::errno::Errno;
 use std::cell::{Cell, RefCell};
-use std::ffi::{CStr, c_char, c_int, c_uint};
+use std::ffi::{CStr, CString, c_char, c_int, c_uint};
 use std::ptr::null_mut;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
@@ -48,7 +48,7 @@ struct RemoteCib {
 struct Link {
     /// The connection. The main loop's source shares it, so that it stays valid if a callback signs off.
     remote: RefCell<Option<Rc<RefCell<Remote>>>>,
-    token: RefCell<Option<String>>,
+    token: RefCell<Option<CString>>,
     watch: RefCell<Option<Watch>>,
 }
 
@@ -108,7 +108,11 @@ pub(crate) fn new_handle(mut address: Address) -> *mut Cib {
         operations.signon = Some(cib_remote_signon);
         operations.signoff = Some(cib_remote_signoff);
         operations.free = Some(cib_remote_free);
-        operations.inputfd = Some(inputfd);
+        #[cfg(not(pacemaker_3))]
+        {
+            operations.inputfd = Some(inputfd);
+        }
+        operations.client_id = Some(client_ids);
         operations.register_notification = Some(register_notification);
         operations.set_connection_dnotify = Some(set_connection_dnotify);
     })
@@ -150,20 +154,16 @@ impl RemoteCib {
     /// Opens one of the two connections, logs in and adds it to the main loop, where `ready` handles its input. An
     /// error is a negative errno, or -1 if TLS fails.
     fn log_in(&self, cib: *mut Cib, link: &Link, ready: fn(&RefCell<Remote>, &Watched) -> bool) -> Result<(), c_int> {
-        let Address { server, user, port, encrypted, .. } = &self.address;
+        let Address { server, user, port, .. } = &self.address;
         let (Some(server), Some(user)) = (server, user) else { return Err(EINVAL) };
-        let security = if *encrypted { Security::Anonymous } else { Security::None };
-        let remote = Remote::connect(server, *port, security, log_remote).map_err(|refused| match refused {
-            RemoteError::Unreachable => {
-                let reason = results::describe(ENOTCONN);
-                log!(Info, LOG_IN, "Remote connection to {server}:{port} failed: {reason}");
-                ENOTCONN
+        let remote = self.address.connect(log_remote).map_err(|error| {
+            if error.code.standard() == libc::ENOTCONN {
+                log!(Info, LOG_IN, "Remote connection to {server}:{port} failed: {}", results::describe(ENOTCONN));
+                return ENOTCONN;
             }
-            RemoteError::TlsFailed => {
-                log!(Error, LOG_IN, "Session creation for {server}:{port} failed");
-                // as in the reference
-                -1
-            }
+            log!(Error, LOG_IN, "Session creation for {server}:{port} failed: {}", error.cause.unwrap_or_default());
+            // as in the reference
+            -1
         })?;
         let fd = remote.fd();
         let remote = Rc::new(RefCell::new(remote));
@@ -176,7 +176,7 @@ impl RemoteCib {
             log!(Error, LOG_IN, "Invalid registration message: {kind}");
             EPROTO
         })?;
-        *link.token.borrow_mut() = Some(token.ok_or(EPROTO)?.to_owned());
+        *link.token.borrow_mut() = Some(c_text(token.ok_or(EPROTO)?));
         let ready: Box<Ready> = Box::new(move |watched| ready(&remote, watched));
         *link.watch.borrow_mut() = Some(Watch::new(cib, fd, ready, on_connection_lost));
         Ok(())
@@ -195,17 +195,20 @@ impl RemoteCib {
         self.log_in(cib, &self.events, deliver_events)?;
         let token = self.events.token.borrow().clone().ok_or(EPROTO)?;
         // a failure shows in the missing reply to the first request
-        let _ignored = self.command.send(&remote_registration(name, &token));
+        let _ignored = self.command.send(&remote_registration(name, &token.to_string_lossy()));
+        if cfg!(pacemaker_3) {
+            // SAFETY: live, by the caller's contract; the registration counts as a call
+            unsafe { (*cib).next_call() };
+        }
         Ok(())
     }
 
     /// Sends a request with the next call id. Returns the result and output of a synchronous one, or the call id of an
     /// asynchronous one. With `cib_discard_reply`, returns 0 without waiting.
     fn perform(&self, cib: &mut Cib, request: &Command) -> Result<(c_int, Option<Document>), c_int> {
-        cib.call_id = cib.call_id.checked_add(1).filter(|call| *call > 0).unwrap_or(1);
-        let call = cib.call_id;
+        let call = cib.next_call();
         let token = self.events.token.borrow().clone().unwrap_or_default();
-        let message = request.document(call, &token);
+        let message = request.document(call, &token.to_string_lossy());
         if !request.options.contains(CallOptions::SYNC_CALL) {
             // a failure shows in the missing reply
             let _ignored = self.events.send(&message);
@@ -328,6 +331,17 @@ unsafe fn run_handler(
 }
 
 functions! {
+    /// Gives the ids that the manager has assigned to the two connections (`client_id()`).
+    local fn client_ids(
+        cib: *mut Cib, for_async: *mut *const c_char, for_sync: *mut *const c_char
+    ) -> c_int, or EINVAL => {
+        // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
+        unsafe {
+            let Some(own) = private_data(cib) else { return EINVAL };
+            object::report_ids([for_async, for_sync], [own.events.token.borrow().as_deref(), own.command.token.borrow().as_deref()])
+        }
+    }
+
     /// Creates a connection to another host's manager. Without a password, the user is asked for one at sign-on.
     ///
     /// # Safety
@@ -344,10 +358,10 @@ functions! {
     ///
     /// # Safety
     /// `cib` is null or of this library; `name` is null or a string.
-    export fn cib_remote_signon(cib: *mut Cib, name: *const c_char, _kind: c_uint) -> c_int, or ENOTCONN => {
+    export_2_1 fn cib_remote_signon(cib: *mut Cib, name: *const c_char, _kind: c_uint) -> c_int, or ENOTCONN => {
         const FUNCTION: &CStr = c"cib_remote_signon";
         // SAFETY: the caller's contract, passed on
-        let (Some(own), name) = (unsafe { (private_data(cib), text(name)) }) else { return EINVAL };
+        let (Some(own), name) = (unsafe { (private_data(cib), client_name(name)) }) else { return EINVAL };
         // SAFETY: of this library; the output object is live as long as the tool uses the `cib_t`
         let signed_on = unsafe { own.sign_on(cib, name.as_deref()) };
         let (server, port) = (own.address.server.as_deref().unwrap_or("(null)"), own.address.port);
@@ -374,16 +388,13 @@ functions! {
     ///
     /// # Safety
     /// `cib` is null or of this library.
-    export fn cib_remote_signoff(cib: *mut Cib) -> c_int, or EINVAL => {
+    export_2_1 fn cib_remote_signoff(cib: *mut Cib) -> c_int, or EINVAL => {
         log!(Debug, c"cib_remote_signoff", "Disconnecting from the CIB manager");
         // SAFETY: the caller's contract, passed on
         let Some(own) = (unsafe { private_data(cib) }) else { return EINVAL };
         own.close();
         // SAFETY: of this library
-        unsafe {
-            (*cib).state = state::DISCONNECTED;
-            (*cib).kind = connection::NONE;
-        }
+        unsafe { object::set_signed_off(cib) };
         0
     }
 
@@ -391,7 +402,7 @@ functions! {
     ///
     /// # Safety
     /// `cib` is null or of this library. It is not used any more.
-    export fn cib_remote_free(cib: *mut Cib) -> c_int, or EINVAL => {
+    export_2_1 fn cib_remote_free(cib: *mut Cib) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
         unsafe {
             let Some(own) = private_data(cib) else { return EINVAL };
@@ -402,14 +413,14 @@ functions! {
         0
     }
 
-    /// Sends a request of a remote variant. Returns its result, or the call id of an asynchronous request. Ignores `user`: the
-    /// user of the login counts.
+    /// Sends a request of a remote variant. Returns its result, or the call id of an asynchronous request. For pacemaker 2.1,
+    /// `user` counts only after `set_user()`.
     ///
     /// # Safety
     /// As `cib_internal_op()`.
-    export fn cib_remote_perform_op(
+    export_2_1 fn cib_remote_perform_op(
         cib: *mut Cib, operation: *const c_char, host: *const c_char, section: *const c_char, data: *mut XmlNode,
-        output: *mut *mut XmlNode, options: c_int, _user: *const c_char
+        output: *mut *mut XmlNode, options: c_int, user: *const c_char
     ) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
         let Some(own) = (unsafe { private_data(cib) }) else { return EINVAL };
@@ -419,8 +430,10 @@ functions! {
         }
         // SAFETY: null or valid for a write, by the caller's contract
         unsafe { set(output, null_mut()) };
+        // SAFETY: of this library
+        let user = if cfg!(pacemaker_3) || !unsafe { (*cib).user }.is_null() { user } else { std::ptr::null() };
         // SAFETY: the caller's contract, passed on
-        let Some(request) = (unsafe { read_command(operation, host, section, data, options, std::ptr::null()) }) else {
+        let Some(request) = (unsafe { read_command(operation, host, section, data, options, user) }) else {
             log!(Error, PERFORM, "No operation specified");
             return EINVAL;
         };
@@ -441,7 +454,7 @@ functions! {
     ///
     /// # Safety
     /// `cib` is null or of this library.
-    export fn cib_remote_callback_dispatch(cib: gpointer) -> c_int, or -1 => {
+    export_2_1 fn cib_remote_callback_dispatch(cib: gpointer) -> c_int, or -1 => {
         // SAFETY: the caller's contract, passed on
         unsafe { run_handler(cib.cast(), |own| &own.events, deliver_events) }
     }
@@ -450,7 +463,7 @@ functions! {
     ///
     /// # Safety
     /// As `cib_remote_callback_dispatch()`.
-    export fn cib_remote_command_dispatch(cib: gpointer) -> c_int, or -1 => {
+    export_2_1 fn cib_remote_command_dispatch(cib: gpointer) -> c_int, or -1 => {
         // SAFETY: the caller's contract, passed on
         unsafe { run_handler(cib.cast(), |own| &own.command, discard_late_replies) }
     }
@@ -459,12 +472,13 @@ functions! {
     ///
     /// # Safety
     /// As `cib_remote_callback_dispatch()`.
-    export fn cib_remote_connection_destroy(cib: gpointer) -> (), or () => {
+    export_2_1 fn cib_remote_connection_destroy(cib: gpointer) -> (), or () => {
         // SAFETY: the caller's contract, passed on
         unsafe { on_connection_lost(cib.cast()) };
     }
 
     /// Returns the descriptor of the connection for events, or 0 if there is none.
+    #[cfg(not(pacemaker_3))]
     local fn inputfd(cib: *mut Cib) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
         let remote = unsafe { private_data(cib) }.and_then(|own| own.events.remote().ok());
@@ -490,7 +504,7 @@ functions! {
     ///
     /// # Safety
     /// `cib` is null or of this library. The object is live as long as the `cib_t` is signed on.
-    export fn cib__set_output(cib: *mut Cib, out: *mut OutputObject) -> (), or () => {
+    export_2_1 fn cib__set_output(cib: *mut Cib, out: *mut OutputObject) -> (), or () => {
         // SAFETY: the caller's contract, passed on
         if let Some(own) = unsafe { private_data(cib) } {
             own.output.set(out);

@@ -2,12 +2,14 @@
 
 use crate::callbacks::{
     cib_client_add_notify_callback, cib_client_del_notify_callback, cib_client_register_callback,
-    cib_client_register_callback_full, cib_client_set_op_callback,
+    cib_client_register_callback_full,
 };
 use crate::convert::{EINVAL, UNSUPPORTED, c_text, text, to_c_node};
+use crate::transaction;
 use crate::types::{Cib, Operations};
-use capi_ffi::pacemaker::functions;
+use capi_ffi::pacemaker::{copy, free, functions};
 use core_messages::cib::{CallOptions, Command, Operation};
+use core_xml::Document;
 use std::ffi::{CStr, c_char, c_int};
 use std::ptr::{null, null_mut};
 use sys_xml::node::{self, XmlNode};
@@ -15,7 +17,8 @@ use sys_xml::node::{self, XmlNode};
 /// Returns the functions that all variants share. Each variant adds its own.
 pub(crate) fn operations() -> Operations {
     Operations {
-        set_op_callback: Some(cib_client_set_op_callback),
+        #[cfg(not(pacemaker_3))]
+        set_op_callback: Some(crate::callbacks::cib_client_set_op_callback),
         add_notify_callback: Some(cib_client_add_notify_callback),
         del_notify_callback: Some(cib_client_del_notify_callback),
         register_callback: Some(cib_client_register_callback),
@@ -26,21 +29,31 @@ pub(crate) fn operations() -> Operations {
         query_from: Some(query_from),
         sync: Some(sync),
         sync_from: Some(sync_from),
+        #[cfg(not(pacemaker_3))]
         is_master: Some(is_primary),
         set_primary: Some(set_primary),
+        #[cfg(not(pacemaker_3))]
         set_master: Some(set_primary),
         set_secondary: Some(set_secondary),
+        #[cfg(not(pacemaker_3))]
         set_slave: Some(set_secondary),
+        #[cfg(not(pacemaker_3))]
         set_slave_all: Some(set_all_secondary),
         upgrade: Some(upgrade),
         bump_epoch: Some(bump_epoch),
         create: Some(create),
         modify: Some(modify),
+        #[cfg(not(pacemaker_3))]
         update: Some(modify),
         replace: Some(replace),
         remove: Some(remove),
         erase: Some(erase),
+        #[cfg(not(pacemaker_3))]
         delete_absolute: Some(delete_absolute),
+        init_transaction: Some(transaction::begin),
+        end_transaction: Some(transaction::end),
+        set_user: Some(set_user),
+        fetch_schemas: Some(fetch_schemas),
         ..Operations::default()
     }
 }
@@ -86,7 +99,7 @@ struct RequestTarget {
 
 const NO_TARGET: RequestTarget = RequestTarget { host: null(), section: null(), data: null_mut(), output: null_mut() };
 
-/// Carries out an operation through the variant's function, as the default user. Returns its result, or the call id of
+/// Carries out an operation through the variant's function, as the connection's user. Returns its result, or the call id of
 /// an asynchronous request.
 ///
 /// # Safety
@@ -95,7 +108,19 @@ unsafe fn request(cib: *mut Cib, operation: Operation, target: RequestTarget, op
     let RequestTarget { host, section, data, output } = target;
     let operation = c_text(operation.name());
     // SAFETY: the caller's contract, passed on
-    unsafe { cib_internal_op(cib, operation.as_ptr(), host, section, data, output, options, null()) }
+    unsafe {
+        let user = cib.as_ref().map_or(null(), |cib| cib.user);
+        cib_internal_op(cib, operation.as_ptr(), host, section, data, output, options, user)
+    }
+}
+
+/// Sends a transaction's requests. Returns the result, or the call id of an asynchronous request.
+///
+/// # Safety
+/// `cib` is of this library. `requests` is a node.
+pub(crate) unsafe fn commit(cib: *mut Cib, requests: *mut XmlNode, options: c_int) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe { request(cib, Operation::CommitTransaction, RequestTarget { data: requests, ..NO_TARGET }, options) }
 }
 
 /// Returns a C caller's call options with the flags in `more` set, too.
@@ -104,12 +129,12 @@ fn add_options(options: c_int, more: CallOptions) -> c_int {
 }
 
 functions! {
-    /// Has the variant carry out a request. The user defaults to `CIB_user` in the environment.
+    /// Has the variant carry out a request, or adds it to the transaction. The user defaults to `CIB_user` in the environment.
     ///
     /// # Safety
     /// `cib` is null or of this library. The texts are null or strings. `data` is null or a node. `output` is null or valid for a
     /// write.
-    export fn cib_internal_op(
+    export_2_1 fn cib_internal_op(
         cib: *mut Cib, operation: *const c_char, host: *const c_char, section: *const c_char, data: *mut XmlNode,
         output: *mut *mut XmlNode, options: c_int, user: *const c_char
     ) -> c_int, or EINVAL => {
@@ -118,6 +143,14 @@ functions! {
         let Some(delegate) = delegate else { return UNSUPPORTED };
         let default_user = if user.is_null() { env_user() } else { None };
         let user = default_user.as_deref().map_or(user, CStr::as_ptr);
+        if CallOptions::from_bits_retain(options.cast_unsigned()).contains(CallOptions::TRANSACTION) {
+            // SAFETY: the caller's contract, passed on
+            return unsafe {
+                capi_ffi::set(output, null_mut());
+                let request = read_command(operation, host, section, data, options, user);
+                request.map_or(EINVAL, |request| transaction::add(&mut *cib, &request))
+            };
+        }
         // SAFETY: the variant's own function, and the caller's contract
         unsafe { delegate(cib, operation, host, section, data, output, options, user) }
     }
@@ -126,7 +159,7 @@ functions! {
     ///
     /// # Safety
     /// The texts are null or strings. `data` is null or a node.
-    export fn cib_create_op(
+    export_2_1 fn cib_create_op(
         call: c_int, token: *const c_char, operation: *const c_char, host: *const c_char, section: *const c_char,
         data: *mut XmlNode, options: c_int, user: *const c_char
     ) -> *mut XmlNode, or null_mut() => {
@@ -137,6 +170,33 @@ functions! {
                 to_c_node(&request.document(call, &token))
             }
             _ => null_mut(),
+        }
+    }
+
+    /// Sets the user whose access rules apply to later requests. Null stands for `CIB_user` in the environment.
+    local fn set_user(cib: *mut Cib, user: *const c_char) -> (), or () => {
+        // SAFETY: the caller's contract (crm/cib/cib_types.h); copied first, because both strings may be the same
+        unsafe {
+            if let Some(cib) = cib.as_mut() {
+                free(std::mem::replace(&mut cib.user, copy(user)));
+            }
+        }
+    }
+
+    /// Requests the manager's schemas that are newer than `version`. The caller frees `output`.
+    local fn fetch_schemas(
+        cib: *mut Cib, output: *mut *mut XmlNode, version: *const c_char, options: c_int
+    ) -> c_int, or EINVAL => {
+        let (operation, mut wanted) = (c_text(Operation::Schemas.name()), Document::new("schema"));
+        // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on; this function owns the data
+        unsafe {
+            if let Some(version) = text(version) {
+                wanted.set_attribute(wanted.root(), "version", &version);
+            }
+            let data = to_c_node(&wanted);
+            let result = cib_internal_op(cib, operation.as_ptr(), null(), null(), data, output, options, null());
+            node::free(data);
+            result
         }
     }
 
@@ -179,6 +239,7 @@ functions! {
     }
 
     /// Queries synchronously whether the local manager is the primary. Returns 0 if it is.
+    #[cfg(not(pacemaker_3))]
     local fn is_primary(cib: *mut Cib) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
         unsafe {
@@ -201,6 +262,7 @@ functions! {
     }
 
     /// Returns `-EPROTONOSUPPORT` for the deprecated `set_slave_all()`.
+    #[cfg(not(pacemaker_3))]
     local fn set_all_secondary(_cib: *mut Cib, _options: c_int) -> c_int, or EINVAL => {
         UNSUPPORTED
     }
@@ -248,6 +310,7 @@ functions! {
     }
 
     /// Sends the deprecated absolute delete operation for `data`.
+    #[cfg(not(pacemaker_3))]
     local fn delete_absolute(
         cib: *mut Cib, section: *const c_char, data: *mut XmlNode, options: c_int
     ) -> c_int, or EINVAL => {
@@ -256,7 +319,25 @@ functions! {
     }
 }
 
-/// Returns whether the options are consistent: a request that is not broadcast must be local.
+/// Returns whether the options are consistent: a request that is not broadcast must be local. Pacemaker 3.0 has neither option.
 pub(crate) fn is_consistent(options: CallOptions) -> bool {
-    !options.contains(CallOptions::INHIBIT_BROADCAST) || options.contains(CallOptions::SCOPE_LOCAL)
+    cfg!(pacemaker_3) || !options.contains(CallOptions::INHIBIT_BROADCAST) || options.contains(CallOptions::SCOPE_LOCAL)
+}
+
+/// Returns the name under which a client registers. Pacemaker 3.0 has the program's name as the default.
+///
+/// # Safety
+/// `name` is null or a string.
+pub(crate) unsafe fn client_name(name: *const c_char) -> Option<String> {
+    // SAFETY: null or strings
+    unsafe {
+        text(name).or_else(|| cfg!(pacemaker_3).then(|| text(system_name()).unwrap_or_else(|| "client".to_owned())))
+    }
+}
+
+/// Returns the program's name as libcrmcommon knows it, or null without libcrmcommon.
+pub(crate) fn system_name() -> *const c_char {
+    let found = capi_ffi::pacemaker::find_symbol(c"crm_system_name");
+    // SAFETY: libcrmcommon's variable, a pointer to a string
+    found.map_or(null(), |name| unsafe { name.cast::<*const c_char>().read() })
 }

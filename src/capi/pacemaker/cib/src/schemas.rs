@@ -3,7 +3,7 @@
 use capi_ffi::pacemaker::{log, log_level, log_line_of};
 use core_cib::{CallOptions, CibError};
 use core_schema::{Line, NONE, Schemas, Severity, Subject};
-use core_types::{Level, Release};
+use core_types::{Change, Level, Release};
 use core_xml::{Document, Form};
 use std::path::Path;
 use sys_xml::Folder;
@@ -67,10 +67,13 @@ pub(crate) fn newest() -> String {
     with_schemas(|schemas| schemas.catalogue().latest_name().to_owned())
 }
 
-/// Returns whether a CIB from a file is valid. Like `validate_xml()`, accepts a CIB that names no schema and sets "none".
+/// Returns whether a CIB from a file is valid. Before pacemaker 3.0, accepts a CIB that names no schema and sets "none".
 pub(crate) fn is_valid(document: &mut Document, path: &Path) -> bool {
     let root = document.root();
     if document.attribute(root, "validate-with").is_none() {
+        if sys_pcmk_client::nearest_release().has(Change::SchemaIsRequired) {
+            return false;
+        }
         // uses the file's own line numbers if it is plain text
         let text = std::fs::read_to_string(path).unwrap_or_else(|_| document.text(root, Form::Formatted));
         print_faults(Subject::Text { name: &path.to_string_lossy(), text: &text });

@@ -1,4 +1,6 @@
-//! The structures of `crm/cib/cib_types.h` and `crm/cib/internal.h` (2.1.5).
+//! The structures of `crm/cib/cib_types.h` and `crm/cib/internal.h`.
+//!
+//! The structures for 2.1 also have the members that 2.1.6 to 2.1.8 appended, which the header of 2.1.5 does not show.
 
 use glib_sys::{GList, gboolean, gpointer};
 use std::ffi::{c_char, c_int, c_uint, c_void};
@@ -88,22 +90,29 @@ type RegisterFull = Option<
 #[allow(missing_docs, reason = "crm/cib/cib_types.h says what each does")]
 pub(crate) struct Operations {
     pub(crate) signon: Option<unsafe extern "C-unwind" fn(*mut Cib, *const c_char, c_uint) -> c_int>,
+    #[cfg(not(pacemaker_3))]
     pub(crate) signon_raw: Option<unsafe extern "C-unwind" fn(*mut Cib, *const c_char, c_uint, *mut c_int) -> c_int>,
     pub(crate) signoff: Plain,
     pub(crate) free: Plain,
+    #[cfg(not(pacemaker_3))]
     pub(crate) set_op_callback: Option<unsafe extern "C-unwind" fn(*mut Cib, Option<OpCallback>) -> c_int>,
     pub(crate) add_notify_callback: Notify,
     pub(crate) del_notify_callback: Notify,
     pub(crate) set_connection_dnotify: Option<unsafe extern "C-unwind" fn(*mut Cib, Option<Dnotify>) -> c_int>,
+    #[cfg(not(pacemaker_3))]
     pub(crate) inputfd: Plain,
     pub(crate) noop: WithOptions,
     pub(crate) ping: WithOutput,
     pub(crate) query: Option<unsafe extern "C-unwind" fn(*mut Cib, *const c_char, *mut *mut XmlNode, c_int) -> c_int>,
     pub(crate) query_from:
         Option<unsafe extern "C-unwind" fn(*mut Cib, *const c_char, *const c_char, *mut *mut XmlNode, c_int) -> c_int>,
+    #[cfg(not(pacemaker_3))]
     pub(crate) is_master: Plain,
+    #[cfg(not(pacemaker_3))]
     pub(crate) set_master: WithOptions,
+    #[cfg(not(pacemaker_3))]
     pub(crate) set_slave: WithOptions,
+    #[cfg(not(pacemaker_3))]
     pub(crate) set_slave_all: WithOptions,
     pub(crate) sync: WithSection,
     pub(crate) sync_from: Option<unsafe extern "C-unwind" fn(*mut Cib, *const c_char, *const c_char, c_int) -> c_int>,
@@ -111,11 +120,14 @@ pub(crate) struct Operations {
     pub(crate) bump_epoch: WithOptions,
     pub(crate) create: WithData,
     pub(crate) modify: WithData,
+    #[cfg(not(pacemaker_3))]
     pub(crate) update: WithData,
     pub(crate) replace: WithData,
     pub(crate) remove: WithData,
     pub(crate) erase: WithOutput,
+    #[cfg(not(pacemaker_3))]
     pub(crate) delete_absolute: WithData,
+    #[cfg(not(pacemaker_3))]
     pub(crate) quit: WithOptions,
     pub(crate) register_notification: Option<unsafe extern "C-unwind" fn(*mut Cib, *const c_char, c_int) -> c_int>,
     pub(crate) register_callback: Option<
@@ -132,6 +144,13 @@ pub(crate) struct Operations {
     pub(crate) register_callback_full: RegisterFull,
     pub(crate) set_primary: WithOptions,
     pub(crate) set_secondary: WithOptions,
+    pub(crate) client_id:
+        Option<unsafe extern "C-unwind" fn(*mut Cib, *mut *const c_char, *mut *const c_char) -> c_int>,
+    pub(crate) init_transaction: Plain,
+    pub(crate) end_transaction: Option<unsafe extern "C-unwind" fn(*mut Cib, bool, c_int) -> c_int>,
+    pub(crate) set_user: Option<unsafe extern "C-unwind" fn(*mut Cib, *const c_char)>,
+    pub(crate) fetch_schemas:
+        Option<unsafe extern "C-unwind" fn(*mut Cib, *mut *mut XmlNode, *const c_char, c_int) -> c_int>,
 }
 
 /// `cib_t`. Created by `cib_new()` and similar functions, freed by `cib_delete()`. Callers read its fields.
@@ -149,8 +168,29 @@ pub(crate) struct Cib {
     pub(crate) delegate: Option<Delegate>,
     /// A list of [`NotifyClient`]s.
     pub(crate) notify_list: *mut GList,
+    #[cfg(not(pacemaker_3))]
     pub(crate) op_callback: Option<OpCallback>,
     pub(crate) cmds: *mut Operations,
+    /// The requests of the open transaction, or null.
+    pub(crate) transaction: *mut XmlNode,
+    /// The user of all requests: null or allocated with malloc(3).
+    pub(crate) user: *mut c_char,
+}
+
+impl Cib {
+    /// Returns the callback for all replies, which only 2.1 has.
+    pub(crate) fn op_callback(&self) -> Option<OpCallback> {
+        #[cfg(pacemaker_3)]
+        return None;
+        #[cfg(not(pacemaker_3))]
+        self.op_callback
+    }
+
+    /// Returns the id for a new request. Ids restart at 1 after an overflow.
+    pub(crate) fn next_call(&mut self) -> c_int {
+        self.call_id = self.call_id.checked_add(1).filter(|call| *call > 0).unwrap_or(1);
+        self.call_id
+    }
 }
 
 /// `cib_notify_client_t`.

@@ -3,13 +3,13 @@
 use crate::convert::{ENOTCONN, c_text, message_field, root_integer, set, to_c_node};
 use crate::new::{cib_delete, cib_new};
 use crate::process::cib_process_diff;
-use crate::requests::cib_internal_op;
+use crate::requests::{cib_internal_op, system_name};
 use crate::types::{Cib, connection};
 use capi_ffi::pacemaker::{functions, log, results};
 use core_messages::cib::{CallOptions, CibError, Operation, UPDATE_RESULT, rc_of};
 use core_xml::{Document, Version, patch_versions};
 use glib_sys::{GFALSE, GTRUE, gboolean};
-use std::ffi::{CStr, c_char, c_int};
+use std::ffi::{CStr, c_int};
 use std::ptr::{null, null_mut};
 use sys_xml::node::{self, XmlNode};
 
@@ -27,19 +27,12 @@ unsafe fn query_cib(cib: *mut Cib, output: *mut *mut XmlNode) -> c_int {
     unsafe { cib_internal_op(cib, operation.as_ptr(), null(), null(), null_mut(), output, options, null()) }
 }
 
-/// Returns the program's name as libcrmcommon knows it, or null without libcrmcommon.
-fn system_name() -> *const c_char {
-    let found = capi_ffi::pacemaker::find_symbol(c"crm_system_name");
-    // SAFETY: libcrmcommon's variable, a pointer to a string
-    found.map_or(null(), |name| unsafe { name.cast::<*const c_char>().read() })
-}
-
 functions! {
     /// Returns an element with the attributes of the CIB's root. The caller frees it.
     ///
     /// # Safety
     /// `cib` is null or of this library.
-    export fn cib_get_generation(cib: *mut Cib) -> *mut XmlNode, or null_mut() => {
+    export_2_1 fn cib_get_generation(cib: *mut Cib) -> *mut XmlNode, or null_mut() => {
         let mut generation = Document::new("generation_tuple");
         let root = generation.root();
         let mut found = null_mut();
@@ -79,7 +72,7 @@ functions! {
     ///
     /// # Safety
     /// As `cib_version_details()`.
-    export fn cib_diff_version_details(
+    export_2_1 fn cib_diff_version_details(
         diff: *mut XmlNode, admin_epoch: *mut c_int, epoch: *mut c_int, updates: *mut c_int,
         from_admin_epoch: *mut c_int, from_epoch: *mut c_int, from_updates: *mut c_int
     ) -> gboolean, or GFALSE => {
@@ -156,7 +149,7 @@ functions! {
     ///
     /// # Safety
     /// `cib` is null or valid for a write. `found` points to null or to a node, which is kept if the query fails.
-    export fn cib__signon_query(cib: *mut *mut Cib, found: *mut *mut XmlNode) -> c_int, or libc::ENOMEM => {
+    export_2_1 fn cib__signon_query(cib: *mut *mut Cib, found: *mut *mut XmlNode) -> c_int, or libc::ENOMEM => {
         if found.is_null() {
             return libc::EINVAL;
         }
@@ -187,7 +180,7 @@ functions! {
     ///
     /// # Safety
     /// `cib` is null, or points to null or to a `cib_t` that nothing else uses.
-    export fn cib__clean_up_connection(cib: *mut *mut Cib) -> c_int, or libc::EINVAL => {
+    export_2_1 fn cib__clean_up_connection(cib: *mut *mut Cib) -> c_int, or libc::EINVAL => {
         // SAFETY: null or valid for a write, by the caller's contract
         let Some(place) = (unsafe { cib.as_mut() }).filter(|place| !place.is_null()) else { return 0 };
         let ended = std::mem::replace(place, null_mut());

@@ -21,6 +21,14 @@ fn to_glist(names: Vec<OsString>) -> *mut GList {
 /// This host's agents, with the units that systemd names on its bus.
 pub(crate) const AGENTS: Catalogue = Catalogue { units: units::list, has_unit: units::exists };
 
+/// Returns the class with a name. Pacemaker 3.0 does not know Nagios plugins.
+pub(crate) fn class_named(name: &str) -> Class {
+    match Class::of(name) {
+        Class::Nagios if cfg!(pacemaker_3) => Class::Other,
+        class => class,
+    }
+}
+
 functions! {
     /// Returns the entries of all folders in a colon-separated list.
     ///
@@ -45,7 +53,12 @@ functions! {
     /// # Safety
     /// As every function of this library, only one thread at a time may call this.
     export fn resources_list_standards() -> *mut GList, or null_mut() => {
-        to_glist(AGENTS.classes().into_iter().map(|class| class.name().into()).collect())
+        let mut classes = AGENTS.classes();
+        classes.retain(|class| class_named(class.name()) != Class::Other);
+        if cfg!(pacemaker_3) {
+            classes.sort_by_key(|class| !matches!(class, Class::Ocf | Class::Service));
+        }
+        to_glist(classes.into_iter().map(|class| class.name().into()).collect())
     }
 
     /// Returns the providers of a class's agents.
@@ -67,14 +80,14 @@ functions! {
     export fn resources_list_agents(standard: *const c_char, provider: *const c_char) -> *mut GList, or null_mut() => {
         // SAFETY: null or strings, by the caller's contract
         let (standard, provider) = unsafe { (text(standard), text(provider)) };
-        to_glist(AGENTS.agents(standard.as_deref().map(Class::of), provider.as_deref().map(OsStr::new)))
+        to_glist(AGENTS.agents(standard.as_deref().map(class_named), provider.as_deref().map(OsStr::new)))
     }
 
     /// Returns the init scripts.
     ///
     /// # Safety
     /// As every function of this library, only one thread at a time may call this.
-    export fn services_list() -> *mut GList, or null_mut() => {
+    export_2_1 fn services_list() -> *mut GList, or null_mut() => {
         to_glist(sys_agents::init_scripts())
     }
 
@@ -88,7 +101,8 @@ functions! {
         // SAFETY: null or strings, by the caller's contract
         let (standard, provider, agent) = unsafe { (text(standard), text(provider), text(agent)) };
         let (Some(standard), Some(agent)) = (standard, agent) else { return GFALSE };
-        if AGENTS.contains(&standard, provider.as_deref(), &agent) { GTRUE } else { GFALSE }
+        let is_known = class_named(&standard) != Class::Other;
+        if is_known && AGENTS.contains(&standard, provider.as_deref(), &agent) { GTRUE } else { GFALSE }
     }
 
     /// Returns the class of a service, or null if it does not exist.

@@ -1,6 +1,6 @@
-//! `libcrmservice.so.28`: runs resource agents for C programs and lists them.
+//! `libcrmservice.so.28` and `libcrmservice.so.53`: runs resource agents for C programs and lists them.
 //!
-//! Counterpart: `lib/services` (2.1.5). A caller runs an action (`svc_action_t`) and waits for its end, or runs it beside the
+//! Counterpart: `lib/services` (2.1.5 and 3.0.0). A caller runs an action (`svc_action_t`) and waits for its end, or runs it beside the
 //! GLib main loop and gets a callback when it has ended. An action can recur until it is cancelled. Only one action at a time
 //! runs on a resource.
 //!

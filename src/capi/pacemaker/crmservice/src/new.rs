@@ -128,7 +128,7 @@ functions! {
     ///
     /// # Safety
     /// The texts are null or strings. `params` is null or a table of strings; the action takes ownership of it.
-    export fn services__create_resource_action(
+    export_2_1 fn services__create_resource_action(
         name: *const c_char, standard: *const c_char, provider: *const c_char, agent: *const c_char,
         action: *const c_char, interval_ms: c_uint, timeout: c_int, params: *mut GHashTable, flags: c_uint
     ) -> *mut ServiceAction, or null_mut() => {
@@ -181,7 +181,7 @@ functions! {
     ///
     /// # Safety
     /// The texts are null or strings.
-    export fn services_action_create(
+    export_2_1 fn services_action_create(
         name: *const c_char, action: *const c_char, interval_ms: c_uint, timeout: c_int
     ) -> *mut ServiceAction, or null_mut() => {
         // SAFETY: the caller's contract, passed on

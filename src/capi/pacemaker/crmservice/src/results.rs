@@ -1,5 +1,6 @@
 //! Results of actions.
 
+use crate::agents::class_named;
 use crate::types::Op;
 use capi_ffi::pacemaker::{ServiceAction, functions, log, text};
 use core_agents::{Class, ExecStatus, Outcome, ocf};
@@ -40,7 +41,7 @@ functions! {
     ///
     /// # Safety
     /// `action` is null or of this library; `reason` is null or a string.
-    export fn services__set_result(
+    export_2_1 fn services__set_result(
         action: *mut ServiceAction, agent_status: c_int, exec_status: c_int, reason: *const c_char
     ) -> (), or () => {
         // SAFETY: the caller's contract, passed on
@@ -55,7 +56,7 @@ functions! {
     ///
     /// # Safety
     /// `action` is null or of this library. The text stays until the next result.
-    export fn services__exit_reason(action: *mut ServiceAction) -> *const c_char, or null() => {
+    export_2_1 fn services__exit_reason(action: *mut ServiceAction) -> *const c_char, or null() => {
         // SAFETY: the caller's contract, passed on
         let Some(op) = (unsafe { Op::of(action) }) else { return null() };
         op.private().exit_reason.borrow().as_ref().map_or(null(), |reason| reason.as_ptr())
@@ -65,7 +66,7 @@ functions! {
     ///
     /// # Safety
     /// `action` is null or of this library.
-    export fn services__grab_stdout(action: *mut ServiceAction) -> *mut c_char, or null_mut() => {
+    export_2_1 fn services__grab_stdout(action: *mut ServiceAction) -> *mut c_char, or null_mut() => {
         // SAFETY: the caller's contract, passed on
         unsafe { Op::of(action) }.map_or(null_mut(), |op| op.stdout_data.take())
     }
@@ -74,7 +75,7 @@ functions! {
     ///
     /// # Safety
     /// `action` is null or of this library.
-    export fn services__grab_stderr(action: *mut ServiceAction) -> *mut c_char, or null_mut() => {
+    export_2_1 fn services__grab_stderr(action: *mut ServiceAction) -> *mut c_char, or null_mut() => {
         // SAFETY: the caller's contract, passed on
         unsafe { Op::of(action) }.map_or(null_mut(), |op| op.stderr_data.take())
     }
@@ -88,7 +89,7 @@ functions! {
     ) -> c_int, or ocf::UNKNOWN_ERROR => {
         // SAFETY: null or strings, by the caller's contract
         let (standard, action) = unsafe { (text(standard), text(action)) };
-        let class = standard.as_deref().map_or(Class::Other, Class::of);
+        let class = standard.as_deref().map_or(Class::Other, class_named);
         if !matches!(class, Class::Ocf | Class::Systemd | Class::Nagios | Class::Lsb) {
             let standard = standard.as_deref().unwrap_or("unspecified");
             log!(Warning, c"services_result2ocf", "Treating result from unknown standard '{standard}' as OCF");
@@ -97,6 +98,7 @@ functions! {
     }
 }
 
+#[cfg(not(pacemaker_3))]
 capi_ffi::variadic! {
     /// Like `services__set_result()`, with a format and its arguments in place of the reason.
     ///

@@ -171,7 +171,7 @@ impl Op {
 
     /// Returns the class of the action's agent.
     pub(crate) fn class(self) -> Class {
-        self.standard.text().map_or(Class::Program, |name| Class::of(&name))
+        self.standard.text().map_or(Class::Program, |name| crate::agents::class_named(&name))
     }
 
     /// Returns whether the action has an interval, even if it is cancelled.

@@ -1,12 +1,12 @@
 //! Sends alerts: the executor runs alert agents when something has happened in the cluster.
 
-use crate::lists::Pairs;
 use crate::types::{Event, Lrmd};
-use capi_ffi::pacemaker::{KeyValue, c_text, functions, log, results, text};
+use capi_ffi::pacemaker::{Builder, KeyValue, c_text, functions, log, results, text};
 use core_agents::{ExecStatus, ocf};
 use core_values::expand_fraction;
 use glib_sys::{GHashTable, GList, gpointer};
 use std::ffi::{CStr, CString, c_char, c_int};
+use std::ptr::null_mut;
 use std::time::{Duration, UNIX_EPOCH};
 
 unsafe extern "C" {
@@ -41,7 +41,21 @@ struct Alert {
     kinds: u32,
 }
 
+/// Keys and values that Rust code owns.
+struct Pairs(Vec<(CString, CString)>);
+
 impl Pairs {
+    /// Returns a copy as a C list, for a function that frees it.
+    fn to_list(&self) -> *mut KeyValue {
+        let mut head = null_mut();
+        // SAFETY: a local variable
+        let mut builder = unsafe { Builder::pairs(&raw mut head) };
+        for (key, value) in &self.0 {
+            builder.pair(Some(key), Some(value));
+        }
+        head
+    }
+
     /// Adds a variable for an alert agent twice, as `CRM_notify_NAME` and `CRM_alert_NAME`.
     fn add(&mut self, name: &str, value: &str) {
         for prefix in ["CRM_notify", "CRM_alert"] {

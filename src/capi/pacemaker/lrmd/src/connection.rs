@@ -222,7 +222,7 @@ impl Connection {
     /// Registers with the executor, which replies with a client id. Disconnects if that fails.
     pub(crate) fn register(self: &Rc<Self>, name: Option<&str>) -> Result<(), c_int> {
         const FUNCTION: &CStr = c"lrmd_handshake";
-        let message = registration(name, self.proxy.get().is_some(), Release::OLDEST);
+        let message = registration(name, self.proxy.get().is_some(), own_release());
         let registered = match self.exchange(&message, -1) {
             Ok(reply) => client_id(&reply),
             Err(ENOMSG) => {
@@ -278,6 +278,12 @@ impl Connection {
     }
 }
 
+/// Returns the release whose version of the protocol this client names. That of 2.1.8 promises schemas to remote nodes, which
+/// the callers of the older library may not have.
+fn own_release() -> Release {
+    if cfg!(pacemaker_3) { sys_pcmk_client::nearest_release() } else { Release::OLDEST }
+}
+
 /// Returns the client id in the reply to a registration. Logs and returns `-EPROTO` if the protocol versions differ or
 /// the reply is invalid.
 fn client_id(reply: &Document) -> Result<String, c_int> {
@@ -286,7 +292,7 @@ fn client_id(reply: &Document) -> Result<String, c_int> {
     let log_reply = || log!(Error, FUNCTION, "Bad reply: {}", reply.text(reply.root(), Form::Compact));
     if rc == Some(EPROTO) {
         let version = version.unwrap_or("(null)");
-        let own = protocol_version(Release::OLDEST);
+        let own = protocol_version(own_release());
         log!(Error, FUNCTION, "Executor protocol version mismatch between client ({own}) and server ({version})");
         return Err(EPROTO);
     }

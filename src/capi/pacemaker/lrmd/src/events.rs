@@ -1,6 +1,6 @@
 //! Creates events from notifications, and copies and frees them for callers.
 
-use crate::types::{Event, EventCallback, event};
+use crate::types::{Event, EventCallback, EventTime, event};
 use capi_ffi::pacemaker::{allocate, c_text, copy, free, functions, insert, malloc_text, table};
 use core_messages::executor::{self as messages, Operation, ResultNotice};
 use core_xml::Document;
@@ -41,6 +41,11 @@ fn kind_of(operation: Operation) -> Option<u32> {
     })
 }
 
+/// Converts milliseconds for an event. Negative ones wrap around, but since pacemaker 3.0 become 0.
+fn to_duration(milliseconds: i32) -> c_uint {
+    if cfg!(pacemaker_3) { milliseconds.max(0) } else { milliseconds }.cast_unsigned()
+}
+
 /// Calls a callback with the event that a notification describes. Ignores unknown notifications.
 ///
 /// # Safety
@@ -64,10 +69,10 @@ pub(crate) unsafe fn report(callback: EventCallback, remote_name: Option<&CStr>,
         event.code = result.code;
         event.status = result.status;
         event.deleted = result.deleted.into();
-        event.run = result.run as c_uint;
-        event.changed = result.changed as c_uint;
-        event.execution = result.execution.cast_unsigned();
-        event.queue = result.queue.cast_unsigned();
+        event.run = result.run as EventTime;
+        event.changed = result.changed as EventTime;
+        event.execution = to_duration(result.execution);
+        event.queue = to_duration(result.queue);
         event.action = action;
         event.user_data = user_data;
         // the callback may take ownership of these
@@ -178,7 +183,7 @@ functions! {
     ///
     /// # Safety
     /// `event` is null or an event; `reason` is null or a string.
-    export fn lrmd__set_result(event: *mut Event, code: c_int, status: c_int, reason: *const c_char) -> (), or () => {
+    export_2_1 fn lrmd__set_result(event: *mut Event, code: c_int, status: c_int, reason: *const c_char) -> (), or () => {
         // SAFETY: null or an event, by the caller's contract
         let Some(event) = (unsafe { event.as_mut() }) else { return };
         event.code = code;
@@ -191,7 +196,7 @@ functions! {
     ///
     /// # Safety
     /// `event` is null or an event.
-    export fn lrmd__reset_result(event: *mut Event) -> (), or () => {
+    export_2_1 fn lrmd__reset_result(event: *mut Event) -> (), or () => {
         // SAFETY: null or an event, by the caller's contract
         let Some(event) = (unsafe { event.as_mut() }) else { return };
         // SAFETY: the event's own strings

@@ -43,7 +43,9 @@ unsafe extern "C-unwind" {
     pub(crate) fn resources_list_standards() -> *mut GList;
     pub(crate) fn resources_list_providers(standard: Text) -> *mut GList;
     pub(crate) fn resources_list_agents(standard: Text, provider: Text) -> *mut GList;
-    pub(crate) fn services__create_resource_action(
+    /// Only the internal function of 2.1 returns an action that cannot run, with the reason. The public one returns null.
+    #[cfg_attr(not(pacemaker_3), link_name = "services__create_resource_action")]
+    pub(crate) fn resources_action_create(
         name: Text,
         standard: Text,
         provider: Text,

@@ -33,13 +33,16 @@ fn configured_location() -> Option<&'static str> {
     NAMED.get_or_init(|| std::env::var("PCMK_authkey_location").ok()).as_deref()
 }
 
-/// Returns the key from the first location that has one.
+/// Returns the key from the first location that has one. Pacemaker 3.0 tries only one.
 ///
 /// # Errors
 /// `ENOKEY` if no location has one.
 pub(crate) fn load_key() -> Result<Vec<u8>, c_int> {
     let configured = configured_location();
-    let locations = key_locations(configured);
+    let mut locations = key_locations(configured);
+    if cfg!(pacemaker_3) {
+        locations.truncate(1);
+    }
     let mut first = None;
     for KeyLocation { path: location, kind } in &locations {
         match read_cached(location) {
@@ -65,11 +68,13 @@ pub(crate) fn load_key() -> Result<Vec<u8>, c_int> {
     };
     let (place, others) = match &locations[..] {
         [] => return Err(libc::ENOKEY),
+        [only] => (place(only), String::new()),
         [first, others @ ..] => {
-            (place(first), others.iter().map(|other| format!("or {}", place(other))).collect::<Vec<_>>().join(" "))
+            let others: Vec<_> = others.iter().map(|other| format!("or {}", place(other))).collect();
+            (place(first), format!(" ({})", others.join(" ")))
         }
     };
-    log!(Warning, INIT, "Could not read Pacemaker Remote key from {place} ({others}): {reason}");
+    log!(Warning, INIT, "Could not read Pacemaker Remote key from {place}{others}: {reason}");
     Err(libc::ENOKEY)
 }
 
@@ -99,7 +104,7 @@ functions! {
     ///
     /// # Safety
     /// `key` is null or valid for a write.
-    export fn lrmd__init_remote_key(key: *mut Datum) -> c_int, or libc::ENOKEY => {
+    export_2_1 fn lrmd__init_remote_key(key: *mut Datum) -> c_int, or libc::ENOKEY => {
         if key.is_null() {
             return libc::ENOKEY;
         }

@@ -1,6 +1,6 @@
-//! `liblrmd.so.28`: the client library of the executor, for C programs.
+//! `liblrmd.so.28` and `liblrmd.so.52`: the client library of the executor, for C programs.
 //!
-//! Counterpart: `lib/lrmd` (2.1.5). Requests and notifications are documents of `core_xml`. `capi_ffi::pacemaker` connects to the local
+//! Counterpart: `lib/lrmd` (2.1.5 and 3.0.0). Requests and notifications are documents of `core_xml`. `capi_ffi::pacemaker` connects to the local
 //! executor and, over TLS, to remote ones (pacemaker-remoted). Pacemaker's other libraries are used, too. libcrmcommon relays
 //! connections and formats the tools' output. libcrmservice and libstonithd list this host's agents.
 //!
@@ -8,6 +8,7 @@
 //! belongs to.
 
 mod agents;
+#[cfg(not(pacemaker_3))]
 mod alerts;
 mod connecting;
 mod connection;
@@ -19,9 +20,12 @@ mod local;
 mod metadata;
 mod new;
 mod operations;
+#[cfg(not(pacemaker_3))]
 mod output;
+#[cfg(not(pacemaker_3))]
 mod proxy;
 mod remote;
 mod resources;
+#[cfg(not(pacemaker_3))]
 mod tls;
 mod types;

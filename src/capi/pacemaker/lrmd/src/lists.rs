@@ -2,25 +2,12 @@
 
 use crate::types::List;
 use capi_ffi::pacemaker::{Builder, KeyValue, allocate, copy, free, functions};
-use std::ffi::{CStr, CString, c_char};
-use std::ptr::null_mut;
-
-/// Returns the names in a list.
-///
-/// # Safety
-/// `list` is null or a list that lives as long as `'a` and doesn't change.
-pub(crate) unsafe fn names<'a>(list: *const List) -> impl Iterator<Item = &'a CStr> {
-    // SAFETY: null or a list's element, by the caller's contract
-    std::iter::successors(unsafe { list.as_ref() }, |each| unsafe { each.next.as_ref() })
-        .filter(|each| !each.value.is_null())
-        // SAFETY: not null, and a string
-        .map(|each| unsafe { CStr::from_ptr(each.value) })
-}
+use std::ffi::{CStr, c_char};
 
 /// Returns the keys and values in a list.
 ///
 /// # Safety
-/// As for [`names`].
+/// `list` is null or a list that lives as long as `'a` and doesn't change.
 pub(crate) unsafe fn pairs<'a>(list: *const KeyValue) -> impl Iterator<Item = (&'a CStr, &'a CStr)> {
     // SAFETY: null or a list's element, by the caller's contract
     std::iter::successors(unsafe { list.as_ref() }, |each| unsafe { each.next.as_ref() })
@@ -51,22 +38,6 @@ impl Names {
             element.value = unsafe { copy(name.as_ptr()) };
         }
         self.0.push(element);
-    }
-}
-
-/// Keys and values that Rust code owns.
-pub(crate) struct Pairs(pub(crate) Vec<(CString, CString)>);
-
-impl Pairs {
-    /// Returns a copy as a C list, for a function that frees it.
-    pub(crate) fn to_list(&self) -> *mut KeyValue {
-        let mut head = null_mut();
-        // SAFETY: a local variable
-        let mut builder = unsafe { Builder::pairs(&raw mut head) };
-        for (key, value) in &self.0 {
-            builder.pair(Some(key), Some(value));
-        }
-        head
     }
 }
 

@@ -14,8 +14,8 @@ use std::ffi::{CStr, c_char, c_int, c_uint, c_void};
 use std::ptr::null_mut;
 
 const ACTION: &CStr = c"meta-data";
-/// Timeout of an agent in milliseconds (`CRMD_METADATA_CALL_TIMEOUT`).
-const TIMEOUT: c_int = 30_000;
+/// Timeout of an agent in milliseconds.
+const TIMEOUT: c_int = if cfg!(pacemaker_3) { 20_000 } else { 30_000 };
 const EIO: c_int = -libc::EIO;
 
 /// An action of libcrmservice, which is freed on drop.
@@ -31,19 +31,9 @@ impl Action {
         [standard, provider, kind]: [*const c_char; 3],
         parameters: *mut GHashTable,
     ) -> Option<Action> {
-        // SAFETY: services__create_resource_action(): the caller's contract, passed on
+        // SAFETY: resources_action_create(): the caller's contract, passed on
         let action = unsafe {
-            foreign::services__create_resource_action(
-                name,
-                standard,
-                provider,
-                kind,
-                ACTION.as_ptr(),
-                0,
-                TIMEOUT,
-                parameters,
-                0,
-            )
+            foreign::resources_action_create(name, standard, provider, kind, ACTION.as_ptr(), 0, TIMEOUT, parameters, 0)
         };
         if action.is_null() { None } else { Some(Action(action)) }
     }
@@ -56,7 +46,7 @@ impl Action {
 
     /// Returns whether the action can be run. If not, libcrmservice has already set its result.
     fn can_start(&self) -> bool {
-        self.fields().rc.get() == ocf::UNKNOWN
+        cfg!(pacemaker_3) || self.fields().rc.get() == ocf::UNKNOWN
     }
 }
 
@@ -100,10 +90,7 @@ unsafe fn resource_agent_metadata(
     const FUNCTION: &CStr = c"lrmd_api_get_metadata_params";
     let [standard, provider, kind] = names;
     // SAFETY: the caller's contract, passed on
-    let Some(action) = (unsafe { Action::new(kind, names, parameters) }) else { return -libc::ENOMEM };
-    if !action.can_start() {
-        return EINVAL;
-    }
+    let Some(action) = unsafe { Action::new(kind, names, parameters) }.filter(Action::can_start) else { return EINVAL };
     // SAFETY: services_action_sync(): an action that was not started
     let succeeded = unsafe { foreign::services_action_sync(action.0) } != 0;
     let metadata = action.fields().stdout_data.as_ptr();
@@ -257,7 +244,7 @@ functions! {
     ///
     /// # Safety
     /// `resource` is null or of this library; `data` is the callback's.
-    export fn lrmd__metadata_async(
+    export_2_1 fn lrmd__metadata_async(
         resource: *mut ResourceInfo, callback: Option<ActionCallback>, data: *mut c_void
     ) -> c_int, or libc::EINVAL => {
         let Some(callback) = callback else { return libc::EINVAL };

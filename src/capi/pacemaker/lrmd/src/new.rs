@@ -53,7 +53,7 @@ functions! {
     ///
     /// # Safety
     /// `api` is null or valid for a write. The names are null or strings.
-    export fn lrmd__new(
+    export_2_1 fn lrmd__new(
         api: *mut *mut Lrmd, name: *const c_char, server: *const c_char, port: c_int
     ) -> c_int, or libc::ENOMEM => {
         if api.is_null() {
@@ -129,7 +129,7 @@ functions! {
     ///
     /// # Safety
     /// `lrmd` is null or of this library.
-    export fn lrmd_internal_set_proxy_callback(
+    export_2_1 fn lrmd_internal_set_proxy_callback(
         lrmd: *mut Lrmd, data: *mut c_void, callback: Option<ProxyCallback>
     ) -> (), or () => {
         // SAFETY: null or of this library, by the caller's contract
@@ -142,7 +142,7 @@ functions! {
     ///
     /// # Safety
     /// `lrmd` is null or of this library. `message` is null or a node, to which an attribute is added.
-    export fn lrmd_internal_proxy_send(lrmd: *mut Lrmd, message: *mut XmlNode) -> c_int, or EINVAL => {
+    export_2_1 fn lrmd_internal_proxy_send(lrmd: *mut Lrmd, message: *mut XmlNode) -> c_int, or EINVAL => {
         // SAFETY: null or of this library, by the caller's contract
         let Some(connection) = (unsafe { Connection::of(lrmd) }) else { return ENOTCONN };
         if message.is_null() {

@@ -288,7 +288,7 @@ functions! {
     ///
     /// # Safety
     /// `lrmd` is null or of this library. `options` is null or a table of strings.
-    export fn lrmd__validate_remote_settings(lrmd: *mut Lrmd, options: *mut GHashTable) -> c_int, or libc::EINVAL => {
+    export_2_1 fn lrmd__validate_remote_settings(lrmd: *mut Lrmd, options: *mut GHashTable) -> c_int, or libc::EINVAL => {
         // SAFETY: the caller's contract
         let Some(connection) = (unsafe { Connection::of(lrmd) }) else { return libc::EINVAL };
         let name = connection.remote_name().map_or(std::ptr::null(), |name| name.as_ptr());

@@ -1,7 +1,7 @@
 //! Formats lists of agents, providers and standards for the tools, as messages of libcrmcommon's output objects. `variable.c`
 //! reads their arguments from a va_list.
 
-use crate::lists::{lrmd_list_freeall, names};
+use crate::lists::lrmd_list_freeall;
 use crate::types::List;
 use capi_ffi::pacemaker::{OutputObject, functions, text};
 use std::ffi::{CStr, CString, c_char, c_int, c_void};
@@ -24,6 +24,18 @@ unsafe extern "C" {
 }
 
 static RENDERERS: Renderers = Renderers { list, providers_for, agents, providers };
+
+/// Returns the names in a list.
+///
+/// # Safety
+/// `list` is null or a list that lives as long as `'a` and doesn't change.
+unsafe fn names<'a>(list: *const List) -> impl Iterator<Item = &'a CStr> {
+    // SAFETY: null or a list's element, by the caller's contract
+    std::iter::successors(unsafe { list.as_ref() }, |each| unsafe { each.next.as_ref() })
+        .filter(|each| !each.value.is_null())
+        // SAFETY: not null, and a string
+        .map(|each| unsafe { CStr::from_ptr(each.value) })
+}
 
 /// Adds an element to XML output and makes it the parent of the following ones. Leaves out attributes without a value.
 ///

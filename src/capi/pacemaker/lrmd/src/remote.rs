@@ -10,6 +10,7 @@ use capi_ffi::pacemaker::{
     Remote as Session, RemoteError, Security, Watch, Watched, c_callback, guarded, log, log_remote, parse, results,
 };
 use core_messages::executor::{REMOTE_ID, REMOTE_KIND, call_of, remote_kind, set_remote_id};
+use core_types::Change;
 use core_xml::Document;
 use glib_sys::{GFALSE, gboolean, gpointer};
 use std::cell::{Cell, RefCell};
@@ -21,7 +22,8 @@ use std::rc::Rc;
 use std::sync::Once;
 use std::sync::atomic::{AtomicI32, Ordering};
 use std::time::{Duration, Instant};
-use sys_pcmk_client::{Connect, connect_tcp};
+use sys_pcmk_client::{Connect, connect_tcp, nearest_release};
+use sys_tls::{Certificates, Identity};
 
 /// The TLS identity of this client (`DEFAULT_REMOTE_USERNAME`).
 const USER: &CStr = c"lrmd";
@@ -87,6 +89,25 @@ fn ignore_sigpipe() {
     static ONCE: Once = Once::new();
     // SAFETY: signal(2): no handler is installed
     ONCE.call_once(|| _ = unsafe { libc::signal(libc::SIGPIPE, libc::SIG_IGN) });
+}
+
+/// Does the TLS handshake: with certificates if the release knows them and they are configured, else with the shared key. An error
+/// is a negative errno.
+fn protect(stream: TcpStream) -> Result<Session, c_int> {
+    let session = match Certificates::of_cib_client().filter(|_| nearest_release().has(Change::Certificates)) {
+        Some(files) => {
+            let identity = Identity::read(&files).map_err(|error| {
+                log!(Error, c"pcmk__init_tls", "{error}");
+                -libc::ENODATA
+            })?;
+            Session::over(stream, Security::Certificate(identity), log_remote)
+        }
+        None => Session::over(stream, Security::Key(USER, &key::load_key().map_err(|code| -code)?), log_remote),
+    };
+    session.map_err(|error| match error {
+        RemoteError::Unreachable => ENOTCONN,
+        RemoteError::TlsFailed => -libc::EKEYREJECTED,
+    })
 }
 
 /// Handles pending notifications in the main loop's next iteration.
@@ -174,17 +195,11 @@ impl Remote {
         })
     }
 
-    /// Starts a TLS session with the shared key over a connected socket, and returns the descriptor. After a failure,
+    /// Starts a TLS session over a connected socket, and returns the descriptor. After a failure,
     /// reports a disconnection and returns a negative errno.
     fn start_tls_session(&self, connection: &Connection, function: &CStr, stream: TcpStream) -> Result<RawFd, c_int> {
         let address = self.address();
-        let session = key::load_key().map_err(|code| -code).and_then(|key| {
-            Session::over(stream, Security::Key(USER, &key), log_remote).map_err(|refused| match refused {
-                RemoteError::Unreachable => ENOTCONN,
-                RemoteError::TlsFailed => -libc::EKEYREJECTED,
-            })
-        });
-        let session = session.inspect_err(|code| {
+        let session = protect(stream).inspect_err(|code| {
             let reason = results::describe(*code);
             log!(Error, function, "TLS session with Pacemaker Remote server {address} failed: {reason}");
             self.report_disconnection(connection);
@@ -344,7 +359,10 @@ impl Transport for Remote {
     ) -> Result<(), c_int> {
         self.stop_attempt();
         let stream = self.open_stream(c"lrmd_tls_connect_async", Connect::Start);
-        let stream = stream.inspect_err(|code| connection.report_event(event::CONNECT, *code))?;
+        if let (Err(code), false) = (&stream, cfg!(pacemaker_3)) {
+            connection.report_event(event::CONNECT, *code);
+        }
+        let stream = stream?;
         let Listener { remote, connection } = self.listener(connection);
         let ended = move || {
             let Some(attempt) = remote.attempt.take() else { return };

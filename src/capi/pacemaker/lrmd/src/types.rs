@@ -16,6 +16,12 @@ pub(crate) mod event {
     pub(crate) const NEW_CLIENT: u32 = 6;
 }
 
+/// Seconds since 1970 in an event.
+#[cfg(not(pacemaker_3))]
+pub(crate) type EventTime = c_uint;
+#[cfg(pacemaker_3)]
+pub(crate) type EventTime = libc::time_t;
+
 /// A callback for events.
 pub(crate) type EventCallback = unsafe extern "C-unwind" fn(*mut Event);
 /// A callback for messages of a remote node's clients. The second parameter is the caller's data.
@@ -48,10 +54,8 @@ pub(crate) struct Event {
     pub(crate) code: c_int,
     pub(crate) status: c_int,
     pub(crate) output: *mut c_char,
-    /// Seconds since 1970.
-    pub(crate) run: c_uint,
-    /// Seconds since 1970.
-    pub(crate) changed: c_uint,
+    pub(crate) run: EventTime,
+    pub(crate) changed: EventTime,
     /// Milliseconds.
     pub(crate) execution: c_uint,
     /// Milliseconds.

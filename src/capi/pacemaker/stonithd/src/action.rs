@@ -6,8 +6,8 @@
 use crate::client::EINVAL;
 use crate::foreign;
 use capi_ffi::pacemaker::{
-    ActionCallback, ActionResult, ServiceAction, Source, c_text, call, copy, entries, free, functions, guarded, insert,
-    log, table, text,
+    ActionCallback, ActionResult, ServiceAction, Source, c_text, call, entries, free, functions, guarded, insert, log,
+    table, text,
 };
 use core_agents::{ExecStatus, FenceAction, ocf, output_lines};
 use core_types::{paths::FENCE_AGENTS, text::from_bytes};
@@ -146,8 +146,12 @@ impl Action {
         self.clear_result(ocf::UNKNOWN, ExecStatus::Unknown);
         // SAFETY: live, by the caller's contract
         let fields = unsafe { &*attempt };
+        #[cfg(not(pacemaker_3))]
         // SAFETY: services__exit_reason(): a live action; null or a string, which is copied
-        let exit_reason = unsafe { copy(foreign::services__exit_reason(attempt)) };
+        let exit_reason = unsafe { capi_ffi::pacemaker::copy(foreign::services__exit_reason(attempt)) };
+        // only internal functions show it
+        #[cfg(pacemaker_3)]
+        let exit_reason = null_mut();
         self.result = ActionResult {
             exit_status: fields.rc.get(),
             execution_status: fields.status.get(),
@@ -298,7 +302,7 @@ functions! {
     ///
     /// # Safety
     /// The texts are null or strings. The tables are null or tables of strings.
-    export fn stonith__action_create(
+    export_2_1 fn stonith__action_create(
         agent: *const c_char, action: *const c_char, target: *const c_char, node_id: u32, timeout: c_int,
         params: *mut GHashTable, port_map: *mut GHashTable, host_arg: *const c_char
     ) -> *mut Action, or null_mut() => {
@@ -328,7 +332,7 @@ functions! {
     ///
     /// # Safety
     /// `action` is null or was created by `stonith__action_create()`. It is not used any more.
-    export fn stonith__destroy_action(action: *mut Action) -> (), or () => {
+    export_2_1 fn stonith__destroy_action(action: *mut Action) -> (), or () => {
         if !action.is_null() {
             // SAFETY: created by Box::into_raw(), and not used any more, by the caller's contract
             drop(unsafe { Box::from_raw(action) });
@@ -339,7 +343,7 @@ functions! {
     ///
     /// # Safety
     /// `action` is null or was created by `stonith__action_create()`.
-    export fn stonith__action_result(action: *mut Action) -> *mut ActionResult, or null_mut() => {
+    export_2_1 fn stonith__action_result(action: *mut Action) -> *mut ActionResult, or null_mut() => {
         if action.is_null() {
             return null_mut();
         }
@@ -352,7 +356,7 @@ functions! {
     ///
     /// # Safety
     /// `action` is null or was created by `stonith__action_create()`. The callbacks accept the data.
-    export fn stonith__execute_async(
+    export_2_1 fn stonith__execute_async(
         action: *mut Action, data: *mut c_void, ended: Option<ActionCallback>, forked: Option<ForkCallback>
     ) -> c_int, or EINVAL => {
         if action.is_null() {

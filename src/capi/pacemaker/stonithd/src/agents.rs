@@ -55,8 +55,8 @@ impl Namespace {
         self.c_name().to_str().unwrap_or_default()
     }
 
-    /// Returns the namespace in which an agent exists. `name` only counts if it is `internal`. Logs an error and
-    /// returns [`Namespace::Invalid`] for an unknown agent.
+    /// Returns the namespace in which an agent exists. `name` only counts if it is `internal`. Returns
+    /// [`Namespace::Invalid`] for an unknown agent.
     pub(crate) fn of_agent(agent: &str, name: Option<&str>) -> Namespace {
         if name == Some("internal") {
             return Namespace::Internal;
@@ -67,7 +67,9 @@ impl Namespace {
         if plugins::exists(agent) {
             return Namespace::Plugin;
         }
-        log!(Error, c"stonith_get_namespace", "Unknown fence agent: {agent}");
+        if cfg!(not(pacemaker_3)) {
+            log!(Error, c"stonith_get_namespace", "Unknown fence agent: {agent}");
+        }
         Namespace::Invalid
     }
 }
@@ -147,7 +149,7 @@ functions! {
     ///
     /// # Safety
     /// As `stonith_get_namespace()`.
-    export fn get_stonith_provider(agent: *const c_char, provider: *const c_char) -> *const c_char, or null() => {
+    export_2_1 fn get_stonith_provider(agent: *const c_char, provider: *const c_char) -> *const c_char, or null() => {
         // SAFETY: the caller's contract, passed on
         Namespace::of(unsafe { stonith_get_namespace(agent, provider) }).c_name().as_ptr()
     }

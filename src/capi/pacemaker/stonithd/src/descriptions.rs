@@ -48,7 +48,7 @@ functions! {
     ///
     /// # Safety
     /// `event` is live, and its strings are null or live.
-    export fn stonith__event_description(event: *const Event) -> *mut c_char, or null_mut() => {
+    export_2_1 fn stonith__event_description(event: *const Event) -> *mut c_char, or null_mut() => {
         // SAFETY: null or live, by the caller's contract
         let Some(fields) = (unsafe { event.as_ref() }) else { return null_mut() };
         // SAFETY: null or strings
@@ -86,7 +86,7 @@ functions! {
     ///
     /// # Safety
     /// `event` is live; `later` is null or a string.
-    export fn stonith__history_description(
+    export_2_1 fn stonith__history_description(
         event: *const History, full: bool, later: *const c_char, options: u32
     ) -> *mut c_char, or null_mut() => {
         // SAFETY: the caller's contract, passed on
@@ -131,7 +131,7 @@ functions! {
     ///
     /// # Safety
     /// `list` is null or a string.
-    export fn stonith__parse_targets(list: *const c_char) -> *mut GList, or null_mut() => {
+    export_2_1 fn stonith__parse_targets(list: *const c_char) -> *mut GList, or null_mut() => {
         // SAFETY: the caller's contract, passed on
         let names = unsafe { text(list) }.map_or_else(Vec::new, |list| targets_in(&list));
         names.iter().rev().fold(null_mut(), |names, name| {

@@ -149,7 +149,7 @@ functions! {
     ///
     /// # Safety
     /// The texts are null or strings. `params` is null or a list.
-    export fn create_device_registration_xml(
+    export_2_1 fn create_device_registration_xml(
         id: *const c_char, namespace: c_uint, agent: *const c_char, params: *const KeyValue, provides: *const c_char
     ) -> *mut XmlNode, or null_mut() => {
         // SAFETY: the caller's contract, passed on

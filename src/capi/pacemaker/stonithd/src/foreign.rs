@@ -2,7 +2,6 @@
 
 use capi_ffi::pacemaker::ServiceAction;
 use std::ffi::{c_char, c_int};
-use sys_xml::node::XmlNode;
 
 /// A callback for an action.
 pub(crate) type ServiceCallback = unsafe extern "C-unwind" fn(*mut ServiceAction);
@@ -27,7 +26,8 @@ unsafe extern "C-unwind" {
     pub(crate) fn crm_time_set_timet(time: *mut Time, source: *const libc::time_t);
     pub(crate) fn crm_time_as_string(time: *const Time, flags: c_int) -> *mut c_char;
     pub(crate) fn crm_time_free(time: *mut Time);
-    pub(crate) fn dump_xml_formatted_with_text(node: *mut XmlNode) -> *mut c_char;
+    #[cfg(not(pacemaker_3))]
+    pub(crate) fn dump_xml_formatted_with_text(node: *mut sys_xml::node::XmlNode) -> *mut c_char;
     // libcrmservice
     pub(crate) fn services_action_create_generic(
         path: *const c_char,
@@ -40,5 +40,6 @@ unsafe extern "C-unwind" {
     ) -> glib_sys::gboolean;
     pub(crate) fn services_action_sync(action: *mut ServiceAction) -> glib_sys::gboolean;
     pub(crate) fn services_action_free(action: *mut ServiceAction);
+    #[cfg(not(pacemaker_3))]
     pub(crate) fn services__exit_reason(action: *const ServiceAction) -> *const c_char;
 }

@@ -142,7 +142,7 @@ functions! {
     ///
     /// # Safety
     /// `history` is null or a list.
-    export fn stonith__sort_history(history: *mut History) -> *mut History, or history => {
+    export_2_1 fn stonith__sort_history(history: *mut History) -> *mut History, or history => {
         // SAFETY: the caller's contract, passed on; elements are live
         let mut sorted: Vec<_> = unsafe { elements(history) }.collect();
         // SAFETY: elements are live
@@ -160,7 +160,7 @@ functions! {
     ///
     /// # Safety
     /// `event` is an element of the list `history`.
-    export fn stonith__later_succeeded(event: *mut History, history: *mut History) -> *const c_char, or null() => {
+    export_2_1 fn stonith__later_succeeded(event: *mut History, history: *mut History) -> *const c_char, or null() => {
         // SAFETY: the caller's contract, passed on
         if event.is_null() { null() } else { unsafe { later_success(event, history) } }
     }
@@ -169,7 +169,7 @@ functions! {
     ///
     /// # Safety
     /// `history` is null or a list. The function accepts the data.
-    export fn stonith__first_matching_event(
+    export_2_1 fn stonith__first_matching_event(
         history: *mut History, matches: Option<Matches>, data: *mut c_void
     ) -> *mut History, or null_mut() => {
         let Some(matches) = matches else { return null_mut() };
@@ -183,7 +183,7 @@ functions! {
     ///
     /// # Safety
     /// `event` is live.
-    export fn stonith__event_state_pending(event: *mut History, _data: *mut c_void) -> bool, or false => {
+    export_2_1 fn stonith__event_state_pending(event: *mut History, _data: *mut c_void) -> bool, or false => {
         // SAFETY: null or live, by the caller's contract
         unsafe { event.as_ref() }.is_some_and(|event| !has_ended(event))
     }
@@ -192,7 +192,7 @@ functions! {
     ///
     /// # Safety
     /// `event` is live.
-    export fn stonith__event_state_eq(event: *mut History, data: *mut c_void) -> bool, or false => {
+    export_2_1 fn stonith__event_state_eq(event: *mut History, data: *mut c_void) -> bool, or false => {
         // SAFETY: null or live, by the caller's contract
         unsafe { event.as_ref() }.is_some_and(|event| event.state == data.addr() as c_int)
     }
@@ -201,7 +201,7 @@ functions! {
     ///
     /// # Safety
     /// `event` is live.
-    export fn stonith__event_state_neq(event: *mut History, data: *mut c_void) -> bool, or false => {
+    export_2_1 fn stonith__event_state_neq(event: *mut History, data: *mut c_void) -> bool, or false => {
         // SAFETY: null or live, by the caller's contract
         unsafe { event.as_ref() }.is_some_and(|event| event.state != data.addr() as c_int)
     }

@@ -108,7 +108,7 @@ functions! {
     ///
     /// # Safety
     /// The texts are null or strings. `devices` is null or a list.
-    export fn create_level_registration_xml(
+    export_2_1 fn create_level_registration_xml(
         node: *const c_char, pattern: *const c_char, attribute: *const c_char, value: *const c_char, index: c_int,
         devices: *const KeyValue
     ) -> *mut XmlNode, or null_mut() => {

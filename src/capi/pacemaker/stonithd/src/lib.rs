@@ -1,6 +1,6 @@
-//! `libstonithd.so.26`: the client library of the fencer, for C programs.
+//! `libstonithd.so.26` and `libstonithd.so.56`: the client library of the fencer, for C programs.
 //!
-//! Counterpart: `lib/fencing` (2.1.5). Requests, results and events are documents of `core_xml`. `capi_ffi::pacemaker` connects to the
+//! Counterpart: `lib/fencing` (2.1.5 and 3.0.0). Requests, results and events are documents of `core_xml`. `capi_ffi::pacemaker` connects to the
 //! fencer. libcrmcommon formats the tools' output, libcrmservice runs fence agents for metadata and validation, and libstonith, if
 //! it is installed, knows the Linux-HA plugins.
 //!
@@ -18,10 +18,12 @@ mod foreign;
 mod history;
 mod levels;
 mod lists;
+#[cfg(not(pacemaker_3))]
 mod messages;
 mod metadata;
 mod new;
 mod notifications;
+#[cfg(not(pacemaker_3))]
 mod output;
 mod plugins;
 mod registrations;

@@ -5,7 +5,6 @@
 use crate::action::{Action, stonith__action_create, stonith__destroy_action, stonith__execute_async};
 use crate::agents::Namespace;
 use crate::client::EINVAL;
-use crate::foreign::dump_xml_formatted_with_text;
 use crate::plugins;
 use crate::results::{CResult, legacy_code_of_agent};
 use crate::types::Stonith;
@@ -65,14 +64,21 @@ pub(crate) fn describe(metadata: &Document) -> AgentDescription {
 }
 
 /// Returns metadata as text for people. The caller frees it with free(3). Returns null if libxml2 can't handle it.
+#[cfg(not(pacemaker_3))]
 fn format_metadata(metadata: &Document) -> *mut c_char {
     let Some(created) = node::create(metadata) else { return null_mut() };
     // SAFETY: a node created above, which is not used any more
     unsafe {
-        let formatted = dump_xml_formatted_with_text(created.as_ptr());
+        let formatted = crate::foreign::dump_xml_formatted_with_text(created.as_ptr());
         node::free(created.as_ptr());
         formatted
     }
+}
+
+/// Returns metadata as text for people. The caller frees it with free(3).
+#[cfg(pacemaker_3)]
+fn format_metadata(metadata: &Document) -> *mut c_char {
+    malloc_text(&metadata.text_with(metadata.root(), Form::WithText, core_xml::Escapes::Standard))
 }
 
 /// Returns the metadata of a program or a Linux-HA plugin, which the caller frees with free(3). Fails with `-ENODEV`
@@ -127,7 +133,7 @@ functions! {
     ///
     /// # Safety
     /// `agent` is null or a string. The callback accepts the data.
-    export fn stonith__metadata_async(
+    export_2_1 fn stonith__metadata_async(
         agent: *const c_char, timeout: c_int, callback: Option<ActionCallback>, data: *mut c_void
     ) -> c_int, or libc::EINVAL => {
         // SAFETY: the caller's contract, passed on
@@ -163,7 +169,7 @@ functions! {
     ///
     /// # Safety
     /// `flags` is null or valid for a read and a write. `metadata` is null or a node.
-    export fn stonith__device_parameter_flags(
+    export_2_1 fn stonith__device_parameter_flags(
         flags: *mut u32, _device: *const c_char, metadata: *mut XmlNode
     ) -> (), or () => {
         // SAFETY: the caller's contract, passed on

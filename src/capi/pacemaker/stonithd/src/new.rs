@@ -74,6 +74,10 @@ functions! {
         // SAFETY: the caller's contract, passed on
         let Some(client) = (unsafe { Client::of(st) }) else { return EINVAL };
         if client.is_connected() {
+            if cfg!(pacemaker_3) {
+                // so that no callback learns about the disconnection
+                client.notifications.clear();
+            }
             client.disconnect();
         }
         client.detach();
@@ -96,6 +100,7 @@ functions! {
             let new = Stonith {
                 state: Cell::new(state::DISCONNECTED),
                 call_id: Cell::new(1),
+                #[cfg(not(pacemaker_3))]
                 call_timeout: Cell::new(0),
                 client: Rc::into_raw(Rc::new(Client::new(st))).cast(),
                 functions: Box::into_raw(Box::new(TABLE)),

@@ -10,7 +10,6 @@ use core_messages::fencer::{Details, FenceResult};
 use core_xml::Document;
 use std::cell::{Cell, RefCell};
 use std::ffi::CString;
-use std::ptr::null;
 use std::rc::Rc;
 
 /// The event that this library creates itself: the end of the connection.
@@ -98,8 +97,10 @@ fn invoke_callback(st: *mut Stonith, operation: Option<&str>, details: &Details,
         texts.each_ref().map(|text| pointer(text.as_ref()));
     let mut event = Event {
         id,
-        kind: null(),
-        message: null(),
+        #[cfg(not(pacemaker_3))]
+        kind: std::ptr::null(),
+        #[cfg(not(pacemaker_3))]
+        message: std::ptr::null(),
         operation,
         rc: legacy_code(&details.result),
         origin,

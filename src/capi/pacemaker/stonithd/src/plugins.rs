@@ -20,7 +20,7 @@ functions! {
     ///
     /// # Safety
     /// Always safe.
-    export fn i_hate_pils(code: c_int) -> *const c_char, or null() => {
+    export_2_1 fn i_hate_pils(code: c_int) -> *const c_char, or null() => {
         plugins::describe(code).unwrap_or(null())
     }
 }

@@ -99,7 +99,7 @@ functions! {
     ///
     /// # Safety
     /// `data` is null or a callback's, which has not returned.
-    export fn stonith__exit_status(data: *const CallbackData) -> c_int, or NO_RESULT => {
+    export_2_1 fn stonith__exit_status(data: *const CallbackData) -> c_int, or NO_RESULT => {
         // SAFETY: the caller's contract, passed on
         unsafe { result_of_call(data) }.map_or(NO_RESULT, |result| result.exit_status)
     }
@@ -108,7 +108,7 @@ functions! {
     ///
     /// # Safety
     /// As `stonith__exit_status()`.
-    export fn stonith__execution_status(data: *const CallbackData) -> c_int, or ExecStatus::Unknown as c_int => {
+    export_2_1 fn stonith__execution_status(data: *const CallbackData) -> c_int, or ExecStatus::Unknown as c_int => {
         // SAFETY: the caller's contract, passed on
         unsafe { result_of_call(data) }.map_or(ExecStatus::Unknown as c_int, |result| result.execution_status)
     }
@@ -117,7 +117,7 @@ functions! {
     ///
     /// # Safety
     /// As `stonith__exit_status()`.
-    export fn stonith__exit_reason(data: *const CallbackData) -> *const c_char, or null() => {
+    export_2_1 fn stonith__exit_reason(data: *const CallbackData) -> *const c_char, or null() => {
         // SAFETY: the caller's contract, passed on
         unsafe { result_of_call(data) }.map_or(null(), |result| result.exit_reason)
     }
@@ -126,7 +126,7 @@ functions! {
     ///
     /// # Safety
     /// `event` is null or a callback's, which has not returned.
-    export fn stonith__event_exit_status(event: *const Event) -> c_int, or NO_RESULT => {
+    export_2_1 fn stonith__event_exit_status(event: *const Event) -> c_int, or NO_RESULT => {
         // SAFETY: the caller's contract, passed on
         unsafe { result_of_event(event) }.map_or(NO_RESULT, |result| result.exit_status)
     }
@@ -135,7 +135,7 @@ functions! {
     ///
     /// # Safety
     /// As `stonith__event_exit_status()`.
-    export fn stonith__event_execution_status(event: *const Event) -> c_int, or ExecStatus::Unknown as c_int => {
+    export_2_1 fn stonith__event_execution_status(event: *const Event) -> c_int, or ExecStatus::Unknown as c_int => {
         // SAFETY: the caller's contract, passed on
         unsafe { result_of_event(event) }.map_or(ExecStatus::Unknown as c_int, |result| result.execution_status)
     }
@@ -144,7 +144,7 @@ functions! {
     ///
     /// # Safety
     /// As `stonith__event_exit_status()`.
-    export fn stonith__event_exit_reason(event: *const Event) -> *const c_char, or null() => {
+    export_2_1 fn stonith__event_exit_reason(event: *const Event) -> *const c_char, or null() => {
         // SAFETY: the caller's contract, passed on
         unsafe { result_of_event(event) }.map_or(null(), |result| result.exit_reason)
     }
@@ -153,7 +153,7 @@ functions! {
     ///
     /// # Safety
     /// `result` is a live result.
-    export fn stonith__result2rc(result: *const ActionResult) -> c_int, or RC_ERROR => {
+    export_2_1 fn stonith__result2rc(result: *const ActionResult) -> c_int, or RC_ERROR => {
         // SAFETY: null or live, by the caller's contract
         unsafe { result.as_ref().map_or(RC_ERROR, |result| standard_code(result)) }
     }
@@ -162,7 +162,7 @@ functions! {
     ///
     /// # Safety
     /// Always safe.
-    export fn stonith__legacy2status(code: c_int) -> c_int, or ExecStatus::Error as c_int => {
+    export_2_1 fn stonith__legacy2status(code: c_int) -> c_int, or ExecStatus::Error as c_int => {
         errno::outcome(code.saturating_neg().max(0)).status as c_int
     }
 }

@@ -187,7 +187,7 @@ functions! {
     ///
     /// # Safety
     /// `node` is null or a string.
-    export fn stonith__watchdog_fencing_enabled_for_node(node: *const c_char) -> gboolean, or GFALSE => {
+    export_2_1 fn stonith__watchdog_fencing_enabled_for_node(node: *const c_char) -> gboolean, or GFALSE => {
         // SAFETY: the caller's contract, passed on
         unsafe { stonith__watchdog_fencing_enabled_for_node_api(null_mut(), node) }
     }
@@ -196,7 +196,7 @@ functions! {
     ///
     /// # Safety
     /// `st` is null or of this library; `node` is null or a string.
-    export fn stonith__watchdog_fencing_enabled_for_node_api(
+    export_2_1 fn stonith__watchdog_fencing_enabled_for_node_api(
         st: *mut Stonith, node: *const c_char
     ) -> gboolean, or GFALSE => {
         // SAFETY: the caller's contract, passed on

@@ -1,4 +1,4 @@
-//! The structures of `crm/stonith-ng.h` (2.1.5).
+//! The structures of `crm/stonith-ng.h`.
 
 use capi_ffi::pacemaker::KeyValue;
 use std::cell::Cell;
@@ -23,6 +23,7 @@ pub(crate) struct Stonith {
     /// The number of the last call.
     pub(crate) call_id: Cell<c_int>,
     /// Not used.
+    #[cfg(not(pacemaker_3))]
     pub(crate) call_timeout: Cell<c_int>,
     /// A counted reference to a `Client`.
     pub(crate) client: *const c_void,
@@ -47,8 +48,10 @@ pub(crate) struct CallbackData {
 pub(crate) struct Event {
     pub(crate) id: *const c_char,
     /// Not used.
+    #[cfg(not(pacemaker_3))]
     pub(crate) kind: *const c_char,
     /// Not used.
+    #[cfg(not(pacemaker_3))]
     pub(crate) message: *const c_char,
     pub(crate) operation: *const c_char,
     /// 0 or a negative errno.

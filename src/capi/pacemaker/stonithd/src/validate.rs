@@ -11,8 +11,8 @@ use crate::results::legacy_code_of_agent;
 use crate::types::Stonith;
 use capi_ffi::pacemaker::{KeyValue, free, functions, log, malloc_text, text};
 use capi_ffi::set;
-use core_agents::{FenceAction, HOST_ARGUMENT, SECRET, is_pacemaker_parameter};
-use core_types::text::from_vec;
+use core_agents::{FenceAction, HOST_ARGUMENT, NO_HOST_ARGUMENT, SECRET, is_pacemaker_parameter};
+use core_types::{Change, text::from_vec};
 use std::collections::BTreeMap;
 use std::ffi::{CStr, c_char, c_int};
 use std::ptr::null_mut;
@@ -38,13 +38,15 @@ fn insert_secrets(resource: &str, parameters: &mut BTreeMap<String, String>) {
 /// Returns 0 or a negative code, and standard output and standard error, which the caller frees.
 fn run_validate_all(agent: &str, device: &BTreeMap<String, String>, timeout: c_int) -> (c_int, [*mut c_char; 2]) {
     let begin = Instant::now();
+    let is_guessed = !sys_pcmk_client::nearest_release().has(Change::NoDefaultHostArgument);
+    let default = if is_guessed { "port" } else { NO_HOST_ARGUMENT };
     let host_argument = if device.contains_key(HOST_ARGUMENT) {
-        "port"
+        default
     } else {
-        match metadata::program_metadata(agent, timeout) {
-            Ok(metadata) => metadata::describe(&metadata).host_argument(),
+        match metadata::program_metadata(agent, timeout).map(|metadata| metadata::describe(&metadata)) {
+            Ok(known) if known.has_parameter(known.host_argument()) => known.host_argument(),
             Err(code) if code == -libc::ETIME => return (code, [null_mut(); 2]),
-            Err(_) => "port",
+            _ => default,
         }
     };
     let passed = c_int::try_from(begin.elapsed().as_secs()).unwrap_or(c_int::MAX);

@@ -28,6 +28,8 @@ pub enum Form {
     Compact,
     /// One line per node, indented by two spaces per level, for files (`dump_xml_formatted()`).
     Formatted,
+    /// Like [`Form::Formatted`], with each text as a line of its own. Pacemaker 3.0 shows the metadata of fence agents so.
+    WithText,
 }
 
 /// The way in which a release of pacemaker writes attribute values. Its digests depend on it.
@@ -139,7 +141,7 @@ impl Document {
         attributes: Attributes,
         text: &mut String,
     ) {
-        let is_formatted = form == Form::Formatted;
+        let is_formatted = form != Form::Compact;
         let content_only = attributes == Attributes::Content;
         if top == self.root() {
             text.reserve(self.storage.text_size());
@@ -156,7 +158,10 @@ impl Document {
                 Step::Enter(node) => {
                     indent(text, depth);
                     let indented = text.len();
-                    self.write_start(node, escape, text, content_only);
+                    match self.kind(node) {
+                        Kind::Text(content) if form == Form::WithText => escape_content(content, text),
+                        _ => self.write_start(node, escape, text, content_only),
+                    }
                     if text.len() == indented {
                         text.truncate(start);
                     }
@@ -199,6 +204,19 @@ impl Document {
             Kind::Text(_) => {}
             Kind::Comment(comment) => text.extend(["<!--", comment, "-->"]),
             Kind::Cdata(data) => text.extend(["<![CDATA[", data, "]]>"]),
+        }
+    }
+}
+
+/// Appends an element's text with escapes only for markup and control characters.
+fn escape_content(content: &str, text: &mut String) {
+    for character in content.chars() {
+        match character {
+            '<' => text.push_str("&lt;"),
+            '>' => text.push_str("&gt;"),
+            '&' => text.push_str("&amp;"),
+            '\r' | '\x7f' => text.push_str(&format!("&#x{:02X};", u32::from(character))),
+            _ => text.push(character),
         }
     }
 }

@@ -22,7 +22,7 @@ use std::{
 const CLUSTER_FILE: &str = "cib.xml";
 
 /// A CIB from a file.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct CibFile {
     path: PathBuf,
     cib: Cib,
@@ -92,9 +92,8 @@ impl CibFile {
     /// Returns a request's operation, or `None` if it is unknown or needs a CIB manager.
     #[must_use]
     pub fn operation_of(command: &Command) -> Option<Operation> {
-        use Operation::{ApplyPatch, Bump, Create, Delete, Erase, Modify, Query, Replace, Upgrade};
         Operation::named(&command.operation.to_ascii_lowercase()).filter(|operation| {
-            matches!(operation, Query | Modify | ApplyPatch | Bump | Replace | Create | Delete | Erase | Upgrade)
+            operation.is_transactional() || matches!(operation, Operation::Query | Operation::CommitTransaction)
         })
     }
 
@@ -128,10 +127,28 @@ impl CibFile {
             access: access.as_ref(),
             newest_schema: None,
         };
-        let change = self.cib.change(&request, Versioning::Managed, schemas);
+        let change = match operation {
+            Operation::CommitTransaction => {
+                let result = self.try_transaction(command.data.as_ref().ok_or(CibError::Invalid)?, schemas)?;
+                self.cib.apply_result(result.document(), &request, Versioning::Managed, schemas)
+            }
+            _ => self.cib.change(&request, Versioning::Managed, schemas),
+        };
         trace(access.as_ref());
         self.is_changed |= change.is_ok();
         Ok(Outcome::Changed(change?.patch))
+    }
+
+    /// Returns the CIB after all requests of a transaction, or the first error. Leaves this CIB as it is.
+    fn try_transaction(&self, transaction: &Document, schemas: &dyn Schemas) -> Result<Cib, CibError> {
+        let mut copy = self.clone();
+        for command in Command::all_in(transaction) {
+            if !CibFile::operation_of(&command).is_some_and(Operation::is_transactional) {
+                return Err(CibError::Unsupported);
+            }
+            copy.perform(&command, schemas, |_| {}).map_err(|failure| failure.error)?;
+        }
+        Ok(copy.cib)
     }
 
     /// Returns a user's access rules, or `None` if none apply.

@@ -41,7 +41,10 @@ impl Address {
     }
 
     /// Connects with the strongest protection that the environment and the host's release allow.
-    pub(crate) fn connect(&self, log: Log) -> Result<Remote, RequestError> {
+    ///
+    /// # Errors
+    /// `ENOTCONN` if the server cannot be reached, and other codes if TLS fails.
+    pub fn connect(&self, log: Log) -> Result<Remote, RequestError> {
         let server = self.server.as_deref().ok_or(Errno::EINVAL)?;
         let connect = |security: Security<'_>| {
             Remote::connect(server, self.port, security, log).map_err(|error| match error {

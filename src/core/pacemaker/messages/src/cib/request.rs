@@ -30,6 +30,23 @@ impl Command {
         Command { operation: operation.name().to_owned(), options, ..Command::default() }
     }
 
+    /// Returns the requests in a transaction, in their order.
+    pub fn all_in(transaction: &Document) -> impl Iterator<Item = Command> {
+        let requests = transaction.elements(transaction.root()).filter(|node| transaction.name(*node) == Some(COMMAND));
+        requests.map(|request| {
+            let message = transaction.extract(request);
+            let text = |name| message.attribute(message.root(), name).map(str::to_owned);
+            Command {
+                operation: text(OPERATION).unwrap_or_default(),
+                host: text(HOST),
+                section: text(SECTION),
+                data: call_data(&message).map(|data| message.extract(data)),
+                options: call_options(&message),
+                user: text(USER),
+            }
+        })
+    }
+
     /// Returns the request's message. `token` is the client id that the manager assigned.
     #[must_use]
     pub fn document(&self, call: i32, token: &str) -> Document {

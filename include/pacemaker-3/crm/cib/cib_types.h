@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * The types of libcib: a connection, its functions, and their options.
+ */
+#ifndef PACEMAKER_CRM_CIB_CIB_TYPES_H_DEFINED
+#define PACEMAKER_CRM_CIB_CIB_TYPES_H_DEFINED
+
+#include <glib.h>
+#include <libxml/tree.h>
+#include <stdbool.h>
+
+#include <crm/common/ipc.h>
+#include <crm/common/xml.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* The location of a connection's CIB. */
+enum cib_variant {
+	cib_undefined = 0,
+	cib_native = 1, /* the local manager */
+	cib_file = 2, /* a file or a shadow copy */
+	cib_remote = 3, /* another host's manager */
+};
+
+enum cib_state {
+	cib_connected_command = 0,
+	cib_connected_query = 1, /* for queries only */
+	cib_disconnected = 2,
+};
+
+/* The purpose of a connection. */
+enum cib_conn_type {
+	cib_command = 0,
+	cib_query = 1, /* queries only */
+	cib_no_connection = 2,
+	cib_command_nonblocking = 3,
+};
+
+/* Options of a call, which can be combined. */
+enum cib_call_options {
+	cib_none = 0x00000000,
+	cib_verbose = 0x00000001, /* print messages on standard error instead of logging them */
+	cib_xpath = 0x00000002, /* `section` is an XPath */
+	cib_multiple = 0x00000004, /* all elements that an XPath finds, not only the first one */
+	cib_can_create = 0x00000008, /* a modify creates missing elements */
+	cib_discard_reply = 0x00000010, /* the caller does not need the reply */
+	cib_no_children = 0x00000020, /* return elements without their children */
+	cib_xpath_address = 0x00000040, /* return the path of each element */
+#if !defined(PCMK_ALLOW_DEPRECATED) || (PCMK_ALLOW_DEPRECATED == 1)
+	cib_scope_local = 0x00000100, /* deprecated: no effect */
+#endif
+	cib_dryrun = 0x00000200, /* return the result without changing the CIB */
+	cib_transaction = 0x00000400, /* add the request to the open transaction instead of sending it */
+	cib_score_update = 0x00000800, /* a modify evaluates values such as `name++` and `name+=2` */
+	cib_sync_call = 0x00001000, /* wait for the reply */
+	cib_no_mtime = 0x00002000, /* keep the time of the last change */
+	cib_inhibit_notify = 0x00010000, /* do not notify clients of the change */
+	cib_force_diff = 0x10000000,
+};
+
+typedef struct cib_s cib_t;
+
+/*
+ * The functions of a connection. With cib_sync_call, a call returns its result. Otherwise it returns an error, or a number above
+ * 0 that its reply contains, too. `call_options` is a combination of enum cib_call_options. `section` is a section's name, an
+ * XPath, or NULL for the whole CIB. The caller frees `*output_data` with xmlFreeDoc((*output_data)->doc).
+ */
+typedef struct cib_api_operations_s {
+	/* Connects. `name` is the caller's name for logs; NULL stands for crm_system_name. */
+	int (*signon)(cib_t *cib, const char *name, enum cib_conn_type type);
+	int (*signoff)(cib_t *cib);
+	/* Frees the connection; cib_delete() calls it. */
+	int (*free)(cib_t *cib);
+
+	/* Set the callbacks for events of one name, and for a lost connection. */
+	int (*add_notify_callback)(
+		cib_t *cib,
+		const char *event,
+		void (*callback)(const char *event, xmlNode *msg));
+	int (*del_notify_callback)(
+		cib_t *cib,
+		const char *event,
+		void (*callback)(const char *event, xmlNode *msg));
+	int (*set_connection_dnotify)(cib_t *cib, void (*dnotify)(gpointer user_data));
+
+	int (*noop)(cib_t *cib, int call_options);
+	int (*ping)(cib_t *cib, xmlNode **output_data, int call_options);
+	int (*query)(cib_t *cib, const char *section, xmlNode **output_data, int call_options);
+	int (*query_from)(
+		cib_t *cib,
+		const char *host,
+		const char *section,
+		xmlNode **output_data,
+		int call_options);
+
+	/* Replaces all replicas with the primary's CIB, or with that of a node. */
+	int (*sync)(cib_t *cib, const char *section, int call_options);
+	int (*sync_from)(cib_t *cib, const char *host, const char *section, int call_options);
+	/* Upgrades the CIB to the newest known schema. */
+	int (*upgrade)(cib_t *cib, int call_options);
+	int (*bump_epoch)(cib_t *cib, int call_options);
+	int (*create)(cib_t *cib, const char *section, xmlNode *data, int call_options);
+	int (*modify)(cib_t *cib, const char *section, xmlNode *data, int call_options);
+	int (*replace)(cib_t *cib, const char *section, xmlNode *data, int call_options);
+	int (*remove)(cib_t *cib, const char *section, xmlNode *data, int call_options);
+	int (*erase)(cib_t *cib, xmlNode **output_data, int call_options);
+
+	/* Subscribes the connection to an event, or unsubscribes it. add_notify_callback() calls this. */
+	int (*register_notification)(cib_t *cib, const char *callback, int enabled);
+	/*
+	 * Sets the callback for the reply to one call. Its arguments are the reply, the call id, the result, the output and
+	 * `user_data`. If `timeout` is above 0, it limits the wait to that many seconds. The string `callback_name` must stay
+	 * valid.
+	 */
+	gboolean (*register_callback)(
+		cib_t *cib,
+		int call_id,
+		int timeout,
+		gboolean only_success,
+		void *user_data,
+		const char *callback_name,
+		void (*callback)(xmlNode *, int, int, xmlNode *, void *));
+	/* Like register_callback(), and calls `free_func` with the data afterwards. */
+	gboolean (*register_callback_full)(
+		cib_t *cib,
+		int call_id,
+		int timeout,
+		gboolean only_success,
+		void *user_data,
+		const char *callback_name,
+		void (*callback)(xmlNode *, int, int, xmlNode *, void *),
+		void (*free_func)(void *));
+
+	/* Makes the local manager the primary or a secondary one. */
+	int (*set_primary)(cib_t *cib, int call_options);
+	int (*set_secondary)(cib_t *cib, int call_options);
+
+	/*
+	 * Returns the ids under which the manager knows this client, for asynchronous and for synchronous calls. Both places may be
+	 * NULL. The strings belong to the connection, and are NULL before it has signed on to a manager.
+	 */
+	int (*client_id)(const cib_t *cib, const char **async_id, const char **sync_id);
+
+	/*
+	 * Opens a transaction. Changes with cib_transaction are then collected, and return 0. They may not name a host. A connection
+	 * has at most one transaction, which signoff() drops.
+	 */
+	int (*init_transaction)(cib_t *cib);
+	/* Closes the transaction. With `commit`, its changes are made in their order, either all of them or none. */
+	int (*end_transaction)(cib_t *cib, bool commit, int call_options);
+
+	/* Sets the user whose access rules apply to later calls. NULL stands for CIB_user, or else the caller. */
+	void (*set_user)(cib_t *cib, const char *user);
+
+	/* Returns the manager's schemas and stylesheets that are newer than `after_ver`, such as "pacemaker-3.9". */
+	int (*fetch_schemas)(cib_t *cib, xmlNode **output_data, const char *after_ver, int call_options);
+} cib_api_operations_t;
+
+/* A connection. Callers may read all fields, and set `call_timeout` (seconds). */
+struct cib_s {
+	enum cib_state state;
+	enum cib_conn_type type;
+	enum cib_variant variant;
+
+	int call_id;
+	int call_timeout;
+	void *variant_opaque;
+	void *delegate_fn;
+
+	GList *notify_list;
+	cib_api_operations_t *cmds;
+
+	xmlNode *transaction; /* NULL unless one is open */
+	char *user; /* that of set_user() */
+};
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif

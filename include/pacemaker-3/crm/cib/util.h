@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Common functions for a CIB: attributes, nodes, versions and changes.
+ */
+#ifndef PACEMAKER_CRM_CIB_UTIL_H_DEFINED
+#define PACEMAKER_CRM_CIB_UTIL_H_DEFINED
+
+#include <glib.h>
+#include <libxml/tree.h>
+
+#include <crm/cib/cib_types.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* Creates an empty CIB with an epoch and the newest schema. */
+xmlNode *createEmptyCib(int cib_epoch);
+
+/* Returns the three numbers of a CIB's version. Missing numbers become -1. */
+gboolean cib_version_details(xmlNode *cib, int *admin_epoch, int *epoch, int *updates);
+
+/*
+ * An attribute is identified by its section (`crm_config`, `nodes`, `status`, `tickets`, ...), the node's id, the type and id of
+ * its set, and its own id and name. NULL matches any value. For unprivileged users, the access rules apply. With `to_console`,
+ * messages are printed on standard output instead of logged.
+ */
+
+/* Sets an attribute, and creates it if necessary. */
+int update_attr_delegate(
+	cib_t *the_cib,
+	int call_options,
+	const char *section,
+	const char *node_uuid,
+	const char *set_type,
+	const char *set_name,
+	const char *attr_id,
+	const char *attr_name,
+	const char *attr_value,
+	gboolean to_console,
+	const char *user_name,
+	const char *node_type);
+
+/* Returns the field `attr` of an attribute's element, such as its id. The caller frees it with free(3). */
+int find_nvpair_attr_delegate(
+	cib_t *the_cib,
+	const char *attr,
+	const char *section,
+	const char *node_uuid,
+	const char *set_type,
+	const char *set_name,
+	const char *attr_id,
+	const char *attr_name,
+	gboolean to_console,
+	char **value,
+	const char *user_name);
+
+/* Returns an attribute's value. The caller frees it with free(3). */
+int read_attr_delegate(
+	cib_t *the_cib,
+	const char *section,
+	const char *node_uuid,
+	const char *set_type,
+	const char *set_name,
+	const char *attr_id,
+	const char *attr_name,
+	char **attr_value,
+	gboolean to_console,
+	const char *user_name);
+
+/* Deletes an attribute. */
+int delete_attr_delegate(
+	cib_t *the_cib,
+	int options,
+	const char *section,
+	const char *node_uuid,
+	const char *set_type,
+	const char *set_name,
+	const char *attr_id,
+	const char *attr_name,
+	const char *attr_value,
+	gboolean to_console,
+	const char *user_name);
+
+/* Returns a node's id by its name, and whether it is a remote or guest node. The caller frees the id with free(3). */
+int query_node_uuid(cib_t *the_cib, const char *uname, char **uuid, int *is_remote_node);
+
+/* Applies an event of T_CIB_DIFF_NOTIFY to a CIB. `level` is the log level for the change. */
+int cib_apply_patch_event(xmlNode *event, xmlNode *input, xmlNode **output, int level);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif

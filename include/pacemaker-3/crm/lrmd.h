@@ -1,0 +1,233 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * liblrmd: a client of the executor, pacemaker's daemon that runs resource agents.
+ *
+ * lrmd_api_new() creates a client of the local executor, lrmd_remote_api_new() one of a remote node's. All other functions are in
+ * its `cmds`. Unless stated otherwise, they return 0 (`pcmk_ok`) or a negative number: a negative errno or a code of pacemaker's.
+ * Events report the results of actions to the callback of set_callback(), from GLib's main loop or lrmd_dispatch(). Only one
+ * thread at a time may use the library.
+ */
+#ifndef PACEMAKER_CRM_LRMD_H_DEFINED
+#define PACEMAKER_CRM_LRMD_H_DEFINED
+
+#include <glib.h>
+#include <stdbool.h>
+
+#include <crm/lrmd_events.h>
+#include <crm/services.h>
+#include <crm_config.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* A client. */
+typedef struct lrmd_s lrmd_t;
+
+/* A list of names and values. Functions that accept one free it. */
+typedef struct lrmd_key_value_s {
+	char *key;
+	char *value;
+	struct lrmd_key_value_s *next;
+} lrmd_key_value_t;
+
+/* The client's protocol version, and the major version that both ends must have. */
+#define LRMD_PROTOCOL_VERSION "1.2"
+#define LRMD_COMPATIBLE_PROTOCOL "1"
+
+/* Whether a peer with this protocol version can transfer schemas. */
+#define LRMD_SUPPORTS_SCHEMA_XFER(x) (compare_version("1.2", (x)) <= 0)
+
+/* Remote executors: the location of the TLS key, the port, and the client's TLS identity. */
+#define DEFAULT_REMOTE_KEY_LOCATION PACEMAKER_CONFIG_DIR "/authkey"
+#define DEFAULT_REMOTE_PORT 3121
+#define DEFAULT_REMOTE_USERNAME "lrmd"
+
+/* The operations of an executor. */
+#define LRMD_OP_RSC_REG       "lrmd_rsc_register"
+#define LRMD_OP_RSC_EXEC      "lrmd_rsc_exec"
+#define LRMD_OP_RSC_CANCEL    "lrmd_rsc_cancel"
+#define LRMD_OP_RSC_UNREG     "lrmd_rsc_unregister"
+#define LRMD_OP_RSC_INFO      "lrmd_rsc_info"
+#define LRMD_OP_RSC_METADATA  "lrmd_rsc_metadata"
+#define LRMD_OP_POKE          "lrmd_rsc_poke"
+#define LRMD_OP_NEW_CLIENT    "lrmd_rsc_new_client"
+#define LRMD_OP_CHECK         "lrmd_check"
+#define LRMD_OP_ALERT_EXEC    "lrmd_alert_exec"
+#define LRMD_OP_GET_RECURRING "lrmd_get_recurring"
+
+/* Operations for the connections that a remote executor relays. */
+#define LRMD_IPC_OP_NEW           "new"
+#define LRMD_IPC_OP_DESTROY       "destroy"
+#define LRMD_IPC_OP_EVENT         "event"
+#define LRMD_IPC_OP_REQUEST       "request"
+#define LRMD_IPC_OP_RESPONSE      "response"
+#define LRMD_IPC_OP_SHUTDOWN_REQ  "shutdown_req"
+#define LRMD_IPC_OP_SHUTDOWN_ACK  "shutdown_ack"
+#define LRMD_IPC_OP_SHUTDOWN_NACK "shutdown_nack"
+
+/*
+ * Creates a client of the local executor, which is not connected yet. Free it with lrmd_api_delete(). Returns null if there is no
+ * memory.
+ */
+lrmd_t *lrmd_api_new(void);
+
+/*
+ * Creates a client of a remote node's executor, over TLS: the node's name, its address, and its port (0 stands for the default).
+ */
+lrmd_t *lrmd_remote_api_new(const char *nodename, const char *server, int port);
+
+/* Handles waiting events, for callers without a main loop. Returns whether the connection is still open. */
+bool lrmd_dispatch(lrmd_t *lrmd);
+
+/*
+ * Waits for an event, for callers without a main loop. `timeout` is in milliseconds; 0 returns immediately, and a negative one
+ * waits forever. Returns 1 if an event is waiting, 0 if not, or a negative error.
+ */
+int lrmd_poll(lrmd_t *lrmd, int timeout);
+
+/* Disconnects a client and frees it. Does nothing for null. */
+void lrmd_api_delete(lrmd_t *lrmd);
+
+/* Adds copies of a name and a value to a list, which may be null. Returns the list. */
+lrmd_key_value_t *lrmd_key_value_add(lrmd_key_value_t *kvp, const char *key, const char *value);
+
+/* Options of a request. */
+enum lrmd_call_options {
+	lrmd_opt_none = 0,
+	/* Only the client that sent the request is notified of the result. */
+	lrmd_opt_notify_orig_only = (1 << 1),
+	/* For registrations: recurring actions end when the client that requested them disconnects. */
+	lrmd_opt_drop_recurring = (1 << 0),
+	/* For recurring actions, only results that differ from the previous one are reported. */
+	lrmd_opt_notify_changes_only = (1 << 2),
+};
+
+/* The description of a resource. */
+typedef struct lrmd_rsc_info_s {
+	char *id;
+	char *type;
+	char *standard;
+	char *provider;
+} lrmd_rsc_info_t;
+
+/* A recurring action. The times are strings, in milliseconds. */
+typedef struct lrmd_op_info_s {
+	char *rsc_id;
+	char *action;
+	char *interval_ms_s;
+	char *timeout_ms_s;
+} lrmd_op_info_t;
+
+/* Create, copy and free descriptions of resources. */
+lrmd_rsc_info_t *lrmd_new_rsc_info(const char *rsc_id, const char *standard, const char *provider, const char *type);
+lrmd_rsc_info_t *lrmd_copy_rsc_info(lrmd_rsc_info_t *rsc_info);
+void lrmd_free_rsc_info(lrmd_rsc_info_t *rsc_info);
+
+/* Frees an element of the list of get_recurring_ops(). */
+void lrmd_free_op_info(lrmd_op_info_t *op_info);
+
+/* A callback for events, which are valid until it returns. */
+typedef void (*lrmd_event_callback)(lrmd_event_data_t *event);
+
+/* A list of strings. */
+typedef struct lrmd_list_s {
+	const char *val;
+	struct lrmd_list_s *next;
+} lrmd_list_t;
+
+/* Free lists and their elements. Do nothing for null. */
+void lrmd_list_freeall(lrmd_list_t *head);
+void lrmd_key_value_freeall(lrmd_key_value_t *head);
+
+/* The functions of a client. */
+typedef struct lrmd_api_operations_s {
+	/*
+	 * Connects and waits for the result. If `fd` is not null, it receives a descriptor that the caller polls before it calls
+	 * lrmd_dispatch(). Otherwise, GLib's main loop handles events.
+	 */
+	int (*connect)(lrmd_t *lrmd, const char *client_name, int *fd);
+
+	/* Starts to connect. `timeout` is in milliseconds. An event reports the result. */
+	int (*connect_async)(lrmd_t *lrmd, const char *client_name, int timeout);
+
+	/* Returns 1 if the client is connected, else 0. */
+	int (*is_connected)(lrmd_t *lrmd);
+
+	/* Checks whether an executor responds. An event reports the reply. */
+	int (*poke_connection)(lrmd_t *lrmd);
+
+	/* Disconnects. An event reports it. */
+	int (*disconnect)(lrmd_t *lrmd);
+
+	/* Registers a resource. Replaces an older resource with the same id. */
+	int (*register_rsc)(lrmd_t *lrmd, const char *rsc_id, const char *standard, const char *provider,
+			    const char *agent, enum lrmd_call_options options);
+
+	/* Returns the description of a resource, or null if it is unknown. Free it with lrmd_free_rsc_info(). */
+	lrmd_rsc_info_t *(*get_rsc_info)(lrmd_t *lrmd, const char *rsc_id, enum lrmd_call_options options);
+
+	/* Returns the recurring actions of a resource, or of all resources if `rsc_id` is null, as a list of `lrmd_op_info_t`. */
+	int (*get_recurring_ops)(lrmd_t *lrmd, const char *rsc_id, int timeout_ms, enum lrmd_call_options options,
+				 GList **output);
+
+	/*
+	 * Unregisters a resource and ends its recurring actions. Returns -EINPROGRESS if an action is still running; the resource
+	 * is removed when it has ended.
+	 */
+	int (*unregister_rsc)(lrmd_t *lrmd, const char *rsc_id, enum lrmd_call_options options);
+
+	/* Sets the callback for events. */
+	void (*set_callback)(lrmd_t *lrmd, lrmd_event_callback callback);
+
+	/*
+	 * Runs an action, once or at an interval. All times are in milliseconds. Frees the list. Returns the call id, which the
+	 * events contain, too.
+	 */
+	int (*exec)(lrmd_t *lrmd, const char *rsc_id, const char *action, const char *userdata, guint interval_ms,
+		    int timeout, int start_delay, enum lrmd_call_options options, lrmd_key_value_t *params);
+
+	/* Cancels a pending or recurring action. */
+	int (*cancel)(lrmd_t *lrmd, const char *rsc_id, const char *action, guint interval_ms);
+
+	/* Returns the meta-data of an agent on this host. The caller frees it with free(3). */
+	int (*get_metadata)(lrmd_t *lrmd, const char *standard, const char *provider, const char *agent, char **output,
+			    enum lrmd_call_options options);
+
+	/* Lists the agents on this host, for one or all standards and providers. Returns their number. */
+	int (*list_agents)(lrmd_t *lrmd, lrmd_list_t **agents, const char *standard, const char *provider);
+
+	/* Lists the providers of OCF agents on this host, or of agents with one name. Returns their number. */
+	int (*list_ocf_providers)(lrmd_t *lrmd, const char *agent, lrmd_list_t **providers);
+
+	/* Lists the standards that agents on this host can have. Returns their number. */
+	int (*list_standards)(lrmd_t *lrmd, lrmd_list_t **standards);
+
+	/* Runs an alert agent with the list as its environment. `timeout` is in milliseconds. Frees the list. */
+	int (*exec_alert)(lrmd_t *lrmd, const char *alert_id, const char *alert_path, int timeout,
+			  lrmd_key_value_t *params);
+
+	/* Like get_metadata(), with parameters in the agent's environment. Frees the list. */
+	int (*get_metadata_params)(lrmd_t *lrmd, const char *standard, const char *provider, const char *agent,
+				   char **output, enum lrmd_call_options options, lrmd_key_value_t *params);
+} lrmd_api_operations_t;
+
+struct lrmd_s {
+	lrmd_api_operations_t *cmds;
+	void *lrmd_private;
+};
+
+/* Returns the name of an event's type. */
+static inline const char *lrmd_event_type2str(enum lrmd_callback_event type)
+{
+	static const char *const names[] = { "register", "unregister", "exec_complete", "disconnect",
+					     "connect",  "poke",       "new_client" };
+
+	return (unsigned int) type < sizeof(names) / sizeof(names[0]) ? names[type] : "unknown";
+}
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif

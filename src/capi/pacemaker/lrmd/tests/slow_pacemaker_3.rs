@@ -1,0 +1,12 @@
+//! Runs the programs in `capi-tests/lrmd` on Debian 13, with the libraries of pacemaker 3.0.
+
+use testkit::client_programs::ClientPrograms;
+
+#[test]
+fn programs_print_the_same_as_with_the_reference() {
+    let Some(programs) = ClientPrograms::for_pacemaker_3("lrmd", &["lrmd", "stonithd", "crmservice"], &[]) else {
+        return;
+    };
+    let printed = programs.assert_same();
+    assert!(printed["lrmd/exec"].contains("event exec_complete"), "{printed:?}");
+}
