@@ -3,12 +3,10 @@
 use crate::base::{CommandLine, Failure, Outcome, Output, Tool};
 use clap::Args;
 use core_messages::{
-    cib::CibError,
     exit,
-    results::{ERR_GENERIC, describe_standard, legacy_to_rc, own_codes, own_name},
+    results::{describe, describe_standard, legacy_name, own_codes, standard_name},
 };
 use core_types::Release;
-use nix::errno::Errno;
 
 /// Explains the result codes that follow the options, or lists all of them
 #[derive(Args)]
@@ -74,35 +72,13 @@ impl Tool for Arguments {
 impl Arguments {
     /// Returns a code's name if it has one, and its description.
     fn explain(&self, code: i32) -> (Option<String>, String) {
-        if self.exit {
-            let known = u8::try_from(code)
-                .ok()
-                .and_then(|code| Some((exit::symbol(code)?.to_owned(), exit::describe(code))))
-                .unzip();
-            return (known.0, known.1.unwrap_or("Unknown exit status").to_owned());
+        match self {
+            Arguments { exit: true, .. } => {
+                let name = u8::try_from(code).ok().and_then(exit::symbol);
+                (name.map(str::to_owned), exit::describe_any(code).to_owned())
+            }
+            Arguments { rc: true, .. } => (standard_name(code), describe_standard(code)),
+            _ => (legacy_name(code), describe(code)),
         }
-        let standard = if self.rc { code } else { legacy_to_rc(code) };
-        let name = match own_name(standard) {
-            Some(name) if self.rc => Some(format!("pcmk_rc_{name}")),
-            Some(_) if code.abs() == ERR_GENERIC => Some("pcmk_err_generic".to_owned()),
-            Some(name) => (-code.abs() != CibError::SchemaUnchanged.rc()).then(|| format!("pcmk_err_{name}")),
-            None => errno_name(standard),
-        };
-        (name, describe_standard(standard))
-    }
-}
-
-/// Returns the name of an errno, unless pacemaker has none for it.
-fn errno_name(number: i32) -> Option<String> {
-    use Errno::{
-        EADV, EBFONT, EDEADLK, EDOTDOT, EKEYREJECTED, ELNRNG, ENAVAIL, ENOANO, ENOCSI, ENOTNAM, ESRMNT, ETOOMANYREFS,
-        UnknownErrno,
-    };
-    match Errno::from_raw(number) {
-        _ if number == 0 => Some("pcmk_rc_ok".to_owned()),
-        EDEADLK => Some("EDEADLOCK".to_owned()),
-        UnknownErrno | EADV | EBFONT | EDOTDOT | ELNRNG | ENAVAIL | ENOANO | ENOCSI | ENOTNAM | ESRMNT
-        | ETOOMANYREFS => None,
-        errno => (number <= EKEYREJECTED as i32).then(|| format!("{errno:?}")),
     }
 }

@@ -4,11 +4,8 @@ use crate::base::{Failure, Outcome, Output, Tool};
 use clap::Args;
 use core_messages::exit;
 use core_types::Release;
-use core_values::{DateTime, Notation, Span, parse_period};
+use core_values::{DateTime, Notation, Period, Span};
 use std::fmt::Display;
-
-/// Seconds from the year 1 to 1970.
-const BEFORE_EPOCH: i64 = 62_135_596_800;
 
 /// Shows how pacemaker reads a date, a duration or a period of ISO 8601
 #[derive(Args)]
@@ -69,9 +66,8 @@ impl Tool for Arguments {
             show("Duration", "duration", span, output);
         }
         if let Some(text) = &self.period {
-            let [start, end] = parse_period(text, &now)
-                .ok_or_else(|| invalid("interval", text))?
-                .map(|time| self.text(time, self.local));
+            let period = Period::parse(text, &now).ok_or_else(|| invalid("interval", text))?;
+            let [start, end] = [period.start, period.end].map(|time| self.text(time, self.local));
             output.line(format_args!("Period: {start} to {end}"));
             output.xml(|markup| {
                 markup.list("period", [("start", start), ("end", end)], |markup, (name, time)| {
@@ -94,9 +90,9 @@ impl Tool for Arguments {
 
 impl Arguments {
     fn text(&self, time: DateTime, keeps_offset: bool) -> String {
-        let time = if keeps_offset { time } else { DateTime::from_timestamp(time.timestamp()) };
+        let time = if keeps_offset { time } else { time.with_offset(0) };
         match self {
-            Arguments { seconds: true, .. } => (time.timestamp() + BEFORE_EPOCH).to_string(),
+            Arguments { seconds: true, .. } => (time.timestamp() + DateTime::SECONDS_BEFORE_EPOCH).to_string(),
             Arguments { epoch: true, .. } => time.timestamp().to_string(),
             Arguments { week: true, .. } => time.text(Notation::Week),
             Arguments { ordinal: true, .. } => time.text(Notation::Ordinal),

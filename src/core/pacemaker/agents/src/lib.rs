@@ -14,6 +14,8 @@ mod fence;
 mod fence_metadata;
 pub mod log;
 mod metadata;
+mod name;
+mod operation;
 mod outcome;
 mod plugin;
 mod process;
@@ -31,6 +33,8 @@ pub use fence::{
 };
 pub use fence_metadata::complete_fence_metadata;
 pub use metadata::{plugin_metadata, script_metadata, unit_metadata};
+pub use name::AgentName;
+pub use operation::{has_failed, is_impossible, is_probe, records_parameters, split_operation_key};
 pub use outcome::{ExecStatus, Outcome, REASON_PREFIX, output_lines, reason_in};
 pub use plugin::plugin_arguments;
 pub use process::{NOT_RUN, ProcessExit, StartError};

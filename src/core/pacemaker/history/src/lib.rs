@@ -7,7 +7,7 @@ mod agent;
 
 pub use agent::AgentMetadata;
 
-use core_agents::{ExecStatus, ocf};
+use core_agents::{ExecStatus, has_failed, ocf};
 use core_messages::controller::TransitionKey;
 use core_status::{digested_parameters, operation_key, parameters_digest};
 use core_xml::{Document, Escapes, NodeId as Element};
@@ -60,22 +60,6 @@ pub struct Record<'a> {
     pub node: Option<&'a str>,
     /// `None` in simulations.
     pub run: Option<Run<'a>>,
-}
-
-/// Returns whether an operation with this result failed (`did_rsc_op_fail()`).
-#[must_use]
-pub fn has_failed(status: ExecStatus, code: i32, expected_code: i32) -> bool {
-    match status {
-        ExecStatus::Cancelled | ExecStatus::Pending => false,
-        ExecStatus::NotSupported
-        | ExecStatus::Timeout
-        | ExecStatus::Error
-        | ExecStatus::NotConnected
-        | ExecStatus::NoFenceDevice
-        | ExecStatus::NoSecrets
-        | ExecStatus::Invalid => true,
-        _ => code != expected_code,
-    }
 }
 
 impl Record<'_> {

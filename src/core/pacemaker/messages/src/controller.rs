@@ -202,6 +202,14 @@ impl TransitionKey {
         TransitionKey::split(text).map(|(_, _, expected_code, _)| expected_code)
     }
 
+    /// Splits the `transition-magic` of a result, `status:code;key`. Returns `None` if a part is missing or a number is invalid.
+    #[must_use]
+    pub fn split_magic(text: &str) -> Option<(i32, i32, &str)> {
+        let (result, key) = text.split_once(';')?;
+        let (status, code) = result.split_once(':')?;
+        (!key.is_empty()).then_some((status.parse().ok()?, code.parse().ok()?, key))
+    }
+
     /// Returns the action, transition, expected exit code and controller id of a key, without allocating. Returns
     /// `None` if a part is missing or a number is invalid.
     fn split(text: &str) -> Option<(i64, i64, i32, &str)> {

@@ -113,3 +113,13 @@ codes! {
     /// There is no result.
     NONE = 193, "CRM_EX_NONE", "No exit status available";
 }
+
+/// Describes any number that a process may have ended with (`crm_exit_str()`).
+#[must_use]
+pub fn describe_any(code: i32) -> &'static str {
+    match u8::try_from(code) {
+        Ok(code) if code == u8::MAX || symbol(code).is_some() => describe(code),
+        Ok(129..) => "Interrupted by signal",
+        _ => "Unknown exit status",
+    }
+}

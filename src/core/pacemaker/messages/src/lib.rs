@@ -19,6 +19,7 @@ pub mod exit;
 pub mod fencer;
 pub mod launcher;
 pub mod nodes;
+pub mod programs;
 pub mod results;
 pub mod scheduler;
 mod user;

@@ -9,6 +9,12 @@ use std::{fmt, io, ops::RangeInclusive};
 pub const ERR_GENERIC: i32 = 201;
 /// Standard code for an empty query result (`pcmk_rc_no_input`).
 pub const RC_NO_INPUT: i32 = -1027;
+/// Standard code for a question without an answer (`pcmk_rc_undetermined`).
+pub const RC_UNDETERMINED: i32 = -1022;
+/// Standard code for an invalid value (`pcmk_rc_bad_input`).
+pub const RC_BAD_INPUT: i32 = -1035;
+/// The result of an old function for an invalid pair of a name and a value, without its sign (`pcmk_err_bad_nvpair`).
+pub const ERR_BAD_PAIR: i32 = 216;
 
 /// The first of pacemaker's own standard codes. The others count down from it.
 const RC_FIRST: i32 = -1001;
@@ -17,7 +23,7 @@ const RC_FIRST: i32 = -1001;
 const PACEMAKER_CODES: [(Option<i32>, &str, &str); 39] = [
     (Some(ERR_GENERIC), "error", "Error"),
     (Some(217), "unknown_format", "Unknown output format"),
-    (Some(216), "bad_nvpair", "Bad name/value pair given"),
+    (Some(ERR_BAD_PAIR), "bad_nvpair", "Bad name/value pair given"),
     (Some(215), "already", "Already in requested state"),
     (Some(214), "node_unknown", "Node not found"),
     (Some(213), "multiple", "Resource active on multiple nodes"),
@@ -67,9 +73,110 @@ fn own(standard: i32) -> Option<(Option<i32>, &'static str, &'static str)> {
 }
 
 /// Returns the name of one of pacemaker's own standard codes, without `pcmk_rc_`.
-#[must_use]
-pub fn own_name(standard: i32) -> Option<&'static str> {
+fn own_name(standard: i32) -> Option<&'static str> {
     own(standard).map(|(_, name, _)| name)
+}
+
+/// Returns the name of an errno, unless pacemaker has none for it.
+fn errno_name(errno: i32) -> Option<&'static str> {
+    macro_rules! names {
+        ($($name:ident)+) => { match errno { $(libc::$name => Some(stringify!($name)),)+ _ => None } };
+    }
+    names! {
+        E2BIG EACCES EADDRINUSE EADDRNOTAVAIL EAFNOSUPPORT EAGAIN EALREADY EBADE EBADF EBADFD EBADMSG EBADR EBADRQC
+        EBADSLT EBUSY ECANCELED ECHILD ECHRNG ECOMM ECONNABORTED ECONNREFUSED ECONNRESET EDEADLOCK EDESTADDRREQ EDOM
+        EDQUOT EEXIST EFAULT EFBIG EHOSTDOWN EHOSTUNREACH EIDRM EILSEQ EINPROGRESS EINTR EINVAL EIO EISCONN EISDIR
+        EISNAM EKEYEXPIRED EKEYREJECTED EKEYREVOKED EL2HLT EL2NSYNC EL3HLT EL3RST ELIBACC ELIBBAD ELIBEXEC ELIBMAX
+        ELIBSCN ELOOP EMEDIUMTYPE EMFILE EMLINK EMSGSIZE EMULTIHOP ENAMETOOLONG ENETDOWN ENETRESET ENETUNREACH ENFILE
+        ENOBUFS ENODATA ENODEV ENOENT ENOEXEC ENOKEY ENOLCK ENOLINK ENOMEDIUM ENOMEM ENOMSG ENONET ENOPKG ENOPROTOOPT
+        ENOSPC ENOSR ENOSTR ENOSYS ENOTBLK ENOTCONN ENOTDIR ENOTEMPTY ENOTSOCK ENOTTY ENOTUNIQ ENXIO EOPNOTSUPP
+        EOVERFLOW EPERM EPFNOSUPPORT EPIPE EPROTO EPROTONOSUPPORT EPROTOTYPE ERANGE EREMCHG EREMOTE EREMOTEIO ERESTART
+        EROFS ESHUTDOWN ESOCKTNOSUPPORT ESPIPE ESRCH ESTALE ESTRPIPE ETIME ETIMEDOUT ETXTBSY EUCLEAN EUNATCH EUSERS
+        EXDEV EXFULL
+    }
+}
+
+/// Returns the name that a standard code has in C (`pcmk_rc_name()`); `None` for an unknown one.
+#[must_use]
+pub fn standard_name(standard: i32) -> Option<String> {
+    match standard {
+        ..0 => own_name(standard).map(|name| format!("pcmk_rc_{name}")),
+        0 => Some("pcmk_rc_ok".to_owned()),
+        errno => errno_name(errno).map(str::to_owned),
+    }
+}
+
+/// Does the same for a legacy result, whatever its sign (`pcmk_errorname()`).
+#[must_use]
+pub fn legacy_name(old: i32) -> Option<String> {
+    let standard = legacy_to_rc(old);
+    match own_name(standard) {
+        Some("error") => Some("pcmk_err_generic".to_owned()),
+        Some("schema_unchanged") => None,
+        Some(name) => Some(format!("pcmk_err_{name}")),
+        None => standard_name(standard),
+    }
+}
+
+/// Returns the exit code of a program that ends with a standard code (`pcmk_rc2exitc()`).
+#[must_use]
+pub fn exit_code(standard: i32, release: Release) -> u8 {
+    let is_newer = release.has(Change::MoreResultCodes);
+    let Some(name) = own_name(standard).filter(|_| own_codes(release).contains(&standard)) else {
+        return exit_code_of_errno(standard);
+    };
+    match name {
+        "no_output" if is_newer => exit::OK,
+        "node_unknown" | "ns_resolution" if is_newer => exit::NO_HOST,
+        "within_range" => exit::OK,
+        "bad_nvpair" => exit::INVALID_PARAMETER,
+        "bad_input" | "bad_xml_patch" => exit::DATA,
+        "no_input" => exit::NO_INPUT,
+        "underflow" | "compression" => exit::SOFTWARE,
+        "no_output" | "dot_error" | "graph_error" => exit::IO,
+        "schema_validation" | "transform_failed" | "unpack_error" => exit::CONFIGURATION,
+        "old_data" => exit::OLD,
+        "node_unknown" | "unknown_format" | "no_transaction" => exit::NO_SUCH_OBJECT,
+        "no_quorum" => exit::NO_QUORUM,
+        "already" => exit::EXISTS,
+        "multiple" | "duplicate_id" => exit::MULTIPLE,
+        "after_range" => exit::EXPIRED,
+        "before_range" => exit::NOT_YET,
+        "undetermined" => exit::INDETERMINATE,
+        "op_unsatisfied" => exit::UNSATISFIED,
+        _ => exit::ERROR,
+    }
+}
+
+fn exit_code_of_errno(errno: i32) -> u8 {
+    match errno {
+        0 => exit::OK,
+        libc::EACCES => exit::NO_PRIVILEGE,
+        libc::ENOTSUP => exit::UNIMPLEMENTED,
+        libc::ENODEV | libc::ENOENT | libc::ENXIO => exit::NO_SUCH_OBJECT,
+        libc::EEXIST => exit::EXISTS,
+        libc::ENOTUNIQ => exit::MULTIPLE,
+        libc::EAGAIN | libc::EBUSY => exit::UNSATISFIED,
+        libc::ETIME | libc::ETIMEDOUT => exit::TIMEOUT,
+        libc::ECONNABORTED | libc::ECONNREFUSED | libc::ECONNRESET | libc::ENOTCONN => exit::DISCONNECT,
+        libc::EBADMSG | libc::EMSGSIZE | libc::ENOMSG => exit::PROTOCOL,
+        libc::ENOPROTOOPT | libc::EPROTO | libc::EPROTONOSUPPORT | libc::EPROTOTYPE => exit::PROTOCOL,
+        libc::EBADF | libc::EFAULT | libc::EINVAL | libc::ENOSYS | libc::EOVERFLOW => exit::SOFTWARE,
+        libc::ECOMM | libc::ENOMEM => exit::SYSTEM,
+        libc::EIO => exit::IO,
+        _ => exit::ERROR,
+    }
+}
+
+/// Returns the OCF code of an agent that ends with a standard code (`pcmk_rc2ocf()`).
+#[must_use]
+pub fn ocf_code(standard: i32) -> u8 {
+    // these exit codes are the same in OCF
+    match exit_code(standard, Release::OLDEST) {
+        code @ (exit::INVALID_PARAMETER | exit::UNIMPLEMENTED | exit::NO_PRIVILEGE) => code,
+        _ if standard == 0 => exit::OK,
+        _ => exit::ERROR,
+    }
 }
 
 /// Converts a legacy result (0, a negative errno or `pcmk_err_*`) to a standard code (`pcmk_legacy2rc()`).
@@ -124,23 +231,7 @@ impl Code {
     /// Returns the exit code of a tool that fails for this reason.
     #[must_use]
     pub fn exit(self) -> u8 {
-        match self.0 {
-            libc::EACCES => exit::NO_PRIVILEGE,
-            libc::ENOTSUP => exit::UNIMPLEMENTED,
-            libc::ENODEV | libc::ENOENT | libc::ENXIO => exit::NO_SUCH_OBJECT,
-            libc::EEXIST => exit::EXISTS,
-            libc::ENOTUNIQ => exit::MULTIPLE,
-            libc::EAGAIN | libc::EBUSY => exit::UNSATISFIED,
-            libc::ETIME | libc::ETIMEDOUT => exit::TIMEOUT,
-            libc::ECONNABORTED | libc::ECONNREFUSED | libc::ECONNRESET | libc::ENOTCONN => exit::DISCONNECT,
-            libc::EBADMSG | libc::EMSGSIZE | libc::ENOMSG | libc::EPROTO | libc::EPROTONOSUPPORT => exit::PROTOCOL,
-            libc::EBADF | libc::EFAULT | libc::EINVAL | libc::ENOSYS | libc::EOVERFLOW => exit::SOFTWARE,
-            libc::ECOMM | libc::ENOMEM => exit::SYSTEM,
-            libc::EIO => exit::IO,
-            _ if self == CibError::Schema || self == CibError::Transform => exit::CONFIGURATION,
-            _ if self == CibError::OldData => exit::OLD,
-            _ => exit::ERROR,
-        }
+        exit_code(self.standard(), Release::OLDEST)
     }
 }
 

@@ -10,7 +10,14 @@ pub mod election;
 mod members;
 mod message;
 mod nodes;
+mod outbox;
+mod remote;
 
 pub use members::{Change, Members};
-pub use message::{DecodeError, HEADER_SIZE, Host, Kind, PeerMessage, decode, encode};
+pub use message::{
+    DecodeError, Envelope, HEADER_SIZE, Host, Kind, PeerMessage, SENDER_NAME_AT, claimed_size, decode, decode_any,
+    encode,
+};
 pub use nodes::{Learned, Node, Nodes};
+pub use outbox::{Outbox, OutboxFull};
+pub use remote::{RemoteNode, is_connection, remote_nodes};

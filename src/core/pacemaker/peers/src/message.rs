@@ -2,6 +2,7 @@
 
 use core_pcmk_ipc::{TEXT_MAX, as_c_text, pack, unpack};
 use core_types::{CsError, mar::ResponseHeader};
+use std::mem::offset_of;
 use zerocopy::{FromBytes, Immutable, IntoBytes, KnownLayout};
 
 /// Size of a node name in bytes (`MAX_NAME`).
@@ -54,6 +55,15 @@ struct Header {
 /// Size of the header in bytes.
 pub const HEADER_SIZE: usize = size_of::<Header>();
 
+/// Position of the sender's name in a message, in bytes.
+pub const SENDER_NAME_AT: usize = offset_of!(Header, from.name);
+
+/// Returns the size that a message has according to its header, in bytes.
+#[must_use]
+pub fn claimed_size(header: &[u8; HEADER_SIZE]) -> usize {
+    Header::read_from_bytes(header).map_or(0, |header| usize::try_from(header.qb.size).unwrap_or(0))
+}
+
 /// A node of the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Host {
@@ -65,9 +75,8 @@ pub struct Host {
 
 impl Host {
     /// Returns the node in the form for messages. Leaves out a name that is too long.
-    fn to_wire(&self, kind: Kind, pid: u32) -> WireHost {
-        let mut place =
-            WireHost { node: self.node, pid, local: 0, kind: kind as u32, name_size: 0, name: [0; NAME_MAX] };
+    fn to_wire(&self, kind: u32, pid: u32) -> WireHost {
+        let mut place = WireHost { node: self.node, pid, local: 0, kind, name_size: 0, name: [0; NAME_MAX] };
         if let Some(name) = place.name.get_mut(..self.name.len()).filter(|name| name.len() < NAME_MAX) {
             name.copy_from_slice(self.name.as_bytes());
             place.name_size = self.name.len() as u32;
@@ -132,7 +141,7 @@ pub enum DecodeError {
 /// # Errors
 /// [`DecodeError`] if the message is invalid.
 pub fn decode(bytes: &[u8], sender: u32, own: &Host) -> Result<Option<PeerMessage>, DecodeError> {
-    let Ok((header, rest)) = Header::read_from_prefix(bytes) else { return Err(DecodeError::Short(bytes.len())) };
+    let (header, _) = split(bytes)?;
     if header.from.node != 0 && header.from.node != sender {
         return Err(DecodeError::Sender(header.from.node));
     }
@@ -142,6 +151,20 @@ pub fn decode(bytes: &[u8], sender: u32, own: &Host) -> Result<Option<PeerMessag
     if header.to.name()?.is_some_and(|name| !name.eq_ignore_ascii_case(&own.name)) {
         return Ok(None);
     }
+    decode_any(bytes).map(Some)
+}
+
+/// Returns a message's header and the bytes after it.
+fn split(bytes: &[u8]) -> Result<(Header, &[u8]), DecodeError> {
+    Header::read_from_prefix(bytes).map_err(|_| DecodeError::Short(bytes.len()))
+}
+
+/// Decodes a message, whichever node it is from or for.
+///
+/// # Errors
+/// [`DecodeError`] if the message is invalid.
+pub fn decode_any(bytes: &[u8]) -> Result<PeerMessage, DecodeError> {
+    let (header, rest) = split(bytes)?;
     if header.qb.id != 0 {
         return Err(DecodeError::Class(header.qb.id));
     }
@@ -149,7 +172,7 @@ pub fn decode(bytes: &[u8], sender: u32, own: &Host) -> Result<Option<PeerMessag
         return Err(DecodeError::Error(header.qb.error));
     }
     let from = header.from.name()?.map(str::to_owned);
-    Ok(Some(PeerMessage { from, text: text_of(&header, rest)? }))
+    Ok(PeerMessage { from, text: text_of(&header, rest)? })
 }
 
 /// Returns the text in the bytes after the header, decompressed if needed. Fails if the lengths do not match or the
@@ -172,25 +195,51 @@ fn text_of(header: &Header, rest: &[u8]) -> Result<String, DecodeError> {
 /// Encodes a message from process `pid` on `own` to a node or, for `None`, to all. `id` is the sender's count.
 #[must_use]
 pub fn encode(text: &str, id: u32, kind: Kind, to: Option<&Host>, own: &Host, pid: u32) -> Vec<u8> {
-    let all = Host { node: 0, name: String::new() };
-    let to = to.unwrap_or(&all).to_wire(kind, 0);
-    let from = Host { node: 0, name: own.name.clone() }.to_wire(kind, pid);
-    let length = text.len() + 1;
-    let mut header =
-        Header { qb: ResponseHeader::default(), id, is_packed: 0, to, from, size: length as u32, packed_size: 0 };
-    let mut message = vec![0; HEADER_SIZE];
-    // only if that makes it shorter
-    if length >= PACKED_FROM && pack(text.as_bytes(), HEADER_SIZE + length, &mut message).is_some() {
-        header.is_packed = 1;
-        header.packed_size = (message.len() - HEADER_SIZE) as u32;
-    } else {
-        message.truncate(HEADER_SIZE);
-        message.extend_from_slice(text.as_bytes());
-        message.push(0);
+    let envelope = Envelope { to, to_kind: kind as u32, is_local: false, from: &own.name, from_kind: kind as u32, pid };
+    envelope.encode(text.as_bytes(), id)
+}
+
+/// The recipient and the sender of a message of any program.
+#[derive(Clone, Copy, Debug)]
+pub struct Envelope<'a> {
+    /// The receiving node; `None` for all.
+    pub to: Option<&'a Host>,
+    /// The kind of recipient: a [`Kind`], or another number of `enum crm_ais_msg_types`.
+    pub to_kind: u32,
+    /// A mark that no receiver acts on.
+    pub is_local: bool,
+    /// The name of the sending node.
+    pub from: &'a str,
+    /// The kind of sender. A program that is no daemon uses its process id.
+    pub from_kind: u32,
+    /// The sender's process id.
+    pub pid: u32,
+}
+
+impl Envelope<'_> {
+    /// Encodes a message with a text that has no NUL byte. `id` is the sender's count.
+    #[must_use]
+    pub fn encode(&self, text: &[u8], id: u32) -> Vec<u8> {
+        let all = Host { node: 0, name: String::new() };
+        let to = WireHost { local: self.is_local.into(), ..self.to.unwrap_or(&all).to_wire(self.to_kind, 0) };
+        let from = Host { node: 0, name: self.from.to_owned() }.to_wire(self.from_kind, self.pid);
+        let length = text.len() + 1;
+        let mut header =
+            Header { qb: ResponseHeader::default(), id, is_packed: 0, to, from, size: length as u32, packed_size: 0 };
+        let mut message = vec![0; HEADER_SIZE];
+        // only if that makes it shorter
+        if length >= PACKED_FROM && pack(text, HEADER_SIZE + length, &mut message).is_some() {
+            header.is_packed = 1;
+            header.packed_size = (message.len() - HEADER_SIZE) as u32;
+        } else {
+            message.truncate(HEADER_SIZE);
+            message.extend_from_slice(text);
+            message.push(0);
+        }
+        header.qb = ResponseHeader::new(0, message.len(), CsError::code(Ok(())));
+        message[..HEADER_SIZE].copy_from_slice(header.as_bytes());
+        message
     }
-    header.qb = ResponseHeader::new(0, message.len(), CsError::code(Ok(())));
-    message[..HEADER_SIZE].copy_from_slice(header.as_bytes());
-    message
 }
 
 #[cfg(test)]

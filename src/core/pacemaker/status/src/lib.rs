@@ -35,6 +35,7 @@ mod task;
 mod ticket;
 mod work;
 
+pub use core_agents::split_operation_key;
 pub use demand::{DeferredCheck, Demands, Request, RequiredAction, Runnability, StartRequirement};
 pub use digest::{Difference, Digest, Digested, Digests, digested_parameters, parameters_digest};
 pub use failcount::{FailCount, Failures};
@@ -60,7 +61,7 @@ pub use resource::{
 pub use role::Role;
 pub use scores::{Discovery, Entry, Scores};
 pub use table::in_hash_order;
-pub use task::{Task, operation_key, split_operation_key};
+pub use task::{Task, operation_key};
 pub use ticket::Ticket;
 
 use core_rules::Context;

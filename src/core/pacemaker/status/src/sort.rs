@@ -1,5 +1,6 @@
 //! Orders that the reference's results depend on.
 
+pub use core_values::compare_names;
 use std::cmp::Ordering;
 
 /// Sorts a list as GLib does: by merging halves, of which the first is the shorter one. Some of the scheduler's comparisons are
@@ -32,40 +33,6 @@ fn merge_sort<T: Copy>(items: &mut [T], merged: &mut Vec<T>, compare: &mut impl 
 pub fn insert_sorted<T>(items: &mut Vec<T>, item: T, mut compare: impl FnMut(&T, &T) -> Ordering) {
     let place = items.iter().position(|other| compare(&item, other).is_le()).unwrap_or(items.len());
     items.insert(place, item);
-}
-
-/// Compares names of nodes (`pcmk__numeric_strcasecmp()`): numbers in them by value, letters without regard to case.
-#[must_use]
-pub fn compare_names(one: &str, other: &str) -> Ordering {
-    let (mut one, mut other) = (one.as_bytes(), other.as_bytes());
-    loop {
-        match (one.first(), other.first()) {
-            (Some(first), Some(second)) if first.is_ascii_digit() && second.is_ascii_digit() => {
-                let digits = |text: &[u8]| text.iter().take_while(|byte| byte.is_ascii_digit()).count();
-                let lengths = (digits(one), digits(other));
-                let order = parse_digits(&one[..lengths.0])
-                    .cmp(&parse_digits(&other[..lengths.1]))
-                    .then(lengths.0.cmp(&lengths.1));
-                if order.is_ne() {
-                    return order;
-                }
-                (one, other) = (&one[lengths.0..], &other[lengths.1..]);
-            }
-            (Some(first), Some(second)) => {
-                let order = first.to_ascii_lowercase().cmp(&second.to_ascii_lowercase());
-                if order.is_ne() {
-                    return order;
-                }
-                (one, other) = (&one[1..], &other[1..]);
-            }
-            (first, second) => return first.is_some().cmp(&second.is_some()),
-        }
-    }
-}
-
-/// Converts ASCII digits to a number, at most `i64::MAX`.
-fn parse_digits(digits: &[u8]) -> i64 {
-    digits.iter().fold(0, |sum: i64, digit| sum.saturating_mul(10).saturating_add(i64::from(digit - b'0')))
 }
 
 #[cfg(test)]

@@ -19,11 +19,9 @@ struct Table<K> {
     count: usize,
 }
 
-/// Returns the hash of a key (`pcmk__str_hash()`). GLib needs 0 and 1 for empty buckets.
+/// Returns the hash of a key. GLib needs 0 and 1 for empty buckets.
 fn hash(key: &str) -> u32 {
-    let add = |hash: u32, byte: i8| hash.wrapping_mul(31).wrapping_add_signed(i32::from(byte));
-    let hash = key.bytes().map(u8::cast_signed).fold(0, add);
-    hash.max(2)
+    core_values::hash_name(key.bytes()).max(2)
 }
 
 impl<K: Copy> Table<K> {

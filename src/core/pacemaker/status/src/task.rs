@@ -132,30 +132,3 @@ pub fn operation_key(resource: &str, task: &str, interval: u32) -> String {
     // format!() takes several times as long
     [resource, "_", task, "_", &interval.to_string()].concat()
 }
-
-/// Splits an operation's key into resource, task and interval in milliseconds (`parse_op_key()`).
-#[must_use]
-pub fn split_operation_key(key: &str) -> Option<(&str, &str, u32)> {
-    let (operation, interval) = key.rsplit_once('_')?;
-    let interval = interval.parse().ok()?;
-    // the tasks whose names contain the separator
-    for task in ["migrate_to", "migrate_from"] {
-        if let Some(rsc) = operation.strip_suffix(task).and_then(|rest| rest.strip_suffix('_')) {
-            return Some((rsc, task, interval));
-        }
-    }
-    let (rsc, task) = operation.rsplit_once('_')?;
-    Some((rsc, task, interval))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn keys_of_operations_are_split_at_their_task() {
-        assert_eq!(split_operation_key("my_web_monitor_10000"), Some(("my_web", "monitor", 10_000)));
-        assert_eq!(split_operation_key("vm_migrate_to_0"), Some(("vm", "migrate_to", 0)));
-        assert_eq!(split_operation_key("web_start"), None);
-    }
-}

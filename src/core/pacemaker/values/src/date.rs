@@ -4,7 +4,7 @@ use core_types::leading_integer;
 use std::cmp::Ordering;
 use time::{Date, Duration, Month, UtcDateTime, Weekday, util::days_in_month};
 
-const DAY: i32 = 24 * 60 * 60;
+pub(crate) const DAY: i32 = 24 * 60 * 60;
 
 /// A local date and time with its offset from UTC.
 #[derive(Clone, Copy, Debug)]
@@ -32,6 +32,9 @@ pub enum Notation {
 impl DateTime {
     /// The beginning of 1970 in UTC.
     pub const EPOCH: DateTime = DateTime { date: UtcDateTime::UNIX_EPOCH.date(), seconds: 0, offset: 0 };
+
+    /// Seconds from the beginning of the year 1 to [`DateTime::EPOCH`].
+    pub const SECONDS_BEFORE_EPOCH: i64 = 62_135_596_800;
 
     /// Creates a time from a year, month (1 to 12), day, second of the day and offset from UTC in seconds. A leap second becomes
     /// the one before it. Returns `None` for an invalid date.
@@ -82,24 +85,51 @@ impl DateTime {
         Some(DateTime { date, seconds: if next { 0 } else { seconds }, offset })
     }
 
-    /// Returns the time as text, followed by its offset or by `Z`.
+    /// Returns the date and the time as text, followed by the offset or by `Z`.
     #[must_use]
     pub fn text(&self, notation: Notation) -> String {
-        let DateTime { date, seconds, offset } = *self;
+        format!("{} {}", self.date_text(notation), self.time_text(notation))
+    }
+
+    /// Returns the date as text.
+    #[must_use]
+    pub fn date_text(&self, notation: Notation) -> String {
+        match notation {
+            Notation::Calendar | Notation::Precise(_) => self.date.to_string(),
+            Notation::Ordinal => format!("{}-{:03}", self.date.year(), self.date.ordinal()),
+            Notation::Week => {
+                let (year, week, day) = self.date.to_iso_week_date();
+                format!("{year}-W{week:02}-{}", day.number_from_monday())
+            }
+        }
+    }
+
+    /// Returns the time of day as text, followed by the offset or by `Z`.
+    #[must_use]
+    pub fn time_text(&self, notation: Notation) -> String {
+        let DateTime { seconds, offset, .. } = *self;
         let time = format!("{:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60);
         let zone = match offset.abs() / 60 {
             0 => "Z".to_owned(),
             minutes => format!(" {}{:02}:{:02}", if offset < 0 { '-' } else { '+' }, minutes / 60, minutes % 60),
         };
         match notation {
-            Notation::Calendar => format!("{date} {time}{zone}"),
-            Notation::Precise(micros) => format!("{date} {time}.{micros:06}{zone}"),
-            Notation::Ordinal => format!("{}-{:03} {time}{zone}", date.year(), date.ordinal()),
-            Notation::Week => {
-                let (year, week, day) = date.to_iso_week_date();
-                format!("{year}-W{week:02}-{} {time}{zone}", day.number_from_monday())
-            }
+            Notation::Precise(micros) => format!("{time}.{micros:06}{zone}"),
+            _ => time + &zone,
         }
+    }
+
+    /// Returns the offset from UTC in seconds, which is positive in the east.
+    #[must_use]
+    pub fn offset(&self) -> i32 {
+        self.offset
+    }
+
+    /// Returns the same moment with another offset from UTC.
+    #[must_use]
+    pub fn with_offset(mut self, offset: i32) -> DateTime {
+        self.add_seconds(i64::from(offset) - i64::from(self.offset));
+        DateTime { offset, ..self }
     }
 
     /// Returns the date.

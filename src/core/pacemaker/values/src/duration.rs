@@ -33,16 +33,12 @@ pub fn parse_millis(text: &str) -> Option<i64> {
 /// duration. Returns `None` for invalid text.
 #[must_use]
 pub fn parse_interval(text: &str) -> Option<u32> {
-    let millis = if text.starts_with('P') { parse_duration(text)?.checked_mul(1000)? } else { parse_millis(text)? };
+    let millis = if text.starts_with('P') {
+        Span::parse(text)?.counted_seconds().checked_mul(1000)?
+    } else {
+        parse_millis(text)?
+    };
     u32::try_from(millis.max(-1)).ok().or_else(|| (millis > 0).then_some(u32::MAX))
-}
-
-/// Returns the seconds of an ISO 8601 duration. The first day and the first year do not count, as in the reference.
-fn parse_duration(text: &str) -> Option<i64> {
-    let Span { years, months, days, seconds } = Span::parse(text)?;
-    let leap_days = (years - 1) / 4 - (years - 1) / 100 + (years - 1) / 400;
-    let year_days = if years > 1 { (years - 1) * 365 + leap_days } else { 0 };
-    Some((year_days + months.max(0) * 30 + (days - 1).max(0)) * 86_400 + seconds)
 }
 
 /// Formats a time for the log (`pcmk__readable_interval()`). A unit is only used for more than one of it.

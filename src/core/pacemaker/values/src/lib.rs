@@ -7,10 +7,12 @@
 #![forbid(unsafe_code)]
 
 mod boolean;
+pub mod calendar;
 mod date;
 mod duration;
 mod fraction;
 mod metadata;
+mod names;
 mod node_state;
 mod pairs;
 mod score;
@@ -22,8 +24,12 @@ pub use date::{DateTime, Notation};
 pub use duration::{format_millis, format_millis_with, parse_interval, parse_millis};
 pub use fraction::expand_fraction;
 pub use metadata::{Description, metadata};
+pub use names::{compare_names, hash_name, meta_parameter, promotion_attribute};
 pub use node_state::{is_controller_online, is_member};
 pub use pairs::{append_pairs, pairs_in};
-pub use score::{INFINITY, add_scores, evaluate_increment, format_score, is_positive, parse_score};
-pub use span::{Span, counted, parse_period};
+pub use score::{
+    INFINITY, add_scores, evaluate_increment, format_score, is_infinity, is_minus_infinity, is_positive, parse_score,
+    try_parse_score,
+};
+pub use span::{Period, Span, counted};
 pub use watchdog::watchdog_timeout;

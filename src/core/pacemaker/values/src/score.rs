@@ -1,14 +1,33 @@
 //! Scores and other numbers in options.
 
-use core_types::leading_integer;
+use core_types::{leading_digits, leading_integer};
 use std::borrow::Cow;
 
 /// Highest score (`CRM_SCORE_INFINITY`).
 pub const INFINITY: i32 = 1_000_000;
 
 /// Returns whether a text is `INFINITY` or `+INFINITY`, in upper case.
-fn is_infinity(text: &str) -> bool {
+#[must_use]
+pub fn is_infinity(text: &str) -> bool {
     matches!(text, "INFINITY" | "+INFINITY")
+}
+
+/// Returns whether a text is `-INFINITY`, in upper case.
+#[must_use]
+pub fn is_minus_infinity(text: &str) -> bool {
+    text == "-INFINITY"
+}
+
+/// Converts a score like [`parse_score`], but returns `None` for text that is no score (`pcmk_parse_score()` of 3.0). A number
+/// with too many digits is infinite.
+#[must_use]
+pub fn try_parse_score(text: &str) -> Option<i32> {
+    if let Some((digits, _)) = leading_digits(text) {
+        let overflow = if digits.starts_with('-') { i64::MIN } else { i64::MAX };
+        return Some(clamp_score(Some(digits.parse().unwrap_or(overflow))));
+    }
+    let is_colour = ["red", "yellow", "green"].iter().any(|colour| text.eq_ignore_ascii_case(colour));
+    (is_colour || is_infinity(text) || is_minus_infinity(text)).then(|| parse_score(text))
 }
 
 /// Converts a score to a number (`char2score()`): `INFINITY` with an optional sign, or a number as `strtoll()` reads it, limited
@@ -17,7 +36,7 @@ fn is_infinity(text: &str) -> bool {
 pub fn parse_score(text: &str) -> i32 {
     match text {
         text if is_infinity(text) => INFINITY,
-        "-INFINITY" => -INFINITY,
+        text if is_minus_infinity(text) => -INFINITY,
         _ => clamp_score(leading_integer(text).map(|(number, _)| number)),
     }
 }

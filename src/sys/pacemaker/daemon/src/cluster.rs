@@ -2,34 +2,24 @@
 
 use crate::{Logger, option};
 use core_cpg::wire::GroupName;
-use core_peers::{Change, HEADER_SIZE, Host, Kind, Members, decode, encode};
+use core_peers::{Change, HEADER_SIZE, Host, Kind, Members, Outbox, decode, encode};
 use core_types::{CsError, Level};
 use std::cell::{Cell, RefCell};
-use std::collections::VecDeque;
 use std::rc::Rc;
-use std::thread::sleep;
 use std::time::Duration;
 use sys_client::Dispatch;
-use sys_client::cmap::{Cmap, GET_MAX};
 use sys_client::cpg::{Cpg, Event};
+use sys_cluster::{ATTEMPTS, retry_while_busy};
 use sys_poll::Readable;
 use tokio::sync::Notify;
 use tokio::task::yield_now;
 
-/// Maximum number of attempts while corosync is busy. The pause after the nth attempt is n seconds.
-const ATTEMPTS: u32 = 30;
-/// The same for a node's name.
-const NAME_ATTEMPTS: u32 = 5;
 /// `CPG_TYPE_AGREED`
 const AGREED: u32 = 2;
 /// Number of events that are handled before clients are served.
 const EVENTS_MAX: usize = 32;
 /// Delay before queued messages are passed to corosync again.
 const RETRY_DELAY: Duration = Duration::from_millis(20);
-/// Maximum length of all queued messages, in bytes. Further messages are lost.
-const QUEUE_MAX: usize = 256 << 20;
-/// Maximum number of nodes in corosync's node list.
-const NODES_MAX: u32 = 1024;
 
 /// An event from the group.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -51,10 +41,7 @@ pub struct Cluster {
     group: GroupName,
     kind: Kind,
     members: RefCell<Members>,
-    /// Messages that corosync had no room for yet.
-    queue: RefCell<VecDeque<Vec<u8>>>,
-    queued: Cell<usize>,
-    sent: Cell<u32>,
+    outbox: RefCell<Outbox>,
     has_left: Cell<bool>,
     wake: Notify,
     logger: Rc<Logger>,
@@ -111,9 +98,7 @@ impl Cluster {
             group: joined,
             kind,
             members: RefCell::new(members),
-            queue: RefCell::default(),
-            queued: Cell::new(0),
-            sent: Cell::new(0),
+            outbox: RefCell::default(),
             has_left: Cell::new(false),
             wake: Notify::new(),
             logger,
@@ -141,18 +126,15 @@ impl Cluster {
     /// Sends a message to a node, or to all nodes including this one. Messages arrive in the same order everywhere, unless the
     /// connection is lost.
     pub fn send(&self, to: Option<&str>, text: &str) {
-        self.sent.set(self.sent.get().wrapping_add(1));
-        let message = {
+        let queued = self.outbox.borrow_mut().push(|id| {
             let members = self.members.borrow();
             let to = to.map(|name| members.host(name));
-            encode(text, self.sent.get(), self.kind, to.as_ref(), members.own(), std::process::id())
-        };
-        if self.queued.get() + message.len() > QUEUE_MAX {
-            let text = format!("CPG queue has grown to {QUEUE_MAX} bytes, a message is lost");
-            return self.logger.log(Level::Error, "crm_cs_flush", &text);
+            encode(text, id, self.kind, to.as_ref(), members.own(), std::process::id())
+        });
+        if let Err(error) = queued {
+            self.logger.log(Level::Error, "crm_cs_flush", &error.to_string());
+            return;
         }
-        self.queued.set(self.queued.get() + message.len());
-        self.queue.borrow_mut().push_back(message);
         if !self.flush() {
             self.wake.notify_one();
         }
@@ -160,15 +142,7 @@ impl Cluster {
 
     /// Passes queued messages to corosync as far as it has room. Returns whether the queue is empty.
     fn flush(&self) -> bool {
-        let mut queue = self.queue.borrow_mut();
-        while let Some(message) = queue.front() {
-            if self.cpg.mcast(AGREED, &[message]).is_err() {
-                return false;
-            }
-            self.queued.set(self.queued.get() - message.len());
-            queue.pop_front();
-        }
-        true
+        self.outbox.borrow_mut().flush(|message| self.cpg.mcast(AGREED, &[message]).is_ok())
     }
 
     /// Reports events until the connection is lost or this process is removed from the group.
@@ -299,7 +273,7 @@ fn is_corosync(logger: &Logger) -> bool {
             (name, is_corosync)
         }
         None => {
-            let answers = matches!(Cmap::<()>::connect(), Ok(_) | Err(CsError::Security));
+            let answers = sys_cluster::is_corosync_running();
             (if answers { "corosync" } else { "unknown" }.to_owned(), answers)
         }
     };
@@ -312,82 +286,20 @@ fn is_corosync(logger: &Logger) -> bool {
     true
 }
 
-/// Makes a call up to `attempts` times while corosync is busy, and returns the last result. Blocks the thread for n
-/// seconds after the nth attempt.
-fn retry_while_busy<T>(attempts: u32, call: impl Fn() -> Result<T, CsError>) -> Result<T, CsError> {
-    let mut attempt = 1;
-    loop {
-        match call() {
-            Err(CsError::TryAgain | CsError::QueueFull) if attempt < attempts => {
-                sleep(Duration::from_secs(attempt.into()));
-                attempt += 1;
-            }
-            result => return result,
-        }
-    }
-}
-
-/// Connects to corosync's map. Logs the reason and returns `None` if this fails.
-fn connect_to_map(logger: &Logger) -> Option<Cmap<()>> {
-    const FUNCTION: &str = "pcmk__corosync_name";
-    let map = retry_while_busy(NAME_ATTEMPTS, Cmap::<()>::connect).map_err(|error| {
-        let text = format!("Could not connect to Cluster Configuration Database API, error {error}");
-        logger.log(Level::Warning, FUNCTION, &text);
-    });
-    let is_authentic = |map: &Cmap<()>| map.server_uid() == Some(0);
-    if map.as_ref().is_ok_and(|map| !is_authentic(map)) {
-        logger.log(Level::Error, FUNCTION, "CMAP provider is not authentic");
-    }
-    map.ok().filter(is_authentic)
-}
-
-/// Returns the string value of a key in corosync's map; `None` if it can't be read or is not UTF-8.
-fn read_string(map: &Cmap<()>, key: &str) -> Option<String> {
-    let bytes = map.get(key.as_bytes(), GET_MAX).ok()?.value;
-    Some(std::ffi::CStr::from_bytes_until_nul(&bytes).ok()?.to_str().ok()?.to_owned())
-}
-
-/// Returns the nodes in corosync's node list. A node without a name there has its first address, if that is a name.
-fn read_node_list(map: &Cmap<()>) -> Vec<Host> {
-    let number = |index: u32| {
-        let value = map.get(format!("nodelist.node.{index}.nodeid").as_bytes(), GET_MAX).ok()?.value;
-        Some(u32::from_ne_bytes(value.try_into().ok()?))
-    };
-    let node = |index| {
-        let text = |what: &str| read_string(map, &format!("nodelist.node.{index}.{what}"));
-        let name = text("name").or_else(|| text("ring0_addr").filter(|name| !is_address(name)));
-        Some(Host { node: number(index)?, name: name.unwrap_or_default() })
-    };
-    (0..NODES_MAX).map_while(node).collect()
-}
-
 /// Returns the nodes in corosync's node list. Names may be empty. The list is empty if corosync's map can't be read.
 #[must_use]
 pub fn configured_nodes(logger: &Logger) -> Vec<Host> {
-    connect_to_map(logger).map(|map| read_node_list(&map)).unwrap_or_default()
+    sys_cluster::configured_nodes(&|line| logger.log_all(&[line]))
 }
 
 /// Returns the cluster's name in corosync's configuration.
 #[must_use]
 pub fn cluster_name(logger: &Logger) -> Option<String> {
-    read_string(&connect_to_map(logger)?, "totem.cluster_name").filter(|name| !name.is_empty())
+    sys_cluster::cluster_name(&|line| logger.log_all(&[line]))
 }
 
-/// Returns a node's name from corosync's node list (`pcmk__corosync_name()`). Logs and returns `None` if the node has
-/// none there or corosync's map can't be read.
+/// Returns a node's name from corosync's node list.
 #[must_use]
 pub fn node_name(node: u32, logger: &Logger) -> Option<String> {
-    let nodes = read_node_list(&connect_to_map(logger)?);
-    let name = nodes.into_iter().find(|host| host.node == node).map(|host| host.name);
-    let name = name.filter(|name| !name.is_empty());
-    if name.is_none() {
-        logger.log(Level::Info, "pcmk__corosync_name", &format!("Unable to get node name for nodeid {node}"));
-    }
-    name
-}
-
-/// Returns whether a host is given by its address: four parts that start with a digit, or a colon.
-fn is_address(name: &str) -> bool {
-    let starts_with_number = |part: &str| part.starts_with(|first: char| first.is_ascii_digit());
-    name.contains(':') || name.split('.').take(4).filter(|part| starts_with_number(part)).count() == 4
+    sys_cluster::node_name(node, &|line| logger.log_all(&[line]))
 }

@@ -57,7 +57,7 @@ pub(super) struct Basics {
 /// Returns the attribute with the promotion score of a resource, by default of the calling agent's.
 pub(super) fn promotion_score(resource: Option<String>) -> Option<String> {
     let mut resources = resource.into_iter().chain(sys_os::variable("OCF_RESOURCE_INSTANCE"));
-    resources.find(|resource| !resource.is_empty()).map(|resource| format!("master-{resource}"))
+    resources.find(|resource| !resource.is_empty()).map(|resource| core_values::promotion_attribute(&resource))
 }
 
 #[derive(Clone, PartialEq, Eq)]

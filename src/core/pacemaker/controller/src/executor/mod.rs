@@ -15,7 +15,7 @@ pub use operation::Agent;
 
 pub(crate) use deletion::update_last_refresh;
 pub(crate) use history::{REPEATED, status_for};
-pub(crate) use operation::{Finished, Operation, is_connection};
+pub(crate) use operation::{Finished, Operation};
 
 use crate::Context;
 use core_messages::exit;

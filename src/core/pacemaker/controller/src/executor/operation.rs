@@ -29,11 +29,6 @@ impl Agent {
     }
 }
 
-/// Returns whether a resource with this provider and type is the connection to a remote node.
-pub(crate) fn is_connection(provider: Option<&str>, kind: Option<&str>) -> bool {
-    provider == Some("pacemaker") && kind == Some("remote")
-}
-
 /// An operation on a resource.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Operation {
@@ -89,7 +84,7 @@ impl Operation {
 
     /// Returns whether this operation is one on the connection to a remote node. The controller carries it out itself.
     pub(crate) fn is_on_connection(&self) -> bool {
-        is_connection(self.agent.provider.as_deref(), Some(&self.agent.kind))
+        core_peers::is_connection(self.agent.provider.as_deref(), Some(&self.agent.kind))
     }
 
     /// Returns the value of the parameter `CRM_meta_<name>`.
@@ -134,19 +129,7 @@ impl Operation {
 
     /// Returns whether the history needs the agent's meta-data.
     pub(crate) fn needs_metadata(&self) -> bool {
-        let uses_parameters = matches!(
-            self.task.as_str(),
-            "start"
-                | "monitor"
-                | "promote"
-                | "demote"
-                | "reload"
-                | "reload-agent"
-                | "migrate_to"
-                | "migrate_from"
-                | "notify"
-        );
-        uses_parameters && matches!(Class::of(&self.agent.class), Class::Ocf | Class::Stonith | Class::Nagios)
+        core_agents::records_parameters(&self.task) && Class::of(&self.agent.class).has_parameters()
     }
 }
 
@@ -218,6 +201,6 @@ impl Finished {
 
     /// Returns whether the operation failed (`did_rsc_op_fail()`).
     pub(crate) fn has_failed(&self) -> bool {
-        core_history::has_failed(self.status, self.code, self.expected_code())
+        core_agents::has_failed(self.status, self.code, self.expected_code())
     }
 }

@@ -1,9 +1,5 @@
 //! The remote nodes that this controller knows, including those that other controllers are connected to.
 
-use crate::{
-    cib::{IS_REMOTE, STATUS, elements_at},
-    executor::is_connection,
-};
 use core_xml::Document;
 use std::{collections::BTreeMap, time::Duration};
 
@@ -76,26 +72,10 @@ impl RemoteNodes {
     /// Adds the remote nodes and guests in a CIB to the known ones, and removes those that it lacks. Known nodes keep
     /// their state.
     pub(crate) fn update_from_cib(&mut self, cib: &Document) {
-        let mut found: Vec<(String, bool)> = Vec::new();
-        for state in elements_at(cib, &[STATUS]) {
-            let attribute = |name| cib.attribute(state, name);
-            if let Some(id) = attribute("id").filter(|_| attribute(IS_REMOTE) == Some("true")) {
-                found.push((id.to_owned(), attribute(IS_MEMBER).is_none_or(core_values::is_member)));
-            }
-        }
-        for node in elements_at(cib, &["configuration", "resources"]).flat_map(|top| cib.walk(top).nodes()) {
-            let attribute = |name| cib.attribute(node, name);
-            let name = match cib.name(node) {
-                Some("primitive") if is_connection(attribute("provider"), attribute("type")) => attribute("id"),
-                Some("nvpair") if attribute("name") == Some("remote-node") => attribute("value"),
-                _ => None,
-            };
-            found.extend(name.map(|name| (name.to_owned(), false)));
-        }
-        let is_known = |name: &String| found.iter().any(|(known, _)| known == name);
-        self.nodes.retain(|name, _| is_known(name));
-        for (name, is_up) in found {
-            self.nodes.entry(name).or_insert(is_up);
+        let found: Vec<_> = core_peers::remote_nodes(cib).collect();
+        self.nodes.retain(|name, _| found.iter().any(|node| node.name == name));
+        for node in found {
+            self.nodes.entry(node.name.to_owned()).or_insert(node.is_member == Some(true));
         }
     }
 }

@@ -55,9 +55,7 @@ impl HistoryEntry {
     /// Returns whether a probe shows that the resource cannot run on the node, and therefore that it is stopped.
     #[must_use]
     pub fn is_impossible_probe(&self) -> bool {
-        self.is_probe()
-            && (matches!(self.code, ocf::NOT_INSTALLED | ocf::INVALID_PARAMETER)
-                || self.status == ExecStatus::NotInstalled as i32)
+        self.is_probe() && core_agents::is_impossible(self.status, self.code)
     }
 
     /// Returns whether the operation is one that changes or checks a resource's state, and has a result that an agent can have.

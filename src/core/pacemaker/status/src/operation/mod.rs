@@ -26,11 +26,7 @@ pub struct Settings {
     pub role_after_failure: Role,
 }
 
-/// Returns whether an operation checks once whether a resource is active.
-#[must_use]
-pub fn is_probe(task: &str, interval: u32) -> bool {
-    interval == 0 && task == "monitor"
-}
+pub use core_agents::is_probe;
 
 /// The meta-attributes of operations by definition, name, interval and task.
 #[derive(Clone, Debug, Default)]

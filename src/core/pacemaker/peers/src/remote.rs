@@ -1,0 +1,42 @@
+//! The remote nodes and guests that a CIB names (`crm_remote_peer_cache_refresh()`).
+
+use core_xml::{Document, NodeId};
+
+/// A remote node or a guest.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RemoteNode<'a> {
+    /// Its name.
+    pub name: &'a str,
+    /// Whether it is up; `None` where the configuration names it.
+    pub is_member: Option<bool>,
+}
+
+/// Returns whether an agent is the one that connects to a remote node.
+#[must_use]
+pub fn is_connection(provider: Option<&str>, kind: Option<&str>) -> bool {
+    provider == Some("pacemaker") && kind == Some("remote")
+}
+
+/// Returns the nodes in a CIB's status, and then those in its configuration. Most nodes are in both.
+pub fn remote_nodes(cib: &Document) -> impl Iterator<Item = RemoteNode<'_>> {
+    let states = cib.child(cib.root(), Some("status")).into_iter().flat_map(|status| cib.elements(status));
+    let resources = cib.child(cib.root(), Some("configuration")).and_then(|top| cib.child(top, Some("resources")));
+    let configured = resources.into_iter().flat_map(|top| cib.walk(top).nodes());
+    states.filter_map(|state| in_status(cib, state)).chain(configured.filter_map(|node| in_configuration(cib, node)))
+}
+
+fn in_status(cib: &Document, state: NodeId) -> Option<RemoteNode<'_>> {
+    let attribute = |name| cib.attribute(state, name);
+    let name = attribute("id").filter(|_| attribute("remote_node") == Some("true"))?;
+    Some(RemoteNode { name, is_member: Some(attribute("in_ccm").is_none_or(core_values::is_member)) })
+}
+
+fn in_configuration(cib: &Document, node: NodeId) -> Option<RemoteNode<'_>> {
+    let attribute = |name| cib.attribute(node, name);
+    let name = match cib.name(node)? {
+        "primitive" if is_connection(attribute("provider"), attribute("type")) => attribute("id"),
+        "nvpair" if attribute("name") == Some("remote-node") => attribute("value"),
+        _ => None,
+    };
+    Some(RemoteNode { name: name?, is_member: None })
+}
