@@ -1,0 +1,242 @@
+//! Keys, results and elements of operations (`util.h`; `actions.h` and `probes.h` of 3.0).
+
+use super::agents::class_of;
+use capi_ffi::{
+    functions, log,
+    pacemaker::{malloc_text, text},
+    set, set_with,
+};
+use core_agents::{ExecStatus, has_failed, is_impossible, is_probe, records_parameters, split_operation_key};
+use core_messages::controller::TransitionKey;
+use core_types::leading_integer;
+use core_xml::{Document, is_name, sanitize_id};
+use glib_sys::gboolean;
+use std::{
+    ffi::{c_char, c_int, c_uint, c_void},
+    ptr::{NonNull, null, null_mut},
+};
+use sys_xml::node::{self, XmlNode, attribute};
+
+/// Length of a UUID as text.
+const UUID_LENGTH: usize = 36;
+
+unsafe extern "C" {
+    fn xmlNewChild(
+        parent: *mut XmlNode,
+        namespace: *mut c_void,
+        name: *const c_char,
+        text: *const c_char,
+    ) -> *mut XmlNode;
+}
+
+/// The beginning of `lrmd_event_data_t`, which is the same in both generations.
+#[repr(C)]
+#[derive(Debug)]
+pub(crate) struct Event {
+    kind: c_uint,
+    resource: *const c_char,
+    task: *const c_char,
+    /// Null, or the transition key.
+    user_data: *const c_char,
+    call_id: c_int,
+    timeout: c_int,
+    interval: c_uint,
+    start_delay: c_int,
+    is_deleted: c_int,
+    code: c_int,
+    status: c_int,
+}
+
+/// The caller's places for the parts of a transition key. Each may be null.
+#[derive(Clone, Copy)]
+struct KeyPlaces {
+    uuid: *mut *mut c_char,
+    transition: *mut c_int,
+    action: *mut c_int,
+    expected_code: *mut c_int,
+}
+
+impl KeyPlaces {
+    /// Stores the parts of a key, or null and -1 if it is invalid. Returns whether it is valid.
+    ///
+    /// # Safety
+    /// The pointers are null or valid.
+    unsafe fn decode(self, text: &str) -> bool {
+        let key = TransitionKey::parse(text);
+        let key = key.as_ref().and_then(|key| {
+            // short ids are padded with blanks
+            let uuid: String = key.controller.split_ascii_whitespace().next()?.chars().take(UUID_LENGTH).collect();
+            Some((uuid, [key.transition.try_into().ok()?, key.action.try_into().ok()?, key.expected_code]))
+        });
+        let [transition, action, expected_code] = key.as_ref().map_or([-1; 3], |(_, numbers)| *numbers);
+        // SAFETY: the caller's contract, passed on
+        unsafe {
+            set_with(self.uuid, || key.as_ref().map_or(null_mut(), |(uuid, _)| malloc_text(uuid)));
+            set(self.transition, transition);
+            set(self.action, action);
+            set(self.expected_code, expected_code);
+        }
+        if key.is_none() {
+            log!(Error, c"decode_transition_key", "Invalid transition key '{text}'");
+        }
+        key.is_some()
+    }
+}
+
+/// Replaces the characters that an id cannot have. 3.0 replaces all that no name of XML has.
+fn valid_id(id: &str) -> String {
+    if !cfg!(pacemaker_3) {
+        return sanitize_id(id);
+    }
+    let valid = |(place, letter): (usize, char)| match place {
+        0 if !is_name(&letter.to_string()) => '_',
+        _ if !is_name(&format!("_{letter}")) => '.',
+        _ => letter,
+    };
+    id.char_indices().map(valid).collect()
+}
+
+/// Returns the number in an attribute.
+///
+/// # Safety
+/// `entry` is null or an element.
+unsafe fn number(entry: *const XmlNode, name: &str) -> Option<i64> {
+    // SAFETY: the caller's contract, passed on
+    Some(leading_integer(&unsafe { attribute(entry, name) }?)?.0)
+}
+
+/// Returns whether an entry of a history is a probe.
+///
+/// # Safety
+/// `entry` is null or an element.
+unsafe fn is_probe_entry(entry: *const XmlNode) -> bool {
+    // SAFETY: the caller's contract, passed on
+    let (task, interval) = unsafe { (attribute(entry, "operation"), number(entry, "interval")) };
+    task.is_some_and(|task| is_probe(&task, u32::try_from(interval.unwrap_or(0).max(0)).unwrap_or(u32::MAX)))
+}
+
+functions! {
+    /// Splits an operation's key. The results are null and 0 if it is invalid.
+    export fn parse_op_key(key: *const c_char, resource: *mut *mut c_char, task: *mut *mut c_char, interval: *mut c_uint)
+        -> gboolean, or 0 => {
+        // SAFETY: null or a string
+        let key = unsafe { text(key) }.unwrap_or_default();
+        let parts = split_operation_key(&key);
+        // SAFETY: null, or places for the results
+        unsafe {
+            set_with(resource, || parts.map_or(null_mut(), |(resource, ..)| malloc_text(resource)));
+            set_with(task, || parts.map_or(null_mut(), |(_, task, _)| malloc_text(task)));
+            set(interval, parts.map_or(0, |(.., interval)| interval));
+        }
+        parts.is_some().into()
+    }
+
+    /// Splits a transition key.
+    export fn decode_transition_key(
+        key: *const c_char, uuid: *mut *mut c_char, transition: *mut c_int, action: *mut c_int, expected_code: *mut c_int,
+    ) -> gboolean, or 0 => {
+        // SAFETY: null or a string, and null or places for the results
+        unsafe { KeyPlaces { uuid, transition, action, expected_code }.decode(&text(key).unwrap_or_default()) }.into()
+    }
+
+    /// Splits a result with its transition key.
+    export fn decode_transition_magic(
+        magic: *const c_char, uuid: *mut *mut c_char, transition: *mut c_int, action: *mut c_int, status: *mut c_int,
+        code: *mut c_int, expected_code: *mut c_int,
+    ) -> gboolean, or 0 => {
+        // SAFETY: null or a string
+        let magic = unsafe { text(magic) }.unwrap_or_default();
+        let Some((found_status, found_code, key)) = TransitionKey::split_magic(&magic) else {
+            log!(Warning, c"decode_transition_magic", "Transition information '{magic}' incomplete");
+            return 0;
+        };
+        // SAFETY: null, or places for the results
+        unsafe {
+            set(status, found_status);
+            set(code, found_code);
+            KeyPlaces { uuid, transition, action, expected_code }.decode(key).into()
+        }
+    }
+
+    /// Returns the exit code that an operation's transition key expects.
+    export fn rsc_op_expected_rc(event: *const Event) -> c_int, or -1 => {
+        // SAFETY: null or an event, whose data are null or a string
+        let key = unsafe { event.as_ref().and_then(|event| text(event.user_data)) };
+        key.map_or(0, |key| TransitionKey::parse_expected_code(&key).unwrap_or(-1))
+    }
+
+    /// Returns whether an operation has failed.
+    export fn did_rsc_op_fail(event: *const Event, expected_code: c_int) -> gboolean, or 1 => {
+        // SAFETY: null or an event
+        unsafe { event.as_ref() }.is_none_or(|event| has_failed(ExecStatus::of(event.status), event.code, expected_code)).into()
+    }
+
+    /// Returns whether an operation's entry needs the agent's metadata.
+    export fn crm_op_needs_metadata(class: *const c_char, task: *const c_char) -> bool, or false => {
+        // SAFETY: null or strings
+        let (class, task) = unsafe { (text(class), text(task)) };
+        (class.is_some() || task.is_some())
+            && class.is_none_or(|class| class_of(&class).has_parameters())
+            && task.is_none_or(|task| records_parameters(&task))
+    }
+
+    /// Creates the element that configures an operation.
+    export fn crm_create_op_xml(
+        parent: *mut XmlNode, prefix: *const c_char, task: *const c_char, interval: *const c_char, timeout: *const c_char,
+    ) -> *mut XmlNode, or null_mut() => {
+        // SAFETY: null or strings
+        let [prefix, task, interval, timeout] = [prefix, task, interval, timeout].map(|part| unsafe { text(part) });
+        let (Some(prefix), Some(task), Some(interval)) = (prefix, task, interval) else { return null_mut() };
+        let operation = if parent.is_null() {
+            node::create(&Document::new("op"))
+        } else {
+            // SAFETY: xmlNewChild(): an element and a name
+            NonNull::new(unsafe { xmlNewChild(parent, null_mut(), c"op".as_ptr(), null()) })
+        };
+        let Some(operation) = operation else { return null_mut() };
+        let id = valid_id(&format!("{prefix}-{task}-{interval}"));
+        for (name, value) in [("id", Some(id)), ("interval", Some(interval)), ("name", Some(task)), ("timeout", timeout)] {
+            // SAFETY: the new element
+            unsafe { node::set_attribute(operation.as_ptr(), name, value.as_deref()) };
+        }
+        operation.as_ptr()
+    }
+
+    /// Returns whether an action is a probe.
+    export fn pcmk_is_probe(task: *const c_char, interval: c_uint) -> bool, or false => {
+        // SAFETY: null or a string
+        unsafe { text(task) }.is_some_and(|task| is_probe(&task, interval))
+    }
+
+    /// Returns whether an entry of a history is a probe.
+    export fn pcmk_xe_is_probe(entry: *const XmlNode) -> bool, or false => {
+        // SAFETY: null or an element
+        unsafe { is_probe_entry(entry) }
+    }
+
+    /// Returns whether an entry is a probe that shows that the resource cannot run on its node.
+    export fn pcmk_xe_mask_probe_failure(entry: *const XmlNode) -> bool, or false => {
+        // SAFETY: null or an element
+        let field = |name| unsafe { number(entry, name) }.and_then(|number| i32::try_from(number).ok()).unwrap_or(0);
+        // SAFETY: the same
+        is_impossible(field("op-status"), field("rc-code")) && unsafe { is_probe_entry(entry) }
+    }
+}
+
+#[cfg(not(pacemaker_3))]
+functions! {
+    /// Returns the name of a meta-attribute's parameter for free(3).
+    export fn crm_meta_name(name: *const c_char) -> *mut c_char, or null_mut() => {
+        // SAFETY: null or a string
+        unsafe { text(name) }.map_or(null_mut(), |name| malloc_text(&core_values::meta_parameter(&name)))
+    }
+
+    /// Returns the value of a meta-attribute's parameter in a table.
+    export fn crm_meta_value(table: *mut glib_sys::GHashTable, name: *const c_char) -> *const c_char, or null() => {
+        // SAFETY: null or a string
+        let Some(name) = unsafe { text(name) }.filter(|_| !table.is_null()) else { return null() };
+        let key = capi_ffi::pacemaker::c_text(&core_values::meta_parameter(&name));
+        // SAFETY: g_hash_table_lookup(): a table with strings as keys
+        unsafe { glib_sys::g_hash_table_lookup(table, key.as_ptr().cast()) }.cast()
+    }
+}

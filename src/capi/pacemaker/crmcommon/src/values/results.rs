@@ -1,0 +1,134 @@
+//! Names, descriptions and conversions of result codes (`results.h`).
+
+use capi_ffi::{
+    functions,
+    pacemaker::{c_text, results},
+    set,
+};
+use core_messages::exit;
+use std::{
+    collections::BTreeSet,
+    ffi::{CString, c_char, c_int, c_uint},
+    sync::{Mutex, PoisonError},
+};
+use sys_pcmk_client::nearest_release;
+
+/// The values of `enum pcmk_result_type`.
+const LEGACY: c_uint = 0;
+const STANDARD: c_uint = 1;
+const EXIT: c_uint = 2;
+
+/// The result of a function for texts after a panic.
+const UNKNOWN: *const c_char = c"Unknown".as_ptr();
+
+/// Returns a text of core's tables as a string that stays valid.
+fn lasting(text: &str) -> *const c_char {
+    static TEXTS: Mutex<BTreeSet<CString>> = Mutex::new(BTreeSet::new());
+    let mut texts = TEXTS.lock().unwrap_or_else(PoisonError::into_inner);
+    let text = c_text(text);
+    texts.insert(text.clone());
+    texts.get(&text).map_or(UNKNOWN, |text| text.as_ptr())
+}
+
+/// Returns whether the host's release knows a standard code. Reads its files only for the codes that 2.1.5 lacks.
+fn is_known(code: c_int) -> bool {
+    code >= *results::own_codes(core_types::Release::OLDEST).start()
+        || results::own_codes(nearest_release()).contains(&code)
+}
+
+fn standard_name(code: c_int) -> *const c_char {
+    results::standard_name(code).filter(|_| is_known(code)).map_or(UNKNOWN, |name| lasting(&name))
+}
+
+fn standard_text(code: c_int) -> *const c_char {
+    match code {
+        // SAFETY: strerror(3) accepts any number
+        1.. => unsafe { libc::strerror(code) },
+        _ => lasting(&results::describe_standard(if is_known(code) { code } else { -1 })),
+    }
+}
+
+fn legacy_name(code: c_int) -> *const c_char {
+    results::legacy_name(code).map_or(UNKNOWN, |name| lasting(&name))
+}
+
+fn exit_name(code: c_int) -> *const c_char {
+    lasting(u8::try_from(code).ok().and_then(exit::symbol).unwrap_or("CRM_EX_UNKNOWN"))
+}
+
+functions! {
+    /// Stores the name and the description of a code of any kind.
+    export fn pcmk_result_get_strings(code: c_int, kind: c_uint, name: *mut *const c_char, description: *mut *const c_char)
+        -> c_int, or results::RC_UNDETERMINED => {
+        let found = match kind {
+            LEGACY => (legacy_name(code), standard_text(results::legacy_to_rc(code))),
+            STANDARD => (standard_name(code), standard_text(code)),
+            EXIT => (exit_name(code), lasting(exit::describe_any(code))),
+            _ => return results::RC_UNDETERMINED,
+        };
+        // SAFETY: null, or places for the results
+        unsafe {
+            set(name, found.0);
+            set(description, found.1);
+        }
+        0
+    }
+
+    /// Returns the name of a standard code.
+    export fn pcmk_rc_name(code: c_int) -> *const c_char, or UNKNOWN => { standard_name(code) }
+
+    /// Describes a standard code.
+    export fn pcmk_rc_str(code: c_int) -> *const c_char, or UNKNOWN => { standard_text(code) }
+
+    /// Returns the name of a legacy code.
+    export fn pcmk_errorname(code: c_int) -> *const c_char, or UNKNOWN => { legacy_name(code) }
+
+    /// Describes a legacy code.
+    export fn pcmk_strerror(code: c_int) -> *const c_char, or UNKNOWN => { standard_text(results::legacy_to_rc(code)) }
+
+    /// Returns the name of an exit code.
+    export fn crm_exit_name(code: c_int) -> *const c_char, or UNKNOWN => { exit_name(code) }
+
+    /// Describes an exit code.
+    export fn crm_exit_str(code: c_int) -> *const c_char, or UNKNOWN => { lasting(exit::describe_any(code)) }
+
+    /// Converts a standard code to an exit code.
+    export fn pcmk_rc2exitc(code: c_int) -> c_uint, or exit::ERROR.into() => {
+        results::exit_code(code, nearest_release()).into()
+    }
+
+    /// Converts a standard code to an OCF code.
+    export fn pcmk_rc2ocf(code: c_int) -> c_uint, or exit::ERROR.into() => { results::ocf_code(code).into() }
+
+    /// Converts a standard code to a legacy code.
+    export fn pcmk_rc2legacy(code: c_int) -> c_int, or -results::ERR_GENERIC => { results::rc_to_legacy(code) }
+
+    /// Converts a legacy code to a standard code.
+    export fn pcmk_legacy2rc(code: c_int) -> c_int, or libc::EINVAL => { results::legacy_to_rc(code) }
+}
+
+#[cfg(not(pacemaker_3))]
+functions! {
+    /// Converts a legacy code to an exit code.
+    export fn crm_errno2exit(code: c_int) -> c_uint, or exit::ERROR.into() => {
+        results::exit_code(results::legacy_to_rc(code), nearest_release()).into()
+    }
+
+    /// Describes a result of libbz2 (`bzlib.h`).
+    export fn bz2_strerror(code: c_int) -> *const c_char, or UNKNOWN => {
+        let text = match code {
+            0..=4 => c"Ok",
+            -1 => c"library functions called in the wrong order",
+            -2 => c"parameter is out of range or otherwise incorrect",
+            -3 => c"memory allocation failed",
+            -4 => c"data integrity error is detected during decompression",
+            -5 => c"the compressed stream does not start with the correct magic bytes",
+            -6 => c"error reading or writing in the compressed file",
+            -7 => c"compressed file finishes before the logical end of stream is detected",
+            -8 => c"output data will not fit into the buffer provided",
+            -9 => c"libbz2 has been improperly compiled on your platform",
+            _ => c"Data compression error",
+        };
+        text.as_ptr()
+    }
+}

@@ -1,0 +1,130 @@
+//! Booleans, scores, lengths of time and versions in strings (`util.h`; `strings.h` and `scores.h` of 3.0).
+
+use capi_ffi::{functions, log, pacemaker::text, set, variadic};
+use core_values::{format_score, is_infinity, is_minus_infinity, is_true, parse_boolean, parse_interval, parse_millis};
+use glib_sys::gboolean;
+use std::{
+    ffi::{c_char, c_int, c_longlong, c_uint},
+    sync::atomic::{AtomicU8, Ordering},
+};
+
+/// Size of the longest score as a string.
+pub(super) const SCORE_SIZE: usize = c"-INFINITY".count_bytes() + 1;
+
+/// Converts an interval to milliseconds. No text is 0. Logs and returns `None` for an invalid one.
+fn interval(input: Option<&str>) -> Option<c_uint> {
+    let Some(input) = input else { return Some(0) };
+    let found = parse_interval(without_sign(input));
+    if found.is_none() {
+        log!(Warning, c"crm_parse_interval_spec", "Using 0 instead of '{input}'");
+    }
+    found
+}
+
+/// Removes the plus sign before a length of time, which 3.0 accepts.
+fn without_sign(time: &str) -> &str {
+    let unsigned =
+        time.trim_start().strip_prefix('+').filter(|rest| rest.starts_with(|first: char| first.is_ascii_digit()));
+    unsigned.filter(|_| cfg!(pacemaker_3)).unwrap_or(time)
+}
+
+variadic! {
+    /// Formats a string for free(3).
+    export fn crm_strdup_printf => systole_strdup_printf;
+}
+
+functions! {
+    /// Returns whether a text means true.
+    export fn crm_is_true(value: *const c_char) -> gboolean, or 0 => {
+        // SAFETY: null or a string
+        unsafe { text(value) }.is_some_and(|value| is_true(&value)).into()
+    }
+
+    /// Stores the boolean in a text and returns 1, or returns -1.
+    export fn crm_str_to_boolean(value: *const c_char, result: *mut c_int) -> c_int, or -1 => {
+        // SAFETY: null or a string
+        let Some(value) = unsafe { text(value) }.and_then(|value| parse_boolean(&value)) else { return -1 };
+        // SAFETY: null, or a place for the result
+        unsafe { set(result, value.into()) };
+        1
+    }
+
+    /// Converts a length of time to milliseconds, or returns -1.
+    export fn crm_get_msec(input: *const c_char) -> c_longlong, or -1 => {
+        // SAFETY: null or a string
+        unsafe { text(input) }.and_then(|input| parse_millis(without_sign(&input))).map_or(-1, |millis| millis.max(-1))
+    }
+
+    /// Converts a text to a score.
+    export fn char2score(score: *const c_char) -> c_int, or 0 => {
+        // SAFETY: null or a string
+        let score = unsafe { text(score) }.unwrap_or_default();
+        if cfg!(pacemaker_3) { core_values::try_parse_score(&score).unwrap_or(0) } else { core_values::parse_score(&score) }
+    }
+
+    /// Returns a score as a text that the next call overwrites.
+    export fn pcmk_readable_score(score: c_int) -> *const c_char, or c"0".as_ptr() => {
+        static BUFFER: [AtomicU8; SCORE_SIZE] = [const { AtomicU8::new(0) }; SCORE_SIZE];
+        for (place, byte) in BUFFER.iter().zip(format_score(score).bytes().chain([0])) {
+            place.store(byte, Ordering::Relaxed);
+        }
+        BUFFER.as_ptr().cast()
+    }
+
+    /// Returns whether a text is the highest score.
+    export fn pcmk_str_is_infinity(score: *const c_char) -> bool, or false => {
+        // SAFETY: null or a string
+        unsafe { text(score) }.is_some_and(|score| is_infinity(&score))
+    }
+
+    /// Returns whether a text is the lowest score.
+    export fn pcmk_str_is_minus_infinity(score: *const c_char) -> bool, or false => {
+        // SAFETY: null or a string
+        unsafe { text(score) }.is_some_and(|score| is_minus_infinity(&score))
+    }
+
+    /// Compares two versions. Null is the lowest.
+    export fn compare_version(one: *const c_char, other: *const c_char) -> c_int, or 0 => {
+        // SAFETY: null or strings
+        match unsafe { (text(one), text(other)) } {
+            (Some(one), Some(other)) => core_xml::compare_versions(&one, &other) as c_int,
+            (one, other) => one.is_some().cmp(&other.is_some()) as c_int,
+        }
+    }
+}
+
+#[cfg(not(pacemaker_3))]
+functions! {
+    /// Converts an interval to milliseconds. Sets `errno`, also to 0.
+    export fn crm_parse_interval_spec(input: *const c_char) -> c_uint, or 0 => {
+        // SAFETY: null or a string
+        let found = interval(unsafe { text(input) }.as_deref());
+        nix::errno::Errno::set_raw(if found.is_some() { 0 } else { libc::EINVAL });
+        found.unwrap_or(0)
+    }
+
+    /// Adds two scores.
+    export fn pcmk__add_scores(one: c_int, other: c_int) -> c_int, or 0 => { core_values::add_scores(one, other) }
+}
+
+#[cfg(pacemaker_3)]
+functions! {
+    /// Converts an interval to milliseconds, and stores them.
+    export fn pcmk_parse_interval_spec(input: *const c_char, result: *mut c_uint) -> c_int, or libc::EINVAL => {
+        // SAFETY: null or a string
+        let found = interval(unsafe { text(input) }.as_deref());
+        // SAFETY: null, or a place for the result
+        unsafe { set(result, found.unwrap_or(0)) };
+        if found.is_some() { 0 } else { libc::EINVAL }
+    }
+
+    /// Converts a text to a score, and stores that or the default.
+    export fn pcmk_parse_score(score: *const c_char, result: *mut c_int, default: c_int) -> c_int, or libc::EINVAL => {
+        let default = default.clamp(-core_values::INFINITY, core_values::INFINITY);
+        // SAFETY: null or a string
+        let found = unsafe { text(score) }.map_or(Some(default), |score| core_values::try_parse_score(&score));
+        // SAFETY: null, or a place for the result
+        unsafe { set(result, found.unwrap_or(default)) };
+        if found.is_some() { 0 } else { core_messages::results::RC_BAD_INPUT }
+    }
+}
