@@ -1,0 +1,7 @@
+//! Sets the library's SONAME, and the libraries that it needs.
+
+fn main() {
+    let library = capi_build::Pacemaker::library("crmcluster");
+    library.needs("crmcommon");
+    library.needs_soname("libcpg.so.4");
+}

@@ -1,0 +1,197 @@
+//! The caller's structure for a connection, and the functions that connect and disconnect it. 3.0 hides most of its fields.
+
+use crate::{
+    connection,
+    foreign::{Callbacks, Destroy},
+    layer::is_corosync,
+};
+use capi_ffi::log;
+
+/// `crm_cluster_t` or `pcmk_cluster_t`. Callers may allocate it themselves.
+#[repr(C)]
+#[derive(Debug)]
+pub(crate) struct Cluster {
+    /// Unused: `connection` has the state.
+    #[cfg(pacemaker_3)]
+    private: *mut std::ffi::c_void,
+    /// This and the next string belong to the caller.
+    #[cfg(not(pacemaker_3))]
+    uuid: *mut std::ffi::c_char,
+    #[cfg(not(pacemaker_3))]
+    name: *mut std::ffi::c_char,
+    #[cfg(not(pacemaker_3))]
+    node: u32,
+    pub(crate) destroy: Option<Destroy>,
+    #[cfg(not(pacemaker_3))]
+    group: crate::foreign::GroupName,
+    pub(crate) callbacks: Callbacks,
+    #[cfg(not(pacemaker_3))]
+    pub(crate) handle: crate::foreign::Handle,
+}
+
+/// Returns whether the cluster layer is corosync, and logs the attempt to connect.
+fn can_connect() -> bool {
+    let is_corosync = is_corosync();
+    let layer = if is_corosync { "corosync" } else { "unknown" };
+    log!(Notice, c"crm_cluster_connect", "Connecting to {layer} cluster infrastructure");
+    is_corosync
+}
+
+fn log_connected() {
+    log!(Info, c"pcmk__corosync_connect", "Connection to corosync established");
+}
+
+fn disconnect(cluster: *mut Cluster) {
+    log!(Info, c"crm_cluster_disconnect", "Disconnecting from corosync cluster infrastructure");
+    connection::leave(cluster);
+    log!(Notice, c"pcmk__corosync_disconnect", "Disconnected from Corosync");
+}
+
+#[cfg(not(pacemaker_3))]
+mod generation_2 {
+    use super::{Cluster, can_connect, connection, disconnect, is_corosync, log_connected};
+    use crate::{identity, membership, messages, nodes};
+    use capi_ffi::{functions, pacemaker::malloc_text};
+    use glib_sys::gboolean;
+
+    functions! {
+        /// Joins the group, and makes the local node a member.
+        export fn cluster_connect_cpg(cluster: *mut Cluster) -> gboolean, or 0 => {
+            if cluster.is_null() {
+                return 0;
+            }
+            // SAFETY: a structure that lives as long as the connection
+            let Some(joined) = (unsafe { connection::join(cluster) }) else { return 0 };
+            // SAFETY: the same; no callback runs meanwhile
+            let cluster = unsafe { &mut *cluster };
+            cluster.node = joined.node;
+            cluster.group = joined.group;
+            cluster.handle = joined.handle;
+            messages::flush();
+            membership::begin(&joined.group, joined.node);
+            1
+        }
+
+        /// Leaves the group.
+        export fn cluster_disconnect_cpg(cluster: *mut Cluster) -> (), or () => { connection::leave(cluster) }
+
+        /// Joins the group if the cluster layer is corosync, and stores the local node's names.
+        export fn crm_cluster_connect(cluster: *mut Cluster) -> gboolean, or 0 => {
+            if !can_connect() {
+                return 0;
+            }
+            nodes::create_tables();
+            // SAFETY: null, or a structure that lives as long as the connection
+            if unsafe { cluster_connect_cpg(cluster) } == 0 {
+                return 0;
+            }
+            log_connected();
+            // SAFETY: the same, and not null
+            let node = unsafe { (*cluster).node };
+            let name = identity::node_name(0).unwrap_or_default();
+            nodes::get_or_add(node, Some(&name));
+            // SAFETY: the same. The former strings are not freed, because the caller may have done so.
+            unsafe {
+                (*cluster).name = malloc_text(&name);
+                (*cluster).uuid = malloc_text(&node.to_string());
+            }
+            1
+        }
+
+        /// Frees all nodes, and leaves the group.
+        export fn crm_cluster_disconnect(cluster: *mut Cluster) -> (), or () => {
+            if is_corosync() {
+                nodes::destroy_tables();
+                disconnect(cluster);
+            }
+        }
+    }
+}
+
+#[cfg(pacemaker_3)]
+mod generation_3 {
+    use super::{Cluster, Destroy, can_connect, connection, disconnect, is_corosync, log_connected};
+    use crate::foreign::Deliver;
+    use capi_ffi::{functions, pacemaker::allocate};
+    use libc::{EINVAL, ENOTCONN, EPROTONOSUPPORT};
+    use std::{
+        ffi::{c_int, c_void},
+        ptr::null_mut,
+    };
+
+    /// Changes the caller's structure, and returns a standard code.
+    ///
+    /// # Safety
+    /// `cluster` is null or valid.
+    unsafe fn change(cluster: *mut Cluster, change: impl FnOnce(&mut Cluster)) -> c_int {
+        // SAFETY: the caller's contract, passed on
+        unsafe { cluster.as_mut() }.map(change).map_or(EINVAL, |()| 0)
+    }
+
+    functions! {
+        /// Creates a structure without callbacks.
+        export fn pcmk_cluster_new() -> *mut Cluster, or null_mut() => { allocate() }
+
+        /// Frees a structure. Disconnects it if needed, and does not call its `destroy`.
+        export fn pcmk_cluster_free(cluster: *mut Cluster) -> (), or () => {
+            if connection::find(|connection| connection.owner == cluster).is_some() {
+                connection::leave(cluster);
+            }
+            connection::cancel_farewell(cluster);
+            // SAFETY: null or from pcmk_cluster_new(), and no connection has it any more
+            unsafe { libc::free(cluster.cast()) };
+        }
+
+        /// Sets the callback for the end of a connection.
+        export fn pcmk_cluster_set_destroy_fn(cluster: *mut Cluster, destroy: Option<Destroy>) -> c_int, or EINVAL => {
+            // SAFETY: null or valid
+            unsafe { change(cluster, |cluster| cluster.destroy = destroy) }
+        }
+
+        /// Sets the callback for messages.
+        export fn pcmk_cpg_set_deliver_fn(cluster: *mut Cluster, deliver: Option<Deliver>) -> c_int, or EINVAL => {
+            // SAFETY: null or valid
+            unsafe { change(cluster, |cluster| cluster.callbacks.deliver = deliver) }
+        }
+
+        /// Sets the callback for changes of the group.
+        export fn pcmk_cpg_set_confchg_fn(cluster: *mut Cluster, on_change: *const c_void) -> c_int, or EINVAL => {
+            // SAFETY: null or valid
+            unsafe { change(cluster, |cluster| cluster.callbacks.change = on_change) }
+        }
+
+        /// Joins the group, and returns a standard code.
+        export fn pcmk_cluster_connect(cluster: *mut Cluster) -> c_int, or ENOTCONN => {
+            if cluster.is_null() {
+                return EINVAL;
+            }
+            if !can_connect() {
+                return EPROTONOSUPPORT;
+            }
+            // SAFETY: a structure that lives as long as the connection
+            if unsafe { connection::join(cluster) }.is_none() {
+                return ENOTCONN;
+            }
+            log_connected();
+            0
+        }
+
+        /// Joins the group, and returns whether it could.
+        export fn crm_cluster_connect(cluster: *mut Cluster) -> glib_sys::gboolean, or 0 => {
+            // SAFETY: null, or a structure that lives as long as the connection
+            (unsafe { pcmk_cluster_connect(cluster) } == 0).into()
+        }
+
+        /// Leaves the group, and returns a standard code.
+        export fn pcmk_cluster_disconnect(cluster: *mut Cluster) -> c_int, or EINVAL => {
+            if !is_corosync() {
+                return EPROTONOSUPPORT;
+            }
+            disconnect(cluster);
+            0
+        }
+
+        /// Has nothing to do: the reference's tables of nodes are internal in 3.0, and no public function shows them.
+        export fn crm_peer_init() -> (), or () => {}
+    }
+}

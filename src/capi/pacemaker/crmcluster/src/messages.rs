@@ -1,0 +1,184 @@
+//! Sends and decodes messages in the format of pacemaker's daemons. Sending never blocks: messages wait while corosync has no room
+//! or there is no connection.
+
+use crate::{
+    connection,
+    foreign::{Callbacks, GroupName, Handle, system_name},
+    identity::{local_id, local_name},
+    nodes,
+    peer::{Node, Peer},
+    process_wide::ProcessWide,
+};
+use capi_ffi::{
+    c_str, functions, log,
+    pacemaker::{Source, free, malloc_text},
+    set,
+};
+use core_messages::programs::message_kind;
+use core_peers::{
+    DecodeError, Envelope, HEADER_SIZE, Host, Outbox, PeerMessage, SENDER_NAME_AT, claimed_size, decode, decode_any,
+};
+use core_types::{CsError, text::from_bytes};
+use glib_sys::gboolean;
+use std::{
+    ffi::{c_char, c_int, c_uint, c_void},
+    process,
+    ptr::{null, null_mut},
+    slice,
+};
+use sys_xml::node::XmlNode;
+
+/// `crm_class_cluster`, the only class of messages.
+const CLASS: c_uint = 0;
+/// `crm_msg_ais`, which stood for corosync itself.
+const FOR_COROSYNC: c_uint = 1;
+/// `CPG_TYPE_AGREED`.
+const AGREED: c_uint = 2;
+/// Milliseconds before waiting messages are passed to corosync again.
+const RETRY_DELAY: u32 = 100;
+
+static OUTBOX: ProcessWide<Option<Outbox>> = ProcessWide::new(None);
+static RETRY: ProcessWide<Option<Source>> = ProcessWide::new(None);
+/// The address and the size of the message that a callback has now.
+static DELIVERED: ProcessWide<(*const c_void, usize)> = ProcessWide::new((null(), 0));
+
+unsafe extern "C-unwind" {
+    fn cpg_mcast_joined(handle: Handle, guarantee: c_uint, parts: *const libc::iovec, count: c_uint) -> c_int;
+    fn dump_xml_unformatted(element: *mut XmlNode) -> *mut c_char;
+}
+
+/// Returns callbacks that note each message's size. `pcmk_message_common_cs()` is not given it, and must not trust the sender.
+pub(crate) fn with_checked_sizes(callbacks: Callbacks) -> Callbacks {
+    Callbacks { deliver: callbacks.deliver.and(Some(deliver)), ..callbacks }
+}
+
+/// Passes a message to the user's callback. It owns nothing, so that exceptions may pass through it.
+unsafe extern "C-unwind" fn deliver(
+    handle: Handle,
+    group: *const GroupName,
+    node: u32,
+    pid: u32,
+    message: *mut c_void,
+    size: usize,
+) {
+    if let Some(deliver) = connection::find(|connection| connection.handle == handle).and_then(|found| found.deliver) {
+        let outer = DELIVERED.with(|current| std::mem::replace(current, (message, size)));
+        // SAFETY: the user's function gets libcpg's arguments
+        unsafe { deliver(handle, group, node, pid, message, size) };
+        DELIVERED.with(|current| *current = outer);
+    }
+}
+
+/// Passes waiting messages to the newest connection, and tries again later if some are left.
+pub(crate) fn flush() {
+    RETRY.with(Option::take);
+    let Some(connection) = connection::find(|_| true) else { return };
+    let send = |message: &[u8]| {
+        let part = libc::iovec { iov_base: message.as_ptr().cast_mut().cast(), iov_len: message.len() };
+        // SAFETY: cpg_mcast_joined(3) only reads the one part
+        CsError::check(unsafe { cpg_mcast_joined(connection.handle, AGREED, &part, 1) }).is_ok()
+    };
+    let is_empty = OUTBOX.with(|outbox| outbox.get_or_insert_default().flush(send));
+    RETRY.with(|retry| *retry = (!is_empty).then(|| Source::after(RETRY_DELAY, flush)));
+}
+
+/// Returns the bytes of a message. The size of one that is not being delivered comes from its header.
+///
+/// # Safety
+/// `message` is being delivered, or is complete.
+unsafe fn bytes_of<'a>(message: *const c_void) -> &'a [u8] {
+    let (delivered, size) = DELIVERED.with(|current| *current);
+    // SAFETY: the caller's contract
+    unsafe {
+        let size = if delivered == message { size } else { claimed_size(&*message.cast()).max(HEADER_SIZE) };
+        slice::from_raw_parts(message.cast(), size)
+    }
+}
+
+/// Decodes a message from a node. With the handle 0, its sender and its recipient are not checked.
+fn open(bytes: &[u8], handle: Handle, sender: u32) -> Result<Option<PeerMessage>, DecodeError> {
+    if handle == 0 {
+        return decode_any(bytes).map(Some);
+    }
+    let own = Host { node: local_id(handle).unwrap_or(0), name: from_bytes(local_name().to_bytes()).into_owned() };
+    decode(bytes, sender, &own)
+}
+
+functions! {
+    /// Queues a text for a node, or for all.
+    export fn send_cluster_text(class: c_uint, content: *const c_char, is_local: gboolean, node: *const Node, kind: c_uint)
+        -> gboolean, or 0 => {
+        if class != CLASS || kind == FOR_COROSYNC {
+            log!(Error, c"send_cluster_text", "Invalid message class {class} or recipient {kind}");
+            return 0;
+        }
+        // SAFETY: null or a node, and null or a string
+        let (to, content) = unsafe { (Peer::of(node), c_str(content).unwrap_or_default()) };
+        let to = to.map(|peer| Host { node: peer.get().id, name: peer.name().unwrap_or_default() });
+        let envelope = Envelope {
+            to: to.as_ref(),
+            to_kind: kind,
+            is_local: is_local != 0,
+            from: &from_bytes(local_name().to_bytes()),
+            from_kind: system_name().and_then(|name| message_kind(&name)).unwrap_or(process::id()),
+            pid: process::id(),
+        };
+        if let Err(error) = OUTBOX.with(|outbox| outbox.get_or_insert_default().push(|id| envelope.encode(content, id))) {
+            log!(Error, c"crm_cs_flush", "{error}");
+            return 0;
+        }
+        if RETRY.with(|retry| retry.is_none()) {
+            flush();
+        }
+        1
+    }
+
+    /// Queues XML for a node, or for all.
+    export fn send_cluster_message(node: *const Node, kind: c_uint, content: *mut XmlNode, _is_ordered: gboolean)
+        -> gboolean, or 0 => {
+        if !crate::layer::is_corosync() {
+            return 0;
+        }
+        // SAFETY: null or an element, whose text is null or a string for free(3); null or a node
+        unsafe {
+            let text = dump_xml_unformatted(content);
+            let is_queued = send_cluster_text(CLASS, text, 0, node, kind);
+            free(text);
+            is_queued
+        }
+    }
+
+    /// Returns the text of a message for this node, for free(3). Adds its sender to the nodes.
+    export fn pcmk_message_common_cs(
+        handle: Handle, sender: u32, _pid: u32, message: *mut c_void, class: *mut u32, from: *mut *const c_char,
+    ) -> *mut c_char, or null_mut() => {
+        if message.is_null() {
+            return null_mut();
+        }
+        // SAFETY: a message
+        let bytes = unsafe { bytes_of(message) };
+        let opened = open(bytes, handle, sender).unwrap_or_else(|error| {
+            let total = bytes.len();
+            log!(Error, c"pcmk_message_common_cs", "Invalid message (from={sender}, min={HEADER_SIZE}, total={total}): {error}");
+            None
+        });
+        let Some(opened) = opened else { return null_mut() };
+        let peer = nodes::get_or_add(if handle == 0 { 0 } else { sender }, opened.from.as_deref());
+        let name = match opened.from {
+            Some(_) => bytes[SENDER_NAME_AT..].as_ptr().cast(),
+            None => peer.map(|peer| peer.get().name.cast_const()).filter(|name| !name.is_null()).unwrap_or(c"".as_ptr()),
+        };
+        // SAFETY: null, or places for the results
+        unsafe {
+            set(class, CLASS);
+            set(from, name);
+        }
+        malloc_text(&opened.text)
+    }
+
+    /// Returns the number that stands for a daemon in messages, or 0.
+    export fn text2msg_type(name: *const c_char) -> c_uint, or 0 => {
+        // SAFETY: null or a string
+        message_kind(&from_bytes(unsafe { c_str(name) }.unwrap_or_default())).unwrap_or(0)
+    }
+}

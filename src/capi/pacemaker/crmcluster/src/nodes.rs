@@ -1,0 +1,180 @@
+//! Finds, adds and removes the cluster's nodes in `crm_peer_cache`.
+//!
+//! A caller may know only a node's id or only its name. Entries are completed and merged when both become known. The id decides if
+//! the two contradict each other.
+
+use crate::{
+    identity::node_name,
+    layer::is_corosync,
+    peer::{Node, ON_CHANGE, OnChange, Peer, Table},
+};
+use capi_ffi::{
+    functions, log,
+    pacemaker::{malloc_text, text},
+};
+use glib_sys::gboolean;
+use std::{
+    ffi::{c_char, c_int, c_uint},
+    ptr::{null, null_mut},
+    sync::atomic::{AtomicU64, Ordering},
+};
+use sys_xml::node::XmlNode;
+
+/// The bits of `enum crm_get_peer_flags`.
+const IN_CLUSTER: c_int = 1;
+const IN_REMOTE: c_int = 2;
+
+unsafe extern "C-unwind" {
+    fn crm_xml_add(element: *mut XmlNode, name: *const c_char, value: *const c_char) -> *const c_char;
+}
+
+pub(crate) fn create_tables() {
+    Table::Cluster.create();
+    Table::Remote.create();
+}
+
+pub(crate) fn destroy_tables() {
+    Table::Cluster.destroy();
+    Table::Remote.destroy();
+}
+
+/// Returns the node with an id. No node has the id 0.
+pub(crate) fn with_id(id: u32) -> Option<Peer> {
+    Table::Cluster.peers().find(|peer| id != 0 && peer.get().id == id)
+}
+
+/// Returns the node with an id, or else the one with a name that has no other id. Merges two halves of the same node.
+fn find(id: u32, name: Option<&str>) -> Option<Peer> {
+    let fits = |peer: &Peer| name.is_some_and(|name| peer.is_named(name)) && (id == 0 || peer.get().id == 0);
+    let (by_id, by_name) = (with_id(id), Table::Cluster.peers().find(fits));
+    if by_id.is_some_and(|peer| peer.name().is_none()) {
+        Table::Cluster.remove(|peer| Some(peer) == by_name);
+    }
+    by_id.or(by_name)
+}
+
+/// Returns the node with an id or a name, after adding it or what it lacks. Asks corosync for a missing name.
+pub(crate) fn get_or_add(id: u32, name: Option<&str>) -> Option<Peer> {
+    static KEYS: AtomicU64 = AtomicU64::new(0);
+    if id == 0 && name.is_none() {
+        return None;
+    }
+    create_tables();
+    let name = name.map(str::to_owned).or_else(|| with_id(id).and_then(Peer::name)).or_else(|| node_name(id));
+    let add = || Table::Cluster.add(&KEYS.fetch_add(1, Ordering::Relaxed).to_string());
+    let mut peer = find(id, name.as_deref()).or_else(add)?;
+    if id != 0 {
+        peer.change(|node| node.id = id);
+    }
+    if let Some(name) = name.filter(|_| peer.name().is_none()) {
+        peer = peer.set_name(&name)?;
+        if id != 0 {
+            log!(Info, c"crm_get_peer", "Node {id} is now known as {name}");
+            // the node was rebuilt with a new id
+            Table::Cluster
+                .remove(|other| ![0, id].contains(&other.get().id) && other.is_named(&name) && !is_active(other));
+        }
+    }
+    uuid_of(peer);
+    Some(peer)
+}
+
+/// Returns a node's id in the CIB, which is that in corosync. Stores it in the node.
+fn uuid_of(peer: Peer) -> *const c_char {
+    let Node { uuid, id, .. } = peer.get();
+    if uuid.is_null() && id != 0 && is_corosync() {
+        peer.change(|node| node.uuid = malloc_text(&id.to_string()));
+    }
+    peer.get().uuid
+}
+
+fn is_active(peer: Peer) -> bool {
+    !peer.is_remote() && peer.is_active() && is_corosync()
+}
+
+/// Frees the inactive nodes with an id, or else with a name, and returns their number.
+pub(crate) fn reap(id: u32, name: Option<&str>) -> usize {
+    let is_meant =
+        |peer: Peer| if id == 0 { name.is_some_and(|name| peer.is_named(name)) } else { peer.get().id == id };
+    let count = Table::Cluster.remove(|peer| is_meant(peer) && !is_active(peer));
+    if count > 0 {
+        let plural = if count == 1 { "" } else { "s" };
+        let name = name.map(|name| format!(" and/or uname={name}")).unwrap_or_default();
+        log!(Notice, c"reap_crm_member", "Purged {count} peer{plural} with id={id}{name} from the membership cache");
+    }
+    count
+}
+
+functions! {
+    /// Creates the tables.
+    export fn crm_peer_init() -> (), or () => { create_tables() }
+
+    /// Frees the tables.
+    export fn crm_peer_destroy() -> (), or () => { destroy_tables() }
+
+    /// Sets the callback for changes of nodes.
+    export fn crm_set_status_callback(on_change: Option<OnChange>) -> (), or () => {
+        ON_CHANGE.with(|callback| *callback = on_change);
+    }
+
+    /// Returns a node, and adds it if it is new.
+    export fn crm_get_peer(id: c_uint, name: *const c_char) -> *mut Node, or null_mut() => {
+        // SAFETY: null or a string
+        get_or_add(id, unsafe { text(name) }.as_deref()).map_or(null_mut(), Peer::as_ptr)
+    }
+
+    /// Returns a known remote node, or else a node of the cluster.
+    export fn crm_get_peer_full(id: c_uint, name: *const c_char, flags: c_int) -> *mut Node, or null_mut() => {
+        create_tables();
+        // SAFETY: null or a string
+        let name = unsafe { text(name) };
+        let remote = name.as_deref().filter(|_| flags & IN_REMOTE != 0).and_then(|name| Table::Remote.lookup(name));
+        let in_cluster = || if flags & IN_CLUSTER == 0 { None } else { get_or_add(id, name.as_deref()) };
+        remote.or_else(in_cluster).map_or(null_mut(), Peer::as_ptr)
+    }
+
+    /// Returns a node's id in the CIB, or null.
+    export fn crm_peer_uuid(node: *mut Node) -> *const c_char, or null() => {
+        // SAFETY: null or a node
+        unsafe { Peer::of(node) }.map_or(null(), uuid_of)
+    }
+
+    /// Returns the name of the node with an id in the CIB, or null.
+    export fn crm_peer_uname(uuid: *const c_char) -> *const c_char, or null() => {
+        // SAFETY: null or a string
+        let Some(wanted) = (unsafe { text(uuid) }) else { return null() };
+        if Table::Remote.lookup(&wanted).is_some() {
+            return uuid;
+        }
+        let by_uuid = Table::Cluster.peers().find(|peer| peer.uuid().is_some_and(|own| own.eq_ignore_ascii_case(&wanted)));
+        let by_id = || with_id(wanted.parse().ok()?).filter(|peer| !uuid_of(*peer).is_null());
+        by_uuid.or_else(by_id).map_or(null(), |peer| peer.get().name)
+    }
+
+    /// Sets an attribute to a node's id in the CIB.
+    export fn set_uuid(element: *mut XmlNode, name: *const c_char, node: *mut Node) -> (), or () => {
+        // SAFETY: null or an element, a string and a node; crm_xml_add() ignores null
+        unsafe { crm_xml_add(element, name, crm_peer_uuid(node)) };
+    }
+
+    /// Returns whether a node of the cluster is a member with a process in the group.
+    export fn crm_is_peer_active(node: *const Node) -> gboolean, or 0 => {
+        // SAFETY: null or a node
+        unsafe { Peer::of(node) }.is_some_and(is_active).into()
+    }
+
+    /// Does the same for any node.
+    export fn crm_is_corosync_peer_active(node: *const Node) -> gboolean, or 0 => {
+        // SAFETY: null or a node
+        unsafe { Peer::of(node) }.is_some_and(Peer::is_active).into()
+    }
+
+    /// Returns the number of active nodes.
+    export fn crm_active_peers() -> c_uint, or 0 => { Table::Cluster.peers().filter(|peer| is_active(*peer)).count() as c_uint }
+
+    /// Frees inactive nodes.
+    export fn reap_crm_member(id: u32, name: *const c_char) -> c_uint, or 0 => {
+        // SAFETY: null or a string
+        reap(id, unsafe { text(name) }.as_deref()) as c_uint
+    }
+}

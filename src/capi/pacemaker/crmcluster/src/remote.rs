@@ -1,0 +1,50 @@
+//! The remote nodes and guests in `crm_remote_peer_cache`.
+
+use crate::{
+    nodes::create_tables,
+    peer::{LOST, MEMBER, Node, Peer, Table},
+};
+use capi_ffi::{functions, pacemaker::text};
+use core_peers::remote_nodes;
+use std::{
+    collections::HashSet,
+    ffi::{c_char, c_int},
+    ptr::null_mut,
+};
+use sys_xml::node::{self, XmlNode};
+
+fn get_or_add(name: &str) -> Option<Peer> {
+    Table::Remote.lookup(name).or_else(|| Table::Remote.add(name)?.set_name(name))
+}
+
+functions! {
+    /// Returns a remote node, and adds it if it is new.
+    export fn crm_remote_peer_get(name: *const c_char) -> *mut Node, or null_mut() => {
+        // SAFETY: null or a string
+        unsafe { text(name) }.and_then(|name| get_or_add(&name)).map_or(null_mut(), Peer::as_ptr)
+    }
+
+    /// Frees a remote node.
+    export fn crm_remote_peer_cache_remove(name: *const c_char) -> (), or () => {
+        // SAFETY: null or a string
+        let unwanted = unsafe { text(name) }.and_then(|name| Table::Remote.lookup(&name));
+        Table::Remote.remove(|peer| Some(peer) == unwanted);
+    }
+
+    /// Returns the number of remote nodes.
+    export fn crm_remote_peer_cache_size() -> c_int, or 0 => { Table::Remote.peers().count() as c_int }
+
+    /// Makes the table hold the remote nodes of a CIB, with their states.
+    export fn crm_remote_peer_cache_refresh(cib: *mut XmlNode) -> (), or () => {
+        create_tables();
+        // SAFETY: null or an element
+        let cib = unsafe { node::read(cib) };
+        let mut names = HashSet::new();
+        for found in cib.iter().flat_map(remote_nodes).filter(|found| names.insert(found.name.to_ascii_lowercase())) {
+            if let (Some(peer), Some(is_member)) = (get_or_add(found.name), found.is_member) {
+                peer.set_state(if is_member { MEMBER } else { LOST });
+            }
+        }
+        Table::Remote.remove(|peer| !peer.uuid().is_some_and(|name| names.contains(&name.to_ascii_lowercase())));
+    }
+}
