@@ -217,6 +217,14 @@ impl Access {
         Ok(Allowed { access: self, marks, known: cib.walk(cib.root()).nodes().collect() })
     }
 
+    /// Returns whether the user may make the changes that `change` makes to a CIB.
+    pub fn allows(&self, mut cib: Document, change: impl FnOnce(&mut Document)) -> bool {
+        cib.track();
+        let allowed = self.evaluate(&cib);
+        change(&mut cib);
+        allowed.and_then(|allowed| allowed.check_changes(&cib)).is_ok()
+    }
+
     /// Returns what the user may do with each element and comment.
     ///
     /// # Errors

@@ -21,7 +21,8 @@ fn has_feature_set_after(cib: &Document, version: &str) -> bool {
 }
 
 /// Returns whether the patchsets for a CIB have format 1.
-pub(crate) fn needs_old_patchset(cib: &Document, release: Release) -> bool {
+#[must_use]
+pub fn needs_old_patchset(cib: &Document, release: Release) -> bool {
     !has_feature_set_after(cib, "3.0.8") && !release.has(Change::OldPatchesAreGone)
 }
 

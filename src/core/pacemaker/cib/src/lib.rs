@@ -22,11 +22,12 @@ pub mod stored;
 
 pub use access::{Access, Decision, Permission};
 pub use change::{Change, Failure, Origin, Request, Schemas, Upgraded, Versioning};
-pub use difference::{Checks, difference, versioned_digest};
+pub use difference::{Checks, difference, needs_old_patchset, versioned_digest};
 pub use follower::{Follower, Update};
-pub use manager::{Options, patch_lines, properties};
+pub use manager::{Options, patch_lines, patch_lines_for, properties};
+pub use merge::merge_into;
 pub use query::Answer;
-pub use section::part_of;
+pub use section::{part_of, xpath as section_xpath};
 
 pub use core_messages::cib::{CallOptions, CibError, Operation};
 use core_types::Release;

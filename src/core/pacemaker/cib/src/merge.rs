@@ -138,6 +138,15 @@ impl Merger {
     }
 }
 
+/// Merges the root of `data` and its descendants into an element, and evaluates increments. The document's changes must be
+/// tracked.
+///
+/// # Errors
+/// [`CibError::TooLong`] if an element gets too many attributes.
+pub fn merge_into(document: &mut Document, target: NodeId, data: &Document) -> Result<(), CibError> {
+    Merger::new(Increments::Evaluated).merge(document, target, (data, data.root()))
+}
+
 /// Returns the first element below `top` that a replacement or deletion refers to.
 pub(crate) fn find_target(cib: &Document, top: NodeId, data: Data<'_>, delete: bool) -> Option<NodeId> {
     cib.walk(top).nodes().skip(1).find(|node| is_target(cib, *node, data, delete))

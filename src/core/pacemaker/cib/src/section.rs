@@ -32,7 +32,8 @@ fn is_known(section: Option<&str>) -> bool {
 }
 
 /// Returns the XPath of a section, or `None` for an unknown one.
-pub(crate) fn xpath(section: &str) -> Option<String> {
+#[must_use]
+pub fn xpath(section: &str) -> Option<String> {
     is_known(Some(section)).then(|| [vec!["/cib"], path(Some(section))].concat().join("/"))
 }
 

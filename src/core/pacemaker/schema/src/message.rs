@@ -1,5 +1,6 @@
 //! Messages about the validation and transformation of documents, from libxml2, the stylesheets and this crate.
 
+use core_types::Level;
 use std::fmt;
 
 /// Maximum number of messages that are kept. Later ones are dropped until the caller takes the messages.
@@ -21,6 +22,20 @@ pub enum Severity {
     Debug,
     /// Details for troubleshooting.
     Trace,
+}
+
+impl Severity {
+    /// Returns the level at which such a message is logged.
+    #[must_use]
+    pub fn level(self) -> Level {
+        match self {
+            Severity::Error => Level::Error,
+            Severity::Warning => Level::Warning,
+            Severity::Info => Level::Info,
+            Severity::Debug => Level::Debug,
+            Severity::Trace => Level::Trace,
+        }
+    }
 }
 
 /// The location of an error that the validator reports.

@@ -153,7 +153,8 @@ impl<E: Engine> Schemas<E> {
 
     /// Validates `subject` against the schema at an index of the catalogue and queues the validator's messages.
     /// Everything matches the schema `none`.
-    pub(crate) fn matches_schema(&self, subject: Subject<'_>, place: usize) -> bool {
+    #[must_use]
+    pub fn matches_schema(&self, subject: Subject<'_>, place: usize) -> bool {
         let name = self.catalogue.name(Some(place));
         if name == NONE {
             return true;

@@ -292,6 +292,29 @@ pub fn sanitize_id(id: &str) -> String {
     id.replace([':', '#'], ".")
 }
 
+/// Makes a text a name by XML 1.0, section 2.3, of the same length in bytes (`pcmk__xml_sanitize_id()`, 3.0.0). Bytes of other
+/// characters become dots, the very first one an underscore.
+#[must_use]
+pub fn sanitize_name(text: &str) -> String {
+    let mut name = String::with_capacity(text.len());
+    for character in text.chars() {
+        let may_begin = matches!(character,
+            ':' | 'A'..='Z' | '_' | 'a'..='z' | '\u{c0}'..='\u{d6}' | '\u{d8}'..='\u{f6}' | '\u{f8}'..='\u{2ff}'
+            | '\u{370}'..='\u{37d}' | '\u{37f}'..='\u{1fff}' | '\u{200c}'..='\u{200d}' | '\u{2070}'..='\u{218f}'
+            | '\u{2c00}'..='\u{2fef}' | '\u{3001}'..='\u{d7ff}' | '\u{f900}'..='\u{fdcf}' | '\u{fdf0}'..='\u{fffd}'
+            | '\u{10000}'..='\u{effff}');
+        let may_follow =
+            matches!(character, '-' | '.' | '0'..='9' | '\u{b7}' | '\u{300}'..='\u{36f}' | '\u{203f}'..='\u{2040}');
+        if may_begin || (may_follow && !name.is_empty()) {
+            name.push(character);
+        } else {
+            name.push(if name.is_empty() { '_' } else { '.' });
+            name.extend(std::iter::repeat_n('.', character.len_utf8() - 1));
+        }
+    }
+    name
+}
+
 /// Returns whether a text can be the name of an element or an attribute.
 #[must_use]
 pub fn is_name(text: &str) -> bool {

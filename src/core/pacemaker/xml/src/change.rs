@@ -206,12 +206,14 @@ impl Document {
             Some(index) if !self.storage.entries(list)[index].marks.contains(Marks::DELETED) => {
                 let value = self.storage.push_text(value);
                 let entry = &mut self.storage.entries_mut(list)[index];
-                (entry.value, entry.marks) = (value, marks);
+                entry.value = value;
+                entry.marks = marks | (entry.marks & Marks::CREATED);
             }
             _ => {
                 if known.is_some() {
                     self.node_mut(node).attributes = self.storage.retain(list, |attribute| attribute.name != name);
                 }
+                let marks = if marks.is_empty() { marks } else { marks | Marks::CREATED };
                 self.push_attribute(node, Attribute { name, value, marks });
             }
         }

@@ -198,7 +198,7 @@ pub(crate) struct Differing {
 impl Differing {
     /// Compares the old attributes of an element with the new ones by name.
     pub(crate) fn of(old: &[Attribute<'_>], new: &[Attribute<'_>], order: AttributeOrder) -> Differing {
-        let mut marks = vec![Marks::DIRTY; new.len()];
+        let mut marks = vec![Marks::DIRTY | Marks::CREATED; new.len()];
         let mut is_counted = vec![true; new.len()];
         let mut old_place = 0;
         let mut deleted = Vec::new();
@@ -212,8 +212,10 @@ impl Differing {
                 continue;
             };
             if new[index].value != attribute.value {
+                marks[index] = Marks::DIRTY;
                 continue;
             }
+            marks[index] = Marks::DIRTY | Marks::MOVED;
             let new_place = is_counted[..index].iter().filter(|counts| **counts).count();
             if order == AttributeOrder::Ignored || here == new_place {
                 marks[index] = Marks::empty();

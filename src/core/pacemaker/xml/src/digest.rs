@@ -29,6 +29,12 @@ pub fn is_cib_digest(document: &Document, node: NodeId, digest: &str) -> bool {
     all_forms(document, node, Escapes::of_cib(document), content_digest).any(|own| own.eq_ignore_ascii_case(digest))
 }
 
+/// Returns a "v2" digest with a choice of attributes and escapes.
+#[must_use]
+pub fn compact_digest(document: &Document, node: NodeId, attributes: Attributes, escapes: Escapes) -> String {
+    digest_of_text(document, node, attributes, escapes.function())
+}
+
 /// Returns the digest for a CIB on disk (`cib.xml.sig`), "v1" without sorting.
 #[must_use]
 pub fn disk_digest(document: &Document, node: NodeId, escapes: Escapes) -> String {
@@ -56,8 +62,12 @@ fn all_forms(document: &Document, node: NodeId, first: Escapes, compute: Compute
 
 /// Returns the "v2" digest: of the compact text without change metadata.
 fn content_digest(document: &Document, node: NodeId, escape: Escape) -> String {
+    digest_of_text(document, node, Attributes::Content, escape)
+}
+
+fn digest_of_text(document: &Document, node: NodeId, attributes: Attributes, escape: Escape) -> String {
     let mut text = String::new();
-    document.write_text(node, Form::Compact, escape, Attributes::Content, &mut text);
+    document.write_text(node, Form::Compact, escape, attributes, &mut text);
     md5(&text)
 }
 

@@ -302,8 +302,14 @@ impl Document {
 /// Parses a number as [`Document::integer`] does.
 #[must_use]
 pub fn parse_integer(text: &str) -> i32 {
+    leading_integer(text).parse().unwrap_or(-1)
+}
+
+/// Returns the sign and the digits that a text begins with, after white space.
+#[must_use]
+pub fn leading_integer(text: &str) -> &str {
     let text = text.trim_start_matches(|character: char| character.is_ascii_whitespace() || character == '\u{b}');
     let digits = text.strip_prefix(['+', '-']).unwrap_or(text);
     let length = digits.bytes().take_while(u8::is_ascii_digit).count() + (text.len() - digits.len());
-    text[..length].parse().unwrap_or(-1)
+    &text[..length]
 }

@@ -18,6 +18,7 @@ mod escape;
 mod excerpt;
 mod journal;
 mod node;
+mod outline;
 mod parse;
 mod patchset;
 mod path;
@@ -30,21 +31,26 @@ mod version;
 mod walk;
 mod xpath;
 
-pub use builder::{Limits, is_name, sanitize_id};
+pub use builder::{Limits, is_name, sanitize_id, sanitize_name};
 pub use change::Touched;
 pub use child_index::{ChildIndex, Wanted};
 pub use compare::AttributeOrder;
 pub use digest::{
-    cib_digest, disk_digest, disk_digests, is_cib_digest, is_disk_digest, operation_digest, patched_digest,
+    cib_digest, compact_digest, disk_digest, disk_digests, is_cib_digest, is_disk_digest, operation_digest,
+    patched_digest,
 };
-pub use document::{Document, parse_integer};
+pub use document::{Document, leading_integer, parse_integer};
 pub use escape::{escape_entities, escape_legacy, escape_output_attribute, escape_output_text, escaped, relayable};
 pub use excerpt::{ChildSelection, Excerpt};
 pub use journal::Deletion;
 pub use node::{Attribute, Kind, NodeId};
+pub use outline::Outline;
 pub use parse::ParseError;
-pub use patchset::{DIFFERENCE_MARKER, PatchError, Patchset, Version, patch_versions, v1_changes_configuration};
-pub use text::{Escapes, Form};
+pub use patchset::{
+    DIFFERENCE_MARKER, PatchError, Patchset, PathStep, Version, patch_paths, patch_versions, patch_versions_or,
+    v1_changes_configuration,
+};
+pub use text::{Attributes, Escapes, Form};
 pub use version::compare_versions;
 pub use walk::{Children, Step, Walk};
 pub use xpath::{XPath, XPathError};

@@ -63,13 +63,13 @@ bitflags! {
     /// The changes of a node or attribute since tracking began.
     #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
     pub(crate) struct Marks: u8 {
-        /// The node is new, or inside a new node.
+        /// The node or attribute is new, or the node is inside a new node.
         const CREATED = 1;
         /// The node, attribute or a descendant changed.
         const DIRTY = 2;
         /// The attribute was deleted.
         const DELETED = 4;
-        /// The node has a new position among its siblings.
+        /// The node or attribute has a new position among its siblings.
         const MOVED = 8;
         /// The journal contains the node's old attributes.
         const SAVED = 16;

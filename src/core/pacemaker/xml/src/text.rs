@@ -78,7 +78,8 @@ impl Escapes {
 
 /// The attributes that a text contains.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Attributes {
+pub enum Attributes {
+    /// All attributes.
     All,
     /// All but change metadata.
     Content,

@@ -1,11 +1,14 @@
 //! CIB files with any name and without a digest, for command line tools.
 
 use crate::{read_limited, read_xml};
-use bzip2::{Compression, read::BzDecoder, write::BzEncoder};
+use bzip2::{
+    Compression,
+    read::{BzDecoder, BzEncoder},
+};
 use core_xml::{Document, Escapes, Form, Limits, ParseError};
 use std::{
     fs::File,
-    io::{self, Write},
+    io::{self, Read, Write},
     path::Path,
 };
 
@@ -35,14 +38,21 @@ fn is_compressed(path: &Path) -> bool {
 /// # Errors
 /// The file can't be read or is not XML.
 pub fn read_plain(path: &Path) -> Result<Document, FileError> {
-    let content = if path == Path::new("-") {
-        read_limited(io::stdin())?
+    Ok(Document::parse_file(read_content(path)?, Limits::default())?)
+}
+
+/// Does the same as [`read_plain`] without parsing the content.
+///
+/// # Errors
+/// The file can't be read.
+pub fn read_content(path: &Path) -> io::Result<Vec<u8>> {
+    if path == Path::new("-") {
+        read_limited(io::stdin())
     } else if is_compressed(path) {
-        read_limited(BzDecoder::new(File::open(path)?))?
+        read_limited(BzDecoder::new(File::open(path)?))
     } else {
-        read_xml(path)?
-    };
-    Ok(Document::parse_file(content, Limits::default())?)
+        read_xml(path)
+    }
 }
 
 /// Writes a document (`write_xml_file()`), compressed if the name ends with `.bz2`. It is on disk when this returns.
@@ -51,17 +61,23 @@ pub fn read_plain(path: &Path) -> Result<Document, FileError> {
 /// The document was not written. The file may be empty then, as with the reference.
 pub fn write_plain(path: &Path, document: &Document) -> io::Result<()> {
     let text = document.text_with(document.root(), Form::Formatted, Escapes::of_cib(document));
-    let mut file = File::create(path)?;
-    if is_compressed(path) {
-        let mut encoder = BzEncoder::new(&mut file, Compression::new(5));
-        encoder.write_all(text.as_bytes())?;
-        encoder.finish()?;
-    } else {
-        file.write_all(text.as_bytes())?;
+    write_content(File::create(path)?, text.as_bytes(), is_compressed(path)).map(drop)
+}
+
+/// Writes to a file, with bzip2 if `compress` is set, and syncs it. Returns the number of bytes that the file got.
+///
+/// # Errors
+/// The content was not written completely.
+pub fn write_content(mut file: File, content: &[u8], compress: bool) -> io::Result<usize> {
+    let mut compressed = Vec::new();
+    if compress {
+        BzEncoder::new(content, Compression::new(5)).read_to_end(&mut compressed)?;
     }
+    let content = if compress { &compressed } else { content };
+    file.write_all(content)?;
     match file.sync_all() {
         // some files can't be synced
         Err(error) if !matches!(error.raw_os_error(), Some(EROFS | EINVAL)) => Err(error),
-        _ => Ok(()),
+        _ => Ok(content.len()),
     }
 }

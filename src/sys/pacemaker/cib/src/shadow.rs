@@ -65,7 +65,8 @@ fn shadow_folder(cluster_folder: &Path, lines: &mut Vec<LogLine>) -> PathBuf {
 }
 
 /// Returns the folder for temporary files (`pcmk__get_tmpdir()`).
-fn temporary_folder() -> PathBuf {
+#[must_use]
+pub fn temporary_folder() -> PathBuf {
     let named = env::var_os("TMPDIR").map(PathBuf::from).filter(|named| named.is_absolute());
     named.unwrap_or_else(|| "/tmp".into())
 }

@@ -27,7 +27,7 @@ pub use core_types::Now;
 use core_types::{Level, LogLine, Release};
 use core_values::DateTime;
 use core_xml::{Document, Escapes, Form, Limits};
-pub use diff_log::lines as patch_lines;
+pub use diff_log::{lines as patch_lines, lines_for as patch_lines_for};
 use messages::{Notification, Subscription};
 pub use options::{Options, properties};
 pub use reply::RawReply;

@@ -1,9 +1,8 @@
 //! Applies patchsets.
 
 use super::{
-    PatchError, Version, failed, format,
+    PatchError, Version, failed, format, patch_versions_or,
     positions::{Cursor, Departures},
-    versions,
 };
 use crate::{
     builder::Limits,
@@ -16,9 +15,20 @@ use crate::{
 use std::collections::HashMap;
 
 /// A step of a patchset's path: the name of an element, and its `id` if the path contains it.
-struct PathStep<'a> {
-    name: &'a str,
-    id: Option<&'a str>,
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct PathStep<'a> {
+    /// The element's name.
+    pub name: &'a str,
+    /// The element's `id`.
+    pub id: Option<&'a str>,
+}
+
+/// Returns the paths of a patchset's changes, or `None` unless it has format 2. Without its digest, such a patchset needs only
+/// the elements on these paths, and the names and ids of their children.
+#[must_use]
+pub fn patch_paths(patchset: &Document) -> Option<Vec<Vec<PathStep<'_>>>> {
+    let paths = patchset.elements(patchset.root()).filter_map(|change| path_steps(patchset.attribute(change, "path")?));
+    (format(patchset) == 2).then(|| paths.collect())
 }
 
 impl Document {
@@ -62,7 +72,14 @@ impl Document {
 
     /// Compares this CIB with the patchset's digest. Succeeds if the patchset has none.
     fn check_digest(&self, patchset: &Document) -> Result<(), PatchError> {
-        let Some(expected) = patchset.attribute(patchset.root(), "digest") else { return Ok(()) };
+        patchset.attribute(patchset.root(), "digest").map_or(Ok(()), |digest| self.verify_digest(digest))
+    }
+
+    /// Compares this CIB with the digest from a patchset.
+    ///
+    /// # Errors
+    /// [`PatchError::Digest`]
+    pub fn verify_digest(&self, expected: &str) -> Result<(), PatchError> {
         if is_patched_digest(self, expected) {
             Ok(())
         } else {
@@ -82,7 +99,7 @@ impl Document {
             num_updates: known.num_updates.max(0),
         };
         let next = Version { num_updates: local.num_updates.saturating_add(1), ..local };
-        let (source_version, target) = versions(patchset, local, next);
+        let (source_version, target) = patch_versions_or(patchset, local, next);
         if local < source_version {
             Err(PatchError::Newer { source_version, local })
         } else if local > source_version || !is_increased(source_version, target) {

@@ -8,6 +8,7 @@ mod create;
 mod positions;
 mod v1;
 
+pub use apply::{PathStep, patch_paths};
 pub use create::Patchset;
 pub use v1::{MARKER as DIFFERENCE_MARKER, v1_changes_configuration};
 
@@ -103,11 +104,12 @@ fn format(patchset: &Document) -> i32 {
 /// Returns the source and target version of a patchset. Missing fields are 0 (`xml_patch_versions()`).
 #[must_use]
 pub fn patch_versions(patchset: &Document) -> (Version, Version) {
-    versions(patchset, Version::default(), Version::default())
+    patch_versions_or(patchset, Version::default(), Version::default())
 }
 
 /// Returns the source and target version of a patchset. Missing fields are taken from `from` and `to`.
-fn versions(patchset: &Document, from: Version, to: Version) -> (Version, Version) {
+#[must_use]
+pub fn patch_versions_or(patchset: &Document, from: Version, to: Version) -> (Version, Version) {
     let child = |node: Option<NodeId>, name: &str| patchset.child(node?, Some(name));
     let root = Some(patchset.root());
     let [source, target] = match format(patchset) {

@@ -32,10 +32,21 @@ impl Document {
         let root = diff.root();
         diff.set_attribute(root, "crm_feature_set", feature_set);
         let (removed, added) = (diff.append_element(root, "diff-removed"), diff.append_element(root, "diff-added"));
-        Subtraction { left: old, right: self, is_complete: false, diff: &mut diff }.write_to(removed);
-        Subtraction { left: self, right: old, is_complete: true, diff: &mut diff }.write_to(added);
+        Subtraction { left: old, right: self, is_complete: false, marker: Some(REMOVED), diff: &mut diff }
+            .write_to(removed);
+        Subtraction { left: self, right: old, is_complete: true, marker: Some(ADDED), diff: &mut diff }.write_to(added);
         let differs = [removed, added].iter().any(|half| diff.first_child(*half).is_some());
         differs.then_some(diff)
+    }
+
+    /// Returns one half of a difference: the parts that `other` lacks or marks as removed, if any. `is_complete`
+    /// includes all attributes of changed elements. Elements that `other` lacks altogether get the `marker`.
+    #[must_use]
+    pub fn subtract(&self, other: &Document, is_complete: bool, marker: Option<&str>) -> Option<Document> {
+        let mut diff = Document::new("diff");
+        let root = diff.root();
+        Subtraction { left: self, right: other, is_complete, marker, diff: &mut diff }.write_to(root);
+        diff.first_child(root).map(|top| diff.extract(top))
     }
 
     /// Returns a format 1 patchset with the changes since tracking began and the digest of the result. `old` is the original CIB.
@@ -175,6 +186,8 @@ struct Subtraction<'a> {
     right: &'a Document,
     /// Whether changed elements are written with all attributes, as those of the new tree are.
     is_complete: bool,
+    /// The marker for elements that the right tree lacks.
+    marker: Option<&'a str>,
     diff: &'a mut Document,
 }
 
@@ -201,6 +214,10 @@ impl<'a> Subtraction<'a> {
         while let (Some(step), Some(last)) = (walk.next(), open.last_mut()) {
             match step {
                 Step::Enter(node) => match last.children.find_like(left, node) {
+                    Some(same) if right.attribute(same, MARKER) == Some(REMOVED) => {
+                        last.differs = true;
+                        walk.skip_children();
+                    }
                     Some(same) if left.name(node).is_some() => {
                         let copy = last.copy;
                         open.push(self.open(node, same, copy));
@@ -234,7 +251,9 @@ impl<'a> Subtraction<'a> {
         }
         let copy = self.diff.insert_copy(parent, None, self.left, node);
         if self.left.name(node).is_some() {
-            self.diff.set_attribute(copy, MARKER, if self.is_complete { ADDED } else { REMOVED });
+            if let Some(marker) = self.marker {
+                self.diff.set_attribute(copy, MARKER, marker);
+            }
             walk.skip_children();
         }
         true
