@@ -4,11 +4,14 @@
 use std::{path::PathBuf, process::Command};
 
 const HEADERS: &str = "#include <libxml/parser.h>\n#include <libxml/relaxng.h>\n#include <libxml/xmlIO.h>\n\
+    #include <libxml/xpath.h>\n\
     #include <libxslt/transform.h>\n#include <libxslt/xsltutils.h>\n#include <libxslt/security.h>\n";
 
 const FUNCTIONS: &str = "xmlInitParser|xmlReadFile|xmlReadMemory|xmlFreeDoc|xmlNewDoc|xmlDocSetRootElement|\
     xmlNewDocNode|xmlNewDocText|xmlNewDocComment|xmlNewCDataBlock|xmlNewProp|xmlSetProp|xmlUnsetProp|xmlAddChild|\
-    xmlDocCopyNode|xmlUnlinkNode|xmlFreeNode|xmlDocGetRootElement|\
+    xmlDocCopyNode|xmlUnlinkNode|xmlFreeNode|xmlDocGetRootElement|xmlRemoveProp|xmlReplaceNode|xmlNodeSetContent|\
+    xmlDeregisterNodeDefault|xmlGetNodePath|xmlXPath(NewContext|FreeContext|Eval|FreeObject)|\
+    xml(New|Free)ParserCtxt|xmlCtxt(ReadMemory|GetLastError)|xmlNodeDump|xmlBuffer(Create|Content|Free)|\
     xmlRelaxNG(NewParserCtxt|NewMemParserCtxt|FreeParserCtxt|SetParserStructuredErrors|Parse|Free|NewValidCtxt|FreeValidCtxt|\
     SetValidStructuredErrors|ValidateDoc)|\
     xml(Get|Set|NoNet)ExternalEntityLoader|xmlSetStructuredErrorFunc|__xmlStructuredError(Context)?|\
@@ -28,7 +31,7 @@ fn main() {
         .clang_args(flags.split_whitespace())
         .allowlist_function(FUNCTIONS.replace(char::is_whitespace, ""))
         .allowlist_type("xmlFreeFunc|xmlError|xmlErrorDomain|xmlParserOption")
-        .opaque_type("_xslt.*|_xmlParserInput|_xmlParserCtxt|_xmlDict|_xmlDtd|_xmlNs|_xmlXPath.*")
+        .opaque_type("_xslt.*|_xmlParserInput|_xmlParserCtxt|_xmlDict|_xmlDtd|_xmlNs|_xmlXPath(Parser)?Context")
         .layout_tests(false)
         .generate()
         .expect("libxslt's headers can't be read: install them with 'apt-get install libxslt1-dev libclang-dev'");

@@ -4,10 +4,11 @@
 //! document to a tree of libxml2; a stylesheet's result comes back as text. Nothing is loaded from the network,
 //! core/pacemaker/xml refuses documents with a document type, and stylesheets write no files. Schemas are compiled once.
 //!
-//! [`node`] is for libraries whose callers use libxml2's nodes.
+//! [`node`] and [`live`] are for libraries whose callers use libxml2's nodes.
 
 mod ffi;
 mod folder;
+pub mod live;
 mod loader;
 mod messages;
 pub mod node;

@@ -42,7 +42,7 @@ pub fn create(document: &Document) -> Option<NonNull<XmlNode>> {
 #[must_use]
 pub unsafe fn read(top: *const XmlNode) -> Option<Document> {
     // SAFETY: the caller's contract, passed on
-    unsafe { read_with_nodes(top) }.map(|read| read.document)
+    unsafe { read_reporting(top, |_, _| ()) }
 }
 
 /// Like [`read`], and also returns the node of each element.
@@ -51,6 +51,20 @@ pub unsafe fn read(top: *const XmlNode) -> Option<Document> {
 /// As for [`read`].
 #[must_use]
 pub unsafe fn read_with_nodes(top: *const XmlNode) -> Option<Read> {
+    let mut nodes = HashMap::new();
+    let remember = |element, node| {
+        nodes.insert(element, node);
+    };
+    // SAFETY: the caller's contract, passed on
+    let document = unsafe { read_reporting(top, remember) }?;
+    Some(Read { document, nodes })
+}
+
+/// Like [`read`], and passes each element with its node to `report`.
+///
+/// # Safety
+/// As for [`read`].
+unsafe fn read_reporting(top: *const XmlNode, mut report: impl FnMut(NodeId, *mut XmlNode)) -> Option<Document> {
     // SAFETY: the caller's contract: null or a node
     let node = unsafe { top.as_ref() }?;
     if node.type_ != ffi::xmlElementType_XML_ELEMENT_NODE {
@@ -61,7 +75,7 @@ pub unsafe fn read_with_nodes(top: *const XmlNode) -> Option<Read> {
     let root = document.root();
     // SAFETY: the same
     unsafe { read_attributes(top, &mut document, root) };
-    let mut nodes = HashMap::from([(root, top.cast_mut())]);
+    report(root, top.cast_mut());
     // The nodes to read, with their parents. There is no recursion, because the tree may have any depth.
     let mut open = vec![(node.children.cast_const(), root)];
     while let Some((at, parent)) = open.pop() {
@@ -74,7 +88,7 @@ pub unsafe fn read_with_nodes(top: *const XmlNode) -> Option<Read> {
                 let element = document.append_element(parent, &unsafe { name(at) });
                 // SAFETY: the same
                 unsafe { read_attributes(at, &mut document, element) };
-                nodes.insert(element, at.cast_mut());
+                report(element, at.cast_mut());
                 open.push((child.children.cast_const(), element));
             }
             ffi::xmlElementType_XML_TEXT_NODE => {
@@ -92,7 +106,7 @@ pub unsafe fn read_with_nodes(top: *const XmlNode) -> Option<Read> {
             _ => {}
         }
     }
-    Some(Read { document, nodes })
+    Some(document)
 }
 
 /// Returns a copy of an element with its attributes and without content. `None` for other nodes.
@@ -274,7 +288,7 @@ pub unsafe fn free(node: *mut XmlNode) {
 ///
 /// # Safety
 /// `node` points to an element of a living tree.
-unsafe fn read_attributes(node: *const XmlNode, document: &mut Document, element: NodeId) {
+pub(crate) unsafe fn read_attributes(node: *const XmlNode, document: &mut Document, element: NodeId) {
     // SAFETY: an element, by the caller's contract
     let mut at = unsafe { (*node).properties }.cast_const();
     // SAFETY: null or an attribute of the element
@@ -312,7 +326,7 @@ unsafe fn text<'a>(pointer: *const u8) -> Cow<'a, str> {
 }
 
 /// Converts a text for C. It is cut at the first NUL, which XML can't contain.
-fn c_text(text: &str) -> CString {
+pub(crate) fn c_text(text: &str) -> CString {
     let end = text.find('\0').unwrap_or(text.len());
     CString::new(to_bytes(&text[..end])).unwrap_or_default()
 }

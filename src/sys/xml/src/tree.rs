@@ -4,12 +4,31 @@ use crate::ffi;
 use core_types::text::to_bytes;
 use core_xml::{Document, Kind, NodeId, Step, relayable};
 use std::{
+    borrow::Cow,
     ffi::CString,
     ptr::{NonNull, null, null_mut},
 };
 
 /// Maximum nesting depth of a tree: libxml2 uses recursion. Its parser has the same limit.
 const DEPTH_MAX: usize = 256;
+
+/// The form of attribute values in libxml2's nodes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Values {
+    /// As they are.
+    Plain,
+    /// With stand-ins for the characters that the reference's libcrmcommon cannot write ([`relayable`]).
+    Relayable,
+}
+
+impl Values {
+    pub(crate) fn encode(self, value: &str) -> Cow<'_, str> {
+        match self {
+            Values::Plain => Cow::Borrowed(value),
+            Values::Relayable => relayable(value),
+        }
+    }
+}
 
 /// An owned `xmlDoc`.
 #[derive(Debug)]
@@ -21,32 +40,23 @@ impl Tree {
         NonNull::new(document).map(Tree)
     }
 
-    /// Converts a document to libxml2's nodes. Returns `None` if it nests too deep.
-    pub(crate) fn build(document: &Document) -> Option<Tree> {
+    /// Creates a document without a root.
+    pub(crate) fn empty() -> Tree {
         // SAFETY: xmlNewDoc(): a version that ends with NUL
-        let tree = Tree(unwrap_allocated(unsafe { ffi::xmlNewDoc(c"1.0".as_ptr().cast()) }));
-        let mut builder = Builder { document, tree: &tree, text: Vec::new() };
-        let mut open: Vec<NonNull<ffi::xmlNode>> = Vec::new();
-        for step in document.walk(document.root()) {
-            let Step::Enter(node) = step else {
-                open.pop();
-                continue;
-            };
-            if open.len() == DEPTH_MAX {
-                return None;
-            }
-            let new = builder.create_node(node);
-            open.push(match open.last() {
-                // SAFETY: xmlAddChild(): both nodes are of this tree, and the new one has no parent. If it was text beside
-                // text, the returned node replaces it
-                Some(parent) => unwrap_allocated(unsafe { ffi::xmlAddChild(parent.as_ptr(), new.as_ptr()) }),
-                None => {
-                    // SAFETY: xmlDocSetRootElement(): the tree has no root yet, and the node has no parent
-                    unsafe { ffi::xmlDocSetRootElement(tree.as_ptr(), new.as_ptr()) };
-                    new
-                }
-            });
-        }
+        Tree(unwrap_allocated(unsafe { ffi::xmlNewDoc(c"1.0".as_ptr().cast()) }))
+    }
+
+    /// Converts a document to libxml2's nodes, with [`Values::Relayable`]. Returns `None` if it nests too deep.
+    pub(crate) fn build(document: &Document) -> Option<Tree> {
+        Tree::build_with(document, Values::Relayable)
+    }
+
+    /// Does the same with a choice of values.
+    pub(crate) fn build_with(document: &Document, values: Values) -> Option<Tree> {
+        let tree = Tree::empty();
+        let root = build_nodes(document, document.root(), tree.as_ptr(), values, DEPTH_MAX)?;
+        // SAFETY: xmlDocSetRootElement(): the tree has no root yet, and the node has no parent
+        unsafe { ffi::xmlDocSetRootElement(tree.as_ptr(), root.as_ptr()) };
         Some(tree)
     }
 
@@ -71,9 +81,12 @@ impl Tree {
 
     /// Releases the document to the caller, who must free it.
     pub(crate) fn into_ptr(self) -> *mut ffi::xmlDoc {
-        let document = self.0.as_ptr();
-        std::mem::forget(self);
-        document
+        self.into_non_null().as_ptr()
+    }
+
+    /// See [`Tree::into_ptr`].
+    pub(crate) fn into_non_null(self) -> NonNull<ffi::xmlDoc> {
+        std::mem::ManuallyDrop::new(self).0
     }
 }
 
@@ -84,9 +97,39 @@ impl Drop for Tree {
     }
 }
 
+/// Copies a node and its descendants for the living document `owner`, without a parent. Returns `None` if they have more than
+/// `depth_max` levels.
+pub(crate) fn build_nodes(
+    document: &Document,
+    top: NodeId,
+    owner: *mut ffi::xmlDoc,
+    values: Values,
+    depth_max: usize,
+) -> Option<NonNull<ffi::xmlNode>> {
+    let mut builder = Builder { document, owner, values, text: Vec::new() };
+    let copy = builder.create_node(top);
+    let mut open = vec![copy];
+    for step in document.walk(top).skip(1) {
+        let (Step::Enter(node), Some(parent)) = (step, open.last()) else {
+            open.pop();
+            continue;
+        };
+        if open.len() == depth_max {
+            // SAFETY: xmlFreeNode(): a node without a parent that nothing else refers to
+            unsafe { ffi::xmlFreeNode(copy.as_ptr()) };
+            return None;
+        }
+        // SAFETY: xmlAddChild(): both nodes are of one document, and the new one has no parent. If it was text beside text, the
+        // returned node replaces it
+        open.push(unwrap_allocated(unsafe { ffi::xmlAddChild(parent.as_ptr(), builder.create_node(node).as_ptr()) }));
+    }
+    Some(copy)
+}
+
 struct Builder<'a> {
     document: &'a Document,
-    tree: &'a Tree,
+    owner: *mut ffi::xmlDoc,
+    values: Values,
     /// A buffer for texts that end with NUL, which each call reuses.
     text: Vec<u8>,
 }
@@ -104,16 +147,16 @@ impl Builder<'_> {
         starts.map(|start| self.text[start..].as_ptr())
     }
 
-    /// Copies one node to libxml2, without parent or children. Passes attribute values through [`relayable`].
+    /// Copies one node to libxml2, without parent or children.
     fn create_node(&mut self, node: NodeId) -> NonNull<ffi::xmlNode> {
-        let (document, tree) = (self.document, self.tree.as_ptr());
+        let (document, tree) = (self.document, self.owner);
         match document.kind(node) {
             Kind::Element(name) => {
                 let [name] = self.c_strings([name]);
                 // SAFETY: xmlNewDocNode(): a name that ends with NUL; no namespace, no content
                 let element = unwrap_allocated(unsafe { ffi::xmlNewDocNode(tree, null_mut(), name, null()) });
                 for attribute in document.attributes(node) {
-                    let [name, value] = self.c_strings([attribute.name(), &relayable(attribute.value())]);
+                    let [name, value] = self.c_strings([attribute.name(), &self.values.encode(attribute.value())]);
                     // SAFETY: xmlNewProp(): the new element, and texts that end with NUL
                     unwrap_allocated(unsafe { ffi::xmlNewProp(element.as_ptr(), name, value) });
                 }

@@ -2,7 +2,6 @@
 
 use crate::convert::{ENOTCONN, c_text, message_field, root_integer, set, to_c_node};
 use crate::new::{cib_delete, cib_new};
-use crate::process::cib_process_diff;
 use crate::requests::{cib_internal_op, system_name};
 use crate::types::{Cib, connection};
 use capi_ffi::pacemaker::{functions, log, results};
@@ -11,6 +10,7 @@ use core_xml::{Document, Version, patch_versions};
 use glib_sys::{GFALSE, GTRUE, gboolean};
 use std::ffi::{CStr, c_int};
 use std::ptr::{null, null_mut};
+use sys_xml::live::{Node, Values, apply_patchset};
 use sys_xml::node::{self, XmlNode};
 
 /// The parts of a version, in the order of the functions' arguments.
@@ -115,11 +115,10 @@ functions! {
         if code < 0 || diff.is_null() {
             return code;
         }
+        // SAFETY: a node of the event
+        let Some(patchset) = (unsafe { node::read(diff) }) else { return CibError::Invalid.rc() };
         // above LOG_CRIT
-        if level > 2
-            // SAFETY: a node of the event
-            && let Some(patchset) = unsafe { node::read(diff) }
-        {
+        if level > 2 {
             for line in core_cib::patch_lines(&patchset) {
                 match level {
                     ..=3 => log!(Error, FUNCTION, "{line}"),
@@ -131,8 +130,12 @@ functions! {
                 }
             }
         }
-        // SAFETY: nodes, and valid for a write, by the caller's contract
-        let applied = unsafe { cib_process_diff(null(), 0, null(), event, diff, input, output, null_mut()) };
+        // SAFETY: a node, and null or a CIB that is given up, by the caller's contract; nothing else refers to the copy
+        let applied = unsafe {
+            let Some(copy) = Node::from_ptr(input).and_then(Node::copy) else { return -libc::ENOMEM };
+            node::free(output.replace(copy.as_ptr()));
+            apply_patchset(copy, patchset, true, Values::Relayable).map_or_else(|error| CibError::from(error).rc(), |()| 0)
+        };
         if applied == 0 || applied == CibError::OldData.rc() {
             return 0;
         }
