@@ -26,7 +26,7 @@ extern "C" {
 /* For casts of strings that libxml2 gets. */
 typedef const xmlChar *pcmkXmlStr;
 
-/* Searches a node's whole document. The caller frees the result with freeXpathObject(), which is safe after its nodes are freed. */
+/* Searches a node's whole document. The caller frees the result, and takes matches out of it before it frees them. */
 xmlXPathObjectPtr xpath_search(const xmlNode *xml_top, const char *path);
 void freeXpathObject(xmlXPathObjectPtr xpathObj);
 

@@ -172,7 +172,7 @@ int write_xml_fd(xmlNode *xml_node, const char *filename, int fd, gboolean compr
 /* Writes an element to a file for debugging, and logs the file's name. NULL stands for a new file in the temporary folder. */
 void save_xml_to_file(xmlNode *xml, const char *desc, const char *filename);
 
-/* Searches a node's whole document. The caller frees the result with freeXpathObject(), which is safe after its nodes are freed. */
+/* Searches a node's whole document. The caller frees the result, and takes matches out of it before it frees them. */
 xmlXPathObjectPtr xpath_search(xmlNode *xml_top, const char *path);
 void freeXpathObject(xmlXPathObjectPtr xpathObj);
 

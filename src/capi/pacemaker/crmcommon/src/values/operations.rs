@@ -223,7 +223,6 @@ functions! {
     }
 }
 
-#[cfg(not(pacemaker_3))]
 functions! {
     /// Returns the name of a meta-attribute's parameter for free(3).
     export fn crm_meta_name(name: *const c_char) -> *mut c_char, or null_mut() => {

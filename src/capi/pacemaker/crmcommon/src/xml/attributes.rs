@@ -1,0 +1,201 @@
+//! Reads and writes attributes, also as numbers and times.
+
+use super::{Text, decode};
+use capi_ffi::pacemaker::{c_text, copy, functions, log, variadic};
+use core_xml::sanitize_id;
+use libc::{time_t, timeval};
+use std::{
+    ffi::{CStr, c_char, c_int, c_longlong, c_uint},
+    num::IntErrorKind,
+    ptr::{null, null_mut},
+};
+use sys_xml::live::Node;
+
+/// Why an attribute is no number.
+#[derive(Clone, Copy, Debug)]
+enum NoNumber {
+    Missing,
+    NoDigits,
+    /// It needs more than 64 bits. This is the nearest number that does not.
+    Clipped(i64),
+}
+
+impl NoNumber {
+    /// Returns what `crm_element_value_ll()` stores nevertheless.
+    fn substitute(self) -> Option<i64> {
+        match self {
+            NoNumber::Missing => None,
+            NoNumber::Clipped(nearest) if cfg!(pacemaker_3) => Some(nearest),
+            NoNumber::NoDigits | NoNumber::Clipped(_) => Some(-1),
+        }
+    }
+
+    /// Returns the result of `crm_element_value_timeval()`.
+    fn code(self) -> c_int {
+        const BAD_INPUT: c_int = -1035;
+        -match (self, cfg!(pacemaker_3)) {
+            (NoNumber::Missing, _) => 0,
+            (NoNumber::NoDigits, false) => libc::EINVAL,
+            (NoNumber::NoDigits, true) => BAD_INPUT,
+            (NoNumber::Clipped(_), false) => libc::EOVERFLOW,
+            (NoNumber::Clipped(_), true) => libc::ERANGE,
+        }
+    }
+}
+
+/// Reads the decimal number at the start of an attribute. Logs a warning if the attribute has none.
+fn number(node: Option<Node>, name: Text) -> Result<i64, NoNumber> {
+    let (name, value) = name.get().and_then(|name| Some((name, node?.value(name)?))).ok_or(NoNumber::Missing)?;
+    let value = decode(&value);
+    core_xml::leading_integer(&value).parse().map_err(|error: std::num::ParseIntError| {
+        log!(Warning, c"crm_element_value_ll", "Could not parse {}='{value}' as an integer: {error}", decode(name));
+        match error.kind() {
+            IntErrorKind::PosOverflow => NoNumber::Clipped(i64::MAX),
+            IntErrorKind::NegOverflow => NoNumber::Clipped(i64::MIN),
+            _ => NoNumber::NoDigits,
+        }
+    })
+}
+
+/// Stores a number that has been read, or else `substitute`. Returns 0 for the former and -1 for the latter.
+fn store<T: TryFrom<i64>>(place: Option<&mut T>, read: Result<i64, NoNumber>, substitute: Option<T>) -> c_int {
+    let Some(place) = place else { return -1 };
+    let read = read.ok().and_then(|number| T::try_from(number).ok());
+    let code = if read.is_some() { 0 } else { -1 };
+    if let Some(number) = read.or(substitute) {
+        *place = number;
+    }
+    code
+}
+
+/// Sets an attribute if nothing is null. Returns the stored value.
+fn add(node: Option<Node>, name: Text, value: Option<&CStr>) -> *const c_char {
+    match (node, name.get(), value) {
+        (Some(node), Some(name), Some(value)) => node.set(name, value),
+        _ => null(),
+    }
+}
+
+fn add_number(node: Option<Node>, name: Text, number: impl Into<i64>) -> *const c_char {
+    add(node, name, Some(&c_text(&number.into().to_string())))
+}
+
+fn value(node: Option<Node>, name: Text) -> *const c_char {
+    node.zip(name.get()).map_or(null(), |(node, name)| node.value_ptr(name))
+}
+
+functions! {
+    /// Sets an attribute. Returns the stored value, or null if an argument is null.
+    export fn crm_xml_add(node: Option<Node>, name: Text, value: Text) -> *const c_char, or null() => {
+        add(node, name, value.get())
+    }
+
+    /// Sets an attribute, or removes it if the value is null.
+    #[cfg(not(pacemaker_3))]
+    export fn crm_xml_replace(node: Option<Node>, name: Text, value: Text) -> *const c_char, or null() => {
+        match (node, name.get().filter(|name| !name.is_empty()), value.get()) {
+            (Some(node), Some(name), Some(value)) => node.set(name, value),
+            (Some(node), Some(name), None) => {
+                node.unset(name);
+                null()
+            }
+            _ => null(),
+        }
+    }
+
+    /// Removes an attribute.
+    #[cfg(not(pacemaker_3))]
+    export fn xml_remove_prop(node: Option<Node>, name: Text) -> (), or () => {
+        if let Some((node, name)) = node.zip(name.get()) {
+            node.unset(name);
+        }
+    }
+
+    /// Sets an attribute to a number.
+    export fn crm_xml_add_int(node: Option<Node>, name: Text, value: c_int) -> *const c_char, or null() => {
+        add_number(node, name, value)
+    }
+
+    /// Sets an attribute to a long number.
+    export fn crm_xml_add_ll(node: Option<Node>, name: Text, value: c_longlong) -> *const c_char, or null() => {
+        add_number(node, name, value)
+    }
+
+    /// Sets an attribute to a number of milliseconds.
+    export fn crm_xml_add_ms(node: Option<Node>, name: Text, value: c_uint) -> *const c_char, or null() => {
+        add_number(node, name, value)
+    }
+
+    /// Stores a time in two attributes. Returns the stored seconds.
+    export fn crm_xml_add_timeval(
+        node: Option<Node>, seconds: Text, microseconds: Text, time: Option<&timeval>
+    ) -> *const c_char, or null() => {
+        let Some(time) = time else { return null() };
+        if !add_number(node, seconds, time.tv_sec).is_null() {
+            add_number(node, microseconds, time.tv_usec);
+        }
+        value(node, seconds)
+    }
+
+    /// Returns an attribute's value, or null.
+    export fn crm_element_value(node: Option<Node>, name: Text) -> *const c_char, or null() => {
+        value(node, name)
+    }
+
+    /// Returns a copy of an attribute's value for free(3), or null.
+    export fn crm_element_value_copy(node: Option<Node>, name: Text) -> *mut c_char, or null_mut() => {
+        // SAFETY: null or a string
+        unsafe { copy(value(node, name)) }
+    }
+
+    /// Reads a number. An invalid one is stored as -1.
+    export fn crm_element_value_int(node: Option<Node>, name: Text, place: Option<&mut c_int>) -> c_int, or -1 => {
+        let read = number(node, name);
+        store(place, read, (!matches!(read, Err(NoNumber::Missing))).then_some(-1))
+    }
+
+    /// Reads a long number.
+    export fn crm_element_value_ll(node: Option<Node>, name: Text, place: Option<&mut c_longlong>) -> c_int, or -1 => {
+        let read = number(node, name);
+        store(place, read, read.err().and_then(NoNumber::substitute))
+    }
+
+    /// Reads a number of milliseconds. A missing attribute counts as 0, and an invalid one is stored as 0.
+    export fn crm_element_value_ms(node: Option<Node>, name: Text, place: Option<&mut c_uint>) -> c_int, or -1 => {
+        let read = number(node, name);
+        store(place, if matches!(read, Err(NoNumber::Missing)) { Ok(0) } else { read }, Some(0))
+    }
+
+    /// Reads a time in seconds. Stores nothing for an invalid one.
+    export fn crm_element_value_epoch(node: Option<Node>, name: Text, place: Option<&mut time_t>) -> c_int, or -1 => {
+        store(place, number(node, name), None)
+    }
+
+    /// Reads a time from two attributes. The parts from the first missing or invalid one on are 0.
+    export fn crm_element_value_timeval(
+        node: Option<Node>, seconds: Text, microseconds: Text, place: Option<&mut timeval>
+    ) -> c_int, or -libc::EINVAL => {
+        let Some(time) = place else { return -libc::EINVAL };
+        *time = timeval { tv_sec: 0, tv_usec: 0 };
+        for (part, name) in [(&mut time.tv_sec, seconds), (&mut time.tv_usec, microseconds)] {
+            match number(node, name) {
+                Ok(number) => *part = number,
+                Err(error) => return error.code(),
+            }
+        }
+        0
+    }
+
+    /// Replaces the characters that ids cannot contain, in place.
+    export fn crm_xml_sanitize_id(id: *mut c_char) -> (), or () => {
+        let Some(clean) = Text(id).to_str().map(|id| c_text(&sanitize_id(&id))) else { return };
+        let length = Text(id).get().map_or(0, CStr::count_bytes).min(clean.count_bytes());
+        // SAFETY: a writable string of at least this length, by the header's contract
+        unsafe { id.copy_from_nonoverlapping(clean.as_ptr(), length) };
+    }
+}
+
+variadic! {
+    /// Sets an element's id from a format.
+    export fn crm_xml_set_id => systole_xml_set_id;
+}

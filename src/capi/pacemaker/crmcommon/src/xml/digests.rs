@@ -1,0 +1,65 @@
+//! Digests of trees. The caller frees them with free(3).
+
+use super::{Text, escapes, nodes::sorted};
+use capi_ffi::pacemaker::{functions, malloc_text};
+use core_xml::{Attributes, compact_digest, compare_versions, disk_digest};
+use glib_sys::gboolean;
+use std::{ffi::c_char, ptr::null_mut};
+use sys_xml::live::Node;
+
+/// Returns a digest of version 1, optionally of a copy with sorted attributes.
+fn old_digest(node: Node, sort: bool) -> Option<String> {
+    let document = if sort {
+        let copy = sorted(node, None, true)?;
+        let document = copy.read();
+        // SAFETY: not used again
+        unsafe { copy.free() };
+        document?
+    } else {
+        node.read()?
+    };
+    Some(disk_digest(&document, document.root(), escapes()))
+}
+
+/// Returns a digest of version 2.
+pub(super) fn new_digest(node: Node, attributes: Attributes) -> Option<String> {
+    node.read().map(|document| compact_digest(&document, document.root(), attributes, escapes()))
+}
+
+/// Returns the digest that nodes with a feature set use.
+pub(super) fn versioned_digest(
+    node: Node,
+    sort: bool,
+    attributes: Attributes,
+    feature_set: Option<&str>,
+) -> Option<String> {
+    if feature_set.is_some_and(|set| compare_versions(set, "3.0.5").is_ge()) {
+        new_digest(node, attributes)
+    } else {
+        old_digest(node, sort)
+    }
+}
+
+fn to_c(digest: Option<String>) -> *mut c_char {
+    digest.map_or(null_mut(), |digest| malloc_text(&digest))
+}
+
+functions! {
+    /// Returns the digest that is stored beside a CIB on disk.
+    export fn calculate_on_disk_digest(cib: Option<Node>) -> *mut c_char, or null_mut() => {
+        to_c(cib.and_then(|cib| old_digest(cib, false)))
+    }
+
+    /// Returns the digest of an operation's parameters.
+    export fn calculate_operation_digest(parameters: Option<Node>, _feature_set: Text) -> *mut c_char, or null_mut() => {
+        to_c(parameters.and_then(|parameters| old_digest(parameters, true)))
+    }
+
+    /// Returns the digest that nodes with a feature set compare.
+    export fn calculate_xml_versioned_digest(
+        node: Option<Node>, sort: gboolean, filter: gboolean, feature_set: Text
+    ) -> *mut c_char, or null_mut() => {
+        let attributes = if filter == 0 { Attributes::All } else { Attributes::Content };
+        to_c(node.and_then(|node| versioned_digest(node, sort != 0, attributes, feature_set.to_str().as_deref())))
+    }
+}

@@ -1,0 +1,44 @@
+//! Converts trees to and from text and files. Pacemaker 3.0 has only `save_xml_to_file()`.
+
+#[cfg(not(pacemaker_3))]
+mod text;
+
+use super::{Text, escapes};
+use capi_ffi::pacemaker::{functions, log};
+use core_types::text::to_path;
+use core_xml::Form;
+use std::{fs::File, io, os::unix::fs::OpenOptionsExt};
+use sys_xml::live::Node;
+
+/// Returns a tree as pacemaker writes it, without its text.
+fn dump(node: Node, form: Form) -> String {
+    if let Some(comment) = node.comment() {
+        return format!("<!--{}-->{}", super::decode(comment), if form == Form::Formatted { "\n" } else { "" });
+    }
+    node.read().map(|document| document.text_with(document.root(), form, escapes())).unwrap_or_default()
+}
+
+/// Writes a tree to a file. Returns the number of bytes.
+fn write(node: Node, file: File, compress: bool) -> io::Result<usize> {
+    sys_cib::write_content(file, &core_types::text::to_bytes(&dump(node, Form::Formatted)), compress)
+}
+
+functions! {
+    /// Writes a tree to a file for debugging. Without a name, creates a temporary file that only this user can read.
+    export fn save_xml_to_file(node: Option<Node>, description: Text, name: Text) -> (), or () => {
+        let Some(node) = node else { return };
+        let (path, file) = if let Some(path) = name.to_str().as_deref().map(to_path) {
+            let file = File::create(&path);
+            (path, file)
+        } else {
+            let path = sys_cib::temporary_folder().join(sys_os::uuid().unwrap_or_default());
+            let file = File::options().write(true).create_new(true).mode(0o600).open(&path);
+            (path, file)
+        };
+        let (description, path) = (description.to_str().unwrap_or_default(), path.display());
+        log!(Info, c"save_xml_to_file", "Saving {description} to {path}");
+        if let Err(error) = file.and_then(|file| write(node, file, false)) {
+            log!(Error, c"save_xml_to_file", "Could not write {path}: {}", sys_cib::os_error(&error));
+        }
+    }
+}

@@ -1,0 +1,118 @@
+//! The parsers and writers of pacemaker 2.1.
+
+use super::{dump, write};
+use crate::xml::Text;
+use capi_ffi::pacemaker::{functions, log, malloc_bytes, malloc_text};
+use core_types::text::to_path;
+use core_xml::Form;
+use glib_sys::gboolean;
+use std::{
+    ffi::{c_char, c_int},
+    fs::File,
+    io,
+    os::fd::FromRawFd,
+    ptr::null_mut,
+};
+use sys_xml::live::{self, Node};
+
+unsafe extern "C" {
+    static stdin: *mut libc::FILE;
+}
+
+/// Reads the rest of C's standard input, of which the program may have buffered a part.
+fn read_standard_input() -> Vec<u8> {
+    let (mut content, mut part) = (Vec::new(), [0_u8; 4096]);
+    loop {
+        // SAFETY: fread(3): a buffer with its size, and libc's stream
+        match unsafe { libc::fread(part.as_mut_ptr().cast(), 1, part.len(), stdin) } {
+            0 => return content,
+            length => content.extend_from_slice(&part[..length]),
+        }
+    }
+}
+
+/// Parses a text, which `source` describes for the log. Returns what can be recovered after an error.
+fn parse(text: &[u8], source: &str, name: Option<&std::ffi::CStr>) -> Option<Node> {
+    let parsed = live::parse(text, name);
+    if parsed.error.is_some() || parsed.root.is_none() {
+        let (how, error) = (parsed.root.map_or("", |_| " fully"), parsed.error.unwrap_or_default());
+        log!(Error, c"string2xml", "Couldn't{how} parse {source} {error}");
+    }
+    parsed.root
+}
+
+/// Converts the result of writing a file to its size or a negative errno.
+fn size_or_errno(written: io::Result<usize>, name: Text) -> c_int {
+    match written {
+        Ok(size) => c_int::try_from(size).unwrap_or(c_int::MAX),
+        Err(error) => {
+            let name = name.to_str().unwrap_or_default();
+            log!(Error, c"write_xml_stream", "Could not write {name}: {}", sys_cib::os_error(&error));
+            -error.raw_os_error().unwrap_or(libc::EIO)
+        }
+    }
+}
+
+functions! {
+    /// Parses a string.
+    export fn string2xml(text: Text) -> Option<Node>, or None => {
+        parse(text.get()?.to_bytes(), "a string", None)
+    }
+
+    /// Parses standard input.
+    export fn stdin2xml() -> Option<Node>, or None => {
+        parse(&read_standard_input(), "standard input", None)
+    }
+
+    /// Parses a file, which may be compressed, and drops its text. Null and `-` stand for standard input.
+    export fn filename2xml(name: Text) -> Option<Node>, or None => {
+        let source = name.to_str().unwrap_or("-".into());
+        let content = sys_cib::read_content(&to_path(&source))
+            .inspect_err(|error| log!(Error, c"filename2xml", "Could not read {source}: {}", sys_cib::os_error(error)))
+            .ok()?;
+        let root = parse(&content, &source, name.get())?;
+        for text in root.walk().filter(|node| node.is_text()) {
+            // SAFETY: a node of the new tree that has no children; the walk has already found its successor
+            unsafe { text.remove() };
+        }
+        Some(root)
+    }
+
+    /// Returns a tree in one line, for free(3).
+    export fn dump_xml_unformatted(node: Option<Node>) -> *mut c_char, or null_mut() => {
+        malloc_text(&node.map(|node| dump(node, Form::Compact)).unwrap_or_default())
+    }
+
+    /// Returns a tree with one line for each tag, for free(3).
+    export fn dump_xml_formatted(node: Option<Node>) -> *mut c_char, or null_mut() => {
+        malloc_text(&node.map(|node| dump(node, Form::Formatted)).unwrap_or_default())
+    }
+
+    /// Returns a tree with its text as libxml2 writes it, for free(3).
+    export fn dump_xml_formatted_with_text(node: Option<Node>) -> *mut c_char, or null_mut() => {
+        malloc_bytes(&node.map(|node| [node.to_text(), vec![b'\n']].concat()).unwrap_or_default())
+    }
+
+    /// Returns a value with the escapes of pacemaker 2.1.5, for free(3).
+    export fn crm_xml_escape(text: Text) -> *mut c_char, or null_mut() => {
+        text.to_str().map_or(null_mut(), |text| malloc_text(&core_xml::escaped(&text)))
+    }
+
+    /// Writes a tree to a file. Returns the file's size or a negative errno.
+    export fn write_xml_file(node: Option<Node>, name: Text, compress: gboolean) -> c_int, or -libc::EIO => {
+        let Some((node, path)) = node.zip(name.to_str()) else { return -libc::EINVAL };
+        size_or_errno(File::create(to_path(&path)).and_then(|file| write(node, file, compress != 0)), name)
+    }
+
+    /// Does the same with a descriptor, and closes it.
+    export fn write_xml_fd(node: Option<Node>, name: Text, descriptor: c_int, compress: gboolean) -> c_int, or -libc::EIO => {
+        let Some(node) = node.filter(|_| descriptor > 0) else { return -libc::EINVAL };
+        // SAFETY: fcntl(2): only reads the flags, and accepts any number
+        match unsafe { libc::fcntl(descriptor, libc::F_GETFL) } {
+            ..0 => -libc::EBADF,
+            flags if flags & libc::O_ACCMODE == libc::O_RDONLY => -libc::EINVAL,
+            // SAFETY: an open descriptor that the caller gives up, by the header's contract
+            _ => size_or_errno(write(node, unsafe { File::from_raw_fd(descriptor) }, compress != 0), name),
+        }
+    }
+}

@@ -1,0 +1,24 @@
+//! The one function of pacemaker 3.0.
+
+use super::{Logger, copy_of};
+use crate::xml::{Text, escapes};
+use capi_ffi::pacemaker::functions;
+use core_xml::Outline;
+use sys_xml::live::Node;
+
+functions! {
+    /// Logs a tree with a text before each tag.
+    export fn pcmk_log_xml_as(
+        file: Text, function: Text, line: u32, tags: u32, level: u8, text: Text, node: Option<Node>
+    ) -> (), or () => {
+        let Some(logger) = Logger::at(level.into(), function.get().unwrap_or_default()) else { return };
+        let logger = Logger { file: file.get().unwrap_or(logger.file), line, tags, ..logger };
+        let prefix = text.to_str().filter(|text| !text.is_empty()).map(|text| format!("{text} ")).unwrap_or_default();
+        let Some(node) = node else { return logger.write(&format!("{prefix}No data to dump as XML")) };
+        let outline = Outline { level: Some(1), escapes: escapes(), ..Outline::new("") };
+        for line in copy_of(node).iter().flat_map(|(document, top)| outline.tree(document, *top)) {
+            let (line, is_comment) = (&line[1..], line.trim_start().starts_with("<!--"));
+            logger.write(&format!("{}{line}", if is_comment { "" } else { &prefix }));
+        }
+    }
+}

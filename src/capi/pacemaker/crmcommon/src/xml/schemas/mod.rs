@@ -1,0 +1,133 @@
+//! Validates and upgrades CIBs with the installed schemas, which are loaded on first use and compiled once for each thread.
+
+#[cfg(not(pacemaker_3))]
+mod validation;
+
+use super::decode;
+use capi_ffi::pacemaker::{functions, log, log_line_of};
+use core_schema::{Acceptance, Line, Schemas};
+use core_xml::Document;
+use glib_sys::{GFALSE, gboolean};
+use std::{cell::RefCell, ffi::c_int};
+use sys_xml::{Folder, live::Node};
+
+thread_local! {
+    static SCHEMAS: RefCell<Option<Schemas<Folder>>> = const { RefCell::new(None) };
+}
+
+/// Frees this thread's schemas.
+pub(super) fn unload() {
+    // The thread's storage is gone if the program calls this while it exits.
+    let _unloaded = SCHEMAS.try_with(RefCell::take);
+}
+
+/// Calls a function with the schemas. Afterwards, the messages of the validator and the stylesheets go to the log or to standard
+/// error, and all others to the log.
+fn with_schemas<T>(to_log: bool, body: impl FnOnce(&Schemas<Folder>) -> T) -> T {
+    let schemas = SCHEMAS.take().unwrap_or_else(|| {
+        let folder = sys_xml::schema_folder();
+        Folder::open(&folder).unwrap_or_else(|error| {
+            log!(Error, c"crm_schema_init", "Could not load schemas from {}: {error}", folder.display());
+            Folder::empty(&folder)
+        })
+    });
+    let result = body(&schemas);
+    schemas.take_lines().iter().for_each(|line| report(line, to_log));
+    SCHEMAS.set(Some(schemas));
+    result
+}
+
+fn report(line: &Line, to_log: bool) {
+    if to_log || !line.is_of_stylesheet() {
+        log_line_of(line.message.severity.level(), line.function, c"schemas.c", &line.message.text);
+    } else {
+        sys_os::print_error(format_args!("{}\n", line.message));
+    }
+}
+
+/// Converts a schema's index for C, where -1 stands for none.
+fn number(index: Option<usize>) -> c_int {
+    index.and_then(|index| c_int::try_from(index).ok()).unwrap_or(-1)
+}
+
+/// Puts a new tree in the place of a CIB, which is freed. Returns false if the document is too deep.
+fn replace(cib: &mut Node, document: &Document) -> bool {
+    let Some(new) = Node::from_document(document) else { return false };
+    // SAFETY: the caller uses only the new CIB, by the header's contract
+    unsafe { std::mem::replace(cib, new).free() };
+    true
+}
+
+/// Why a CIB cannot be used.
+#[derive(Clone, Copy, Debug)]
+enum Unusable {
+    /// It names no known schema, which pacemaker 3.0 requires.
+    NoSchema,
+    TooOld,
+}
+
+/// Returns the index of the schema that a CIB names. In pacemaker 2.1, case does not matter, and no name means `none`.
+fn schema_of(cib: Node, schemas: &Schemas<Folder>) -> Option<usize> {
+    let (name, catalogue) = (cib.value(c"validate-with"), schemas.catalogue());
+    let name = name.as_deref().map(decode);
+    let index = catalogue.index_of(name.as_deref());
+    index.filter(|_| !cfg!(pacemaker_3) || name.as_deref() == Some(catalogue.name(index)))
+}
+
+/// Upgrades a CIB if its schema is too old. Otherwise, reads only its root.
+fn make_usable(cib: &mut Node, to_log: bool) -> Result<(), Unusable> {
+    let complain = |level, text: &str| {
+        if to_log {
+            log_line_of(level, "cli_config_update", c"schemas.c", text);
+        } else {
+            sys_os::print_error(format_args!("{text}\n"));
+        }
+    };
+    let acceptance = with_schemas(to_log, |schemas| {
+        let named = schema_of(*cib, schemas);
+        if named.is_none() && cfg!(pacemaker_3) {
+            return Err(Unusable::NoSchema);
+        }
+        let document = if named < schemas.catalogue().minimum() { cib.read() } else { cib.read_attributes() };
+        Ok(schemas.accept(&document.ok_or(Unusable::NoSchema)?))
+    })?;
+    match acceptance {
+        Ok(Acceptance::AsItIs) => Ok(()),
+        Ok(Acceptance::Unchecked) => {
+            let text = "Schema validation of configuration is disabled (enabling is encouraged and prevents common \
+                        misconfigurations)";
+            complain(core_types::Level::Warning, text);
+            Ok(())
+        }
+        Ok(Acceptance::Upgraded(document)) => replace(cib, &document).then_some(()).ok_or(Unusable::TooOld),
+        Err(refusal) => {
+            complain(core_types::Level::Error, &refusal.to_string());
+            Err(Unusable::TooOld)
+        }
+    }
+}
+
+functions! {
+    /// Upgrades a CIB if its schema is too old. Returns whether it can be used.
+    export fn cli_config_update(cib: Option<&mut Option<Node>>, schema: Option<&mut c_int>, to_log: gboolean) -> gboolean, or GFALSE => {
+        let Some(Some(cib)) = cib else { return GFALSE };
+        let is_usable = make_usable(cib, to_log != 0).is_ok();
+        if let Some(schema) = schema {
+            *schema = number(with_schemas(true, |schemas| schema_of(*cib, schemas)));
+        }
+        is_usable.into()
+    }
+
+    /// Does the same, and returns a standard code.
+    #[cfg(pacemaker_3)]
+    export fn pcmk_update_configured_schema(cib: Option<&mut Option<Node>>) -> c_int, or libc::EINVAL => {
+        const CIB_CORRUPT: c_int = -1007;
+        const TRANSFORM_FAILED: c_int = -1014;
+        let Some(cib) = cib else { return libc::EINVAL };
+        match cib.as_mut().map_or(Err(Unusable::NoSchema), |cib| make_usable(cib, true)) {
+            Ok(()) => 0,
+            Err(Unusable::NoSchema) => CIB_CORRUPT,
+            Err(Unusable::TooOld) => TRANSFORM_FAILED,
+        }
+    }
+}
