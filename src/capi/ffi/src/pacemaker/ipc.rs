@@ -3,14 +3,14 @@
 //! Counterpart: `lib/common/ipc_client.c` (2.1.5). Each request has an id. A reply with another id is a late one and is dropped.
 //! After a timeout, no request is sent until the late reply has arrived.
 
-use core_pcmk_ipc::{DecodeError, Flags, TEXT_MAX, decode, encode};
+use core_pcmk_ipc::{DecodeError, Flags, Format, Message, TEXT_MAX, decode};
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use std::cell::RefCell;
 use std::ffi::CStr;
 use std::os::fd::{BorrowedFd, RawFd};
 use std::time::{Duration, Instant};
-use sys_pcmk_client::{ConnectError, ReplyError, receive_reply};
+use sys_pcmk_client::{ConnectError, ReplyError, encode_request, receive_reply};
 use sys_qb::Client;
 
 const SEND: &CStr = c"crm_ipc_send";
@@ -41,8 +41,10 @@ pub fn dispatch_events(ipc: &RefCell<Ipc>, live: &dyn Fn() -> bool, handle: impl
 #[derive(Debug)]
 pub struct Ipc {
     client: Client,
-    service: &'static str,
+    service: String,
     buffer: Vec<u8>,
+    /// The parts of an event that is not complete yet.
+    parts: Format,
     last_id: i32,
     /// Whether a late reply has not arrived yet.
     is_reply_pending: bool,
@@ -54,7 +56,7 @@ impl Ipc {
     ///
     /// # Errors
     /// An errno if the service can't be reached. `ECONNABORTED` if it is not a daemon of pacemaker.
-    pub fn connect(service: &'static str, least: usize) -> Result<Ipc, Errno> {
+    pub fn connect(service: &str, least: usize) -> Result<Ipc, Errno> {
         let client = sys_pcmk_client::connect(service, least).map_err(|error| match error {
             ConnectError::System(errno) => {
                 let number = errno as i32;
@@ -72,7 +74,14 @@ impl Ipc {
             }
         })?;
         let buffer = vec![0; client.max_message()];
-        Ok(Ipc { client, service, buffer, last_id: 0, is_reply_pending: false })
+        Ok(Ipc {
+            client,
+            service: service.to_owned(),
+            buffer,
+            parts: Format::default(),
+            last_id: 0,
+            is_reply_pending: false,
+        })
     }
 
     /// Returns the descriptor that is readable when events are waiting.
@@ -103,7 +112,15 @@ impl Ipc {
     /// # Errors
     /// An errno if the request was not sent.
     pub fn send(&mut self, text: &[u8], timeout: Option<Duration>) -> Result<(), Errno> {
-        self.send_request(text, Flags::empty(), timeout)
+        self.send_with(text, Flags::empty(), timeout)
+    }
+
+    /// Does the same as [`Ipc::send`], with these flags.
+    ///
+    /// # Errors
+    /// An errno if the request was not sent.
+    pub fn send_with(&mut self, text: &[u8], flags: Flags, timeout: Option<Duration>) -> Result<(), Errno> {
+        self.send_request(text, flags, timeout)
             .map(drop)
             .inspect_err(|errno| self.log_failure(*errno, timeout.unwrap_or_default()))
     }
@@ -113,14 +130,22 @@ impl Ipc {
     /// # Errors
     /// An errno if there is no reply.
     pub fn call(&mut self, text: &[u8], timeout: Option<Duration>) -> Result<String, Errno> {
+        self.call_with(text, Flags::CLIENT_RESPONSE, timeout).map(|reply| reply.text)
+    }
+
+    /// Does the same as [`Ipc::call`], with these flags. Returns the reply's flags, too.
+    ///
+    /// # Errors
+    /// An errno if there is no reply.
+    pub fn call_with(&mut self, text: &[u8], flags: Flags, timeout: Option<Duration>) -> Result<Message, Errno> {
         let limit = timeout.map(|timeout| Instant::now() + timeout + Duration::from_secs(1));
-        let reply = self.send_request(text, Flags::CLIENT_RESPONSE, timeout).and_then(|id| self.await_reply(id, limit));
+        let reply = self.send_request(text, flags, timeout).and_then(|id| self.await_reply(id, limit));
         reply.inspect_err(|errno| self.log_failure(*errno, timeout.unwrap_or_default()))
     }
 
     /// Logs why the last request failed. `timeout` appears only in the line for `ETIMEDOUT`.
     fn log_failure(&self, errno: Errno, timeout: Duration) {
-        let (service, id, rc) = (self.service, self.last_id, -(errno as i32));
+        let (service, id, rc) = (&self.service, self.last_id, -(errno as i32));
         let reason = super::results::describe(rc);
         if !self.is_connected() {
             crate::log!(Notice, SEND, "Couldn't send {service} IPC request {id}: Connection closed | rc={rc}");
@@ -140,7 +165,7 @@ impl Ipc {
         }
         self.drain_pending_reply(timeout)?;
         self.last_id = self.last_id.checked_add(1).unwrap_or(1);
-        let bytes = encode(text, self.last_id, flags, self.client.max_message()).map_err(|error| {
+        let bytes = encode_request(&self.client, text, self.last_id, flags).map_err(|error| {
             crate::log!(Error, c"pcmk__ipc_prepare_iov", "{error}");
             Errno::EMSGSIZE
         })?;
@@ -156,7 +181,7 @@ impl Ipc {
             return Ok(());
         }
         let wait = timeout.map_or(-1, |timeout| i32::try_from(timeout.as_millis()).unwrap_or(i32::MAX));
-        let service = self.service;
+        let service = &self.service;
         match self.client.receive(&mut self.buffer, wait) {
             Ok(_) => {
                 crate::log!(Notice, SEND, "Sending {service} IPC re-enabled after pending reply received");
@@ -172,7 +197,7 @@ impl Ipc {
 
     /// Waits for the reply with this id and discards other replies. After `limit`, returns `ETIMEDOUT` and records that
     /// the reply is still due.
-    fn await_reply(&mut self, id: i32, limit: Option<Instant>) -> Result<String, Errno> {
+    fn await_reply(&mut self, id: i32, limit: Option<Instant>) -> Result<Message, Errno> {
         const FUNCTION: &CStr = c"internal_ipc_get_reply";
         let log_late = |late| crate::log!(Error, FUNCTION, "Discarding old reply {late} (need {id})");
         receive_reply(&self.client, &mut self.buffer, id, limit, log_late).map_err(|error| match error {
@@ -181,7 +206,7 @@ impl Ipc {
                 Errno::ETIMEDOUT
             }
             ReplyError::Lost(errno) => {
-                let service = self.service;
+                let service = &self.service;
                 crate::log!(Error, FUNCTION, "{service} IPC provider disconnected while waiting for message {id}");
                 errno
             }
@@ -200,13 +225,23 @@ impl Ipc {
     /// # Errors
     /// An errno if the connection is lost or the message is invalid.
     pub fn next_event(&mut self) -> Result<Option<String>, Errno> {
-        match self.client.event(&mut self.buffer, 0) {
-            Ok(length) => match decode(&self.buffer[..length], TEXT_MAX) {
-                Ok(message) => Ok(Some(message.text)),
-                Err((error, _)) => Err(self.report_invalid_message(&error)),
-            },
-            Err(Errno::EAGAIN) => Ok(None),
-            Err(errno) => Err(errno),
+        Ok(self.next_message()?.map(|event| event.text))
+    }
+
+    /// Does the same as [`Ipc::next_event`], and returns the event's flags, too.
+    ///
+    /// # Errors
+    /// An errno if the connection is lost or the message is invalid.
+    pub fn next_message(&mut self) -> Result<Option<Message>, Errno> {
+        loop {
+            let mut message = match self.client.event(&mut self.buffer, 0) {
+                Ok(length) => self.buffer[..length].to_vec(),
+                Err(Errno::EAGAIN) => return Ok(None),
+                Err(errno) => return Err(errno),
+            };
+            if self.parts.receive(&mut message) {
+                return decode(&message, TEXT_MAX).map(Some).map_err(|(error, _)| self.report_invalid_message(&error));
+            }
         }
     }
 

@@ -6,7 +6,7 @@ use glib_sys::{
 };
 use std::cell::Cell;
 use std::ffi::{c_int, c_uint};
-use std::os::fd::{AsRawFd, BorrowedFd};
+use std::os::fd::{AsRawFd, BorrowedFd, RawFd};
 use std::rc::Rc;
 
 /// A source in the main loop. It ends on drop, or when its callback returns false.
@@ -37,8 +37,8 @@ impl Priority {
 
 /// The data that GLib keeps for a source.
 struct Callback {
-    /// The callback. Returns whether to keep the source.
-    call: Box<dyn FnMut() -> bool>,
+    /// The callback. Gets a descriptor's condition, and returns whether to keep the source.
+    call: Box<dyn FnMut(GIOCondition) -> bool>,
     id: Rc<Cell<c_uint>>,
 }
 
@@ -58,22 +58,25 @@ impl Source {
         fd: BorrowedFd<'_>,
         wanted: GIOCondition,
         priority: Priority,
-        call: impl FnMut() -> bool + 'static,
+        mut call: impl FnMut() -> bool + 'static,
     ) -> Source {
-        let condition = wanted | G_IO_HUP | G_IO_ERR;
+        Source::descriptor(fd.as_raw_fd(), priority.number(), wanted | G_IO_HUP | G_IO_ERR, move |_| call())
+    }
+
+    /// Calls `call` with the descriptor's condition when it has one of `condition`, until `call` returns false. `call` is dropped
+    /// when the source ends, but not while it runs.
+    pub fn descriptor(
+        fd: RawFd,
+        priority: c_int,
+        condition: GIOCondition,
+        call: impl FnMut(GIOCondition) -> bool + 'static,
+    ) -> Source {
         let on_descriptor = c_callback!(on_descriptor, fn(c_int, GIOCondition, gpointer) -> gboolean);
         let free_callback = c_callback!(free_callback, fn(gpointer));
         Source::add(Box::new(call), |data| {
             // SAFETY: g_unix_fd_add_full(): the source owns the data until `free_callback`
             unsafe {
-                glib_sys::g_unix_fd_add_full(
-                    priority.number(),
-                    fd.as_raw_fd(),
-                    condition,
-                    Some(on_descriptor),
-                    data,
-                    Some(free_callback),
-                )
+                glib_sys::g_unix_fd_add_full(priority, fd, condition, Some(on_descriptor), data, Some(free_callback))
             }
         })
     }
@@ -81,21 +84,25 @@ impl Source {
     /// Calls `call` once, after this time.
     pub fn after(milliseconds: u32, call: impl FnOnce() + 'static) -> Source {
         let mut call = Some(call);
-        let once = move || {
+        Source::every(milliseconds, move || {
             if let Some(call) = call.take() {
                 call();
             }
             false
-        };
-        let run_callback = c_callback!(run_callback, fn(gpointer) -> gboolean);
+        })
+    }
+
+    /// Calls `call` each time that this time has passed, until it returns false.
+    pub fn every(milliseconds: u32, mut call: impl FnMut() -> bool + 'static) -> Source {
+        let on_timer = c_callback!(on_timer, fn(gpointer) -> gboolean);
         let free_callback = c_callback!(free_callback, fn(gpointer));
-        Source::add(Box::new(once), |data| {
+        Source::add(Box::new(move |_| call()), |data| {
             // SAFETY: g_timeout_add_full(): the source owns the data until `free_callback`
             unsafe {
                 glib_sys::g_timeout_add_full(
                     Priority::Normal.number(),
                     milliseconds,
-                    Some(run_callback),
+                    Some(on_timer),
                     data,
                     Some(free_callback),
                 )
@@ -103,8 +110,14 @@ impl Source {
         })
     }
 
+    /// Returns whether the source is still in the main loop.
+    #[must_use]
+    pub fn is_live(&self) -> bool {
+        self.id.get() != 0
+    }
+
     /// Passes `call` to `attach` as the data of a GLib source. `attach` creates the source and returns its id.
-    fn add(call: Box<dyn FnMut() -> bool>, attach: impl FnOnce(gpointer) -> c_uint) -> Source {
+    fn add(call: Box<dyn FnMut(GIOCondition) -> bool>, attach: impl FnOnce(gpointer) -> c_uint) -> Source {
         let id = Rc::new(Cell::new(0));
         let data = Box::into_raw(Box::new(Callback { call, id: id.clone() }));
         id.set(attach(data.cast()));
@@ -124,11 +137,11 @@ impl Drop for Source {
 
 /// Runs the callback of a timer or descriptor source. Makes GLib remove the source if the callback returns false or
 /// panics.
-unsafe extern "C-unwind" fn run_callback(data: gpointer) -> gboolean {
+unsafe extern "C-unwind" fn on_descriptor(_fd: c_int, condition: GIOCondition, data: gpointer) -> gboolean {
     super::guarded(G_SOURCE_REMOVE, || {
         // SAFETY: the data of `add`, which GLib keeps until this returns, and which nothing else uses
         let callback = unsafe { &mut *data.cast::<Callback>() };
-        if (callback.call)() {
+        if (callback.call)(condition) {
             return G_SOURCE_CONTINUE;
         }
         callback.id.set(0);
@@ -136,10 +149,10 @@ unsafe extern "C-unwind" fn run_callback(data: gpointer) -> gboolean {
     })
 }
 
-/// Runs the callback of a source whose descriptor is ready, whatever the condition is.
-unsafe extern "C-unwind" fn on_descriptor(_fd: c_int, _condition: GIOCondition, data: gpointer) -> gboolean {
+/// Runs the callback of a timer.
+unsafe extern "C-unwind" fn on_timer(data: gpointer) -> gboolean {
     // SAFETY: the same data under the same conditions
-    unsafe { run_callback(data) }
+    unsafe { on_descriptor(-1, 0, data) }
 }
 
 /// Frees a source's data when GLib destroys the source, and marks its [`Source`] as ended.

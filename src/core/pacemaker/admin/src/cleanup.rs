@@ -1,17 +1,14 @@
 //! Requests that make the cluster forget failures and histories, or invent a failure.
 
-use crate::element;
 use core_messages::{
     attributes::Failures,
+    client::{HistoryChange, reprobe_data},
     controller::{self, Request, add_data, task},
 };
 use core_status::{NodeId, RscId, Scores, Status};
 use core_xml::Document;
 
-/// Stands for the controller in the transition key of a tool's request.
-const TOOL: &str = "xxxxxxxx-xrsc-opxx-xcrm-resourcexxxx";
-/// Time in milliseconds that a controller has for a request.
-pub const TIMEOUT: u32 = 60_000;
+pub use core_messages::client::TIMEOUT;
 
 /// The failures that are meant: all, or those of one operation.
 #[derive(Clone, Copy, Debug, Default)]
@@ -97,7 +94,7 @@ fn request(status: &Status, task: &str, node: Option<NodeId>, mut data: Document
 /// # Errors
 /// The reason why no controller can do that.
 pub fn forget_all(status: &Status, node: Option<NodeId>) -> Result<Document, String> {
-    request(status, task::REPROBE, node, Document::new(&format!("data_for_{}", task::REPROBE)))
+    request(status, task::REPROBE, node, reprobe_data())
 }
 
 /// Creates a request about a primitive's history: [`task::DELETE`] or [`task::FAIL`]. `process` identifies the sender.
@@ -106,30 +103,19 @@ pub fn forget_all(status: &Status, node: Option<NodeId>) -> Result<Document, Str
 /// The reason why no controller can do that.
 pub fn change_history(status: &Status, task: &str, rsc: RscId, node: NodeId, process: u32) -> Result<Document, String> {
     let (resource, definition) = (&status[rsc], status.resources.definition(rsc));
-    let mut data = element("rsc_op", &[("transition-key", &format!("{process}:0:0:{TOOL}"))]);
-    match status[node].online {
-        true => {}
-        false if task == task::DELETE => data.set_attribute(data.root(), "mode", "cib"),
-        false => return Err(format!("Node {} is not online", status[node].name)),
+    let is_offline = !status[node].online;
+    if is_offline && task != task::DELETE {
+        return Err(format!("Node {} is not online", status[node].name));
     }
-    let name = resource.history_name.clone().unwrap_or_else(|| status.resources.fail_name(rsc).to_owned());
-    let fields = [
-        ("id", Some(&name)),
-        ("long-id", Some(&resource.id).filter(|id| **id != name)),
-        ("class", definition.class.as_ref()),
-        ("provider", definition.provider.as_ref()),
-        ("type", definition.agent.as_ref()),
-    ];
-    data.append_element_with(
-        data.root(),
-        "primitive",
-        fields.into_iter().filter_map(|(name, value)| Some((name, value?.as_str()))),
-    );
-    let (version, timeout) = (status.input.release.feature_set().to_string(), TIMEOUT.to_string());
-    data.append_element_with(
-        data.root(),
-        "attributes",
-        [("crm_feature_set", &*version), ("CRM_meta_timeout", &timeout)],
-    );
+    let name = resource.history_name.as_deref().unwrap_or_else(|| status.resources.fail_name(rsc));
+    let change = HistoryChange {
+        id: Some(name),
+        long_id: Some(resource.id.as_str()).filter(|id| *id != name),
+        class: definition.class.as_deref(),
+        provider: definition.provider.as_deref(),
+        agent: definition.agent.as_deref(),
+        is_only_in_cib: is_offline,
+    };
+    let data = change.data(process, status.input.release);
     request(status, task, Some(node), data)
 }

@@ -354,9 +354,14 @@ pub fn query(name: &str, host: Option<&str>) -> Document {
 #[must_use]
 pub fn forget(node: NodeKey<'_>) -> Document {
     let mut message = command(Task::RemovePeer, None);
-    node.write_as(&mut message, HOST_ID, HOST);
+    add_node(&mut message, node);
     set_root_attributes(&mut message, &[(FORGETS_NODE, Some("true"))]);
     message
+}
+
+/// Names a node in a client's request.
+pub fn add_node(request: &mut Document, node: NodeKey<'_>) {
+    node.write_as(request, HOST_ID, HOST);
 }
 
 /// Creates the message for peers from a client's `request` to remove a node's values. Passes on whether they forget the node.
@@ -426,6 +431,11 @@ pub fn name_of(message: &Document) -> Option<&str> {
 #[must_use]
 pub fn user_of(message: &Document) -> Option<&str> {
     message.attribute(message.root(), USER)
+}
+
+/// Names the user for whom a client sends a message.
+pub fn set_user(message: &mut Document, user: Option<&str>) {
+    set_root_attributes(message, &[(USER, user)]);
 }
 
 /// Returns the node that a message names.

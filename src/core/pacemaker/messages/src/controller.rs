@@ -13,7 +13,7 @@ use std::fmt;
 
 pub use crate::{
     cib::FEATURES,
-    envelope::{Request, reply},
+    envelope::{Request, empty_reply, reply},
 };
 
 /// Name of the controller's socket and CPG group, and type of its messages.

@@ -28,16 +28,33 @@ impl Request<'_> {
     /// Creates the message. `origin` is the name of the reference's function.
     #[must_use]
     pub fn document(&self, origin: &str, release: Release) -> Document {
+        let Request { task, to, from, host, reference } = *self;
+        Draft { task: Some(task), to: Some(to), from: Some(from), host, reference }.document(Some(origin), release)
+    }
+}
+
+/// A [`Request`] whose parts may be missing, as in those of C programs.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Draft<'a> {
+    pub(crate) task: Option<&'a str>,
+    pub(crate) to: Option<&'a str>,
+    pub(crate) from: Option<&'a str>,
+    pub(crate) host: Option<&'a str>,
+    pub(crate) reference: &'a str,
+}
+
+impl Draft<'_> {
+    pub(crate) fn document(&self, origin: Option<&str>, release: Release) -> Document {
         let mut message = Document::new("create_request_adv");
         let attributes = [
-            ("origin", Some(origin)),
+            ("origin", origin),
             ("t", Some("crmd")),
             ("version", Some(&release.feature_set().to_string())),
             ("subt", Some("request")),
             ("reference", Some(self.reference)),
-            (TASK, Some(self.task)),
-            ("crm_sys_to", Some(self.to)),
-            ("crm_sys_from", Some(self.from)),
+            (TASK, self.task),
+            ("crm_sys_to", self.to),
+            ("crm_sys_from", self.from),
             ("crm_host_to", self.host),
         ];
         set_root_attributes(&mut message, &attributes);
@@ -49,12 +66,20 @@ impl Request<'_> {
 /// the reference's function.
 #[must_use]
 pub fn reply(request: &Document, origin: &str, content: &Document, release: Release) -> Document {
+    let mut reply = empty_reply(request, Some(origin), release);
+    crate::controller::add_data(&mut reply, content, content.root());
+    reply
+}
+
+/// Does the same as [`reply`], without content.
+#[must_use]
+pub fn empty_reply(request: &Document, origin: Option<&str>, release: Release) -> Document {
     let asked = |name| request.attribute(request.root(), name);
     // since 3.0, a client names the daemon as the type, and ignores a reply with another one
     let kind = asked("t").filter(|kind| ["pengine", "pacemakerd"].contains(kind)).unwrap_or("crmd");
     let mut reply = Document::new("create_reply_adv");
     let attributes = [
-        ("origin", Some(origin)),
+        ("origin", origin),
         ("t", Some(kind)),
         ("version", Some(&release.feature_set().to_string())),
         ("subt", Some("response")),
@@ -65,8 +90,5 @@ pub fn reply(request: &Document, origin: &str, content: &Document, release: Rele
         ("crm_host_to", asked("src").filter(|host| !host.is_empty())),
     ];
     set_root_attributes(&mut reply, &attributes);
-    let root = reply.root();
-    let holder = reply.append_element(root, CONTENT);
-    reply.insert_copy(holder, None, content, content.root());
     reply
 }

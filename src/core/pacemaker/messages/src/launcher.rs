@@ -8,6 +8,9 @@ use core_xml::Document;
 /// Pacemakerd's socket.
 pub const NAME: &str = "pacemakerd";
 
+/// The task of a request to stop all daemons.
+pub const STOP: &str = "quit";
+
 /// Acknowledges a request whose reply follows as an event.
 pub const ACK_PENDING: Acknowledgement =
     Acknowledgement { name: "ack", function: "handle_ping_request", line: 47, status: 112, protocol: None };
@@ -38,7 +41,7 @@ impl<'a> Request<'a> {
         let attribute = |name| message.attribute(message.root(), name).unwrap_or_default();
         match attribute("crm_task") {
             "ping" => Request::Ping(attribute("crm_sys_from")),
-            "quit" => Request::Stop,
+            STOP => Request::Stop,
             "rm_node_cache" => Request::ForgetNode,
             task => Request::Unknown(task),
         }

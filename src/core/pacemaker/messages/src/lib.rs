@@ -11,6 +11,7 @@ use core_xml::{Document, NodeId};
 
 pub mod attributes;
 pub mod cib;
+pub mod client;
 pub mod controller;
 pub mod election;
 mod envelope;

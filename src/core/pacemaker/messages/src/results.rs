@@ -15,6 +15,10 @@ pub const RC_UNDETERMINED: i32 = -1022;
 pub const RC_BAD_INPUT: i32 = -1035;
 /// The result of an old function for an invalid pair of a name and a value, without its sign (`pcmk_err_bad_nvpair`).
 pub const ERR_BAD_PAIR: i32 = 216;
+/// Standard code for a daemon's socket that belongs to a stranger (`pcmk_rc_ipc_unauthorized`).
+pub const RC_UNAUTHORIZED: i32 = -1018;
+/// Standard code for a failure without a more specific one (`pcmk_rc_error`).
+pub const RC_ERROR: i32 = -1001;
 
 /// The first of pacemaker's own standard codes. The others count down from it.
 const RC_FIRST: i32 = -1001;

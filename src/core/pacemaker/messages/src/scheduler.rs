@@ -11,7 +11,7 @@ use core_xml::{Document, NodeId};
 /// The scheduler's socket, and its name in messages.
 pub const NAME: &str = "pengine";
 /// The task of planning a transition.
-const PLAN: &str = "pe_calc";
+pub const PLAN: &str = "pe_calc";
 
 /// Acknowledges a message.
 pub const ACK: Acknowledgement =

@@ -136,7 +136,7 @@ impl Daemon {
 
     fn receive(&mut self, id: Option<i32>, time: Duration) -> Result<Option<Document>, RequestError> {
         match receive(&self.client, &mut self.buffer, id, Some(Instant::now() + time), drop) {
-            Ok(text) => parse(text).map(Some),
+            Ok(message) => parse(message.text).map(Some),
             Err(ReplyError::TimedOut) => Ok(None),
             Err(ReplyError::Lost(_)) => Err(Errno::ENOTCONN.into()),
             Err(ReplyError::Invalid(error)) => Err(RequestError::because(Errno::EPROTO, error)),

@@ -11,6 +11,7 @@ mod release;
 mod remote;
 mod remote_key;
 mod request;
+pub mod settings;
 
 pub use address::Address;
 pub use cib::{CIB_BUFFER_MIN, CibManager};
@@ -57,10 +58,21 @@ pub fn connect(service: &str, least: usize) -> Result<Client, ConnectError> {
 
 /// Does the same as [`connect`]. Fails if the daemon has not accepted the connection by the deadline.
 fn connect_until(service: &str, least: usize, deadline: Option<Instant>) -> Result<Client, ConnectError> {
-    let setting = ["PCMK_ipc_buffer", "HA_ipc_buffer"].into_iter().find_map(|name| std::env::var(name).ok());
-    let client = Client::connect_until(service, least.max(buffer_size(setting.as_deref()) as usize), deadline)?;
+    let client = Client::connect_until(service, least.max(default_buffer_size() as usize), deadline)?;
     verify_server_user(&client)?;
     Ok(client)
+}
+
+/// Returns the size of IPC buffers in bytes that `PCMK_ipc_buffer` sets.
+#[must_use]
+pub fn default_buffer_size() -> u32 {
+    buffer_size(settings::option("ipc_buffer").as_deref())
+}
+
+/// Returns whether a server with this user and group runs as root, or as the expected user or group.
+#[must_use]
+pub fn is_trusted((user, group): (u32, u32), (expected_user, expected_group): (u32, u32)) -> bool {
+    user == 0 || user == expected_user || group == expected_group
 }
 
 /// Checks that the service runs as root, or as the daemons' user or group.
@@ -68,7 +80,7 @@ fn verify_server_user(client: &Client) -> Result<(), ConnectError> {
     let (user, group) = client.server_user().ok_or(Errno::ENOTCONN)?;
     let expected_user = sys_os::user_id(DAEMON_USER)?.ok_or(Errno::EINVAL)?;
     let expected_group = sys_os::group_id(DAEMON_GROUP)?.ok_or(Errno::EINVAL)?;
-    if user == 0 || user == expected_user || group == expected_group {
+    if is_trusted((user, group), (expected_user, expected_group)) {
         return Ok(());
     }
     Err(ConnectError::Foreign { user, group, expected_user, expected_group })

@@ -1,7 +1,7 @@
 //! Sends a request to a daemon and waits for its reply. Both steps block.
 
 use crate::nearest_release;
-use core_pcmk_ipc::{DecodeError, EncodeError, Flags, Format, TEXT_MAX, decode, encode};
+use core_pcmk_ipc::{DecodeError, EncodeError, Flags, Format, Message, TEXT_MAX, decode, encode};
 use core_xml::{Document, Escapes, Form};
 use nix::errno::Errno;
 use std::sync::LazyLock;
@@ -62,7 +62,7 @@ fn send_bytes(client: &Client, bytes: &[u8], deadline: Option<Instant>) -> Resul
     }
 }
 
-/// Returns the text of the reply to request `id`. Waits until `deadline`, or forever without one. Discards late replies
+/// Returns the reply to request `id`. Waits until `deadline`, or forever without one. Discards late replies
 /// to other requests, and passes their ids to `on_late`. `buffer` must have room for the connection's longest message.
 ///
 /// # Errors
@@ -73,7 +73,7 @@ pub fn receive_reply(
     id: i32,
     deadline: Option<Instant>,
     on_late: impl FnMut(i32),
-) -> Result<String, ReplyError> {
+) -> Result<Message, ReplyError> {
     receive(client, buffer, Some(id), deadline, on_late)
 }
 
@@ -84,7 +84,7 @@ pub(crate) fn receive(
     id: Option<i32>,
     mut deadline: Option<Instant>,
     mut on_late: impl FnMut(i32),
-) -> Result<String, ReplyError> {
+) -> Result<Message, ReplyError> {
     let next = if id.is_some() { Client::receive } else { Client::event };
     let is_late = |found| id.is_some_and(|id| id != found);
     let mut format = Format::default();
@@ -98,7 +98,7 @@ pub(crate) fn receive(
                     // the rest of an event is on its way, and would be unreadable for the next call
                     None if id.is_none() => deadline = deadline.map(|end| end.max(Instant::now() + TIMEOUT)),
                     None => {}
-                    Some(Ok(reply)) if !is_late(reply.id) => return Ok(reply.text),
+                    Some(Ok(reply)) if !is_late(reply.id) => return Ok(reply),
                     Some(Ok(reply)) => on_late(reply.id),
                     // the first parts of a late reply may have gone to an earlier call
                     Some(Err((_, Some((late, _))))) if is_late(late) => on_late(late),

@@ -92,7 +92,7 @@ impl Connection {
             let deadline = Some(Instant::now() + timeout);
             connection.send_now(&message, deadline)?;
             let reply = receive_reply(client, &mut vec![0; client.max_message()], id, deadline, drop).ok()?;
-            Document::parse(&reply, Limits::default()).ok()
+            Document::parse(&reply.text, Limits::default()).ok()
         };
         spawn_blocking(exchange).await.ok().flatten().ok_or(CallError::Lost)
     }

@@ -2,8 +2,8 @@
 
 use core_log::{Facility, Trace};
 use core_types::{Level, paths};
-use core_values::is_true;
 use std::path::PathBuf;
+use sys_pcmk_client::settings::{applies_to, option, parse_level};
 use sys_qb::TransportType;
 
 /// A daemon's settings.
@@ -33,12 +33,6 @@ pub struct Environment {
     pub unknown: Vec<String>,
 }
 
-/// Returns the value of the environment variable `PCMK_name`, or else of `HA_name`; `None` if neither is set.
-#[must_use]
-pub fn option(name: &str) -> Option<String> {
-    ["PCMK_", "HA_"].iter().find_map(|prefix| std::env::var(format!("{prefix}{name}")).ok())
-}
-
 /// Returns whether pacemakerd has started this daemon after the end of another one.
 #[must_use]
 pub fn is_respawned() -> bool {
@@ -57,7 +51,7 @@ impl Environment {
     fn from_options(daemon: &str, variable: &dyn Fn(&str) -> Option<String>) -> Environment {
         let mut unknown = Vec::new();
         let is_none = |text: &String| text.eq_ignore_ascii_case("none");
-        let enabled = |name| variable(name).is_some_and(|text| is_true(&text) || text.contains(daemon));
+        let enabled = |name| variable(name).is_some_and(|text| applies_to(&text, daemon));
         let log_file = variable("logfile").unwrap_or_else(|| paths::LOG.to_owned());
         let facility = variable("logfacility").unwrap_or_else(|| "daemon".to_owned());
         let transport = match variable("ipc_type").as_deref() {
@@ -100,21 +94,6 @@ pub fn log_variables(daemon: &str, variable: &dyn Fn(&str) -> Option<String>) ->
         }
     }
     variables
-}
-
-/// Returns the level with this name, or notice for an unknown one (`crm_priority2int()`).
-fn parse_level(name: &str) -> Level {
-    match name {
-        "emerg" => Level::Emergency,
-        "alert" => Level::Alert,
-        "crit" => Level::Critical,
-        "error" => Level::Error,
-        "warning" => Level::Warning,
-        "info" => Level::Info,
-        "debug" => Level::Debug,
-        "trace" => Level::Trace,
-        _ => Level::Notice,
-    }
 }
 
 #[cfg(test)]

@@ -29,13 +29,14 @@ pub use clock::{Clock, time_of_day};
 pub use cluster::{Cluster, ClusterEvent, cluster_name, configured_nodes, node_name};
 pub use connection::{CALL_TIMEOUT, CallError, Connection};
 pub use core_messages::{DAEMON_GROUP as GROUP, DAEMON_USER as USER, exit};
-pub use environment::{Environment, is_respawned, log_variables, option};
+pub use environment::{Environment, is_respawned, log_variables};
 pub use ipc::{Service, bind, serve};
 pub use logger::Logger;
 pub use processes::Processes;
 pub use remote::{Ended, RemoteLink};
 pub use request::{Request, Unreadable};
 pub use reset::{find_process, reset_host, sbd_pid};
+pub use sys_pcmk_client::settings::option;
 pub use sys_pcmk_client::{RELEASE_VARIABLE, message_text, nearest_release};
 
 use core_types::{Level, Release, paths::CORES};

@@ -1,16 +1,17 @@
 //! Log lines as pacemaker's daemons write them: the function's name in the reference, level and text.
 
-use crate::{Environment, GROUP, USER, blackbox};
+use crate::{Environment, blackbox};
 use core_log::{Trace, level_name};
 use core_types::{Level, LogLine};
 use std::cell::{Cell, LazyCell};
 use std::ffi::CStr;
-use std::fs::{File, OpenOptions, Permissions};
+use std::fs::{File, OpenOptions};
 use std::io::Write;
-use std::os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt, fchown};
+use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use sys_os::Syslog;
+use sys_pcmk_client::settings::{LOG_MODE, share_log_file};
 
 /// The daemon's log.
 pub struct Logger {
@@ -28,9 +29,6 @@ pub struct Logger {
 
 /// Minimum time between errors that store the blackbox.
 const STORE_INTERVAL: Duration = Duration::from_secs(1);
-
-/// The mode of log files if `PCMK_logfile_mode` is not set.
-const MODE: u32 = 0o660;
 
 /// The functions whose lines quote the output of agents.
 const AGENT_OUTPUT: [&str; 2] = ["log_op_output", "log_action"];
@@ -176,18 +174,10 @@ fn remove_details<'a>(function: &str, text: &'a str) -> &'a str {
     if AGENT_OUTPUT.contains(&function) { text } else { text.rsplit_once(" | ").map_or(text, |(summary, _)| summary) }
 }
 
-/// Opens or creates a log file for appending. Tries to set its `mode`, and to give it to the cluster's user and group
-/// unless that group can already read and write it.
+/// Opens or creates a log file for appending. Tries to set its `mode`, and to share it with the cluster's group.
 fn open_log_file(path: &Path, mode: Option<u32>) -> std::io::Result<File> {
-    let file = OpenOptions::new().append(true).create(true).mode(MODE).open(path)?;
-    let ids = (sys_os::user_id(USER), sys_os::group_id(GROUP));
-    let metadata = file.metadata()?;
-    if let (Ok(Some(user)), Ok(Some(group))) = ids
-        && (metadata.gid(), metadata.mode() & 0o070) != (group, 0o060)
-    {
-        let _ignored = fchown(&file, Some(user), Some(group)); // the file belongs to another user
-    }
-    let _ignored = file.set_permissions(Permissions::from_mode(mode.unwrap_or(MODE))); // likewise
+    let file = OpenOptions::new().append(true).create(true).mode(LOG_MODE).open(path)?;
+    share_log_file(&file, mode.unwrap_or(LOG_MODE));
     Ok(file)
 }
 

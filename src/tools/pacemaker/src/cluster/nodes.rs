@@ -7,30 +7,14 @@ use core_messages::{
     nodes::{self, KnownNode, Pong},
 };
 use core_status::Markup;
-use core_types::{Change, Release};
+use core_types::Release;
 use core_values::Notation;
 use core_xml::Document;
 use nix::errno::Errno;
 use std::time::Duration;
-use sys_os::variable;
 use sys_pcmk_client::{Daemon, RequestError};
 
-/// Returns the node on which the calling agent runs; `None` outside an agent.
-pub(crate) fn of_agent() -> Option<String> {
-    variable("OCF_RESKEY_CRM_meta_on_node")
-}
-
-/// Returns the node whose attributes are meant: the named one, or else the calling agent's. An agent in a bundle may be
-/// configured to use those of its container's host. `None` stands for the local node.
-pub(crate) fn attribute_owner(named: Option<String>, release: Release) -> Option<String> {
-    if named.as_ref().is_some_and(|name| !["auto", "localhost"].contains(&&*name.to_ascii_lowercase())) {
-        return named;
-    }
-    let prefix = if release.has(Change::ToolsFollowAttributeTarget) { "OCF_RESKEY_" } else { "" };
-    let meta = |name| variable(&format!("{prefix}CRM_meta_{name}"));
-    let uses_host = meta("container_attribute_target").is_some_and(|target| target.eq_ignore_ascii_case("host"));
-    meta("physical_host").filter(|_| uses_host).or_else(of_agent).or(named)
-}
+pub(crate) use sys_pcmk_client::settings::{attribute_owner, node_of_agent as of_agent};
 
 /// Sends a request to the controller, and returns the connection once it is acknowledged.
 pub(crate) fn send(request: &Document) -> Outcome<Daemon> {
