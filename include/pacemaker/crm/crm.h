@@ -34,7 +34,7 @@ extern "C" {
 /* How the names of meta-attributes begin among an agent's parameters. */
 #define CRM_META "CRM_meta"
 
-/* The program's name in logs and messages. crm_log_preinit() sets it, unless the program has. crm_exit() frees it. */
+/* The program's name in logs and messages. crm_log_preinit() sets it, unless the program has. */
 extern char *crm_system_name;
 
 /* The highest score, as a number and as text. */

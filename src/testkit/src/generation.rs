@@ -75,12 +75,23 @@ impl Generation {
     /// Compiles a program against the reference's headers. `libraries` are all of pacemaker's that it loads, directly or not.
     #[must_use]
     pub fn compile(&self, source: &Path, libraries: &[&str]) -> Program {
+        self.compile_with(&self.headers(), source, libraries)
+    }
+
+    /// Does the same against Systole's headers, so that their macros and inline functions run.
+    #[must_use]
+    pub fn compile_with_own_headers(&self, source: &Path, libraries: &[&str]) -> Program {
+        let folder = if self.is_3() { "../../include/pacemaker-3" } else { "../../include/pacemaker" };
+        self.compile_with(&Path::new(env!("CARGO_MANIFEST_DIR")).join(folder), source, libraries)
+    }
+
+    fn compile_with(&self, headers: &Path, source: &Path, libraries: &[&str]) -> Program {
         let folder = self.systole(libraries);
         let path = folder.0.join("program");
         let flags = Command::new("pkg-config").args(["--cflags", "--libs", "glib-2.0", "libxml-2.0", "libqb"]).output();
         let mut cc = Command::new("cc");
         cc.args(["-g", "-Wall", "-Werror", "-Wno-deprecated-declarations", "-Wl,--allow-shlib-undefined", "-o"]);
-        cc.arg(&path).arg(source).arg("-isystem").arg(self.headers()).args(self.is_3().then_some("-DPACEMAKER_3"));
+        cc.arg(&path).arg(source).arg("-isystem").arg(headers).args(self.is_3().then_some("-DPACEMAKER_3"));
         cc.args(libraries.iter().map(|name| self.libraries().join(self.soname(name).0)));
         cc.args(Outcome::of(&flags.expect("pkg-config runs")).stdout.split_whitespace());
         let compiled = Outcome::of(&cc.output().expect("cc runs"));

@@ -43,7 +43,7 @@ enum pcmk_ipc_dispatch {
 	pcmk_ipc_dispatch_main,
 	/* During pcmk_dispatch_ipc(). */
 	pcmk_ipc_dispatch_poll,
-	/* During the request, if they have arrived when the daemon's acknowledgement is read. */
+	/* During the request, which waits without a time limit. */
 	pcmk_ipc_dispatch_sync,
 };
 

@@ -1,0 +1,122 @@
+//! Requests to pacemakerd, and its answers (`crm/common/ipc_pacemakerd.h`). sbd resets the node if they stay away.
+
+use super::api::{Api, Expect, code_of};
+use super::event::{Storage, Zeroed, status_of};
+use super::own_request;
+use capi_ffi::pacemaker::{functions, results::RC_ERROR, text};
+use core_messages::client::{Answer, Call, Fault, LauncherAnswer};
+use core_messages::{
+    controller::task,
+    launcher::{NAME, STOP},
+};
+use core_xml::Document;
+use std::ffi::{CStr, c_char, c_int, c_uint};
+
+/// The names of the values of `enum pcmk_pacemakerd_state`.
+const STATES: &[&CStr] = &[
+    c"init",
+    c"starting_daemons",
+    c"wait_for_ping",
+    c"running",
+    c"shutting_down",
+    c"shutdown_complete",
+    #[cfg(pacemaker_3)]
+    c"remote",
+];
+/// `pcmk_pacemakerd_state_invalid`.
+const INVALID: c_int = -1;
+
+/// `pcmk_pacemakerd_api_reply_t`.
+#[repr(C)]
+struct Reply {
+    /// `enum pcmk_pacemakerd_api_reply`; 0 is unknown.
+    kind: c_uint,
+    data: Data,
+}
+
+// SAFETY: it has only numbers and pointers
+unsafe impl Zeroed for Reply {}
+
+#[repr(C)]
+union Data {
+    ping: Ping,
+    stop_code: c_int,
+}
+
+#[derive(Clone, Copy)]
+#[repr(C)]
+struct Ping {
+    part: *const c_char,
+    state: c_int,
+    last_success: libc::time_t,
+    code: c_int,
+}
+
+fn state_named(name: Option<&str>) -> c_int {
+    (0..)
+        .zip(STATES)
+        .find(|(_, state)| Some(state.to_bytes()) == name.map(str::as_bytes))
+        .map_or(INVALID, |(number, _)| number)
+}
+
+impl Reply {
+    fn fill<'a>(&mut self, message: &'a Document, storage: &mut Storage) -> Result<(), Fault<'a>> {
+        self.kind = match Answer::of(message, NAME)?.of_launcher()? {
+            LauncherAnswer::State(status, last_success) => {
+                let code =
+                    if status.result.is_some_and(|result| result.eq_ignore_ascii_case("ok")) { 0 } else { RC_ERROR };
+                self.data.ping =
+                    Ping { part: storage.text(status.part), state: state_named(status.state), last_success, code };
+                1
+            }
+            LauncherAnswer::Stop(code) => {
+                self.data.stop_code = code;
+                2
+            }
+        };
+        Ok(())
+    }
+}
+
+/// Passes one of pacemakerd's messages to the callback.
+pub(super) fn deliver(api: &Api, message: &Document) {
+    let (mut reply, mut storage) = (Reply::zeroed(), Storage::default());
+    api.deliver(status_of(reply.fill(message, &mut storage), NAME), &mut reply);
+}
+
+/// Sends a request under a client's name, by default under the program's. pacemakerd recognises sbd by it.
+///
+/// # Safety
+/// `api` is null or an object that has not been freed, and `client` null or a string.
+unsafe fn ask(api: *const Api, task: &str, client: *const c_char) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    let (api, client) = unsafe { (Api::of(api), text(client)) };
+    let call = Call { task: Some(task), to: Some(NAME), client: client.as_deref(), ..Call::default() };
+    code_of(api.and_then(|api| api.send(&own_request(NAME, call, None), Expect::Reply)))
+}
+
+// In all of these functions, `api` is null or an object that has not been freed, and texts are null or strings.
+functions! {
+    /// Asks for pacemakerd's state.
+    export fn pcmk_pacemakerd_api_ping(api: *const Api, client: *const c_char) -> c_int, or libc::EINVAL => {
+        // SAFETY: the caller's contract, passed on
+        unsafe { ask(api, task::PING, client) }
+    }
+
+    /// Asks pacemakerd to stop all daemons.
+    export fn pcmk_pacemakerd_api_shutdown(api: *const Api, client: *const c_char) -> c_int, or libc::EINVAL => {
+        // SAFETY: the caller's contract, passed on
+        unsafe { ask(api, STOP, client) }
+    }
+
+    /// Returns the state with this name.
+    export fn pcmk_pacemakerd_api_daemon_state_text2enum(name: *const c_char) -> c_int, or INVALID => {
+        // SAFETY: the caller's contract, passed on
+        state_named(unsafe { text(name) }.as_deref())
+    }
+
+    /// Returns a state's name.
+    export fn pcmk_pacemakerd_api_daemon_state_enum2text(state: c_int) -> *const c_char, or c"invalid".as_ptr() => {
+        usize::try_from(state).ok().and_then(|state| STATES.get(state)).unwrap_or(&c"invalid").as_ptr()
+    }
+}
