@@ -93,6 +93,7 @@ impl Generation {
         cc.args(["-g", "-Wall", "-Werror", "-Wno-deprecated-declarations", "-Wl,--allow-shlib-undefined", "-o"]);
         cc.arg(&path).arg(source).arg("-isystem").arg(headers).args(self.is_3().then_some("-DPACEMAKER_3"));
         cc.args(libraries.iter().map(|name| self.libraries().join(self.soname(name).0)));
+        cc.args(libraries.contains(&"crmcluster").then(|| self.libraries().join("libcpg.so.4")));
         cc.args(Outcome::of(&flags.expect("pkg-config runs")).stdout.split_whitespace());
         let compiled = Outcome::of(&cc.output().expect("cc runs"));
         assert!(compiled.success(), "{}: {}", self.version, compiled.stderr);
