@@ -188,7 +188,7 @@ enum pcmk_result_type {
 /* Stores a code's name in C and its description, where they are not NULL. Returns pcmk_rc_undetermined for statuses. */
 int pcmk_result_get_strings(int code, enum pcmk_result_type type, const char **name, const char **desc);
 
-/* Return the name in C and the description of a standard code. Like all texts here, they stay valid. */
+/* Return the name in C and the description of a standard code. They stay valid, except as for strerror(3). */
 const char *pcmk_rc_name(int rc);
 const char *pcmk_rc_str(int rc);
 

@@ -95,7 +95,7 @@ static inline GHashTable *crm_strcase_table_new(void)
 	return g_hash_table_new_full(crm_strcase_hash, crm_strcase_equal, free, free);
 }
 
-/* Copies a table of strings. Returns NULL for NULL. */
+/* Copies a table of strings, without the values that are NULL. Returns NULL for NULL. */
 GHashTable *crm_str_table_dup(GHashTable *old_table);
 
 /* Returns the number of entries; 0 for NULL. */

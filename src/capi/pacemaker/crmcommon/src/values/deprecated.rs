@@ -53,8 +53,11 @@ unsafe fn fill(buffer: *mut c_char, size: usize, text: &str) -> *mut c_char {
     buffer
 }
 
-/// Inserts copies of a key and a value into a table.
+/// Inserts copies of a key and a value into a table, unless the value is null.
 unsafe extern "C" fn insert_copies(key: gpointer, value: gpointer, table: gpointer) {
+    if value.is_null() {
+        return;
+    }
     // SAFETY: crm_str_table_dup() passes the entries of a table of strings, and a new table that frees its own
     unsafe { glib_sys::g_hash_table_replace(table.cast(), copy(key.cast()).cast(), copy(value.cast()).cast()) };
 }

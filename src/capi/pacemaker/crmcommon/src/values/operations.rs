@@ -3,31 +3,22 @@
 use super::agents::class_of;
 use capi_ffi::{
     functions, log,
-    pacemaker::{malloc_text, text},
+    pacemaker::{c_text, malloc_text, text},
     set, set_with,
 };
 use core_agents::{ExecStatus, has_failed, is_impossible, is_probe, records_parameters, split_operation_key};
 use core_messages::controller::TransitionKey;
 use core_types::leading_integer;
-use core_xml::{Document, is_name, sanitize_id};
+use core_xml::{is_name, sanitize_id};
 use glib_sys::gboolean;
 use std::{
-    ffi::{c_char, c_int, c_uint, c_void},
-    ptr::{NonNull, null, null_mut},
+    ffi::{CStr, c_char, c_int, c_uint},
+    ptr::null_mut,
 };
-use sys_xml::node::{self, XmlNode, attribute};
+use sys_xml::live::Node;
 
 /// Length of a UUID as text.
 const UUID_LENGTH: usize = 36;
-
-unsafe extern "C" {
-    fn xmlNewChild(
-        parent: *mut XmlNode,
-        namespace: *mut c_void,
-        name: *const c_char,
-        text: *const c_char,
-    ) -> *mut XmlNode;
-}
 
 /// The beginning of `lrmd_event_data_t`, which is the same in both generations.
 #[repr(C)]
@@ -97,22 +88,14 @@ fn valid_id(id: &str) -> String {
 }
 
 /// Returns the number in an attribute.
-///
-/// # Safety
-/// `entry` is null or an element.
-unsafe fn number(entry: *const XmlNode, name: &str) -> Option<i64> {
-    // SAFETY: the caller's contract, passed on
-    Some(leading_integer(&unsafe { attribute(entry, name) }?)?.0)
+fn number(entry: Node, name: &CStr) -> Option<i64> {
+    Some(leading_integer(&entry.value(name)?.to_string_lossy())?.0)
 }
 
 /// Returns whether an entry of a history is a probe.
-///
-/// # Safety
-/// `entry` is null or an element.
-unsafe fn is_probe_entry(entry: *const XmlNode) -> bool {
-    // SAFETY: the caller's contract, passed on
-    let (task, interval) = unsafe { (attribute(entry, "operation"), number(entry, "interval")) };
-    task.is_some_and(|task| is_probe(&task, u32::try_from(interval.unwrap_or(0).max(0)).unwrap_or(u32::MAX)))
+fn is_probe_entry(entry: Node) -> bool {
+    let interval = u32::try_from(number(entry, c"interval").unwrap_or(0).max(0)).unwrap_or(u32::MAX);
+    entry.value(c"operation").is_some_and(|task| is_probe(&task.to_string_lossy(), interval))
 }
 
 functions! {
@@ -182,24 +165,19 @@ functions! {
 
     /// Creates the element that configures an operation.
     export fn crm_create_op_xml(
-        parent: *mut XmlNode, prefix: *const c_char, task: *const c_char, interval: *const c_char, timeout: *const c_char,
-    ) -> *mut XmlNode, or null_mut() => {
+        parent: Option<Node>, prefix: *const c_char, task: *const c_char, interval: *const c_char, timeout: *const c_char,
+    ) -> Option<Node>, or None => {
         // SAFETY: null or strings
         let [prefix, task, interval, timeout] = [prefix, task, interval, timeout].map(|part| unsafe { text(part) });
-        let (Some(prefix), Some(task), Some(interval)) = (prefix, task, interval) else { return null_mut() };
-        let operation = if parent.is_null() {
-            node::create(&Document::new("op"))
-        } else {
-            // SAFETY: xmlNewChild(): an element and a name
-            NonNull::new(unsafe { xmlNewChild(parent, null_mut(), c"op".as_ptr(), null()) })
-        };
-        let Some(operation) = operation else { return null_mut() };
+        let (Some(prefix), Some(task), Some(interval)) = (prefix, task, interval) else { return None };
+        let operation = parent.map_or_else(|| Node::new_root(c"op"), |parent| parent.append_element(c"op"))?;
         let id = valid_id(&format!("{prefix}-{task}-{interval}"));
-        for (name, value) in [("id", Some(id)), ("interval", Some(interval)), ("name", Some(task)), ("timeout", timeout)] {
-            // SAFETY: the new element
-            unsafe { node::set_attribute(operation.as_ptr(), name, value.as_deref()) };
+        for (name, value) in [(c"id", Some(id)), (c"interval", Some(interval)), (c"name", Some(task)), (c"timeout", timeout)] {
+            if let Some(value) = value {
+                operation.set(name, c_text(&value));
+            }
         }
-        operation.as_ptr()
+        Some(operation)
     }
 
     /// Returns whether an action is a probe.
@@ -209,17 +187,12 @@ functions! {
     }
 
     /// Returns whether an entry of a history is a probe.
-    export fn pcmk_xe_is_probe(entry: *const XmlNode) -> bool, or false => {
-        // SAFETY: null or an element
-        unsafe { is_probe_entry(entry) }
-    }
+    export fn pcmk_xe_is_probe(entry: Option<Node>) -> bool, or false => { entry.is_some_and(is_probe_entry) }
 
     /// Returns whether an entry is a probe that shows that the resource cannot run on its node.
-    export fn pcmk_xe_mask_probe_failure(entry: *const XmlNode) -> bool, or false => {
-        // SAFETY: null or an element
-        let field = |name| unsafe { number(entry, name) }.and_then(|number| i32::try_from(number).ok()).unwrap_or(0);
-        // SAFETY: the same
-        is_impossible(field("op-status"), field("rc-code")) && unsafe { is_probe_entry(entry) }
+    export fn pcmk_xe_mask_probe_failure(entry: Option<Node>) -> bool, or false => {
+        let field = |name| entry.and_then(|entry| number(entry, name)?.try_into().ok()).unwrap_or(0);
+        entry.is_some_and(is_probe_entry) && is_impossible(field(c"op-status"), field(c"rc-code"))
     }
 }
 
@@ -231,10 +204,10 @@ functions! {
     }
 
     /// Returns the value of a meta-attribute's parameter in a table.
-    export fn crm_meta_value(table: *mut glib_sys::GHashTable, name: *const c_char) -> *const c_char, or null() => {
+    export fn crm_meta_value(table: *mut glib_sys::GHashTable, name: *const c_char) -> *const c_char, or std::ptr::null() => {
         // SAFETY: null or a string
-        let Some(name) = unsafe { text(name) }.filter(|_| !table.is_null()) else { return null() };
-        let key = capi_ffi::pacemaker::c_text(&core_values::meta_parameter(&name));
+        let Some(name) = unsafe { text(name) }.filter(|_| !table.is_null()) else { return std::ptr::null() };
+        let key = c_text(&core_values::meta_parameter(&name));
         // SAFETY: g_hash_table_lookup(): a table with strings as keys
         unsafe { glib_sys::g_hash_table_lookup(table, key.as_ptr().cast()) }.cast()
     }

@@ -1,16 +1,9 @@
 //! Names, descriptions and conversions of result codes (`results.h`).
 
-use capi_ffi::{
-    functions,
-    pacemaker::{c_text, results},
-    set,
-};
+use crate::xml::constant;
+use capi_ffi::{functions, pacemaker::results, set};
 use core_messages::exit;
-use std::{
-    collections::BTreeSet,
-    ffi::{CString, c_char, c_int, c_uint},
-    sync::{Mutex, PoisonError},
-};
+use std::ffi::{c_char, c_int, c_uint};
 use sys_pcmk_client::nearest_release;
 
 /// The values of `enum pcmk_result_type`.
@@ -21,15 +14,6 @@ const EXIT: c_uint = 2;
 /// The result of a function for texts after a panic.
 const UNKNOWN: *const c_char = c"Unknown".as_ptr();
 
-/// Returns a text of core's tables as a string that stays valid.
-fn lasting(text: &str) -> *const c_char {
-    static TEXTS: Mutex<BTreeSet<CString>> = Mutex::new(BTreeSet::new());
-    let mut texts = TEXTS.lock().unwrap_or_else(PoisonError::into_inner);
-    let text = c_text(text);
-    texts.insert(text.clone());
-    texts.get(&text).map_or(UNKNOWN, |text| text.as_ptr())
-}
-
 /// Returns whether the host's release knows a standard code. Reads its files only for the codes that 2.1.5 lacks.
 fn is_known(code: c_int) -> bool {
     code >= *results::own_codes(core_types::Release::OLDEST).start()
@@ -37,23 +21,23 @@ fn is_known(code: c_int) -> bool {
 }
 
 fn standard_name(code: c_int) -> *const c_char {
-    results::standard_name(code).filter(|_| is_known(code)).map_or(UNKNOWN, |name| lasting(&name))
+    results::standard_name(code).filter(|_| is_known(code)).map_or(UNKNOWN, |name| constant(&name))
 }
 
 fn standard_text(code: c_int) -> *const c_char {
     match code {
         // SAFETY: strerror(3) accepts any number
         1.. => unsafe { libc::strerror(code) },
-        _ => lasting(&results::describe_standard(if is_known(code) { code } else { -1 })),
+        _ => constant(&results::describe_standard(if is_known(code) { code } else { -1 })),
     }
 }
 
 fn legacy_name(code: c_int) -> *const c_char {
-    results::legacy_name(code).map_or(UNKNOWN, |name| lasting(&name))
+    results::legacy_name(code).map_or(UNKNOWN, |name| constant(&name))
 }
 
 fn exit_name(code: c_int) -> *const c_char {
-    lasting(u8::try_from(code).ok().and_then(exit::symbol).unwrap_or("CRM_EX_UNKNOWN"))
+    constant(u8::try_from(code).ok().and_then(exit::symbol).unwrap_or("CRM_EX_UNKNOWN"))
 }
 
 functions! {
@@ -63,7 +47,7 @@ functions! {
         let found = match kind {
             LEGACY => (legacy_name(code), standard_text(results::legacy_to_rc(code))),
             STANDARD => (standard_name(code), standard_text(code)),
-            EXIT => (exit_name(code), lasting(exit::describe_any(code))),
+            EXIT => (exit_name(code), constant(exit::describe_any(code))),
             _ => return results::RC_UNDETERMINED,
         };
         // SAFETY: null, or places for the results
@@ -90,7 +74,7 @@ functions! {
     export fn crm_exit_name(code: c_int) -> *const c_char, or UNKNOWN => { exit_name(code) }
 
     /// Describes an exit code.
-    export fn crm_exit_str(code: c_int) -> *const c_char, or UNKNOWN => { lasting(exit::describe_any(code)) }
+    export fn crm_exit_str(code: c_int) -> *const c_char, or UNKNOWN => { constant(exit::describe_any(code)) }
 
     /// Converts a standard code to an exit code.
     export fn pcmk_rc2exitc(code: c_int) -> c_uint, or exit::ERROR.into() => {

@@ -52,7 +52,7 @@ fn decode(text: &CStr) -> Cow<'_, str> {
 }
 
 /// Returns a string that is never freed. Equal texts share one.
-fn constant(text: &str) -> *const c_char {
+pub(crate) fn constant(text: &str) -> *const c_char {
     static KNOWN: Mutex<BTreeSet<CString>> = Mutex::new(BTreeSet::new());
     let (mut known, text) = (KNOWN.lock().unwrap_or_else(PoisonError::into_inner), c_text(text));
     known.insert(text.clone());

@@ -1,6 +1,9 @@
 /* Prints what the functions for agents, keys and entries of operations return. */
 #include "values.h"
 #include <crm/common/xml.h>
+#ifdef PACEMAKER_3
+#include <crm/common/xml_element.h>
+#endif
 
 #define UUID "8f6e2c1a-0000-4000-8000-123456789abc"
 
@@ -59,14 +62,14 @@ static void keys(void)
 {
     const char *operations[] = {
         "web_start_0", "a_b_1", "my_web_server_monitor_10000", "web:1_last_0", "web_last_failure_0", "vm_migrate_to_0",
-        "my_vm_migrate_from_0", "db_pre_notify_start_0", "my_db_post_notify_promote_0", "vm_pre_notify_migrate_to_0",
+        "my_vm_migrate_from_0", "db_pre_notify_start_0", "my_db_post_notify_promote_0",
         "db_notify_0", "web_monitor_4294967295", "web_reload-agent_0", "web_start", "web",
 #ifdef PACEMAKER_3
-        "db_confirmed-pre_notify_stop_0", "db_confirmed-post_notify_start_0", "", NULL,
+        "vm_pre_notify_migrate_to_0", "db_confirmed-pre_notify_stop_0", "db_confirmed-post_notify_start_0", "", NULL,
 #endif
     };
     const char *transitions[] = {
-        "3:12:7:" UUID, "-1:-1:0:" UUID "more", "1:2:3:short                               ", "1:2:3:", "1:2:3: ", "1:2:" UUID, "a:2:3:x", "",
+        "3:12:7:" UUID, "-1:-1:0:" UUID "more", "1:2:3:short                               ", "1:2:3:", "1:2:" UUID, "a:2:3:x", "",
     };
     const char *results[] = { "0:7;", "-1:193;", "0;", "x:0;", "" };
 

@@ -6,7 +6,9 @@
 
 static void show(int code)
 {
-    printf("%d: %s; %s; %s; %s;", code, pcmk_rc_name(code), pcmk_rc_str(code), pcmk_errorname(code), pcmk_strerror(code));
+    /* The text for an unknown errno only lasts until the next one. */
+    printf("%d: %s; %s;", code, pcmk_rc_name(code), pcmk_rc_str(code));
+    printf(" %s; %s;", pcmk_errorname(code), pcmk_strerror(code));
     printf(" %s; %s;", crm_exit_name(code), crm_exit_str(code));
     printf(" %d %d %d %d", pcmk_rc2exitc(code), pcmk_rc2ocf(code), pcmk_rc2legacy(code), pcmk_legacy2rc(code));
 #ifndef PACEMAKER_3
@@ -15,9 +17,10 @@ static void show(int code)
     printf("; %s\n", pcmk_exec_status_str(code));
     for (int kind = 0; kind < 5; kind++) {
         const char *name = "unset", *description = "unset";
+        int without = pcmk_result_get_strings(code, kind, NULL, NULL);
         int result = pcmk_result_get_strings(code, kind, &name, &description);
 
-        printf("  %d %d %s; %s\n", result, pcmk_result_get_strings(code, kind, NULL, NULL), name, description);
+        printf("  %d %d %s; %s\n", without, result, name, description);
     }
 }
 
