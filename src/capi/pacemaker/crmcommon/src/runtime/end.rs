@@ -96,9 +96,15 @@ functions! {
 }
 
 #[cfg(pacemaker_3)]
+unsafe extern "C-unwind" {
+    safe fn crm_xml_cleanup();
+}
+
+#[cfg(pacemaker_3)]
 functions! {
     /// Frees what the library keeps for the process, for a program that does not end with `crm_exit()`.
     export fn pcmk_common_cleanup() -> (), or () => {
+        crm_xml_cleanup();
         close();
         // SAFETY: null or from malloc(3), and only one thread uses the library
         unsafe { libc::free((&raw mut super::crm_system_name).replace(std::ptr::null_mut()).cast()) };

@@ -128,6 +128,13 @@ static void macros(void)
 	crm_log_tag(LOG_TRACE, "wanted", "own line with a tag");
 	crm_log_tag(LOG_TRACE, "unwanted", "own line with another tag");
 	crm_emerg("own emergency");
+
+	xmlDoc *document = xmlReadDoc((xmlChar *) "<one a='1'><two/></one>", NULL, NULL, 0);
+
+	crm_log_xml_notice(xmlDocGetRootElement(document), "own XML");
+	crm_log_xml_debug(xmlDocGetRootElement(document), "own XML");
+	crm_log_xml_explicit(xmlDocGetRootElement(document), "own XML");
+	xmlFreeDoc(document);
 }
 
 /* sbd starts libqb's log itself, and only sets the name and the level. */

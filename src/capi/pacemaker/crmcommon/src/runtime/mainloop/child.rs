@@ -83,9 +83,11 @@ impl Child {
     /// Returns how the child has ended, or `None` if it runs. `flags` are those of waitpid(2).
     fn wait(&self, flags: c_int) -> Option<End> {
         let (pid, mut status) = (self.pid, 0);
-        // SAFETY: waitpid(2): a valid pointer
-        let result =
-            if pid > 0 { Errno::result(unsafe { libc::waitpid(pid, &mut status, flags) }) } else { Err(Errno::ECHILD) };
+        let result = match pid {
+            // SAFETY: waitpid(2): a valid pointer
+            1.. => Errno::result(unsafe { libc::waitpid(pid, &mut status, flags) }),
+            _ => Err(Errno::ECHILD),
+        };
         match result {
             Ok(0) => None,
             Ok(_) if libc::WIFEXITED(status) => Some(End { signal: 0, code: libc::WEXITSTATUS(status) }),

@@ -124,7 +124,7 @@ fn connect(
 ) -> Result<Weak<Io>, Errno> {
     if let Err(errno) = connection.connect() {
         if log::level() == u32::from(log::STDOUT) {
-            sys_os::print_error(&format!("Connection to {} failed: {}", connection.name(), describe(errno as i32)));
+            sys_os::print_error(format_args!("Connection to {} failed: {}", connection.name(), describe(errno as i32)));
         }
         return Err(errno);
     }
