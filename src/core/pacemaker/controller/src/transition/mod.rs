@@ -56,6 +56,17 @@ pub(crate) struct Run {
     input: String,
 }
 
+/// What an action ends. On a busy node, the actions that are ready start in this order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Urgency {
+    /// A service has been down since before the transition, such as that of a lost node.
+    Outage,
+    /// The transition has stopped a service, to move or restart it.
+    Interruption,
+    /// No service waits for it.
+    None,
+}
+
 #[derive(Clone, Debug)]
 struct Graph {
     number: i64,
@@ -76,6 +87,8 @@ struct Graph {
     last_operations: BTreeMap<String, Vec<i64>>,
     /// Numbers of the probes.
     probes: BTreeSet<i64>,
+    /// Numbers of the starts that follow a stop in this transition.
+    restarts: BTreeSet<i64>,
 }
 
 impl Graph {
@@ -103,6 +116,7 @@ impl Graph {
         let probes = transition.actions().filter(|action| is_probe(&document, action.element));
         Graph {
             probes: probes.map(|action| action.id).collect(),
+            restarts: restarts_in(&document, &transition),
             number: number("transition_id").unwrap_or(-1),
             transition,
             jobs_max: count("batch-limit"),
@@ -205,12 +219,12 @@ impl Run {
 
     /// Returns the next ready action that the limits for jobs and migrations allow, and marks it as started in the
     /// graph. Unless nothing else can run, a node's shutdown waits for its operations, and changes of active resources wait
-    /// for probes: those may find what the resources depend on. Starts and promotions come first, because each ends an outage.
+    /// for probes: those may find what the resources depend on. Otherwise the order is that of [`Urgency`].
     fn next_action(&mut self, jobs: &Jobs, context: &Context) -> Option<Action> {
         if !context.leads || self.is_over() {
             return None;
         }
-        let Graph { document, transition, jobs_max, migrations_max, last_operations, probes, .. } =
+        let Graph { document, transition, jobs_max, migrations_max, last_operations, probes, restarts, .. } =
             self.graph.as_mut()?;
         let busy = busy_nodes(document, &self.active);
         let total = self.active.values().filter(|action| action.kind == ActionKind::Resource).count();
@@ -238,13 +252,15 @@ impl Run {
             };
             (total_max == 0 || total < total_max) && hosts_of(document, action).iter().all(has_room)
         };
-        let is_urgent = |action: &Action| {
-            action.kind != ActionKind::Resource
-                || matches!(document.attribute(action.element, "operation"), Some("start" | "promote" | "migrate_from"))
+        let urgency = |action: &Action| match document.attribute(action.element, "operation") {
+            _ if action.kind != ActionKind::Resource => Urgency::Outage,
+            Some("start") if restarts.contains(&action.id) => Urgency::Interruption,
+            Some("start" | "promote" | "migrate_from") => Urgency::Outage,
+            _ => Urgency::None,
         };
-        let can_start = |action: &Action| !must_wait(action) && fits_limits(action);
-        let next = transition.start_allowed(|action| is_urgent(action) && can_start(action));
-        let next = next.or_else(|| transition.start_allowed(can_start));
+        let next = [Urgency::Outage, Urgency::Interruption, Urgency::None].into_iter().find_map(|wanted| {
+            transition.start_allowed(|action| urgency(action) <= wanted && !must_wait(action) && fits_limits(action))
+        });
         // operations that never start keep no node from stopping
         next.or_else(|| if self.active.is_empty() { transition.start_allowed(fits_limits) } else { None })
     }
@@ -323,6 +339,20 @@ fn downed_nodes<'a>(document: &'a Document, action: &Action) -> impl Iterator<It
 /// Returns whether the element of an action is that of a probe.
 pub(crate) fn is_probe(graph: &Document, action: NodeId) -> bool {
     graph.attribute(action, "operation_key").is_some_and(|key| key.ends_with("_monitor_0"))
+}
+
+/// Returns the numbers of the starts whose resources an agent stops in the same transition.
+fn restarts_in(document: &Document, transition: &Transition) -> BTreeSet<i64> {
+    let with_task = |task: &'static str| {
+        let actions = transition.actions().filter(move |action| {
+            action.kind == ActionKind::Resource && document.attribute(action.element, "operation") == Some(task)
+        });
+        actions.filter_map(move |action| {
+            Some((action.id, document.attribute(action.element, "operation_key")?.rsplit_once(task)?.0))
+        })
+    };
+    let stopped: BTreeSet<&str> = with_task("stop").map(|(_, resource)| resource).collect();
+    with_task("start").filter(|(_, resource)| stopped.contains(resource)).map(|(id, _)| id).collect()
 }
 
 fn is_migration(document: &Document, action: &Action) -> bool {

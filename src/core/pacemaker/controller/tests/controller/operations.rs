@@ -173,11 +173,11 @@ fn a_changed_job_limit_counts_at_once() {
 }
 
 #[test]
-fn starts_pass_other_operations_on_a_busy_node() {
+fn a_busy_node_ends_outages_first_and_then_interruptions() {
     let mut cluster = Cluster::with_agents();
     cluster.set_option("node-action-limit", "1");
-    cluster.run(&["a_stop_0", "b_stop_0", "c_start_0", "d_promote_0"].map(|key| operation(key, 2, "")));
-    for key in ["c_start_0", "d_promote_0", "a_stop_0", "b_stop_0"] {
+    cluster.run(&["a_stop_0", "b_stop_0", "b_start_0", "c_start_0", "d_promote_0"].map(|key| operation(key, 2, "")));
+    for key in ["c_start_0", "d_promote_0", "b_start_0", "a_stop_0", "b_stop_0"] {
         assert_eq!(cluster.executors.runs.last().map(|run| run.key.as_str()), Some(key));
         cluster.finish(key, 0);
     }
