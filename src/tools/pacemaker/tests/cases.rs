@@ -13,8 +13,18 @@ use testkit::{
 const EVERY: usize = 100;
 
 /// Cases that are always taken, because few others have their features.
-const RARE: [&str; 6] =
-    ["594", "anon-instance-pending", "bug-lf-2606", "bundle-order-partial", "order-sets", "ticket-group-12"];
+const RARE: [&str; 10] = [
+    "594",
+    "bug-lf-1852",
+    "container-is-remote-node",
+    "leftover-pending-monitor",
+    "ordered-set-natural",
+    "anon-instance-pending",
+    "bug-lf-2606",
+    "bundle-order-partial",
+    "order-sets",
+    "ticket-group-12",
+];
 
 /// Cases for which the reference prints freed memory as the id of a colocation.
 const RANDOM_IDS: [&str; 3] = ["tags-coloc-order-2.xml", "template-rsc-sets-1.xml", "template-rsc-sets-3.xml"];

@@ -151,12 +151,50 @@ pub(crate) fn remarks(status: &Status) -> Vec<Remark> {
         }
     }
     audit_constraints(status, &mut audit);
+    if status.has(Change::MoreWarnings) {
+        audit_old_values(status, &mut audit);
+    }
     audit.remarks
 }
 
 /// Returns the problems that planning has reported and that the configuration causes.
 pub(crate) fn config_problems(status: &Status) -> impl Iterator<Item = &LogLine> {
     status.log.problems().iter().filter(|line| !NOT_OF_CONFIGURATION.contains(&line.function))
+}
+
+/// Reports the value `#default`, the old names of roles, and the `ordering` of sets.
+fn audit_old_values(status: &Status, audit: &mut Audit) {
+    let cib = &status.input.cib;
+    for element in cib.child(cib.root(), Some("configuration")).into_iter().flat_map(|top| cib.walk(top).nodes()) {
+        let field = |name| cib.attribute(element, name);
+        let pair = field("name").zip(field("value")).filter(|_| cib.is_named(element, "nvpair"));
+        if let Some((name, _)) = pair.filter(|(_, value)| is_one_of(value, &["#default"])) {
+            let text = format!(
+                "Support for setting meta-attributes (such as {name}) to the explicit value '#default' is deprecated and will be \
+                 removed in a future release"
+            );
+            audit.warn("unpack_attr_set", text);
+        }
+        if cib.is_named(element, "resource_set") && field("ordering").is_some_and(|value| !is_one_of(value, &["group"]))
+        {
+            let subject =
+                format!("'ordering' other than 'group' in resource_set (such as {})", field("id").unwrap_or_default());
+            audit.deprecate_setting("ordering", "unpack_colocation_set", &subject, "");
+        }
+        let target = pair.filter(|(name, _)| *name == "target-role").map(|(_, role)| role);
+        for role in ["role", "rsc-role", "with-rsc-role"].into_iter().filter_map(field).chain(target) {
+            for (old, new) in
+                [("Master", "Promoted"), ("Slave", "Unpromoted")].into_iter().filter(|(old, _)| is_one_of(role, &[old]))
+            {
+                audit.deprecate_setting(
+                    old,
+                    "pcmk_parse_role",
+                    &format!("the {old} role"),
+                    &format!(". Use {new} instead."),
+                );
+            }
+        }
+    }
 }
 
 /// Reports duplicate node names, unknown and deprecated node types, and states of nodes that are not configured.

@@ -244,6 +244,8 @@ changes! {
     MaintenanceIsShown: [2, 1, 6];
     /// Scores, summaries and simulations have the words of 3.0.
     NewWording: [2, 1, 8];
+    /// There are warnings about `#default`, old names of roles, the `ordering` of sets, and orders that make a guest wait for its content.
+    MoreWarnings: [2, 1, 8];
     /// The first transition has the number 1.
     TransitionsCountFromOne: [2, 1, 9];
     /// The exit codes of agents have the words of pacemaker's own exit codes.

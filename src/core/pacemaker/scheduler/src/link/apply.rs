@@ -2,6 +2,7 @@
 
 use crate::{ActionFlags, ActionIds, Draft, End, LinkId, Order, OrderFlags, graph::is_input};
 use core_status::{Role, Task};
+use core_types::{Change, Level};
 use std::collections::HashSet;
 
 /// Links each action at the first end of an order with each at the other end.
@@ -41,7 +42,14 @@ pub(super) fn disable_invalid_links(draft: &mut Draft) {
     for action in draft.actions.newest_first() {
         for index in (0..draft.links.before(action).len()).rev() {
             let link = draft.links.before(action)[index];
-            if makes_container_wait_for_content(draft, link) || makes_migration_wait_for_itself(draft, link) {
+            let is_invalid = makes_container_wait_for_content(draft, link);
+            if is_invalid && draft.status.has(Change::MoreWarnings) {
+                let ends =
+                    [draft.links[link].first, action].map(|end| draft[end].rsc.map_or("", |rsc| &draft.status[rsc].id));
+                let text = format!("Invalid ordering constraint between {} and {}", ends[0], ends[1]);
+                draft.status.log.report(Level::Warning, "ordering_is_invalid", text);
+            }
+            if is_invalid || makes_migration_wait_for_itself(draft, link) {
                 draft.links[link].disable();
             }
         }
