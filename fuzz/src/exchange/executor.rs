@@ -1,14 +1,19 @@
-//! The executor, with two privileged clients and one without rights. Agents, the fencer and systemd report success.
+//! A remote node's executor, with a controller, a privileged client, one without rights, and one of the relay.
+//! Agents, the fencer and systemd report success.
 
 use super::{Daemons, Exchange, Wire, agent_exit, kind, read_agent_exit, script};
 use crate::edit::check;
 use core_agents::{Class, StartError, UnitAnswer, UnitCall};
-use core_executor::{Action, ClientIdentity, Executor, Now, OperationId, check_watchdog_timeout, decode_result};
+use core_executor::{
+    Action, ClientIdentity, Executor, Now, OperationId, Relay, RelayAction, RelayedClient, check_watchdog_timeout,
+    decode_result,
+};
 use core_messages::{
-    executor::{self, Command, Execution, Registration, options},
+    executor::{self, Command, Execution, ProxyMessage, Registration, options},
     fencer::{self, FenceResult},
 };
 use core_pcmk_ipc::ClientId;
+use core_types::Release;
 use core_xml::Document;
 use std::{collections::BTreeSet, time::Duration};
 
@@ -18,6 +23,8 @@ const CLASSES: [&str; 6] = ["ocf", "lsb", "service", "systemd", "nagios", "stoni
 const REQUESTS_PER_CLASS: u16 = 8;
 /// The number of clients. The last one has no rights.
 const CLIENTS: u8 = 3;
+/// The session of the relay's client.
+const SESSION: &str = "session";
 
 /// The sender of a message.
 #[derive(Clone)]
@@ -45,12 +52,20 @@ fn clocks(now: Duration) -> Now {
 impl Executors {
     fn start() -> Executors {
         let (agents, started) = (BTreeSet::new(), BTreeSet::new());
-        let mut executors = Executors { machine: Executor::default(), agents, is_out_of_processes: false, started };
+        let mut executors = Executors {
+            machine: Executor::for_remote_node(Release::OLDEST, None),
+            agents,
+            is_out_of_processes: false,
+            started,
+        };
         (0..CLIENTS).for_each(|client| executors.connect(client));
         executors
     }
 
     fn connect(&mut self, client: u8) {
+        if client == 0 {
+            return self.machine.connect_remote(ClientId(0), "0".to_owned());
+        }
         let identity = ClientIdentity { uuid: client.to_string(), pid: 1, privileged: client + 1 < CLIENTS };
         self.machine.connect(ClientId(client.into()), identity);
     }
@@ -135,11 +150,21 @@ impl Daemons for Executors {
 
     fn requests() -> Vec<Document> {
         let alert = Command::alert(Some("alert"), Some("/alert"), 30_000, [("CRM_alert_kind", "node")]);
+        let (session, payload) = (Some(SESSION), &Document::new("ack"));
+        let relayed = [
+            ProxyMessage::Event { session, payload },
+            ProxyMessage::Response { session, id: 1, payload },
+            ProxyMessage::ShutdownAccepted,
+            ProxyMessage::ShutdownRefused,
+            ProxyMessage::Destroy { session },
+        ];
         let commands =
             CLASSES.into_iter().flat_map(life_of).chain([alert, Command::poke(), Command::check(Some("10s"))]);
         commands
             .map(|command| command.document("token"))
-            .chain([executor::registration(Some("tool"), false, core_types::Release::OLDEST)])
+            .chain([executor::registration(Some("tool"), false, Release::OLDEST)])
+            .chain([executor::registration(Some("controller"), true, Release::OLDEST)])
+            .chain(relayed.iter().map(ProxyMessage::document))
             .collect()
     }
 
@@ -164,7 +189,7 @@ impl Daemons for Executors {
 
     fn cause_event(&mut self, number: u16, now: Duration) {
         let now = clocks(now);
-        match number % 5 {
+        match number % 7 {
             0 => {
                 self.machine.disconnect(ClientId(0), now);
                 self.connect(0);
@@ -172,7 +197,16 @@ impl Daemons for Executors {
             1 => self.machine.fencer_lost(now),
             2 => self.machine.job_removed("/unit", now),
             3 => self.is_out_of_processes = true,
-            _ => self.machine.shut_down(now),
+            4 => self.machine.shut_down(now),
+            5 => self.machine.relay().into_iter().for_each(|relay| relay.handle_termination(now.monotonic)),
+            _ => self.machine.relay().into_iter().for_each(|relay| {
+                let (id, client) = (
+                    ClientId(CLIENTS.into()),
+                    RelayedClient { uuid: SESSION.to_owned(), pid: 1, user: "root".to_owned() },
+                );
+                relay.handle_disconnect(id);
+                relay.handle_connect(id, client, 0);
+            }),
         }
     }
 
@@ -190,6 +224,11 @@ impl Daemons for Executors {
             actions.into_iter().for_each(|action| self.carry_out_action(action, wire, clocks(now)));
             actions = self.machine.take_actions();
         }
+        for action in self.machine.relay().into_iter().flat_map(Relay::take_actions) {
+            if let RelayAction::Notify(_, message) | RelayAction::Deliver(_, _, message) = action {
+                check(&message);
+            }
+        }
     }
 }
 
@@ -198,11 +237,17 @@ pub fn run(input: &[u8]) {
     Exchange::run(Executors::start(), input);
 }
 
-/// Returns an input for the life of each resource, and one with the other requests.
+/// Returns an input for the life of each resource, one with the other requests, and one for the relay.
 pub(crate) fn seeds() -> Vec<Vec<u8>> {
     let steps = |request| [(kind::REQUEST, request), (kind::DELIVER, 9), (kind::WAIT, 3), (kind::DELIVER, 9)];
     let life = |class| script((class * REQUESTS_PER_CLASS..(class + 1) * REQUESTS_PER_CLASS).flat_map(steps));
-    (0..=CLASSES.len() as u16).map(life).collect()
+    let others = CLASSES.len() as u16 * REQUESTS_PER_CLASS;
+    let relay = script(
+        [(kind::REQUEST, others + 4), (kind::EVENT, 6), (kind::EVENT, 5)]
+            .into_iter()
+            .chain((others + 5..others + 10).flat_map(steps)),
+    );
+    (0..=CLASSES.len() as u16).map(life).chain([relay]).collect()
 }
 
 #[cfg(test)]

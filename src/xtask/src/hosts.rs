@@ -3,14 +3,14 @@
 use crate::{
     Result,
     builds::{DAEMONS, for_hosts},
-    layout::{Layout, TOOLS, links},
+    layout::{Layout, REMOTE_DAEMON, TOOLS, links},
     stage::Stage,
 };
 use std::path::Path;
 use testkit::{cluster::conf::NetworkSettings, stack::Stack};
 
 /// Starts a host for each letter of `members`, with logs in `folder`. `quorum` has additional lines
-/// for the quorum section. No daemon runs yet. The remote node has the tools of the first member.
+/// for the quorum section. No daemon runs yet. The remote node has the daemon and the tools of the first member.
 pub(crate) fn start_hosts_in(
     folder: &Path,
     members: &str,
@@ -24,7 +24,9 @@ pub(crate) fn start_hosts_in(
         replace_daemons(&mut stack, host, letter, stage)?;
     }
     if members.starts_with(['a', 'A']) {
-        let remote = stack.remote();
+        let (remote, old) = (stack.remote(), stack.remote_daemon()?);
+        let replaced = stack.replace_tool(remote, &stage.program(REMOTE_DAEMON), &old.to_string_lossy());
+        replaced.map_err(|error| format!("{}: {error}", old.display()))?;
         replace_tools(&mut stack, remote, stage)?;
     }
     Ok(stack)

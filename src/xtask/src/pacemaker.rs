@@ -21,7 +21,7 @@ use testkit::{
 /// corosync, `r` with the reference's, `a` with all of Systole's daemons, `t` with Debian 13. The other letters have one of
 /// Systole's daemons on the reference's corosync ([`builds::DAEMONS`]). A capital letter has the same parts of Systole on Debian 13. `rrt` and
 /// `ttt` are the controls for the other clusters with Debian 13.
-const TRIALS: [(&str, &str, &[Step]); 54] = [
+const TRIALS: [(&str, &str, &[Step]); 56] = [
     ("ooo", "", &PACEMAKER),
     ("roo", "", &PACEMAKER),
     ("rro", "", &PACEMAKER),
@@ -47,6 +47,7 @@ const TRIALS: [(&str, &str, &[Step]); 54] = [
     ("rr", TWO_NODES, &REMOTES),
     ("ra", TWO_NODES, &REMOTES),
     ("aa", TWO_NODES, &REMOTES),
+    ("ar", TWO_NODES, &REMOTES),
     ("rrt", "", &RELEASES),
     ("rot", "", &RELEASES),
     ("rat", "", &RELEASES),
@@ -72,6 +73,7 @@ const TRIALS: [(&str, &str, &[Step]); 54] = [
     ("aaA", "", &RELEASES),
     ("AA", TWO_NODES, &REMOTES),
     ("tA", TWO_NODES, &REMOTES),
+    ("At", TWO_NODES, &REMOTES),
     // without faults: if the older node is away, it cannot join again
     ("aA", TWO_NODES, REMOTES.split_at(4).0),
     ("Aa", TWO_NODES, REMOTES.split_at(4).0),

@@ -22,6 +22,12 @@ pub const REMOTE_KEY: &str = "/etc/pacemaker/authkey";
 pub const CIB_CLIENT_KEYS: &str = "/etc/pacemaker/cib-credentials";
 /// Folder of the CIB's schemas.
 pub const SCHEMAS: &str = "/usr/share/pacemaker";
+/// The schemas that a remote node has fetched from its cluster.
+pub const FETCHED_SCHEMAS: &str = "/var/lib/pacemaker/schemas";
+/// The variables for `pacemaker-remoted` in a bundle's container.
+pub const CONTAINER_SETTINGS: &str = "/etc/pacemaker/pcmk-init.env";
+/// Its log there.
+pub const CONTAINER_LOG: &str = "/var/log/pcmk-init.log";
 
 /// Folder of pacemaker's permanent state.
 pub const STATE: &str = "/var/lib/pacemaker";

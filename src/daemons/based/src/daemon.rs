@@ -2,7 +2,6 @@
 
 use crate::SERVICES;
 use crate::disk::Disk;
-use crate::remote::clients::Remotes;
 use crate::schemas::ThisHost;
 use core_cib::manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Exit, Manager, RawReply, System};
 use core_messages::cib::Login;
@@ -12,7 +11,9 @@ use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::rc::Rc;
 use std::time::Duration;
-use sys_pcmk::{Cluster, ClusterEvent, Connections, Environment, Logger, Peer, Request, Service, Unreadable, exit};
+use sys_pcmk::{
+    Cluster, ClusterEvent, Connections, Environment, Logger, Peer, Remotes, Request, Service, Unreadable, exit,
+};
 use tokio::{sync::Notify, task::spawn_blocking};
 
 /// Maximum number of replies that await their compression. Further ones are compressed at once, which slows all clients down.

@@ -1,17 +1,21 @@
 //! The state that all tasks share, and the execution of the executor's actions.
 
+use crate::Kind;
 use crate::events::{Event, Events};
 use crate::fencer::{self, Fencer};
 use crate::processes;
 use crate::records::{self, Records};
+use crate::remote::{self, Remote};
 use crate::units::{self, Systemd};
 use core_agents::Invocation;
-use core_executor::{Action, ClientIdentity, Executor, Now, OperationId, check_watchdog_timeout};
+use core_executor::{Action, ClientIdentity, Executor, Now, OperationId, Relay, RelayedClient, check_watchdog_timeout};
 use core_messages::executor::without_output;
 use core_pcmk_ipc::ClientId;
 use core_types::Level;
 use core_xml::Document;
+use nix::errno::Errno;
 use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::Duration;
 use sys_pcmk::{Connections, Delivery, Environment, Logger, Peer, Processes, Request, Service, Unreadable, exit};
@@ -35,17 +39,30 @@ pub(crate) struct Daemon {
     events: Rc<Events>,
     /// Notified when the executor's next timer may have changed.
     timer: Notify,
+    pub(crate) remote: Remote,
+    /// The clients of the relay's sockets.
+    relayed: RefCell<BTreeSet<ClientId>>,
+    /// Notified when the daemon is to end.
+    pub(crate) exit: Notify,
 }
 
 impl Daemon {
-    pub(crate) fn new(environment: Environment, spawner: Spawner, logger: Rc<Logger>) -> Daemon {
+    pub(crate) fn new(kind: Kind, environment: Environment, spawner: Spawner, logger: Rc<Logger>) -> Daemon {
         let events = Rc::new(Events::default());
         let ended = events.clone();
         let on_end = move |id, exit| ended.add(Event::Ended(id, exit));
         let fencer = Fencer::new(environment.buffer as usize, events.clone(), logger.clone());
+        let (release, connections) = (sys_pcmk::release(), Connections::new(environment, logger.clone()));
+        let (executor, connections) = match kind {
+            Kind::Local => (Executor::new(release), connections.with_configured_limit()),
+            Kind::Remote => (Executor::for_remote_node(release, sys_pcmk::option("node_start_state")), connections),
+        };
         Daemon {
-            executor: RefCell::new(Executor::new(sys_pcmk::release())),
-            connections: Connections::new(environment, logger.clone()).with_configured_limit(),
+            executor: RefCell::new(executor),
+            connections,
+            remote: Remote::new(logger.clone()),
+            relayed: RefCell::default(),
+            exit: Notify::new(),
             processes: Rc::new(Processes::new(spawner, logger.clone(), on_end)),
             fencer: Rc::new(fencer),
             systemd: Rc::new(Systemd::new(events.clone(), logger.clone())),
@@ -81,13 +98,18 @@ impl Daemon {
     }
 
     /// Calls a function of the executor after it has handled all earlier events. Carries out the resulting actions.
-    fn with_executor(&self, call: impl FnOnce(&mut Executor, Now)) {
+    pub(crate) fn with_executor(&self, call: impl FnOnce(&mut Executor, Now)) {
         while let Some(event) = self.events.next() {
             self.handle_event(event);
         }
         let now = self.connections.clock().now();
         call(&mut self.executor.borrow_mut(), now);
         self.run_actions();
+    }
+
+    /// Does the same for a function of the relay.
+    fn with_relay(&self, call: impl FnOnce(&mut Relay)) {
+        self.with_executor(|executor, _| _ = executor.relay().map(call));
     }
 
     /// Passes an event of a process, the fencer or systemd to the executor, and carries out the resulting actions.
@@ -118,7 +140,7 @@ impl Daemon {
             }
             for action in actions {
                 match action {
-                    Action::Reply(to, message, reply) => self.connections.send(to, Delivery::Reply(message), &reply),
+                    Action::Reply(to, message, reply) => self.reply(to, message, &reply),
                     Action::Notify(to, notice) => to.into_iter().for_each(|to| self.notify(to, &notice)),
                     Action::Start(id, invocation) => self.start_agent(id, &invocation),
                     Action::Kill(id, group) => {
@@ -136,6 +158,8 @@ impl Daemon {
                 }
             }
         }
+        let actions = self.executor.borrow_mut().relay().map(Relay::take_actions);
+        actions.into_iter().flatten().for_each(|action| remote::carry_out(self, action));
         self.records.remove_ended(&self.executor.borrow());
         self.timer.notify_one();
     }
@@ -169,9 +193,17 @@ impl Daemon {
         }
     }
 
+    fn reply(&self, to: ClientId, message: i32, reply: &Document) {
+        if !self.remote.send(to, Delivery::Reply(message), reply) {
+            self.connections.send(to, Delivery::Reply(message), reply);
+        }
+    }
+
     /// Sends an event. If it is too long, leaves out the agent's output, so that the result arrives.
     fn notify(&self, to: ClientId, notice: &Document) {
-        if let Err(error) = self.connections.try_send_result(to, Delivery::Event, notice, without_output) {
+        if !self.remote.send(to, Delivery::Event, notice)
+            && let Err(error) = self.connections.try_send_result(to, Delivery::Event, notice, without_output)
+        {
             self.connections.log_too_long(error);
             self.log(Level::Warning, "send_client_notify", "Could not notify client: Message too long | rc=90");
         }
@@ -182,6 +214,7 @@ impl Daemon {
         let text = format!("Terminating with {} clients", self.executor.borrow().clients());
         self.log(Level::Info, "lrmd_exit", &text);
         self.connections.close();
+        self.remote.close();
         self.with_executor(Executor::shut_down);
     }
 
@@ -205,17 +238,39 @@ impl Service for Daemon {
         &self.connections
     }
 
-    fn handle_connect(self: &Rc<Daemon>, id: ClientId, peer: &Peer, _socket: usize) {
+    // The executor's own socket comes before the relay's.
+    fn refusal(&self, socket: usize) -> Option<Errno> {
+        let socket = socket.checked_sub(1)?;
+        (!self.executor.borrow_mut().relay()?.admits(socket)).then_some(Errno::EREMOTEIO)
+    }
+
+    fn handle_connect(self: &Rc<Daemon>, id: ClientId, peer: &Peer, socket: usize) {
+        if let Some(socket) = socket.checked_sub(1) {
+            self.relayed.borrow_mut().insert(id);
+            let client = RelayedClient { uuid: peer.uuid.clone(), pid: peer.pid, user: peer.user.clone() };
+            return self.with_relay(|relay| relay.handle_connect(id, client, socket));
+        }
         let identity = ClientIdentity { uuid: peer.uuid.clone(), pid: peer.pid, privileged: peer.is_privileged };
         self.with_executor(|executor, _| executor.connect(id, identity));
     }
 
     fn handle_disconnect(self: &Rc<Daemon>, id: ClientId, _peer: &Peer) {
-        self.with_executor(|executor, now| executor.disconnect(id, now));
+        if self.relayed.borrow_mut().remove(&id) {
+            self.with_relay(|relay| relay.handle_disconnect(id));
+        } else {
+            self.with_executor(|executor, now| executor.disconnect(id, now));
+        }
     }
 
     fn handle_request(self: &Rc<Daemon>, request: Request) {
         let from = request.client;
+        if self.relayed.borrow().contains(&from) {
+            let message = request
+                .message
+                .inspect_err(|error| self.log(Level::Error, "pcmk__client_data2xml", &error.to_string()));
+            let request = request.header.zip(message.as_ref().ok()).map(|((id, flags), message)| (id, flags, message));
+            return self.with_relay(|relay| relay.handle_request(from, request));
+        }
         match (request.awaited_id(), request.message) {
             (Some(id), Ok(message)) => self.with_executor(|executor, now| executor.receive(from, id, &message, now)),
             (None, Ok(_) | Err(Unreadable::Xml(..))) => {

@@ -44,9 +44,28 @@ impl<U: Ord + Copy> AdmissionGate<U> {
         if count >= HANDSHAKES_MAX && !self.drop_oldest(user) {
             return None;
         }
+        Some(self.add(user))
+    }
+
+    /// Returns a slot in any case, for clients whose requests prove nothing. If the user has `own_max` handshakes, drops one of
+    /// them. If all have `total_max`, drops one of the user with the most. That is the oldest, preferably without a request.
+    pub fn force_entry(&self, user: U, own_max: usize, total_max: usize) -> HandshakeSlot<U> {
+        let counts: Vec<(usize, U)> = self.0.borrow().iter().map(|(user, all)| (all.len(), *user)).collect();
+        let is_full = counts.iter().map(|(count, _)| count).sum::<usize>() >= total_max;
+        let own = counts.iter().find(|(count, other)| *other == user && *count >= own_max);
+        if let Some((_, loser)) = own.or_else(|| counts.iter().max().filter(|_| is_full))
+            && !self.drop_oldest(*loser)
+            && let Some(oldest) = self.0.borrow_mut().get_mut(loser).and_then(VecDeque::pop_front)
+        {
+            oldest.dropped.notify_one();
+        }
+        self.add(user)
+    }
+
+    fn add(&self, user: U) -> HandshakeSlot<U> {
         let handshake = Rc::new(Handshake::default());
         self.0.borrow_mut().entry(user).or_default().push_back(handshake.clone());
-        Some(HandshakeSlot { gate: self.0.clone(), user, handshake })
+        HandshakeSlot { gate: self.0.clone(), user, handshake }
     }
 
     /// Drops the user's oldest handshake whose client has not sent its request. Returns whether there was one.
@@ -92,6 +111,18 @@ mod tests {
         runtime.block_on(async {
             tokio::select! { biased; () = slot.dropped() => true, () = std::future::ready(()) => false }
         })
+    }
+
+    #[test]
+    fn a_forced_entry_costs_the_user_with_the_most_handshakes_one() {
+        let gate = AdmissionGate::default();
+        let slots = [1, 2, 2, 3].map(|user| gate.force_entry(user, 2, 4));
+        slots.iter().for_each(HandshakeSlot::record_request);
+        let dropped = || slots.iter().map(is_dropped).collect::<Vec<_>>();
+        let silent = gate.force_entry(2, 2, 4);
+        assert_eq!(dropped(), [false, true, false, false]);
+        let _other = gate.force_entry(4, 2, 4);
+        assert!(is_dropped(&silent) && !dropped().contains(&true));
     }
 
     #[test]

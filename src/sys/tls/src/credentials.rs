@@ -1,7 +1,7 @@
 //! What one end of a session proves its identity with, and checks the other end against.
 
 use crate::{TlsError, check, ffi, library::gnutls};
-use std::ffi::{CStr, CString, c_int, c_uint, c_void};
+use std::ffi::{CStr, CString, c_char, c_int, c_uint, c_void};
 use std::ptr::null_mut;
 
 /// The variables that name the files of [`Certificates`].
@@ -84,6 +84,32 @@ fn read_files<const N: usize>(
     }
 }
 
+/// A function that returns a server's current key.
+pub(crate) type KeySource = fn() -> Option<Vec<u8>>;
+
+/// Gives GnuTLS a copy of the key from the session's [`KeySource`]. Returns -1 if there is none.
+unsafe extern "C" fn provide_key(
+    session: ffi::gnutls_session_t,
+    _user: *const c_char,
+    key: *mut ffi::gnutls_datum_t,
+) -> c_int {
+    let Ok(tls) = gnutls() else { return -1 };
+    // SAFETY: sessions with this callback have a `KeySource` as their pointer, or null, which is `None`
+    let source = unsafe { std::mem::transmute::<*mut c_void, Option<KeySource>>(tls.gnutls_session_get_ptr(session)) };
+    let Some(bytes) = source.and_then(|source| source()) else { return -1 };
+    let Ok(size) = c_uint::try_from(bytes.len()) else { return -1 };
+    // SAFETY: GnuTLS passes a writable datum, and releases its data with free(3)
+    unsafe {
+        let data = libc::malloc(bytes.len()).cast::<u8>();
+        if data.is_null() {
+            return -1;
+        }
+        data.copy_from_nonoverlapping(bytes.as_ptr(), bytes.len());
+        key.write(ffi::gnutls_datum_t { data, size });
+    }
+    0
+}
+
 impl Credentials {
     /// Allocates a client's credentials for anonymous key exchange.
     pub(crate) fn anonymous_client() -> Result<Credentials, TlsError> {
@@ -131,6 +157,20 @@ impl Credentials {
         read_files([path], 0, |tls, [path]| unsafe {
             tls.gnutls_psk_set_server_credentials_file(made, path.as_ptr())
         })?;
+        Ok(credentials)
+    }
+
+    /// Allocates a server's credentials with one key for all users. The pointer of each session must be a [`KeySource`].
+    pub(crate) fn key_of_server(level: ffi::gnutls_sec_param_t) -> Result<Credentials, TlsError> {
+        let tls = gnutls()?;
+        let mut made = null_mut();
+        // SAFETY: gnutls_psk_allocate_server_credentials(3): a writable pointer; freed in drop
+        check(unsafe { tls.gnutls_psk_allocate_server_credentials(&mut made) })?;
+        let credentials = Credentials::KeysOfServer(made);
+        // SAFETY: gnutls_psk_set_server_credentials_function(3): credentials and a callback
+        unsafe { tls.gnutls_psk_set_server_credentials_function(made, Some(provide_key)) };
+        // SAFETY: gnutls_psk_set_server_known_dh_params(3): credentials, and one of its levels
+        check(unsafe { tls.gnutls_psk_set_server_known_dh_params(made, level) })?;
         Ok(credentials)
     }
 

@@ -2,7 +2,7 @@
 
 use crate::{schema::Schema, stylesheet, tree::Tree};
 use core_schema::{Catalogue, Engine, Message, Schemas, Severity, Subject, Verdict};
-use core_types::paths::SCHEMAS;
+use core_types::paths::{FETCHED_SCHEMAS, SCHEMAS};
 use core_xml::Document;
 use std::{
     cell::RefCell,
@@ -15,8 +15,26 @@ use std::{
 /// Returns the folder that the environment names (`PCMK_schema_directory`), or else [`SCHEMAS`].
 #[must_use]
 pub fn schema_folder() -> PathBuf {
-    let named = std::env::var_os("PCMK_schema_directory").filter(|named| !named.is_empty());
-    PathBuf::from(named.unwrap_or_else(|| SCHEMAS.into()))
+    named_by("PCMK_schema_directory", SCHEMAS)
+}
+
+/// Returns the folder for the schemas that a remote node gets from its cluster (`PCMK_remote_schema_directory`).
+#[must_use]
+pub fn fetched_schema_folder() -> PathBuf {
+    named_by("PCMK_remote_schema_directory", FETCHED_SCHEMAS)
+}
+
+fn named_by(variable: &str, default: &str) -> PathBuf {
+    std::env::var_os(variable).filter(|named| !named.is_empty()).unwrap_or_else(|| default.into()).into()
+}
+
+/// Returns the names of a folder's files.
+fn names_in(path: &Path) -> io::Result<Vec<OsString>> {
+    fs::read_dir(path)?.map(|entry| entry.map(|entry| entry.file_name())).collect()
+}
+
+fn catalogue_of(names: &[OsString]) -> Catalogue {
+    Catalogue::from_files(names.iter().filter_map(|name| name.to_str()))
 }
 
 /// A folder of schemas (`.rng`) and stylesheets (`.xsl`).
@@ -28,15 +46,24 @@ pub struct Folder {
 }
 
 impl Folder {
-    /// Opens the schemas of a folder.
+    /// Opens the schemas of a folder, and those in [`fetched_schema_folder`].
     ///
     /// # Errors
     /// The folder can't be read. The reference's tools then continue without schemas: with [`Folder::empty`].
     pub fn open(path: &Path) -> io::Result<Schemas<Folder>> {
-        let names: Vec<OsString> =
-            fs::read_dir(path)?.map(|entry| entry.map(|entry| entry.file_name())).collect::<io::Result<_>>()?;
-        let catalogue = Catalogue::from_files(names.iter().filter_map(|name| name.to_str()));
-        Ok(Schemas::new(catalogue, Folder::at(path)))
+        let mut names = names_in(path)?;
+        // only remote nodes have that folder
+        let fetched = names_in(&fetched_schema_folder()).unwrap_or_default();
+        names.extend(fetched.into_iter().filter(|name| !path.join(name).exists()));
+        Ok(Schemas::new(catalogue_of(&names), Folder::at(path)))
+    }
+
+    /// Returns the schemas of a folder alone.
+    ///
+    /// # Errors
+    /// The folder can't be read.
+    pub fn installed(path: &Path) -> io::Result<Catalogue> {
+        Ok(catalogue_of(&names_in(path)?))
     }
 
     /// Returns schemas that contain only `none`.
@@ -50,9 +77,10 @@ impl Folder {
         Folder { path: path.to_owned(), schemas: RefCell::default() }
     }
 
-    /// Returns the path `NAME.EXTENSION` in the folder.
-    fn file(&self, name: &str, extension: &str) -> PathBuf {
-        self.path.join(format!("{name}.{extension}"))
+    /// Returns the path of a file: in the folder, unless it is only among the fetched ones.
+    fn file(&self, name: &str) -> PathBuf {
+        let (own, fetched) = (self.path.join(name), fetched_schema_folder().join(name));
+        if !own.exists() && fetched.exists() { fetched } else { own }
     }
 }
 
@@ -69,7 +97,7 @@ impl Engine for Folder {
         let mut schemas = self.schemas.borrow_mut();
         let mut messages = Vec::new();
         let compiled = schemas.entry(schema.to_owned()).or_insert_with(|| {
-            let file = self.file(schema, "rng");
+            let file = self.file(&format!("{schema}.rng"));
             let simplified = core_schema::simplified(schema, &|file| self.source(file));
             // errors in a schema are reported for its files
             let compiled = simplified.and_then(|text| Schema::parse(&text).ok());
@@ -98,12 +126,12 @@ impl Engine for Folder {
     }
 
     fn source(&self, file: &str) -> Option<String> {
-        fs::read_to_string(self.path.join(file)).ok()
+        fs::read_to_string(self.file(file)).ok()
     }
 
     fn transform(&self, document: &Document, stylesheet: &str) -> (Option<Document>, Vec<Message>) {
         match Tree::build(document) {
-            Some(tree) => stylesheet::transform(&self.file(stylesheet, "xsl"), tree),
+            Some(tree) => stylesheet::transform(&self.file(&format!("{stylesheet}.xsl")), tree),
             None => (None, vec![error_message(TOO_DEEP.to_owned())]),
         }
     }

@@ -16,4 +16,4 @@ mod schema;
 mod stylesheet;
 mod tree;
 
-pub use folder::{Folder, schema_folder};
+pub use folder::{Folder, fetched_schema_folder, schema_folder};

@@ -9,13 +9,13 @@ use crate::{Result, debian_13, layout, stage::Stage};
 use std::{fs, path::Path, thread};
 use testkit::{lan::Lan, machine::Machine};
 
-/// The programs of the package pacemaker-cts that test the executor and the fencer.
-const SUITES: [&str; 2] = ["cts-exec", "cts-fencing"];
+/// The programs of the package pacemaker-cts that test both executors and the fencer.
+const SUITES: [&str; 3] = ["cts-exec", "cts-exec --pacemaker-remote", "cts-fencing"];
 
 /// Runs the suite `$0`, and leaves its status to the comparison. First mends two faults of the suites: Debian has removed a setting
 /// that `cts-exec` reads, and they crash if a process ends just before they kill it.
 const RUN: &str = "cd /tmp
-sed -i 's/BuildOptions._BUILD_DIR/None/' /usr/share/pacemaker/tests/$0
+sed -i 's/BuildOptions._BUILD_DIR/None/' /usr/share/pacemaker/tests/${0%% *}
 sed -i 's/proc.kill()/subprocess.run([\"kill\", \"-9\", str(proc.pid)])/' \\
   /usr/lib/python3/dist-packages/pacemaker/_cts/process.py
 /usr/share/pacemaker/tests/$0 2>&1 || true";

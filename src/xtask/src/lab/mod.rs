@@ -205,7 +205,8 @@ impl Lab<'_> {
         })
     }
 
-    /// Writes a cluster's `hosts` file, and adds the lab's programs to the members' `/usr/sbin`. Leaves the members off.
+    /// Writes a cluster's `hosts` file, and adds the lab's programs to the members' `/usr/sbin`. They have the first member's
+    /// `pacemaker-remoted`. Leaves the members off.
     fn install(&self, stack: &mut Stack, folder: &Path) -> io::Result<()> {
         let client = stack.client();
         let mut names = format!("127.0.0.1 localhost\n{} {}\n", lan::address(client, 0), lan::host_name(client));
@@ -216,6 +217,9 @@ impl Lab<'_> {
         for program in fs::read_dir(self.folder.join("tools/sbin"))? {
             let program = program?;
             fs::copy(program.path(), folder.join("agents").join(program.file_name()))?;
+        }
+        if self.members.starts_with('a') {
+            fs::copy(self.stage.program(layout::REMOTE_DAEMON), folder.join("agents").join(layout::REMOTE_DAEMON))?;
         }
         fs::write(folder.join("hosts"), names)
     }

@@ -9,7 +9,7 @@ use std::path::Path;
 use std::process::Stdio;
 use testkit::{
     host::Host,
-    library::{Folder, assert_same_lines, build_library, skipped, unpacked},
+    library::{Folder, assert_same_lines, build_library, daemon, skipped, unpacked},
     pacemaker::{self, Running, shell},
 };
 
@@ -99,4 +99,20 @@ fn proxied_clients_get_the_same_replies_with_both_libraries() {
             &proxy_session(&program, &executor, answer, Some(&library)).expect("a host, as before"),
         );
     }
+}
+
+#[test]
+fn systoles_executor_serves_sessions_and_proxied_clients_as_the_references_does() {
+    let Ok(reference) = unpacked(REMOTED).inspect_err(|why| skipped(why)) else { return };
+    let (folder, systole) = (Folder::new("lrmd-remoted"), daemon("pacemaker-execd").with_file_name(REMOTED));
+    let program = compile(&folder, "session", include_str!("session.c"));
+    let Some(expected) = session(&program, &reference, None) else { return };
+    assert!(expected.lines().count() > 200, "{expected}");
+    assert_same_lines(&expected, &session(&program, &systole, None).expect("a host, as before"));
+    let program = compile(&folder, "proxy", include_str!("proxy.c"));
+    // after an ack, the reference ends before the cluster has stopped anything
+    let [expected, found] =
+        [&reference, &systole].map(|executor| proxy_session(&program, executor, "nack", None).expect("a host"));
+    assert!(expected.lines().count() > 60, "{expected}");
+    assert_same_lines(&expected, &found);
 }

@@ -14,11 +14,15 @@
 //! - Fence devices have no processes here. The fencer registers, removes and monitors them.
 //! - Units have no processes here either. systemd starts and stops them, and is queried until it has finished.
 //!
-//! Left to others: connections, processes and files. Not supported: clients of a remote node.
+//! On a remote node, a [`Relay`] connects local clients with the cluster.
+//!
+//! Left to others: connections, processes and files.
 #![forbid(unsafe_code)]
 
 mod fencer;
 mod machine;
+mod relay;
+mod variables;
 mod watchdog;
 
 pub use core_types::Now;
@@ -26,4 +30,6 @@ pub use fencer::{decode_result, decode_sync_reply};
 pub use machine::{
     Action, ClientIdentity, Executor, OperationId, UnitRequest, Work, Worker, lost_reply, no_connection,
 };
+pub use relay::{RELAYED_SOCKETS, Relay, RelayAction, RelayedClient};
+pub use variables::read_variables;
 pub use watchdog::check_watchdog_timeout;

@@ -20,6 +20,7 @@ mod values;
 pub use accept::{Acceptance, Refusal};
 pub use catalogue::{Catalogue, NONE, Schema, Upgrade};
 pub use message::{Line, MESSAGES_MAX, Message, Place, Severity, numbered};
+pub use newer::files_in;
 pub use schemas::Schemas;
 pub use simplified::simplified;
 pub use update::{Update, UpgradeMode};

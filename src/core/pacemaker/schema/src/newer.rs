@@ -1,7 +1,7 @@
 //! The files of schemas for nodes that have only older ones (`pcmk__schema_files_later_than()`, since 2.1.8).
 
 use crate::{Engine, Schemas, grammars::file};
-use core_xml::{Document, Limits, NodeId};
+use core_xml::{Document, Kind, Limits, NodeId};
 use std::collections::BTreeSet;
 
 impl<E: Engine> Schemas<E> {
@@ -48,4 +48,18 @@ impl<E: Engine> Schemas<E> {
             }
         }
     }
+}
+
+/// Returns the names and texts of the files in an answer of [`Schemas::files_newer_than`]. Leaves out names that would leave a folder.
+#[must_use]
+pub fn files_in(answer: &Document) -> Vec<(&str, &str)> {
+    let file = |node| {
+        let name = answer
+            .attribute(node, "path")
+            .filter(|name| !name.contains('/') && !name.starts_with('.') && !name.is_empty())?;
+        answer
+            .children(node)
+            .find_map(|child| if let Kind::Cdata(text) = answer.kind(child) { Some((name, text)) } else { None })
+    };
+    answer.walk(answer.root()).nodes().filter(|node| answer.is_named(*node, "file")).filter_map(file).collect()
 }

@@ -3,12 +3,10 @@
 //! Replaces `based_remote.c` (2.1.5), which serves no other client while it waits for a client's data or for PAM.
 //! `core_cib::manager::remote` interprets logins and messages.
 
-pub(crate) mod clients;
 mod login;
 mod security;
 
 use crate::daemon::Daemon;
-use clients::{CONNECTIONS_MAX, Client};
 use core_cib::manager::remote::{PORTS, port};
 use core_pcmk_ipc::{ClientId, StreamDecoder, TEXT_MAX};
 use core_types::{Level, LogLine};
@@ -20,7 +18,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 use sys_pam::Pam;
-use sys_pcmk::{RemoteLink, Service};
+use sys_pcmk::{REMOTE_CONNECTIONS_MAX, RemoteClient, RemoteLink, Service};
 use sys_tls::Server;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -150,7 +148,7 @@ async fn serve_client(daemon: Rc<Daemon>, port: Rc<Port>, stream: TcpStream, per
     }
     let id = daemon.connections().next_id();
     let Some(client) = daemon.remotes.insert(id, &login.user) else {
-        let text = format!("Refusing remote client: user {} has {CONNECTIONS_MAX} connections", login.user);
+        let text = format!("Refusing remote client: user {} has {REMOTE_CONNECTIONS_MAX} connections", login.user);
         return daemon.log(Level::Warning, "cib_remote_msg", &text);
     };
     daemon.log(Level::Notice, "cib_remote_msg", "Remote CIB client connection accepted");
@@ -169,7 +167,7 @@ async fn serve_client(daemon: Rc<Daemon>, port: Rc<Port>, stream: TcpStream, per
 async fn receive_requests(
     daemon: &Rc<Daemon>,
     id: ClientId,
-    client: &Client,
+    client: &RemoteClient,
     link: &RemoteLink,
     incoming: &mut StreamDecoder,
 ) {

@@ -45,11 +45,21 @@ impl CibManager {
     /// # Errors
     /// The manager cannot be reached, or refuses the user.
     pub fn connect(name: &str, log: Log) -> Result<CibManager, RequestError> {
-        let (link, token) = match Address::from_environment() {
-            Some(address) => log_in(&address, name, log)?,
-            None => register(name)?,
-        };
-        Ok(CibManager { link, token, last_call: 1, timeout: TIMEOUT })
+        Address::from_environment()
+            .map_or_else(|| register(name), |address| log_in(&address, name, log))
+            .map(CibManager::over)
+    }
+
+    /// Connects to this host's manager, whatever the environment says.
+    ///
+    /// # Errors
+    /// As [`CibManager::connect`].
+    pub fn connect_local(name: &str) -> Result<CibManager, RequestError> {
+        register(name).map(CibManager::over)
+    }
+
+    fn over((link, token): (Link, String)) -> CibManager {
+        CibManager { link, token, last_call: 1, timeout: TIMEOUT }
     }
 
     /// Returns whether the manager is this host's.

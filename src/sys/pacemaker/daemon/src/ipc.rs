@@ -4,6 +4,7 @@ use crate::{Connections, Environment, GROUP, Peer, Request, USER};
 use core_pcmk_ipc::{ClientId, HEADER_SIZE};
 use core_types::Level;
 use core_xml::Limits;
+use nix::errno::Errno;
 use std::rc::Rc;
 use std::time::Duration;
 use sys_poll::{HandshakeSlot, Readable};
@@ -38,6 +39,11 @@ pub trait Service: Sized + 'static {
 
     /// Handles a client's request.
     fn handle_request(self: &Rc<Self>, request: Request);
+
+    /// Returns the error with which a new client of a socket is refused, if it is.
+    fn refusal(&self, _socket: usize) -> Option<Errno> {
+        None
+    }
 
     /// Handles a new client. `socket` is the index of its socket in the names for [`bind`].
     fn handle_connect(self: &Rc<Self>, _id: ClientId, _peer: &Peer, _socket: usize) {}
@@ -178,13 +184,17 @@ fn admit<S: Service>(
     if connections.is_closed() {
         let text = format!("Ignoring new IPC client [{}] during shutdown", hello.pid);
         service.log(Level::Info, S::ACCEPT_FUNCTION, &text);
-        handshake.refuse(nix::errno::Errno::EPERM as i32);
+        handshake.refuse(Errno::EPERM as i32);
+        return None;
+    }
+    if let Some(errno) = service.refusal(index) {
+        handshake.refuse(errno as i32);
         return None;
     }
     if hello.uid != 0 && connections.count_of_user(hello.uid) >= CONNECTIONS_MAX {
         let text = format!("Refusing IPC client [{}]: user {} has {CONNECTIONS_MAX} connections", hello.pid, hello.uid);
         service.log(Level::Warning, S::ACCEPT_FUNCTION, &text);
-        handshake.refuse(nix::errno::Errno::EAGAIN as i32);
+        handshake.refuse(Errno::EAGAIN as i32);
         return None;
     }
     let group = sys_os::group_id(GROUP).ok().flatten().filter(|_| hello.uid != 0);

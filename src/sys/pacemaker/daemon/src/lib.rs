@@ -19,6 +19,7 @@ mod ipc;
 mod logger;
 mod processes;
 mod remote;
+mod remote_clients;
 mod request;
 mod reset;
 
@@ -34,6 +35,7 @@ pub use ipc::{Service, bind, serve};
 pub use logger::Logger;
 pub use processes::Processes;
 pub use remote::{Ended, RemoteLink};
+pub use remote_clients::{REMOTE_CONNECTIONS_MAX, RemoteClient, Remotes};
 pub use request::{Request, Unreadable};
 pub use reset::{find_process, reset_host, sbd_pid};
 pub use sys_pcmk_client::settings::option;

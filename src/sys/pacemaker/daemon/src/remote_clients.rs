@@ -1,5 +1,6 @@
 //! Remote clients that have logged in, with their output queues.
 
+use crate::{Logger, RemoteLink};
 use core_pcmk_ipc::{ClientId, EventQueue, Flushed};
 use core_types::Level;
 use std::cell::{Cell, RefCell};
@@ -7,18 +8,17 @@ use std::collections::BTreeMap;
 use std::io;
 use std::rc::Rc;
 use std::time::Instant;
-use sys_pcmk::{Logger, RemoteLink};
 use tokio::sync::Notify;
 
 /// Maximum number of connections of one user.
-pub(super) const CONNECTIONS_MAX: usize = 256;
+pub const REMOTE_CONNECTIONS_MAX: usize = 256;
 /// Maximum number of unsent messages for a client before its next request is read.
 const UNSENT_MAX: usize = 64;
 /// Maximum size of these messages in bytes: far below the limit for a disconnection, so that slow readers are only delayed.
 const UNSENT_BYTES_MAX: usize = 8 << 20;
 
 /// A client that has logged in.
-pub(super) struct Client {
+pub struct RemoteClient {
     user: String,
     queue: RefCell<EventQueue>,
     /// Notified when there is a message to send.
@@ -29,22 +29,27 @@ pub(super) struct Client {
     end_signal: Notify,
 }
 
-impl Client {
+impl RemoteClient {
     /// Marks the client as disconnected and wakes its task, which closes the connection.
     fn disconnect(&self) {
         self.is_ended.set(true);
         self.end_signal.notify_one();
     }
 
-    /// Waits until the daemon calls [`Client::disconnect`]. Does not notice a connection that the client closes.
-    pub(super) async fn wait_for_disconnect(&self) {
+    /// Sets how many messages may be queued.
+    pub fn set_queue_limit(&self, limit: usize) {
+        self.queue.borrow_mut().set_limit(limit);
+    }
+
+    /// Waits until the daemon disconnects the client. Does not notice a connection that the client closes.
+    pub async fn wait_for_disconnect(&self) {
         while !self.is_ended.get() {
             self.end_signal.notified().await;
         }
     }
 
     /// Sends the queued messages until the connection is lost.
-    pub(super) async fn send(&self, link: &RemoteLink) -> io::Result<()> {
+    pub async fn send(&self, link: &RemoteLink) -> io::Result<()> {
         loop {
             let next = self.queue.borrow_mut().pop();
             match next {
@@ -62,7 +67,7 @@ impl Client {
     }
 
     /// Waits until the client has read enough of its messages.
-    pub(super) async fn wait_until_read(&self) {
+    pub async fn wait_until_read(&self) {
         while self.is_behind() {
             self.sent.notified().await;
         }
@@ -70,26 +75,33 @@ impl Client {
 }
 
 /// All remote clients.
-pub(crate) struct Remotes {
-    clients: RefCell<BTreeMap<ClientId, Rc<Client>>>,
+pub struct Remotes {
+    clients: RefCell<BTreeMap<ClientId, Rc<RemoteClient>>>,
     started: Instant,
     logger: Rc<Logger>,
 }
 
 impl Remotes {
-    pub(crate) fn new(logger: Rc<Logger>) -> Remotes {
+    /// Returns an empty set. Slow clients are reported to `logger`.
+    #[must_use]
+    pub fn new(logger: Rc<Logger>) -> Remotes {
         Remotes { clients: RefCell::default(), started: Instant::now(), logger }
     }
 
+    /// Returns whether a client is one of these.
+    pub fn contains(&self, id: ClientId) -> bool {
+        self.clients.borrow().contains_key(&id)
+    }
+
     /// Disconnects all clients. Returns their number.
-    pub(crate) fn close(&self) -> usize {
+    pub fn close(&self) -> usize {
         let clients = self.clients.borrow();
         clients.values().for_each(|client| client.disconnect());
         clients.len()
     }
 
     /// Queues a message for a client. A client that does not read is disconnected.
-    pub(crate) fn send(&self, to: ClientId, message: Rc<[u8]>) {
+    pub fn send(&self, to: ClientId, message: Rc<[u8]>) {
         const FUNCTION: &str = "pcmk__remote_send_xml";
         let Some(client) = self.clients.borrow().get(&to).filter(|client| !client.is_ended.get()).cloned() else {
             return;
@@ -111,13 +123,13 @@ impl Remotes {
         }
     }
 
-    /// Adds a client. Returns `None` if its user has [`CONNECTIONS_MAX`] connections.
-    pub(super) fn insert(&self, id: ClientId, user: &str) -> Option<Rc<Client>> {
+    /// Adds a client. Returns `None` if its user has [`REMOTE_CONNECTIONS_MAX`] connections.
+    pub fn insert(&self, id: ClientId, user: &str) -> Option<Rc<RemoteClient>> {
         let mut clients = self.clients.borrow_mut();
-        if clients.values().filter(|client| client.user == user).count() >= CONNECTIONS_MAX {
+        if clients.values().filter(|client| client.user == user).count() >= REMOTE_CONNECTIONS_MAX {
             return None;
         }
-        let client = Rc::new(Client {
+        let client = Rc::new(RemoteClient {
             user: user.to_owned(),
             queue: RefCell::default(),
             wake: Notify::new(),
@@ -130,7 +142,7 @@ impl Remotes {
     }
 
     /// Forgets a client whose connection has ended. Later messages to it are dropped.
-    pub(super) fn remove(&self, id: ClientId) {
+    pub fn remove(&self, id: ClientId) {
         self.clients.borrow_mut().remove(&id);
     }
 }
@@ -138,9 +150,9 @@ impl Remotes {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::Environment;
     use core_pcmk_ipc::{StreamDecoder, encode_remote};
     use std::io::Read;
-    use sys_pcmk::Environment;
     use tokio::net::TcpListener;
 
     fn remotes() -> Remotes {
@@ -185,7 +197,7 @@ mod tests {
     #[test]
     fn connections_of_one_user_are_limited() {
         let remotes = remotes();
-        for id in 0..CONNECTIONS_MAX as u64 {
+        for id in 0..REMOTE_CONNECTIONS_MAX as u64 {
             assert!(remotes.insert(ClientId(id), "u").is_some());
         }
         assert!(remotes.insert(ClientId(1000), "u").is_none());

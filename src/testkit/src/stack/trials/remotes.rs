@@ -182,15 +182,25 @@ pub(super) fn power_off_remote(stack: &mut Stack) -> Result<(), String> {
     stack.wait_until(TIMEOUT, "the resource on the remote node", |stack| resource_start_stamp(stack).is_ok())
 }
 
-/// Stops the connection, then `pacemaker-remoted`, and removes the remote node. Its resource must move to a member
-/// without fencing. (Debian's daemon ends at once if it is stopped while connected, and its node is then fenced.)
+/// Stops `pacemaker-remoted`, and removes the remote node. Its resource must stop and move to a member without fencing.
+/// Debian 12's daemon would end at once and be fenced, so its connection is stopped first.
 pub(super) fn stop_remote(stack: &mut Stack) -> Result<(), String> {
     let (remote, cuts) = (stack.remote(), stack.power.power_cuts().len());
-    let role = ["--meta", "--set-parameter", "target-role", "--parameter-value", "Stopped"];
-    crm_resource(stack, &[&["--resource", REMOTE], &role[..]].concat())?;
+    let version =
+        stack.run_checked(remote, SHORT_TIMEOUT, &[&stack.remote_daemon()?.to_string_lossy(), "--version"])?;
+    if version.lines().any(|line| line == "Pacemaker 2.1.5") {
+        let role = ["--meta", "--set-parameter", "target-role", "--parameter-value", "Stopped"];
+        crm_resource(stack, &[&["--resource", REMOTE], &role[..]].concat())?;
+        await_status(stack, &[&format!("Node {REMOTE}: OFFLINE")])?;
+    }
+    stack.run_checked(remote, SHORT_TIMEOUT, &["pkill", "-TERM", "-x", "pacemaker-remot"])?;
     stack.wait_until(TIMEOUT, "the resource on a member", |stack| locate_resource(stack, RESOURCE).is_ok())?;
     await_status(stack, &[&format!("Node {REMOTE}: OFFLINE")])?;
-    stack.run_checked(remote, SHORT_TIMEOUT, &["pkill", "-TERM", "-x", "pacemaker-remot"])?;
+    run_script(
+        stack,
+        remote,
+        &format!("while pgrep -r R,S -x pacemaker-remot; do sleep 0.1; done; test ! -e {STATE}"),
+    )?;
     thread::sleep(MONITORED);
     if stack.power.power_cuts().len() > cuts {
         return Err("the remote node was fenced although it had stopped".to_owned());

@@ -12,6 +12,7 @@ mod run;
 mod tests;
 mod unit;
 
+use crate::Relay;
 use alert::Alert;
 use core_agents::{ActionQueues, Invocation};
 use core_messages::executor::{new_client, options::DROP_RECURRING_BIT};
@@ -75,6 +76,8 @@ struct Client {
     uuid: String,
     pid: u32,
     privileged: bool,
+    /// Whether it is on another host.
+    is_remote: bool,
     /// Name from its first request. Before it, the client receives no notifications.
     name: Option<String>,
 }
@@ -155,6 +158,10 @@ impl Resource {
 #[derive(Debug, Default)]
 pub struct Executor {
     release: Release,
+    /// Only a remote node has a relay.
+    relay: Option<Relay>,
+    /// A remote node's `PCMK_node_start_state`.
+    start_state: Option<String>,
     clients: BTreeMap<ClientId, Client>,
     resources: BTreeMap<String, Resource>,
     operations: BTreeMap<OperationId, Operation>,
@@ -182,6 +189,17 @@ impl Executor {
         Executor { release, ..Executor::default() }
     }
 
+    /// Creates the executor of a remote node, with its `PCMK_node_start_state`. Its monotonic clock must start with the daemon.
+    #[must_use]
+    pub fn for_remote_node(release: Release, start_state: Option<String>) -> Executor {
+        Executor { relay: Some(Relay::default()), start_state, ..Executor::new(release) }
+    }
+
+    /// Returns a remote node's relay. It may have actions after each event of the executor, too.
+    pub fn relay(&mut self) -> Option<&mut Relay> {
+        self.relay.as_mut()
+    }
+
     /// Removes and returns the pending actions.
     pub fn take_actions(&mut self) -> Vec<Action> {
         std::mem::take(&mut self.actions)
@@ -190,7 +208,12 @@ impl Executor {
     /// Returns when [`Executor::tick`] is due.
     #[must_use]
     pub fn next_timer(&self) -> Option<Duration> {
-        self.timers.first().map(|(time, _)| *time)
+        self.timers
+            .first()
+            .map(|(time, _)| *time)
+            .into_iter()
+            .chain(self.relay.as_ref().and_then(Relay::deadline))
+            .min()
     }
 
     /// Returns the number of connected clients.
@@ -202,20 +225,29 @@ impl Executor {
     /// Adds a client, and announces it to the clients that have sent a request.
     pub fn connect(&mut self, id: ClientId, identity: ClientIdentity) {
         let ClientIdentity { uuid, pid, privileged } = identity;
-        self.clients.insert(id, Client { uuid, pid, privileged, name: None });
+        self.clients.insert(id, Client { uuid, pid, privileged, is_remote: false, name: None });
         self.notify_all(new_client());
     }
 
-    /// Removes a client. Cancels its recurring operations on resources that were registered with [`DROP_RECURRING_BIT`].
+    /// Does the same for a client on another host, which has proved that it belongs to the cluster.
+    pub fn connect_remote(&mut self, id: ClientId, uuid: String) {
+        self.clients.insert(id, Client { uuid, pid: 0, privileged: true, is_remote: true, name: None });
+        self.notify_all(new_client());
+    }
+
+    /// Removes a client. Cancels its recurring operations on resources that were registered with [`DROP_RECURRING_BIT`]. Those of
+    /// remote clients all end with the last client: a controller that takes a node over relies on its predecessor's monitors.
     pub fn disconnect(&mut self, id: ClientId, now: Now) {
-        if self.clients.remove(&id).is_none() {
+        let Some(client) = self.clients.remove(&id) else { return };
+        self.relay.iter_mut().for_each(|relay| relay.remove_controller(id));
+        if client.is_remote && !self.clients.is_empty() {
             return;
         }
         let is_dropping = |resource: &Resource| resource.options & DROP_RECURRING_BIT != 0;
         let names: Vec<String> =
             self.resources.iter().filter(|(_, resource)| is_dropping(resource)).map(|(name, _)| name.clone()).collect();
         for name in names {
-            self.cancel_all_recurring(&name, Some(id), now);
+            self.cancel_all_recurring(&name, (!client.is_remote).then_some(id), now);
         }
         self.start_ready_operations(now);
     }

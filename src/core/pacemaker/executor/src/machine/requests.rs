@@ -5,7 +5,7 @@ use super::operation::{Operation, State, unsigned_millis};
 use super::{Action, Executor, Now, OperationId, Resource};
 use core_messages::executor::{self as messages, Operation as Requested, Registration, Request};
 use core_pcmk_ipc::ClientId;
-use core_types::Level;
+use core_types::{Change, Level};
 use core_xml::Document;
 use std::collections::VecDeque;
 
@@ -49,8 +49,8 @@ impl Executor {
 
     /// Handles a client's request, queues the reply and starts operations that are ready. `message` is the id of the
     /// IPC message. Unprivileged clients may only sign on and poke.
-    pub fn receive(&mut self, from: ClientId, message: i32, request: &Document, now: Now) {
-        let request = Request::new(request);
+    pub fn receive(&mut self, from: ClientId, message: i32, document: &Document, now: Now) {
+        let request = Request::new(document);
         let Some(client) = self.clients.get_mut(&from) else { return };
         let name = client
             .name
@@ -61,7 +61,7 @@ impl Executor {
         let operation = request.operation().unwrap_or_default();
         let requested = Requested::named(operation);
         let handled = match requested {
-            Some(Requested::SignOn) => self.sign_on(&request, call, &uuid),
+            Some(Requested::SignOn) => self.sign_on(from, &request, call, &uuid, now),
             Some(Requested::Poke) => Handled { notify: true, ..Handled::with_code(OK) },
             None | Some(Requested::NewClient) => {
                 let text = format!("Unknown IPC request '{operation}' from client {name}");
@@ -75,7 +75,9 @@ impl Executor {
             Some(Requested::Execute) => Handled::with_code(self.queue_operation(from, call, &request, now)),
             Some(Requested::Cancel) => Handled::with_code(self.handle_cancel_request(&request, now)),
             Some(Requested::Recurring) => self.list_recurring(&request, call),
-            Some(Requested::Relay) => Handled::with_code(NO_PROXY),
+            Some(Requested::Relay) => Handled::with_code(self.relay.as_mut().map_or(NO_PROXY, |relay| {
+                if relay.handle_controller_message(from, document) { OK } else { NOT_ALLOWED }
+            })),
             Some(Requested::Alert) => Handled::with_code(self.run_alert(&uuid, &request)),
             Some(Requested::Check) => {
                 self.actions.push(Action::CheckWatchdog(request.watchdog().map(str::to_owned)));
@@ -113,8 +115,8 @@ impl Executor {
     }
 
     /// Returns the reply to a client's first request, with the client's `uuid`. Its code is `-EPROTO` for an
-    /// incompatible protocol version, and `-EPROTONOSUPPORT` for an IPC provider.
-    fn sign_on(&mut self, request: &Request<'_>, call: i32, uuid: &str) -> Handled {
+    /// incompatible protocol version, and an error for a client that offers to relay but is no controller of a remote node.
+    fn sign_on(&mut self, from: ClientId, request: &Request<'_>, call: i32, uuid: &str, now: Now) -> Handled {
         let mut code = OK;
         if !request.is_compatible() {
             let version = request.version().unwrap_or("(null)");
@@ -122,10 +124,22 @@ impl Executor {
             self.log(Level::Error, "process_lrmd_signon", text);
             code = PROTOCOL;
         }
-        if request.is_provider() {
-            code = NO_PROXY;
+        match &mut self.relay {
+            _ if !request.is_provider() => {}
+            None => code = NO_PROXY,
+            Some(_) if !self.clients.get(&from).is_some_and(|client| client.is_remote) => code = NOT_ALLOWED,
+            Some(relay) if code == OK => {
+                relay.add_controller(
+                    from,
+                    self.release.has(Change::RemoteNodesFetchSchemas) && request.offers_schemas(),
+                );
+            }
+            Some(_) => {}
         }
         let mut reply = messages::signed_on(code, call, uuid, self.release);
+        if self.relay.is_some() {
+            messages::describe_node(&mut reply, now.monotonic.as_secs(), self.start_state.as_deref());
+        }
         if request.asks_for_inheritance() {
             messages::mark_inheritance(&mut reply);
         }

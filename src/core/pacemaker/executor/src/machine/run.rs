@@ -341,6 +341,7 @@ impl Executor {
 
     /// Handles expired timers. Must be called at the time of [`Executor::next_timer`].
     pub fn tick(&mut self, now: Now) {
+        self.relay.iter_mut().for_each(|relay| relay.tick(now.monotonic));
         while let Some((time, id)) = self.timers.first().copied().filter(|(time, _)| *time <= now.monotonic) {
             self.timers.remove(&(time, id));
             let Some(operation) = self.operations.get_mut(&id) else {

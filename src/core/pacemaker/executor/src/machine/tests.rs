@@ -5,6 +5,7 @@ mod fencing;
 mod inherited;
 mod plugins;
 mod random;
+mod remote;
 mod sessions;
 mod units;
 

@@ -8,11 +8,12 @@ mod request;
 
 pub use notice::{Event, ResultNotice, new_client, request_done, result, without_output};
 pub use proxy::{
-    PROXY_PAYLOAD, PROXY_USER, ProxyMessage, ProxyOperation, ProxyRequest, RELAY, RELAYED_ROLE, is_relayed, lacks_node,
-    payload_of,
+    ClientMessage, PROXY_PAYLOAD, PROXY_USER, ProxyMessage, ProxyOperation, ProxyRequest, RELAY, RELAYED_ROLE,
+    is_relayed, lacks_node, payload_of,
 };
 pub use reply::{
-    RecurringOperation, Welcome, call_of, information, list_recurring, rc_of, recurring_in, reply, signed_on,
+    RecurringOperation, Welcome, call_of, describe_node, information, list_recurring, rc_of, recurring_in, reply,
+    signed_on,
 };
 pub use request::{AlertRequest, Command, Execution, Registration, Request, registration};
 
@@ -51,6 +52,12 @@ pub mod remote_kind {
 pub fn set_remote_id(request: &mut Document, id: i32) {
     let id = id.to_string();
     set_root_attributes(request, &[(REMOTE_ID, Some(&id)), (REMOTE_KIND, Some(remote_kind::REQUEST))]);
+}
+
+/// Marks an executor's message to another host as the reply to the request with this id, or else as a notification.
+pub fn mark_remote(message: &mut Document, reply_to: Option<i32>) {
+    let (id, kind) = reply_to.map_or((0, remote_kind::NOTIFICATION), |id| (id, remote_kind::REPLY));
+    set_root_attributes(message, &[(REMOTE_ID, Some(&id.to_string())), (REMOTE_KIND, Some(kind))]);
 }
 
 const TYPE: &str = "t";

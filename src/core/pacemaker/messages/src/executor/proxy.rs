@@ -48,7 +48,22 @@ pub enum ProxyMessage<'a> {
     },
 }
 
-impl ProxyMessage<'_> {
+impl<'a> ProxyMessage<'a> {
+    /// Reads a message, given what [`payload_of`] returns for it. Returns `None` for an unknown or incomplete one.
+    #[must_use]
+    pub fn of(message: &'a Document, payload: Option<&'a Document>) -> Option<ProxyMessage<'a>> {
+        let root = message.root();
+        let (session, id) = (message.attribute(root, SESSION), message.integer(root, MESSAGE_ID).unwrap_or(0));
+        match message.attribute(root, PROXY_OPERATION)? {
+            "shutdown_ack" => Some(ProxyMessage::ShutdownAccepted),
+            "shutdown_nack" => Some(ProxyMessage::ShutdownRefused),
+            "destroy" => Some(ProxyMessage::Destroy { session }),
+            "event" => payload.map(|payload| ProxyMessage::Event { session, payload }),
+            "response" => payload.map(|payload| ProxyMessage::Response { session, id, payload }),
+            _ => None,
+        }
+    }
+
     /// Creates the message.
     #[must_use]
     pub fn document(&self) -> Document {
@@ -61,19 +76,75 @@ impl ProxyMessage<'_> {
                 ("response", session, Some(id.to_string()), Some(payload))
             }
         };
-        let mut message = Document::new("lrmd_ipc_proxy");
-        let attributes = [
-            (PROXY_OPERATION, Some(operation)),
-            (SESSION, session),
-            (MESSAGE_ID, id.as_deref()),
-            (RELAY.0, Some(RELAY.1)),
-        ];
-        set_root_attributes(&mut message, &attributes);
-        if let Some(payload) = payload {
-            let holder = message.append_element(message.root(), PROXY_PAYLOAD);
-            message.insert_copy(holder, None, payload, payload.root());
+        envelope(
+            &[
+                (PROXY_OPERATION, Some(operation)),
+                (SESSION, session),
+                (MESSAGE_ID, id.as_deref()),
+                (RELAY.0, Some(RELAY.1)),
+            ],
+            payload,
+        )
+    }
+}
+
+/// Creates a message in either direction.
+fn envelope(attributes: &[(&str, Option<&str>)], payload: Option<&Document>) -> Document {
+    let mut message = Document::new("lrmd_ipc_proxy");
+    set_root_attributes(&mut message, attributes);
+    if let Some(payload) = payload {
+        let holder = message.append_element(message.root(), PROXY_PAYLOAD);
+        message.insert_copy(holder, None, payload, payload.root());
+    }
+    message
+}
+
+/// A message of a remote node to its controller, which reads it as a [`ProxyRequest`].
+#[derive(Clone, Copy, Debug)]
+pub enum ClientMessage<'a> {
+    /// A client has connected to this socket.
+    Open(&'a str),
+    /// The node wants to shut down.
+    Shutdown,
+    /// The client has gone.
+    Destroy,
+    /// A client's request.
+    Request {
+        /// The client's name.
+        client: &'a str,
+        /// The client's user.
+        user: &'a str,
+        /// Id of the request.
+        id: i32,
+        /// Flags of the request (`enum crm_ipc_flags`).
+        flags: u32,
+        /// The request.
+        payload: &'a Document,
+    },
+}
+
+impl ClientMessage<'_> {
+    /// Creates the message for a session.
+    #[must_use]
+    pub fn document(&self, session: &str) -> Document {
+        let (operation, session) = (|name| (PROXY_OPERATION, Some(name)), (SESSION, Some(session)));
+        match *self {
+            ClientMessage::Open(socket) => envelope(&[operation("new"), (SOCKET, Some(socket)), session], None),
+            ClientMessage::Shutdown => envelope(&[operation("shutdown_req"), session], None),
+            ClientMessage::Destroy => envelope(&[operation("destroy"), session], None),
+            ClientMessage::Request { client, user, id, flags, payload } => {
+                let (id, flags) = (id.to_string(), flags.to_string());
+                let attributes = [
+                    operation("request"),
+                    session,
+                    ("lrmd_ipc_client", Some(client)),
+                    (PROXY_USER, Some(user)),
+                    (MESSAGE_ID, Some(&id)),
+                    (MESSAGE_FLAGS, Some(&flags)),
+                ];
+                envelope(&attributes, Some(payload))
+            }
         }
-        message
     }
 }
 

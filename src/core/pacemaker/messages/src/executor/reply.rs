@@ -8,6 +8,8 @@ use core_types::Release;
 use core_xml::{Document, NodeId};
 
 const RECURRING: &str = "lrmd_rsc_op";
+const UPTIME: &str = "uptime";
+const START_STATE: &str = "node_start_state";
 
 /// Creates the reply to a request. `origin` is the name of the reference's function.
 #[must_use]
@@ -43,6 +45,11 @@ pub fn signed_on(code: i32, call: i32, client: &str, release: Release) -> Docume
     reply
 }
 
+/// Adds to that reply for how many seconds a remote node's executor has run, and the state in which the node joins.
+pub fn describe_node(reply: &mut Document, uptime: u64, start_state: Option<&str>) {
+    set_root_attributes(reply, &[(UPTIME, Some(&uptime.to_string())), (START_STATE, start_state)]);
+}
+
 /// The reply to a registration, as a client reads it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Welcome<'a> {
@@ -73,8 +80,8 @@ impl<'a> Welcome<'a> {
             version: attribute(PROTOCOL_VERSION),
             client: attribute(CLIENT_ID),
             has_inheritance: attribute(INHERITANCE).is_some(),
-            uptime: attribute("uptime").and_then(|text| text.parse().ok()),
-            start_state: attribute("node_start_state"),
+            uptime: attribute(UPTIME).and_then(|text| text.parse().ok()),
+            start_state: attribute(START_STATE),
         }
     }
 }

@@ -298,6 +298,12 @@ impl<'a> Request<'a> {
         self.attribute(IS_PROVIDER).is_some_and(|value| value.eq_ignore_ascii_case("true"))
     }
 
+    /// Returns whether the client's cluster sends its schemas on request.
+    #[must_use]
+    pub fn offers_schemas(&self) -> bool {
+        self.version().is_some_and(|version| core_xml::compare_versions(version, "1.2").is_ge())
+    }
+
     /// Returns whether a registration has the mark of [`super::mark_inheritance`].
     #[must_use]
     pub fn asks_for_inheritance(&self) -> bool {

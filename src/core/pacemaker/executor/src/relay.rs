@@ -1,0 +1,371 @@
+//! Connects a remote node's clients with the cluster's daemons through a controller, and decides when the node may end.
+//!
+//! Replaces `remoted_proxy.c` and the shutdown in `pacemaker-execd.c` (2.1.5).
+//!
+//! - A client belongs to the controller that had signed on last when the client connected, and ends with that controller.
+//! - A node with a controller ends only after the cluster had the chance to stop its resources. Otherwise it would be fenced.
+
+use core_messages::{
+    attributes,
+    cib::socket,
+    controller,
+    executor::{ClientMessage, ProxyMessage, payload_of},
+    fencer, launcher,
+};
+use core_pcmk_ipc::{ClientId, Flags};
+use core_types::{Level, LogLine};
+use core_xml::Document;
+use std::{collections::BTreeMap, time::Duration};
+
+/// The sockets on which a remote node stands in for daemons, each with the socket that the controller connects to.
+/// That of pacemakerd refuses all clients, which tells them that this is a remote node.
+pub const RELAYED_SOCKETS: [(&str, Option<&str>); 7] = [
+    (socket::QUERIES, Some(socket::QUERIES)),
+    (socket::COMMANDS, Some(socket::COMMANDS)),
+    (socket::ASYNCHRONOUS, Some(socket::COMMANDS)),
+    (attributes::NAME, Some(attributes::NAME)),
+    (fencer::NAME, Some(fencer::NAME)),
+    (controller::NAME, Some(controller::NAME)),
+    (launcher::NAME, None),
+];
+
+/// Time that a controller has to answer the request for a shutdown.
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// An action for the daemon.
+#[derive(Clone, Debug)]
+pub enum RelayAction {
+    /// Send a notification to a controller.
+    Notify(ClientId, Document),
+    /// Send a daemon's message to a client: the reply to the request with this id, or else an event.
+    Deliver(ClientId, Option<i32>, Document),
+    /// End a client's connection.
+    Disconnect(ClientId),
+    /// Ask the cluster for the schemas that this host lacks.
+    FetchSchemas,
+    /// Accept no more controllers.
+    StopListening,
+    /// End the daemon.
+    Exit,
+    /// Log a line.
+    Log(LogLine),
+}
+
+/// A client's process and connection.
+#[derive(Clone, Debug)]
+pub struct RelayedClient {
+    /// Globally unique id, which names the session.
+    pub uuid: String,
+    /// Process id.
+    pub pid: u32,
+    /// The user, whose access rules apply.
+    pub user: String,
+}
+
+#[derive(Debug)]
+struct Session {
+    controller: ClientId,
+    client: RelayedClient,
+    /// The client's name in the cluster's logs.
+    name: String,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Shutdown {
+    #[default]
+    NotWanted,
+    /// The controller may answer until this time.
+    Requested(Duration),
+    /// The cluster stops the resources, and then disconnects.
+    Accepted,
+}
+
+/// The relay's state machine. The executor passes on what controllers send ([`crate::Executor::relay`]).
+///
+/// The calls, in order:
+/// 1. One event: [`Relay::handle_connect`] if the relay [`Relay::admits`] the client, [`Relay::handle_request`],
+///    [`Relay::handle_disconnect`], or [`Relay::handle_termination`].
+/// 2. [`Relay::take_actions`]. Continue with 1.
+#[derive(Debug, Default)]
+pub struct Relay {
+    /// The controllers, the newest last.
+    controllers: Vec<ClientId>,
+    sessions: BTreeMap<ClientId, Session>,
+    /// The clients by the ids of their sessions.
+    clients: BTreeMap<String, ClientId>,
+    shutdown: Shutdown,
+    actions: Vec<RelayAction>,
+}
+
+impl Relay {
+    /// Removes and returns the pending actions.
+    pub fn take_actions(&mut self) -> Vec<RelayAction> {
+        std::mem::take(&mut self.actions)
+    }
+
+    /// Returns whether a client of the socket with this index in [`RELAYED_SOCKETS`] can reach its daemon.
+    #[must_use]
+    pub fn admits(&self, socket: usize) -> bool {
+        self.route(socket).is_some()
+    }
+
+    fn route(&self, socket: usize) -> Option<(ClientId, &'static str)> {
+        self.controllers.last().copied().zip(RELAYED_SOCKETS.get(socket)?.1)
+    }
+
+    /// Opens a session for a new client.
+    pub fn handle_connect(&mut self, id: ClientId, client: RelayedClient, socket: usize) {
+        let Some((controller, socket)) = self.route(socket) else {
+            return self.actions.push(RelayAction::Disconnect(id));
+        };
+        self.notify(controller, &client.uuid, ClientMessage::Open(socket));
+        self.clients.insert(client.uuid.clone(), id);
+        let name = format!("proxy-{socket}-{}-{:.8}", client.pid, client.uuid);
+        self.sessions.insert(id, Session { controller, client, name });
+    }
+
+    /// Passes on a client's request with its id and flags. `None` is an unreadable one: only the end of the connection can answer it.
+    pub fn handle_request(&mut self, from: ClientId, request: Option<(i32, Flags, &Document)>) {
+        let (Some(Session { controller, client, name }), Some((id, flags, payload))) =
+            (self.sessions.get(&from), request)
+        else {
+            return self.actions.push(RelayAction::Disconnect(from));
+        };
+        // the other flags describe the connection that the request came through
+        let flags = ((flags & Flags::CLIENT_RESPONSE) | Flags::PROXIED).bits();
+        let message = ClientMessage::Request { client: name, user: &client.user, id, flags, payload };
+        self.actions.push(RelayAction::Notify(*controller, message.document(&client.uuid)));
+    }
+
+    /// Closes the session of a client that has gone.
+    pub fn handle_disconnect(&mut self, id: ClientId) {
+        if let Some(session) = self.remove_session(id) {
+            self.notify(session.controller, &session.client.uuid, ClientMessage::Destroy);
+        }
+    }
+
+    /// Asks the cluster to stop the node's resources. Ends at once without a controller.
+    pub fn handle_termination(&mut self, now: Duration) {
+        match (self.controllers.last().copied(), self.shutdown) {
+            (None, _) => self.actions.push(RelayAction::Exit),
+            (Some(controller), Shutdown::NotWanted) => {
+                self.log(Level::Info, "lrmd_shutdown", "Sending shutdown request to cluster");
+                self.notify(controller, "0", ClientMessage::Shutdown);
+                self.shutdown = Shutdown::Requested(now + ANSWER_TIMEOUT);
+                // a controller that connects later would not know of the request
+                self.actions.push(RelayAction::StopListening);
+            }
+            (Some(_), _) => {
+                self.log(Level::Notice, "lrmd_shutdown", "Waiting for cluster to stop resources before exiting")
+            }
+        }
+    }
+
+    pub(crate) fn deadline(&self) -> Option<Duration> {
+        if let Shutdown::Requested(deadline) = self.shutdown { Some(deadline) } else { None }
+    }
+
+    pub(crate) fn tick(&mut self, now: Duration) {
+        if self.deadline().is_some_and(|deadline| deadline <= now) {
+            self.log(Level::Warning, "lrmd_shutdown", "The cluster has not answered the shutdown request");
+            self.exit();
+        }
+    }
+
+    /// Makes a controller the one for new clients.
+    pub(crate) fn add_controller(&mut self, id: ClientId, has_schemas: bool) {
+        self.controllers.retain(|other| *other != id);
+        self.controllers.push(id);
+        self.actions.extend(has_schemas.then_some(RelayAction::FetchSchemas));
+    }
+
+    /// Ends the clients of a controller that has gone. After the last controller, a shutdown is complete.
+    pub(crate) fn remove_controller(&mut self, id: ClientId) {
+        self.controllers.retain(|other| *other != id);
+        let orphans = self.sessions.iter().filter(|(_, session)| session.controller == id);
+        for client in orphans.map(|(client, _)| *client).collect::<Vec<_>>() {
+            self.close_session(client);
+        }
+        if self.controllers.is_empty() && self.shutdown != Shutdown::NotWanted {
+            self.exit();
+        }
+    }
+
+    /// Handles a controller's message for a client, or its answer to the request for a shutdown. Returns false if the sender is
+    /// no controller.
+    pub(crate) fn handle_controller_message(&mut self, from: ClientId, message: &Document) -> bool {
+        if !self.controllers.contains(&from) {
+            return false;
+        }
+        let payload = payload_of(message);
+        match (ProxyMessage::of(message, payload.as_ref()), self.shutdown) {
+            (Some(ProxyMessage::ShutdownAccepted), Shutdown::Requested(_)) => {
+                self.log(Level::Info, "handle_shutdown_ack", "Received shutdown ack");
+                self.shutdown = Shutdown::Accepted;
+            }
+            (Some(ProxyMessage::ShutdownRefused), Shutdown::Requested(_)) => {
+                self.log(Level::Info, "handle_shutdown_nack", "Received shutdown nack");
+                self.exit();
+            }
+            (Some(ProxyMessage::ShutdownAccepted | ProxyMessage::ShutdownRefused), _) => {}
+            (Some(ProxyMessage::Destroy { session }), _) => {
+                self.client_of(from, session).into_iter().for_each(|client| self.close_session(client));
+            }
+            (Some(ProxyMessage::Event { session, .. }), _) => {
+                let client = self.recipient(from, session);
+                self.actions.extend(client.zip(payload).map(|(to, event)| RelayAction::Deliver(to, None, event)));
+            }
+            (Some(ProxyMessage::Response { session, id, .. }), _) => {
+                let client = self.recipient(from, session);
+                self.actions.extend(client.zip(payload).map(|(to, reply)| RelayAction::Deliver(to, Some(id), reply)));
+            }
+            (None, _) => {
+                self.log(Level::Error, "ipc_proxy_forward_client", "Invalid message of the cluster for a client")
+            }
+        }
+        true
+    }
+
+    /// Returns the client of one of a controller's sessions.
+    fn client_of(&self, controller: ClientId, session: Option<&str>) -> Option<ClientId> {
+        let client = self.clients.get(session?).copied();
+        client.filter(|client| self.sessions.get(client).is_some_and(|session| session.controller == controller))
+    }
+
+    /// Does the same, and tells the controller if the client has gone.
+    fn recipient(&mut self, controller: ClientId, session: Option<&str>) -> Option<ClientId> {
+        let client = self.client_of(controller, session);
+        if let (None, Some(session)) = (client, session) {
+            self.notify(controller, session, ClientMessage::Destroy);
+        }
+        client
+    }
+
+    fn remove_session(&mut self, client: ClientId) -> Option<Session> {
+        let session = self.sessions.remove(&client)?;
+        self.clients.remove(&session.client.uuid);
+        Some(session)
+    }
+
+    fn close_session(&mut self, client: ClientId) {
+        self.remove_session(client);
+        self.actions.push(RelayAction::Disconnect(client));
+    }
+
+    fn exit(&mut self) {
+        self.shutdown = Shutdown::Accepted;
+        self.actions.push(RelayAction::Exit);
+    }
+
+    fn notify(&mut self, controller: ClientId, session: &str, message: ClientMessage<'_>) {
+        self.actions.push(RelayAction::Notify(controller, message.document(session)));
+    }
+
+    fn log(&mut self, level: Level, function: &'static str, text: &str) {
+        self.actions.push(RelayAction::Log(LogLine::new(level, function, text)));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use core_messages::executor::ProxyRequest;
+
+    const OLD: ClientId = ClientId(1);
+    const NEW: ClientId = ClientId(2);
+
+    fn seconds(count: u64) -> Duration {
+        Duration::from_secs(count)
+    }
+
+    fn with_controller() -> Relay {
+        let mut relay = Relay::default();
+        relay.add_controller(OLD, false);
+        relay
+    }
+
+    fn connect(relay: &mut Relay, id: u64) {
+        relay.handle_connect(ClientId(id), RelayedClient { uuid: format!("s{id}"), pid: 1, user: "u".to_owned() }, 2);
+    }
+
+    /// Returns the actions in short words, without log lines.
+    fn actions(relay: &mut Relay) -> Vec<String> {
+        let describe = |action| match action {
+            RelayAction::Notify(to, message) => {
+                let ProxyRequest { operation, session, flags, .. } = ProxyRequest::of(&message).expect("a message");
+                Some(format!("{} {operation:?} {session} {flags:#x}", to.0))
+            }
+            RelayAction::Deliver(to, id, _) => Some(format!("{} gets {id:?}", to.0)),
+            RelayAction::Log(_) => None,
+            other => Some(format!("{other:?}")),
+        };
+        relay.take_actions().into_iter().filter_map(describe).collect()
+    }
+
+    #[test]
+    fn clients_need_a_controller_and_never_reach_pacemakerd() {
+        assert!(!Relay::default().admits(0));
+        let relay = with_controller();
+        let refused = RELAYED_SOCKETS.iter().enumerate().filter(|(index, _)| !relay.admits(*index));
+        assert_eq!(refused.map(|(_, (name, _))| *name).collect::<Vec<_>>(), ["pacemakerd"]);
+    }
+
+    #[test]
+    fn clients_stay_with_their_controller_and_end_with_it() {
+        let mut relay = with_controller();
+        connect(&mut relay, 10);
+        relay.add_controller(NEW, false);
+        connect(&mut relay, 11);
+        let flags = Flags::CLIENT_RESPONSE | Flags::OFFERS_ZLIB | Flags::COMPRESSED;
+        relay.handle_request(ClientId(10), Some((7, flags, &Document::new("request"))));
+        assert_eq!(
+            actions(&mut relay),
+            ["1 Open(\"cib_rw\") s10 0x0", "2 Open(\"cib_rw\") s11 0x0", "1 Request s10 0x300"]
+        );
+        let reply = ProxyMessage::Response { session: Some("s10"), id: 7, payload: &Document::new("reply") }.document();
+        assert!(relay.handle_controller_message(OLD, &reply) && relay.handle_controller_message(NEW, &reply));
+        assert!(!relay.handle_controller_message(ClientId(11), &reply));
+        assert_eq!(actions(&mut relay), ["10 gets Some(7)", "2 Destroy s10 0x0"]);
+        relay.remove_controller(OLD);
+        [10, 11].into_iter().for_each(|id| relay.handle_disconnect(ClientId(id)));
+        assert_eq!(actions(&mut relay), ["Disconnect(ClientId(10))", "2 Destroy s11 0x0"]);
+    }
+
+    #[test]
+    fn an_unreadable_request_ends_its_connection() {
+        let mut relay = with_controller();
+        connect(&mut relay, 10);
+        relay.handle_request(ClientId(10), None);
+        assert_eq!(actions(&mut relay)[1..], ["Disconnect(ClientId(10))"]);
+    }
+
+    #[test]
+    fn an_accepted_shutdown_lasts_until_the_last_controller_has_left() {
+        let mut relay = with_controller();
+        relay.add_controller(NEW, false);
+        relay.handle_termination(seconds(0));
+        assert_eq!(actions(&mut relay), ["2 Shutdown 0 0x0", "StopListening"]);
+        relay.handle_controller_message(NEW, &ProxyMessage::ShutdownAccepted.document());
+        relay.handle_termination(seconds(1));
+        relay.tick(seconds(3600));
+        relay.remove_controller(NEW);
+        assert_eq!((actions(&mut relay).len(), relay.deadline()), (0, None));
+        relay.remove_controller(OLD);
+        assert_eq!(actions(&mut relay), ["Exit"]);
+    }
+
+    #[test]
+    fn a_shutdown_that_nobody_accepts_ends_the_daemon() {
+        let (mut alone, mut refused, mut ignored) = (Relay::default(), with_controller(), with_controller());
+        refused.handle_controller_message(OLD, &ProxyMessage::ShutdownRefused.document());
+        assert!(actions(&mut refused).is_empty(), "nothing was requested");
+        [&mut alone, &mut refused, &mut ignored].into_iter().for_each(|relay| relay.handle_termination(seconds(5)));
+        refused.handle_controller_message(OLD, &ProxyMessage::ShutdownRefused.document());
+        ignored.tick(seconds(24));
+        assert!(!actions(&mut ignored).contains(&"Exit".to_owned()));
+        ignored.tick(seconds(25));
+        for relay in [&mut alone, &mut refused, &mut ignored] {
+            assert_eq!(actions(relay).last().map(String::as_str), Some("Exit"));
+        }
+    }
+}
