@@ -57,7 +57,14 @@ impl Interface {
 pub(crate) fn check_symbols(stage: &Stage, library: (&str, &str)) -> Result<()> {
     let [_, soname, _] = layout::library_files(library);
     let folder = format!("/usr/lib/{}-linux-gnu", std::env::consts::ARCH);
-    Interface::read(&stage.libdir.join(&soname))?.can_replace(&Interface::read(&Path::new(&folder).join(soname))?)
+    compare(&stage.libdir.join(&soname), &Path::new(&folder).join(soname), |_| true)
+}
+
+/// Checks that a library has the SONAME of the reference's, and those of its symbols that are wanted.
+pub(crate) fn compare(library: &Path, reference: &Path, is_wanted: impl Fn(&str) -> bool) -> Result<()> {
+    let mut reference = Interface::read(reference)?;
+    reference.symbols.retain(|symbol| symbol.rsplit(' ').next().is_some_and(&is_wanted));
+    Interface::read(library)?.can_replace(&reference)
 }
 
 /// Checks that a staged library needs only libc, libgcc and the loader. The error names the other dependencies.

@@ -10,7 +10,7 @@ const LIBRARIES: [&str; 3] = [
     "--foreign",
     "--arch=arm64",
     "--include=libc6-dev,libgcc-12-dev,libknet-dev,libqb-dev,libxml2-dev,libglib2.0-dev,libxslt1-dev,libgnutls28-dev,\
-     libdbus-1-dev,pacemaker-dev",
+     libdbus-1-dev",
 ];
 
 /// Unpacks the packages, and lets their links lead to files of the same folder.
@@ -34,11 +34,7 @@ pub(crate) fn build() -> Result<()> {
     let descriptions = format!("{root}/usr/lib/aarch64-linux-gnu/pkgconfig:{root}/usr/share/pkgconfig");
     let mut cargo = run::cargo();
     cargo.args(["build", "--target", TARGET, "--target-dir"]).arg(&folder);
-    for package in
-        layout::programs().map(str::to_owned).chain(layout::libraries().map(|(name, _)| format!("capi-{name}")))
-    {
-        cargo.args(["--package", &package]);
-    }
+    cargo.args(crate::build::all_packages()?);
     cargo.envs([
         ("CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_LINKER", "clang"),
         ("CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_RUSTFLAGS", &flags),

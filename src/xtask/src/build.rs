@@ -1,32 +1,39 @@
 //! Builds the libraries and programs: all of them for release, or those of the demo.
 
-use crate::{Result, crates::Crates, layout, packages, run};
+use crate::{Result, crates::Crates, generation::standalone_products, layout, packages, run};
 use std::{env, path::PathBuf, process::Command};
 
-/// Builds for release and returns the folder with the results. Cargo shows the progress.
-pub(crate) fn build() -> Result<PathBuf> {
+/// Builds for release. Cargo shows the progress.
+pub(crate) fn build() -> Result<()> {
     packages::for_build()?;
     println!("building libraries and daemons for release");
-    let mut cargo = cargo_build("release", layout::libraries().map(|(name, _)| name).chain(layout::programs()))?;
+    let mut cargo = cargo_build("release", all_packages()?)?;
     remap_source_paths(&mut cargo)?;
-    run::run(&mut cargo)?;
-    Ok(layout::target()?.join("release"))
+    run::run(&mut cargo)
 }
 
-/// Builds only what the demo runs, without optimisation: the daemons and corosync's libraries. Returns the folder with the results.
-pub(crate) fn build_for_demo() -> Result<PathBuf> {
+/// Returns cargo's options for the crates of all programs and C libraries.
+pub(crate) fn all_packages() -> Result<Vec<String>> {
+    let products = layout::libraries().map(|(name, _)| name).chain(layout::programs()).map(str::to_owned);
+    packages_making(&products.chain(standalone_products()).collect::<Vec<_>>())
+}
+
+fn packages_making(products: &[impl AsRef<str>]) -> Result<Vec<String>> {
+    let products: Vec<&str> = products.iter().map(AsRef::as_ref).collect();
+    Ok(Crates::read()?.making(&products).map(|(_, found)| format!("--package={}", found.name)).collect())
+}
+
+/// Builds only what the demo runs, without optimisation: the daemons and corosync's libraries.
+pub(crate) fn build_for_demo() -> Result<()> {
     let libraries = layout::LIBRARIES.into_iter().map(|(name, _)| name);
-    run::run(&mut cargo_build("demo", libraries.chain(layout::DAEMONS).chain(layout::TOOLS))?)?;
-    Ok(layout::target()?.join("demo"))
+    let products: Vec<&str> = libraries.chain(layout::DAEMONS).chain(layout::TOOLS).collect();
+    run::run(&mut cargo_build("demo", packages_making(&products)?)?)
 }
 
-/// Returns the command that builds these programs and C libraries, and nothing else.
-fn cargo_build<'a>(profile: &str, products: impl Iterator<Item = &'a str>) -> Result<Command> {
+/// Returns the command that builds these crates, and nothing else.
+fn cargo_build(profile: &str, packages: Vec<String>) -> Result<Command> {
     let mut cargo = run::cargo();
-    cargo.args(["build", "--profile", profile, "--target-dir"]).arg(layout::target()?);
-    for (_, found) in Crates::read()?.making(&products.collect::<Vec<_>>()) {
-        cargo.args(["--package", &found.name]);
-    }
+    cargo.args(["build", "--profile", profile, "--target-dir"]).arg(layout::target()?).args(packages);
     Ok(cargo)
 }
 
@@ -52,7 +59,10 @@ fn remap_source_paths(cargo: &mut Command) -> Result<()> {
 /// Returns the release build's folder. The error names missing libraries and programs.
 pub(crate) fn release_folder() -> Result<PathBuf> {
     let release = layout::target()?.join("release");
-    let libraries = layout::libraries().map(|(name, _)| release.join(format!("lib{name}.so")));
+    let libraries = layout::libraries()
+        .map(|(name, _)| name.to_owned())
+        .chain(standalone_products())
+        .map(|name| release.join(format!("lib{name}.so")));
     let files = libraries.chain(layout::programs().map(|name| release.join(name)));
     let missing: Vec<String> = files.filter(|path| !path.exists()).map(|path| path.display().to_string()).collect();
     if missing.is_empty() {

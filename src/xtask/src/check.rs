@@ -3,13 +3,15 @@
 use crate::{
     Result, abi, clusters,
     combinations::{self, Suite},
-    deb, debian_13, drill, headers, layout, packages, pages, prototypes, requirements, run,
+    deb, debian_13, drill,
+    generation::{NEWER, OLDER},
+    headers, layout, packages, pages, prototypes, public_api, requirements, run,
     stage::{self, Stage},
     tally::{Parts, Tally},
     test_counts::Counts,
     test_programs::{self, TestProgram},
 };
-use std::{cmp::Reverse, process::Command, thread, time::Duration};
+use std::{cmp::Reverse, path::Path, process::Command, thread, time::Duration};
 use testkit::{
     cluster::trials::{self, Step},
     differential::{self, Line, Verdict},
@@ -30,7 +32,8 @@ const SEED: u64 = 1;
 const LINTERS: &str = "clippy, and the documentation of crates";
 const DRILL: &str = "random administration and faults (drill)";
 
-/// The part that runs only if it is named, and with the long tests.
+/// The parts that run only if they are named, and with the long tests.
+const NEWER_API: &str = "API of pacemaker 3.0";
 const PACKAGES: &str = "Debian packages";
 
 /// Runs all parts, or those whose names contain `only`. Returns an error if anything failed. Parts that need staged
@@ -59,6 +62,9 @@ pub(crate) fn check(only: &str) -> Result<()> {
     if parts.begin("prototypes of the Rust libraries") {
         check_prototypes(&mut tally);
     }
+    if !only.is_empty() && parts.begin(NEWER_API) {
+        check_newer_api(&mut tally, &Stage::for_tests()?);
+    }
     if !only.is_empty() && parts.begin(PACKAGES) {
         deb::check::check(&mut tally, &Stage::for_tests()?);
     }
@@ -78,8 +84,18 @@ pub(crate) fn run_long_tests(tally: &mut Tally) -> Result<()> {
     }
     let programs = build_tests(tally).into_iter().filter(TestProgram::is_long).collect();
     run_programs(tally, programs)?;
-    deb::check::check(tally, &stage::stage_for_tests()?);
+    let stage = stage::stage_for_tests()?;
+    check_newer_api(tally, &stage);
+    deb::check::check(tally, &stage);
     Ok(())
+}
+
+/// Compares the libraries of pacemaker 3.0 with those of the Debian 13 system.
+fn check_newer_api(tally: &mut Tally, stage: &Stage) {
+    match debian_13::system() {
+        Ok(system) => public_api::check(tally, stage, &NEWER, &system.root),
+        Err(reason) => tally.skip(&format!("{NEWER_API}: {reason}")),
+    }
 }
 
 /// Installs the packages that the tests need. Fails if the system has another release of pacemaker.
@@ -113,7 +129,7 @@ fn run_linters() -> [(&'static str, Result<()>); 2] {
 fn run_tests(tally: &mut Tally, parts: &mut Parts, programs: Vec<TestProgram>) {
     if !programs.is_empty() && parts.begin("Rust tests") {
         let (long, programs): (Vec<_>, Vec<_>) = programs.into_iter().partition(TestProgram::is_long);
-        for name in long.iter().map(|program| program.name.as_str()).chain([PACKAGES]) {
+        for name in long.iter().map(|program| program.name.as_str()).chain([NEWER_API, PACKAGES]) {
             tally.skip(&format!("{name}: takes long: make pacemaker ONLY=long"));
         }
         match run_programs(tally, programs) {
@@ -145,6 +161,7 @@ fn check_staged(tally: &mut Tally, parts: &mut Parts, stage: &Stage) {
         let seeds = parts.is_wanted(DRILL).then(|| drill::start_for_check(scope, stage));
         if parts.begin("ABI") {
             check_abi(tally, stage);
+            public_api::check(tally, stage, &OLDER, Path::new("/"));
         }
         if parts.begin("C programs and tools in all combinations") {
             compare_with_reference(tally, stage, None);

@@ -1,13 +1,12 @@
 //! The project's folders, and the folders to install into.
 
-use crate::Result;
-use clap::Args;
-use core_types::{COROSYNC_VERSION, Release};
-use std::{
-    path::{Path, PathBuf},
-    process::Command,
-    sync::LazyLock,
+use crate::{
+    Result,
+    generation::{Generation, OLDER},
 };
+use clap::Args;
+use core_types::COROSYNC_VERSION;
+use std::path::{Path, PathBuf};
 
 /// The folder of Systole's libraries within one that also has Debian's.
 pub(crate) const LIBRARY_FOLDER: &str = "systole";
@@ -26,27 +25,24 @@ pub(crate) const LIBRARIES: [(&str, &str); 7] = [
     ("corosync_common", "4.0.0"),
 ];
 
-/// The C libraries of pacemaker 2.1.5, likewise.
-const PACEMAKER_LIBRARIES: [(&str, &str); 4] =
-    [("cib", "27.3.1"), ("crmservice", "28.3.1"), ("lrmd", "28.1.5"), ("stonithd", "26.8.2")];
+/// The folder, within that of the libraries, of those that would break the system's own daemons and tools.
+const STANDALONE_FOLDER: &str = "systole-standalone";
 
-/// Returns pacemaker's C libraries, or none if this system has the headers of a later release. Its tools need other symbols.
+/// Returns the C libraries of pacemaker that work below the system's daemons and tools. Only 2.1.5 has any.
 pub(crate) fn pacemaker_libraries() -> &'static [(&'static str, &'static str)] {
-    static IS_LATER: LazyLock<bool> = LazyLock::new(|| {
-        let oldest = Release::OLDEST.version().to_string();
-        let found = Command::new("pkg-config").args(["--modversion", "pacemaker-lrmd"]).output();
-        found.is_ok_and(|found| found.status.success() && found.stdout.trim_ascii() != oldest.as_bytes())
-    });
-    if *IS_LATER { &[] } else { &PACEMAKER_LIBRARIES }
+    Generation::of_system().over_systems()
 }
 
 /// Returns the pkg-config name of one of pacemaker's libraries.
 pub(crate) fn pacemaker_module(library: &str) -> String {
-    let name = if library == "stonithd" { "fencing" } else { library.strip_prefix("crm").unwrap_or(library) };
-    format!("pacemaker-{name}")
+    match library {
+        "crmcommon" => "pacemaker".to_owned(),
+        "stonithd" => "pacemaker-fencing".to_owned(),
+        _ => format!("pacemaker-{}", library.strip_prefix("crm").unwrap_or(library)),
+    }
 }
 
-/// Returns all C libraries.
+/// Returns all C libraries that work below the system's daemons and tools.
 pub(crate) fn libraries() -> impl Iterator<Item = (&'static str, &'static str)> {
     LIBRARIES.into_iter().chain(pacemaker_libraries().iter().copied())
 }
@@ -74,6 +70,9 @@ pub(crate) const DAEMONS: [&str; 8] = [
     "pacemaker-attrd",
     "pacemaker-controld",
 ];
+
+/// The daemon of remote nodes.
+pub(crate) const REMOTE_DAEMON: &str = "pacemaker-remoted";
 
 /// The command-line programs that replace Debian's.
 pub(crate) const TOOLS: [&str; 3] = ["corosync-tools", "crm_simulate", "pacemaker-tools"];
@@ -118,7 +117,7 @@ pub(crate) const VIEWER: &str = "cluster-status";
 
 /// Returns all programs, daemons first.
 pub(crate) fn programs() -> impl Iterator<Item = &'static str> {
-    DAEMONS.into_iter().chain(TOOLS).chain([VIEWER])
+    DAEMONS.into_iter().chain([REMOTE_DAEMON]).chain(TOOLS).chain([VIEWER])
 }
 
 /// Folders to install into, with GNU's names. Unset ones follow from the prefix, as on Debian.
@@ -186,6 +185,18 @@ impl Layout {
         let is_own = self.libdir.is_empty() && self.is_searched_first();
         if is_own { format!("{folder}/{LIBRARY_FOLDER}") } else { folder }
     }
+    /// Returns the folder of the libraries that only have the public API.
+    pub(crate) fn standalone_libdir(&self) -> String {
+        format!("{}/{STANDALONE_FOLDER}", self.libdir())
+    }
+    /// Returns whether the installation takes the place of the system's packages.
+    pub(crate) fn is_system(&self) -> bool {
+        self.prefix().trim_end_matches('/') == "/usr"
+    }
+    /// Returns the layout with a Debian release's folder for units.
+    pub(crate) fn of_debian(self, generation: &Generation) -> Layout {
+        if *generation == OLDER { self } else { Layout { unitdir: "/usr/lib/systemd/system".to_owned(), ..self } }
+    }
     /// Returns the folder of the `.pc` files. It stays in the multiarch folder even if the libraries have their own.
     pub(crate) fn pkgconfigdir(&self) -> String {
         format!("{}/pkgconfig", self.multiarch())
@@ -200,7 +211,7 @@ impl Layout {
     }
     /// Returns the path of a daemon or command-line program.
     pub(crate) fn program(&self, name: &str) -> String {
-        let is_daemon = name.starts_with("pacemaker-") && !TOOLS.contains(&name);
+        let is_daemon = name.starts_with("pacemaker-") && DAEMONS.contains(&name);
         let folder = if is_daemon { self.pacemaker_daemons() } else { self.sbindir() };
         format!("{folder}/{name}")
     }
@@ -226,10 +237,10 @@ impl Layout {
         let is_own = self.unitdir.is_empty() && self.is_searched_first();
         format!("{folder}/{}corosync.service", if is_own { "systole-" } else { "" })
     }
-    /// Returns the path of the unit of [`VIEWER`].
-    pub(crate) fn viewer_unit(&self) -> String {
+    /// Returns the path of another unit.
+    pub(crate) fn unit_of(&self, name: &str) -> String {
         let folder = given_or(&self.unitdir, || self.system_folder("lib/systemd/system"));
-        format!("{folder}/{VIEWER}.service")
+        format!("{folder}/{name}.service")
     }
     /// Returns `/folder` for the prefix `/usr`, and `PREFIX/folder` for others.
     fn system_folder(&self, folder: &str) -> String {
@@ -249,7 +260,6 @@ impl Layout {
             ("@sysconfdir@", self.sysconfdir()),
             ("@localstatedir@", self.localstatedir()),
             ("@version@", COROSYNC_VERSION.to_owned()),
-            ("@pacemaker_version@", Release::OLDEST.version().to_string()),
         ];
         variables.iter().fold(template.to_owned(), |text, (word, value)| text.replace(word, value))
     }

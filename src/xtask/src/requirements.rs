@@ -18,7 +18,7 @@ const fn require(file: &'static str, package: &'static str) -> Requirement {
 pub(crate) const APT: Requirement = require("apt-get", "apt");
 
 /// What a build needs.
-pub(crate) const BUILD: [Requirement; 12] = [
+pub(crate) const BUILD: [Requirement; 11] = [
     require("cc", "gcc"),
     require("clang", "clang"),
     require("/var/lib/dpkg/info/libclang-dev.list", "libclang-dev"),
@@ -30,14 +30,13 @@ pub(crate) const BUILD: [Requirement; 12] = [
     require("/usr/include/libxslt/transform.h", "libxslt1-dev"),
     require("/usr/include/gnutls/gnutls.h", "libgnutls28-dev"),
     require("/usr/include/dbus-1.0/dbus/dbus.h", "libdbus-1-dev"),
-    require("/usr/include/pacemaker/crm/stonith-ng.h", "pacemaker-dev"),
 ];
 
 /// What building Debian packages needs.
 pub(crate) const DEB: [Requirement; 2] = [require("dpkg-shlibdeps", "dpkg-dev"), require("strip", "binutils")];
 
 /// What tests and benchmarks need.
-pub(crate) const CHECK: [Requirement; 25] = [
+pub(crate) const CHECK: [Requirement; 27] = [
     require("init", "systemd-sysv"),
     require("corosync", "corosync"),
     require("ip", "iproute2"),
@@ -63,6 +62,8 @@ pub(crate) const CHECK: [Requirement; 25] = [
     require("lintian", "lintian"),
     require("pgrep", "procps"),
     require("openssl", "openssl"),
+    require("valgrind", "valgrind"),
+    require("/usr/include/uuid/uuid.h", "uuid-dev"),
 ];
 
 /// Packages for virtual hosts with Debian's pacemaker.
@@ -108,7 +109,8 @@ pub(crate) const FENCING: [Requirement; 8] = [
 ];
 
 /// What pacemaker's lab needs, beside [`BUILD`] and [`STACK`].
-pub(crate) const LAB: [Requirement; 4] = [
+pub(crate) const LAB: [Requirement; 5] = [
+    require("/usr/include/pacemaker/crm/lrmd.h", "pacemaker-dev"),
     require("dpkg-source", "dpkg-dev"),
     require("/usr/bin/python3", "python3"),
     require("iptables", "iptables"),

@@ -19,26 +19,29 @@ pub(crate) struct Stage {
     pub(crate) libdir: PathBuf,
     /// The folder above `corosync/`.
     pub(crate) includedir: PathBuf,
+    /// The folder that cargo has built the files in.
+    pub(crate) built: PathBuf,
 }
 
 impl Stage {
     /// Returns the stage of the release build, even if it is empty.
     pub(crate) fn for_release() -> Result<Stage> {
-        Stage::in_target("stage")
+        Stage::in_target("stage", "release")
     }
 
     /// Returns the stage of what was built for the tests, even if it is empty.
     pub(crate) fn for_tests() -> Result<Stage> {
-        Stage::in_target("stage-for-tests")
+        Stage::in_target("stage-for-tests", "debug")
     }
 
     /// Returns the paths of the stage in the target folder's subfolder `name`. Creates nothing.
-    fn in_target(name: &str) -> Result<Stage> {
+    fn in_target(name: &str, built: &str) -> Result<Stage> {
         let root = layout::target()?.join(name);
         let layout = Layout::below(&root);
         Ok(Stage {
             libdir: layout.with_destdir(&layout.libdir()),
             includedir: layout.with_destdir(&layout.includedir()),
+            built: layout::target()?.join(built),
             root,
         })
     }
@@ -70,25 +73,27 @@ impl Stage {
 
 /// Builds everything for release and fills the stage again.
 pub(crate) fn build_and_stage() -> Result<Stage> {
-    reinstall(Stage::for_release()?, &build::build()?, install::install_from)
+    build::build()?;
+    reinstall(Stage::for_release()?, install::install_from)
 }
 
 /// Fills a stage of its own with the libraries and daemons that were built for the tests.
 pub(crate) fn stage_for_tests() -> Result<Stage> {
-    reinstall(Stage::for_tests()?, &layout::target()?.join("debug"), install::install_from)
+    reinstall(Stage::for_tests()?, install::install_from)
 }
 
 /// Builds what the demo runs and fills a stage of its own.
 pub(crate) fn build_and_stage_for_demo() -> Result<Stage> {
-    reinstall(Stage::in_target("stage-for-demo")?, &build::build_for_demo()?, install::install_built)
+    build::build_for_demo()?;
+    reinstall(Stage::in_target("stage-for-demo", "demo")?, install::install_built)
 }
 
-/// Empties a stage and fills it with `install`, which takes the libraries and programs from the folder `built`.
-fn reinstall(stage: Stage, built: &Path, install: fn(&Layout, &Path) -> Result<usize>) -> Result<Stage> {
+/// Empties a stage and fills it with `install`, which takes the libraries and programs from [`Stage::built`].
+fn reinstall(stage: Stage, install: fn(&Layout, &Path) -> Result<usize>) -> Result<Stage> {
     if stage.root.exists() {
         fs::remove_dir_all(&stage.root).map_err(|error| format!("{}: {error}", stage.root.display()))?;
     }
-    install(&Layout::below(&stage.root), built)?;
+    install(&Layout::below(&stage.root), &stage.built)?;
     stage.link_corosync_libraries().map_err(|error| format!("{}: {error}", stage.root.display()))?;
     Ok(stage)
 }

@@ -1,7 +1,7 @@
 //! Tests the packages: each build gives the same bytes, lintian reports nothing, and on a virtual host they replace Debian's
 //! files, work, and give them back.
 
-use super::{QUICK, pack, run_script};
+use super::{QUICK, pack, pack_standalone, run_script};
 use crate::{
     Result,
     layout::{self, LIBRARY_FOLDER, Layout},
@@ -113,8 +113,14 @@ pub(crate) fn check(tally: &mut Tally, stage: &Stage) {
         Ok(packages) => packages,
         Err(reason) => return tally.fail(&format!("packages: {reason}")),
     };
+    let standalone = pack_standalone(stage, &folder.join("first"), QUICK).unwrap_or_else(|reason| {
+        tally.fail(&format!("standalone packages: {reason}"));
+        Vec::new()
+    });
     let mut lintian = Command::new("lintian");
     lintian.args(["--allow-root", "--fail-on", "error,warning", "--tag-display-limit", "0"]).args(&packages);
+    // this system's lintian judges the packages for its own release
+    lintian.args(standalone.iter().take(super::standalone::NAMES.len()));
     thread::scope(|scope| {
         let others = scope.spawn(|| (pack_again(stage, &folder.join("second"), &packages), run::run(&mut lintian)));
         check_on_new_host(tally, &packages);

@@ -2,8 +2,8 @@
 
 use crate::{
     Result,
-    install::{Content, Item, program_items},
-    layout::{self, LIBRARIES, LIBRARY_FOLDER, Layout, TOOLS, VIEWER},
+    install::{Content, Item, library_items, program_items},
+    layout::{self, LIBRARIES, LIBRARY_FOLDER, Layout, REMOTE_DAEMON, TOOLS, VIEWER},
     pages::ProgramPage,
     stage::Stage,
 };
@@ -23,9 +23,10 @@ const PACEMAKER: Family = Family { name: "pacemaker", from: "2.1.5", before: "3.
 const PACEMAKER_LIBRARIES: Family = Family { name: "libcrmcommon34", before: "2.1.6~", ..PACEMAKER };
 /// Debian has pacemaker's command-line programs in a package of their own.
 const PACEMAKER_TOOLS: Family = Family { name: "pacemaker-cli-utils", ..PACEMAKER };
+const PACEMAKER_REMOTE: Family = Family { name: "pacemaker-remote", ..PACEMAKER };
 
 /// The last paragraph of each package's description.
-const CREDIT: &str = " .
+pub(super) const CREDIT: &str = " .
  Systole reimplements the interfaces and algorithms of Corosync, Pacemaker,
  libqb and kronosnet. The package's copyright file names their authors and
  licences.
@@ -60,6 +61,7 @@ pub(super) fn packages() -> Vec<Package> {
         part: if name == VIEWER { Part::Viewer } else { Part::Program(name) },
         family: match name {
             "crm_simulate" | "pacemaker-tools" => PACEMAKER_TOOLS,
+            REMOTE_DAEMON => PACEMAKER_REMOTE,
             name if name.starts_with(PACEMAKER.name) => PACEMAKER,
             _ => COROSYNC,
         },
@@ -84,11 +86,9 @@ impl Package {
         match self.part {
             Part::Libraries(list) => {
                 let folder = layout.with_destdir(&library_folder());
-                let libraries = list.iter().flat_map(|library| {
-                    let [full, short, _] = layout::library_files(*library);
-                    let file = Item::new(folder.join(&full), Content::Copy(stage.libdir.join(&full)), 0o644);
-                    [file, Item::new(folder.join(short), Content::Link(full), 0o777)]
-                });
+                let libraries = list
+                    .iter()
+                    .flat_map(|library| library_items(&folder, *library, &stage.built, library.0).into_iter().take(2));
                 // Sorted before Debian's files. The architecture is in the name, because packages of several can be installed.
                 let setting = format!("/etc/ld.so.conf.d/00-{}-{}-linux-gnu.conf", self.name, std::env::consts::ARCH);
                 let text = format!("# {}: searched before Debian's libraries\n{}\n", self.name, library_folder());
@@ -98,7 +98,7 @@ impl Package {
             Part::Viewer => {
                 let unit = Layout::default().fill(include_str!("../../../../conf/cluster-status.service.in"));
                 let mut items = program_items(&layout, VIEWER, stage.program(VIEWER));
-                items.push(Item::new(layout.with_destdir(&layout.viewer_unit()), Content::Text(unit), 0o644));
+                items.push(Item::new(layout.with_destdir(&layout.unit_of(VIEWER)), Content::Text(unit), 0o644));
                 items
             }
         }
@@ -138,8 +138,12 @@ impl Package {
             );
         }
         let Family { name: project, from, before } = self.family;
-        // sys/xml loads it on first use
-        let loaded = if project == "pacemaker" { ", libxslt1.1" } else { "" };
+        // sys/xml and sys/tls load them on first use
+        let loaded = match project {
+            "pacemaker" => ", libxslt1.1",
+            "pacemaker-remote" => ", libgnutls30",
+            _ => "",
+        };
         let fields = match self.part {
             Part::Libraries(list) => {
                 let names: String = list.iter().map(|(name, _)| format!("  lib{name}\n")).collect();

@@ -2,7 +2,7 @@
 //!
 //! Debian's packages stay installed, so that all dependencies on them are met. Programs and their manual pages take the place of
 //! Debian's, which dpkg-divert(1) renames. Libraries have a folder of their own, which the loader searches first. Removing a
-//! package restores Debian's files.
+//! package restores Debian's files. [`standalone`] has the packages that take the place of Debian's.
 
 pub(crate) mod check;
 mod contents;
@@ -11,11 +11,13 @@ pub(crate) mod guide;
 pub(crate) mod migration;
 pub(crate) mod regression;
 mod scripts;
+mod standalone;
 pub(crate) mod viewer;
 
 use crate::{
     Result,
     crates::Crates,
+    generation::Generation,
     install::{self, Content, Item},
     layout::{self, Layout},
     packages, pool, run,
@@ -35,10 +37,10 @@ const MANUAL: &str = "systole-migration";
 /// Writes the package in the folder `tree` to the folder `$0`. The other arguments are its programs and libraries. Each build of
 /// a commit must give the same bytes.
 const PACK: &str = "
-strip --strip-unneeded --remove-section=.comment \"$@\"
+[ $# = 0 ] || strip --strip-unneeded --remove-section=.comment \"$@\"
 # hard links, because `dpkg --verify` would compare a symbolic one with the checksum of Debian's diverted file
 for link in $(find tree -path '*/sbin/*' -type l); do ln -f $(realpath $link) $link; done
-dpkg-shlibdeps -Tsubstvars \"$@\"
+[ $# = 0 ] || dpkg-shlibdeps --ignore-missing-info -Tsubstvars \"$@\"
 gzip -9n tree/usr/share/man/man?/* tree/usr/share/doc/*/changelog
 dpkg-gencontrol -fdebian/files -Tsubstvars -Ptree
 cd tree
@@ -55,7 +57,8 @@ const QUICK: u8 = 1;
 pub(crate) fn deb() -> Result<()> {
     packages::for_deb()?;
     let folder = layout::target()?.join("deb");
-    for package in pack(&stage::build_and_stage()?, &folder, SMALL)? {
+    let stage = stage::build_and_stage()?;
+    for package in [pack(&stage, &folder, SMALL)?, pack_standalone(&stage, &folder, SMALL)?].concat() {
         println!("{}", package.display());
     }
     println!("install some or all of them: apt install ./PACKAGE.deb; then see `man {MANUAL}`");
@@ -64,7 +67,9 @@ pub(crate) fn deb() -> Result<()> {
 
 /// Prints the copyright file of all programs and libraries, for packages of other systems.
 pub(crate) fn print_copyright() -> Result<()> {
-    let products: Vec<&str> = contents::packages().iter().flat_map(Package::products).collect();
+    let standalone = crate::generation::standalone_products();
+    let mut products: Vec<&str> = contents::packages().iter().flat_map(Package::products).collect();
+    products.extend(standalone.iter().map(String::as_str));
     println!("{}", copyright::copyright(&Crates::read()?.linked_into(&products))?.trim_end());
     Ok(())
 }
@@ -75,11 +80,22 @@ fn pack(stage: &Stage, folder: &Path, level: u8) -> Result<Vec<PathBuf>> {
         // apt would get several versions of each package.
         fs::remove_dir_all(folder).map_err(|error| format!("{}: {error}", folder.display()))?;
     }
-    let build = Build { stage, folder, level, version: Version::read()?, crates: Crates::read()? };
-    let mut results = Vec::new();
-    pool::run(contents::packages(), pool::processors(), |package| build.pack(&package), |result| results.push(result));
-    results.into_iter().collect::<Result<()>>()?;
-    install::files(folder)
+    Build::new(folder, level)?.pack_all(
+        contents::packages(),
+        |package| package.name.clone(),
+        |package, tree| package.recipe(stage, tree),
+    )
+}
+
+/// Packs the standalone packages for each Debian release in a folder such as `debian-12` below `folder`. Returns their paths.
+fn pack_standalone(stage: &Stage, folder: &Path, level: u8) -> Result<Vec<PathBuf>> {
+    let mut paths = Vec::new();
+    for generation in Generation::built() {
+        let build = Build::new(&folder.join(format!("debian-{}", generation.debian.0)), level)?;
+        let recipe = |name: &&str, tree: &Path| standalone::recipe(name, generation, stage, tree);
+        paths.extend(build.pack_all(standalone::NAMES.into(), |name| (*name).to_owned(), recipe)?);
+    }
+    Ok(paths)
 }
 
 /// Runs a script with the shell of a host and returns its output. The script stops at the first failed command. The
@@ -89,55 +105,101 @@ fn run_script(mut shell: Command, script: &str, arguments: &[PathBuf]) -> Result
     run::output(&mut shell).map_err(|reason| format!("{reason}\nin this script: {script}"))
 }
 
-/// What all packages are made from.
-struct Build<'a> {
-    stage: &'a Stage,
-    folder: &'a Path,
+/// What one package consists of, apart from the documents that all have.
+struct Recipe {
+    /// Its paragraph in `debian/control`.
+    control: String,
+    items: Vec<Item>,
+    /// The names of its programs and libraries as cargo builds them.
+    products: Vec<String>,
+}
+
+impl Package {
+    /// Returns what the package consists of, to be installed below the folder `tree`.
+    fn recipe(&self, stage: &Stage, tree: &Path) -> Result<Recipe> {
+        let mut items = self.items(stage, tree);
+        items.extend(scripts::items(self, tree)?);
+        for page in self.pages()? {
+            items.push(Item::new(
+                Layout::below(tree).with_destdir(&page.installed_path("")),
+                Content::Text(page.read()?),
+                0o644,
+            ));
+        }
+        Ok(Recipe {
+            control: self.control(),
+            items,
+            products: self.products().into_iter().map(str::to_owned).collect(),
+        })
+    }
+}
+
+/// What all packages in one folder share.
+struct Build {
+    folder: PathBuf,
     level: u8,
     version: Version,
     crates: Crates,
 }
 
-impl Build<'_> {
+impl Build {
+    fn new(folder: &Path, level: u8) -> Result<Build> {
+        Ok(Build { folder: folder.to_owned(), level, version: Version::read()?, crates: Crates::read()? })
+    }
+
+    /// Builds packages on all processors. Returns the paths of all files in the folder.
+    fn pack_all<T: Send>(
+        &self,
+        packages: Vec<T>,
+        name: impl Fn(&T) -> String + Sync,
+        recipe: impl Fn(&T, &Path) -> Result<Recipe> + Sync,
+    ) -> Result<Vec<PathBuf>> {
+        let mut results = Vec::new();
+        let pack = |package: T| self.pack(&name(&package), |tree| recipe(&package, tree));
+        pool::run(packages, pool::processors(), pack, |result| results.push(result));
+        results.into_iter().collect::<Result<()>>()?;
+        install::files(&self.folder)
+    }
+
     /// Builds one package in the output folder, from a temporary tree that is removed after success.
-    fn pack(&self, package: &Package) -> Result<()> {
-        let work = self.folder.join(&package.name);
+    fn pack(&self, name: &str, recipe: impl FnOnce(&Path) -> Result<Recipe>) -> Result<()> {
+        let work = self.folder.join(name);
         let tree = work.join("tree");
-        let programs = package.items(self.stage, &tree);
+        let Recipe { control, items, products } = recipe(&tree)?;
         let control = format!(
-            "Source: systole\nSection: admin\nPriority: optional\nMaintainer: {}\n\n{}",
-            self.version.maintainer,
-            package.control(),
+            "Source: systole\nSection: admin\nPriority: optional\nMaintainer: {}\n\n{control}",
+            self.version.maintainer
         );
-        let sources = [("control", control), ("changelog", self.changelog()?)]
+        let sources = [("control", control), ("changelog", self.changelog()?), ("shlibs.local", scripts::all_shlibs())]
             .map(|(name, text)| Item::new(work.join("debian").join(name), Content::Text(text), 0o644));
-        let other = scripts::items(package, &tree)?.into_iter().chain(self.documents(package, &tree)?).chain(sources);
-        programs.iter().chain(&other.collect::<Vec<_>>()).try_for_each(install::install_item)?;
+        let control_folder = Item::new(tree.join("DEBIAN"), Content::Folder, 0o755);
+        let documents = self.documents(name, &products, &tree)?;
+        items.iter().chain(&documents).chain(&sources).chain([&control_folder]).try_for_each(install::install_item)?;
+        let target = layout::target()?;
+        let is_built = |item: &&Item| matches!(&item.content, Content::Copy(from) if from.starts_with(&target));
         let mut command = Command::new("sh");
-        command.args(["-ec", PACK]).arg(self.folder).current_dir(&work);
-        command.args(programs.iter().filter(|item| matches!(item.content, Content::Copy(_))).map(|item| &item.path));
+        command.args(["-ec", PACK]).arg(&self.folder).current_dir(&work);
+        command.args(items.iter().filter(is_built).map(|item| &item.path));
         command.env("SOURCE_DATE_EPOCH", self.version.time.to_string()).env("LEVEL", self.level.to_string());
         run::output(&mut command)?;
         fs::remove_dir_all(&work).map_err(|error| format!("{}: {error}", work.display()))
     }
 
-    /// Returns the manual pages, the changes and the licences.
-    fn documents(&self, package: &Package, tree: &Path) -> Result<Vec<Item>> {
+    /// Returns the page about migration, the changes and the licences.
+    fn documents(&self, name: &str, products: &[String], tree: &Path) -> Result<Vec<Item>> {
         let page = layout::root().join("man").join(MANUAL).with_extension("7");
         let page = fs::read_to_string(&page).map_err(|error| format!("{}: {error}", page.display()))?;
         // man(1) finds a page by each name in its title.
         let title = MANUAL.replace('-', "\\-");
-        let page = page.replacen(&title, &format!("{title}, {}", package.name.replace('-', "\\-")), 1);
-        let copyright = copyright::copyright(&self.crates.linked_into(&package.products()))?;
-        let doc = tree.join("usr/share/doc").join(&package.name);
-        let mut documents = vec![
-            (tree.join(format!("usr/share/man/man7/{}.7", package.name)), page),
+        let page = page.replacen(&title, &format!("{title}, {}", name.replace('-', "\\-")), 1);
+        let copyright =
+            copyright::copyright(&self.crates.linked_into(&products.iter().map(String::as_str).collect::<Vec<_>>()))?;
+        let doc = tree.join("usr/share/doc").join(name);
+        let documents = [
+            (tree.join(format!("usr/share/man/man7/{name}.7")), page),
             (doc.join("changelog"), self.changelog()?),
             (doc.join("copyright"), copyright),
         ];
-        for page in package.pages()? {
-            documents.push((Layout::below(tree).with_destdir(&page.installed_path("")), page.read()?));
-        }
         Ok(documents.into_iter().map(|(path, text)| Item::new(path, Content::Text(text), 0o644)).collect())
     }
 

@@ -1,8 +1,12 @@
 //! What dpkg, the loader, needrestart and lintian read about a package.
 
-use super::contents::{Package, Part};
+use super::{
+    contents::{Package, Part},
+    standalone::library_package,
+};
 use crate::{
     Result,
+    generation::{NEWER, OLDER},
     install::{Content, Item},
     layout::{self, Layout, VIEWER},
     pages::ProgramPage,
@@ -108,7 +112,14 @@ fn diversions(program: &'static str) -> Result<Vec<String>> {
 }
 
 /// Returns the line from which dpkg-shlibdeps learns which package a program needs: Debian's.
-fn shlibs((name, version): (&str, &str), from: &str) -> String {
-    let major = layout::major(version);
-    format!("lib{name} {major} lib{}{major} (>= {from})\n", name.replace('_', "-"))
+pub(super) fn shlibs(library: (&str, &str), from: &str) -> String {
+    format!("lib{} {} {} (>= {from})\n", library.0, layout::major(library.1), library_package(library))
+}
+
+/// Returns these lines for all of pacemaker's and corosync's libraries, which the building system need not have.
+pub(super) fn all_shlibs() -> String {
+    let pacemaker = [OLDER, NEWER]
+        .into_iter()
+        .flat_map(|generation| generation.libraries.map(|library| shlibs(library, generation.pacemaker)));
+    pacemaker.chain(layout::LIBRARIES.map(|library| shlibs(library, OLDER.corosync))).collect()
 }

@@ -1,8 +1,12 @@
 //! Installs the built files where Debian's packages have them, and removes exactly these files.
 
+pub(crate) mod stack;
+
 use crate::{
-    Result, build, former, headers,
-    layout::{self, LIBRARIES, Layout},
+    Result, build, former,
+    generation::Generation,
+    headers,
+    layout::{self, LIBRARIES, Layout, VIEWER},
     manual, run,
 };
 use core_types::paths::PACEMAKER_FEATURES;
@@ -42,7 +46,7 @@ impl Item {
         Item { path, content, mode, configuration: false }
     }
     /// Returns a configuration file with mode 644, which does not overwrite an existing one.
-    fn configuration(path: PathBuf, text: String) -> Item {
+    pub(crate) fn configuration(path: PathBuf, text: String) -> Item {
         Item { path, content: Content::Text(text), mode: 0o644, configuration: true }
     }
 }
@@ -56,6 +60,9 @@ pub(crate) fn install(layout: &Layout) -> Result<()> {
     }
     let count = install_from(layout, &built)?;
     former::remove(layout)?;
+    if layout.is_system() && layout.destdir.is_empty() {
+        run::run(&mut Command::new("/sbin/ldconfig"))?;
+    }
     println!("{count} files, links and folders installed; `make uninstall` with the same settings removes them");
     Ok(())
 }
@@ -98,44 +105,58 @@ pub(crate) fn install_built(layout: &Layout, built: &Path) -> Result<usize> {
 
 /// Returns everything to install, folders first. Libraries and programs are copied from the folder `built`.
 fn all_items(layout: &Layout, built: &Path) -> Result<Vec<Item>> {
+    let generation = Generation::of_system();
     let mut items = folder_items(layout);
-    items.extend(binary_items(layout, built));
-    items.extend(template_items(layout)?);
-    items.extend(header_items(layout)?);
+    items.extend(binary_items(layout, generation, built));
+    items.extend(corosync_settings(layout)?);
+    let viewer = filled(layout, "conf/cluster-status.service.in")?;
+    items.push(Item::new(layout.with_destdir(&layout.unit_of(VIEWER)), Content::Text(viewer), 0o644));
+    items.extend(pkgconfig_items(layout, generation, &layout.standalone_libdir())?);
+    items.extend(header_items(layout, generation)?);
     items.extend(manual_items(layout)?);
+    // With another prefix, the system's pacemaker stays in charge.
+    if layout.is_system() {
+        items.extend(stack::all_items(layout)?);
+        let setting = layout.with_destdir(&format!("{}/ld.so.conf.d/00-systole-standalone.conf", layout.sysconfdir()));
+        items.push(Item::new(setting, Content::Text(format!("{}\n", layout.standalone_libdir())), 0o644));
+    }
     Ok(items)
 }
 
-/// Returns the folders that are created even if they stay empty, and that uninstalling removes if they are empty.
+/// Returns the folders that uninstalling removes if they are empty, each before those in it.
 fn folder_items(layout: &Layout) -> Vec<Item> {
-    let paths = [
-        format!("{}/corosync", layout.includedir()),
-        format!("{}/pacemaker", layout.includedir()),
-        format!("{}/pacemaker/crm", layout.includedir()),
-        format!("{}/pacemaker/crm/cib", layout.includedir()),
-        layout.libdir(),
-        layout.pkgconfigdir(),
-        layout.pacemaker_daemons(),
-        format!("{}/corosync", layout.sysconfdir()),
-        format!("{}/corosync/uidgid.d", layout.sysconfdir()),
-        format!("{}/lib/corosync", layout.localstatedir()),
-        format!("{}/log/corosync", layout.localstatedir()),
-    ];
-    paths.iter().map(|path| Item::new(layout.with_destdir(path), Content::Folder, 0o755)).collect()
+    let headers = ["corosync", "pacemaker", "pacemaker/crm"].map(str::to_owned);
+    let inner = ["cib", "cluster", "common", "pengine"].map(|folder| format!("pacemaker/crm/{folder}"));
+    let others = [layout.libdir(), layout.standalone_libdir(), layout.pkgconfigdir(), layout.pacemaker_daemons()];
+    let paths =
+        headers.into_iter().chain(inner).map(|folder| format!("{}/{folder}", layout.includedir())).chain(others);
+    paths.map(|path| folder(layout, &path)).collect()
 }
 
-/// Returns the libraries with the links for the loader and the linker, and the programs.
-fn binary_items(layout: &Layout, built: &Path) -> Vec<Item> {
-    let folder = layout.with_destdir(&layout.libdir());
-    let mut items = Vec::new();
-    for library in layout::libraries() {
-        let [file, loaded, linked] = layout::library_files(library);
-        items.push(Item::new(folder.join(&file), Content::Copy(built.join(&linked)), 0o644));
-        items.push(Item::new(folder.join(loaded), Content::Link(file.clone()), 0o777));
-        items.push(Item::new(folder.join(linked), Content::Link(file), 0o777));
+fn folder(layout: &Layout, path: &str) -> Item {
+    Item::new(layout.with_destdir(path), Content::Folder, 0o755)
+}
+
+/// Returns the libraries and the programs.
+fn binary_items(layout: &Layout, generation: &Generation, built: &Path) -> Vec<Item> {
+    let [folder, standalone] = [layout.libdir(), layout.standalone_libdir()].map(|path| layout.with_destdir(&path));
+    let mut items: Vec<Item> =
+        layout::libraries().flat_map(|library| library_items(&folder, library, built, library.0)).collect();
+    for library in generation.standalone() {
+        items.extend(library_items(&standalone, *library, built, &generation.product(*library)));
     }
     items.extend(layout::programs().flat_map(|name| program_items(layout, name, built.join(name))));
     items
+}
+
+/// Returns a library that cargo has built as `product`, and the links for the loader and for the linker.
+pub(crate) fn library_items(folder: &Path, library: (&str, &str), built: &Path, product: &str) -> [Item; 3] {
+    let [file, loaded, linked] = layout::library_files(library);
+    [
+        Item::new(folder.join(&file), Content::Copy(built.join(format!("lib{product}.so"))), 0o644),
+        Item::new(folder.join(loaded), Content::Link(file.clone()), 0o777),
+        Item::new(folder.join(linked), Content::Link(file), 0o777),
+    ]
 }
 
 /// Returns a program, which is a copy of the file `from`, and the links to it.
@@ -145,39 +166,60 @@ pub(crate) fn program_items(layout: &Layout, program: &str, from: PathBuf) -> Ve
     [item(program, Content::Copy(from), 0o755)].into_iter().chain(links).collect()
 }
 
-/// Returns the pkg-config files, systemd units and configuration files, with the layout's paths filled in.
-fn template_items(layout: &Layout) -> Result<Vec<Item>> {
-    let root = layout::root();
-    let filled = |path: &str| -> Result<String> {
-        let file = root.join(path);
-        let text = fs::read_to_string(&file).map_err(|error| format!("{}: {error}", file.display()))?;
-        Ok(layout.fill(&text))
+/// Returns the text of one of the project's files, with the layout's paths filled in.
+pub(crate) fn filled(layout: &Layout, path: &str) -> Result<String> {
+    Ok(layout.fill(&read(path)?))
+}
+
+fn read(path: &str) -> Result<String> {
+    let file = layout::root().join(path);
+    fs::read_to_string(&file).map_err(|error| format!("{}: {error}", file.display()))
+}
+
+/// Returns the pkg-config files. `standalone` is the folder of the libraries that only have the public API.
+pub(crate) fn pkgconfig_items(layout: &Layout, generation: &Generation, standalone: &str) -> Result<Vec<Item>> {
+    let item = |name: &str, text| {
+        Item::new(layout.with_destdir(&format!("{}/{name}.pc", layout.pkgconfigdir())), Content::Text(text), 0o644)
     };
-    let (etc, pc) = (layout.sysconfdir(), layout.pkgconfigdir());
     let mut items = Vec::new();
-    let corosync = LIBRARIES.iter().map(|(name, _)| format!("lib{name}")).chain(["corosync".to_owned()]);
-    for name in corosync.chain(layout::pacemaker_libraries().iter().map(|(name, _)| layout::pacemaker_module(name))) {
-        let text = filled(&format!("pkgconfig/{name}.pc.in"))?;
-        items.push(Item::new(layout.with_destdir(&format!("{pc}/{name}.pc")), Content::Text(text), 0o644));
+    for name in LIBRARIES.iter().map(|(name, _)| format!("lib{name}")).chain(["corosync".to_owned()]) {
+        items.push(item(&name, filled(layout, &format!("pkgconfig/{name}.pc.in"))?));
     }
-    let (unit, mut text) = (layout.unit(), filled("conf/corosync.service.in")?);
+    for library in generation.libraries {
+        let name = layout::pacemaker_module(library.0);
+        let libdir = if generation.standalone().contains(&library) { standalone } else { "@libdir@" };
+        let text = read(&generation.pkgconfig_template(&name))?.replace("@libdir@", libdir);
+        items.push(item(&name, layout.fill(&text.replace("@pacemaker_version@", generation.pacemaker))));
+    }
+    Ok(items)
+}
+
+/// Returns corosync's folders, unit and configuration files.
+pub(crate) fn corosync_settings(layout: &Layout) -> Result<Vec<Item>> {
+    let (etc, var) = (layout.sysconfdir(), layout.localstatedir());
+    let folders = [
+        format!("{etc}/corosync"),
+        format!("{etc}/corosync/uidgid.d"),
+        format!("{var}/lib/corosync"),
+        format!("{var}/log/corosync"),
+    ];
+    let mut items = Vec::from(folders.map(|path| folder(layout, &path)));
+    let (unit, mut text) = (layout.unit(), filled(layout, "conf/corosync.service.in")?);
     if !unit.ends_with("/corosync.service") {
         // `systemctl enable` gives it the name of Debian's unit, and `systemctl disable` gives the name back.
         text.push_str("Alias=corosync.service\n");
     }
     items.push(Item::new(layout.with_destdir(&unit), Content::Text(text), 0o644));
-    let text = filled("conf/cluster-status.service.in")?;
-    items.push(Item::new(layout.with_destdir(&layout.viewer_unit()), Content::Text(text), 0o644));
     for name in ["corosync.conf.example", "corosync.conf.alone"] {
-        let text = filled(&format!("conf/{name}"))?;
+        let text = filled(layout, &format!("conf/{name}"))?;
         items.push(Item::new(layout.with_destdir(&format!("{etc}/corosync/{name}")), Content::Text(text), 0o644));
     }
-    items.push(Item::configuration(
-        layout.with_destdir(&format!("{etc}/default/corosync")),
-        filled("conf/corosync.default")?,
-    ));
-    let rotation = layout.with_destdir(&format!("{etc}/logrotate.d/corosync"));
-    items.push(Item::configuration(rotation, filled("conf/corosync.logrotate.in")?));
+    for (folder, template) in [("default", "conf/corosync.default"), ("logrotate.d", "conf/corosync.logrotate.in")] {
+        items.push(Item::configuration(
+            layout.with_destdir(&format!("{etc}/{folder}/corosync")),
+            filled(layout, template)?,
+        ));
+    }
     Ok(items)
 }
 
@@ -186,25 +228,32 @@ pub(crate) fn install_manuals(layout: &Layout) -> Result<()> {
     manual_items(layout)?.iter().try_for_each(install_item)
 }
 
-/// Returns a copy of the libraries' headers, at the same path in the layout's include folder as below `include`.
-fn header_items(layout: &Layout) -> Result<Vec<Item>> {
-    let (from, to) = (layout::root().join("include"), layout.with_destdir(&layout.includedir()));
-    let has_library =
-        |header: &PathBuf| !(header.starts_with(from.join("pacemaker")) && layout::pacemaker_libraries().is_empty());
-    let headers = headers::list_files(&from)?.into_iter().filter(has_library);
-    let place = |header: &Path| to.join(header.strip_prefix(&from).unwrap_or(header));
-    Ok(headers.map(|header| Item::new(place(&header), Content::Copy(header), 0o644)).collect())
+/// Returns the headers of corosync and of a generation of pacemaker.
+pub(crate) fn header_items(layout: &Layout, generation: &Generation) -> Result<Vec<Item>> {
+    let mut items = Vec::new();
+    for (from, name) in [(layout::root().join("include/corosync"), "corosync"), (generation.headers(), "pacemaker")] {
+        let to = layout.with_destdir(&layout.includedir()).join(name);
+        for header in headers::list_files(&from)? {
+            items.push(Item::new(to.join(header.strip_prefix(&from).unwrap_or(&header)), Content::Copy(header), 0o644));
+        }
+    }
+    Ok(items)
 }
 
-/// Returns the manual pages `man/NAME.SECTION`, and the generated pages of functions.
-fn manual_items(layout: &Layout) -> Result<Vec<Item>> {
+/// Returns the manual pages in the folder `man` with these names, such as `corosync.8`.
+pub(crate) fn pages_of(layout: &Layout, names: &[impl AsRef<str>]) -> Vec<Item> {
+    let page = |name: &str| {
+        let folder = format!("{}/man{}", layout.mandir(), name.rsplit('.').next().unwrap_or_default());
+        Item::new(layout.with_destdir(&folder).join(name), Content::Copy(layout::root().join("man").join(name)), 0o644)
+    };
+    names.iter().map(|name| page(name.as_ref())).collect()
+}
+
+/// Returns all written manual pages, and the generated pages of functions.
+pub(crate) fn manual_items(layout: &Layout) -> Result<Vec<Item>> {
     let folder = layout.with_destdir(&layout.mandir());
-    let mut items = Vec::new();
-    for page in files(&layout::root().join("man"))? {
-        let section = page.extension().unwrap_or_default().to_string_lossy().into_owned();
-        let path = folder.join(format!("man{section}")).join(file_name(&page));
-        items.push(Item::new(path, Content::Copy(page), 0o644));
-    }
+    let names: Vec<String> = files(&layout::root().join("man"))?.iter().map(|page| file_name(page)).collect();
+    let mut items = pages_of(layout, &names);
     for (page, text) in manual::pages()? {
         items.push(Item::new(folder.join("man3").join(page), Content::Text(text), 0o644));
     }

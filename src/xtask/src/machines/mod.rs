@@ -1,7 +1,11 @@
 //! Runs Systole's Debian packages on machines with systemd, Debian's kernel and a hardware watchdog, which QEMU emulates. Virtual
 //! hosts have none of these. A script on each machine reports lines that begin with `ok: ` or `failed: `.
 
-use crate::{Result, deb, debootstrap, layout, packages, run};
+use crate::{
+    Result, deb, debootstrap,
+    generation::{Generation, NEWER, OLDER},
+    layout, packages, run,
+};
 use nix::sched::{CloneFlags, unshare};
 use std::{
     fs,
@@ -11,11 +15,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// debootstrap's options for the machines' system. Its kernel has the drivers for the watchdog and DRBD.
-const OPTIONS: [&str; 1] =
-    ["--include=systemd-sysv,udev,dbus,iproute2,procps,kmod,linux-image-amd64,corosync,pacemaker,\
-                             pacemaker-cli-utils,resource-agents,crmsh,sbd,drbd-utils"];
-/// Makes the system run the script that QEMU passes to it.
+/// Installs the cluster in a new system, and makes it run the script that QEMU passes to it.
 const PREPARE: &str = include_str!("prepare.sh");
 /// Makes a disk `$2` from the system `$1` and the packages `$3`.
 const IMAGE: &str = "mkdir -p \"$1/root/target\" && rm -rf \"$1/root/target/deb\" && cp -r \"$3\" \"$1/root/target/deb\" && rm -f \"$2\"
@@ -23,14 +23,16 @@ mke2fs -q -t ext4 -L root -O ^has_journal -d \"$1\" \"$2\" 3G";
 /// The beginning of each script.
 const COMMON: &str = include_str!("common.sh");
 /// Time limit for a trial. Emulated machines are slow.
-const TRIAL_TIMEOUT: Duration = Duration::from_secs(900);
+const TRIAL_TIMEOUT: Duration = Duration::from_secs(1800);
 
-/// A trial: its name, the number of machines, and the script that all of them run.
-const TRIALS: [(&str, usize, &str); 4] = [
-    ("systemd", 1, include_str!("systemd.sh")),
-    ("watchdog", 3, include_str!("watchdog.sh")),
-    ("disks", 2, include_str!("disks.sh")),
-    ("handlers", 2, include_str!("handlers.sh")),
+/// A trial: its name, Debian's release, the number of machines, and the script that all of them run.
+const TRIALS: [(&str, &Generation, usize, &str); 6] = [
+    ("systemd", &OLDER, 1, include_str!("systemd.sh")),
+    ("watchdog", &OLDER, 3, include_str!("watchdog.sh")),
+    ("disks", &OLDER, 2, include_str!("disks.sh")),
+    ("handlers", &OLDER, 2, include_str!("handlers.sh")),
+    ("standalone-12", &OLDER, 2, include_str!("standalone.sh")),
+    ("standalone-13", &NEWER, 2, include_str!("standalone.sh")),
 ];
 
 /// Builds the Debian packages and a disk image with them, and runs the trials whose names contain `only`. Returns an
@@ -42,18 +44,24 @@ pub(crate) fn machines(only: &str) -> Result<()> {
     packages::for_machines()?;
     deb::deb()?;
     let target = layout::target()?;
-    let folder = target.join("machines");
-    fs::create_dir_all(&folder).map_err(|error| format!("{}: {error}", folder.display()))?;
-    let system = folder.join("system");
-    debootstrap::make(&system, "bookworm", &OPTIONS, PREPARE)?;
-    let disk = folder.join("disk");
-    let mut image = Command::new("sh");
-    run::run(image.args(["-ec", IMAGE, "sh"]).arg(&system).arg(&disk).arg(target.join("deb")))?;
+    let trials: Vec<_> = TRIALS.iter().filter(|(name, ..)| name.contains(only)).collect();
+    let folder_of = |generation: &Generation| target.join("machines").join(generation.debian.1);
+    for generation in
+        [&OLDER, &NEWER].into_iter().filter(|generation| trials.iter().any(|trial| trial.1 == *generation))
+    {
+        let (folder, system) = (folder_of(generation), folder_of(generation).join("system"));
+        fs::create_dir_all(&folder).map_err(|error| format!("{}: {error}", folder.display()))?;
+        debootstrap::make(&system, generation.debian.1, &[], PREPARE)?;
+        run::run(
+            Command::new("sh").args(["-ec", IMAGE, "sh"]).arg(&system).arg(folder.join("disk")).arg(target.join("deb")),
+        )?;
+    }
     // the machines' frames stay out of this computer's network, and out of another run's
     unshare(CloneFlags::CLONE_NEWNET).map_err(|error| format!("no network namespace: {error}"))?;
     run::run(Command::new("ip").args(["link", "set", "lo", "up"]))?;
     let mut failed = 0;
-    for (name, count, script) in TRIALS.iter().filter(|(name, ..)| name.contains(only)) {
+    for (name, generation, count, script) in trials {
+        let folder = folder_of(generation);
         println!("{name}: {count} machines, logs in {}", folder.display());
         let passed = Trial::start(&folder, name, *count, script).and_then(|mut trial| trial.await_result());
         if let Err(reason) = passed {
