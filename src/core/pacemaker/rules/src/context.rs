@@ -1,5 +1,6 @@
 //! What rules are evaluated for: a time and, where they apply to more than that, a node, an agent or an operation.
 
+use crate::Role;
 use core_types::leading_integer;
 use core_values::DateTime;
 use core_xml::{Document, NodeId, compare_versions};
@@ -10,6 +11,13 @@ use std::{cell::Cell, cmp::Ordering, collections::BTreeMap};
 pub struct Context<'a> {
     /// The time for which rules are evaluated.
     pub now: &'a DateTime,
+    /// Whether the time is known. Otherwise, date expressions are false.
+    pub is_time_known: bool,
+    /// Whether rules are read as by pacemaker 3.0. Invalid ones are false, and a missing node has no attributes. A missing provider
+    /// matches any, and neither `#role` nor `moon` has a meaning.
+    pub is_strict: bool,
+    /// The role of a resource, for expressions about `#role`.
+    pub role: Role,
     /// Attributes of a node.
     pub node: Option<&'a BTreeMap<String, String>>,
     /// The agent of a resource.
@@ -48,7 +56,17 @@ impl<'a> Context<'a> {
     /// Creates a context that only knows the time.
     #[must_use]
     pub fn at(now: &'a DateTime) -> Context<'a> {
-        Context { now, node: None, agent: None, operation: None, location: None, next_change: None }
+        Context {
+            now,
+            is_time_known: true,
+            is_strict: false,
+            role: Role::Unknown,
+            node: None,
+            agent: None,
+            operation: None,
+            location: None,
+            next_change: None,
+        }
     }
 
     /// Lowers [`Context::next_change`] to `time`, at which the result of a rule may change.
@@ -63,11 +81,11 @@ impl<'a> Context<'a> {
     /// Returns whether an `rsc_expression` matches the agent (`pe__eval_rsc_expr()`). A missing class or type matches
     /// any, but a missing provider matches only agents without one.
     pub(crate) fn matches_agent(&self, document: &Document, expression: NodeId) -> bool {
-        let Some(agent) = self.agent else { return false };
+        let Some(agent) = self.agent.or(self.is_strict.then(Agent::default)) else { return false };
         let field = |name| document.attribute(expression, name);
         let is_match = |wanted: Option<&str>, value| wanted.is_none() || wanted == value;
         is_match(field("class"), agent.class)
-            && field("provider") == agent.provider
+            && (field("provider") == agent.provider || (self.is_strict && field("provider").is_none()))
             && is_match(field("type"), agent.name)
     }
 
@@ -83,12 +101,12 @@ impl<'a> Context<'a> {
     /// constraint, the expected value can come from a parameter or meta-attribute of the resource.
     pub(crate) fn matches_node(&self, document: &Document, expression: NodeId) -> bool {
         let field = |name| document.attribute(expression, name);
-        let (Some(node), Some(name)) = (self.node, field("attribute")) else { return false };
+        let Some(name) = field("attribute").filter(|_| self.node.is_some() || self.is_strict) else { return false };
         let mut wanted = field("value");
         let mut expanded = None;
         if let Some(location) = self.location {
             expanded = expand_captures(name, location.captures);
-            wanted = wanted.filter(|value| !value.is_empty());
+            wanted = wanted.filter(|value| self.is_strict || !value.is_empty());
             let source = field("value-source").unwrap_or_default().to_ascii_lowercase();
             let lookup = |table: &'a BTreeMap<String, String>, key: &str| table.get(key).map(String::as_str);
             wanted = match source.as_str() {
@@ -97,8 +115,23 @@ impl<'a> Context<'a> {
                 _ => wanted,
             };
         }
-        let value = node.get(expanded.as_deref().unwrap_or(name)).map(String::as_str);
+        let value = self.node.and_then(|node| node.get(expanded.as_deref().unwrap_or(name))).map(String::as_str);
         is_comparison_true(value, wanted, field("type"), field("operation").unwrap_or_default())
+    }
+
+    /// Returns whether an `expression` about `#role` is true. Only the roles of promotable clones count as defined.
+    pub(crate) fn matches_role(&self, document: &Document, expression: NodeId) -> bool {
+        let field = |name| document.attribute(expression, name);
+        let is_defined = self.role > Role::Started;
+        let is_equal = field("value").and_then(Role::parse) == Some(self.role);
+        match field("operation").map(str::to_ascii_lowercase).as_deref() {
+            _ if self.role == Role::Unknown => false,
+            Some("defined") => is_defined,
+            Some("not_defined") => !is_defined,
+            Some("eq") => is_equal,
+            Some("ne") => is_defined && !is_equal,
+            _ => false,
+        }
     }
 }
 

@@ -1,20 +1,22 @@
 //! Evaluates the parts of rules.
 
-use crate::{Context, spec};
+use crate::{Context, spec, strict::is_valid_expression};
 use core_values::DateTime;
 use core_xml::{Document, NodeId};
 
-/// Returns whether an expression is true (`pe_eval_subexpr()`). Expressions about a role are false, because no caller knows one.
+/// Returns whether an expression is true (`pe_eval_subexpr()`).
 pub(crate) fn holds(document: &Document, expression: NodeId, context: &Context<'_>) -> bool {
     match document.name(expression) {
-        Some("date_expression") => {
+        _ if context.is_strict && !is_valid_expression(document, expression, context) => false,
+        Some("date_expression") if context.is_time_known => {
             matches!(Timing::of(document, expression, context), Timing::Within | Timing::Matching)
         }
         Some("rsc_expression") => context.matches_agent(document, expression),
         Some("op_expression") => context.matches_operation(document, expression),
-        Some("expression") if document.attribute(expression, "attribute") != Some("#role") => {
-            context.matches_node(document, expression)
+        Some("expression") if !context.is_strict && document.attribute(expression, "attribute") == Some("#role") => {
+            context.matches_role(document, expression)
         }
+        Some("expression") => context.matches_node(document, expression),
         _ => false,
     }
 }
@@ -54,7 +56,7 @@ impl Timing {
             Some("lt") => (None, end),
             Some("date_spec") => {
                 let spec = document.child(expression, Some("date_spec"));
-                return spec.map_or(Timing::Matching, |spec| spec::timing(document, spec, now));
+                return spec.map_or(Timing::Matching, |spec| spec::timing(document, spec, context));
             }
             _ => (None, None),
         };

@@ -6,11 +6,15 @@
 
 mod context;
 mod expression;
+mod role;
 mod rule;
 mod sets;
 mod spec;
+mod strict;
 
 pub use context::{Agent, Context, Location, expand_captures};
 pub use expression::Timing;
+pub use role::Role;
 pub use rule::{referenced, rules_hold};
 pub use sets::{FIRST_OPTION_SET, effective_values, sets_among, sets_in};
+pub use strict::is_valid_rule;

@@ -1,6 +1,6 @@
 //! Evaluates rules and their parts.
 
-use crate::{Context, expression};
+use crate::{Context, expression, is_valid_rule};
 use core_values::DateTime;
 use core_xml::{Document, NodeId};
 
@@ -19,7 +19,8 @@ impl Context<'_> {
     /// Returns whether a block is in effect: it has no rule, or one that is true (`pe_eval_rules()`).
     #[must_use]
     pub fn is_in_effect(&self, document: &Document, block: NodeId) -> bool {
-        let mut rules = document.elements(block).filter(|node| document.name(*node) == Some("rule")).peekable();
+        let rules = document.elements(block).filter(|node| document.name(*node) == Some("rule"));
+        let mut rules = rules.take(if self.is_strict { 1 } else { usize::MAX }).peekable();
         let mut left = RULES_MAX;
         rules.peek().is_none() || rules.any(|rule| holds(document, rule, self, DEPTH_MAX, &mut left))
     }
@@ -28,6 +29,15 @@ impl Context<'_> {
     #[must_use]
     pub fn matches(&self, document: &Document, rule: NodeId) -> bool {
         holds(document, rule, self, DEPTH_MAX, &mut { RULES_MAX })
+    }
+
+    /// Returns whether a part of a rule is true: an expression, or another rule (`pe_eval_subexpr()`).
+    #[must_use]
+    pub fn matches_part(&self, document: &Document, part: NodeId) -> bool {
+        match document.name(part) {
+            Some("rule") => self.matches(document, part),
+            _ => expression::holds(document, part, self),
+        }
     }
 }
 
@@ -46,7 +56,13 @@ pub fn referenced(document: &Document, node: NodeId) -> Option<NodeId> {
 fn holds(document: &Document, rule: NodeId, context: &Context<'_>, depth: usize, left: &mut usize) -> bool {
     let (Some(depth), Some(remaining)) = (depth.checked_sub(1), left.checked_sub(1)) else { return false };
     *left = remaining;
+    if context.is_strict && !is_valid_rule(document, rule) {
+        return false;
+    }
     let Some(rule) = referenced(document, rule) else { return true };
+    if context.is_strict && document.child(rule, None).is_none() {
+        return true;
+    }
     let any = document.attribute(rule, "boolean-op").is_some_and(|word| word.eq_ignore_ascii_case("or"));
     let mut parts = document.elements(rule).map(|part| match document.name(part) {
         Some("rule") => holds(document, part, context, depth, left),

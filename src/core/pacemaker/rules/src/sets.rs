@@ -28,14 +28,21 @@ pub fn sets_among(
     first: &str,
 ) -> Vec<NodeId> {
     let is_set = |node: &NodeId| document.name(*node) == Some(element);
-    let mut sets: Vec<NodeId> = elements.filter(is_set).filter_map(|set| referenced(document, set)).collect();
+    by_precedence(document, elements.filter(is_set), first)
+}
+
+/// Resolves the `id-ref` of sets and sorts them as [`sets_in`] does.
+fn by_precedence(document: &Document, sets: impl Iterator<Item = NodeId>, first: &str) -> Vec<NodeId> {
+    let mut sets: Vec<NodeId> = sets.filter_map(|set| referenced(document, set)).collect();
     // sets with equal scores are in reverse order, as in the reference
     sets.reverse();
-    sets.sort_by_key(|set| {
-        let is_first = document.id(*set).is_some_and(|id| id.eq_ignore_ascii_case(first));
-        (!is_first, Reverse(score_of(document, *set)))
-    });
+    sets.sort_by_key(|set| Reverse(rank_of(document, *set, first)));
     sets
+}
+
+/// Returns a key that is higher for a set with more precedence.
+fn rank_of(document: &Document, set: NodeId, first: &str) -> (bool, i32) {
+    (document.id(set).is_some_and(|id| id.eq_ignore_ascii_case(first)), score_of(document, set))
 }
 
 fn score_of(document: &Document, set: NodeId) -> i32 {
@@ -51,6 +58,23 @@ pub fn effective_values(document: &Document, sets: &[NodeId], now: &DateTime) ->
 }
 
 impl Context<'_> {
+    /// Sorts sets as [`sets_in`] does, and then does what [`Context::merge_sets`] does. With `overwrite`, the last set wins. That is
+    /// the one with the most precedence only if the context is strict.
+    pub fn merge_unsorted_sets(
+        &self,
+        document: &Document,
+        sets: impl Iterator<Item = NodeId>,
+        first: &str,
+        overwrite: bool,
+        found: &mut BTreeMap<String, String>,
+    ) {
+        let mut sets = by_precedence(document, sets, first);
+        if overwrite && self.is_strict {
+            sets.sort_by_key(|set| rank_of(document, *set, first));
+        }
+        self.merge_sets(document, &sets, overwrite, found);
+    }
+
     /// Lets the values of sets from [`sets_in`] replace those in `found`. Releases differ in which set wins.
     pub fn override_with_sets(
         &self,
@@ -85,7 +109,8 @@ impl Context<'_> {
             let list = first.unwrap_or(set);
             for pair in document.elements(list).filter(|pair| document.name(*pair) == Some("nvpair")) {
                 let referenced = referenced(document, pair);
-                let field = |name| document.attribute(pair, name).or_else(|| document.attribute(referenced?, name));
+                let own = if self.is_strict { referenced } else { Some(pair) };
+                let field = |name| document.attribute(own?, name).or_else(|| document.attribute(referenced?, name));
                 match (field("name"), field("value")) {
                     (Some(name), Some(value)) if value.eq_ignore_ascii_case("#default") => drop(found.remove(name)),
                     (Some(name), Some(value)) if overwrite || !found.contains_key(name) => {

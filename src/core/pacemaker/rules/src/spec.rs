@@ -1,6 +1,6 @@
 //! Evaluates calendar conditions (`date_spec`) and durations.
 
-use crate::Timing;
+use crate::{Context, Timing};
 use core_types::leading_integer;
 use core_values::DateTime;
 use core_xml::{Document, NodeId};
@@ -45,8 +45,8 @@ impl Range {
     }
 }
 
-/// Compares a time with a `date_spec`. The first field that does not match decides.
-pub(crate) fn timing(document: &Document, spec: NodeId, now: &DateTime) -> Timing {
+/// Returns the attributes of a `date_spec` with their values for a time, in the order in which they are compared.
+fn fields(now: &DateTime, has_moon: bool) -> impl Iterator<Item = (&'static str, i32)> {
     let (year, month, day) = now.date().to_calendar_date();
     let (week_year, week, weekday) = now.date().to_iso_week_date();
     let fields = [
@@ -60,9 +60,18 @@ pub(crate) fn timing(document: &Document, spec: NodeId, now: &DateTime) -> Timin
         ("weekyears", week_year),
         ("weeks", week.into()),
         ("weekdays", weekday.number_from_monday().into()),
-        ("moon", phase_of_the_moon(year, now.date().ordinal().into())),
     ];
-    let mismatch = fields.into_iter().find_map(|(name, value)| {
+    fields.into_iter().chain(has_moon.then(|| ("moon", phase_of_the_moon(year, now.date().ordinal().into()))))
+}
+
+/// Returns whether all ranges of a `date_spec` are valid. Ignores the moon.
+pub(crate) fn has_valid_ranges(document: &Document, spec: NodeId, now: &DateTime) -> bool {
+    fields(now, false).filter_map(|(name, _)| document.attribute(spec, name)).all(|text| Range::parse(text).is_some())
+}
+
+/// Compares a context's time with a `date_spec`. The first field that does not match decides.
+pub(crate) fn timing(document: &Document, spec: NodeId, context: &Context<'_>) -> Timing {
+    let mismatch = fields(context.now, !context.is_strict).find_map(|(name, value)| {
         let range =
             document.attribute(spec, name).and_then(Range::parse).filter(|range| !range.contains(value.into()))?;
         Some(if i64::from(value) < range.low { Timing::Before } else { Timing::After })
@@ -77,6 +86,13 @@ fn phase_of_the_moon(year: i32, day: i32) -> i32 {
     let epact = (11 * golden + 18) % 30;
     let late = (epact == 25 && golden > 11) || epact == 24;
     ((((day + epact + i32::from(late)) * 6 + 11) % 177) / 22) & 7
+}
+
+/// Returns whether all parts of a `duration` are numbers that fit 32 bits.
+pub(crate) fn is_valid_duration(document: &Document, duration: NodeId) -> bool {
+    let units = ["years", "months", "weeks", "days", "hours", "minutes", "seconds"];
+    let mut counts = units.into_iter().filter_map(|unit| document.attribute(duration, unit));
+    counts.all(|text| leading_integer(text).is_some_and(|(count, _)| i32::try_from(count).is_ok()))
 }
 
 /// Returns the end of a `duration` that begins at `start` (`pe_parse_xml_duration()`).

@@ -117,6 +117,14 @@ impl Demands {
         std::mem::take(&mut self.actions)
     }
 
+    /// Returns the resources for which a stop was required, some of them several times.
+    pub fn stops(&self) -> impl Iterator<Item = RscId> + '_ {
+        self.actions.iter().filter_map(|action| match action {
+            RequiredAction::Action(Request { rsc, task: Task::Stop, .. }) => Some(*rsc),
+            _ => None,
+        })
+    }
+
     /// Returns whether a resource's fail count on a node will be reset.
     #[must_use]
     pub fn will_reset_fail_count(&self, rsc: RscId, node: NodeId) -> bool {

@@ -22,6 +22,10 @@ pub struct Input {
     pub steps_max: u64,
     /// Formats times as ctime(3) does, for the log. Without it, [`crate::Log::notes`] stays empty.
     pub time_text: Option<fn(i64) -> String>,
+    /// Whether nodes can be fenced even if the CIB has no fence device. sbd assumes this.
+    pub assumes_fence_device: bool,
+    /// Whether the section `status` is ignored, and resources define neither remote nodes nor guests.
+    pub is_configuration_only: bool,
     configuration: Option<Element>,
     /// Computed when it is first needed, which is only for migrations and blocking failures.
     histories: OnceLock<Histories>,
@@ -32,7 +36,17 @@ impl Input {
     #[must_use]
     pub fn new(cib: Document, now: DateTime, release: Release) -> Input {
         let configuration = cib.child(cib.root(), Some("configuration"));
-        Input { cib, now, release, steps_max: STEPS_MAX, time_text: None, configuration, histories: OnceLock::new() }
+        Input {
+            cib,
+            now,
+            release,
+            steps_max: STEPS_MAX,
+            time_text: None,
+            assumes_fence_device: false,
+            is_configuration_only: false,
+            configuration,
+            histories: OnceLock::new(),
+        }
     }
 
     /// Returns a section of the configuration, such as `constraints`; `None` if it is missing.

@@ -27,7 +27,6 @@ mod options;
 mod print;
 mod recheck;
 mod resource;
-mod role;
 mod scores;
 pub mod sort;
 mod table;
@@ -36,6 +35,7 @@ mod ticket;
 mod work;
 
 pub use core_agents::split_operation_key;
+pub use core_rules::Role;
 pub use demand::{DeferredCheck, Demands, Request, RequiredAction, Runnability, StartRequirement};
 pub use digest::{Difference, Digest, Digested, Digests, digested_parameters, parameters_digest};
 pub use failcount::{FailCount, Failures};
@@ -47,8 +47,8 @@ pub use metadata::{metadata, option_descriptions};
 pub use node::{Node, NodeKind, Nodes};
 pub use operation::{OnFail, Operations, Settings, is_probe, parse_at_least};
 pub use options::{
-    HealthStrategy, NoQuorumPolicy, Options, PlacementStrategy, default_option, resolve_option_names,
-    set_cluster_option,
+    HealthStrategy, KnownOption, NoQuorumPolicy, Options, PlacementStrategy, default_option, find_option,
+    resolve_option_names, set_cluster_option,
 };
 pub use print::{
     Counts, Details, Health, Markup, Outline, Show, TimeFormat, View, command_line, printable, version_line,
@@ -56,9 +56,8 @@ pub use print::{
 pub use recheck::Recheck;
 pub use resource::{
     ActiveSummary, Bundle, CloneKind, Definition, Group, Kind, NodeIds, Operation, Recovery, Replica, Resource,
-    Resources, RscFlags, Tags, without_instance,
+    Resources, RscFlags, Search, Tags, without_instance,
 };
-pub use role::Role;
 pub use scores::{Discovery, Entry, Scores};
 pub use table::in_hash_order;
 pub use task::{Task, operation_key};
@@ -135,7 +134,9 @@ impl Status {
             input: Arc::new(input),
         };
         config::read(&mut status);
-        history::read(&mut status);
+        if !status.input.is_configuration_only {
+            history::read(&mut status);
+        }
         status
     }
 

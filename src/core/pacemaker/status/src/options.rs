@@ -107,7 +107,7 @@ pub struct Options {
 }
 
 /// The type of an option, by which its value is checked.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 pub(crate) enum Kind {
     Boolean,
     Time,
@@ -252,7 +252,7 @@ impl Options {
             is_symmetric: flag("symmetric-cluster"),
             maintenance_mode: flag("maintenance-mode"),
             fencing_enabled,
-            has_fence_device: flag("have-watchdog"),
+            has_fence_device: input.assumes_fence_device || flag("have-watchdog"),
             startup_fencing: fencing_enabled && flag("startup-fencing"),
             concurrent_fencing: flag("concurrent-fencing"),
             unfencing: uses_unfencing(cib),
@@ -292,6 +292,12 @@ impl Options {
         self.values.get(name).map(String::as_str)
     }
 
+    /// Returns all options that are set or have a default.
+    #[must_use]
+    pub fn values(&self) -> &BTreeMap<String, String> {
+        &self.values
+    }
+
     /// Converts a score to a number (`char2score()`). Unlike [`parse_score`], it knows the values of health attributes.
     #[must_use]
     pub fn score(&self, text: &str) -> i32 {
@@ -304,6 +310,31 @@ impl Options {
 #[must_use]
 pub fn default_option(name: &str) -> Option<&'static str> {
     KNOWN.iter().find(|(known, ..)| *known == name).map(|(_, _, default)| *default)
+}
+
+/// An option that the scheduler knows.
+#[derive(Clone, Copy, Debug)]
+pub struct KnownOption {
+    /// The name.
+    pub name: &'static str,
+    /// The value that replaces a missing or invalid one.
+    pub default: &'static str,
+    kind: Kind,
+}
+
+impl KnownOption {
+    /// Returns whether a value has the syntax of the option's type.
+    #[must_use]
+    pub fn accepts(&self, value: &str) -> bool {
+        is_valid(self.kind, value)
+    }
+}
+
+/// Returns a release's option with this name. Ignores case.
+#[must_use]
+pub fn find_option(release: Release, name: &str) -> Option<KnownOption> {
+    let (name, kind, default) = options_of(release).find(|(known, ..)| known.eq_ignore_ascii_case(name))?;
+    Some(KnownOption { name, default, kind })
 }
 
 /// Returns whether a resource needs or provides unfencing. The reference decides this before it applies templates and rules.

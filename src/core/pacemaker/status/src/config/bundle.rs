@@ -77,7 +77,7 @@ fn clone_primitive(status: &mut Status, rsc: RscId, bundle: &Containers, primiti
         meta.append(&mut to_map([("promotable", "true"), ("promoted-max", &bundle.promoted_max.to_string())]));
     }
     let id = format!("{}-{suffix}", status[rsc].id);
-    let definition = Definition { inheritable: meta.clone(), meta, ..Definition::default() };
+    let definition = Definition { inheritable: meta.clone(), fixed_meta: meta, ..Definition::default() };
     let clone = create_generated(status, Some(rsc), sanitize_id(&id), "clone", definition, Some(primitive))?;
     let instances = status[clone].children.clone();
     for instance in &instances {

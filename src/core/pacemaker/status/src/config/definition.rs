@@ -1,7 +1,7 @@
 //! Reads the definition of a resource, with its template, its parent's settings and the defaults.
 
 use super::{parse_utilization, template::Parts};
-use crate::{Definition, DefinitionId, RscId, Status};
+use crate::{Definition, DefinitionId, NodeId, RscId, Status};
 use core_rules::{Context, sets_among};
 use core_xml::NodeId as Element;
 use std::collections::BTreeMap;
@@ -35,15 +35,12 @@ fn read_definition(status: &Status, element: Element, parent: Option<RscId>) -> 
     let mut definition = Definition {
         id: cib.id(element)?.to_owned(),
         element: cib.name(element)?.to_owned(),
+        source: Some(element),
+        meta: parts.attributes(cib),
         parameter_sets: sets("instance_attributes"),
         operations: parts.operations(input),
         ..Definition::default()
     };
-    // the template's attributes count, except for its id
-    for attribute in cib.attributes(parts.attribute_source()).filter(|attribute| attribute.name() != "id") {
-        definition.meta.insert(attribute.name().to_owned(), attribute.value().to_owned());
-    }
-    definition.meta.insert("id".to_owned(), definition.id.clone());
     let meta = |name: &str| definition.meta.get(name).cloned();
     definition.class = meta("class");
     definition.provider = meta("provider");
@@ -91,4 +88,36 @@ fn default_sets(status: &Status, element: &str) -> Vec<Element> {
     let cib = &status.input.cib;
     let defaults = status.input.section("rsc_defaults");
     defaults.map_or_else(Vec::new, |defaults| sets_among(cib, cib.elements(defaults), element, ""))
+}
+
+impl Status {
+    /// Returns the meta-attributes that a resource would have if their rules could refer to a node (`get_meta_attributes()`). Leaves
+    /// out the defaults that a clone gives itself.
+    #[must_use]
+    pub fn meta_on(&self, rsc: RscId, node: Option<NodeId>) -> BTreeMap<String, String> {
+        let (input, definition) = (&*self.input, self.resources.definition(rsc));
+        let parts_of = |definition: &Definition| Parts::of(input, definition.source?);
+        let node = node.map(|node| &self[node].attributes);
+        let context = Context { node, agent: Some(definition.rule_agent()), ..self.rule_context() };
+        let mut meta =
+            parts_of(definition).map_or_else(|| definition.generated_meta(), |parts| parts.attributes(&input.cib));
+        let add_own = |from: &Definition, to: &mut BTreeMap<String, String>| match parts_of(from) {
+            Some(parts) => {
+                let sets = sets_among(&input.cib, parts.children(&input.cib), "meta_attributes", "");
+                context.merge_sets(&input.cib, &sets, false, to);
+            }
+            None => add_missing(to, &from.fixed_meta),
+        };
+        add_own(definition, &mut meta);
+        let mut inherited = BTreeMap::new();
+        for outer in std::iter::successors(self[rsc].parent, |outer| self[*outer].parent) {
+            add_own(self.resources.definition(outer), &mut inherited);
+        }
+        add_missing(&mut meta, &inherited);
+        context.merge_sets(&input.cib, &default_sets(self, "meta_attributes"), false, &mut meta);
+        if let Some(parent) = self[rsc].parent {
+            add_missing(&mut meta, &self.resources.definition(parent).meta);
+        }
+        meta
+    }
 }

@@ -4,6 +4,7 @@ mod bundle;
 mod clone;
 mod container;
 mod definition;
+mod element;
 mod node;
 mod remote;
 mod resource;
@@ -26,7 +27,7 @@ use std::collections::BTreeMap;
 pub(crate) fn read(status: &mut Status) {
     note_options(status);
     node::read_nodes(status);
-    let guests = remote::read_remote_nodes(status);
+    let guests = if status.input.is_configuration_only { Vec::new() } else { remote::read_remote_nodes(status) };
     resource::read_resources(status);
     guests.into_iter().for_each(|guest| remote::create_guest_connection(status, guest));
     let mut order = status.resources.outermost().to_vec();

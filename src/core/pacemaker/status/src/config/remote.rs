@@ -65,7 +65,7 @@ pub(super) fn connection_definition(
     start_timeout: Option<&str>,
 ) -> Definition {
     let owned = |(name, value): (&str, &str)| (name.to_owned(), value.to_owned());
-    let meta: BTreeMap<String, String> =
+    let fixed_meta: BTreeMap<String, String> =
         [("internal_rsc", "true"), ("container", container)].into_iter().map(owned).collect();
     let mut operations = vec![Operation::generated(id, "monitor", "30s", Some("30s"))];
     operations.extend(start_timeout.map(|timeout| Operation::generated(id, "start", "0", Some(timeout))));
@@ -73,7 +73,7 @@ pub(super) fn connection_definition(
         class: Some("ocf".to_owned()),
         provider: Some("pacemaker".to_owned()),
         agent: Some("remote".to_owned()),
-        meta,
+        fixed_meta,
         operations,
         fixed_parameters: [("addr", address), ("port", port)]
             .into_iter()
@@ -110,7 +110,7 @@ pub(super) fn create_guest_connection(status: &mut Status, guest: Guest) {
     let server = (guest.address.as_deref(), guest.port.as_deref());
     let mut definition = connection_definition(&guest.name, &guest.container, server, Some(guest.start_timeout()));
     for (name, value) in [("allow-migrate", guest.allow_migrate), ("is-managed", guest.is_managed)] {
-        definition.meta.extend(value.map(|value| (name.to_owned(), value)));
+        definition.fixed_meta.extend(value.map(|value| (name.to_owned(), value)));
     }
     if let Some(connection) = create_generated(status, None, guest.name, "primitive", definition, None) {
         status.resources.add_outermost(connection);
@@ -135,7 +135,7 @@ pub(super) fn link_container(status: &mut Status, rsc: RscId) {
 /// Links a connection with its node. Marks a remote node as unseen, and sets a guest's
 /// `#kind`. Does nothing for other resources.
 pub(crate) fn link_remote_node(status: &mut Status, rsc: RscId) {
-    if !status[rsc].is_connection {
+    if !status[rsc].is_connection || status.input.is_configuration_only {
         return;
     }
     let Some(node) = status.nodes.find(&status[rsc].id) else { return };

@@ -43,15 +43,8 @@ pub(crate) fn create_generated(
     definition: Definition,
     content: Option<Element>,
 ) -> Option<RscId> {
-    let mut definition = Definition { id: id.clone(), element: element.to_owned(), ..definition };
-    for (name, value) in [
-        ("id", Some(&id)),
-        ("class", definition.class.as_ref()),
-        ("provider", definition.provider.as_ref()),
-        ("type", definition.agent.as_ref()),
-    ] {
-        definition.meta.extend(value.map(|value| (name.to_owned(), value.clone())));
-    }
+    let mut definition = Definition { id, element: element.to_owned(), ..definition };
+    definition.meta = definition.generated_meta();
     complete_definition(status, &mut definition, &[], parent.map(|parent| status.resources.definition(parent)));
     let definition = status.resources.define(definition, None)?;
     create_resource(status, definition, parent, None, content)

@@ -3,6 +3,7 @@
 use crate::{Input, Operation};
 use core_rules::referenced;
 use core_xml::{Document, NodeId as Element};
+use std::collections::BTreeMap;
 
 /// A resource's element, with its template's.
 pub(super) struct Parts {
@@ -11,9 +12,11 @@ pub(super) struct Parts {
 }
 
 impl Parts {
-    /// Returns the element whose attributes count: the template if there is one, else the resource.
-    pub(super) fn attribute_source(&self) -> Element {
-        self.template.unwrap_or(self.own)
+    /// Returns the attributes that count: those of the template if there is one, but always the resource's id.
+    pub(super) fn attributes(&self, cib: &Document) -> BTreeMap<String, String> {
+        let attributes = cib.attributes(self.template.unwrap_or(self.own));
+        let pairs = attributes.map(|pair| (pair.name(), pair.value())).chain(cib.id(self.own).map(|id| ("id", id)));
+        pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
     }
 
     /// Returns the template's children, and then the resource's.

@@ -156,17 +156,27 @@ impl History {
         let operations = cib.elements(element).filter(|entry| cib.is_named(*entry, "lrm_rsc_op"));
         let mut unsorted: Vec<HistoryEntry> = operations.filter_map(|entry| HistoryEntry::read(input, entry)).collect();
         if unsorted.len() < 2 {
-            let (start, last_stop) = active_range(&unsorted);
-            return History { entries: unsorted, last_stop, start };
+            return History::of_sorted(unsorted);
         }
         // the reference starts from the last one
         unsorted.reverse();
         let mut order: Vec<usize> = (0..unsorted.len()).collect();
         sort_list(&mut order, |one, other| unsorted[*one].compare(&unsorted[*other], input, true));
         let mut places: Vec<Option<HistoryEntry>> = unsorted.into_iter().map(Some).collect();
-        let entries: Vec<HistoryEntry> = order.into_iter().filter_map(|index| places[index].take()).collect();
+        History::of_sorted(order.into_iter().filter_map(|index| places[index].take()).collect())
+    }
+
+    /// Creates a history from its entries, oldest first.
+    #[must_use]
+    pub fn of_sorted(entries: Vec<HistoryEntry>) -> History {
         let (start, last_stop) = active_range(&entries);
         History { entries, last_stop, start }
+    }
+
+    /// Returns the entries since the resource became active. Returns none if it was stopped after that.
+    #[must_use]
+    pub fn since_start(&self) -> &[HistoryEntry] {
+        if self.is_stopped() { &[] } else { &self.entries[self.start.unwrap_or(0)..] }
     }
 
     /// Returns whether the resource was stopped after it was active.

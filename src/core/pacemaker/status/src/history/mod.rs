@@ -23,7 +23,6 @@ use crate::{NodeId, Role, RscFlags, RscId, Status, Task};
 use core_types::{Change, leading_integer};
 use core_xml::NodeId as Element;
 use replay::Replay;
-use std::collections::HashSet;
 
 /// Status of an operation that has not ended.
 const PENDING: i32 = core_agents::ExecStatus::Pending as i32;
@@ -57,7 +56,7 @@ pub(crate) fn read(status: &mut Status) {
             node_state::read_state(status, node, state);
         }
     }
-    let mut reader = Reader { status, done: HashSet::new(), containers_to_stop: Vec::new() };
+    let mut reader = Reader { status, containers_to_stop: Vec::new() };
     // a guest's history only counts once the history of its host shows that it runs
     while reader.read_ready_nodes(false) {}
     while reader.read_ready_nodes(true) {}
@@ -74,8 +73,6 @@ fn node_of(status: &Status, state: Element) -> Option<NodeId> {
 /// Reads the history of each node once.
 struct Reader<'a> {
     status: &'a mut Status,
-    /// Nodes whose history was read.
-    done: HashSet<NodeId>,
     /// Containers of bundles that must stop because of their content. Their nodes are known when all histories are read.
     containers_to_stop: Vec<RscId>,
 }
@@ -85,10 +82,12 @@ impl Reader<'_> {
     /// started. Returns whether there were any.
     fn read_ready_nodes(&mut self, is_last: bool) -> bool {
         let input = self.status.input.clone();
-        let before = self.done.len();
+        let mut has_read = false;
         for state in input.status_elements("node_state") {
             let node = node_of(self.status, state).filter(|node| is_history_ready(self.status, *node, is_last));
-            let Some(node) = node.filter(|node| self.done.insert(*node)) else { continue };
+            let Some(node) = node.filter(|node| !self.status[*node].is_history_read) else { continue };
+            self.status[node].is_history_read = true;
+            has_read = true;
             if self.status.is_guest_or_remote(node) {
                 node_state::follow_connection(self.status, node);
                 node_state::read_remote_attributes(self.status, node, state);
@@ -102,7 +101,7 @@ impl Reader<'_> {
                 input.histories_in(state).for_each(|history| orphan::link_filler(self.status, history));
             }
         }
-        self.done.len() > before
+        has_read
     }
 
     /// Replays the history of a resource on a node and applies the result. Creates an orphan for a resource that is not
@@ -152,7 +151,7 @@ impl Reader<'_> {
             if let Some(connection) = status[node].connection.filter(|_| status[node].shutdown) {
                 status[connection].next_role = Role::Stopped;
             }
-            if !self.done.contains(&node) {
+            if !status[node].is_history_read {
                 node_state::follow_connection(status, node);
             }
         }

@@ -87,7 +87,7 @@ pub(super) fn create_orphan(status: &mut Status, id: &str, element: Element) -> 
         class: field("class"),
         provider: field("provider"),
         agent: field("type"),
-        meta: attributes.map(|pair| (pair.name().to_owned(), pair.value().to_owned())).collect::<BTreeMap<_, _>>(),
+        recorded: attributes.map(|pair| (pair.name().to_owned(), pair.value().to_owned())).collect::<BTreeMap<_, _>>(),
         ..Definition::default()
     };
     let rsc = create_generated(status, None, id.to_owned(), "primitive", definition, None)?;

@@ -42,6 +42,8 @@ pub struct Node {
     pub unclean: bool,
     /// Whether the CIB has no state of the node.
     pub unseen: bool,
+    /// Whether the histories of its resources were read. Those of a guest that does not run may be ignored.
+    pub is_history_read: bool,
     /// Whether the node is shutting down.
     pub shutdown: bool,
     /// Whether the node should be a member.

@@ -55,8 +55,14 @@ impl Status {
     /// Counts primitives.
     #[must_use]
     pub fn counts(&self) -> Counts {
+        self.counts_in(self.resources.outermost())
+    }
+
+    /// Counts the primitives in some resources.
+    #[must_use]
+    pub fn counts_in(&self, rscs: &[crate::RscId]) -> Counts {
         let mut counts = Counts::default();
-        for rsc in self.resources.outermost().iter().flat_map(|rsc| self.resources.shown_parts(*rsc)) {
+        for rsc in rscs.iter().flat_map(|rsc| self.resources.shown_parts(*rsc)) {
             let resource = &self[rsc];
             if !resource.is(RscFlags::ORPHAN) || resource.role > crate::Role::Stopped {
                 counts.all += 1;

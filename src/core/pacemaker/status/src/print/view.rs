@@ -91,7 +91,8 @@ impl<'a> View<'a> {
     }
 
     /// Returns whether a resource or a part of it is wanted.
-    pub(super) fn mentions(self, rsc: RscId) -> bool {
+    #[must_use]
+    pub fn mentions(self, rsc: RscId) -> bool {
         let resources = &self.status.resources;
         let contents = self.status[rsc]
             .bundle()
@@ -104,7 +105,8 @@ impl<'a> View<'a> {
     }
 
     /// Returns whether anything is wanted that has the same outermost resource.
-    pub(super) fn concerns(self, rsc: RscId) -> bool {
+    #[must_use]
+    pub fn concerns(self, rsc: RscId) -> bool {
         self.mentions(std::iter::successors(Some(rsc), |rsc| self.status[*rsc].parent).last().unwrap_or(rsc))
     }
 

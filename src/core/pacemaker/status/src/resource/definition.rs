@@ -27,6 +27,12 @@ pub struct Definition {
     pub operations: Vec<Operation>,
     /// Required capacity.
     pub utilization: BTreeMap<String, i32>,
+    /// The element in the CIB. `None` for orphans, and for other resources that the cluster adds itself.
+    pub source: Option<Element>,
+    /// For orphans: the attributes of their history's element.
+    pub(crate) recorded: BTreeMap<String, String>,
+    /// Meta-attributes that the cluster gives to resources that it adds itself.
+    pub(crate) fixed_meta: BTreeMap<String, String>,
     /// Parameters of resources that the cluster adds itself.
     pub(crate) fixed_parameters: BTreeMap<String, String>,
     /// Sets of parameters in the order in which they count.
@@ -93,6 +99,21 @@ impl Operation {
 }
 
 impl Definition {
+    /// Returns the id and the agent as attributes of an element.
+    pub(crate) fn identity(&self) -> impl Iterator<Item = (&str, &str)> {
+        let agent = [("class", &self.class), ("provider", &self.provider), ("type", &self.agent)];
+        let agent = agent.into_iter().filter_map(|(name, value)| Some((name, value.as_deref()?)));
+        std::iter::once(("id", self.id.as_str())).chain(agent)
+    }
+
+    /// Returns the meta-attributes of a resource that the cluster adds itself, without inherited ones.
+    pub(crate) fn generated_meta(&self) -> BTreeMap<String, String> {
+        let mut meta = self.recorded.clone();
+        meta.extend(self.fixed_meta.clone());
+        meta.extend(self.identity().map(|(name, value)| (name.to_owned(), value.to_owned())));
+        meta
+    }
+
     /// Returns the agent as rules name it.
     #[must_use]
     pub fn rule_agent(&self) -> Agent<'_> {

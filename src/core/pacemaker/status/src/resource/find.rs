@@ -2,8 +2,41 @@
 
 use super::RscFlags;
 use crate::{Resources, RscId};
+use bitflags::bitflags;
+
+bitflags! {
+    /// The names by which [`Resources::search`] finds a resource, beside its id.
+    #[derive(Clone, Copy, Debug, Default)]
+    pub struct Search: u8 {
+        /// Its name in the history.
+        const HISTORY = 1;
+        /// Its id without the number, unless it is unique.
+        const ANONYMOUS_BASE = 1 << 1;
+        /// Its id without the number.
+        const ANY_BASE = 1 << 2;
+        /// Only the id of its element, and only in a clone. Overrides the others.
+        const CLONED_ONLY = 1 << 3;
+    }
+}
 
 impl Resources {
+    /// Returns the first resource in the tree below `top` that has a name and satisfies a condition. Parents come first.
+    pub fn search(&self, top: RscId, name: &str, by: Search, condition: &impl Fn(RscId) -> bool) -> Option<RscId> {
+        let resource = &self[top];
+        let is_named = if by.contains(Search::CLONED_ONLY) {
+            self[self.top_level(top)].is_clone() && (resource.id == name || self.definition(top).id == name)
+        } else {
+            let is_anonymous = by.contains(Search::ANONYMOUS_BASE) && !resource.is(RscFlags::UNIQUE);
+            resource.id == name
+                || (by.contains(Search::HISTORY) && resource.history_name.as_deref() == Some(name))
+                || ((is_anonymous || by.contains(Search::ANY_BASE)) && without_instance(&resource.id) == name)
+        };
+        if is_named && condition(top) {
+            return Some(top);
+        }
+        resource.children.iter().find_map(|child| self.search(*child, name, by, condition))
+    }
+
     /// Returns the first resource with this id, or with this name in the history.
     #[must_use]
     pub fn find(&self, name: &str) -> Option<RscId> {
@@ -71,11 +104,7 @@ impl Resources {
     /// Returns the part of an instance of a clone that is made from the element with this id (`find_rsc()` with `pe_find_clone`).
     #[must_use]
     pub fn find_in_instance(&self, instance: RscId, id: &str) -> Option<RscId> {
-        let is_match = |rsc: &RscId| self.definition(*rsc).id == id || self[*rsc].id == id;
-        if !self[self.top_level(instance)].is_clone() {
-            return None;
-        }
-        self.tree(instance).into_iter().find(is_match)
+        self.search(instance, id, Search::CLONED_ONLY, &|_| true)
     }
 
     /// Returns the id of what a clone contains, without a number. Returns `None` for other resources.

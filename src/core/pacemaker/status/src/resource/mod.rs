@@ -7,7 +7,7 @@ mod table;
 mod tags;
 
 pub use definition::{Definition, Operation};
-pub use find::without_instance;
+pub use find::{Search, without_instance};
 pub use running::ActiveSummary;
 pub use table::Resources;
 pub use tags::Tags;

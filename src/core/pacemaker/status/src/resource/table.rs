@@ -267,8 +267,19 @@ impl Resources {
         <[NodeId; 1]>::try_from(self.assigned_nodes(rsc)).ok().map(|[node]| node)
     }
 
+    /// Returns the nodes on which a resource or anything inside it is active, or where an operation has not ended.
+    #[must_use]
+    pub fn active_or_pending_nodes(&self, rsc: RscId) -> Vec<NodeId> {
+        self.collect_nodes(rsc, |primitive| {
+            primitive.running_on.iter().chain(primitive.pending.as_ref().map(|(_, node)| node))
+        })
+    }
+
     /// Returns the nodes of all primitives in a resource, each once.
-    fn collect_nodes(&self, rsc: RscId, nodes_of: impl Fn(&Resource) -> &[NodeId]) -> Vec<NodeId> {
+    fn collect_nodes<'a, Nodes>(&'a self, rsc: RscId, nodes_of: impl Fn(&'a Resource) -> Nodes) -> Vec<NodeId>
+    where
+        Nodes: IntoIterator<Item = &'a NodeId>,
+    {
         let mut found = Vec::new();
         for node in self.primitives(rsc).into_iter().flat_map(|rsc| nodes_of(&self[rsc])) {
             if !found.contains(node) {
