@@ -1,0 +1,111 @@
+//! The names of tasks, roles, reactions and options, which only pacemaker 2.1 has here (crm/pengine/common.h).
+//!
+//! # Safety
+//! Each pointer is null or as the header describes it.
+
+use capi_ffi::pacemaker::text;
+use capi_ffi::{functions, log};
+use capi_scheduling::{insert_text, lasting_text, look_up, role_of};
+use core_status::{Role, Task, find_option};
+use glib_sys::{GFALSE, GHashTable, gboolean};
+use std::ffi::{c_char, c_uint};
+use std::ptr::null;
+
+/// Whether `cluster_status()` has found an error since the caller last cleared this.
+#[unsafe(export_name = "was_processing_error")]
+pub(crate) static mut WAS_PROCESSING_ERROR: gboolean = GFALSE;
+
+/// The same for warnings.
+#[unsafe(export_name = "was_processing_warning")]
+pub(crate) static mut WAS_PROCESSING_WARNING: gboolean = GFALSE;
+
+/// The name of an invalid number.
+const UNKNOWN: &str = "<unknown>";
+
+/// `enum action_tasks`, after `no_action`.
+static TASKS: [Task; 13] = [
+    Task::Monitor,
+    Task::Stop,
+    Task::Stopped,
+    Task::Start,
+    Task::Started,
+    Task::Notify,
+    Task::Notified,
+    Task::Promote,
+    Task::Promoted,
+    Task::Demote,
+    Task::Demoted,
+    Task::Shutdown,
+    Task::Fence,
+];
+
+/// `enum action_fail_response`.
+const REACTIONS: [&str; 10] = [
+    "ignore",
+    "recover",
+    "migrate",
+    "block",
+    "stop",
+    "standby",
+    "fence",
+    "restart-container",
+    "reset-remote",
+    "demote",
+];
+
+functions! {
+    /// Returns the name of a task.
+    export fn task2text(task: c_uint) -> *const c_char, or null() => {
+        lasting_text(task.checked_sub(1).map_or("no_action", |index| TASKS.get(index as usize).map_or(UNKNOWN, Task::name)))
+    }
+
+    /// Returns the task with a name, or `no_action`. Ignores case.
+    export fn text2task(name: *const c_char) -> c_uint, or 0 => {
+        // SAFETY: the module's contract
+        let name = unsafe { text(name) }.unwrap_or_default();
+        TASKS.iter().zip(1..).find(|(task, _)| task.name().eq_ignore_ascii_case(&name)).map_or(0, |(_, number)| number)
+    }
+
+    /// Returns the name of a role.
+    export fn role2text(role: c_uint) -> *const c_char, or null() => { lasting_text(role_of(role).name()) }
+
+    /// Returns the role with a name. Logs an invalid one.
+    export fn text2role(name: *const c_char) -> c_uint, or 0 => {
+        // SAFETY: the module's contract
+        let name = unsafe { text(name) }.unwrap_or_default();
+        let role = Role::parse(&name);
+        if role.is_none() {
+            log!(Error, c"text2role", "Unknown role: {name}");
+        }
+        role.unwrap_or_default() as c_uint
+    }
+
+    /// Returns the name of a reaction to a failure.
+    export fn fail2text(reaction: c_uint) -> *const c_char, or null() => {
+        lasting_text(REACTIONS.get(reaction as usize).unwrap_or(&UNKNOWN))
+    }
+
+    /// Returns a cluster option's value in a table, which gets the default in place of a missing or invalid one. Returns null for
+    /// an option that the scheduler does not know.
+    export fn pe_pref(options: *mut GHashTable, name: *const c_char) -> *const c_char, or null() => {
+        // SAFETY: the module's contract
+        let name = unsafe { text(name) }.unwrap_or_default();
+        let Some(option) = find_option(sys_pcmk_client::nearest_release(), &name) else {
+            log!(Error, c"pe_pref", "The scheduler has no option '{name}'");
+            return null();
+        };
+        // SAFETY: null or a table of strings, by the module's contract
+        let value: *const c_char = unsafe { look_up(options, option.name) };
+        // SAFETY: null or one of these strings
+        match unsafe { text(value) } {
+            Some(text) if option.accepts(&text) => return value,
+            Some(text) => log!(Error, c"pe_pref", "Using default value for cluster option '{name}' because '{text}' is invalid"),
+            None => {}
+        }
+        if !options.is_null() {
+            // SAFETY: the module's contract
+            unsafe { insert_text(options, option.name, option.default) };
+        }
+        lasting_text(option.default)
+    }
+}

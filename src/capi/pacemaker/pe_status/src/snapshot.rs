@@ -1,0 +1,144 @@
+//! A cluster's state together with its nodes and resources in C.
+//!
+//! Callers may allocate a working set themselves, and 2.1 leaves no field of it to the library. So a table keeps the snapshots by
+//! the address of their working set, until that is reset.
+
+use crate::layout::{self, Node, Resource, WorkingSet};
+use core_status::{NodeId, RscId, Status};
+use glib_sys::GList;
+use std::collections::BTreeMap;
+use std::mem::MaybeUninit;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+/// Structures at fixed addresses, which start with all bytes 0. C may change them, so only pointers to them are handed out.
+struct Arena<T>(*mut [MaybeUninit<T>]);
+
+impl<T> Arena<T> {
+    fn new(count: usize) -> Arena<T> {
+        Arena(Box::into_raw((0..count).map(|_| MaybeUninit::zeroed()).collect()))
+    }
+
+    /// Returns the address of a structure.
+    fn at(&self, index: usize) -> *mut T {
+        assert!(index < self.0.len(), "ids belong to the snapshot's status");
+        self.0.cast::<T>().wrapping_add(index)
+    }
+
+    /// Returns the index of a structure, or `None` if it is another arena's.
+    fn index_of(&self, address: *const T) -> Option<usize> {
+        Some(address.addr().checked_sub(self.0.addr())? / size_of::<T>()).filter(|index| *index < self.0.len())
+    }
+}
+
+impl<T> Drop for Arena<T> {
+    fn drop(&mut self) {
+        // SAFETY: the box of `new`
+        drop(unsafe { Box::from_raw(self.0) });
+    }
+}
+
+/// A status, and the memory of its nodes and resources. It frees all that their fields own.
+pub(crate) struct Snapshot {
+    pub(crate) status: Status,
+    nodes: Arena<Node>,
+    details: Arena<layout::Details>,
+    resources: Arena<layout::Slot>,
+}
+
+/// Owns a snapshot, to which its resources point.
+struct Kept(*mut Snapshot);
+
+// SAFETY: a snapshot belongs to no thread, and callers use a working set in one thread at a time
+unsafe impl Send for Kept {}
+
+impl Drop for Kept {
+    fn drop(&mut self) {
+        // SAFETY: the box of `Snapshot::keep`
+        drop(unsafe { Box::from_raw(self.0) });
+    }
+}
+
+/// Returns the snapshots of each working set, oldest first.
+fn kept() -> MutexGuard<'static, BTreeMap<usize, Vec<Kept>>> {
+    static KEPT: Mutex<BTreeMap<usize, Vec<Kept>>> = Mutex::new(BTreeMap::new());
+    KEPT.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl Snapshot {
+    /// Creates a snapshot with empty structures. It lives until [`Snapshot::free_all`] is called for the working set.
+    pub(crate) fn keep(status: Status, set: *const WorkingSet) -> *const Snapshot {
+        let snapshot = Box::into_raw(Box::new(Snapshot {
+            nodes: Arena::new(status.nodes.count()),
+            details: Arena::new(status.nodes.count()),
+            resources: Arena::new(status.resources.ids().len()),
+            status,
+        }));
+        kept().entry(set.addr()).or_default().push(Kept(snapshot));
+        snapshot
+    }
+
+    /// Returns the newest snapshot of a working set, or null.
+    pub(crate) fn newest(set: *const WorkingSet) -> *const Snapshot {
+        kept().get(&set.addr()).and_then(|all| all.last()).map_or(std::ptr::null(), |newest| newest.0)
+    }
+
+    /// Frees the snapshots of a working set.
+    pub(crate) fn free_all(set: *const WorkingSet) {
+        let removed = kept().remove(&set.addr());
+        drop(removed);
+    }
+
+    /// Returns the snapshot and the id of a resource. Returns `None` for null, and for a resource that a caller has made.
+    ///
+    /// # Safety
+    /// `rsc` is null or a resource whose working set is not reset during `'a`.
+    pub(crate) unsafe fn of<'a>(rsc: *const Resource) -> Option<(&'a Snapshot, RscId)> {
+        // SAFETY: the caller's contract; the private field is null or the resource's snapshot
+        let snapshot = unsafe { rsc.as_ref()?.private.cast::<Snapshot>().as_ref() }?;
+        Some((snapshot, RscId::new(snapshot.resources.index_of(rsc.cast())?)?))
+    }
+
+    /// Returns the id of a node or of a copy of it. Returns `None` for null, and for nodes of other snapshots.
+    ///
+    /// # Safety
+    /// `node` is null or a node.
+    pub(crate) unsafe fn id_of(&self, node: *const Node) -> Option<NodeId> {
+        // SAFETY: the caller's contract
+        NodeId::new(self.details.index_of(unsafe { node.as_ref() }?.details.cast())?)
+    }
+
+    /// Returns a node's structure, or null for `None`.
+    pub(crate) fn node(&self, node: impl Into<Option<NodeId>>) -> *mut Node {
+        node.into().map_or(std::ptr::null_mut(), |node| self.nodes.at(node.index()))
+    }
+
+    /// Returns the part of a node that its copies share.
+    pub(crate) fn details(&self, node: NodeId) -> *mut layout::Details {
+        self.details.at(node.index())
+    }
+
+    /// Returns a resource's structure, or null for `None`.
+    pub(crate) fn resource(&self, rsc: impl Into<Option<RscId>>) -> *mut Resource {
+        rsc.into().map_or(std::ptr::null_mut(), |rsc| self.resources.at(rsc.index()).cast())
+    }
+
+    /// Creates a list of nodes.
+    pub(crate) fn node_list(&self, nodes: &[NodeId]) -> *mut GList {
+        capi_scheduling::list_of(nodes.iter().map(|node| self.node(*node)))
+    }
+
+    /// Creates a list of resources.
+    pub(crate) fn resource_list(&self, rscs: &[RscId]) -> *mut GList {
+        capi_scheduling::list_of(rscs.iter().map(|rsc| self.resource(*rsc)))
+    }
+}
+
+impl Drop for Snapshot {
+    fn drop(&mut self) {
+        // SAFETY: this snapshot's structures, which are empty or filled by `layout`, and are not used any more
+        unsafe {
+            self.status.resources.ids().for_each(|rsc| layout::clear_resource(self.resource(rsc)));
+            self.status.nodes.ids().for_each(|node| layout::clear_node(&*self.details(node)));
+        }
+    }
+}

@@ -1,0 +1,137 @@
+//! Creates, fills and frees working sets (crm/pengine/status.h).
+//!
+//! # Safety
+//! A working set is null, or was created by `pe_new_working_set()` or initialised by `set_working_set_defaults()`. Its `input` is
+//! null or a CIB that it owns.
+
+use crate::flags;
+use crate::layout::{self, WorkingSet};
+use crate::snapshot::Snapshot;
+use capi_ffi::pacemaker::{allocate, log_line_of};
+use capi_ffi::{functions, log};
+use capi_scheduling::objects::NO_QUORUM_STOP;
+use core_status::{Input, Status};
+use core_types::Release;
+use core_xml::{Document, compare_versions};
+use glib_sys::{GFALSE, gboolean};
+use std::ptr::null_mut;
+use sys_xml::node::{self, XmlNode};
+
+unsafe extern "C" {
+    /// libcrmcommon's function, which also frees its private data of each node. Ignores null.
+    pub(crate) fn free_xml(node: *mut XmlNode);
+}
+
+/// The feature set of pacemaker 3.0.0.
+const FEATURE_SET_OF_3: &str = "3.20.0";
+
+/// Returns the host's release, but none that is older than the library's generation.
+pub(crate) fn release() -> Release {
+    let release = sys_pcmk_client::nearest_release();
+    if cfg!(pacemaker_3) { release.for_feature_set(FEATURE_SET_OF_3) } else { release }
+}
+
+/// Returns whether the library refuses a CIB, and logs why. Since 3.0, that is one with a newer feature set.
+fn is_refused(cib: &Document) -> bool {
+    let own = release().feature_set().to_string();
+    let needed = cib.attribute(cib.root(), "crm_feature_set").filter(|_| cfg!(pacemaker_3));
+    let Some(needed) = needed.filter(|needed| compare_versions(needed, &own).is_gt()) else { return false };
+    log!(Error, c"cluster_status", "Can't process CIB with feature set '{needed}' greater than our own '{own}'");
+    true
+}
+
+/// Logs what a status has to say. In 2.1, also sets the variables for errors and warnings.
+fn report(status: &Status) {
+    for line in status.log.notes().iter().chain(status.log.problems()) {
+        log_line_of(line.level, line.function, c"unpack.c", &line.text);
+    }
+    #[cfg(not(pacemaker_3))]
+    for problem in status.log.problems() {
+        use crate::rules_api::names::{WAS_PROCESSING_ERROR, WAS_PROCESSING_WARNING};
+        let is_error = problem.level == core_types::Level::Error;
+        let variable = if is_error { &raw mut WAS_PROCESSING_ERROR } else { &raw mut WAS_PROCESSING_WARNING };
+        // SAFETY: only one thread at a time uses the library
+        unsafe { variable.write(glib_sys::GTRUE) };
+    }
+}
+
+functions! {
+    /// Creates an empty working set. Returns null if there is no memory.
+    export fn pe_new_working_set() -> *mut WorkingSet, or null_mut() => {
+        let set = allocate();
+        // SAFETY: null or a cleared structure
+        unsafe { set_working_set_defaults(set) };
+        set
+    }
+
+    /// Frees a working set with its content.
+    export fn pe_free_working_set(set: *mut WorkingSet) -> (), or () => {
+        // SAFETY: the module's contract; `pe_new_working_set` uses calloc(3)
+        unsafe {
+            pe_reset_working_set(set);
+            libc::free(set.cast());
+        }
+    }
+
+    /// Makes a structure an empty working set, without freeing anything. Keeps the field `priv`.
+    export fn set_working_set_defaults(set: *mut WorkingSet) -> (), or () => {
+        if set.is_null() {
+            return;
+        }
+        let empty = WorkingSet { flags: flags::defaults(release()), no_quorum_policy: NO_QUORUM_STOP, ..layout::empty() };
+        // SAFETY: memory for the structure; it may be uninitialised, so `priv` is copied as bytes
+        unsafe {
+            let private = (&raw mut (*set).private).cast::<std::mem::MaybeUninit<*mut ()>>();
+            let kept = private.read();
+            set.write(empty);
+            private.write(kept);
+        }
+    }
+
+    /// Frees the content of a working set, including its input and its time, and makes it empty.
+    export fn pe_reset_working_set(set: *mut WorkingSet) -> (), or () => {
+        // SAFETY: the module's contract
+        unsafe {
+            let Some(fields) = set.as_mut() else { return };
+            layout::clear_results(fields);
+            layout::clear_inputs(fields);
+            Snapshot::free_all(set);
+            set_working_set_defaults(set);
+        }
+    }
+
+    /// An older name of [`pe_reset_working_set`].
+    export fn cleanup_calculations(set: *mut WorkingSet) -> (), or () => {
+        // SAFETY: the module's contract
+        unsafe { pe_reset_working_set(set) };
+    }
+
+    /// Fills a working set from its input. Returns false without an input, and if that is refused or too complex.
+    export fn cluster_status(set: *mut WorkingSet) -> gboolean, or GFALSE => {
+        // SAFETY: the module's contract
+        let Some(fields) = (unsafe { set.as_mut() }) else { return GFALSE };
+        // SAFETY: the same
+        let read = unsafe { node::read_with_nodes(fields.input) };
+        let Some(node::Read { document, nodes }) = read.filter(|read| !is_refused(&read.document)) else { return GFALSE };
+        // SAFETY: the same
+        let mut input = Input::new(document, unsafe { layout::time_of(fields) }, release());
+        input.time_text = Some(sys_os::text_of_time);
+        input.assumes_fence_device = fields.flags & flags::HAS_FENCE_DEVICE != 0;
+        input.is_configuration_only = fields.flags & flags::QUICK_LOCATION != 0;
+        let mut status = Status::read(input);
+        status.report_complexity();
+        report(&status);
+        // SAFETY: the snapshot lives until the working set is reset
+        let snapshot = unsafe { &*Snapshot::keep(status, set) };
+        // SAFETY: the module's contract, and a new snapshot of its input
+        unsafe {
+            layout::clear_results(fields);
+            fields.dc_node = snapshot.node(snapshot.status.dc);
+            fields.flags = flags::of_cluster(&snapshot.status, fields.flags);
+            fields.no_quorum_policy = flags::quorum_policy(snapshot.status.options.no_quorum_policy);
+            fields.nodes = snapshot.node_list(&snapshot.status.nodes.to_vec());
+            layout::fill(set, snapshot, &nodes);
+        }
+        (!snapshot.status.is_too_complex()).into()
+    }
+}
