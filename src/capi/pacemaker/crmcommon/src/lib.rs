@@ -5,5 +5,7 @@
 //! one thread at a time may use it.
 
 mod runtime;
+#[cfg(pacemaker_3)]
+mod scheduler;
 mod values;
 mod xml;

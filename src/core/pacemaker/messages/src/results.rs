@@ -19,6 +19,10 @@ pub const ERR_BAD_PAIR: i32 = 216;
 pub const RC_UNAUTHORIZED: i32 = -1018;
 /// Standard code for a failure without a more specific one (`pcmk_rc_error`).
 pub const RC_ERROR: i32 = -1001;
+/// `pcmk_rc_op_unsatisfied`.
+pub const RC_UNSATISFIED: i32 = -1021;
+/// `pcmk_rc_unpack_error`.
+pub const RC_UNPACK_ERROR: i32 = -1032;
 
 /// The first of pacemaker's own standard codes. The others count down from it.
 const RC_FIRST: i32 = -1001;

@@ -1,0 +1,5 @@
+//! What pacemaker 3.0 has moved here from libpe_rules and libpe_status: roles, rules, and functions that read the scheduler's
+//! structures.
+
+mod objects;
+mod rules;

@@ -1,0 +1,77 @@
+//! Roles and rules (crm/common/{roles,rules}.h).
+//!
+//! # Safety
+//! Each pointer is null or as these headers describe it. Tables have strings.
+
+use capi_ffi::functions;
+use capi_ffi::pacemaker::results::{RC_UNPACK_ERROR, RC_UNSATISFIED};
+use capi_ffi::pacemaker::text;
+use capi_scheduling::{Fragment, Subject, Time, captures, lasting_text, read_time, role_of, strings_in};
+use core_rules::{Role, is_valid_rule};
+use glib_sys::GHashTable;
+use std::ffi::{c_char, c_int, c_uint};
+use std::ptr::null;
+use sys_xml::node::XmlNode;
+
+/// `pcmk_rule_input_t`, which its caller owns.
+#[repr(C)]
+pub(crate) struct RuleInput {
+    now: *const Time,
+    /// Class, provider and name.
+    agent: [*const c_char; 3],
+    operation: *const c_char,
+    interval: c_uint,
+    node: *mut GHashTable,
+    parameters: *mut GHashTable,
+    meta: *mut GHashTable,
+    rsc_id: *const c_char,
+    matches: *const libc::regmatch_t,
+    match_count: c_int,
+}
+
+impl RuleInput {
+    /// Converts the input.
+    ///
+    /// # Safety
+    /// As for this module's functions.
+    unsafe fn read(&self) -> Subject {
+        // SAFETY: the caller's contract, for each field
+        unsafe {
+            Subject {
+                is_strict: true,
+                now: read_time(self.now),
+                node: Some(strings_in(self.node)),
+                role: Role::Unknown,
+                agent: Some(self.agent.map(|part| text(part))),
+                operation: text(self.operation).map(|name| (name, self.interval)),
+                is_location: true,
+                parameters: strings_in(self.parameters),
+                meta: strings_in(self.meta),
+                captures: captures(self.rsc_id, self.matches, self.match_count),
+            }
+        }
+    }
+}
+
+functions! {
+    /// Returns the name of a role.
+    export fn pcmk_role_text(role: c_uint) -> *const c_char, or null() => { lasting_text(role_of(role).name()) }
+
+    /// Returns the role with a name. Null and other names are the unknown role.
+    export fn pcmk_parse_role(name: *const c_char) -> c_uint, or 0 => {
+        // SAFETY: the module's contract
+        unsafe { text(name) }.and_then(|name| Role::parse(&name)).unwrap_or_default() as c_uint
+    }
+
+    /// Returns 0 if a rule is true, or else why not. Lowers `next_change` to the time at which that may change.
+    export fn pcmk_evaluate_rule(rule: *const XmlNode, input: *const RuleInput, next_change: *mut Time) -> c_int, or RC_UNPACK_ERROR => {
+        // SAFETY: the module's contract
+        let Some((rule, input)) = (unsafe { Fragment::read(rule, null()).zip(input.as_ref()) }) else { return libc::EINVAL };
+        if !is_valid_rule(&rule.document, rule.element) {
+            return RC_UNPACK_ERROR;
+        }
+        // SAFETY: the same
+        let holds = unsafe { input.read().evaluate(next_change, |context| context.matches(&rule.document, rule.element)) };
+        if holds { 0 } else { RC_UNSATISFIED }
+    }
+}
