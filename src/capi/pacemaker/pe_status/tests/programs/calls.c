@@ -152,7 +152,8 @@ static void
 use_methods(pe_working_set_t *set, pe_resource_t *rsc)
 {
     static const char *const keys[] = { "port", "priority", "id", "unknown" };
-    static const long options[] = { 0, pe_print_rsconly, pe_print_pending, pe_print_suppres_nl };
+    /* The reference ignores pe_print_pending for text, and takes pe_print_rsconly for it. */
+    static const long options[] = { 0, pe_print_details, pe_print_suppres_nl };
     pe_node_t *n1 = pe_find_node(set->nodes, "n1");
     GList star = { "*", NULL, NULL };
 
