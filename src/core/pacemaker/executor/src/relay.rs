@@ -184,7 +184,8 @@ impl Relay {
         self.controllers.retain(|other| *other != id);
         let orphans = self.sessions.iter().filter(|(_, session)| session.controller == id);
         for client in orphans.map(|(client, _)| *client).collect::<Vec<_>>() {
-            self.close_session(client);
+            self.remove_session(client);
+            self.actions.push(RelayAction::Disconnect(client));
         }
         if self.controllers.is_empty() && self.shutdown != Shutdown::NotWanted {
             self.exit();
@@ -209,7 +210,8 @@ impl Relay {
             }
             (Some(ProxyMessage::ShutdownAccepted | ProxyMessage::ShutdownRefused), _) => {}
             (Some(ProxyMessage::Destroy { session }), _) => {
-                self.client_of(from, session).into_iter().for_each(|client| self.close_session(client));
+                let client = self.recipient(from, session);
+                self.actions.extend(client.map(RelayAction::Disconnect));
             }
             (Some(ProxyMessage::Event { session, .. }), _) => {
                 let client = self.recipient(from, session);
@@ -226,15 +228,11 @@ impl Relay {
         true
     }
 
-    /// Returns the client of one of a controller's sessions.
-    fn client_of(&self, controller: ClientId, session: Option<&str>) -> Option<ClientId> {
-        let client = self.clients.get(session?).copied();
-        client.filter(|client| self.sessions.get(client).is_some_and(|session| session.controller == controller))
-    }
-
-    /// Does the same, and tells the controller if the client has gone.
+    /// Returns the client of one of a controller's sessions. Tells the controller if the client has gone.
     fn recipient(&mut self, controller: ClientId, session: Option<&str>) -> Option<ClientId> {
-        let client = self.client_of(controller, session);
+        let client = session.and_then(|session| self.clients.get(session)).copied();
+        let client =
+            client.filter(|client| self.sessions.get(client).is_some_and(|session| session.controller == controller));
         if let (None, Some(session)) = (client, session) {
             self.notify(controller, session, ClientMessage::Destroy);
         }
@@ -245,11 +243,6 @@ impl Relay {
         let session = self.sessions.remove(&client)?;
         self.clients.remove(&session.client.uuid);
         Some(session)
-    }
-
-    fn close_session(&mut self, client: ClientId) {
-        self.remove_session(client);
-        self.actions.push(RelayAction::Disconnect(client));
     }
 
     fn exit(&mut self) {
