@@ -37,8 +37,9 @@ impl Outbox {
 
     /// Passes messages to `send` until it returns false for one, which then stays. Returns whether none is left.
     pub fn flush(&mut self, mut send: impl FnMut(&[u8]) -> bool) -> bool {
-        while let Some(message) = self.waiting.pop_front_if(|message| send(message)) {
+        while let Some(message) = self.waiting.front().filter(|message| send(message)) {
             self.bytes -= message.len();
+            self.waiting.pop_front();
         }
         self.waiting.is_empty()
     }
