@@ -15,7 +15,8 @@ use testkit::library::BUILT;
 /// Programs that run at the same time, for each processor.
 const PER_PROCESSOR: usize = 2;
 
-/// Programs that `make check` leaves to `make pacemaker`. They take about a minute or more, or need a system with Debian 13.
+/// Programs that `make check` leaves to `make pacemaker`. They take about a minute or more, or need a system with Debian 13. So do
+/// all programs whose names begin with `slow`.
 const LONG: [&str; 17] = [
     "daemons/based remote",
     "daemons/corosync startup",
@@ -110,7 +111,7 @@ pub(crate) fn run_all(programs: Vec<TestProgram>, report: impl FnMut(Outcome)) -
 impl TestProgram {
     /// Returns whether `make check` leaves the program out.
     pub(crate) fn is_long(&self) -> bool {
-        LONG.contains(&self.name.as_str())
+        LONG.contains(&self.name.as_str()) || self.name.contains(" slow")
     }
 
     /// Runs the program to its end and returns its output, duration and failure. Keeps the output in a file in `logs`.
