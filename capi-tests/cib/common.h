@@ -9,6 +9,8 @@
 #include <crm/crm.h>
 
 #ifdef PACEMAKER_3
+#include <crm/common/xml_element.h>
+
 /* Stand-ins for what pacemaker 3.0 has removed. */
 #define cib_quorum_override 0
 

@@ -5,6 +5,7 @@
 
 #include <crm/crm.h>
 #include <crm/services.h>
+#include <dlfcn.h>
 #include <glib.h>
 
 /* Internal functions of the library, which no installed header declares. */
@@ -19,20 +20,30 @@ void services__format_result(svc_action_t *action, int agent_status, enum pcmk_e
 			     const char *format, ...);
 
 #ifdef PACEMAKER_3
-/* The public function returns no action that cannot run, and sets a result that the internal one leaves open. */
-T_UNUSED static svc_action_t *without_result(svc_action_t *op)
+/*
+ * Creates an action without a result, or a stand-in if it cannot run. The reference's resources_action_create() always fails, and
+ * Systole's library does not export the internal function. So each library gets the function that works.
+ */
+T_UNUSED static svc_action_t *create(const char *name, const char *standard, const char *provider, const char *agent,
+				     const char *action, guint interval, int timeout, GHashTable *params, int flags)
 {
-	if (op == NULL) {
-		op = services_action_create_generic(NULL, NULL);
-		op->id = strdup("refused");
-		op->rc = PCMK_OCF_NOT_INSTALLED;
-	} else {
+	__typeof__(resources_action_create) *internal = dlsym(RTLD_DEFAULT, "services__create_resource_action");
+	svc_action_t *op = (internal ? internal : resources_action_create)(name, standard, provider, agent, action, interval,
+									   timeout, params, flags);
+
+	if (op != NULL && (!internal || op->rc == PCMK_OCF_UNKNOWN)) {
 		op->rc = PCMK_OCF_UNKNOWN;
+		op->status = PCMK_EXEC_UNKNOWN;
+		return op;
 	}
+	services_action_free(op);
+	op = services_action_create_generic("/refused", NULL);
+	op->id = strdup("refused");
+	op->rc = PCMK_OCF_NOT_INSTALLED;
 	return op;
 }
 
-#define services__create_resource_action(...) without_result(resources_action_create(__VA_ARGS__))
+#define services__create_resource_action create
 #endif
 
 #define AGENTS "/usr/lib/ocf/resource.d/test"

@@ -38,7 +38,10 @@ static int in_loop(void)
 static void wait_for_one(void)
 {
 	svc_action_t *action = new_action();
+	siginfo_t earlier;
 
+	/* Pacemaker 3.0 misses the end of its child if an earlier one ends at the same time. */
+	waitid(P_ALL, 0, &earlier, WEXITED | WNOWAIT);
 	NUM(services_action_sync(action));
 	NUM(action->rc);
 	services_action_free(action);

@@ -45,7 +45,7 @@ int main(int, char **argv)
 	method = argv[1];
 	st = stonith_api_new();
 	NUM(st->cmds->connect(st, "program", &fd));
-	NUM(st->cmds->register_notification(st, T_STONITH_NOTIFY_FENCE, on_event));
+	NUM(st->cmds->register_notification(st, "st_notify_fence", on_event));
 	for (int round = 0; round < 2; round++) {
 		NUM(st->cmds->confirm(st, st_opt_sync_call, "t1"));
 		test_exit("event", dispatch);

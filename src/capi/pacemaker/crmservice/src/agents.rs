@@ -80,7 +80,10 @@ functions! {
     export fn resources_list_agents(standard: *const c_char, provider: *const c_char) -> *mut GList, or null_mut() => {
         // SAFETY: null or strings, by the caller's contract
         let (standard, provider) = unsafe { (text(standard), text(provider)) };
-        to_glist(AGENTS.agents(standard.as_deref().map(class_named), provider.as_deref().map(OsStr::new)))
+        to_glist(match standard {
+            None if cfg!(pacemaker_3) => [Class::Ocf, Class::Service].map(|class| AGENTS.agents(Some(class), None)).concat(),
+            _ => AGENTS.agents(standard.as_deref().map(class_named), provider.as_deref().map(OsStr::new)),
+        })
     }
 
     /// Returns the init scripts.
