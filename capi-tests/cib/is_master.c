@@ -22,8 +22,8 @@ int main(int argc, char **argv)
 	IN_2_1(NUM(cib->cmds->set_slave(cib, SYNC));)
 	IN_2_1(NUM(cib->cmds->is_master(cib));)
 	IN_2_1(NUM(cib->cmds->set_slave_all(cib, SYNC));)
-	NUM(cib->cmds->set_primary(NULL, SYNC));
-	NUM(cib->cmds->set_secondary(NULL, SYNC));
+	IN_2_1(NUM(cib->cmds->set_primary(NULL, SYNC));)
+	IN_2_1(NUM(cib->cmds->set_secondary(NULL, SYNC));)
 	IN_2_1(NUM(cib->cmds->set_slave_all(NULL, SYNC));)
 	NUM(cib->cmds->signoff(cib));
 	NUM(cib->cmds->set_primary(cib, SYNC));

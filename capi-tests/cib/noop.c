@@ -5,7 +5,7 @@ int main(int argc, char **argv)
 {
 	cib_t *cib = opened(argc, argv);
 
-	NUM(cib->cmds->noop(NULL, SYNC));
+	IN_2_1(NUM(cib->cmds->noop(NULL, SYNC));)
 	NUM(cib->cmds->noop(cib, SYNC));
 	NUM(cib->cmds->signon(cib, "program", cib_command));
 	NUM(cib->call_id);

@@ -28,7 +28,7 @@ int main(int argc, char **argv)
 {
 	cib_t *cib = opened(argc, argv);
 
-	NUM(cib->cmds->ping(NULL, NULL, SYNC));
+	IN_2_1(NUM(cib->cmds->ping(NULL, NULL, SYNC));)
 	NUM(cib->cmds->ping(cib, NULL, SYNC));
 	NUM(cib->cmds->signon(cib, "program", cib_command));
 	pinged(cib, SYNC);

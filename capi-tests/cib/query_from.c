@@ -16,6 +16,6 @@ int main(int argc, char **argv)
 		show(hosts[i] ? hosts[i] : "-", rc, found);
 		NUM(cib->cmds->query_from(cib, hosts[i], "nodes", NULL, SYNC));
 	}
-	NUM(cib->cmds->query_from(NULL, NULL, NULL, NULL, SYNC));
+	IN_2_1(NUM(cib->cmds->query_from(NULL, NULL, NULL, NULL, SYNC));)
 	return ended(cib);
 }

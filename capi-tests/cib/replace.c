@@ -5,7 +5,8 @@
 
 static const struct change changes[] = {
 	{ "nodes", NODES },
-	{ "nodes", NODES },
+	/* Pacemaker 3.0 raises the epoch although nothing changes. */
+	IN_2_1({ "nodes", NODES },)
 	{ "nodes", "<node id=\"3\" uname=\"other\"/>" },
 	{ "nodes", "<nodes><no-such id=\"1\"/></nodes>" },
 	{ "nodes", "<resources/>" },

@@ -1,6 +1,7 @@
 /*
  * Parameters that are difficult to write in XML: invalid names, values with markup after a non-ASCII character (the reference does
  * not escape it), and values that are not UTF-8. Each request gets its reply, and later calls on the connection work.
+ * With pacemaker 3.0 they do not. T_ONLY_2_1
  */
 #include "common.h"
 

@@ -21,6 +21,7 @@ use std::{
 };
 use sys_agents::{Catalogue, plugins};
 use sys_pcmk_client::RequestError;
+use sys_pcmk_client::nearest_release;
 use sys_process::{Child, Exit, Input, OUTPUT_MAX, Program, SpawnError, Spawner, Stream};
 
 /// Time limit for metadata, and for an answer of systemd.
@@ -166,7 +167,7 @@ fn run_fence_agent(agent: &str, action: &str, parameters: &[(String, String)], t
 /// Returns a fence agent's metadata, with what a resource needs.
 pub(crate) fn fence_metadata(agent: &str, timeout: Duration) -> Result<String, RequestError> {
     if !sys_agents::fence_agent_exists(agent) {
-        return Ok(plugins::metadata(agent, None).ok_or(Errno::ENODEV)?);
+        return Ok(plugins::metadata(agent, None, nearest_release()).ok_or(Errno::ENODEV)?);
     }
     let report = run_fence_agent(agent, "metadata", &[("action".to_owned(), "metadata".to_owned())], timeout);
     report.fence_error().map_or(Ok(()), Err)?;
@@ -199,9 +200,11 @@ pub(crate) fn class_of(standard: &str, kind: &str) -> Class {
 pub(crate) fn metadata(standard: &str, provider: Option<&str>, kind: &str) -> Option<String> {
     match class_of(standard, kind) {
         Class::Stonith => fence_metadata(kind, METADATA_TIMEOUT).ok(),
-        Class::Lsb => sys_agents::script_metadata(kind).ok(),
+        Class::Lsb => sys_agents::script_metadata(kind, nearest_release()).ok(),
         Class::Nagios => sys_agents::nagios_metadata(OsStr::new(kind)).ok().map(from_vec),
-        Class::Systemd => unit_property(kind, "Description").map(|description| unit_metadata(kind, &description)),
+        Class::Systemd => {
+            unit_property(kind, "Description").map(|description| unit_metadata(kind, &description, nearest_release()))
+        }
         _ => {
             let agent = Agent { resource: kind, class: Some(standard), provider, kind: Some(kind) };
             let Ok(Backend::Process(class, invocation)) = agent.select_backend("meta-data", false, &BTreeMap::new())

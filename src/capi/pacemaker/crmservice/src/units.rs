@@ -207,7 +207,8 @@ pub(crate) fn exists(name: &str) -> bool {
 /// Returns agent meta-data XML for a unit, with systemd's description or a generic one.
 fn generate_metadata(bus: &Bus, name: &str, limit: Duration) -> String {
     let description = load_unit(bus, name).and_then(|object| get_property(bus, &object, "Description", limit));
-    unit_metadata(name, &description.unwrap_or_else(|| format!("Systemd unit file for {name}")))
+    let description = description.unwrap_or_else(|| format!("Systemd unit file for {name}"));
+    unit_metadata(name, &description, sys_pcmk_client::nearest_release())
 }
 
 /// Starts an action on a unit. Waits for its end if it is synchronous.

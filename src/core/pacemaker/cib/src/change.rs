@@ -215,7 +215,7 @@ impl Cib {
             Operation::Modify | Operation::Replace | Operation::Delete if by_xpath => {
                 self.perform_at_xpath(request, increments)?;
             }
-            Operation::Modify => self.modify(request, increments)?,
+            Operation::Modify => self.modify(request, increments, schemas.release())?,
             Operation::Create => self.create(request, increments, schemas.release())?,
             Operation::Replace => self.replace(request)?,
             Operation::Delete => self.delete(request)?,
@@ -399,10 +399,10 @@ impl Cib {
 
     /// Merges the request's data into its section, and creates a missing section. With `MIXED_UPDATE`, then deletes all
     /// elements that have the attribute `__delete__`.
-    fn modify(&mut self, request: &Request<'_>, increments: Increments) -> Result<(), CibError> {
+    fn modify(&mut self, request: &Request<'_>, increments: Increments, release: Release) -> Result<(), CibError> {
         let data = request.data.ok_or(CibError::Invalid)?;
         let section = self.section_or_new(request.section).ok_or(CibError::Invalid)?;
-        self.merge_or_create(section, data, request.options, increments)?;
+        self.merge_or_create(section, data, request.options, increments, release)?;
         if request.options.contains(CallOptions::MIXED_UPDATE) {
             for marked in self.find_xpath("//@__delete__").unwrap_or_default() {
                 self.remove_if_attached(marked);
@@ -419,11 +419,16 @@ impl Cib {
         data: Data<'_>,
         options: CallOptions,
         increments: Increments,
+        release: Release,
     ) -> Result<(), CibError> {
         if Merger::new(increments).merge_into_match(&mut self.document, top, data)? {
             Ok(())
         } else if options.contains(CallOptions::CAN_CREATE) {
-            self.document.append_uncounted_copy(top, data.0, data.1);
+            if release.has(Since::AllAdditionsCount) {
+                self.document.insert_copy(top, None, data.0, data.1);
+            } else {
+                self.document.append_uncounted_copy(top, data.0, data.1);
+            }
             Ok(())
         } else {
             Err(CibError::NotFound)
@@ -437,7 +442,7 @@ impl Cib {
         let name = data.name(element).unwrap_or_default();
         let is_whole_cib = matches!(request.section, None | Some("all" | "cib")) || name == "cib";
         if is_whole_cib {
-            return Ok(self.modify(&Request { section: None, ..*request }, increments)?);
+            return Ok(self.modify(&Request { section: None, ..*request }, increments, release)?);
         }
         let section = section::find(&self.document, request.section).ok_or(CibError::Invalid);
         let added = if Some(name) == request.section { data.elements(element).collect() } else { vec![element] };

@@ -136,6 +136,20 @@ pub fn escape_entities(value: &str, text: &mut String) {
     }
 }
 
+/// Appends an element's text with escapes only for markup and control characters, as pacemaker 3.0 does.
+pub fn escape_content(content: &str, text: &mut String) {
+    for character in content.chars() {
+        match character {
+            '<' => text.push_str("&lt;"),
+            '>' => text.push_str("&gt;"),
+            '&' => text.push_str("&amp;"),
+            '\n' | '\t' => text.push(character),
+            _ if character.is_ascii_control() => text.push_str(&format!("&#x{:02X};", u32::from(character))),
+            _ => text.push(character),
+        }
+    }
+}
+
 /// Appends an element's text as libxml2 saves it in a document without an encoding. Drops characters that XML forbids.
 pub fn escape_output_text(value: &str, text: &mut String) {
     for character in value.chars() {

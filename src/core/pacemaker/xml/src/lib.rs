@@ -40,7 +40,9 @@ pub use digest::{
     patched_digest,
 };
 pub use document::{Document, leading_integer, parse_integer};
-pub use escape::{escape_entities, escape_legacy, escape_output_attribute, escape_output_text, escaped, relayable};
+pub use escape::{
+    escape_content, escape_entities, escape_legacy, escape_output_attribute, escape_output_text, escaped, relayable,
+};
 pub use excerpt::{ChildSelection, Excerpt};
 pub use journal::Deletion;
 pub use node::{Attribute, Kind, NodeId};

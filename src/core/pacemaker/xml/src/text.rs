@@ -160,7 +160,7 @@ impl Document {
                     indent(text, depth);
                     let indented = text.len();
                     match self.kind(node) {
-                        Kind::Text(content) if form == Form::WithText => escape_content(content, text),
+                        Kind::Text(content) if form == Form::WithText => crate::escape_content(content, text),
                         _ => self.write_start(node, escape, text, content_only),
                     }
                     if text.len() == indented {
@@ -205,19 +205,6 @@ impl Document {
             Kind::Text(_) => {}
             Kind::Comment(comment) => text.extend(["<!--", comment, "-->"]),
             Kind::Cdata(data) => text.extend(["<![CDATA[", data, "]]>"]),
-        }
-    }
-}
-
-/// Appends an element's text with escapes only for markup and control characters.
-fn escape_content(content: &str, text: &mut String) {
-    for character in content.chars() {
-        match character {
-            '<' => text.push_str("&lt;"),
-            '>' => text.push_str("&gt;"),
-            '&' => text.push_str("&amp;"),
-            '\r' | '\x7f' => text.push_str(&format!("&#x{:02X};", u32::from(character))),
-            _ => text.push(character),
         }
     }
 }

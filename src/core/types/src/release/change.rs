@@ -64,6 +64,10 @@ changes! {
     IncrementsOnRequest: [2, 1, 8];
     /// A modification of the CIB can no longer remove attributes with `__delete__`.
     MixedUpdatesAreGone: [3, 0, 0];
+    /// An element that a modification adds with `cib_can_create` counts as a change of the configuration.
+    AllAdditionsCount: [3, 0, 0];
+    /// The metadata that pacemaker makes for agents has no document type, and its times have units.
+    MadeMetadataHasUnits: [3, 0, 0];
     /// A CIB must name its schema.
     SchemaIsRequired: [3, 0, 0];
     /// Patches never have format 1.

@@ -11,7 +11,7 @@ pub use catalogue::Catalogue;
 
 use core_agents::{Class, FENCE_PREFIX};
 use core_types::{
-    paths,
+    Release, paths,
     text::{from_bytes, to_bytes, to_path},
 };
 use nix::errno::Errno;
@@ -127,9 +127,9 @@ fn agent_path(class: Class, provider: &str, kind: &str) -> Option<PathBuf> {
 ///
 /// # Errors
 /// The script can't be read.
-pub fn script_metadata(kind: &str) -> Result<String, Errno> {
+pub fn script_metadata(kind: &str, release: Release) -> Result<String, Errno> {
     let script = read_limited(&agent_path(Class::Lsb, "", kind).ok_or(Errno::ENOENT)?)?;
-    Ok(core_agents::script_metadata(kind, &from_bytes(&script)))
+    Ok(core_agents::script_metadata(kind, &from_bytes(&script), release))
 }
 
 /// Returns the meta-data of a Nagios plugin.

@@ -117,7 +117,7 @@ pub fn exists(name: &str) -> bool {
 
 /// Returns metadata made from a plugin's texts, or `None` if it does not exist. Without `log`, the plugin logs by itself.
 #[must_use]
-pub fn metadata(name: &str, log: Option<LogFunction>) -> Option<String> {
+pub fn metadata(name: &str, log: Option<LogFunction>, release: core_types::Release) -> Option<String> {
     let plugin = Plugin::load(name)?;
     if let Some(log) = log {
         // SAFETY: stonith_set_log(): a live object and a function of the expected type
@@ -125,7 +125,7 @@ pub fn metadata(name: &str, log: Option<LogFunction>) -> Option<String> {
     }
     let [long, short, parameters] =
         [Info::LongDescription, Info::ShortDescription, Info::Parameters].map(|info| plugin.info(info));
-    Some(core_agents::plugin_metadata(name, long.as_deref(), short.as_deref(), parameters.as_deref()))
+    Some(core_agents::plugin_metadata(name, long.as_deref(), short.as_deref(), parameters.as_deref(), release))
 }
 
 /// Describes a result code of the library that loads plugins; `None` if that is not installed.
