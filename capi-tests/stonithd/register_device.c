@@ -3,7 +3,8 @@
 int main(void)
 {
 	stonith_t *st = connected();
-	stonith_key_value_t *params = pairs("pcmk_host_list", "t1", "1", "digit", "text", "<&\">\nä", "empty", "", NULL);
+	/* Pacemaker 3.0 sends invalid XML for a name that begins with a digit. */
+	stonith_key_value_t *params = pairs("pcmk_host_list", "t1", IN_2_1("1", "digit",) "text", "<&\">\nä", "empty", "", NULL);
 
 	CALL(st, register_notification, "st_device_register", on_event);
 	CALL(st, register_notification, "st_device_remove", on_event);

@@ -1,5 +1,5 @@
 /*
- * Time limits for results. This program's own g_timeout_add() and g_timeout_add_full() print the time that the library asks for,
+ * Time limits for results. This program's own g_timeout_add() and its variants print the time that the library asks for,
  * and make it 100 times as short.
  */
 #include "common.h"
@@ -17,6 +17,11 @@ guint g_timeout_add_full(gint priority, guint ms, GSourceFunc function, gpointer
 guint g_timeout_add(guint ms, GSourceFunc function, gpointer data)
 {
 	return g_timeout_add_full(G_PRIORITY_DEFAULT, ms, function, data, NULL);
+}
+
+guint g_timeout_add_seconds(guint seconds, GSourceFunc function, gpointer data)
+{
+	return g_timeout_add(seconds * 1000, function, data);
 }
 
 int main(void)
