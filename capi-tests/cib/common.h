@@ -41,7 +41,7 @@ T_UNUSED static char *dump_xml_unformatted(xmlNode *xml)
 /* Options for most calls. Whether the manager has quorum on its own varies, so the calls must not depend on it. */
 #define SYNC (cib_sync_call | cib_quorum_override)
 
-/* Returns a connection to the local manager, or to a file or shadow copy that only this program changes. */
+/* Returns a connection to the local manager, to one of its ports, or to a file or shadow copy that only this program changes. */
 T_UNUSED static cib_t *opened(int argc, char **argv)
 {
 	/* without this, the reference knows no schema and cannot sign on to a file */
@@ -54,6 +54,11 @@ T_UNUSED static cib_t *opened(int argc, char **argv)
 		NUM(system("cp /run/empty.xml /run/shadow.copy"));
 		setenv("CIB_shadow_dir", "/run", 1);
 		setenv("CIB_shadow", "copy", 1);
+	}
+	if (argc > 1 && (strcmp(argv[1], "clear") == 0 || strcmp(argv[1], "tls") == 0)) {
+		bool is_encrypted = strcmp(argv[1], "tls") == 0;
+
+		return cib_remote_new("127.0.0.1", "hacluster", "secret", is_encrypted ? 1235 : 1234, is_encrypted);
 	}
 	return cib_new();
 }

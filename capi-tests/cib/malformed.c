@@ -6,7 +6,8 @@ static const struct change changes[] = {
 	{ "nodes", "<node id=\"\"/>" },
 	{ "nodes", "<node id=\"3\" uname=\"n3\"><node id=\"3\" uname=\"n3\"/></node>" },
 	{ "nodes", "<nodes id=\"n\"/>" },
-	{ "nodes", "<x:node id=\"3\" uname=\"n3\"/>" },
+	/* The manager of pacemaker 3.0 cannot parse this request. */
+	IN_2_1({ "nodes", "<x:node id=\"3\" uname=\"n3\"/>" },)
 	{ "resources", "<primitive id=\"1 2\" class=\"ocf\" provider=\"pacemaker\" type=\"Dummy\"/>" },
 	{ "resources", "<primitive id=\"&lt;\" class=\"ocf\" provider=\"pacemaker\" type=\"&amp;&quot;&apos;&#10;\"/>" },
 	{ "resources", "<group id=\"g\"/>" },

@@ -8,6 +8,10 @@ static void strip(xmlNode *xml)
 
 	for (size_t i = 0; i < sizeof(momentary) / sizeof(*momentary); i++)
 		xml_remove_prop(xml, momentary[i]);
+#ifdef PACEMAKER_3
+	/* 3.0.0 records the user as the client */
+	xml_remove_prop(xml, "update-client");
+#endif
 	for (xmlNode *each = xml->children; each; each = each->next)
 		strip(each);
 }

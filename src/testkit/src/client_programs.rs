@@ -28,6 +28,18 @@ const ONLY_2_1: &str = "T_ONLY_2_1";
 /// Time limit of one program, in seconds.
 const PROGRAM_SECONDS: u32 = 100;
 
+/// Returns a program outside `capi-tests` that runs on the hosts of the folder `group`. `crate_folder` has it in `tests/programs`.
+#[must_use]
+pub fn own_program(crate_folder: &str, group: &str, name: &str, argument: &str) -> Program {
+    Program {
+        name: format!("{group}/{name} {argument}"),
+        binary: format!("{group}/{name}"),
+        argument: Some(argument.to_owned()),
+        group: group.to_owned(),
+        source: Path::new(crate_folder).join(format!("tests/programs/{name}.c")),
+    }
+}
+
 /// The programs of one folder, compiled for a generation.
 #[derive(Debug)]
 pub struct ClientPrograms {

@@ -53,7 +53,8 @@ impl Service {
         Service::pacemaker_on(None, group, daemons, folder)
     }
 
-    /// Does the same as [`Service::pacemaker`], with this machine's system or with Debian 13.
+    /// Does the same as [`Service::pacemaker`], with this machine's system or with Debian 13. There, a CIB manager also
+    /// has ports for remote clients.
     pub fn pacemaker_on(system: Option<&System>, group: &str, daemons: &Daemons, folder: &Path) -> io::Result<Service> {
         let host = pacemaker::boot_system(system, &AGENTS)?;
         let script = folder.join(SCRIPT);
@@ -62,6 +63,9 @@ impl Service {
             if !made.success() {
                 return Err(io::Error::other(format!("{SCRIPT}: {made:?}")));
             }
+        }
+        if system.is_some() && group == "cib" {
+            pacemaker::enable_remote_cib_login(&host)?;
         }
         let running = match group {
             "lrmd" => vec![start_executor(&host, &daemons.executor)?],

@@ -1,26 +1,22 @@
 //! Runs the programs in `capi-tests/cib` and in `programs` on Debian 13, with the libraries of pacemaker 3.0.
 
-use std::path::Path;
-use testkit::{client_programs::ClientPrograms, compile::Program, generation::Generation, library::assert_same_lines};
-
-fn program(name: &str, variant: &str) -> Program {
-    Program {
-        name: format!("cib/{name} {variant}"),
-        binary: format!("cib/{name}"),
-        argument: Some(variant.to_owned()),
-        group: "cib".to_owned(),
-        source: Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/programs/{name}.c")),
-    }
-}
+use testkit::{
+    client_programs::{ClientPrograms, own_program},
+    generation::Generation,
+    library::assert_same_lines,
+};
 
 #[test]
 fn programs_print_the_same_as_with_the_reference() {
-    let more = [program("transactions", "file"), program("transactions", "native"), program("watcher", "native")];
-    let Some(programs) = ClientPrograms::for_pacemaker_3("cib", &["cib"], &more) else { return };
+    let program = |name, variant| own_program(env!("CARGO_MANIFEST_DIR"), "cib", name, variant);
+    let mut more = ["file", "native", "clear", "tls"].map(|variant| program("transactions", variant)).to_vec();
+    more.push(program("watcher", "native"));
+    let Some(programs) = ClientPrograms::for_pacemaker_3("cib", &["cib", "crmcommon"], &more) else { return };
     let printed = programs.assert_same();
     for (name, text) in [
         ("cib/transactions file", r#"<node id="3" uname="n3" type="member"/>"#),
         ("cib/transactions native", "schema pacemaker-4.0"),
+        ("cib/transactions tls", "ids: 36, same 0"),
         ("cib/watcher native", "cib_diff_notify: 0"),
         ("cib/watcher native", "lost: state 2"),
     ] {
@@ -29,7 +25,9 @@ fn programs_print_the_same_as_with_the_reference() {
 
     // libcib.so.27 has these methods, too. Only the schemas differ.
     let older = Generation::all().into_iter().find(|generation| !generation.is_3());
-    let Some(older) = older.and_then(|older| ClientPrograms::new(older, "cib", &["cib"], more[..2].to_vec())) else {
+    let Some(older) =
+        older.and_then(|older| ClientPrograms::new(older, "cib", &["cib", "crmcommon"], more[..2].to_vec()))
+    else {
         return;
     };
     let without_schemas =

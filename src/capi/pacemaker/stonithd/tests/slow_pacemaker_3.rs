@@ -4,7 +4,10 @@ use testkit::client_programs::ClientPrograms;
 
 #[test]
 fn programs_print_the_same_as_with_the_reference() {
-    let Some(programs) = ClientPrograms::for_pacemaker_3("stonithd", &["stonithd", "crmservice"], &[]) else { return };
+    let Some(programs) = ClientPrograms::for_pacemaker_3("stonithd", &["stonithd", "crmservice", "crmcommon"], &[])
+    else {
+        return;
+    };
     let printed = programs.assert_same();
     assert!(printed["stonithd/fence"].contains("event st_notify_fence"), "{printed:?}");
 }

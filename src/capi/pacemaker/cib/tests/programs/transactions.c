@@ -95,7 +95,8 @@ static void not_committed(cib_t *cib)
 		{ "<node id='5' no-such='attribute'/>", true, 0 },
 	};
 
-	for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
+	/* the manager of 3.0.0 ends if the result of a transaction is invalid */
+	for (size_t i = 0; i < G_N_ELEMENTS(cases) - (cib->variant != cib_file); i++) {
 		NUM(NEWER(cib)->init_transaction(cib));
 		NUM(add_node(cib, NODE("4")));
 		NUM(add_node(cib, cases[i].second));

@@ -7,7 +7,7 @@ use super::{
 };
 use core_agents::{ExecStatus, Invocation, ProcessExit};
 use core_messages::executor::Request;
-use core_types::Level;
+use core_types::{Change, Level};
 use core_values::format_millis;
 use std::time::Duration;
 
@@ -47,7 +47,8 @@ impl Executor {
         let is_variable =
             |name: &str, value: &str| !name.is_empty() && !name.contains(['=', '\0']) && !value.contains('\0');
         let parameters = alert.parameters.into_iter().filter(|(name, value)| is_variable(name, value));
-        let environment = parameters.chain(SEQUENCE.map(|name| (name.to_owned(), number.clone()))).collect();
+        let names = if self.release.has(Change::NoOldAlertVariables) { &SEQUENCE[..1] } else { &SEQUENCE };
+        let environment = parameters.chain(names.iter().map(|name| ((*name).to_owned(), number.clone()))).collect();
         let id = self.new_id();
         let (client, timeout) = (client.to_owned(), alert.timeout);
         self.alerts.insert(id, Alert { client, timeout, pid: 0, timed_out: false, timer: None });
