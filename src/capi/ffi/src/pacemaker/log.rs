@@ -1,7 +1,7 @@
 //! Writes to the process's log, which belongs to libqb. The program sets it up, either with libcrmcommon or directly.
 
 use core_types::{Level, LogLine};
-use std::ffi::{CStr, CString, c_char};
+use std::ffi::{CStr, CString, c_char, c_int};
 
 #[link(name = "qb")]
 unsafe extern "C" {
@@ -49,8 +49,54 @@ const LINES: u32 = 4096;
 ///
 /// libqb keeps one function for each file and line number, so the number is computed from the function's name.
 pub fn log_line_of(level: Level, function: &str, file: &CStr, text: &str) {
-    let number = function.bytes().fold(0, |number: u32, byte| (number * 31 + u32::from(byte)) % LINES);
-    log_line(level, &CString::new(function).unwrap_or_default(), file, number, text);
+    log_line(level, &CString::new(function).unwrap_or_default(), file, line_number(function.as_bytes()), text);
+}
+
+fn line_number(function: &[u8]) -> u32 {
+    function.iter().fold(0, |number, byte| (number * 31 + u32::from(*byte)) % LINES)
+}
+
+/// Logs lines at a level that a C caller has chosen, and in its name.
+#[derive(Clone, Copy, Debug)]
+pub struct Logger<'a> {
+    level: u8,
+    function: &'a CStr,
+    file: &'a CStr,
+    line: u32,
+    tags: u32,
+}
+
+impl<'a> Logger<'a> {
+    /// The levels that stand for standard output, and for no output at all (crm/common/logging.h).
+    const STDOUT: u8 = 254;
+    const NEVER: u8 = 255;
+
+    /// Returns a logger, or `None` if the level stands for no output.
+    #[must_use]
+    pub fn at(level: c_int, function: &'a CStr) -> Option<Logger<'a>> {
+        let level = u8::try_from(level).ok().filter(|level| *level != Logger::NEVER)?;
+        Some(Logger { level, function, file: c"xml.c", line: line_number(function.to_bytes()), tags: 0 })
+    }
+
+    /// Sets the caller's place in its source, and its tags.
+    #[must_use]
+    pub fn called_from(self, file: Option<&'a CStr>, line: u32, tags: u32) -> Logger<'a> {
+        Logger { file: file.unwrap_or(self.file), line, tags, ..self }
+    }
+
+    /// Logs a line.
+    pub fn write(self, text: &str) {
+        let Logger { level, function, file, line, tags } = self;
+        let (function, file, text) = (function.as_ptr(), file.as_ptr(), super::c_text(text));
+        // SAFETY: strings, and a format that takes one; libqb copies what it keeps
+        unsafe {
+            if level == Logger::STDOUT {
+                libc::puts(text.as_ptr());
+            } else {
+                qb_log_from_external_source(function, file, c"%s".as_ptr(), level, line, tags, text.as_ptr());
+            }
+        }
+    }
 }
 
 /// Logs a line about a connection to another host.

@@ -24,7 +24,7 @@ pub use core_pcmk_ipc::{Flags as IpcFlags, HEADER_SIZE};
 pub use entry::guarded;
 pub use ipc::{Ipc, dispatch_events};
 pub use lists::{Builder, KeyValue, allocate, copy, free};
-pub use log::{log_level, log_line, log_line_of, log_remote};
+pub use log::{Logger, log_level, log_line, log_line_of, log_remote};
 pub use mainloop::{Priority, Source};
 pub use optional::find_symbol;
 pub use output::{Output, OutputObject};

@@ -4,8 +4,9 @@ use crate::convert::{ENOTCONN, c_text, message_field, root_integer, set, to_c_no
 use crate::new::{cib_delete, cib_new};
 use crate::requests::{cib_internal_op, system_name};
 use crate::types::{Cib, connection};
-use capi_ffi::pacemaker::{functions, log, results};
+use capi_ffi::pacemaker::{Logger, functions, log, results};
 use core_messages::cib::{CallOptions, CibError, Operation, UPDATE_RESULT, rc_of};
+use core_types::Level;
 use core_xml::{Document, Version, patch_versions};
 use glib_sys::{GFALSE, GTRUE, gboolean};
 use std::ffi::{CStr, c_int};
@@ -117,18 +118,9 @@ functions! {
         }
         // SAFETY: a node of the event
         let Some(patchset) = (unsafe { node::read(diff) }) else { return CibError::Invalid.rc() };
-        // above LOG_CRIT
-        if level > 2 {
-            for line in core_cib::patch_lines(&patchset) {
-                match level {
-                    ..=3 => log!(Error, FUNCTION, "{line}"),
-                    4 => log!(Warning, FUNCTION, "{line}"),
-                    5 => log!(Notice, FUNCTION, "{line}"),
-                    6 => log!(Info, FUNCTION, "{line}"),
-                    7 => log!(Debug, FUNCTION, "{line}"),
-                    _ => log!(Trace, FUNCTION, "{line}"),
-                }
-            }
+        if let Some(logger) = Logger::at(level, c"Config update").filter(|_| level > Level::Critical as c_int) {
+            let lines = core_cib::patch_lines_for(&patchset, "Config update", level < Level::Debug as c_int);
+            lines.iter().for_each(|line| logger.write(line));
         }
         // SAFETY: a node, and null or a CIB that is given up, by the caller's contract; nothing else refers to the copy
         let applied = unsafe {

@@ -1,13 +1,16 @@
 //! The XML functions give the same results as the reference's, in both generations.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use testkit::{generation::Generation, library::Folder};
+
+fn source(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/programs/xml_{name}.c"))
+}
 
 /// Runs a program with both libraries. Its output must contain all of `expected`, and also `older` with pacemaker 2.1.
 fn compare(name: &str, libraries: &[&str], arguments: &[&str], expected: &[&str], older: &[&str]) {
-    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/programs/xml_{name}.c"));
     for generation in Generation::all() {
-        let program = generation.compile(&source, libraries);
+        let program = generation.compile(&source(name), libraries);
         let output = program.assert_same(arguments);
         for part in expected.iter().chain(older.iter().filter(|_| !generation.is_3())) {
             assert!(output.contains(part), "{}: {part} is missing in:\n{output}", generation.version);
@@ -53,4 +56,11 @@ fn changes_patchsets_and_access_rules() {
 fn libcib_patches_a_copy() {
     let expected = ["<nodes><node id='1' uname='<ü'/></nodes>", "event 1: 0", "event 2: -207", "event 4: -206"];
     compare("event", &["cib", "crmcommon"], &[], &expected, &[]);
+}
+
+#[test]
+fn intended_differences() {
+    for generation in Generation::all().iter().filter(|generation| !generation.is_3()) {
+        generation.compile(&source("own"), &["crmcommon"]).assert_no_memory_errors(&[]);
+    }
 }

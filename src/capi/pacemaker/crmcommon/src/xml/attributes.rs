@@ -1,7 +1,7 @@
 //! Reads and writes attributes, also as numbers and times.
 
 use super::{Text, decode};
-use capi_ffi::pacemaker::{c_text, copy, functions, log, variadic};
+use capi_ffi::pacemaker::{c_text, copy, functions, log, results, variadic};
 use core_xml::sanitize_id;
 use libc::{time_t, timeval};
 use std::{
@@ -32,11 +32,10 @@ impl NoNumber {
 
     /// Returns the result of `crm_element_value_timeval()`.
     fn code(self) -> c_int {
-        const BAD_INPUT: c_int = -1035;
         -match (self, cfg!(pacemaker_3)) {
             (NoNumber::Missing, _) => 0,
             (NoNumber::NoDigits, false) => libc::EINVAL,
-            (NoNumber::NoDigits, true) => BAD_INPUT,
+            (NoNumber::NoDigits, true) => results::RC_BAD_INPUT,
             (NoNumber::Clipped(_), false) => libc::EOVERFLOW,
             (NoNumber::Clipped(_), true) => libc::ERANGE,
         }

@@ -1,7 +1,7 @@
 //! Finds elements by XPath, by reference, and as sections of a CIB.
 
-use super::{Text, constant, decode, log::Logger};
-use capi_ffi::pacemaker::{c_text, call, functions, log};
+use super::{Text, constant, decode};
+use capi_ffi::pacemaker::{Logger, c_text, call, functions, log};
 use core_types::Level;
 use std::{
     ffi::{CStr, c_char, c_int, c_void},

@@ -22,6 +22,9 @@ int main(int count, char **arguments)
 		NUMBER(is_usable = cli_config_update(&cib, &best, index % 2));
 		if (is_usable)
 			NUMBER(best);
+#ifndef PACEMAKER_3
+		printf("error %d, warning %d\n", crm_config_error, crm_config_warning);
+#endif
 		NUMBER(cib == given);
 		TREE(cib);
 		free_xml(cib);

@@ -1,8 +1,8 @@
 //! The one function of pacemaker 3.0.
 
-use super::{Logger, copy_of};
+use super::copy_of;
 use crate::xml::{Text, escapes};
-use capi_ffi::pacemaker::functions;
+use capi_ffi::pacemaker::{Logger, functions};
 use core_xml::Outline;
 use sys_xml::live::Node;
 
@@ -12,7 +12,7 @@ functions! {
         file: Text, function: Text, line: u32, tags: u32, level: u8, text: Text, node: Option<Node>
     ) -> (), or () => {
         let Some(logger) = Logger::at(level.into(), function.get().unwrap_or_default()) else { return };
-        let logger = Logger { file: file.get().unwrap_or(logger.file), line, tags, ..logger };
+        let logger = logger.called_from(file.get(), line, tags);
         let prefix = text.to_str().filter(|text| !text.is_empty()).map(|text| format!("{text} ")).unwrap_or_default();
         let Some(node) = node else { return logger.write(&format!("{prefix}No data to dump as XML")) };
         let outline = Outline { level: Some(1), escapes: escapes(), ..Outline::new("") };

@@ -1,12 +1,12 @@
 //! The functions of pacemaker 2.1, with their `enum xml_log_options`.
 
-use super::{Logger, copy_of};
+use super::copy_of;
 use crate::xml::{
     Text,
     changes::{Changes, changes},
     escapes,
 };
-use capi_ffi::pacemaker::functions;
+use capi_ffi::pacemaker::{Logger, functions};
 use core_types::Level;
 use core_xml::Outline;
 use std::ffi::c_int;
@@ -57,7 +57,7 @@ functions! {
         level: c_int, file: Text, function: Text, line: c_int, prefix: Text, node: Option<Node>, depth: c_int, options: c_int
     ) -> (), or () => {
         let Some(logger) = Logger::at(level, function.get().unwrap_or_default()) else { return };
-        let logger = Logger { file: file.get().unwrap_or(logger.file), line: line.cast_unsigned(), ..logger };
+        let logger = logger.called_from(file.get(), line.cast_unsigned(), 0);
         let prefix = prefix.to_str().unwrap_or_default();
         let level = (options & FORMATTED != 0).then(|| usize::try_from(depth).unwrap_or(0));
         let outline = Outline { level, escapes: escapes(), ..Outline::new(&prefix) };

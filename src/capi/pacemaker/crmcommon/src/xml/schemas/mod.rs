@@ -6,6 +6,7 @@ mod validation;
 use super::decode;
 use capi_ffi::pacemaker::{functions, log, log_line_of};
 use core_schema::{Acceptance, Line, Schemas};
+use core_types::Level;
 use core_xml::Document;
 use glib_sys::{GFALSE, gboolean};
 use std::{cell::RefCell, ffi::c_int};
@@ -79,6 +80,8 @@ fn make_usable(cib: &mut Node, to_log: bool) -> Result<(), Unusable> {
     let complain = |level, text: &str| {
         if to_log {
             log_line_of(level, "cli_config_update", c"schemas.c", text);
+            #[cfg(not(pacemaker_3))]
+            validation::record_problem(level);
         } else {
             sys_os::print_error(format_args!("{text}\n"));
         }
@@ -96,12 +99,12 @@ fn make_usable(cib: &mut Node, to_log: bool) -> Result<(), Unusable> {
         Ok(Acceptance::Unchecked) => {
             let text = "Schema validation of configuration is disabled (enabling is encouraged and prevents common \
                         misconfigurations)";
-            complain(core_types::Level::Warning, text);
+            complain(Level::Warning, text);
             Ok(())
         }
         Ok(Acceptance::Upgraded(document)) => replace(cib, &document).then_some(()).ok_or(Unusable::TooOld),
         Err(refusal) => {
-            complain(core_types::Level::Error, &refusal.to_string());
+            complain(Level::Error, &refusal.to_string());
             Err(Unusable::TooOld)
         }
     }
@@ -122,12 +125,11 @@ functions! {
     #[cfg(pacemaker_3)]
     export fn pcmk_update_configured_schema(cib: Option<&mut Option<Node>>) -> c_int, or libc::EINVAL => {
         const CIB_CORRUPT: c_int = -1007;
-        const TRANSFORM_FAILED: c_int = -1014;
         let Some(cib) = cib else { return libc::EINVAL };
         match cib.as_mut().map_or(Err(Unusable::NoSchema), |cib| make_usable(cib, true)) {
             Ok(()) => 0,
             Err(Unusable::NoSchema) => CIB_CORRUPT,
-            Err(Unusable::TooOld) => TRANSFORM_FAILED,
+            Err(Unusable::TooOld) => capi_ffi::pacemaker::results::legacy_to_rc(core_cib::CibError::Transform.rc()),
         }
     }
 }

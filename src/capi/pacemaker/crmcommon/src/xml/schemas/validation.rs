@@ -5,6 +5,7 @@ use crate::xml::{Text, constant, escapes};
 use capi_ffi::pacemaker::{c_text, functions};
 use core_cib::CibError;
 use core_schema::{NONE, Subject, UpgradeMode, numbered};
+use core_types::Level;
 use core_xml::Form;
 use glib_sys::{GFALSE, GTRUE, gboolean};
 use std::{
@@ -12,6 +13,18 @@ use std::{
     ptr::null,
 };
 use sys_xml::live::Node;
+
+unsafe extern "C" {
+    static mut crm_config_error: gboolean;
+    static mut crm_config_warning: gboolean;
+}
+
+/// Tells the program that an error or a warning about its configuration was logged.
+pub(super) fn record_problem(level: Level) {
+    let flag = if level == Level::Error { &raw mut crm_config_error } else { &raw mut crm_config_warning };
+    // SAFETY: this library's variable, and only one thread uses the library
+    unsafe { flag.write(GTRUE) };
+}
 
 /// Prints how a CIB violates each schema. This is for CIBs that name none, which are accepted nevertheless.
 fn print_all_faults(subject: Subject<'_>) {
