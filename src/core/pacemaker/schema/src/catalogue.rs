@@ -33,7 +33,7 @@ pub struct Schema {
     pub next: Option<usize>,
 }
 
-/// The schemas of a folder, from oldest to newest, followed by `pacemaker-next` and `none`.
+/// The schemas of a folder, from oldest to newest, followed by `pacemaker-next` (before pacemaker 3.0) and `none`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Catalogue {
     schemas: Vec<Schema>,
@@ -62,7 +62,9 @@ impl Catalogue {
                 break;
             }
         }
-        for name in [NEXT, NONE] {
+        // Pacemaker 3.0, whose schemas have major version 4, knows no schema for experiments.
+        let has_next = names.contains("pacemaker-next.rng") || schemas.iter().all(|schema| schema.major < Some(4));
+        for name in has_next.then_some(NEXT).into_iter().chain([NONE]) {
             schemas.push(Schema { name: name.to_owned(), major: None, upgrade: None, next: None });
         }
         Catalogue { schemas }
@@ -91,7 +93,7 @@ impl Catalogue {
     /// Returns the index of the newest schema, if any.
     #[must_use]
     pub fn latest(&self) -> Option<usize> {
-        self.schemas.len().checked_sub(3)
+        self.schemas.iter().rposition(|schema| schema.major.is_some())
     }
 
     /// Returns the name of the newest schema (`xml_latest_schema()`).
