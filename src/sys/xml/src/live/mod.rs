@@ -332,11 +332,13 @@ impl Node {
     }
 
     /// Returns the field `_private`, which libxml2 leaves to pacemaker. It is null in new nodes and in copies.
+    #[expect(clippy::used_underscore_binding, reason = "the name is libxml2's")]
     fn private(self) -> *mut c_void {
         // SAFETY: all kinds of nodes have this field
         unsafe { (*self.as_ptr())._private }
     }
 
+    #[expect(clippy::used_underscore_binding, reason = "the name is libxml2's")]
     fn set_private(self, value: *mut c_void) {
         // SAFETY: all kinds of nodes have this field
         unsafe { (*self.as_ptr())._private = value };

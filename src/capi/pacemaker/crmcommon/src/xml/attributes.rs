@@ -187,7 +187,7 @@ functions! {
 
     /// Replaces the characters that ids cannot contain, in place.
     export fn crm_xml_sanitize_id(id: *mut c_char) -> (), or () => {
-        let Some(clean) = Text(id).to_str().map(|id| c_text(&sanitize_id(&id))) else { return };
+        let Some(clean) = Text(id).decoded().map(|id| c_text(&sanitize_id(&id))) else { return };
         let length = Text(id).get().map_or(0, CStr::count_bytes).min(clean.count_bytes());
         // SAFETY: a writable string of at least this length, by the header's contract
         unsafe { id.copy_from_nonoverlapping(clean.as_ptr(), length) };

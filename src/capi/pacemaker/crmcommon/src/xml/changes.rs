@@ -132,7 +132,7 @@ functions! {
             return;
         };
         document.track();
-        let access = is_checked.then(|| access(rules.or(node), &user.to_str().unwrap_or_default()));
+        let access = is_checked.then(|| access(rules.or(node), &user.decoded().unwrap_or_default()));
         root.attach(State::Tracked(Box::new(Tracking { baseline: Baseline::new(root, document), access, is_denied: false })));
     }
 
@@ -169,7 +169,7 @@ functions! {
 
     /// Returns whether access rules apply to a user.
     export fn pcmk_acl_required(user: Text) -> bool, or true => {
-        user.to_str().is_some_and(|user| Access::is_needed_by(&user))
+        user.decoded().is_some_and(|user| Access::is_needed_by(&user))
     }
 
     /// Returns whether a document's changes are checked.
@@ -193,7 +193,7 @@ functions! {
     ) -> bool, or true => {
         let Some(result) = result else { return true };
         *result = None;
-        let Some((node, user)) = node.zip(user.to_str().filter(|user| Access::is_needed_by(user))) else { return false };
+        let Some((node, user)) = node.zip(user.decoded().filter(|user| Access::is_needed_by(user))) else { return false };
         let readable = node.read().and_then(|all| Cib::preserving_text(all).readable_by(&access(rules, &user)).ok()?);
         *result = readable.and_then(|readable| Node::from_document(readable.document()));
         true

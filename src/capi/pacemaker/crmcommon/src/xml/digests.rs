@@ -60,6 +60,6 @@ functions! {
         node: Option<Node>, sort: gboolean, filter: gboolean, feature_set: Text
     ) -> *mut c_char, or null_mut() => {
         let attributes = if filter == 0 { Attributes::All } else { Attributes::Content };
-        to_c(node.and_then(|node| versioned_digest(node, sort != 0, attributes, feature_set.to_str().as_deref())))
+        to_c(node.and_then(|node| versioned_digest(node, sort != 0, attributes, feature_set.decoded().as_deref())))
     }
 }

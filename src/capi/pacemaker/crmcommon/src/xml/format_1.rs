@@ -21,7 +21,8 @@ fn subtract(parent: Option<Node>, left: Node, right: Option<Node>, is_complete: 
         }
         return Some(copy);
     };
-    let half = Node::from_document(&left.read()?.subtract(&right.read()?, is_complete, marker.to_str().as_deref())?)?;
+    let half =
+        Node::from_document(&left.read()?.subtract(&right.read()?, is_complete, marker.decoded().as_deref())?)?;
     let Some(parent) = parent else { return Some(half) };
     let copy = parent.append_copy(half);
     // SAFETY: not used again

@@ -42,7 +42,7 @@ impl Text {
         (!self.0.is_null()).then(|| unsafe { CStr::from_ptr(self.0) })
     }
 
-    fn to_str(&self) -> Option<Cow<'_, str>> {
+    fn decoded(&self) -> Option<Cow<'_, str>> {
         self.get().map(decode)
     }
 }

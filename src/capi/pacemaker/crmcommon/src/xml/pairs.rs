@@ -68,7 +68,7 @@ fn set_if_missing(element: Option<Node>, name: &CStr, value: Text) {
 fn create_pair(parent: Option<Node>, id: Text, name: Text, value: Text) -> Option<Node> {
     let derived = || {
         let set = parent.and_then(|parent| parent.value(c"id")).unwrap_or_else(|| c"nvpair".to_owned());
-        let id = format!("{}-{}", decode(&set), name.to_str()?);
+        let id = format!("{}-{}", decode(&set), name.decoded()?);
         Some(c_text(&if cfg!(pacemaker_3) { core_xml::sanitize_name(&id) } else { core_xml::sanitize_id(&id) }))
     };
     let id = id.get().map(CStr::to_owned).or_else(derived)?;
@@ -137,7 +137,7 @@ functions! {
 
     /// Does the same with the name that agents get for a meta attribute. Skips the names of the cluster's own attributes.
     export fn hash2metafield(name: Text, value: Text, element: Option<Node>) -> (), or () => {
-        if let Some(name) = name.to_str().filter(|name| !name.contains(['#', ':'])) {
+        if let Some(name) = name.decoded().filter(|name| !name.contains(['#', ':'])) {
             set_if_missing(element, &c_text(&core_values::meta_parameter(&name)), value);
         }
     }

@@ -43,7 +43,7 @@ fn only_match(node: Option<Node>, xpath: &CStr, level: c_int) -> Option<Node> {
 
 /// Returns the absolute XPath of a section. Null stands for the whole CIB.
 fn section_xpath(name: Text) -> Option<String> {
-    core_cib::section_xpath(name.to_str().as_deref().unwrap_or("cib"))
+    core_cib::section_xpath(name.decoded().as_deref().unwrap_or("cib"))
 }
 
 functions! {
@@ -89,7 +89,7 @@ functions! {
     /// Returns the only match of a path that continues the node's own.
     #[cfg(not(pacemaker_3))]
     export fn get_xpath_object_relative(xpath: Text, node: Option<Node>, level: c_int) -> Option<Node>, or None => {
-        only_match(node, &c_text(&format!("{}{}", decode(&node?.xpath()), xpath.to_str()?)), level)
+        only_match(node, &c_text(&format!("{}{}", decode(&node?.xpath()), xpath.decoded()?)), level)
     }
 
     /// Returns the element that an element refers to, or itself if it is no reference.

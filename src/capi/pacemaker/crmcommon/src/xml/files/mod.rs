@@ -27,7 +27,7 @@ functions! {
     /// Writes a tree to a file for debugging. Without a name, creates a temporary file that only this user can read.
     export fn save_xml_to_file(node: Option<Node>, description: Text, name: Text) -> (), or () => {
         let Some(node) = node else { return };
-        let (path, file) = if let Some(path) = name.to_str().as_deref().map(to_path) {
+        let (path, file) = if let Some(path) = name.decoded().as_deref().map(to_path) {
             let file = File::create(&path);
             (path, file)
         } else {
@@ -35,7 +35,7 @@ functions! {
             let file = File::options().write(true).create_new(true).mode(0o600).open(&path);
             (path, file)
         };
-        let (description, path) = (description.to_str().unwrap_or_default(), path.display());
+        let (description, path) = (description.decoded().unwrap_or_default(), path.display());
         log!(Info, c"save_xml_to_file", "Saving {description} to {path}");
         if let Err(error) = file.and_then(|file| write(node, file, false)) {
             log!(Error, c"save_xml_to_file", "Could not write {path}: {}", sys_cib::os_error(&error));

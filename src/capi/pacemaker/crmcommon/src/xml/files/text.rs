@@ -46,7 +46,7 @@ fn size_or_errno(written: io::Result<usize>, name: Text) -> c_int {
     match written {
         Ok(size) => c_int::try_from(size).unwrap_or(c_int::MAX),
         Err(error) => {
-            let name = name.to_str().unwrap_or_default();
+            let name = name.decoded().unwrap_or_default();
             log!(Error, c"write_xml_stream", "Could not write {name}: {}", sys_cib::os_error(&error));
             -error.raw_os_error().unwrap_or(libc::EIO)
         }
@@ -66,7 +66,7 @@ functions! {
 
     /// Parses a file, which may be compressed, and drops its text. Null and `-` stand for standard input.
     export fn filename2xml(name: Text) -> Option<Node>, or None => {
-        let source = name.to_str().unwrap_or("-".into());
+        let source = name.decoded().unwrap_or("-".into());
         let content = sys_cib::read_content(&to_path(&source))
             .inspect_err(|error| log!(Error, c"filename2xml", "Could not read {source}: {}", sys_cib::os_error(error)))
             .ok()?;
@@ -95,12 +95,12 @@ functions! {
 
     /// Returns a value with the escapes of pacemaker 2.1.5, for free(3).
     export fn crm_xml_escape(text: Text) -> *mut c_char, or null_mut() => {
-        text.to_str().map_or(null_mut(), |text| malloc_text(&core_xml::escaped(&text)))
+        text.decoded().map_or(null_mut(), |text| malloc_text(&core_xml::escaped(&text)))
     }
 
     /// Writes a tree to a file. Returns the file's size or a negative errno.
     export fn write_xml_file(node: Option<Node>, name: Text, compress: gboolean) -> c_int, or -libc::EIO => {
-        let Some((node, path)) = node.zip(name.to_str()) else { return -libc::EINVAL };
+        let Some((node, path)) = node.zip(name.decoded()) else { return -libc::EINVAL };
         size_or_errno(File::create(to_path(&path)).and_then(|file| write(node, file, compress != 0)), name)
     }
 

@@ -13,7 +13,7 @@ functions! {
     ) -> (), or () => {
         let Some(logger) = Logger::at(level.into(), function.get().unwrap_or_default()) else { return };
         let logger = logger.called_from(file.get(), line, tags);
-        let prefix = text.to_str().filter(|text| !text.is_empty()).map(|text| format!("{text} ")).unwrap_or_default();
+        let prefix = text.decoded().filter(|text| !text.is_empty()).map(|text| format!("{text} ")).unwrap_or_default();
         let Some(node) = node else { return logger.write(&format!("{prefix}No data to dump as XML")) };
         let outline = Outline { level: Some(1), escapes: escapes(), ..Outline::new("") };
         for line in copy_of(node).iter().flat_map(|(document, top)| outline.tree(document, *top)) {

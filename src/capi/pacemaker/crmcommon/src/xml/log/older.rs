@@ -58,7 +58,7 @@ functions! {
     ) -> (), or () => {
         let Some(logger) = Logger::at(level, function.get().unwrap_or_default()) else { return };
         let logger = logger.called_from(file.get(), line.cast_unsigned(), 0);
-        let prefix = prefix.to_str().unwrap_or_default();
+        let prefix = prefix.decoded().unwrap_or_default();
         let level = (options & FORMATTED != 0).then(|| usize::try_from(depth).unwrap_or(0));
         let outline = Outline { level, escapes: escapes(), ..Outline::new(&prefix) };
         let lines = match node {
@@ -81,7 +81,7 @@ functions! {
         let Some(logger) = Logger::at(level.into(), function.get().unwrap_or_default()) else { return };
         let Some(patchset) = patchset.and_then(Node::read) else { return };
         let is_short = level < Level::Debug as u8 || function.get().is_none();
-        let lines = core_cib::patch_lines_for(&patchset, &function.to_str().unwrap_or_default(), is_short);
+        let lines = core_cib::patch_lines_for(&patchset, &function.decoded().unwrap_or_default(), is_short);
         lines.iter().for_each(|line| logger.write(line));
     }
 }

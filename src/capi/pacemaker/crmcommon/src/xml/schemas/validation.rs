@@ -36,7 +36,7 @@ fn print_all_faults(subject: Subject<'_>) {
 functions! {
     /// Returns the number of a schema, or -1.
     export fn get_schema_version(name: Text) -> c_int, or -1 => {
-        number(with_schemas(true, |schemas| schemas.catalogue().index_of(name.to_str().as_deref())))
+        number(with_schemas(true, |schemas| schemas.catalogue().index_of(name.decoded().as_deref())))
     }
 
     /// Returns the name of a schema, or `unknown`.
