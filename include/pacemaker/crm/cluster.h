@@ -67,7 +67,7 @@ typedef struct crm_cluster_s {
 /* Joins the group, and returns whether it could. */
 gboolean crm_cluster_connect(crm_cluster_t *cluster);
 
-/* Leaves the group, and frees all nodes. */
+/* Leaves the group, and frees all nodes. The main loop then calls `destroy`, unless the caller connects again before. */
 void crm_cluster_disconnect(crm_cluster_t *cluster);
 
 /* The states of a node. */
@@ -221,7 +221,7 @@ gboolean send_cluster_text(
 
 /*
  * Returns the text of a delivered message for free(3). Returns NULL if it is invalid or for another node. Stores its class, and
- * the sender's name, which points into `msg`. With the handle 0, messages for any node are accepted.
+ * the sender's name, which belongs to `msg` or to its node. With the handle 0, messages for any node are accepted.
  */
 char *pcmk_message_common_cs(
 	cpg_handle_t handle,

@@ -38,6 +38,9 @@ gboolean crm_str_eq(const char *a, const char *b, gboolean use_case);
 gboolean safe_str_neq(const char *a, const char *b);
 #define safe_str_eq(a, b) crm_str_eq((a), (b), FALSE)
 
+/* Also declared in crm/common/util.h. */
+char *crm_strip_trailing_newline(char *str);
+
 /* Compares names without regard to case, and the numbers in them by value. Returns -1, 0 or 1. */
 int pcmk_numeric_strcasecmp(const char *s1, const char *s2);
 

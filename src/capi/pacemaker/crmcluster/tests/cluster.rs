@@ -8,13 +8,13 @@ use std::{
 use testkit::{
     generation::{Generation, Program},
     host::Host,
-    library::assert_same_lines,
+    library::{assert_same_lines, build_library},
     pacemaker::{self, Running},
 };
 
 const COROSYNC: &str = "/usr/sbin/corosync";
-const VALGRIND: [&str; 5] =
-    ["valgrind", "-q", "--error-exitcode=99", "--leak-check=full", "--errors-for-leak-kinds=definite"];
+const VALGRIND: [&str; 6] =
+    ["valgrind", "-q", "--vgdb=no", "--error-exitcode=99", "--leak-check=full", "--errors-for-leak-kinds=definite"];
 
 /// The libraries that a program runs on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -111,24 +111,29 @@ fn assert_contains(output: &str, expected: &[&str]) {
 #[test]
 fn sbd_on_either_library_finds_corosync_and_the_other_sbd_after_each_start() {
     let Some(host) = host() else { return };
+    let cpg = build_library("cpg", 4);
+    let own_cpg = format!("LD_PRELOAD={}/libcpg.so.4", cpg.0.display());
     for compiled in compile("watcher.c", Generation::all(), &[]) {
-        let mut watchers = [Side::Reference, Side::Systole].map(|side| compiled.start(&host, side, &[], &["2"]));
+        let mut watchers = [(Side::Reference, &[][..]), (Side::Systole, &[]), (Side::Systole, &[own_cpg.as_str()])]
+            .map(|(side, variables)| compiled.start(&host, side, variables, &["3"]));
         for watcher in &mut watchers {
             watcher.await_line("layer unknown, connected 0");
         }
-        let corosync = start_corosync(&host);
-        for watcher in &mut watchers {
-            watcher.await_line("sent 1");
+        for (signal, line) in [("TERM", "sent 1 in round 1"), ("KILL", "sent 1 in round 2"), ("TERM", "threads")] {
+            let corosync = start_corosync(&host);
+            for watcher in &mut watchers {
+                watcher.await_line(line);
+            }
+            assert!(pacemaker::shell(&host, &format!("kill -{signal} $(pidof corosync)")).success());
+            let _outcome = corosync.end();
         }
-        let _outcome = corosync.terminate(&host, "corosync");
-        let corosync = start_corosync(&host);
-        let [expected, found] = watchers.map(|watcher| watcher.end(0));
+        let [expected, found, on_own_cpg] = watchers.map(|watcher| watcher.end(0));
         assert_same_lines(&expected, &found);
+        assert_same_lines(&expected, &on_own_cpg);
         assert_contains(
             &found,
-            &["lost 1, layer corosync\nconnection 2", "sbd:cluster of length 12 has 2 members", "threads 1"],
+            &["lost 1, layer corosync\nconnection 3", "sbd:cluster of length 12 has 3 members", "threads 1"],
         );
-        let _outcome = corosync.terminate(&host, "corosync");
     }
 }
 
@@ -189,5 +194,15 @@ fn a_message_that_is_shorter_than_a_header_is_refused() {
     for compiled in compile("session.c", older(), &[]) {
         let output = compiled.start(&host, Side::Systole, &["DECODE_SHORT_MESSAGES=1"], &["test"]).end(0);
         assert_contains(&output, &["decoded (null)"]);
+    }
+}
+
+/// The reference keeps such messages until the next one is sent, and leaves a source on the closed descriptor.
+#[test]
+fn messages_wait_for_a_connection_that_a_callback_has_replaced() {
+    let Some(host) = host() else { return };
+    let _corosync = start_corosync(&host);
+    for compiled in compile("again.c", older(), &[]) {
+        assert_eq!(compiled.start(&host, Side::Systole, &[], &[]).end(0), "first\nagain 1\nsecond\n");
     }
 }

@@ -1,6 +1,6 @@
 /*
  * Uses the library as sbd does. It starts before corosync, has no callback for messages, counts the members of its group, and
- * connects again inside `destroy`. It ends when it has seen as many members as the argument says, and its second connection.
+ * connects again inside `destroy`. It ends when it has seen as many members as the argument says, in its third connection.
  */
 #include "common.h"
 
@@ -20,7 +20,7 @@ static void on_change(cpg_handle_t handle, const struct cpg_name *group, const s
 #ifndef PACEMAKER_3
         printf("handle %d, node %u %s %s\n", handle == cluster.cpg_handle, cluster.nodeid, cluster.uuid, cluster.uname);
 #endif
-        printf("sent %d\n", cpg_mcast_joined(handle, CPG_TYPE_AGREED, &part, 1));
+        printf("sent %d in round %d\n", cpg_mcast_joined(handle, CPG_TYPE_AGREED, &part, 1), connections);
     }
 }
 
@@ -63,7 +63,7 @@ int main(int count, char **arguments)
     printf("layer %s", name_for_cluster_type(get_cluster_type()));
     printf(", connected %d\n", crm_cluster_connect(&cluster));
     connect_again();
-    UNTIL(complete == 2);
+    UNTIL(complete == 3);
     printf("threads %d\n", count_entries("/proc/self/task"));
     return 0;
 }

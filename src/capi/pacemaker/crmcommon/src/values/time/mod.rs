@@ -1,6 +1,4 @@
 //! Creates, changes and frees times, durations and periods (`iso8601.h`).
-//!
-//! Each object is one allocation of malloc(3), as in the reference, where callers may rely on that.
 
 mod read;
 mod value;
