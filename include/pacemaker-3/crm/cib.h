@@ -22,7 +22,7 @@ extern "C" {
 
 #define CIB_FEATURE_SET "2.0"
 
-/* The library's name for dlopen(3). */
+/* The name that pacemaker 3.0.0 defines. It is that of the older library: this one is libcib.so.54. */
 #define CIB_LIBRARY "libcib.so.27"
 
 /*

@@ -293,7 +293,7 @@ int stonith_api_kick(uint32_t nodeid, const char *uname, int timeout, bool off);
  */
 time_t stonith_api_time(uint32_t nodeid, const char *uname, bool in_progress);
 
-/* The library that the following functions load. */
+/* The name that pacemaker 3.0.0 defines. It is that of the older library, so the following functions do not use it. */
 #define STONITH_LIBRARY "libstonithd.so.26"
 
 typedef int (*st_api_kick_fn)(int nodeid, const char *uname, int timeout, bool off);
@@ -302,7 +302,7 @@ typedef time_t (*st_api_time_fn)(int nodeid, const char *uname, bool in_progress
 /* Like stonith_api_kick(). Returns -ELIBACC if the library can't be loaded. */
 static inline int stonith_api_kick_helper(uint32_t nodeid, int timeout, bool off)
 {
-	void *library = dlopen(STONITH_LIBRARY, RTLD_LAZY);
+	void *library = dlopen("libstonithd.so.56", RTLD_LAZY);
 	st_api_kick_fn kick = library ? (st_api_kick_fn)dlsym(library, "stonith_api_kick") : 0;
 
 	return kick ? kick((int)nodeid, 0, timeout, off) : -ELIBACC;
@@ -311,7 +311,7 @@ static inline int stonith_api_kick_helper(uint32_t nodeid, int timeout, bool off
 /* Like stonith_api_time(). Returns 0 if the library can't be loaded. */
 static inline time_t stonith_api_time_helper(uint32_t nodeid, bool in_progress)
 {
-	void *library = dlopen(STONITH_LIBRARY, RTLD_LAZY);
+	void *library = dlopen("libstonithd.so.56", RTLD_LAZY);
 	st_api_time_fn last = library ? (st_api_time_fn)dlsym(library, "stonith_api_time") : 0;
 
 	return last ? last((int)nodeid, 0, in_progress) : 0;
