@@ -9,6 +9,7 @@
 #define REST "<status/></cib>"
 
 gboolean cib_config_changed(xmlNode *last, xmlNode *next, xmlNode **diff);
+gboolean cib_diff_version_details(xmlNode *diff, int *, int *, int *, int *, int *, int *);
 
 static xmlNode *patch(int format, const char *before, const char *after)
 {

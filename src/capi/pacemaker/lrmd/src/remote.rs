@@ -110,6 +110,12 @@ fn protect(stream: TcpStream) -> Result<Session, c_int> {
     })
 }
 
+/// Returns whether the event for a failed attempt comes before that for the disconnection. Pacemaker 3.0 reports a failed TLS
+/// handshake so, even for a synchronous attempt.
+fn is_reported_early(code: c_int) -> bool {
+    cfg!(pacemaker_3) && code == -libc::EKEYREJECTED
+}
+
 /// Handles pending notifications in the main loop's next iteration.
 unsafe extern "C-unwind" fn dispatch_pending(data: gpointer) -> gboolean {
     guarded(GFALSE, || {
@@ -197,11 +203,15 @@ impl Remote {
 
     /// Starts a TLS session over a connected socket, and returns the descriptor. After a failure,
     /// reports a disconnection and returns a negative errno.
-    fn start_tls_session(&self, connection: &Connection, function: &CStr, stream: TcpStream) -> Result<RawFd, c_int> {
+    fn start_tls_session(&self, connection: &Connection, mode: Connect, stream: TcpStream) -> Result<RawFd, c_int> {
+        let function = if mode == Connect::Wait { c"lrmd_tls_connect" } else { c"lrmd_tcp_connect_cb" };
         let address = self.address();
         let session = protect(stream).inspect_err(|code| {
             let reason = results::describe(*code);
             log!(Error, function, "TLS session with Pacemaker Remote server {address} failed: {reason}");
+            if is_reported_early(*code) {
+                connection.report_event(event::CONNECT, if mode == Connect::Wait { -libc::EPROTO } else { *code });
+            }
             self.report_disconnection(connection);
         })?;
         log!(Info, function, "TLS connection to Pacemaker Remote server {address} succeeded");
@@ -219,7 +229,7 @@ impl Remote {
             log!(Info, FUNCTION, "Could not connect to Pacemaker Remote at {address}: {reason} | rc={errno}");
             -errno
         })?;
-        let fd = self.start_tls_session(connection, FUNCTION, stream)?;
+        let fd = self.start_tls_session(connection, Connect::Start, stream)?;
         self.watch(connection, fd);
         // the caller's name is not kept, as in the reference
         connection.register(Some(&format!("pacemaker-remote-{}", self.address())))
@@ -343,7 +353,7 @@ impl Transport for Remote {
         const FUNCTION: &CStr = c"lrmd_tls_connect";
         let stream =
             self.open_stream(FUNCTION, Connect::Wait).inspect_err(|_| self.report_disconnection(connection))?;
-        let fd = self.start_tls_session(connection, FUNCTION, stream)?;
+        let fd = self.start_tls_session(connection, Connect::Wait, stream)?;
         if in_loop {
             self.watch(connection, fd);
         }
@@ -366,8 +376,10 @@ impl Transport for Remote {
         let Listener { remote, connection } = self.listener(connection);
         let ended = move || {
             let Some(attempt) = remote.attempt.take() else { return };
-            let result = remote.finish_connect(&connection, attempt);
-            connection.report_event(event::CONNECT, result.err().unwrap_or(0));
+            let code = remote.finish_connect(&connection, attempt).err().unwrap_or(0);
+            if !is_reported_early(code) {
+                connection.report_event(event::CONNECT, code);
+            }
         };
         *self.attempt.borrow_mut() = Some(Connecting::new(stream, timeout, ended));
         Ok(())

@@ -142,7 +142,7 @@ static void show_ids(cib_t *cib)
 
 static void schemas(cib_t *cib)
 {
-	static const char *const versions[] = { "pacemaker-3.9", "pacemaker-4.0", NULL };
+	static const char *const versions[] = { "pacemaker-3.9", "pacemaker-4.0" };
 
 	for (size_t i = 0; i < G_N_ELEMENTS(versions); i++) {
 		xmlNode *found = NULL;
@@ -164,6 +164,8 @@ int main(int argc, char **argv)
 	NUM(NEWER(cib)->end_transaction(cib, true, SYNC));
 	NUM(cib->cmds->signon(cib, NULL, cib_command));
 	show_ids(cib);
+	/* the reference's manager loses a remote request that it reads together with the registration */
+	t_sleep(cib->variant == cib_remote ? 2000 : 0);
 	filled(cib);
 	without_transaction(cib);
 	committed(cib);
