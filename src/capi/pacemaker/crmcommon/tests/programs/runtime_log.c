@@ -130,10 +130,12 @@ static void macros(void)
 	crm_emerg("own emergency");
 
 	xmlDoc *document = xmlReadDoc((xmlChar *) "<one a='1'><two/></one>", NULL, NULL, 0);
+	xmlNode *element = copy_xml(xmlDocGetRootElement(document));
 
-	crm_log_xml_notice(xmlDocGetRootElement(document), "own XML");
-	crm_log_xml_debug(xmlDocGetRootElement(document), "own XML");
-	crm_log_xml_explicit(xmlDocGetRootElement(document), "own XML");
+	crm_log_xml_notice(element, "own XML");
+	crm_log_xml_debug(element, "own XML");
+	crm_log_xml_explicit(element, "own XML");
+	free_xml(element);
 	xmlFreeDoc(document);
 }
 
