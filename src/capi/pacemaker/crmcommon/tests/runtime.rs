@@ -12,11 +12,18 @@ use testkit::{
 const COROSYNC: &str = "/usr/sbin/corosync";
 const VALGRIND: [&str; 5] =
     ["valgrind", "-q", "--error-exitcode=99", "--leak-check=full", "--errors-for-leak-kinds=definite"];
-/// Creates a CIB with which the node becomes the DC after a second.
-const CIB: &str = r#"set -e
+/// Creates a CIB with which the node becomes the DC after a second, and a process that pacemakerd takes for sbd.
+const PREPARE: &str = r#"set -e
 settings='<cluster_property_set id="o"><nvpair id="o1" name="dc-deadtime" value="1s"/></cluster_property_set>'
 cibadmin --empty | sed "s|<crm_config/>|<crm_config>$settings</crm_config>|" > /var/lib/pacemaker/cib/cib.xml
-chown hacluster:haclient /var/lib/pacemaker/cib/cib.xml"#;
+chown hacluster:haclient /var/lib/pacemaker/cib/cib.xml
+mkdir /run/sbin
+cp /usr/sbin/pacemakerd /run/sbin
+cp /bin/sleep /run/sbin/sbd
+mount --bind /run/sbin /usr/sbin
+/usr/sbin/sbd 600 > /dev/null 2>&1 &
+echo $! > /run/sbd.pid
+until [ /proc/$!/exe -ef /usr/sbin/sbd ]; do sleep 0.1; done"#;
 
 fn source(name: &str) -> PathBuf {
     PathBuf::from(format!("{}/tests/programs/{name}.c", env!("CARGO_MANIFEST_DIR")))
@@ -29,7 +36,7 @@ fn compile(generation: &Generation, name: &str) -> Program {
 /// Runs a command on a host. It must succeed.
 fn run(host: &Host, words: &[String], arguments: &[&str]) -> String {
     let mut command = host.command("timeout");
-    command.arg("300").args(words).args(arguments).env("LC_ALL", "C");
+    command.arg("120").args(words).args(arguments).env("LC_ALL", "C");
     let outcome = Outcome::of(&command.output().expect("nsenter runs"));
     assert!(outcome.success(), "{words:?}: {}\n{}\n{}", outcome.status, outcome.stdout, outcome.stderr);
     outcome.stdout
@@ -130,7 +137,7 @@ fn requests_and_answers_are_the_same() {
 fn run_as_sbd(program: &Program, is_systole: bool) -> Option<String> {
     let host = pacemaker::host("runtime_sbd", &[COROSYNC, "/usr/sbin/pacemakerd", "/usr/sbin/cibadmin"], &[])?;
     let _corosync = pacemaker::corosync(&host, COROSYNC).expect("corosync starts");
-    pacemaker::prepare(&host, CIB).expect("a CIB");
+    pacemaker::prepare(&host, PREPARE).expect("a CIB and a process in sbd's place");
     let settings = ["SBD_SYNC_RESOURCE_STARTUP=yes", "PCMK_logfile=none", "PCMK_logfacility=none", "pacemakerd"];
     let launcher = Running::spawn(&host, "env", &settings, Stdio::null()).expect("nsenter runs");
     let output = run(&host, &program.words(is_systole), &[]);

@@ -78,9 +78,9 @@ static void plain_connection(const char *name, xmlNode *request)
 static void long_request(crm_ipc_t *ipc, int letters)
 {
 	xmlNode *request = parse("<long/>");
-	char *value = g_malloc0(400000);
+	char *value = g_malloc0(30001);
 
-	for (int i = 0; i < 399999; i++)
+	for (int i = 0; i < 30000; i++)
 		value[i] = 'a' + rand() % letters;
 	xmlSetProp(request, (xmlChar *) "value", (xmlChar *) value);
 	SHOW(crm_ipc_send(ipc, request, crm_ipc_client_response, 60000, NULL));
@@ -449,6 +449,7 @@ int main(void)
 	setvbuf(stdout, NULL, _IONBF, 0);
 	signal(SIGPIPE, SIG_IGN);
 	setenv("PCMK_logfile", "none", 1);
+	setenv("PCMK_ipc_buffer", "13000", 1);
 	prepare_servers();
 	request = parse("<request a='x &amp; y'><child/></request>");
 #ifndef PACEMAKER_3
