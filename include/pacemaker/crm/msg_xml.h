@@ -5,6 +5,10 @@
 
 #include <crm/common/xml.h>
 
+#if !defined(PCMK_ALLOW_DEPRECATED) || (PCMK_ALLOW_DEPRECATED == 1)
+#include <crm/msg_xml_compat.h>
+#endif
+
 /* Fields and types of all messages. A program may define them first. */
 #ifndef F_CLIENTNAME
 #define F_CLIENTNAME "cn"
@@ -375,9 +379,5 @@
 /* An element's id and its name. */
 #define ID(x) crm_element_value(x, "id")
 #define TYPE(x) crm_element_name(x)
-
-#if !defined(PCMK_ALLOW_DEPRECATED) || (PCMK_ALLOW_DEPRECATED == 1)
-#include <crm/msg_xml_compat.h>
-#endif
 
 #endif

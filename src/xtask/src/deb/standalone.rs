@@ -30,6 +30,8 @@ no-symbols-control-file *
 distant-prerequisite-in-shlibs *
 # Debian's helpers for units are for packages that are built with debhelper.
 maintainer-script-calls-systemctl *
+# dpkg and apt know the field Protected.
+unknown-field Protected
 ";
 
 /// How a package relates to others.
