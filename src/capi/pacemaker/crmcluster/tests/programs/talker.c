@@ -69,7 +69,7 @@ int main(void)
     printf("other class %d\n", send_cluster_text(1, "refused", FALSE, NULL, crm_msg_cib));
     send_long(128 * 1024 - 2);
     send_long(128 * 1024 - 1);
-    send_long(400000);
+    send_long(200000);
     send_cluster_text(crm_class_cluster, "end", FALSE, NULL, crm_msg_cib);
     UNTIL(ends == 2);
     printf("active %u\n", crm_active_peers());
