@@ -82,7 +82,8 @@ pub(crate) fn run_long_tests(tally: &mut Tally) -> Result<()> {
     if let Err(reason) = debian_13::system() {
         println!("{reason}");
     }
-    let programs = build_tests(tally).into_iter().filter(TestProgram::is_long).collect();
+    let mut programs = build_tests(tally);
+    programs.retain(|program| program.is_long() || program.uses_debian_13());
     run_programs(tally, programs)?;
     let stage = stage::stage_for_tests()?;
     check_newer_api(tally, &stage);

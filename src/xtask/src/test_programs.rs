@@ -114,6 +114,12 @@ impl TestProgram {
         LONG.contains(&self.name.as_str()) || self.name.contains(" slow")
     }
 
+    /// Returns whether the program has more to compare if the system with Debian 13 exists, which only the long tests make.
+    pub(crate) fn uses_debian_13(&self) -> bool {
+        let folder = self.name.strip_prefix("capi/pacemaker/").and_then(|rest| rest.split(' ').next());
+        matches!(folder, Some("crmcluster" | "crmcommon" | "pe_rules" | "pe_status"))
+    }
+
     /// Runs the program to its end and returns its output, duration and failure. Keeps the output in a file in `logs`.
     fn run(&self, logs: &Path) -> Outcome {
         let log = logs.join(format!("{}.log", self.name.replace([' ', '/'], "-")));

@@ -3,7 +3,7 @@
 use capi_ffi::pacemaker::{log, log_level, log_line_of};
 use core_cib::{CallOptions, CibError};
 use core_schema::{Line, NONE, Schemas, Severity, Subject};
-use core_types::{Change, Level, Release};
+use core_types::{Change, Release};
 use core_xml::{Document, Form};
 use std::path::Path;
 use sys_xml::Folder;
@@ -27,20 +27,9 @@ pub(crate) fn with_schemas<T>(body: impl FnOnce(&Schemas<Folder>) -> T) -> T {
     })
 }
 
-/// Converts the severity of a validator's or stylesheet's message to a log level.
-fn level(severity: Severity) -> Level {
-    match severity {
-        Severity::Error => Level::Error,
-        Severity::Warning => Level::Warning,
-        Severity::Info => Level::Info,
-        Severity::Debug => Level::Debug,
-        Severity::Trace => Level::Trace,
-    }
-}
-
 /// Logs a validator's or stylesheet's message as if it came from the reference's `schemas.c`.
 fn log_line(entry: &Line) {
-    log_line_of(level(entry.message.severity), entry.function, c"schemas.c", &entry.message.text);
+    log_line_of(entry.message.severity.level(), entry.function, c"schemas.c", &entry.message.text);
 }
 
 /// Prints the validator's and the stylesheets' messages on standard error, the latter up to the program's log level
@@ -57,7 +46,7 @@ fn print_line(entry: &Line) {
         log_line(entry);
     } else if message.place.is_some() {
         sys_os::print_error(format_args!("{message}\n"));
-    } else if log_level().saturating_add(MORE) >= level(message.severity) as u32 {
+    } else if log_level().saturating_add(MORE) >= message.severity.level() as u32 {
         sys_os::print_error(format_args!("{mark}{}\n", message.text));
     }
 }
