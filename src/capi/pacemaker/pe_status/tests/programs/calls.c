@@ -148,6 +148,28 @@ use_generation(pe_working_set_t *set, const char *path)
 
 #else
 
+/* Prints whether each format names a resource. Their words differ from the reference's. */
+static void
+print_formats(pe_resource_t *rsc)
+{
+    static const long formats[] = { pe_print_printf, pe_print_html, pe_print_xml, pe_print_printf | pe_print_implicit };
+    int level = LOG_DEBUG;
+
+    printf("%s formats:", rsc->id);
+    for (int i = 0; i < G_N_ELEMENTS(formats); i++) {
+        char *text = NULL;
+        size_t length = 0;
+        FILE *stream = open_memstream(&text, &length);
+
+        rsc->fns->print(rsc, "", formats[i], stream);
+        fclose(stream);
+        printf(" %d", strstr(text, rsc_printable_id(rsc)) != NULL);
+        free(text);
+    }
+    printf("\n");
+    rsc->fns->print(rsc, "", pe_print_log, &level);
+}
+
 static void
 use_methods(pe_working_set_t *set, pe_resource_t *rsc)
 {
@@ -178,6 +200,7 @@ use_methods(pe_working_set_t *set, pe_resource_t *rsc)
     }
     rsc->fns->count(rsc);
     printf("\n%s count: %d %d %d\n", rsc->id, set->ninstances, set->disabled_resources, set->blocked_resources);
+    print_formats(rsc);
     if (rsc->variant == pe_native) {
         printf("%s unpack: %d\n", rsc->id, rsc->fns->unpack(rsc, set));
         for (int i = 0; i < G_N_ELEMENTS(options); i++) {
@@ -232,6 +255,7 @@ main(int argc, char **argv)
 {
     pe_working_set_t *set = NULL;
     GList *rscs = NULL;
+    const pe_node_t *first = NULL;
 
     crm_log_preinit("calls", 0, NULL);
     set = pe_new_working_set();
@@ -249,6 +273,11 @@ main(int argc, char **argv)
     use_generation(set, argv[1]);
     pe_reset_working_set(set);
     print_empty("reset", set);
+    set->input = read_cib(argv[1]);
+    cluster_status(set);
+    first = set->dc_node;
+    printf("again: %d", cluster_status(set));
+    printf(" %d\n", first->details->online);
     cleanup_calculations(set);
     set_working_set_defaults(set);
     print_empty("defaults", set);
