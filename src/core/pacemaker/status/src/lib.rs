@@ -118,7 +118,7 @@ impl Status {
     pub fn read(input: Input) -> Status {
         let recheck = Recheck::after(input.now.timestamp());
         let mut status = Status {
-            options: Options::read(&input, &recheck.rule_context(&input.now)),
+            options: Options::read(&input, &recheck.rule_context(&input)),
             nodes: Nodes::default(),
             dc: None,
             resources: Resources::default(),
@@ -148,7 +148,7 @@ impl Status {
 
     /// Returns the context in which rules are evaluated, without a node or an agent.
     pub(crate) fn rule_context(&self) -> Context<'_> {
-        self.recheck.rule_context(&self.input.now)
+        self.recheck.rule_context(&self.input)
     }
 }
 

@@ -1,6 +1,8 @@
 //! The first time at which a rule or a timeout changes the cluster's state without any event.
 
+use crate::Input;
 use core_rules::Context;
+use core_types::Change;
 use core_values::DateTime;
 use std::cell::Cell;
 
@@ -19,8 +21,9 @@ impl Recheck {
     }
 
     /// Returns a context whose rules report when their results change.
-    pub(crate) fn rule_context<'a>(&'a self, now: &'a DateTime) -> Context<'a> {
-        Context { next_change: Some(&self.rules), ..Context::at(now) }
+    pub(crate) fn rule_context<'a>(&'a self, input: &'a Input) -> Context<'a> {
+        let is_strict = input.release.has(Change::StrictRulesInSets);
+        Context { is_strict, next_change: Some(&self.rules), ..Context::at(&input.now) }
     }
 
     /// Reports a time at which the state may change. Ignores times that have passed.

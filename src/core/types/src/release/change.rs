@@ -237,6 +237,8 @@ changes! {
     ProbeCompleteIsIgnored: [3, 0, 0];
     /// Fail counts are read by operation, whichever feature set the CIB has.
     FailCountsAlwaysByOperation: [3, 0, 0];
+    /// In sets of values, invalid rules are false, and an expression about an agent needs no provider.
+    StrictRulesInSets: [3, 0, 0];
     /// `fence-remote-without-quorum` is false by default.
     RemoteFencingNeedsQuorum: [3, 0, 1];
     /// Options have `fencing` in place of `stonith`, and `removed` in place of `orphan`. The old names still count.

@@ -3,10 +3,11 @@
 //! # Safety
 //! Each pointer is null or as the header describes it.
 
-use capi_ffi::pacemaker::text;
-use capi_ffi::{functions, log};
+use capi_ffi::functions;
+use capi_ffi::pacemaker::{log_line_of, text};
 use capi_scheduling::{insert_text, lasting_text, look_up, role_of};
 use core_status::{Role, Task, find_option};
+use core_types::Level;
 use glib_sys::{GFALSE, GHashTable, gboolean};
 use std::ffi::{c_char, c_uint};
 use std::ptr::null;
@@ -53,6 +54,11 @@ const REACTIONS: [&str; 10] = [
     "demote",
 ];
 
+/// Logs an error of one of this module's functions.
+fn log_error(function: &str, text: &str) {
+    log_line_of(Level::Error, function, c"common.c", text);
+}
+
 functions! {
     /// Returns the name of a task.
     export fn task2text(task: c_uint) -> *const c_char, or null() => {
@@ -75,7 +81,7 @@ functions! {
         let name = unsafe { text(name) }.unwrap_or_default();
         let role = Role::parse(&name);
         if role.is_none() {
-            log!(Error, c"text2role", "Unknown role: {name}");
+            log_error("text2role", &format!("Unknown role: {name}"));
         }
         role.unwrap_or_default() as c_uint
     }
@@ -91,7 +97,7 @@ functions! {
         // SAFETY: the module's contract
         let name = unsafe { text(name) }.unwrap_or_default();
         let Some(option) = find_option(sys_pcmk_client::nearest_release(), &name) else {
-            log!(Error, c"pe_pref", "The scheduler has no option '{name}'");
+            log_error("pe_pref", &format!("The scheduler has no option '{name}'"));
             return null();
         };
         // SAFETY: null or a table of strings, by the module's contract
@@ -99,7 +105,7 @@ functions! {
         // SAFETY: null or one of these strings
         match unsafe { text(value) } {
             Some(text) if option.accepts(&text) => return value,
-            Some(text) => log!(Error, c"pe_pref", "Using default value for cluster option '{name}' because '{text}' is invalid"),
+            Some(text) => log_error("pe_pref", &format!("Using default value for cluster option '{name}' because '{text}' is invalid")),
             None => {}
         }
         if !options.is_null() {

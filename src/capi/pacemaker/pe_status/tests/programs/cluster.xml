@@ -72,6 +72,12 @@
     </resources>
     <constraints/>
     <rsc_defaults>
+      <meta_attributes id="ocf-defaults">
+        <rule id="ocf-rule" score="0">
+          <rsc_expression id="any-provider" class="ocf"/>
+        </rule>
+        <nvpair id="ocf-defaults-notify" name="notify" value="true"/>
+      </meta_attributes>
       <meta_attributes id="defaults">
         <nvpair id="defaults-resource_stickiness" name="resource-stickiness" value="3"/>
       </meta_attributes>
