@@ -148,6 +148,7 @@ static void like_sbd(void)
 	SHOW(set_crm_log_level(LOG_CRIT));
 	SHOW(crm_log_level);
 	all_levels();
+	qb_log_fini();
 	crm_log_preinit("other", 0, NULL);
 	SHOW_TEXT(crm_system_name);
 }
@@ -300,7 +301,7 @@ static void show_file(const char *path, pid_t process)
 		return;
 	text = replace(text, "^\\w{3} \\d\\d [\\d:.]{12} ", "TIME ");
 	/* where a line is cut depends on the length of the process id */
-	text = replace(text, "(TIME.*0{600})0+", "\\1");
+	text = replace(text, "(TIME.*line 0{600})0+", "\\1");
 	/* libqb prints how full a blackbox is */
 	text = replace(text, "^(Ringbuffer:| [-=]>).*\n", "");
 	text = hide_process(text, process);

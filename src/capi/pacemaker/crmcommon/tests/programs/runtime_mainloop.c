@@ -73,7 +73,9 @@ static void signals(void)
 	puts("raised");
 	settle();
 	for (size_t i = 0; i < COUNT(numbers); i++)
-		printf("destroy %d: %d\n", numbers[i], mainloop_destroy_signal(numbers[i]));
+		/* unlike the kernel, valgrind lets a program restore the default action of SIGKILL */
+		if (numbers[i] != SIGKILL)
+			printf("destroy %d: %d\n", numbers[i], mainloop_destroy_signal(numbers[i]));
 	SHOW(crm_signal_handler(SIGHUP, on_signal) == SIG_DFL);
 	raise(SIGHUP);
 	SHOW(crm_signal_handler(SIGHUP, SIG_IGN) == on_signal);
