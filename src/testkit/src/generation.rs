@@ -56,7 +56,7 @@ impl Generation {
         let mut names = files.filter_map(|file| file.file_name().into_string().ok());
         let prefix = format!("lib{name}.so.");
         let found = names.find_map(|file| Some((file.strip_prefix(&prefix)?.parse().ok()?, file)));
-        found.map(|(major, file)| (file, major)).unwrap_or_else(|| panic!("lib{name} is missing"))
+        found.map_or_else(|| panic!("lib{name} is missing"), |(major, file)| (file, major))
     }
 
     /// Returns a folder with Systole's builds of these libraries, such as `crmcommon`, under this generation's SONAMEs.

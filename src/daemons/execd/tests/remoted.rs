@@ -178,6 +178,7 @@ fn strangers_use_few_descriptors_and_keep_no_controller_out() {
                 open.push_front(stranger(number, 2));
                 open.truncate(100);
             }
+            drop(open);
         });
         // the first has an unknown address, and the others a known one
         let controllers: Vec<_> = (0..3).map(|_| Controller::sign_on(KEY, Release::OLDEST).map(drop)).collect();

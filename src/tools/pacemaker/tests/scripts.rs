@@ -99,7 +99,7 @@ fn plugins_get_the_same_requests_and_only_their_success_counts() {
 #[test]
 fn secrets_reach_all_members_before_the_cib_changes() {
     let Some(host) = host() else { return };
-    let script = r#"
+    let script = "
         stored() { crm_resource -r db -g passwd 2> /dev/null | grep .; cat /run/n2/lrm/secrets/db/passwd* 2> /dev/null; }
         echo n1 n2 n3 > /run/members; run $0 stash db passwd; crm_resource -r db -g passwd
         echo n1 n2 > /run/members; run $0 stash db passwd; grep -c 'n3 is down' /run/errors; stored
@@ -108,7 +108,7 @@ fn secrets_reach_all_members_before_the_cib_changes() {
         echo '-n x' | run $0 set db passwd; run $0 get db passwd
         touch /run/n2/lrm/secrets/db/old; run $0 sync; ls /run/n2/lrm/secrets/db
         echo y > /var/lib/pacemaker/lrm/secrets/db/passwd; run $0 check db passwd
-        run $0 unstash db passwd; stored; run $0 set db passwd z; run $0 delete db passwd; stored"#;
+        run $0 unstash db passwd; stored; run $0 set db passwd z; run $0 delete db passwd; stored";
     let expected = "= 1\nvery secret\n= 0\n1\nlrm://\nvery secret\nDIGEST\n600\n= 108\nvery secret\n= 0\n= 64\n= 105\n= 0\n-n x\n= 0\n\
                     = 0\npasswd\npasswd.sign\n= 104\n= 0\ny\n= 78\n= 0\n";
     let digest = shell(&host, "printf 'very secret' | md5sum | cut -c -32").stdout;

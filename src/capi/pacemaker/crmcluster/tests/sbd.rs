@@ -3,11 +3,22 @@
 mod common;
 
 use common::{Side, assert_contains, compile, host, start_corosync};
+use std::io::BufRead;
 use testkit::{
     generation::Generation,
     library::{assert_same_lines, build_library},
     pacemaker,
 };
+
+impl common::Process {
+    /// Reads lines until one of them contains a text.
+    #[track_caller]
+    fn await_line(&mut self, text: &str) {
+        while !self.seen.contains(text) {
+            assert!(self.output.read_line(&mut self.seen).expect("text") > 0, "{text} is missing in {}", self.seen);
+        }
+    }
+}
 
 #[test]
 fn sbd_on_either_library_finds_corosync_and_the_other_sbd_after_each_start() {

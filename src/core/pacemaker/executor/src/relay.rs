@@ -156,7 +156,7 @@ impl Relay {
                 self.actions.push(RelayAction::StopListening);
             }
             (Some(_), _) => {
-                self.log(Level::Notice, "lrmd_shutdown", "Waiting for cluster to stop resources before exiting")
+                self.log(Level::Notice, "lrmd_shutdown", "Waiting for cluster to stop resources before exiting");
             }
         }
     }
@@ -222,7 +222,7 @@ impl Relay {
                 self.actions.extend(client.zip(payload).map(|(to, reply)| RelayAction::Deliver(to, Some(id), reply)));
             }
             (None, _) => {
-                self.log(Level::Error, "ipc_proxy_forward_client", "Invalid message of the cluster for a client")
+                self.log(Level::Error, "ipc_proxy_forward_client", "Invalid message of the cluster for a client");
             }
         }
         true

@@ -37,13 +37,14 @@ impl Port {
     pub(crate) fn open(number: Option<String>, logger: &Logger) -> Result<Port, String> {
         let server = create_server(logger)?;
         let number = number.or_else(|| sys_pcmk::option("remote_port")).map_or(REMOTE_PORT, |text| {
-            text.trim().parse().map(NonZeroU16::get).unwrap_or_else(|_| {
+            let Ok(number) = text.trim().parse::<NonZeroU16>() else {
                 let text = format!(
                     "Environment variable PCMK_remote_port has invalid value '{text}', using {REMOTE_PORT} instead"
                 );
                 logger.log(Level::Warning, "crm_default_remote_port", &text);
-                REMOTE_PORT
-            })
+                return REMOTE_PORT;
+            };
+            number.get()
         });
         let name = sys_pcmk::option("remote_address").filter(|name| !name.is_empty());
         let mut addresses = name.as_ref().map_or_else(

@@ -75,7 +75,6 @@ impl Request {
             ignore_private_changes: !self.is_live,
             // so that the output is reproducible
             sort_names: true,
-            ..Settings::default()
         }
     }
 }

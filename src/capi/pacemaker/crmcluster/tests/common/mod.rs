@@ -1,7 +1,7 @@
 //! Runs C programs on a virtual host with Debian's corosync, on the reference's libraries and on Systole's.
 
 use std::{
-    io::{BufRead, BufReader, Read},
+    io::{BufReader, Read},
     path::Path,
     process::{Child, ChildStdout, Stdio},
 };
@@ -62,19 +62,12 @@ impl Compiled {
 /// A running program.
 pub(crate) struct Process {
     child: Child,
-    output: BufReader<ChildStdout>,
-    seen: String,
+    pub(crate) output: BufReader<ChildStdout>,
+    /// What has been read from `output`.
+    pub(crate) seen: String,
 }
 
 impl Process {
-    /// Reads lines until one of them contains a text.
-    #[track_caller]
-    pub(crate) fn await_line(&mut self, text: &str) {
-        while !self.seen.contains(text) {
-            assert!(self.output.read_line(&mut self.seen).expect("text") > 0, "{text} is missing in {}", self.seen);
-        }
-    }
-
     /// Waits until the program ends with `code`. Returns all that it has printed.
     #[track_caller]
     pub(crate) fn end(mut self, code: i32) -> String {

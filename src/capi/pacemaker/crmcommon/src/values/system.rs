@@ -50,11 +50,10 @@ functions! {
     /// Returns whether a name is that of a daemon.
     export fn crm_is_daemon_name(name: *const c_char) -> bool, or false => {
         // SAFETY: null or a string
-        match message_name(&unsafe { text(name) }.unwrap_or_default()) {
-            "attrd" | "cib" | "crmd" | "dc" | "lrmd" | "pacemakerd" | "stonith-ng" | "stonithd" | "tengine" => true,
-            "pengine" | "pacemaker-remoted" => cfg!(pacemaker_3),
-            _ => false,
-        }
+        let given = unsafe { text(name) }.unwrap_or_default();
+        let name = message_name(&given);
+        matches!(name, "attrd" | "cib" | "crmd" | "dc" | "lrmd" | "pacemakerd" | "stonith-ng" | "stonithd" | "tengine")
+            || (cfg!(pacemaker_3) && matches!(name, "pengine" | "pacemaker-remoted"))
     }
 
     /// Returns the name of the attribute with a resource's promotion score for free(3), or null.
