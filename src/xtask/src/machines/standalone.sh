@@ -45,7 +45,7 @@ if [ $boots = 1 ]; then
   # alone, and without sbd
   cp /etc/corosync/corosync.conf /run/corosync.conf
   sed -i -e 's/cluster_name: trial/cluster_name: alone/; s/transport: udpu/&\n  interface {\n    mcastport: 5505\n  }/; /quorum_votes/d' \
-    -e 's/provider: .*/&\n  device {\n    model: net\n    net {\n      host: 127.0.0.1\n      tls: off\n    }\n  }/' /etc/corosync/corosync.conf
+    -e 's/provider: .*/&\n  device {\n    model: net\n    votes: 1\n    net {\n      host: 127.0.0.1\n      tls: off\n    }\n  }/' /etc/corosync/corosync.conf
   corosync-qnetd -s off
   systemctl disable sbd
   systemctl start corosync corosync-qdevice corosync-notifyd
