@@ -33,9 +33,13 @@ if [ $boots = 1 ]; then
   # the commands of systole-migration(7)
   release=$(cut -d . -f 1 /etc/debian_version)
   [ $release = 12 ] || rm target/deb/systole-pacemaker-libs_*
+  touch /var/lib/corosync/kept
+  tar -cPf /root/corosync.tar /var/lib/corosync /var/log/corosync
   apt install --yes --purge -o Dpkg::Options::=--force-confold ./target/deb/*.deb \
     ./target/deb/debian-$release/systole-standalone[_-][!r]*.deb > /run/apt 2>&1 ||
     echo "failed: apt install: $(tail -n 9 /run/apt)"
+  tar -xPf /root/corosync.tar
+  check "corosync's state is kept" 'rm /var/lib/corosync/kept'
   check "no file of the replaced packages is left" has_no_debian_files
   check "corosync.conf is as before" '[ "$(md5sum < /etc/corosync/corosync.conf)" = "$configuration" ]'
   check "Debian's other packages install" 'apt install --yes --reinstall ./others/*.deb'
