@@ -1,8 +1,7 @@
 //! The two generations of pacemaker's libraries, and which of them the system has.
 
-use crate::{layout, run};
 use core_types::Release;
-use std::{path::PathBuf, process::Command, sync::LazyLock};
+use std::{process::Command, sync::LazyLock};
 
 /// Pacemaker's libraries with one set of SONAMEs, and the Debian release that has them.
 #[derive(Debug, PartialEq, Eq)]
@@ -54,7 +53,8 @@ pub(crate) const NEWER: Generation = Generation {
 /// The system's version of pacemaker: that of its headers, of its daemon, or else of its Debian release.
 static VERSION: LazyLock<String> = LazyLock::new(|| {
     let word = |program: &str, arguments: &[&str], index| {
-        run::output(Command::new(program).args(arguments)).ok()?.split_whitespace().nth(index).map(str::to_owned)
+        let output = Command::new(program).args(arguments).output().ok().filter(|output| output.status.success())?;
+        String::from_utf8_lossy(&output.stdout).split_whitespace().nth(index).map(str::to_owned)
     };
     let debian = std::fs::read_to_string("/etc/debian_version").unwrap_or_default();
     let of_debian = if debian.starts_with(&OLDER.debian.0.to_string()) { OLDER.pacemaker } else { NEWER.pacemaker };
@@ -86,18 +86,7 @@ impl Generation {
 
     /// Returns the name under which cargo builds a library.
     pub(crate) fn product(&self, (name, version): (&str, &str)) -> String {
-        if *self == OLDER { name.to_owned() } else { format!("{name}{}", layout::major(version)) }
-    }
-
-    /// Returns the path in the project of a module's template for pkg-config. Most serve both generations.
-    pub(crate) fn pkgconfig_template(&self, module: &str) -> String {
-        let newer = format!("pkgconfig/pacemaker-3/{module}.pc.in");
-        if *self == NEWER && layout::root().join(&newer).exists() { newer } else { format!("pkgconfig/{module}.pc.in") }
-    }
-
-    /// Returns the folder with Systole's headers.
-    pub(crate) fn headers(&self) -> PathBuf {
-        layout::root().join(if *self == OLDER { "include/pacemaker" } else { "include/pacemaker-3" })
+        if *self == OLDER { name.to_owned() } else { format!("{name}{}", major(version)) }
     }
 }
 
@@ -106,4 +95,9 @@ pub(crate) fn standalone_products() -> Vec<String> {
     let of =
         |generation: &'static Generation| generation.standalone().iter().map(|library| generation.product(*library));
     Generation::built().iter().flat_map(of).collect()
+}
+
+/// Returns the first number of a library's version, which is that of its SONAME.
+pub(crate) fn major(version: &str) -> &str {
+    version.split('.').next().unwrap_or(version)
 }

@@ -1,8 +1,9 @@
 //! The project's folders, and the folders to install into.
 
+pub(crate) use crate::generation::major;
 use crate::{
     Result,
-    generation::{Generation, OLDER},
+    generation::{Generation, NEWER, OLDER},
 };
 use clap::Args;
 use core_types::COROSYNC_VERSION;
@@ -45,11 +46,6 @@ pub(crate) fn pacemaker_module(library: &str) -> String {
 /// Returns all C libraries that work below the system's daemons and tools.
 pub(crate) fn libraries() -> impl Iterator<Item = (&'static str, &'static str)> {
     LIBRARIES.into_iter().chain(pacemaker_libraries().iter().copied())
-}
-
-/// Returns the first number of a library's version, which is that of its SONAME.
-pub(crate) fn major(version: &str) -> &str {
-    version.split('.').next().unwrap_or(version)
 }
 
 /// Returns the names of a library's file and of the links for the loader and the linker: `libcpg.so.4.1.0`, `libcpg.so.4` and
@@ -274,6 +270,19 @@ pub(crate) fn root() -> PathBuf {
 pub(crate) fn target() -> Result<PathBuf> {
     let program = std::env::current_exe().map_err(|error| format!("can't find this program's path: {error}"))?;
     program.ancestors().nth(2).map(Path::to_owned).ok_or_else(|| "no target folder".to_owned())
+}
+
+impl Generation {
+    /// Returns the path in the project of a module's template for pkg-config. Most serve both generations.
+    pub(crate) fn pkgconfig_template(&self, module: &str) -> String {
+        let newer = format!("pkgconfig/pacemaker-3/{module}.pc.in");
+        if *self == NEWER && root().join(&newer).exists() { newer } else { format!("pkgconfig/{module}.pc.in") }
+    }
+
+    /// Returns the folder with Systole's headers.
+    pub(crate) fn headers(&self) -> PathBuf {
+        root().join(if *self == OLDER { "include/pacemaker" } else { "include/pacemaker-3" })
+    }
 }
 
 #[cfg(test)]

@@ -5,10 +5,12 @@ use crate::events::{Event, Events};
 use crate::fencer::{self, Fencer};
 use crate::processes;
 use crate::records::{self, Records};
-use crate::remote::{self, Remote};
+use crate::remote::Remote;
 use crate::units::{self, Systemd};
 use core_agents::Invocation;
-use core_executor::{Action, ClientIdentity, Executor, Now, OperationId, Relay, RelayedClient, check_watchdog_timeout};
+use core_executor::{
+    Action, ClientIdentity, Executor, Now, OperationId, Relay, RelayAction, RelayedClient, check_watchdog_timeout,
+};
 use core_messages::executor::without_output;
 use core_pcmk_ipc::ClientId;
 use core_types::Level;
@@ -159,9 +161,29 @@ impl Daemon {
             }
         }
         let actions = self.executor.borrow_mut().relay().map(Relay::take_actions);
-        actions.into_iter().flatten().for_each(|action| remote::carry_out(self, action));
+        actions.into_iter().flatten().for_each(|action| self.relay(action));
         self.records.remove_ended(&self.executor.borrow());
         self.timer.notify_one();
+    }
+
+    /// Carries out an action of the relay.
+    fn relay(&self, action: RelayAction) {
+        let connections = self.connections();
+        match action {
+            RelayAction::Notify(to, message) => _ = self.remote.send(to, Delivery::Event, &message),
+            RelayAction::Deliver(to, id, message) => {
+                if let Err(error) = connections.try_send(to, id.map_or(Delivery::Event, Delivery::Reply), &message) {
+                    // the client would wait for it, or miss a change
+                    connections.log_too_long(error);
+                    connections.disconnect(to);
+                }
+            }
+            RelayAction::Disconnect(client) => connections.disconnect(client),
+            RelayAction::FetchSchemas => self.remote.fetch_schemas.notify_one(),
+            RelayAction::StopListening => self.remote.stop_listening.notify_one(),
+            RelayAction::Exit => self.exit.notify_one(),
+            RelayAction::Log(line) => self.log(line.level, line.function, &line.text),
+        }
     }
 
     /// Ends the daemon if the cluster relies on a watchdog that does not act in time.

@@ -1,9 +1,6 @@
 //! What dpkg, the loader, needrestart and lintian read about a package.
 
-use super::{
-    contents::{Package, Part},
-    standalone::library_package,
-};
+use super::contents::{Package, Part};
 use crate::{
     Result,
     generation::{NEWER, OLDER},
@@ -122,4 +119,9 @@ pub(super) fn all_shlibs() -> String {
         .into_iter()
         .flat_map(|generation| generation.libraries.map(|library| shlibs(library, generation.pacemaker)));
     pacemaker.chain(layout::LIBRARIES.map(|library| shlibs(library, OLDER.corosync))).collect()
+}
+
+/// Returns the name of Debian's package with a library, such as `libpe-rules26`.
+pub(super) fn library_package((name, version): (&str, &str)) -> String {
+    format!("lib{}{}", name.replace('_', "-"), layout::major(version))
 }

@@ -1,6 +1,10 @@
 //! The packages that take the place of Debian's. They depend on those that lie over Debian's, and hold the rest.
 
-use super::{Recipe, contents::CREDIT};
+use super::{
+    Recipe,
+    contents::CREDIT,
+    scripts::{library_package, shlibs},
+};
 use crate::{
     Result,
     generation::{Generation, OLDER},
@@ -45,11 +49,6 @@ struct Relations {
     others: String,
     /// Further packages that must not be installed.
     conflicts: String,
-}
-
-/// Returns the name of Debian's package with a library, such as `libpe-rules26`.
-pub(super) fn library_package((name, version): (&str, &str)) -> String {
-    format!("lib{}{}", name.replace('_', "-"), layout::major(version))
 }
 
 fn relations(name: &str, generation: &Generation) -> Relations {
@@ -156,8 +155,7 @@ pub(super) fn recipe(name: &str, generation: &Generation, stage: &Stage, tree: &
                 items.extend([file, loaded]);
                 products.push(generation.product(*library));
             }
-            let shlibs =
-                generation.standalone().iter().map(|library| super::scripts::shlibs(*library, generation.pacemaker));
+            let shlibs = generation.standalone().iter().map(|library| shlibs(*library, generation.pacemaker));
             items.push(text("DEBIAN/shlibs", shlibs.collect(), 0o644));
             items.push(text("DEBIAN/triggers", "activate-noawait ldconfig\n".to_owned(), 0o644));
             items

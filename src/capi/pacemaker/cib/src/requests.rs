@@ -51,7 +51,7 @@ pub(crate) fn operations() -> Operations {
         #[cfg(not(pacemaker_3))]
         delete_absolute: Some(delete_absolute),
         init_transaction: Some(transaction::begin),
-        end_transaction: Some(transaction::end),
+        end_transaction: Some(end_transaction),
         set_user: Some(set_user),
         fetch_schemas: Some(fetch_schemas),
         ..Operations::default()
@@ -114,21 +114,23 @@ unsafe fn request(cib: *mut Cib, operation: Operation, target: RequestTarget, op
     }
 }
 
-/// Sends a transaction's requests. Returns the result, or the call id of an asynchronous request.
-///
-/// # Safety
-/// `cib` is of this library. `requests` is a node.
-pub(crate) unsafe fn commit(cib: *mut Cib, requests: *mut XmlNode, options: c_int) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    unsafe { request(cib, Operation::CommitTransaction, RequestTarget { data: requests, ..NO_TARGET }, options) }
-}
-
 /// Returns a C caller's call options with the flags in `more` set, too.
 fn add_options(options: c_int, more: CallOptions) -> c_int {
     options | more.bits().cast_signed()
 }
 
 functions! {
+    /// Commits or drops the transaction (`end_transaction()`). It is closed afterwards, whatever the result is.
+    ///
+    /// # Safety
+    /// `cib` is null or of this library.
+    local fn end_transaction(cib: *mut Cib, commit: bool, options: c_int) -> c_int, or EINVAL => {
+        // SAFETY: the caller's contract, and the transaction's node
+        let send = |data| unsafe { request(cib, Operation::CommitTransaction, RequestTarget { data, ..NO_TARGET }, options) };
+        // SAFETY: the caller's contract, passed on
+        unsafe { transaction::end(cib, commit.then_some(send)) }
+    }
+
     /// Has the variant carry out a request, or adds it to the transaction. The user defaults to `CIB_user` in the environment.
     ///
     /// # Safety

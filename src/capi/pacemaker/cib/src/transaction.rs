@@ -3,7 +3,6 @@
 //! Counterpart: parts of `lib/cib/cib_client.c` and `cib_utils.c` (since 2.1.7). Nothing is sent before the commit.
 
 use crate::convert::{EINVAL, ENOTCONN, UNSUPPORTED, to_c_node};
-use crate::requests;
 use crate::types::{Cib, state, variant};
 use capi_ffi::pacemaker::{functions, log, results};
 use core_messages::cib::{Command, Operation, TRANSACTION};
@@ -11,7 +10,7 @@ use core_xml::Document;
 use std::ffi::c_int;
 use std::ptr::null_mut;
 use sys_cib::CibFile;
-use sys_xml::node;
+use sys_xml::node::{self, XmlNode};
 
 /// `-pcmk_err_already`.
 const ALREADY: c_int = -215;
@@ -51,6 +50,25 @@ pub(crate) fn discard(cib: &mut Cib) {
     unsafe { node::free(std::mem::replace(&mut cib.transaction, null_mut())) };
 }
 
+/// Closes the transaction, and passes its requests to `commit` if there is that. Returns its result.
+///
+/// # Safety
+/// `cib` is null or of this library.
+pub(crate) unsafe fn end(cib: *mut Cib, commit: Option<impl FnOnce(*mut XmlNode) -> c_int>) -> c_int {
+    // SAFETY: the caller's contract
+    let Some(open) = (unsafe { cib.as_mut() }) else { return EINVAL };
+    // taken out first: a callback of the commit may sign off, or open the next transaction
+    let requests = std::mem::replace(&mut open.transaction, null_mut());
+    if commit.is_some() && requests.is_null() {
+        log!(Error, c"cib_client_end_transaction", "Failed to commit transaction: {NO_TRANSACTION_TEXT}");
+        return NO_TRANSACTION;
+    }
+    let result = commit.map_or(0, |commit| commit(requests));
+    // SAFETY: null, or a node that this function owns
+    unsafe { node::free(requests) };
+    result
+}
+
 functions! {
     /// Opens a transaction (`init_transaction()`). Fails if one is open.
     ///
@@ -65,26 +83,5 @@ functions! {
         }
         cib.transaction = to_c_node(&Document::new(TRANSACTION));
         0
-    }
-
-    /// Commits or drops the transaction (`end_transaction()`). It is closed afterwards, whatever the result is.
-    ///
-    /// # Safety
-    /// `cib` is null or of this library.
-    local fn end(cib: *mut Cib, commit: bool, options: c_int) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract
-        let Some(open) = (unsafe { cib.as_mut() }) else { return EINVAL };
-        // taken out first: a callback of the commit may sign off, or open the next transaction
-        let requests = std::mem::replace(&mut open.transaction, null_mut());
-        if commit && requests.is_null() {
-            log!(Error, c"cib_client_end_transaction", "Failed to commit transaction: {NO_TRANSACTION_TEXT}");
-            return NO_TRANSACTION;
-        }
-        // SAFETY: of this library; this function owns the node
-        unsafe {
-            let result = if commit { requests::commit(cib, requests, options) } else { 0 };
-            node::free(requests);
-            result
-        }
     }
 }

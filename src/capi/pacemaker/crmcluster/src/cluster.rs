@@ -1,33 +1,7 @@
-//! The caller's structure for a connection, and the functions that connect and disconnect it. 3.0 hides most of its fields.
+//! The functions that connect and disconnect the caller's structure. 3.0 hides most of its fields.
 
-use crate::{
-    connection,
-    foreign::{Callbacks, Destroy},
-    layer::is_corosync,
-};
+use crate::{connection, foreign::Cluster, layer::is_corosync};
 use capi_ffi::log;
-
-/// `crm_cluster_t` or `pcmk_cluster_t`. Callers may allocate it themselves.
-#[repr(C)]
-#[derive(Debug)]
-pub(crate) struct Cluster {
-    /// Unused: `connection` has the state.
-    #[cfg(pacemaker_3)]
-    private: *mut std::ffi::c_void,
-    /// This and the next string belong to the caller.
-    #[cfg(not(pacemaker_3))]
-    uuid: *mut std::ffi::c_char,
-    #[cfg(not(pacemaker_3))]
-    name: *mut std::ffi::c_char,
-    #[cfg(not(pacemaker_3))]
-    node: u32,
-    pub(crate) destroy: Option<Destroy>,
-    #[cfg(not(pacemaker_3))]
-    group: crate::foreign::GroupName,
-    pub(crate) callbacks: Callbacks,
-    #[cfg(not(pacemaker_3))]
-    pub(crate) handle: crate::foreign::Handle,
-}
 
 /// Returns whether the cluster layer is corosync, and logs the attempt to connect.
 fn can_connect() -> bool {
@@ -110,8 +84,8 @@ mod generation_2 {
 
 #[cfg(pacemaker_3)]
 mod generation_3 {
-    use super::{Cluster, Destroy, can_connect, connection, disconnect, is_corosync, log_connected};
-    use crate::foreign::Deliver;
+    use super::{Cluster, can_connect, connection, disconnect, is_corosync, log_connected};
+    use crate::foreign::{Deliver, Destroy};
     use capi_ffi::{functions, pacemaker::allocate};
     use libc::{EINVAL, ENOTCONN, EPROTONOSUPPORT};
     use std::{

@@ -3,8 +3,8 @@
 //! However a connection ends, its source and its handle are gone before the owner's `destroy` runs, so that may connect again.
 
 use crate::{
-    cluster::Cluster,
-    foreign::{self, Callbacks, Destroy, GroupName, Handle, SourceCallbacks},
+    cpg::Cpg,
+    foreign::{self, Cluster, Destroy, GroupName, Handle, SourceCallbacks},
     process_wide::ProcessWide,
 };
 use capi_ffi::{call, functions, log, pacemaker::Source};
@@ -13,7 +13,7 @@ use core_types::{CsError, text::to_bytes};
 use glib_sys::gpointer;
 use std::{
     ffi::{c_int, c_uint, c_void},
-    ptr::{null, null_mut, without_provenance_mut},
+    ptr::without_provenance_mut,
     sync::atomic::{AtomicUsize, Ordering},
 };
 use sys_cluster::{ATTEMPTS, retry_while_busy};
@@ -27,6 +27,10 @@ const DISPATCH_ONE: c_uint = 1;
 static CONNECTIONS: ProcessWide<Vec<Connection>> = ProcessWide::new(Vec::new());
 /// The timers that call `destroy` after a disconnection.
 static FAREWELLS: ProcessWide<Vec<(*mut Cluster, Source)>> = ProcessWide::new(Vec::new());
+
+/// The address and the size of the message that a callback has now.
+#[cfg(not(pacemaker_3))]
+pub(crate) static DELIVERED: ProcessWide<(*const c_void, usize)> = ProcessWide::new((std::ptr::null(), 0));
 
 /// A process's membership in a group.
 #[derive(Clone, Copy, Debug)]
@@ -48,42 +52,6 @@ pub(crate) struct Connection {
     is_evicted: bool,
 }
 
-/// A handle of libcpg that is finalized on drop.
-#[derive(Debug)]
-pub(crate) struct Cpg {
-    pub(crate) handle: Handle,
-    fd: c_int,
-}
-
-impl Cpg {
-    /// Connects to corosync, and checks that it runs as root. Logs the reason and returns `None` if this fails.
-    pub(crate) fn open(callbacks: Option<Callbacks>, attempts: u32) -> Option<Cpg> {
-        let callbacks = callbacks.unwrap_or(Callbacks { deliver: None, change: null() });
-        let mut handle = 0;
-        // SAFETY: cpg_initialize(3): a place for the handle, and callbacks of the right types
-        let initialize = || CsError::check(unsafe { foreign::cpg_initialize(&mut handle, &callbacks) });
-        if let Err(error) = retry_while_busy(attempts, initialize) {
-            log!(Error, c"cluster_connect_cpg", "Could not connect to the CPG API: {error}");
-            return None;
-        }
-        let mut cpg = Cpg { handle, fd: -1 };
-        // a failure leaves a descriptor that is not authentic
-        foreign::cpg_fd_get(handle, &mut cpg.fd);
-        // SAFETY: crm_ipc_is_authentic_process(): the places may be null
-        if unsafe { foreign::crm_ipc_is_authentic_process(cpg.fd, 0, 0, null_mut(), null_mut(), null_mut()) } <= 0 {
-            log!(Error, c"cluster_connect_cpg", "CPG provider is not authentic");
-            return None;
-        }
-        Some(cpg)
-    }
-}
-
-impl Drop for Cpg {
-    fn drop(&mut self) {
-        foreign::cpg_finalize(self.handle);
-    }
-}
-
 /// Returns the name of a program's group. Its length includes the NUL: without it, programs would not see the reference's.
 fn group_name(program: &str) -> GroupName {
     let mut group = GroupName { length: 0, value: [0; 128] };
@@ -91,6 +59,30 @@ fn group_name(program: &str) -> GroupName {
     let length = name.len().min(group.value.len() - 1);
     group.value[..length].copy_from_slice(&name[..length]);
     GroupName { length: length as u32 + 1, ..group }
+}
+
+/// Returns callbacks that note each message's size. `pcmk_message_common_cs()` is not given it, and must not trust the sender.
+#[cfg(not(pacemaker_3))]
+fn with_checked_sizes(callbacks: foreign::Callbacks) -> foreign::Callbacks {
+    foreign::Callbacks { deliver: callbacks.deliver.and(Some(deliver)), ..callbacks }
+}
+
+/// Passes a message to the user's callback. It owns nothing, so that exceptions may pass through it.
+#[cfg(not(pacemaker_3))]
+unsafe extern "C-unwind" fn deliver(
+    handle: Handle,
+    group: *const GroupName,
+    node: u32,
+    pid: u32,
+    message: *mut c_void,
+    size: usize,
+) {
+    if let Some(deliver) = find(|connection| connection.handle == handle).and_then(|found| found.deliver) {
+        let outer = DELIVERED.with(|current| std::mem::replace(current, (message, size)));
+        // SAFETY: the user's function gets libcpg's arguments
+        unsafe { deliver(handle, group, node, pid, message, size) };
+        DELIVERED.with(|current| *current = outer);
+    }
 }
 
 /// Joins the program's group. Logs the reason and returns `None` if this fails.
@@ -101,7 +93,7 @@ pub(crate) unsafe fn join(owner: *mut Cluster) -> Option<Connection> {
     // SAFETY: the caller's contract
     let (callbacks, destroy) = unsafe { ((*owner).callbacks, (*owner).destroy) };
     #[cfg(not(pacemaker_3))]
-    let (deliver, callbacks) = (callbacks.deliver, crate::messages::with_checked_sizes(callbacks));
+    let (deliver, callbacks) = (callbacks.deliver, with_checked_sizes(callbacks));
     let cpg = Cpg::open(Some(callbacks), ATTEMPTS)?;
     #[cfg(not(pacemaker_3))]
     let node = crate::identity::local_id(cpg.handle)?;

@@ -12,6 +12,28 @@ pub(crate) type Deliver = unsafe extern "C-unwind" fn(Handle, *const GroupName, 
 /// The function that the main loop calls when a source has ended.
 pub(crate) type Destroy = unsafe extern "C-unwind" fn(gpointer);
 
+/// `crm_cluster_t` or `pcmk_cluster_t`. Callers may allocate it themselves.
+#[repr(C)]
+#[derive(Debug)]
+pub(crate) struct Cluster {
+    /// Unused: `connection` has the state.
+    #[cfg(pacemaker_3)]
+    private: *mut c_void,
+    /// This and the next string belong to the caller.
+    #[cfg(not(pacemaker_3))]
+    pub(crate) uuid: *mut c_char,
+    #[cfg(not(pacemaker_3))]
+    pub(crate) name: *mut c_char,
+    #[cfg(not(pacemaker_3))]
+    pub(crate) node: u32,
+    pub(crate) destroy: Option<Destroy>,
+    #[cfg(not(pacemaker_3))]
+    pub(crate) group: GroupName,
+    pub(crate) callbacks: Callbacks,
+    #[cfg(not(pacemaker_3))]
+    pub(crate) handle: Handle,
+}
+
 /// `struct cpg_name`.
 #[repr(C)]
 #[derive(Clone, Copy, Debug)]

@@ -1,7 +1,7 @@
 //! The id of the local node, and the names of nodes according to corosync.
 
 use crate::{
-    connection::Cpg,
+    cpg::Cpg,
     foreign::{self, Handle},
     layer::is_corosync,
 };

@@ -10,6 +10,7 @@
 
 mod cluster;
 mod connection;
+mod cpg;
 mod foreign;
 #[cfg(not(pacemaker_3))]
 mod identity;

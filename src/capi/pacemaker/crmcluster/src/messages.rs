@@ -2,8 +2,8 @@
 //! or there is no connection.
 
 use crate::{
-    connection,
-    foreign::{Callbacks, GroupName, Handle, system_name},
+    connection::{self, DELIVERED},
+    foreign::{Handle, system_name},
     identity::{local_id, local_name},
     nodes,
     peer::{Node, Peer},
@@ -23,7 +23,7 @@ use glib_sys::gboolean;
 use std::{
     ffi::{c_char, c_int, c_uint, c_void},
     process,
-    ptr::{null, null_mut},
+    ptr::null_mut,
     slice,
 };
 use sys_xml::node::XmlNode;
@@ -39,34 +39,9 @@ const RETRY_DELAY: u32 = 100;
 
 static OUTBOX: ProcessWide<Option<Outbox>> = ProcessWide::new(None);
 static RETRY: ProcessWide<Option<Source>> = ProcessWide::new(None);
-/// The address and the size of the message that a callback has now.
-static DELIVERED: ProcessWide<(*const c_void, usize)> = ProcessWide::new((null(), 0));
-
 unsafe extern "C-unwind" {
     fn cpg_mcast_joined(handle: Handle, guarantee: c_uint, parts: *const libc::iovec, count: c_uint) -> c_int;
     fn dump_xml_unformatted(element: *mut XmlNode) -> *mut c_char;
-}
-
-/// Returns callbacks that note each message's size. `pcmk_message_common_cs()` is not given it, and must not trust the sender.
-pub(crate) fn with_checked_sizes(callbacks: Callbacks) -> Callbacks {
-    Callbacks { deliver: callbacks.deliver.and(Some(deliver)), ..callbacks }
-}
-
-/// Passes a message to the user's callback. It owns nothing, so that exceptions may pass through it.
-unsafe extern "C-unwind" fn deliver(
-    handle: Handle,
-    group: *const GroupName,
-    node: u32,
-    pid: u32,
-    message: *mut c_void,
-    size: usize,
-) {
-    if let Some(deliver) = connection::find(|connection| connection.handle == handle).and_then(|found| found.deliver) {
-        let outer = DELIVERED.with(|current| std::mem::replace(current, (message, size)));
-        // SAFETY: the user's function gets libcpg's arguments
-        unsafe { deliver(handle, group, node, pid, message, size) };
-        DELIVERED.with(|current| *current = outer);
-    }
 }
 
 /// Passes waiting messages to the newest connection, and tries again later if some are left.

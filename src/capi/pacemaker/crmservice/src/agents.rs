@@ -1,5 +1,6 @@
 //! Lists and finds resource agents.
 
+use crate::types::class_named;
 use crate::units;
 use capi_ffi::pacemaker::{functions, malloc_bytes, text};
 use core_agents::Class;
@@ -20,14 +21,6 @@ fn to_glist(names: Vec<OsString>) -> *mut GList {
 
 /// This host's agents, with the units that systemd names on its bus.
 pub(crate) const AGENTS: Catalogue = Catalogue { units: units::list, has_unit: units::exists };
-
-/// Returns the class with a name. Pacemaker 3.0 does not know Nagios plugins.
-pub(crate) fn class_named(name: &str) -> Class {
-    match Class::of(name) {
-        Class::Nagios if cfg!(pacemaker_3) => Class::Other,
-        class => class,
-    }
-}
 
 functions! {
     /// Returns the entries of all folders in a colon-separated list.

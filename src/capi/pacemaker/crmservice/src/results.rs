@@ -1,7 +1,6 @@
 //! Results of actions.
 
-use crate::agents::class_named;
-use crate::types::Op;
+use crate::types::{Op, class_named};
 use capi_ffi::pacemaker::{ServiceAction, functions, log, text};
 use core_agents::{Class, ExecStatus, Outcome, ocf};
 use std::ffi::{CString, c_char, c_int};

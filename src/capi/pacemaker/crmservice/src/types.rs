@@ -171,7 +171,7 @@ impl Op {
 
     /// Returns the class of the action's agent.
     pub(crate) fn class(self) -> Class {
-        self.standard.text().map_or(Class::Program, |name| crate::agents::class_named(&name))
+        self.standard.text().map_or(Class::Program, |name| class_named(&name))
     }
 
     /// Returns whether the action has an interval, even if it is cancelled.
@@ -197,5 +197,13 @@ impl Deref for Op {
     fn deref(&self) -> &ServiceAction {
         // SAFETY: live, by the contract of `of`; all fields are cells
         unsafe { self.0.as_ref() }
+    }
+}
+
+/// Returns the class with a name. Pacemaker 3.0 does not know Nagios plugins.
+pub(crate) fn class_named(name: &str) -> Class {
+    match Class::of(name) {
+        Class::Nagios if cfg!(pacemaker_3) => Class::Other,
+        class => class,
     }
 }

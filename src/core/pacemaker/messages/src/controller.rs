@@ -13,7 +13,7 @@ use std::fmt;
 
 pub use crate::{
     cib::FEATURES,
-    envelope::{Request, empty_reply, reply},
+    envelope::{Request, add_data, empty_reply, reply},
 };
 
 /// Name of the controller's socket and CPG group, and type of its messages.
@@ -166,13 +166,6 @@ pub fn user_of(message: &Document) -> Option<&str> {
 #[must_use]
 pub fn data_in(message: &Document) -> Option<NodeId> {
     message.child(message.root(), Some(CONTENT)).and_then(|content| message.elements(content).next())
-}
-
-/// Adds a copy of the element `node` of `data` to a message, inside a new `crm_xml` element.
-pub fn add_data(message: &mut Document, data: &Document, node: NodeId) {
-    let root = message.root();
-    let holder = message.append_element(root, CONTENT);
-    message.insert_copy(holder, None, data, node);
 }
 
 /// Identifies an action of a transition. It is part of the action's result.

@@ -2,7 +2,7 @@
 
 use crate::set_root_attributes;
 use core_types::Release;
-use core_xml::Document;
+use core_xml::{Document, NodeId};
 
 /// The element with a message's content.
 pub(crate) const CONTENT: &str = "crm_xml";
@@ -67,7 +67,7 @@ impl Draft<'_> {
 #[must_use]
 pub fn reply(request: &Document, origin: &str, content: &Document, release: Release) -> Document {
     let mut reply = empty_reply(request, Some(origin), release);
-    crate::controller::add_data(&mut reply, content, content.root());
+    add_data(&mut reply, content, content.root());
     reply
 }
 
@@ -91,4 +91,11 @@ pub fn empty_reply(request: &Document, origin: Option<&str>, release: Release) -
     ];
     set_root_attributes(&mut reply, &attributes);
     reply
+}
+
+/// Adds a copy of the element `node` of `data` to a message, inside a new `crm_xml` element.
+pub fn add_data(message: &mut Document, data: &Document, node: NodeId) {
+    let root = message.root();
+    let holder = message.append_element(root, CONTENT);
+    message.insert_copy(holder, None, data, node);
 }

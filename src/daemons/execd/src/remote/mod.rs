@@ -7,13 +7,11 @@ mod strangers;
 
 pub(crate) use port::Port;
 
-use crate::daemon::Daemon;
-use core_executor::RelayAction;
 use core_messages::executor::mark_remote;
 use core_pcmk_ipc::{ClientId, encode_remote};
 use core_xml::Document;
 use std::{cell::Cell, rc::Rc};
-use sys_pcmk::{Delivery, Logger, Remotes, Service, message_text};
+use sys_pcmk::{Delivery, Logger, Remotes, message_text};
 use tokio::sync::Notify;
 
 /// The connections from other hosts, and the work that the relay starts.
@@ -21,8 +19,8 @@ pub(crate) struct Remote {
     controllers: Remotes,
     /// The number of messages that were sent to controllers.
     sent: Cell<u64>,
-    stop_listening: Notify,
-    fetch_schemas: Notify,
+    pub(crate) stop_listening: Notify,
+    pub(crate) fetch_schemas: Notify,
 }
 
 impl Remote {
@@ -51,25 +49,5 @@ impl Remote {
     pub(crate) fn close(&self) {
         self.stop_listening.notify_one();
         self.controllers.close();
-    }
-}
-
-/// Carries out an action of the relay.
-pub(crate) fn carry_out(daemon: &Daemon, action: RelayAction) {
-    let connections = daemon.connections();
-    match action {
-        RelayAction::Notify(to, message) => _ = daemon.remote.send(to, Delivery::Event, &message),
-        RelayAction::Deliver(to, id, message) => {
-            if let Err(error) = connections.try_send(to, id.map_or(Delivery::Event, Delivery::Reply), &message) {
-                // the client would wait for it, or miss a change
-                connections.log_too_long(error);
-                connections.disconnect(to);
-            }
-        }
-        RelayAction::Disconnect(client) => connections.disconnect(client),
-        RelayAction::FetchSchemas => daemon.remote.fetch_schemas.notify_one(),
-        RelayAction::StopListening => daemon.remote.stop_listening.notify_one(),
-        RelayAction::Exit => daemon.exit.notify_one(),
-        RelayAction::Log(line) => daemon.log(line.level, line.function, &line.text),
     }
 }

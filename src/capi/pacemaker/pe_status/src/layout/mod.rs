@@ -6,54 +6,22 @@ mod cluster;
 mod methods;
 mod node;
 mod resource;
+mod source;
 mod types;
 
 pub(crate) use cluster::{clear_inputs, clear_results, empty, time_of};
 pub(crate) use node::{clear_node, id_of, name_of};
 pub(crate) use resource::{clear_resource, parameter_cache};
+pub(crate) use source::fill;
 pub(crate) use types::{Details, Node, Resource, Slot, WorkingSet};
 
-use crate::snapshot::Snapshot;
 use capi_scheduling::string_table;
-use core_xml::{Document, NodeId as Element};
+use core_xml::Document;
 use glib_sys::GHashTable;
-use std::collections::{BTreeMap, HashMap};
+use source::Source;
+use std::collections::BTreeMap;
 use std::ptr::{NonNull, null_mut};
 use sys_xml::node::XmlNode;
-
-/// `pe_rsc_stopping`.
-const STOPPING: u64 = 1 << 21;
-
-/// What the structures are made from.
-#[derive(Clone, Copy)]
-struct Source<'a> {
-    set: *mut WorkingSet,
-    snapshot: &'a Snapshot,
-    /// The node in the working set's input for each element of the status.
-    input: &'a HashMap<Element, *mut XmlNode>,
-}
-
-impl Source<'_> {
-    /// Returns an element's node in the input, or null for `None`.
-    fn xml(self, element: Option<Element>) -> *mut XmlNode {
-        element.and_then(|element| self.input.get(&element).copied()).unwrap_or(null_mut())
-    }
-}
-
-/// Fills the nodes and resources of a snapshot, and the fields of a working set that only this generation has.
-///
-/// # Safety
-/// The snapshot is new, and was read from `input`. The working set has no results.
-pub(crate) unsafe fn fill(set: *mut WorkingSet, snapshot: &Snapshot, input: &HashMap<Element, *mut XmlNode>) {
-    let source = Source { set, snapshot, input };
-    // SAFETY: the caller's contract; resources have copies of nodes, so these come first
-    unsafe {
-        snapshot.status.nodes.ids().for_each(|node| node::fill(source, node));
-        snapshot.status.resources.ids().for_each(|rsc| resource::fill(source, rsc));
-        snapshot.status.demands.stops().for_each(|rsc| (*snapshot.resource(rsc)).flags |= STOPPING);
-        cluster::fill(source, &mut *set);
-    }
-}
 
 /// Converts a document to nodes for `free_xml()`. Returns null if it nests too deep for libxml2.
 fn new_xml(document: &Document) -> *mut XmlNode {

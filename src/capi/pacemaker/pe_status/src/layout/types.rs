@@ -104,7 +104,8 @@ pub(crate) struct Resource {
     pub(super) variant: c_int,
     /// `variant_opaque`, which points to the snapshot.
     pub(crate) private: *mut c_void,
-    pub(super) fns: *mut super::methods::Methods,
+    /// Its `resource_object_functions_t`.
+    pub(super) fns: *mut std::ffi::c_void,
     pub(super) cmds: *mut c_void,
     pub(super) recovery_type: c_uint,
     pub(super) restart_type: c_uint,

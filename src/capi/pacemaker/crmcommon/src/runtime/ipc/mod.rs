@@ -4,15 +4,9 @@
 //! content of messages (`core_messages`).
 
 mod api;
-#[cfg(not(pacemaker_3))]
-mod attributes;
 mod connection;
-mod controller;
-mod event;
-mod launcher;
 #[cfg(not(pacemaker_3))]
 mod messages;
-mod scheduler;
 
 pub(super) use connection::Connection;
 

@@ -16,13 +16,6 @@ const SIZE: i32 = 5 << 20;
 
 /// The file for a crash. The other files have a number after its name.
 static PATH: OnceLock<CString> = OnceLock::new();
-/// The target whose lines store the blackbox.
-static ALARM: OnceLock<Result<Target, i32>> = OnceLock::new();
-
-/// Returns whether a line for this target stores the blackbox.
-pub(super) fn is_alarm(target: Target) -> bool {
-    ALARM.get() == Some(&Ok(target))
-}
 
 /// Turns the blackbox on or off. While it is on, log files are written through.
 fn switch(is_on: bool) {
@@ -46,7 +39,7 @@ pub(super) fn enable() {
     for signal in [SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV] {
         let _ignored = set_handler(signal, on_crash as *const () as usize); // all of them can be caught
     }
-    if let Ok(alarm) = ALARM.get_or_init(|| Target::function(on_alarm)) {
+    if let Ok(alarm) = filter::ALARM.get_or_init(|| Target::function(on_alarm)) {
         alarm.set(Setting::IsEnabled, true);
     }
     filter::apply();

@@ -1,7 +1,7 @@
 //! Log files. The default one is used only until the program names another one.
 
 use super::qb::{Setting, Target};
-use super::{filter, setup::publish};
+use super::{filter, variables::publish};
 use crate::runtime::Global;
 use capi_ffi::pacemaker::{c_text, log, results::describe};
 use core_types::{paths, text::to_bytes};

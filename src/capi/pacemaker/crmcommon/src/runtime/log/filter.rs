@@ -1,17 +1,19 @@
 //! Decides which targets take the lines of a call site. libqb asks for each new one, and [`apply`] makes it ask for all.
 
 use super::qb::{self, Site, Target};
-use super::{blackbox, crm_trace_nonlog, level};
+use super::{crm_trace_nonlog, level};
 use capi_ffi::pacemaker::{c_text, functions};
 use core_types::Level;
 use glib_sys::{GFALSE, g_quark_from_string, g_quark_to_string, gboolean};
 use std::ffi::{CStr, c_char};
-use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU8, Ordering::Relaxed};
+use std::sync::{LazyLock, OnceLock};
 use sys_pcmk_client::settings::option;
 
 /// The least severe level that goes to syslog.
 pub(super) static SYSLOG_LEVEL: AtomicU8 = AtomicU8::new(Level::Notice as u8);
+/// The target whose lines store the blackbox.
+pub(super) static ALARM: OnceLock<Result<Target, i32>> = OnceLock::new();
 
 /// The lists in the variables `PCMK_trace_*`.
 #[derive(Debug)]
@@ -82,7 +84,7 @@ fn takes(target: Target, site: &Site) -> bool {
     match target {
         Target::SYSLOG => is_severe && site.level <= SYSLOG_LEVEL.load(Relaxed),
         Target::BLACKBOX if !is_silent(site) => true,
-        _ if blackbox::is_alarm(target) => site.level <= Level::Error as u8 || TRACE.stores_blackbox(site),
+        _ if ALARM.get() == Some(&Ok(target)) => site.level <= Level::Error as u8 || TRACE.stores_blackbox(site),
         _ => is_severe || TRACE.selects(site),
     }
 }

@@ -9,6 +9,7 @@ mod filter;
 mod glib;
 mod qb;
 mod setup;
+mod variables;
 
 pub(super) use blackbox::store as store_blackbox;
 pub(super) use setup::is_daemon;

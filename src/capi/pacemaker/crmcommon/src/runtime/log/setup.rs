@@ -1,6 +1,7 @@
 //! Starts the log, and opens the targets that the program and the environment want.
 
 use super::qb::{self, Setting, Target};
+use super::variables::{publish, set_variable};
 use super::{arguments, blackbox, crm_log_level, crm_trace_nonlog, enable_stderr, files, filter, glib, log_arguments};
 use crate::runtime::{crm_system_name, mainloop, system_name};
 use capi_ffi::pacemaker::{c_text, functions, log, malloc_text, results::describe, text};
@@ -23,19 +24,6 @@ static IS_DAEMON: AtomicBool = AtomicBool::new(false);
 /// Returns whether the program has called itself a daemon, and no other user than root or the cluster's has started it.
 pub(crate) fn is_daemon() -> bool {
     IS_DAEMON.load(Relaxed)
-}
-
-fn set_variable(name: &str, value: &str) {
-    // SAFETY: setenv(3): strings, which are copied; programs start their log before other threads
-    unsafe { libc::setenv(c_text(name).as_ptr(), c_text(value).as_ptr(), 1) };
-}
-
-/// Sets an option that has no value yet, so that agents log where the program does.
-pub(super) fn publish(name: &str, value: &str) {
-    if option(name).is_none() {
-        set_variable(&format!("PCMK_{name}"), value);
-        set_variable(&format!("HA_{name}"), value);
-    }
 }
 
 /// Returns the program's name. If it has none yet, names it after `entity` or its file.

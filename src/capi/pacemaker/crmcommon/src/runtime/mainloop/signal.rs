@@ -1,16 +1,13 @@
 //! Signals. Their handler only sets a trigger, and the main loop calls the user's function.
 
-use super::trigger::{Action, Trigger};
-use capi_ffi::pacemaker::{call, functions, log, results::describe, text};
+use super::trigger::{Action, Handler, Trigger};
+use capi_ffi::pacemaker::{functions, log, results::describe};
 use glib_sys::{G_PRIORITY_HIGH, GFALSE, gboolean};
 use libc::sighandler_t;
 use nix::errno::Errno;
 use std::ffi::{CStr, c_int};
 use std::ptr::null_mut;
 use std::sync::atomic::{AtomicPtr, Ordering::SeqCst};
-
-/// A function that handles a signal in the main loop.
-pub(crate) type Handler = unsafe extern "C-unwind" fn(c_int);
 
 /// The trigger of each signal up to `NSIG`, or null.
 static TRIGGERS: [AtomicPtr<Trigger>; 65] = [const { AtomicPtr::new(null_mut()) }; 65];
@@ -61,20 +58,6 @@ extern "C" fn on_signal(signal: c_int) {
         // SAFETY: the default context exists, because it has the trigger; waking it only writes to an eventfd
         unsafe { glib_sys::g_main_context_wakeup(null_mut()) };
         Errno::set_raw(errno);
-    }
-}
-
-/// Calls a signal's function in the main loop.
-pub(super) fn handle(signal: c_int, handler: Option<Handler>) {
-    if signal != libc::SIGCHLD {
-        // SAFETY: strsignal(3) returns a string
-        let name = unsafe { text(libc::strsignal(signal)) }.unwrap_or_default();
-        let which = if handler.is_some() { "invoking" } else { "no" };
-        log!(Notice, c"crm_signal_dispatch", "Caught '{name}' signal \x07 {signal} ({which} handler)");
-    }
-    if let Some(handler) = handler {
-        // SAFETY: the user's function
-        call(|| unsafe { handler(signal) });
     }
 }
 

@@ -1,7 +1,6 @@
 //! Triggers: sources that run once after they were set. Signal handlers may set them.
 
-use super::signal::{self, Handler};
-use capi_ffi::pacemaker::{c_callback, call, functions};
+use capi_ffi::pacemaker::{c_callback, call, functions, log, text};
 use glib_sys::{
     G_SOURCE_CONTINUE, G_SOURCE_REMOVE, GFALSE, GSource, GSourceFunc, GSourceFuncs, GTRUE, gboolean, gpointer,
 };
@@ -16,6 +15,9 @@ use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 const SLEEP_MAX: c_int = 500;
 
 type Dispatch = unsafe extern "C-unwind" fn(gpointer) -> c_int;
+
+/// A function that handles a signal in the main loop.
+pub(crate) type Handler = unsafe extern "C-unwind" fn(c_int);
 
 /// What a trigger does.
 #[derive(Clone, Copy)]
@@ -44,6 +46,20 @@ static FUNCTIONS: LazyLock<GSourceFuncs> = LazyLock::new(|| GSourceFuncs {
     closure_callback: None,
     closure_marshal: None,
 });
+
+/// Calls a signal's function in the main loop.
+fn handle_signal(signal: c_int, handler: Option<Handler>) {
+    if signal != libc::SIGCHLD {
+        // SAFETY: strsignal(3) returns a string
+        let name = unsafe { text(libc::strsignal(signal)) }.unwrap_or_default();
+        let which = if handler.is_some() { "invoking" } else { "no" };
+        log!(Notice, c"crm_signal_dispatch", "Caught '{name}' signal \x07 {signal} ({which} handler)");
+    }
+    if let Some(handler) = handler {
+        // SAFETY: the user's function
+        call(|| unsafe { handler(signal) });
+    }
+}
 
 impl Trigger {
     /// Adds a trigger to the main loop.
@@ -82,7 +98,7 @@ impl Trigger {
     fn run(&self) -> bool {
         self.is_set.store(false, SeqCst);
         match self.action {
-            Action::Signal(number, handler) => signal::handle(number, handler),
+            Action::Signal(number, handler) => handle_signal(number, handler),
             Action::Call(None, _) => {}
             Action::Call(Some(function), data) => {
                 // SAFETY: the user's function and data

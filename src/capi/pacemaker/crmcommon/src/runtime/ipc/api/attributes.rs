@@ -1,7 +1,7 @@
 //! Requests to the attribute daemon, and its answers (`crm/common/ipc_attrd_internal.h`). Only 2.1 installs that header.
 
-use super::api::{Api, Daemon, Dispatch, Expect, code_of};
 use super::event::{Storage, status_of};
+use super::{Api, Daemon, Dispatch, Expect, code_of};
 use crate::runtime::log::is_daemon;
 use capi_ffi::pacemaker::{functions, log, results::describe, text};
 use core_messages::attributes::{self, Change, Failures, Task};

@@ -3,8 +3,15 @@
 //! The callback may disconnect, connect or free the object; sbd frees it there. So whoever calls it holds a reference. The object
 //! has forgotten a connection when the callback hears of its end.
 
+#[cfg(not(pacemaker_3))]
+mod attributes;
+mod controller;
+mod event;
+mod launcher;
+mod scheduler;
+
 use super::connection::{Connection, DEFAULT_TIMEOUT};
-use super::{controller, launcher, own_request, scheduler};
+use super::own_request;
 use crate::runtime::mainloop::Io;
 use capi_ffi::pacemaker::{call, functions, is_unwinding, log, parse, results, text};
 use core_messages::client::{self, Call};
@@ -33,7 +40,7 @@ type Callback = unsafe extern "C-unwind" fn(*const Api, c_uint, c_uint, *mut c_v
 
 /// The daemons that have such an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Daemon {
+enum Daemon {
     Attributes,
     Controller,
     Launcher,
@@ -74,7 +81,7 @@ impl Daemon {
 
 /// `enum pcmk_ipc_dispatch`: when the callback gets answers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Dispatch {
+enum Dispatch {
     MainLoop,
     OnDemand,
     DuringRequest,
@@ -82,15 +89,15 @@ pub(super) enum Dispatch {
 
 /// Whether the daemon acknowledges or answers a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Expect {
+enum Expect {
     Nothing,
     Reply,
 }
 
 /// `pcmk_ipc_api_t`. The user owns one reference.
-pub(super) struct Api {
+struct Api {
     itself: Weak<Api>,
-    pub(super) daemon: Daemon,
+    daemon: Daemon,
     dispatch: Cell<Dispatch>,
     /// It may not be open yet, or lost. `None` once the callback has been told of its end.
     connection: RefCell<Option<Rc<Connection>>>,
@@ -100,16 +107,16 @@ pub(super) struct Api {
     data: Cell<*mut c_void>,
     is_freed: Cell<bool>,
     /// The number of requests that the controller has not answered yet.
-    pub(super) unanswered: Cell<c_uint>,
+    unanswered: Cell<c_uint>,
 }
 
 /// Converts a result to a standard code.
-pub(super) fn code_of(result: Result<(), Errno>) -> c_int {
+fn code_of(result: Result<(), Errno>) -> c_int {
     result.map_or_else(|errno| errno as c_int, |()| 0)
 }
 
 impl Api {
-    pub(super) fn new(daemon: Daemon) -> Rc<Api> {
+    fn new(daemon: Daemon) -> Rc<Api> {
         let api = Rc::new_cyclic(|itself| Api {
             itself: itself.clone(),
             daemon,
@@ -129,7 +136,7 @@ impl Api {
     ///
     /// # Safety
     /// `api` is null or an object that has not been freed.
-    pub(super) unsafe fn of(api: *const Api) -> Result<Rc<Api>, Errno> {
+    unsafe fn of(api: *const Api) -> Result<Rc<Api>, Errno> {
         // SAFETY: the caller's contract
         unsafe { api.as_ref() }.and_then(|api| api.itself.upgrade()).ok_or(Errno::EINVAL)
     }
@@ -144,12 +151,12 @@ impl Api {
         self.connection.borrow().clone()
     }
 
-    pub(super) fn is_connected(&self) -> bool {
+    fn is_connected(&self) -> bool {
         self.connection().is_some_and(|connection| connection.is_connected())
     }
 
     /// Connects, unless there is a connection. sbd calls this every second.
-    pub(super) fn connect(self: &Rc<Api>, dispatch: Dispatch) -> Result<(), Errno> {
+    fn connect(self: &Rc<Api>, dispatch: Dispatch) -> Result<(), Errno> {
         if !self.is_connected() {
             // The main loop may not have noticed the end of the last connection yet. The callback then hears of it now.
             Io::remove(&self.source.take());
@@ -213,7 +220,7 @@ impl Api {
     }
 
     /// Passes the daemon's structure for an answer to the callback.
-    pub(super) fn deliver<T>(&self, status: u8, reply: &mut T) {
+    fn deliver<T>(&self, status: u8, reply: &mut T) {
         self.tell(REPLY, status, std::ptr::from_mut(reply).cast());
     }
 
@@ -231,7 +238,7 @@ impl Api {
             Daemon::Launcher => launcher::deliver(self, message),
             Daemon::Scheduler => scheduler::deliver(self, message),
             #[cfg(not(pacemaker_3))]
-            Daemon::Attributes => super::attributes::deliver(self, message),
+            Daemon::Attributes => attributes::deliver(self, message),
             // without a function for queries, there are no answers
             #[cfg(pacemaker_3)]
             Daemon::Attributes => {}
@@ -249,7 +256,7 @@ impl Api {
     }
 
     /// Sends a request. With [`Dispatch::DuringRequest`], also sleeps until the answer is there or the daemon is gone.
-    pub(super) fn send(&self, request: &Document, expect: Expect) -> Result<(), Errno> {
+    fn send(&self, request: &Document, expect: Expect) -> Result<(), Errno> {
         let connection = self.connection().ok_or(Errno::EINVAL)?;
         let waits = expect == Expect::Reply && self.dispatch.get() == Dispatch::DuringRequest;
         let flags = if waits { Flags::CLIENT_RESPONSE } else { Flags::empty() };

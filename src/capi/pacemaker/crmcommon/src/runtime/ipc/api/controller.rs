@@ -1,8 +1,8 @@
 //! Requests to the controller, and its answers (`crm/common/ipc_controld.h`).
 
-use super::api::{Api, Expect, code_of};
 use super::event::{Storage, Zeroed, status_of};
-use super::{client_name, own_request};
+use super::{Api, Expect, code_of};
+use crate::runtime::ipc::{client_name, own_request};
 use capi_ffi::pacemaker::{functions, text};
 use core_messages::client::{self, Answer, Call, ControllerAnswer, Fault, HistoryChange};
 use core_messages::controller::{NAME, part, task};

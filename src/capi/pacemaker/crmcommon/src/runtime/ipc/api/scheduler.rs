@@ -1,8 +1,8 @@
 //! Requests to the scheduler, and its answers (`crm/common/ipc_schedulerd.h`).
 
-use super::api::{Api, Expect, code_of};
 use super::event::{Storage, Zeroed, status_of};
-use super::own_request;
+use super::{Api, Expect, code_of};
+use crate::runtime::ipc::own_request;
 use capi_ffi::pacemaker::{functions, malloc_text};
 use core_messages::client::{Answer, Call, reference_of};
 use core_messages::scheduler::{NAME, PLAN};

@@ -1,8 +1,8 @@
 //! Requests to pacemakerd, and its answers (`crm/common/ipc_pacemakerd.h`). sbd resets the node if they stay away.
 
-use super::api::{Api, Expect, code_of};
 use super::event::{Storage, Zeroed, status_of};
-use super::own_request;
+use super::{Api, Expect, code_of};
+use crate::runtime::ipc::own_request;
 use capi_ffi::pacemaker::{functions, results::RC_ERROR, text};
 use core_messages::client::{Answer, Call, Fault, LauncherAnswer};
 use core_messages::{
