@@ -13,11 +13,10 @@ use testkit::{
 const EVERY: usize = 100;
 
 /// Cases that are always taken, because few others have their features.
-const RARE: [&str; 10] = [
+const RARE: [&str; 9] = [
     "594",
     "bug-lf-1852",
     "container-is-remote-node",
-    "leftover-pending-monitor",
     "ordered-set-natural",
     "anon-instance-pending",
     "bug-lf-2606",
@@ -70,7 +69,8 @@ fn compare(version: &str) {
     assert!(files.len() > 700);
     let mut differences = Vec::new();
     let every = std::env::var("SYSTOLE_EVERY").map_or(EVERY, |every| every.parse().expect("a number"));
-    let rare = RARE.map(|name| sources.cases().join(format!("xml/{name}.xml")));
+    let rare = RARE.into_iter().chain((version == "3.0.0").then_some("leftover-pending-monitor"));
+    let rare: Vec<PathBuf> = rare.map(|name| sources.cases().join(format!("xml/{name}.xml"))).collect();
     for file in files.iter().step_by(every).chain(&rare) {
         let mut cib = Document::parse_file(fs::read(file).expect("a case"), Limits::default()).expect("a CIB");
         if let Some(status) = cib.child(cib.root(), Some("status")) {
