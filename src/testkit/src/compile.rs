@@ -6,8 +6,8 @@ use std::{
     process::Command,
 };
 
-/// Folders of capi-tests that are not compared: benchmarks, clusters and the demo.
-const NOT_COMPARED: [&str; 3] = ["bench", "cluster", "demo"];
+/// Folders of capi-tests that are not compared: AIS, which Debian lacks, benchmarks, clusters and the demo.
+const NOT_COMPARED: [&str; 4] = ["ais", "bench", "cluster", "demo"];
 
 /// Libraries that programs are linked with if they use them.
 const LIBRARIES: [&str; 7] = ["cpg", "cfg", "cmap", "quorum", "votequorum", "sam", "corosync_common"];
