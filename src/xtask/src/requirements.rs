@@ -1,10 +1,10 @@
 //! Programs and files that building and testing need, and the Debian packages that have them.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// A program or file, and the package that has it.
 pub(crate) struct Requirement {
-    /// A program in PATH, or a file when it begins with `/`.
+    /// A program in PATH, a library, or a file when it begins with `/`.
     pub(crate) file: &'static str,
     pub(crate) package: &'static str,
 }
@@ -33,10 +33,11 @@ pub(crate) const BUILD: [Requirement; 11] = [
 ];
 
 /// What building Debian packages needs.
-pub(crate) const DEB: [Requirement; 2] = [require("dpkg-shlibdeps", "dpkg-dev"), require("strip", "binutils")];
+pub(crate) const DEB: [Requirement; 3] =
+    [require("dpkg-shlibdeps", "dpkg-dev"), require("strip", "binutils"), require("libplumb.so.2", "libplumb2")];
 
 /// What tests and benchmarks need.
-pub(crate) const CHECK: [Requirement; 27] = [
+pub(crate) const CHECK: [Requirement; 30] = [
     require("init", "systemd-sysv"),
     require("corosync", "corosync"),
     require("ip", "iproute2"),
@@ -64,6 +65,9 @@ pub(crate) const CHECK: [Requirement; 27] = [
     require("openssl", "openssl"),
     require("valgrind", "valgrind"),
     require("/usr/include/uuid/uuid.h", "uuid-dev"),
+    require("/usr/libexec/heartbeat/heartbeat", "heartbeat"),
+    require("/usr/include/heartbeat/hb_api.h", "libheartbeat2-dev"),
+    require("/usr/include/heartbeat/ha_msg.h", "cluster-glue-dev"),
 ];
 
 /// Packages for virtual hosts with Debian's pacemaker.
@@ -165,11 +169,13 @@ pub(crate) fn missing_packages(requirements: &[Requirement]) -> Vec<&'static str
     packages
 }
 
-/// Returns whether an absolute path exists, or whether a program is in `PATH`, `/usr/sbin` or `/sbin`.
+/// Returns whether an absolute path exists, or whether a program or library is in `PATH` or in the system's folders.
 fn is_installed(file: &str) -> bool {
     if file.starts_with('/') {
         return Path::new(file).exists();
     }
     let path = std::env::var_os("PATH").unwrap_or_default();
-    std::env::split_paths(&path).chain(["/usr/sbin".into(), "/sbin".into()]).any(|folder| folder.join(file).exists())
+    let multiarch = format!("/usr/lib/{}-linux-gnu", std::env::consts::ARCH);
+    let folders = ["/usr/sbin", "/sbin", "/usr/lib", &multiarch].map(PathBuf::from);
+    std::env::split_paths(&path).chain(folders).any(|folder| folder.join(file).is_file())
 }
