@@ -142,11 +142,6 @@ impl Client {
         self.setup.check().is_ok()
     }
 
-    /// Ends the connection while other threads may still use it. Their waits end with `ENOTCONN`.
-    pub fn disconnect(&self) {
-        self.setup.shut_down();
-    }
-
     /// Returns whether the server is Systole's.
     pub fn is_systole(&self) -> bool {
         self.is_systole
@@ -168,7 +163,7 @@ impl Client {
     fn send_with(&self, parts: &[&[u8]], limit: i32) -> Result<(), Errno> {
         self.check_length(parts)?;
         match &self.transport {
-            Transport::Rings(rings) => rings.send(&self.setup, parts, limit),
+            Transport::Rings(rings) => rings.send(&self.setup, &mut rings.lock_calls(), parts, limit),
             Transport::Datagrams(datagrams) => {
                 let _calls = datagrams.lock_calls();
                 datagrams.send(&self.setup, parts, limit)
@@ -211,7 +206,7 @@ impl Client {
         match &self.transport {
             Transport::Rings(rings) => {
                 let mut calls = rings.lock_calls();
-                rings.send(&self.setup, parts, limit)?;
+                rings.send(&self.setup, &mut calls, parts, limit)?;
                 rings.receive(&self.setup, &mut calls, reply, timeout)
             }
             Transport::Datagrams(datagrams) => {

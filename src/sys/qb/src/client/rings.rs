@@ -10,11 +10,9 @@ use std::sync::atomic::Ordering;
 use std::sync::{Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
-/// The ring buffers. Calls of several threads run one after another, and so does receiving events. A thread may send
-/// while another waits for a reply.
+/// The ring buffers. Calls of several threads run one after another, and so does receiving events.
 #[derive(Debug)]
 pub(super) struct Rings {
-    requests: Mutex<Ring>,
     calls: Mutex<Calls>,
     events: Mutex<Events>,
     prefixes: [String; 3],
@@ -23,6 +21,7 @@ pub(super) struct Rings {
 
 #[derive(Debug)]
 pub(super) struct Calls {
+    request: Ring,
     response: Ring,
 }
 
@@ -62,8 +61,7 @@ impl Rings {
             ring.map_err(|error| Errno::from_raw(error.raw_os_error().unwrap_or(libc::EINVAL)))
         };
         Ok(Rings {
-            requests: Mutex::new(ring(prefixes[0])?),
-            calls: Mutex::new(Calls { response: ring(prefixes[1])? }),
+            calls: Mutex::new(Calls { request: ring(prefixes[0])?, response: ring(prefixes[1])? }),
             events: Mutex::new(Events { ring: ring(prefixes[2])?, unread_notifications: 0 }),
             prefixes: prefixes.map(str::to_owned),
             server_is_systole,
@@ -77,24 +75,29 @@ impl Rings {
 
     /// Writes a request and wakes the server, unless it is Systole's and awake. `EAGAIN` if there is no room or the
     /// server's flow control level is from 1 to `limit`; `ENOTCONN` if the connection is lost.
-    pub(super) fn send(&self, setup: &SetupSocket, parts: &[&[u8]], limit: i32) -> Result<(), Errno> {
-        let mut requests = lock(&self.requests);
-        if !requests.is_connected() {
+    pub(super) fn send(
+        &self,
+        setup: &SetupSocket,
+        calls: &mut Calls,
+        parts: &[&[u8]],
+        limit: i32,
+    ) -> Result<(), Errno> {
+        if !calls.request.is_connected() {
             return Err(setup.record_error(Errno::ENOTCONN));
         }
         setup.check_periodically()?;
-        if (1..=limit).contains(&requests.flow_control().load(Ordering::Acquire)) {
+        if (1..=limit).contains(&calls.request.flow_control().load(Ordering::Acquire)) {
             return Err(Errno::EAGAIN);
         }
-        requests.resume_writing();
-        match requests.write(parts) {
+        calls.request.resume_writing();
+        match calls.request.write(parts) {
             Ok(()) => {}
             Err(Errno::EAGAIN) => {
                 return Err(setup.wait_until_ready(0, PollFlags::POLLIN).err().unwrap_or(Errno::EAGAIN));
             }
             Err(errno) => return Err(errno),
         }
-        if self.server_is_systole && requests.asleep_flag().swap(0, Ordering::SeqCst) == 0 {
+        if self.server_is_systole && calls.request.asleep_flag().swap(0, Ordering::SeqCst) == 0 {
             return Ok(());
         }
         setup.notify()
@@ -168,7 +171,7 @@ impl Rings {
     /// Notifies the server of the end, and removes its files if it died.
     pub(super) fn close(&self, server_died: bool) {
         let calls = lock(&self.calls);
-        for ring in [&*lock(&self.requests), &calls.response, &lock(&self.events).ring] {
+        for ring in [&calls.request, &calls.response, &lock(&self.events).ring] {
             ring.mark_closed();
         }
         if server_died {
