@@ -1,0 +1,162 @@
+//! The connections to corosync: the group, quorum, and the map with names, addresses and permitted users.
+
+use crate::system::now;
+use core_ais_messages::{Error, Name};
+use core_ais_replica::{GROUP, Host, PIECE_MAX, Quorum, Server, Stamp};
+use core_cpg::wire::{GroupName, ipc::FLAG_INITIAL_TOTEM_CONF};
+use core_types::{CsError, mar::track};
+use std::os::fd::{AsFd, BorrowedFd};
+use std::time::{Duration, Instant};
+use sys_client::cmap::{Cmap, GET_MAX};
+use sys_client::cpg::{Cpg, Event};
+use sys_client::{Dispatch, EVENT_MAX, Flow, quorum};
+
+/// `CPG_TYPE_AGREED`.
+const AGREED: u32 = 2;
+/// Time for which each step of the start waits for corosync.
+const START_TIMEOUT: Duration = Duration::from_secs(60);
+const START_POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// The local corosync.
+pub(crate) struct Corosync {
+    group: Cpg,
+    quorum: quorum::Quorum,
+    has_quorum_provider: bool,
+    map: Cmap<()>,
+    has_ring: bool,
+    buffer: Vec<u8>,
+    /// A message that corosync had no room for.
+    refused: Option<Vec<u8>>,
+}
+
+/// Repeats a step while corosync is starting or busy.
+fn patiently<T>(mut step: impl FnMut() -> Result<T, CsError>) -> Result<T, CsError> {
+    let start = Instant::now();
+    loop {
+        match step() {
+            Err(CsError::TryAgain | CsError::Library) if start.elapsed() < START_TIMEOUT => {
+                std::thread::sleep(START_POLL_INTERVAL);
+            }
+            result => return result,
+        }
+    }
+}
+
+fn check_connection(flow: Option<Flow>) -> Result<(), CsError> {
+    if matches!(flow, Some(Flow::Stop(_))) { Err(CsError::Library) } else { Ok(()) }
+}
+
+/// Returns the names and addresses of nodes. A node without a name has its address instead.
+fn describe(map: &Cmap<()>, nodes: &[u32]) -> Vec<Host> {
+    let mut names = map.nodes().unwrap_or_default();
+    let host = |&id: &u32| {
+        // "r(0) ip(10.0.0.1) r(1) ip(10.0.1.1) "
+        let links = map.text(&format!("runtime.members.{id}.ip")).unwrap_or_default();
+        let address = links.split(['(', ')']).nth(3).unwrap_or_default().to_owned();
+        let name = names.remove(&id).flatten().unwrap_or_else(|| address.clone());
+        Host { id, name: Name::new(name).unwrap_or_default(), address }
+    };
+    nodes.iter().map(host).collect()
+}
+
+impl Corosync {
+    /// Connects. `CS_ERR_SECURITY` if the other end does not run as root, since any user can take corosync's socket names.
+    pub(crate) fn connect() -> Result<Corosync, CsError> {
+        let group = patiently(|| Cpg::connect(FLAG_INITIAL_TOTEM_CONF))?;
+        let map = patiently(Cmap::connect)?;
+        if group.server_uid() != Some(0) || map.server_uid() != Some(0) {
+            return Err(CsError::Security);
+        }
+        let (quorum, kind) = patiently(|| quorum::Quorum::connect(quorum::Model::V0))?;
+        Ok(Corosync {
+            group,
+            quorum,
+            has_quorum_provider: kind != 0,
+            map,
+            has_ring: false,
+            buffer: vec![0; EVENT_MAX],
+            refused: None,
+        })
+    }
+
+    pub(crate) fn node(&self) -> Result<u32, CsError> {
+        patiently(|| self.group.local_get())
+    }
+
+    /// Joins the group, and returns when the server knows the ring.
+    pub(crate) fn join(&mut self, server: &mut Server) -> Result<(), CsError> {
+        if self.has_quorum_provider {
+            patiently(|| self.quorum.track_start(track::CHANGES))?;
+        } else {
+            server.handle_quorum(Quorum::Always);
+        }
+        patiently(|| self.group.join(GroupName::new(GROUP).ok_or(CsError::NameTooLong)?))?;
+        patiently(|| {
+            self.receive(server)?;
+            if self.has_ring { Ok(()) } else { Err(CsError::TryAgain) }
+        })
+    }
+
+    pub(crate) fn group_fd(&self) -> BorrowedFd<'_> {
+        self.group.as_fd()
+    }
+
+    pub(crate) fn quorum_fd(&self) -> BorrowedFd<'_> {
+        self.quorum.as_fd()
+    }
+
+    /// Passes the group's next event to the server, if there is one.
+    pub(crate) fn receive(&mut self, server: &mut Server) -> Result<(), CsError> {
+        let flow = self.group.dispatch_next(Dispatch::All, &mut self.buffer, |event| match event {
+            Some(Event::Message { nodeid, bytes, .. }) => server.handle_packet(nodeid, &bytes, now()),
+            Some(Event::Change { members, .. }) => {
+                server.handle_group(members.iter().map(|member| member.nodeid).collect());
+            }
+            Some(Event::Totem { ring, members }) => {
+                self.has_ring = true;
+                server.handle_ring(ring.seq, describe(&self.map, members));
+            }
+            None => {}
+        });
+        check_connection(flow?)
+    }
+
+    /// Passes the next news about quorum to the server, if there are any.
+    pub(crate) fn receive_quorum(&mut self, server: &mut Server) -> Result<(), CsError> {
+        let flow = self.quorum.dispatch_next(Dispatch::All, &mut self.buffer, |event| {
+            if let quorum::Event::Quorum { quorate, ring, .. } = event {
+                server.handle_quorum(if quorate == 0 { Quorum::Lacking(ring.seq) } else { Quorum::Held(ring.seq) });
+            }
+        });
+        check_connection(flow?)
+    }
+
+    /// Sends the server's messages. Returns false if corosync has no room for all of them yet.
+    pub(crate) fn send(&mut self, server: &mut Server, now: Stamp) -> Result<bool, CsError> {
+        while let Some(packet) = self.refused.take().or_else(|| server.take_packet(PIECE_MAX, now)) {
+            match self.group.mcast(AGREED, &[&packet]) {
+                Err(CsError::TryAgain) => {
+                    self.refused = Some(packet);
+                    return Ok(false);
+                }
+                result => result?,
+            }
+        }
+        Ok(true)
+    }
+
+    /// Admits root, and the users and groups that corosync's map lists now.
+    pub(crate) fn admit(&self, user: u32, group: u32) -> Result<(), Error> {
+        if user == 0 {
+            return Ok(());
+        }
+        for (kind, id) in [("config.uid", user), ("config.gid", group), ("uid", user), ("gid", group)] {
+            match self.map.get(format!("uidgid.{kind}.{id}").as_bytes(), GET_MAX) {
+                Ok(found) if found.value == [1] => return Ok(()),
+                Ok(_) | Err(CsError::NotExist) => {}
+                Err(_) => return Err(Error::TryAgain),
+            }
+        }
+        Err(Error::Security)
+    }
+}

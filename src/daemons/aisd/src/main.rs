@@ -1,0 +1,127 @@
+//! The daemon of the AIS services. It connects `core-ais-replica` to corosync, to its clients and to the clocks.
+//!
+//! Counterpart: `aisexec` (openais 1.1.4). It keeps nothing on disk and needs no orderly end: the other nodes see it leave
+//! the group. Each call passes this loop twice, so it waits in epoll itself and has no runtime.
+#![forbid(unsafe_code)]
+
+mod clients;
+mod corosync;
+mod system;
+
+use clap::Parser;
+use clients::Clients;
+use core_ais_messages::{SOCKET, Time};
+use core_ais_replica::{Action, Identity, Server};
+use core_types::{CsError, Level};
+use corosync::Corosync;
+use nix::errno::Errno;
+use nix::sys::epoll::{Epoll, EpollCreateFlags, EpollEvent, EpollFlags};
+use std::convert::Infallible;
+use std::process::ExitCode;
+use sys_os::{LockError, LockFile};
+use system::{log, now};
+
+const PID_FILE: &str = "/run/aisd.pid";
+const MILLISECOND: Time = 1_000_000;
+/// Longest sleep, in milliseconds. With `qb.ipc_type: socket`, only an attempt to read shows that corosync has ended.
+const SLEEP_MAX: Time = 1000;
+/// Sleep after corosync has refused a message, in milliseconds.
+const RETRY_DELAY: Time = 2;
+
+/// What epoll reports. Clients have lower numbers.
+const GROUP: u64 = u64::MAX;
+const QUORUM: u64 = GROUP - 1;
+const LISTENER: u64 = GROUP - 2;
+
+/// Provides checkpoints, events, locks, message queues, membership and components to programs that use the AIS libraries
+///
+/// Runs in the foreground on each node of a corosync cluster, and logs to standard error. See aisd(8).
+#[derive(Parser)]
+#[command(version)]
+struct Arguments;
+
+/// The reason why the daemon ends.
+#[derive(Debug, thiserror::Error)]
+enum Failure {
+    #[error("Another aisd is running; its process id is in {PID_FILE}")]
+    AlreadyRunning,
+    #[error("Cannot write and lock {PID_FILE}; run aisd as root")]
+    PidFile,
+    #[error("Cannot listen on {SOCKET}: {0}")]
+    Listen(std::io::Error),
+    #[error("No connection to corosync ({0}); start corosync, and then aisd")]
+    Corosync(#[from] CsError),
+    #[error("Cannot wait for events: {0}")]
+    Poll(#[from] Errno),
+}
+
+fn main() -> ExitCode {
+    sys_os::abort_on_panic(c"aisd");
+    Arguments::parse();
+    let Err(failure) = run();
+    log(Level::Error, &failure);
+    ExitCode::FAILURE
+}
+
+fn run() -> Result<Infallible, Failure> {
+    let _lock = LockFile::acquire(PID_FILE.as_ref()).map_err(|error| match error {
+        LockError::AlreadyRunning => Failure::AlreadyRunning,
+        _ => Failure::PidFile,
+    })?;
+    let mut corosync = Corosync::connect()?;
+    let identity =
+        Identity { node: corosync.node()?, incarnation: sys_os::random() as u64, boot_time: system::boot_time() };
+    let mut server = Server::new(identity, system::processes);
+    corosync.join(&mut server)?;
+    let epoll = Epoll::new(EpollCreateFlags::EPOLL_CLOEXEC)?;
+    let mut clients = Clients::listen(&epoll).map_err(Failure::Listen)?;
+    for (fd, token) in [(corosync.group_fd(), GROUP), (corosync.quorum_fd(), QUORUM), (clients.fd(), LISTENER)] {
+        epoll.add(fd, EpollEvent::new(EpollFlags::EPOLLIN, token))?;
+    }
+    sys_os::notify_ready();
+    let mut events = [EpollEvent::empty(); 64];
+    loop {
+        carry_out(&mut server, &mut clients);
+        let time = now();
+        let longest = if corosync.send(&mut server, time)? { SLEEP_MAX } else { RETRY_DELAY };
+        let left = server.deadline(time).saturating_sub(time.steady).saturating_add(MILLISECOND - 1) / MILLISECOND;
+        let count = match epoll.wait(&mut events, left.clamp(0, longest) as u16) {
+            Err(Errno::EINTR) => continue,
+            result => result?,
+        };
+        if count == 0 {
+            corosync.receive_quorum(&mut server)?;
+        }
+        for event in &events[..count] {
+            match event.data() {
+                GROUP => corosync.receive(&mut server)?,
+                QUORUM => corosync.receive_quorum(&mut server)?,
+                LISTENER => clients.accept(|user, group| corosync.admit(user, group)),
+                client => clients.serve(client, &mut server),
+            }
+        }
+    }
+}
+
+/// Carries out the server's actions, and those that follow from sessions that end meanwhile.
+fn carry_out(server: &mut Server, clients: &mut Clients) {
+    loop {
+        server.tick(now());
+        for action in server.take_actions() {
+            match action {
+                Action::Answer(session, answer) => clients.answer(session, &answer),
+                Action::Ring(session) => clients.ring(session),
+                Action::Evict(session) => clients.evict(session),
+                Action::Notice(line) => log(Level::Notice, &line),
+                Action::Warning(line) => log(Level::Warning, &line),
+            }
+        }
+        let ended = clients.take_ended();
+        if ended.is_empty() {
+            return;
+        }
+        for session in ended {
+            server.close_session(session);
+        }
+    }
+}
