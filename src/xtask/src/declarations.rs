@@ -60,7 +60,12 @@ fn last_identifier(text: &str) -> String {
 
 /// Returns the declarations of `include/corosync/NAME`.
 pub(crate) fn of_header(name: &str) -> Result<Vec<Declaration>> {
-    let path = layout::root().join("include/corosync").join(name);
+    of_header_in("corosync", name)
+}
+
+/// Returns the declarations of `include/FOLDER/NAME`.
+pub(crate) fn of_header_in(folder: &str, name: &str) -> Result<Vec<Declaration>> {
+    let path = layout::root().join("include").join(folder).join(name);
     let text = fs::read_to_string(&path).map_err(|error| format!("{}: {error}", path.display()))?;
     Ok(parse_declarations(&text))
 }
@@ -68,7 +73,7 @@ pub(crate) fn of_header(name: &str) -> Result<Vec<Declaration>> {
 /// Returns whether a line declares nothing: conditions, includes, and the braces for C++ around everything.
 fn is_boilerplate(line: &str) -> bool {
     let conditions = ["#if", "#else", "#endif", "#include"];
-    conditions.iter().any(|word| line.starts_with(word)) || line == "extern \"C\" {"
+    conditions.iter().any(|word| line.starts_with(word)) || line.contains("extern \"C\"")
 }
 
 /// Returns the declarations in a header's text. Each must be followed by an empty line.

@@ -22,17 +22,48 @@ const HEADERS: [(&str, &str, &str); 7] = [
 /// A page: its file name and its text.
 pub(crate) type Page = (String, String);
 
+/// The services of AIS. `Ckpt` has the header `saCkpt.h` and the library `SaCkpt`.
+const AIS_SERVICES: [&str; 7] = ["Amf", "Ckpt", "Clm", "Evt", "Lck", "Msg", "Tmr"];
+
+/// Headers with the same conventions.
+struct Family {
+    /// Their folder in `include`.
+    folder: &'static str,
+    /// The header with the types that all of them use.
+    common: &'static str,
+    /// The result of a successful call.
+    success: &'static str,
+}
+
+const COROSYNC: Family = Family { folder: "corosync", common: "corotypes.h", success: "CS_OK" };
+const AIS: Family = Family { folder: "openais", common: "saAis.h", success: "SA_AIS_OK" };
+
+impl Family {
+    /// Returns the pages of one header's functions.
+    fn pages(&self, header: &str, library: &str, overview: &str) -> Result<Vec<Page>> {
+        let common = declarations::of_header_in(self.folder, self.common)?;
+        let own = declarations::of_header_in(self.folder, &format!("{header}.h"))?;
+        let writer = Writer { family: self, header, library, overview, own: &own, common: &common };
+        let functions = own.iter().filter(|declaration| !declaration.functions().is_empty());
+        Ok(functions.map(|declaration| writer.format_page(declaration)).collect())
+    }
+}
+
 /// Returns the pages of all functions.
 pub(crate) fn pages() -> Result<Vec<Page>> {
-    let common = declarations::of_header("corotypes.h")?;
     let mut pages = Vec::new();
     for (header, library, overview) in HEADERS {
-        let own = declarations::of_header(&format!("{header}.h"))?;
-        let writer = Writer { header, library, overview, own: &own, common: &common };
-        let functions = own.iter().filter(|declaration| !declaration.functions().is_empty());
-        pages.extend(functions.map(|declaration| writer.format_page(declaration)));
+        pages.extend(COROSYNC.pages(header, library, overview)?);
+    }
+    for service in AIS_SERVICES {
+        pages.extend(AIS.pages(&format!("sa{service}"), &format!("Sa{service}"), "ais_overview(3)")?);
     }
     Ok(pages)
+}
+
+/// Returns whether a line of a comment begins the description of an error.
+fn is_error(line: &str) -> bool {
+    (line.starts_with("CS_ERR_") || line.starts_with("SA_AIS_ERR_")) && line.contains(':')
 }
 
 /// A comment, split into the parts of a page.
@@ -48,17 +79,15 @@ impl CommentParts {
     fn parse(comment: &[String]) -> CommentParts {
         let mut blocks: Vec<String> = vec![String::new()];
         for line in comment {
-            let error = line.starts_with("CS_ERR_") && line.contains(':');
             match blocks.last_mut() {
-                _ if line.is_empty() || error => blocks.push(line.clone()),
+                _ if line.is_empty() || is_error(line) => blocks.push(line.clone()),
                 Some(last) if last.is_empty() => last.push_str(line),
                 Some(last) => *last = format!("{last} {line}"),
                 None => {}
             }
         }
         blocks.retain(|block| !block.is_empty());
-        let (errors, mut paragraphs): (Vec<_>, Vec<_>) =
-            blocks.into_iter().partition(|block| block.starts_with("CS_ERR_") && block.contains(':'));
+        let (errors, mut paragraphs): (Vec<_>, Vec<_>) = blocks.into_iter().partition(|block| is_error(block));
         let title = paragraphs.first().map(|text| first_sentence(text)).unwrap_or_default();
         if paragraphs.first().is_some_and(|text| text.trim_end_matches('.') == title) && paragraphs.len() > 1 {
             paragraphs.remove(0);
@@ -83,8 +112,9 @@ fn to_sentence(text: &str) -> String {
     first + letters.as_str() + if text.ends_with('.') { "" } else { "." }
 }
 
-/// A formatter for the pages of one header. `own` has that header's declarations, `common` those of `corotypes.h`.
+/// A formatter for the pages of one header. `own` has that header's declarations, `common` those that its family shares.
 struct Writer<'a> {
+    family: &'a Family,
     header: &'a str,
     library: &'a str,
     overview: &'a str,
@@ -99,8 +129,9 @@ impl Writer<'_> {
         let name = names.first().cloned().unwrap_or_default();
         let parts = CommentParts::parse(&declaration.comment);
         let mut text = format!(
-            ".\\\" SPDX-License-Identifier: LGPL-2.1-or-later\n.\\\" Made from corosync/{}.h.\n.TH {} 3 \"\" \"Systole\" \
+            ".\\\" SPDX-License-Identifier: LGPL-2.1-or-later\n.\\\" Made from {}/{}.h.\n.TH {} 3 \"\" \"Systole\" \
              \"Programming\"\n",
+            self.family.folder,
             self.header,
             name.to_uppercase()
         );
@@ -113,7 +144,7 @@ impl Writer<'_> {
         );
         let linked = format!("lib{0} (\\-l{0}, pkg\\-config lib{0})\n", self.library);
         append_section(&mut text, "LIBRARY", &linked);
-        let included = format!(".nf\n.B #include <corosync/{}.h>\n.PP\n", self.header);
+        let included = format!(".nf\n.B #include <{}/{}.h>\n.PP\n", self.family.folder, self.header);
         let source = declaration.source.replace("extern ", "");
         let lines: Vec<String> = source.lines().map(|line| format!(".B \"{}\"\n", escape_c_line(line))).collect();
         append_section(&mut text, "SYNOPSIS", &format!("{included}{}.fi\n", lines.concat()));
@@ -132,7 +163,7 @@ impl Writer<'_> {
 
     /// Returns the body of the section RETURN VALUE for pairs of error name and reason.
     fn format_errors(&self, errors: &[(String, String)]) -> String {
-        let mut text = ".B CS_OK\non success, else an error, such as:\n".to_owned();
+        let mut text = format!(".B {}\non success, else an error, such as:\n", self.family.success);
         for (name, reason) in errors {
             text.push_str(&format!(".TP\n.B {name}\n{}", self.format_prose(reason)));
         }
@@ -147,7 +178,7 @@ impl Writer<'_> {
     }
 
     /// Returns roff text with the types and constants that a declaration or its comment mentions, directly or through
-    /// other types. Leaves out `cs_error_t` and typedefs of `uint64_t`, such as handles.
+    /// other types. Leaves out the error type and typedefs of `uint64_t`, such as handles.
     fn format_types(&self, declaration: &Declaration) -> String {
         let known: Vec<&Declaration> = self.own.iter().chain(self.common).collect();
         let mut chosen = vec![false; known.len()];
@@ -156,8 +187,8 @@ impl Writer<'_> {
             let words: Vec<&str> = text.split(|c: char| !(c.is_alphanumeric() || c == '_')).collect();
             for (one, chosen) in known.iter().zip(&mut chosen).filter(|(_, chosen)| !**chosen) {
                 let names = one.names();
-                let everywhere =
-                    one.source.starts_with("typedef uint64_t") || names.iter().any(|name| name == "cs_error_t");
+                let everywhere = one.source.starts_with("typedef uint64_t")
+                    || names.iter().any(|name| name == "cs_error_t" || name == "SaAisErrorT");
                 if !everywhere && names.iter().any(|name| words.contains(&name.as_str())) {
                     *chosen = true;
                     unread.push(format!("{} {}", one.source, one.comment.join(" ")));

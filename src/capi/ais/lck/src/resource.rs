@@ -1,0 +1,61 @@
+//! Resources: the names that can be locked.
+
+use crate::session::LIBRARY;
+use crate::types::*;
+use capi_ais::types::*;
+use capi_ais::{In, Out, check_flags, read_name, required};
+use core_ais_messages::Request::Lck;
+use core_ais_messages::lck::Request;
+use core_types::CsError;
+
+/// Checks the arguments of an open. Returns a function that makes the request for a new handle.
+fn prepare_open(
+    name: In<SaNameT>,
+    flags: SaLckResourceOpenFlagsT,
+) -> Result<impl FnOnce(u64) -> core_ais_messages::Request, CsError> {
+    let name = read_name(name)?;
+    let [create] = check_flags(flags, [SA_LCK_RESOURCE_CREATE])?;
+    Ok(move |handle| Lck(Request::Open { handle, name, create }))
+}
+
+capi_ffi::export! {
+    version "OPENAIS_LCK_B.01.01";
+
+    /// Opens or creates a resource. It exists while it is open or has an orphan lock. A `timeout` of 0 waits.
+    ///
+    /// SA_AIS_ERR_NOT_EXIST: no resource has this name.
+    fn saLckResourceOpen(
+        handle: SaLckHandleT,
+        name: In<SaNameT>,
+        flags: SaLckResourceOpenFlagsT,
+        timeout: SaTimeT,
+        resource: Out<SaLckResourceHandleT>,
+    ) {
+        required(resource)?.write(LIBRARY.open(handle, timeout, prepare_open(name, flags)?)?);
+        Ok(())
+    }
+
+    /// Opens a resource with the result in a callback. See saLckResourceOpen().
+    fn saLckResourceOpenAsync(
+        handle: SaLckHandleT,
+        invocation: SaInvocationT,
+        name: In<SaNameT>,
+        flags: SaLckResourceOpenFlagsT,
+    ) {
+        let request = prepare_open(name, flags)?;
+        LIBRARY.open_async(handle, invocation, |callbacks| callbacks.saLckResourceOpenCallback, request)
+    }
+}
+
+// openais exports these without a version node.
+capi_ffi::export! {
+    /// Closes a resource. Its requests end, and its locks are released unless they have SA_LCK_LOCK_ORPHAN.
+    fn saLckResourceClose(resource: SaLckResourceHandleT) {
+        LIBRARY.close(resource, Lck(Request::Close(resource)))
+    }
+
+    /// Releases a resource's orphan locks.
+    fn saLckLockPurge(resource: SaLckResourceHandleT) {
+        LIBRARY.owner(resource)?.source.run(Lck(Request::Purge(resource)))
+    }
+}

@@ -1,0 +1,82 @@
+//! Queue groups.
+
+use crate::members::list_members;
+use crate::session::LIBRARY;
+use crate::types::*;
+use capi_ais::types::*;
+use capi_ais::{Enum, In, InOut, MemberBuffer, Tracking, expect_reply, free, read_name};
+use core_ais_messages::Reply;
+use core_ais_messages::Request::Msg;
+use core_ais_messages::msg::{GroupRequest, Policy, Request};
+use core_types::CsError;
+
+/// Sends a request about a group.
+fn call(handle: SaMsgHandleT, group: In<SaNameT>, request: GroupRequest) -> Result<Reply, CsError> {
+    LIBRARY.session(handle)?.source.call(Msg(Request::Group(read_name(group)?, request)))
+}
+
+capi_ffi::export! {
+    version "OPENAIS_MSG_B.01.01";
+
+    /// Creates an empty group of queues. Messages to its name go to its members as `policy` says.
+    fn saMsgQueueGroupCreate(handle: SaMsgHandleT, group: In<SaNameT>, policy: Enum<SaMsgQueueGroupPolicyT>) {
+        let policy = match policy.get()? {
+            SaMsgQueueGroupPolicyT::SA_MSG_QUEUE_GROUP_ROUND_ROBIN => Policy::RoundRobin,
+            SaMsgQueueGroupPolicyT::SA_MSG_QUEUE_GROUP_LOCAL_ROUND_ROBIN => Policy::LocalRoundRobin,
+            SaMsgQueueGroupPolicyT::SA_MSG_QUEUE_GROUP_LOCAL_BEST_QUEUE => Policy::LocalBestQueue,
+            SaMsgQueueGroupPolicyT::SA_MSG_QUEUE_GROUP_BROADCAST => Policy::Broadcast,
+        };
+        call(handle, group, GroupRequest::Create(policy)).map(drop)
+    }
+
+    /// Adds a queue to a group.
+    ///
+    /// SA_AIS_ERR_EXIST: the queue is a member already.
+    fn saMsgQueueGroupInsert(handle: SaMsgHandleT, group: In<SaNameT>, queue: In<SaNameT>) {
+        call(handle, group, GroupRequest::Insert(read_name(queue)?)).map(drop)
+    }
+
+    /// Removes a queue from a group.
+    fn saMsgQueueGroupRemove(handle: SaMsgHandleT, group: In<SaNameT>, queue: In<SaNameT>) {
+        call(handle, group, GroupRequest::Remove(read_name(queue)?)).map(drop)
+    }
+
+    /// Deletes a group. Its queues stay, and its trackers get SA_AIS_ERR_NOT_EXIST.
+    fn saMsgQueueGroupDelete(handle: SaMsgHandleT, group: In<SaNameT>) {
+        call(handle, group, GroupRequest::Delete).map(drop)
+    }
+
+    /// Reports a group's members, now or after each change.
+    ///
+    /// `flags` and `buffer` work as in saClmClusterTrack(). Release an allocated array with
+    /// saMsgQueueGroupNotificationFree().
+    fn saMsgQueueGroupTrack(
+        handle: SaMsgHandleT,
+        group: In<SaNameT>,
+        flags: SaUint8T,
+        buffer: InOut<SaMsgQueueGroupNotificationBufferT>,
+    ) {
+        let has_callback = LIBRARY.session(handle)?.callbacks.saMsgQueueGroupTrackCallback.is_some();
+        let tracking = Tracking::new(flags, buffer, has_callback)?;
+        let found = expect_reply!(QueueGroup, call(handle, group, GroupRequest::Track(tracking.track))?);
+        let Some(buffer) = tracking.buffer else { return Ok(()) };
+        buffer.queueGroupPolicy = Enum::new(found.policy as u32);
+        // SAFETY: ais_overview(3): the array has `numberOfItems` elements
+        unsafe { buffer.store(&list_members(&found)) }
+    }
+
+    /// Ends the reports of saMsgQueueGroupTrack().
+    fn saMsgQueueGroupTrackStop(handle: SaMsgHandleT, group: In<SaNameT>) {
+        call(handle, group, GroupRequest::TrackStop).map(drop)
+    }
+}
+
+// openais exports these without a version node.
+capi_ffi::export! {
+    /// Releases an array that saMsgQueueGroupTrack() has allocated.
+    fn saMsgQueueGroupNotificationFree(handle: SaMsgHandleT, notification: *mut SaMsgQueueGroupNotificationT) {
+        LIBRARY.session(handle)?;
+        // SAFETY: saMsgQueueGroupNotificationFree(3): the library has allocated it
+        unsafe { free(notification) }
+    }
+}

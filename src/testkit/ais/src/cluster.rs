@@ -1,0 +1,173 @@
+//! Hosts that run corosync and aisd. They are counted from 0; host 0 is the node `n1` with id 1.
+
+use core_ais_messages::SOCKET;
+use std::{
+    ffi::OsStr,
+    fs::{self, File},
+    os::unix::net::UnixStream,
+    path::{Path, PathBuf},
+    process::Child,
+    thread,
+    time::{Duration, Instant},
+};
+use testkit::{
+    cluster::conf::NetworkSettings,
+    host::Host,
+    lan::{self, Disk, Lan},
+    library::{self, Folder},
+    needs,
+    pacemaker::shell,
+};
+
+const DEBIAN_COROSYNC: &str = "/usr/sbin/corosync";
+/// Time limit of a program or a wait, in seconds.
+const TIMEOUT: u32 = 120;
+/// Number of lines of each log that a failed test prints.
+const LOG_TAIL: usize = 25;
+/// The token timeout is corosync's default, which a busy machine does not exceed.
+const NETWORK: NetworkSettings = NetworkSettings { token: 3000, ..NetworkSettings::KNET };
+
+/// An implementation of corosync.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Corosync {
+    /// The installed one.
+    Debian,
+    /// The one of the test's own profile.
+    Systole,
+}
+
+impl Corosync {
+    /// Returns the daemon's path. Builds Systole's, unless `make check` has done so.
+    #[must_use]
+    pub fn program(self) -> PathBuf {
+        match self {
+            Corosync::Debian => DEBIAN_COROSYNC.into(),
+            Corosync::Systole => library::daemon("corosync"),
+        }
+    }
+}
+
+/// Returns whether this machine can run a [`Cluster`]. Otherwise reports the test as skipped.
+#[must_use]
+pub fn can_run() -> bool {
+    needs::has_files(&[DEBIAN_COROSYNC, "/usr/include/corosync/cpg.h"], "corosync libcpg-dev")
+        && lan::skip_reason().inspect(|reason| library::skipped(reason)).is_none()
+}
+
+/// Polls until a condition holds. Panics with `what` after two minutes.
+#[track_caller]
+pub fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
+    let start = Instant::now();
+    while !condition() {
+        assert!(start.elapsed().as_secs() < TIMEOUT.into(), "timed out waiting until {what}");
+        thread::sleep(Duration::from_millis(20));
+    }
+}
+
+/// Virtual hosts on one network. Dropping it ends all their processes.
+#[derive(Debug)]
+pub struct Cluster {
+    /// The hosts and their network, for splits and power losses.
+    pub lan: Lan,
+    corosync: PathBuf,
+    aisd: PathBuf,
+    /// The started programs and their logs.
+    processes: Vec<(Child, PathBuf)>,
+    folder: Folder,
+}
+
+impl Cluster {
+    /// Starts both daemons on all hosts, and waits until they form one quorate cluster.
+    #[must_use]
+    pub fn start(hosts: usize, corosync: &Path, aisd: &Path) -> Cluster {
+        let mut cluster = Cluster::boot(hosts, corosync, aisd);
+        (0..hosts).for_each(|host| cluster.start_corosync(host));
+        (0..hosts).for_each(|host| cluster.await_members(host, hosts));
+        (0..hosts).for_each(|host| cluster.start_aisd(host));
+        cluster
+    }
+
+    /// Boots the hosts without starting a daemon.
+    #[must_use]
+    pub fn boot(hosts: usize, corosync: &Path, aisd: &Path) -> Cluster {
+        let folder = Folder::new("ais-cluster");
+        let lan = Lan::start(hosts, 1, 1, &folder.0.join("disks")).expect("virtual hosts");
+        Cluster { lan, corosync: corosync.to_owned(), aisd: aisd.to_owned(), processes: Vec::new(), folder }
+    }
+
+    /// Returns a host that has power.
+    #[must_use]
+    pub fn host(&self, host: usize) -> &Host {
+        self.lan.host(host).expect("a running host")
+    }
+
+    /// Configures and starts corosync on a host, and waits until it serves clients.
+    pub fn start_corosync(&mut self, host: usize) {
+        NETWORK.install(self.host(host), &NETWORK.configuration_with(self.lan.hosts(), "")).expect("a configuration");
+        self.spawn(host, &self.corosync.clone(), &["-f"]);
+        self.await_daemon(host, |host| host.listening().expect("sockets").iter().any(|name| name == "votequorum"));
+    }
+
+    /// Starts aisd on a host, and waits until it accepts clients. Returns before a state transfer has ended.
+    pub fn start_aisd(&mut self, host: usize) {
+        self.spawn(host, &self.aisd.clone(), &[]);
+        self.await_daemon(host, |host| UnixStream::connect(host.path(SOCKET)).is_ok());
+    }
+
+    /// Boots a host again and starts both daemons.
+    pub fn restart(&mut self, host: usize) {
+        self.lan.power_on(host, Disk::Kept).expect("a virtual host");
+        self.start_corosync(host);
+        self.start_aisd(host);
+    }
+
+    /// Waits until the program that was started last is ready.
+    fn await_daemon(&mut self, host: usize, is_ready: fn(&Host) -> bool) {
+        wait_until(&format!("the daemon on host {host} is ready"), || {
+            let (process, log) = self.processes.last_mut().expect("a daemon");
+            assert!(matches!(process.try_wait(), Ok(None)), "the daemon of {} has ended", log.display());
+            is_ready(self.host(host))
+        });
+    }
+
+    /// Waits until a host's corosync counts the votes of this many nodes.
+    pub fn await_members(&self, host: usize, count: usize) {
+        let script = format!("corosync-quorumtool -s | grep -q '^Total votes: *{count} *$'");
+        wait_until(&format!("host {host} sees {count} members"), || shell(self.host(host), &script).success());
+    }
+
+    /// Starts a program in the background. Returns the file with its standard output and standard error.
+    pub fn spawn(&mut self, host: usize, program: &Path, arguments: &[&str]) -> PathBuf {
+        let name = program.file_name().unwrap_or_default().display();
+        let log = self.folder.0.join(format!("{}-{name}-{}.log", lan::host_name(host), self.processes.len()));
+        let output = File::create(&log).expect("a temporary file");
+        let mut command = self.host(host).command(program);
+        command.args(arguments).stdout(output.try_clone().expect("a descriptor")).stderr(output);
+        self.processes.push((command.spawn().expect("nsenter runs"), log.clone()));
+        log
+    }
+
+    /// Runs a program that must succeed within two minutes. Returns its standard output.
+    #[track_caller]
+    pub fn run(&self, host: usize, program: &Path, arguments: &[&str]) -> String {
+        let command: Vec<&OsStr> =
+            std::iter::once(program.as_os_str()).chain(arguments.iter().map(OsStr::new)).collect();
+        let outcome = self.host(host).run(None, TIMEOUT, &command).expect("nsenter runs");
+        assert!(outcome.success(), "{command:?}: {}\n{}{}", outcome.status, outcome.stdout, outcome.stderr);
+        outcome.stdout
+    }
+}
+
+impl Drop for Cluster {
+    fn drop(&mut self) {
+        (0..self.lan.hosts()).for_each(|host| self.lan.power_off(host));
+        for (process, log) in &mut self.processes {
+            let _ignored = process.wait(); // it has ended with its host
+            if thread::panicking() {
+                let text = fs::read_to_string(&log).unwrap_or_default();
+                let lines: Vec<&str> = text.lines().collect();
+                eprintln!("--- {}\n{}", log.display(), lines[lines.len().saturating_sub(LOG_TAIL)..].join("\n"));
+            }
+        }
+    }
+}

@@ -1,0 +1,10 @@
+//! Virtual hosts with corosync and aisd, and C programs that use the AIS libraries on them.
+//!
+//! A set-up that does not work panics, and a cluster prints its daemons' logs when its test fails.
+#![forbid(unsafe_code)]
+
+mod build;
+mod cluster;
+
+pub use build::{Build, LIBRARIES, project_file};
+pub use cluster::{Cluster, Corosync, can_run, wait_until};
