@@ -35,6 +35,16 @@ pub fn shared_library(soname: &str, nodes: &[&str]) {
     println!("cargo:rustc-cdylib-link-arg=-Wl,--version-script={}", script.display());
 }
 
+/// Makes the loader load another library with the one that is being built. It need not exist yet: the linker gets an empty one
+/// with this SONAME.
+pub fn needs_soname(soname: &str) {
+    let empty = PathBuf::from(std::env::var_os("OUT_DIR").expect("cargo sets OUT_DIR")).join(soname);
+    let mut linker = Command::new(std::env::var_os("RUSTC_LINKER").unwrap_or_else(|| "cc".into()));
+    linker.args(["-shared", "-nostdlib", &format!("-Wl,-soname,{soname}"), "-xc", "/dev/null", "-o"]).arg(&empty);
+    assert!(linker.status().is_ok_and(|status| status.success()), "{linker:?} fails");
+    println!("cargo:rustc-cdylib-link-arg=-Wl,--push-state,--no-as-needed,{},--pop-state", empty.display());
+}
+
 /// Returns readelf's list of the symbols in the system's libcpg, or `None` if there is no such library. Programs of
 /// every corosync load libraries without the newer nodes, so that is the safe choice.
 fn read_libcpg_symbols() -> Option<String> {

@@ -1,7 +1,7 @@
 //! The two generations of pacemaker's libraries. The crates in `capi/pacemaker-3` build the sources in `capi/pacemaker` again,
 //! with the option `pacemaker_3`.
 
-use std::{env, path::PathBuf, process::Command};
+use std::{env, path::PathBuf};
 
 /// Each library with the numbers of its SONAMEs in pacemaker 2.1 and 3.0.
 const MAJORS: [(&str, u32, u32); 8] = [
@@ -61,15 +61,6 @@ impl Pacemaker {
 
     /// Makes the loader load another of pacemaker's libraries with this one.
     pub fn needs(&self, name: &str) {
-        self.needs_soname(&self.soname(name));
-    }
-
-    /// Does the same for any library. It need not exist yet: the linker gets an empty one with this SONAME.
-    pub fn needs_soname(&self, soname: &str) {
-        let empty = PathBuf::from(env::var_os("OUT_DIR").expect("cargo sets OUT_DIR")).join(soname);
-        let mut linker = Command::new(env::var_os("RUSTC_LINKER").unwrap_or_else(|| "cc".into()));
-        linker.args(["-shared", "-nostdlib", &format!("-Wl,-soname,{soname}"), "-xc", "/dev/null", "-o"]).arg(&empty);
-        assert!(linker.status().is_ok_and(|status| status.success()), "{linker:?} fails");
-        println!("cargo:rustc-cdylib-link-arg=-Wl,--push-state,--no-as-needed,{},--pop-state", empty.display());
+        crate::needs_soname(&self.soname(name));
     }
 }

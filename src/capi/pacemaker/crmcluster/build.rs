@@ -3,5 +3,5 @@
 fn main() {
     let library = capi_build::Pacemaker::library("crmcluster");
     library.needs("crmcommon");
-    library.needs_soname("libcpg.so.4");
+    capi_build::needs_soname("libcpg.so.4");
 }
