@@ -37,7 +37,7 @@ pub(crate) const DEB: [Requirement; 3] =
     [require("dpkg-shlibdeps", "dpkg-dev"), require("strip", "binutils"), require("libplumb.so.2", "libplumb2")];
 
 /// What tests and benchmarks need.
-pub(crate) const CHECK: [Requirement; 30] = [
+pub(crate) const CHECK: [Requirement; 31] = [
     require("init", "systemd-sysv"),
     require("corosync", "corosync"),
     require("ip", "iproute2"),
@@ -66,6 +66,7 @@ pub(crate) const CHECK: [Requirement; 30] = [
     require("valgrind", "valgrind"),
     require("/usr/include/uuid/uuid.h", "uuid-dev"),
     require("/usr/libexec/heartbeat/heartbeat", "heartbeat"),
+    require("ifconfig", "net-tools"),
     require("/usr/include/heartbeat/hb_api.h", "libheartbeat2-dev"),
     require("/usr/include/heartbeat/ha_msg.h", "cluster-glue-dev"),
 ];

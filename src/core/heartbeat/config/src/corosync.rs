@@ -27,7 +27,7 @@ pub enum CorosyncLinks<'a> {
 impl Config {
     /// Returns the nodes with their ids in corosync. Ids follow the names, because the order in ha.cf may differ
     /// between nodes.
-    pub fn node_ids(&self) -> impl Iterator<Item = (&NodeName, u32)> {
+    fn node_ids(&self) -> impl Iterator<Item = (&NodeName, u32)> {
         let mut nodes: Vec<_> = self.nodes.iter().collect();
         nodes.sort();
         nodes.into_iter().zip(1..)

@@ -3,7 +3,7 @@
 use std::fmt;
 
 /// An error or a warning, shown as `FILE:LINE: REASON`. It never contains a key or a fence device's parameters.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Problem {
     file: String,
     line: Option<usize>,

@@ -1,0 +1,79 @@
+//! Looks up the facts about this machine that a conversion needs.
+
+use core_hb_convert::{Script, System};
+use std::fs::File;
+use std::io::Read;
+use std::net::{IpAddr, ToSocketAddrs};
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+/// cluster-glue's program for fence plugins.
+const STONITH: &str = "/usr/sbin/stonith";
+/// Maximum size of a file in bytes.
+const FILE_MAX: u64 = 16 << 20;
+
+/// This machine.
+pub(crate) struct Machine {
+    scripts: PathBuf,
+}
+
+impl Machine {
+    /// Returns the machine with this folder for Heartbeat's configuration.
+    pub(crate) fn new(configuration: &Path) -> Machine {
+        Machine { scripts: configuration.join("resource.d") }
+    }
+}
+
+impl System for Machine {
+    fn host_name(&self) -> String {
+        nix::sys::utsname::uname().map(|names| names.nodename().to_string_lossy().into()).unwrap_or_default()
+    }
+
+    fn addresses(&self, interface: &str) -> Vec<IpAddr> {
+        let all = nix::ifaddrs::getifaddrs().into_iter().flatten();
+        let own = all.filter(|entry| entry.interface_name == interface).filter_map(|entry| entry.address);
+        own.filter_map(|address| match address.as_sockaddr_in() {
+            Some(address) => Some(address.ip().into()),
+            None => Some(address.as_sockaddr_in6()?.ip().into()),
+        })
+        .collect()
+    }
+
+    fn resolve(&self, host: &str) -> Vec<IpAddr> {
+        (host, 0).to_socket_addrs().into_iter().flatten().map(|address| address.ip()).collect()
+    }
+
+    fn script(&self, name: &str) -> Option<Script> {
+        let name = name.trim_start_matches('/'); // Heartbeat appends even such a name to the folder
+        let own = self.scripts.join(name);
+        if is_executable(&own) {
+            return Some(Script::Resource(core_types::text::from_vec(self.read(&own).unwrap_or_default())));
+        }
+        is_executable(&Path::new("/etc/init.d").join(name)).then_some(Script::Init)
+    }
+
+    fn plugin_parameters(&self, plugin: &str) -> Result<Vec<String>, String> {
+        let output = Command::new(STONITH).args(["-t", plugin, "-n"]).output();
+        let output = output.map_err(|error| format!("cannot run {STONITH}: {error}; install cluster-glue"))?;
+        // For a missing external plugin, the program succeeds without output.
+        if !output.status.success() || (plugin.contains('/') && output.stdout.trim_ascii().is_empty()) {
+            return Err("unknown fence plugin; stonith -L lists the installed ones".into());
+        }
+        Ok(String::from_utf8_lossy(&output.stdout).split_whitespace().map(String::from).collect())
+    }
+
+    fn read(&self, file: &Path) -> Result<Vec<u8>, String> {
+        let mut content = Vec::new();
+        match File::open(file).and_then(|opened| opened.take(FILE_MAX + 1).read_to_end(&mut content)) {
+            Ok(size) if size as u64 > FILE_MAX => Err(format!("{} has more than {FILE_MAX} bytes", file.display())),
+            Ok(_) => Ok(content),
+            Err(error) => Err(format!("cannot read {}: {error}", file.display())),
+        }
+    }
+}
+
+/// Returns whether a path leads to a file that may be executed.
+fn is_executable(path: &Path) -> bool {
+    path.metadata().is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
+}

@@ -1,0 +1,69 @@
+//! Runs pacemaker over Heartbeat's media, configured only by ha.cf.
+
+use crate::hosts::{self, ADDRESS, await_address, has_address};
+use test_heartbeat::{Cluster, Origin, ha_cf};
+
+const HA_CF: &str = "keepalive 500ms\ndeadtime 5\ninitdead 30\npacemaker on\n\
+    ucast e0 10.77.0.1\nucast e0 10.77.0.2\nmcast e1 239.0.0.7 694 1 0\n";
+
+/// Returns a configuration with an address that prefers n1.
+fn configuration() -> String {
+    format!(
+        r#"<configuration>
+             <resources>
+               <primitive id="address" class="ocf" provider="heartbeat" type="IPaddr2">
+                 <instance_attributes id="a"><nvpair id="ip" name="ip" value="{ADDRESS}"/></instance_attributes>
+               </primitive>
+             </resources>
+             <constraints><rsc_location id="home" rsc="address" node="n1" score="10"/></constraints>
+           </configuration>"#
+    )
+}
+
+/// Waits until the same membership of pacemaker has both nodes.
+fn await_pair(cluster: &Cluster) {
+    for host in [0, 1] {
+        cluster.await_success(host, "crm_mon -1 | grep -F 'Online: [ n1 n2 ]'");
+    }
+}
+
+/// Checks that corosync runs without a socket that could send a packet.
+fn assert_only_heartbeat_has_network_sockets(cluster: &Cluster, host: usize) {
+    let network = cluster.output(host, "ss --all --numeric --processes --udp --tcp --raw --packet");
+    assert!(network.contains("\"heartbeat\"") && !network.contains("\"corosync\""), "{network}");
+    assert!(cluster.output(host, "ss --all --processes --unix").contains("\"corosync\""));
+}
+
+#[test]
+fn address_survives_a_split_a_clean_stop_and_a_power_loss() {
+    let Some(mut cluster) = hosts::boot() else { return };
+    cluster.configure(&(ha_cf(2) + HA_CF), "");
+    (0..2).for_each(|host| hosts::install_systole(&cluster, host));
+    (0..2).for_each(|host| cluster.start(host, Origin::Systole));
+    await_pair(&cluster);
+    cluster.output(0, "crm_attribute -n stonith-enabled -v false && corosync-cfgtool -R");
+    cluster.output(0, &format!("cibadmin --modify --xml-text '{}'", configuration()));
+    await_address(&cluster, 0);
+    (0..2).for_each(|host| assert_only_heartbeat_has_network_sockets(&cluster, host));
+
+    cluster.lan().split(&[0]);
+    await_address(&cluster, 1);
+    cluster.lan().heal_all();
+    await_pair(&cluster);
+    cluster.await_success(1, &format!("! {}", has_address()));
+    await_address(&cluster, 0);
+
+    cluster.stop(0);
+    cluster.output(0, &format!("! {} && ! pgrep -r D,R,S 'corosync|pacemaker'", has_address()));
+    await_address(&cluster, 1);
+    cluster.start(0, Origin::Systole);
+    await_address(&cluster, 0);
+    cluster.output(1, &format!("! {}", has_address()));
+
+    cluster.power_off(0);
+    await_address(&cluster, 1);
+
+    // Without Heartbeat, corosync would take itself for the last node.
+    cluster.output(1, "kill -KILL $(cat /run/heartbeat.pid)");
+    cluster.await_success(1, "! pgrep -r D,R,S -x corosync");
+}
