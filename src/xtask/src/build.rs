@@ -1,6 +1,6 @@
 //! Builds the libraries and programs: all of them for release, or those of the demo.
 
-use crate::{Result, crates::Crates, generation::standalone_products, layout, packages, run};
+use crate::{Result, crates::Crates, families, generation::standalone_products, layout, packages, run};
 use std::{env, path::PathBuf, process::Command};
 
 /// Builds for release. Cargo shows the progress.
@@ -14,7 +14,11 @@ pub(crate) fn build() -> Result<()> {
 
 /// Returns cargo's options for the crates of all programs and C libraries.
 pub(crate) fn all_packages() -> Result<Vec<String>> {
-    let products = layout::libraries().map(|(name, _)| name).chain(layout::programs()).map(str::to_owned);
+    let products = layout::libraries()
+        .map(|(name, _)| name)
+        .chain(layout::programs())
+        .chain(families::products())
+        .map(str::to_owned);
     packages_making(&products.chain(standalone_products()).collect::<Vec<_>>())
 }
 
@@ -27,7 +31,8 @@ fn packages_making(products: &[impl AsRef<str>]) -> Result<Vec<String>> {
 pub(crate) fn build_for_demo() -> Result<()> {
     let libraries = layout::LIBRARIES.into_iter().map(|(name, _)| name);
     let products: Vec<&str> = libraries.chain(layout::DAEMONS).chain(layout::TOOLS).collect();
-    run::run(&mut cargo_build("demo", packages_making(&products)?)?)
+    // The only default feature is corosync's transport over Heartbeat.
+    run::run(cargo_build("demo", packages_making(&products)?)?.arg("--no-default-features"))
 }
 
 /// Returns the command that builds these crates, and nothing else.
@@ -60,10 +65,11 @@ fn remap_source_paths(cargo: &mut Command) -> Result<()> {
 pub(crate) fn release_folder() -> Result<PathBuf> {
     let release = layout::target()?.join("release");
     let libraries = layout::libraries()
+        .chain(families::libraries())
         .map(|(name, _)| name.to_owned())
         .chain(standalone_products())
         .map(|name| release.join(format!("lib{name}.so")));
-    let files = libraries.chain(layout::programs().map(|name| release.join(name)));
+    let files = libraries.chain(layout::programs().chain(families::executables()).map(|name| release.join(name)));
     let missing: Vec<String> = files.filter(|path| !path.exists()).map(|path| path.display().to_string()).collect();
     if missing.is_empty() {
         Ok(release)

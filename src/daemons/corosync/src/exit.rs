@@ -6,7 +6,7 @@ pub(crate) const CONFIG: i32 = 8;
 pub(crate) const LOG_CONFIG: i32 = 7;
 /// fork(2) failed.
 pub(crate) const FORK: i32 = 4;
-/// Totem could not be started.
+/// Totem could not be started, or has lost its transport.
 pub(crate) const FATAL: i32 = 15;
 /// The daemon cannot change to the state directory.
 pub(crate) const STATE_DIR: i32 = 16;

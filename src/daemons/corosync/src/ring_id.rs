@@ -4,7 +4,6 @@
 //! A busy disk may take longer to sync than the token timeout. So a thread stores numbers ahead. After a crash, the
 //! next start continues above all stored numbers. An orderly end stores the last used number.
 
-use crate::state_file;
 use core_types::NodeId;
 use std::fs;
 use std::io;
@@ -90,7 +89,7 @@ fn file_name(node: NodeId) -> String {
 
 /// Stores a number. Once this returns, the number survives a crash.
 fn store(directory: &Path, node: NodeId, seq: u64) -> io::Result<()> {
-    state_file::store(directory, &file_name(node), 0o600, &seq.to_ne_bytes())
+    sys_os::store_file(directory, &file_name(node), 0o600, &seq.to_ne_bytes())
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use crate::daemon::Daemon;
 use crate::network::FRAME_MAX;
 use crate::reload::RunningConfig;
 use crate::shell::DaemonShell;
-use crate::{clock, ipc, pauses, reload};
+use crate::{clock, exit, ipc, pauses, reload};
 use core_config::TransportKind;
 use core_engine::{Engine, Shell};
 use core_service::Request;
@@ -37,7 +37,7 @@ pub(crate) async fn run(daemon: Rc<Daemon>, mut running: RunningConfig, mut sign
         spawn_local(listen(daemon.clone(), service, server));
     }
     spawn_local(flush_clients(daemon.clone()));
-    if running.totem.transport != TransportKind::Knet {
+    if matches!(running.totem.transport, TransportKind::Udp | TransportKind::Udpu) {
         spawn_local(watch_interface(daemon.clone(), running.totem.timers.downcheck));
     }
     spawn_local(pauses::watch(daemon.clone(), running.totem.timers.token));
@@ -178,6 +178,11 @@ fn handle_frames(engine: &mut Engine, shell: &mut DaemonShell, buffer: &mut [u8]
         match received {
             Ok(Received::Frame(length)) => engine.handle_frame(shell, &buffer[..length]),
             Ok(Received::Busy) => {}
+            Err(error) if shell.io.network.is_connection() => {
+                shell.log("TOTEM", Level::Error, format_args!("Lost the connection to Heartbeat: {error}"));
+                shell.requests.push_back(Request::Exit(exit::FATAL));
+                return false;
+            }
             Ok(Received::Nothing) | Err(_) => return false,
         }
     }

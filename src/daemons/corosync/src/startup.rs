@@ -198,6 +198,7 @@ impl Configured {
             core_config::TransportKind::Knet => "Kronosnet",
             core_config::TransportKind::Udpu => "UDP/IP Unicast",
             core_config::TransportKind::Udp => "UDP/IP Multicast",
+            core_config::TransportKind::Heartbeat => "Heartbeat",
         };
         self.logger.log("TOTEM", Level::Notice, format_args!("Initializing transport ({name})."));
         let nodeid = self.totem.nodeid;

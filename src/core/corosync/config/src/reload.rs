@@ -147,6 +147,7 @@ fn validate_and_apply(
         lines.push(("CFG", Level::Error, format!("{what}: {}", sources.locate(error))));
         CsError::InvalidParam
     };
+    config.add_unused_addresses(new).map_err(|error| refuse(lines, "Configuration is not valid", error))?;
     // Like the reference, ignore the warnings of a reload.
     config.reread_links(new, system, &mut Vec::new());
     let members = config.read_members(new, system).and_then(|()| check_unchanged(&config, running, lines));

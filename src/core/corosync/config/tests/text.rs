@@ -97,3 +97,14 @@ fn errors_name_the_key_that_the_user_wrote_and_its_line() {
         assert!(message.contains(&format!("corosync.conf:{line}")) && message.contains(key), "{new}: {message}");
     }
 }
+
+#[test]
+fn nodes_over_heartbeat_need_an_id_but_no_address() {
+    let text = "totem {\nversion: 2\ntransport: heartbeat\n}\n\
+                nodelist {\nnode {\nname: n0\nnodeid: 1\n}\nnode {\nname: n1\nnodeid: 2\n}\n}\n";
+    let map = read(text.as_bytes()).unwrap();
+    assert_eq!(map.u32("nodelist.local_node_pos"), Some(1));
+    assert_eq!(map.text("nodelist.node.0.ring0_addr"), Some("0.0.0.0"));
+    let error = error_message(text.replace("nodeid: 1\n", "").as_bytes());
+    assert!(error.contains("explicit nodeid for node 'n0'") && error.contains("corosync.conf:7"), "{error}");
+}

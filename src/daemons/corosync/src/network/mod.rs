@@ -1,5 +1,7 @@
 //! Runs the transport below totem and reports the state of its links to services.
 
+#[cfg(feature = "heartbeat")]
+mod heartbeat;
 mod knet;
 mod multicast;
 mod status;
@@ -34,6 +36,8 @@ enum Transport {
     Knet(Knet),
     Udpu(Unicast),
     Udp(Multicast),
+    #[cfg(feature = "heartbeat")]
+    Heartbeat(Box<heartbeat::Heartbeat>),
 }
 
 /// The transport, with the configured nodes and the ring's members.
@@ -60,6 +64,10 @@ impl Network {
             TransportKind::Knet => Transport::Alone,
             TransportKind::Udpu => Transport::Udpu(Unicast::open(config, lines)?),
             TransportKind::Udp => Transport::Udp(Multicast::open(config, lines)?),
+            #[cfg(feature = "heartbeat")]
+            TransportKind::Heartbeat => Transport::Heartbeat(heartbeat::Heartbeat::open(config.nodeid)?.into()),
+            #[cfg(not(feature = "heartbeat"))]
+            TransportKind::Heartbeat => return Err("This corosync was built without transport heartbeat".into()),
         };
         let local = config.nodeid;
         let mtu = config.net_mtu.saturating_sub(2 * core_totem::wire::MCAST_HEADER as u32);
@@ -98,7 +106,7 @@ impl Network {
         Ok(())
     }
 
-    /// Logs changes of links and members, and applies all changes to the transport. Transport udp ignores them.
+    /// Logs changes of links and members, and applies all changes to the transport. Only knet and udpu need them.
     fn change_transport(&mut self, config: &TotemConfig, changes: &[TransportChange], lines: &mut Lines) {
         for &change in changes {
             match change {
@@ -119,6 +127,8 @@ impl Network {
                 Transport::Knet(knet) => knet.change(config, change, lines),
                 Transport::Udpu(unicast) => unicast.change(config, change, lines),
                 Transport::Udp(_) => {}
+                #[cfg(feature = "heartbeat")]
+                Transport::Heartbeat(_) => {}
             }
         }
     }
@@ -128,7 +138,7 @@ impl Network {
         match &mut self.transport {
             Transport::Knet(knet) if forget => knet.clean_crypto(config, lines),
             Transport::Knet(knet) => knet.activate_crypto(config, lines),
-            Transport::Alone | Transport::Udpu(_) | Transport::Udp(_) => {}
+            _ => {}
         }
     }
 
@@ -139,6 +149,8 @@ impl Network {
             Transport::Knet(knet) => Some(knet.links.fd()),
             Transport::Udpu(unicast) => Some(unicast.socket.as_fd()),
             Transport::Udp(multicast) => Some(multicast.socket.as_fd()),
+            #[cfg(feature = "heartbeat")]
+            Transport::Heartbeat(heartbeat) => Some(heartbeat.as_fd()),
         }
     }
 
@@ -149,15 +161,22 @@ impl Network {
             Transport::Knet(knet) => return knet.links.receive(buffer),
             Transport::Udpu(unicast) => unicast.socket.receive(buffer)?,
             Transport::Udp(multicast) => multicast.socket.receive(buffer)?,
+            #[cfg(feature = "heartbeat")]
+            Transport::Heartbeat(heartbeat) => return heartbeat.receive(buffer),
         };
         Ok(frame.map_or(Received::Nothing, |frame| Received::Frame(frame.len())))
+    }
+
+    /// Returns whether the transport is a connection, which delivers nothing more after an error.
+    pub(crate) fn is_connection(&self) -> bool {
+        !matches!(self.transport, Transport::Alone | Transport::Knet(_) | Transport::Udpu(_) | Transport::Udp(_))
     }
 
     /// Returns the next log line about links, if there is one.
     pub(crate) fn next_line(&mut self) -> Option<LogLine> {
         match &mut self.transport {
             Transport::Knet(knet) => knet.links.next_line(),
-            Transport::Alone | Transport::Udpu(_) | Transport::Udp(_) => None,
+            _ => None,
         }
     }
 
@@ -168,7 +187,7 @@ impl Network {
         match &mut self.transport {
             Transport::Udp(multicast) => multicast.check(alone, token_lost, lines),
             Transport::Udpu(unicast) => unicast.check(alone, token_lost, lines),
-            Transport::Alone | Transport::Knet(_) => false,
+            _ => false,
         }
     }
 
@@ -210,6 +229,8 @@ impl Network {
             }
             (Transport::Udp(multicast), _) => multicast.socket.send_all(frame),
             (Transport::Udpu(unicast), destination) => unicast.send(destination, frame),
+            #[cfg(feature = "heartbeat")]
+            (Transport::Heartbeat(heartbeat), destination) => heartbeat.send(destination, frame),
         };
         sent.is_ok()
     }

@@ -78,6 +78,8 @@ impl Network {
             Transport::Udp(multicast) => {
                 return Ok(self.udp_status(node, links, multicast.is_bound_to_network(), heard));
             }
+            #[cfg(feature = "heartbeat")]
+            Transport::Heartbeat(_) => return Ok(self.udp_status(node, links, true, heard)),
             Transport::Knet(knet) if node != self.local => knet.links.is_reachable(node).unwrap_or(heard),
             Transport::Knet(_) | Transport::Alone => true,
         };
@@ -103,16 +105,16 @@ impl Network {
         match &self.transport {
             Transport::Alone => Some(initial_stats()),
             Transport::Knet(knet) => knet.links.statistics(),
-            Transport::Udpu(_) | Transport::Udp(_) => None,
+            _ => None,
         }
     }
 
     /// Returns the links that knet counts: those to peers and the loopback link.
     pub(crate) fn knet_links(&self) -> Vec<(NodeId, u8)> {
         let mut links = match &self.transport {
-            Transport::Udpu(_) | Transport::Udp(_) => return Vec::new(),
             Transport::Alone => Vec::new(),
             Transport::Knet(knet) => knet.links.links(),
+            _ => return Vec::new(),
         };
         links.push((self.local, 0));
         links.sort_unstable();
@@ -122,10 +124,9 @@ impl Network {
     /// Returns knet's counters for one link, or `None` if there is no such link.
     pub(crate) fn knet_link_stats(&self, node: NodeId, link: u8) -> Option<LinkStatistics> {
         match &self.transport {
-            Transport::Udpu(_) | Transport::Udp(_) => None,
-            _ if node == self.local => (link == 0).then(loopback_stats),
-            Transport::Alone => None,
+            Transport::Alone | Transport::Knet(_) if node == self.local => (link == 0).then(loopback_stats),
             Transport::Knet(knet) => knet.links.link_statistics(node, link),
+            _ => None,
         }
     }
 }

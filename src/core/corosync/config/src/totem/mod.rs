@@ -32,6 +32,8 @@ pub enum TransportKind {
     Udpu,
     /// kronosnet (`knet`, the default).
     Knet,
+    /// The media of this node's Heartbeat (`heartbeat`). The reference lacks it.
+    Heartbeat,
 }
 
 /// The transport that knet uses for a link (`knet_transport`).
@@ -153,6 +155,7 @@ impl TotemConfig {
     pub fn read(map: &mut Map, system: &dyn SystemInfo) -> Result<(TotemConfig, Vec<Warning>), Error> {
         let mut warnings = Vec::new();
         let mut config = TotemConfig::from_scalars(map, system, &mut warnings)?;
+        config.add_unused_addresses(map)?;
         let bound = map.get("totem.interface.0.bindnetaddr").is_some();
         let listed = map.get("nodelist.node.0.ring0_addr").is_some();
         if bound && listed {
@@ -268,6 +271,7 @@ fn read_transport(map: &Map) -> Result<TransportKind, Error> {
         Some("udpu") => Ok(TransportKind::Udpu),
         Some("udp") => Ok(TransportKind::Udp),
         Some("knet") => Ok(TransportKind::Knet),
+        Some("heartbeat") => Ok(TransportKind::Heartbeat),
         None if map.get("totem.transport").is_none() => Ok(TransportKind::Knet),
         _ => Err(Error::at_key("totem.transport", "Invalid transport type. Should be udpu, udp or knet")),
     }

@@ -6,7 +6,7 @@ use crate::error::Error;
 use crate::system_info::{IpVersion, SystemInfo};
 use core_icmap::Map;
 use core_types::{INTERFACE_MAX, NodeId};
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr};
 
 /// The upper limit for knet's node ids (`KNET_MAX_HOST`). Ids must be lower.
 const KNET_HOST_MAX: u32 = 65536;
@@ -78,7 +78,10 @@ fn find_by_address(map: &Map, system: &dyn SystemInfo, addresses: &[IpAddr]) -> 
 
 /// Finds the local node in the nodelist and publishes its position (`find_local_node`).
 pub(crate) fn find_local(map: &mut Map, system: &dyn SystemInfo) -> Option<u32> {
-    let host_name = system.node_name()?;
+    let mut host_name = system.node_name()?;
+    if map.text("totem.transport") == Some("heartbeat") {
+        host_name.make_ascii_lowercase(); // as Heartbeat names its nodes
+    }
     let position = find_position_by_host_name(map, &host_name).or_else(|| {
         let addresses = system.local_addresses()?;
         find_by_interface(map, system, &addresses).or_else(|| find_by_address(map, system, &addresses))
@@ -105,6 +108,26 @@ pub(super) fn convert_nodelist_to_interface(map: &mut Map, system: &dyn SystemIn
 }
 
 impl TotemConfig {
+    /// With transport heartbeat, gives nodes without an address the unspecified one: services and their clients
+    /// recognise nodes by `ring0_addr`. Fails for a node without an id.
+    pub(crate) fn add_unused_addresses(&self, map: &mut Map) -> Result<(), Error> {
+        if self.transport != TransportKind::Heartbeat {
+            return Ok(());
+        }
+        let nodes: Vec<_> = node_names(map).map(|(position, name)| (position, name.to_owned())).collect();
+        for (position, name) in nodes {
+            if map.u32(&format!("nodelist.node.{position}.nodeid")).unwrap_or(0) == 0 {
+                let reason = format!("Transport heartbeat requires an explicit nodeid for node '{name}'");
+                return Err(Error::at_key(format!("nodelist.node.{position}.name"), reason));
+            }
+            let key = format!("nodelist.node.{position}.ring0_addr");
+            if map.get(&key).is_none() {
+                let _ignored = map.set(&key, Ipv4Addr::UNSPECIFIED.to_string()); // the name is valid
+            }
+        }
+        Ok(())
+    }
+
     /// Returns the node id generated from an IPv4 address, or `None` if this is impossible (`generate_nodeid`).
     pub(super) fn generated_nodeid(&self, system: &dyn SystemInfo, name: &str) -> Option<u32> {
         let IpAddr::V4(address) = resolve(system, name, IpVersion::V4)? else { return None };

@@ -16,6 +16,8 @@ const HOLD_MIN: u32 = 14;
 const KNET_MTU: u32 = 65536;
 /// The default maximum frame size over UDP in bytes.
 const UDP_MTU: u32 = 1500;
+/// The same over Heartbeat, whose fields and digests must fit into the same packet.
+const HEARTBEAT_MTU: u32 = 1100;
 
 /// The settings from which other timers are derived, if those are not set.
 const TOKEN_KEYS: [&str; 3] = ["totem.token_retransmit", "totem.token_retransmits_before_loss_const", "totem.token"];
@@ -58,12 +60,16 @@ impl TotemConfig {
         self.validate_for_transport(configured)?;
         self.validate_pings()?;
         if self.net_mtu == 0 {
-            self.net_mtu = if self.transport == TransportKind::Knet { KNET_MTU } else { UDP_MTU };
+            self.net_mtu = match self.transport {
+                TransportKind::Knet => KNET_MTU,
+                TransportKind::Udp | TransportKind::Udpu => UDP_MTU,
+                TransportKind::Heartbeat => HEARTBEAT_MTU,
+            };
         }
         Ok(())
     }
 
-    /// Checks that udp and udpu have only one link and no crypto. `configured` is the number of links.
+    /// Checks that other transports than knet have only one link and no crypto. `configured` is the number of links.
     fn validate_for_transport(&self, configured: usize) -> Result<(), Error> {
         if self.transport == TransportKind::Knet {
             return Ok(());
