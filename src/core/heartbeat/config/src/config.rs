@@ -17,6 +17,8 @@ pub struct Config {
     pub nodes: Vec<NodeName>,
     /// The media in the file's order, with ping nodes; at least one.
     pub media: Vec<Medium>,
+    /// The line of each medium.
+    pub media_lines: Vec<usize>,
     /// Intervals and timeouts.
     pub timers: Timers,
     /// The hops that a message may take beyond the number of nodes.
@@ -42,8 +44,6 @@ pub struct Config {
     pub rtprio: Option<u8>,
     /// Whether the daemon and its children may dump core.
     pub coredumps: bool,
-    /// The format of messages.
-    pub msgfmt: MessageFormat,
     /// The algorithm for large messages.
     pub compression: Compression,
     /// The size in bytes above which a message is large.
@@ -235,15 +235,6 @@ pub struct Logging {
     pub debug: u8,
     /// Whether invalid packets are logged.
     pub log_badpack: bool,
-}
-
-/// The value of `msgfmt`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum MessageFormat {
-    /// Lines of `name=value`.
-    Classic,
-    /// Fields with lengths.
-    Netstring,
 }
 
 /// The value of `uuidfrom`.

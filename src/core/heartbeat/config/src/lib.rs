@@ -16,8 +16,8 @@ mod problem;
 
 pub use authkeys::parse_authkeys;
 pub use config::{
-    Access, Child, Config, Failback, GenerationSource, Logging, Manager, MessageFormat, OnExit, Stonith,
-    StonithParameters, Timers, UuidSource,
+    Access, Child, Config, Failback, GenerationSource, Logging, Manager, OnExit, Stonith, StonithParameters, Timers,
+    UuidSource,
 };
 pub use corosync::{CorosyncLinks, TOTEM_CLIENT, TOTEM_FRAME};
 pub use haresources::{Group, Resource, Resources};

@@ -44,6 +44,9 @@ pub fn convert(
     let links = links::find(config, resources, &options.addresses, system)?;
     let devices = fencing::devices(config, system, &mut notes)?;
     let groups = agents::groups(resources, options, system, &mut notes)?;
+    if groups.is_empty() {
+        notes.push(Problem::new("haresources", None, "the file has no group, so the CIB has no service"));
+    }
     notes.sort();
     Ok(Conversion {
         corosync_conf: config.corosync_conf(CorosyncLinks::Knet(&links)),

@@ -40,22 +40,27 @@ pub(super) fn read_nodes(directives: &mut Directives<'_>) -> Result<Vec<NodeName
     Ok(nodes)
 }
 
-/// Reads the media. As in the reference, all media of a kind use the `udpport` or `baud` above the first of them: a
+/// Reads the media and their lines. As in the reference, all media of a kind use the `udpport` or `baud` above the first of them: a
 /// mixed pair would not communicate otherwise.
-pub(super) fn read_media(directives: &mut Directives<'_>, nodes: &[NodeName]) -> Result<Vec<Medium>, Problem> {
+pub(super) fn read_media(
+    directives: &mut Directives<'_>,
+    nodes: &[NodeName],
+) -> Result<(Vec<Medium>, Vec<usize>), Problem> {
     let ports = directives.history("udpport", values::port)?;
     let speeds = directives.history("baud", values::baud)?;
     directives.set_default("udpport", &PORT.to_string());
     directives.set_default("baud", &BAUD.to_string());
     let mut first_lines = BTreeMap::new();
-    let mut media = Vec::new();
+    let (mut media, mut lines) = (Vec::new(), Vec::new());
     directives.each(&MEDIA, |directive| {
         let first = *first_lines.entry(directive.name.clone()).or_insert(directive.line);
         let port = ports.range(..first).next_back().map_or(PORT, |(_, port)| *port);
         let baud = speeds.range(..first).next_back().map_or(BAUD, |(_, baud)| *baud);
-        parse(directive, port, baud)?.into_iter().try_for_each(|medium| add(&mut media, medium, nodes))
+        parse(directive, port, baud)?.into_iter().try_for_each(|medium| add(&mut media, medium, nodes))?;
+        lines.resize(media.len(), directive.line);
+        Ok(())
     })?;
-    Ok(media)
+    Ok((media, lines))
 }
 
 /// Adds a medium unless it is a repetition. Fails at a limit, or if a ping node's name is taken.

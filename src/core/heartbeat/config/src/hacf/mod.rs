@@ -24,13 +24,14 @@ const NO_FILE: &str = "/dev/null";
 const UNSUPPORTED: [&str; 5] = ["hbaping", "openais", "quorum_server", "rds", "tipc"];
 
 /// Parameters that the daemon only passes on to clients and scripts, with their defaults.
-const PASSED_ON: [(&str, Option<&str>); 9] = [
+const PASSED_ON: [(&str, Option<&str>); 10] = [
     ("conn_logd_time", Some("60")),
     ("coreroot", None),
     ("crm_daemon_dir", None),
     ("crmd_spawns_pengine", None),
     ("enable_config_writes", Some("on")),
     ("memreserve", Some("6500")),
+    ("msgfmt", Some("classic")),
     ("record_config_changes", Some("on")),
     ("record_pengine_inputs", Some("on")),
     ("syslogmsgfmt", Some("true")),
@@ -59,10 +60,12 @@ fn read(file: &str, mut directives: Directives<'_>) -> Result<Config, Problem> {
     let lines = directives.lines();
     read_unused(&mut directives)?;
     let nodes = media::read_nodes(&mut directives)?;
+    let (media, media_lines) = media::read_media(&mut directives, &nodes)?;
     let manager = directives.value("pacemaker", "false", values::manager)?;
     Ok(Config {
         cluster: directives.value("cluster", "linux-ha", |name| Ok(name.into()))?,
-        media: media::read_media(&mut directives, &nodes)?,
+        media,
+        media_lines,
         nodes,
         timers: read_timers(&mut directives)?,
         hopfudge: directives.value("hopfudge", "1", number(0..=u8::MAX))?,
@@ -76,7 +79,6 @@ fn read(file: &str, mut directives: Directives<'_>) -> Result<Config, Problem> {
         realtime: directives.value("realtime", "true", boolean)?,
         rtprio: directives.optional("rtprio", number(1..=99))?,
         coredumps: directives.value("coredumps", "true", boolean)?,
-        msgfmt: directives.value("msgfmt", "classic", values::message_format)?,
         compression: directives.value("compression", "zlib", values::compression)?,
         compression_threshold: 1024 * directives.value("compression_threshold", "2", number(1..=1 << 20))?,
         traditional_compression: directives.value("traditional_compression", "no", boolean)?,

@@ -1,6 +1,6 @@
 //! Parses the values of directives. An error is a description of the valid values.
 
-use crate::config::{Failback, GenerationSource, Manager, MessageFormat, UuidSource};
+use crate::config::{Failback, GenerationSource, Manager, UuidSource};
 use core_hb_message::Compression;
 use core_log::Facility;
 use std::fmt::Display;
@@ -109,11 +109,6 @@ pub(super) fn manager(text: &str) -> Parsed<Manager> {
 pub(super) fn autojoin(text: &str) -> Parsed<()> {
     one_of(text, &[("none", ())])
         .map_err(|_| "none, and a \"node\" line for each node: autojoin is not supported".into())
-}
-
-/// Parses `msgfmt`.
-pub(super) fn message_format(text: &str) -> Parsed<MessageFormat> {
-    one_of(text, &[("classic", MessageFormat::Classic), ("netstring", MessageFormat::Netstring)])
 }
 
 /// Parses `compression`.
