@@ -370,7 +370,7 @@ typedef SaUint32T saAmfCompCategoryT;
 
 #ifdef __cplusplus
 extern "C" {
-#endif // __cplusplus
+#endif
 
 /**
  * Creates a handle for availability management. `callbacks` may be null. `version` names the wanted version, and
@@ -468,6 +468,8 @@ SaAisErrorT saAmfComponentNameGet(SaAmfHandleT handle,
 /**
  * Makes the end of a process a failure of a component. It also watches `depth` levels of descendants, or all for
  * -1.
+ *
+ * Every end counts, whichever kinds `errors` names. Descendants that start later are not watched.
  */
 SaAisErrorT saAmfPmStart(SaAmfHandleT handle,
                          const SaNameT *component,
@@ -526,7 +528,7 @@ SaAisErrorT saAmfResponse(SaAmfHandleT handle,
                           SaAisErrorT result);
 
 #ifdef __cplusplus
-}  // extern "C"
-#endif  // __cplusplus
+}
+#endif
 
 #endif  /* SYSTOLE_SA_AMF_H */

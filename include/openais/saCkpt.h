@@ -179,7 +179,7 @@ typedef struct {
 
 #ifdef __cplusplus
 extern "C" {
-#endif // __cplusplus
+#endif
 
 /**
  * Creates a handle for checkpoints. `callbacks` may be null. `version` names the wanted version, and is set to
@@ -360,7 +360,7 @@ SaAisErrorT saCkptSectionOverwrite(SaCkptCheckpointHandleT checkpoint,
                                    SaSizeT size);
 
 #ifdef __cplusplus
-}  // extern "C"
-#endif  // __cplusplus
+}
+#endif
 
 #endif  /* SYSTOLE_SA_CKPT_H */

@@ -54,7 +54,8 @@ typedef struct {
 } SaClmNodeAddressT;
 
 /**
- * A node. `initialViewNumber` is the view in which it joined.
+ * A node. `initialViewNumber` is the first view in which the local aisd saw it. `bootTimestamp` is SA_TIME_UNKNOWN
+ * until the node runs aisd.
  */
 typedef struct {
     SaClmNodeIdT nodeId;
@@ -106,7 +107,7 @@ typedef struct {
 
 #ifdef __cplusplus
 extern "C" {
-#endif // __cplusplus
+#endif
 
 /**
  * Creates a handle for membership. `callbacks` may be null. `version` names the wanted version, and is set to
@@ -172,7 +173,7 @@ SaAisErrorT saClmClusterNodeGetAsync(SaClmHandleT handle,
                                      SaClmNodeIdT id);
 
 #ifdef __cplusplus
-}  // extern "C"
-#endif  // __cplusplus
+}
+#endif
 
 #endif  /* SYSTOLE_SA_CLM_H */

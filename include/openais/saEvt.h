@@ -146,7 +146,7 @@ typedef SaUint8T SaEvtEventPriorityT;
 
 #ifdef __cplusplus
 extern "C" {
-#endif // __cplusplus
+#endif
 
 /**
  * Creates a handle for events. `callbacks` may be null. `version` names the wanted version, and is set to B.1.1.
@@ -289,7 +289,7 @@ SaAisErrorT saEvtEventPublish(SaEvtEventHandleT event,
                               SaEvtEventIdT *id);
 
 #ifdef __cplusplus
-}  // extern "C"
-#endif  // __cplusplus
+}
+#endif
 
 #endif  /* SYSTOLE_SA_EVT_H */

@@ -127,7 +127,7 @@ typedef SaUint32T SaLckResourceOpenFlagsT;
 
 #ifdef __cplusplus
 extern "C" {
-#endif // __cplusplus
+#endif
 
 /**
  * Creates a handle for locks. `callbacks` may be null. `version` names the wanted version, and is set to B.3.1.
@@ -236,7 +236,7 @@ SaAisErrorT saLckResourceClose(SaLckResourceHandleT resource);
 SaAisErrorT saLckLockPurge(SaLckResourceHandleT resource);
 
 #ifdef __cplusplus
-}  // extern "C"
-#endif  // __cplusplus
+}
+#endif
 
 #endif  /* SYSTOLE_SA_LCK_H */

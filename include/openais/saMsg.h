@@ -225,7 +225,7 @@ typedef struct {
 
 #ifdef __cplusplus
 extern "C" {
-#endif // __cplusplus
+#endif
 
 /**
  * Creates a handle for message queues. `callbacks` may be null. `version` names the wanted version, and is set to
@@ -460,7 +460,7 @@ SaAisErrorT saMsgQueueCapacityThresholdsGet(SaMsgQueueHandleT queue,
                                             SaMsgQueueThresholdsT *thresholds);
 
 #ifdef __cplusplus
-}  // extern "C"
-#endif  // __cplusplus
+}
+#endif
 
 #endif  /* SYSTOLE_SA_MSG_H */

@@ -49,7 +49,7 @@ typedef struct {
 
 #ifdef __cplusplus
 extern "C" {
-#endif // __cplusplus
+#endif
 
 /**
  * Creates a handle for timers. `callbacks` may be null. `version` names the wanted version, and is set to A.1.1.
@@ -141,7 +141,7 @@ SaAisErrorT saTmrTimeGet(SaTmrHandleT handle, SaTimeT *now);
 SaAisErrorT saTmrClockTickGet(SaTmrHandleT handle, SaTimeT *tick);
 
 #ifdef __cplusplus
-}  // extern "C"
-#endif  // __cplusplus
+}
+#endif
 
 #endif  /* SYSTOLE_SA_TMR_H */

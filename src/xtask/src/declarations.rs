@@ -73,7 +73,7 @@ pub(crate) fn of_header_in(folder: &str, name: &str) -> Result<Vec<Declaration>>
 /// Returns whether a line declares nothing: conditions, includes, and the braces for C++ around everything.
 fn is_boilerplate(line: &str) -> bool {
     let conditions = ["#if", "#else", "#endif", "#include"];
-    conditions.iter().any(|word| line.starts_with(word)) || line.contains("extern \"C\"")
+    conditions.iter().any(|word| line.starts_with(word)) || line == "extern \"C\" {"
 }
 
 /// Returns the declarations in a header's text. Each must be followed by an empty line.

@@ -112,7 +112,9 @@ impl Header {
         fs::write(&file, source).expect("a temporary file");
         let mut text = Vec::new();
         cbindgen::Builder::new().with_config(config).with_src(file).generate().expect("valid Rust").write(&mut text);
-        String::from_utf8(text).expect("text")
+        // C89 has no comments with two slashes
+        let without_comment = |line: &str| format!("{}\n", line.split(" // ").next().unwrap_or(line).trim_end());
+        String::from_utf8_lossy(&text).lines().map(without_comment).collect()
     }
 }
 

@@ -2,7 +2,7 @@
 //!
 //! Answers come in any order. One of the waiting threads reads them for all, and passes that job on when it has its own.
 
-use crate::stream::Stream;
+use crate::stream::{Stream, time_left};
 use core_ais_messages::frame::{self, Reader};
 use core_ais_messages::limits::{ANSWER_GRACE, FRAME_MAX};
 use core_ais_messages::{Answer, Call, CallId, Error, Event, Mode, Outcome, Reply, Request, Role};
@@ -108,8 +108,7 @@ impl Client {
                 let answer = answer?;
                 inbox.answers.insert(answer.id, answer.outcome);
             } else {
-                let left = deadline.map_or(Some(Duration::MAX), |end| end.checked_duration_since(Instant::now()));
-                let woken = self.inbox_changed.wait_timeout(inbox, left.ok_or(Error::Library)?);
+                let woken = self.inbox_changed.wait_timeout(inbox, time_left(deadline)?);
                 inbox = woken.unwrap_or_else(PoisonError::into_inner).0;
             }
         }

@@ -4,15 +4,13 @@ use core_ais_messages::frame::{self, Reader};
 use core_ais_messages::limits::{ANSWER_GRACE, FRAME_MAX};
 use core_ais_messages::{Error, Hello, Role, SOCKET, SessionId, VERSION, Welcome};
 use nix::errno::Errno;
+use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use nix::sys::socket::{MsgFlags, recv, send};
 use std::io::ErrorKind;
 use std::net::Shutdown;
-use std::os::fd::{AsRawFd, RawFd};
+use std::os::fd::{AsFd, AsRawFd, RawFd};
 use std::os::unix::net::UnixStream;
 use std::time::{Duration, Instant};
-
-/// Time after which a reader wakes up to check its deadline.
-const READ_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A connection that aisd has accepted. Its functions return `Library` once it has ended.
 #[derive(Debug)]
@@ -26,7 +24,6 @@ impl Stream {
             ErrorKind::PermissionDenied => Error::Security,
             _ => Error::NoResources,
         })?;
-        socket.set_read_timeout(Some(READ_TIMEOUT)).map_err(|_| Error::Library)?;
         socket.set_write_timeout(Some(ANSWER_GRACE)).map_err(|_| Error::Library)?;
         let stream = Stream(socket);
         let _ignored = stream.send(&frame::encode(&Hello { version: VERSION, role })); // a refusal may be waiting
@@ -55,9 +52,12 @@ impl Stream {
     /// Waits for at least one byte, and returns the filled part of the buffer. `Library` after the deadline.
     pub(crate) fn receive<'a>(&self, buffer: &'a mut [u8], deadline: Option<Instant>) -> Result<&'a [u8], Error> {
         loop {
-            match recv(self.fd(), buffer, MsgFlags::empty()) {
+            let timeout = PollTimeout::try_from(time_left(deadline)?).unwrap_or(PollTimeout::MAX);
+            // a thread that sleeps in recv(2) would also be woken when aisd reads the request
+            let polled = poll(&mut [PollFd::new(self.0.as_fd(), PollFlags::POLLIN)], timeout);
+            match polled.and_then(|_| recv(self.fd(), buffer, MsgFlags::MSG_DONTWAIT)) {
                 Ok(length @ 1..) => return Ok(&buffer[..length]),
-                Err(Errno::EINTR | Errno::EAGAIN) if deadline.is_none_or(|end| Instant::now() < end) => {}
+                Err(Errno::EINTR | Errno::EAGAIN) => {}
                 _ => return Err(Error::Library),
             }
         }
@@ -72,4 +72,9 @@ impl Stream {
     pub(crate) fn fd(&self) -> RawFd {
         self.0.as_raw_fd()
     }
+}
+
+/// Returns the time until a deadline, or `Library` if it has passed.
+pub(crate) fn time_left(deadline: Option<Instant>) -> Result<Duration, Error> {
+    deadline.map_or(Some(Duration::MAX), |end| end.checked_duration_since(Instant::now())).ok_or(Error::Library)
 }

@@ -1,6 +1,5 @@
 //! Hosts that run corosync and aisd. They are counted from 0; host 0 is the node `n1` with id 1.
 
-use core_ais_messages::SOCKET;
 use std::{
     ffi::OsStr,
     fs::{self, File},
@@ -20,6 +19,8 @@ use testkit::{
 };
 
 const DEBIAN_COROSYNC: &str = "/usr/sbin/corosync";
+/// aisd's socket. Importing it would add the protocol to the build of xtask, and so to that of `make demo`.
+const SOCKET: &str = "/run/aisd.sock";
 /// Time limit of a program or a wait, in seconds.
 const TIMEOUT: u32 = 120;
 /// Number of lines of each log that a failed test prints.
@@ -80,18 +81,32 @@ impl Cluster {
     /// Starts both daemons on all hosts, and waits until they form one quorate cluster.
     #[must_use]
     pub fn start(hosts: usize, corosync: &Path, aisd: &Path) -> Cluster {
-        let mut cluster = Cluster::boot(hosts, corosync, aisd);
-        (0..hosts).for_each(|host| cluster.start_corosync(host));
-        (0..hosts).for_each(|host| cluster.await_members(host, hosts));
-        (0..hosts).for_each(|host| cluster.start_aisd(host));
-        cluster
+        Cluster::boot(hosts, corosync, aisd).start_all()
+    }
+
+    /// Like [`Cluster::start`], on the kernel's bridges: fast, but without network faults.
+    #[must_use]
+    pub fn start_bridged(hosts: usize, corosync: &Path, aisd: &Path) -> Cluster {
+        Cluster::on(|disks| Lan::bridged(hosts, 1, disks), corosync, aisd).start_all()
+    }
+
+    fn start_all(mut self) -> Cluster {
+        let hosts = self.lan.hosts();
+        (0..hosts).for_each(|host| self.start_corosync(host));
+        (0..hosts).for_each(|host| self.await_members(host, hosts));
+        (0..hosts).for_each(|host| self.start_aisd(host));
+        self
     }
 
     /// Boots the hosts without starting a daemon.
     #[must_use]
     pub fn boot(hosts: usize, corosync: &Path, aisd: &Path) -> Cluster {
+        Cluster::on(|disks| Lan::start(hosts, 1, 1, disks), corosync, aisd)
+    }
+
+    fn on(start_lan: impl FnOnce(&Path) -> std::io::Result<Lan>, corosync: &Path, aisd: &Path) -> Cluster {
         let folder = Folder::new("ais-cluster");
-        let lan = Lan::start(hosts, 1, 1, &folder.0.join("disks")).expect("virtual hosts");
+        let lan = start_lan(&folder.0.join("disks")).expect("virtual hosts");
         Cluster { lan, corosync: corosync.to_owned(), aisd: aisd.to_owned(), processes: Vec::new(), folder }
     }
 

@@ -1,5 +1,6 @@
 //! `make bench`: runs the same C programs on the reference and on Systole, and saves the tables in `target/bench`.
 
+mod ais;
 mod alone;
 mod cib;
 mod execd;
@@ -55,6 +56,8 @@ enum Part {
     Scheduler,
     /// The tools that agents call.
     Tools,
+    /// Calls of the AIS libraries.
+    Ais,
 }
 
 /// Measures both implementations, prints the tables and saves them.
@@ -83,6 +86,9 @@ pub(crate) fn bench(choice: &Choice) -> Result<()> {
     }
     if is_chosen(Part::Tools) {
         tools::measure(&stage)?;
+    }
+    if is_chosen(Part::Ais) {
+        ais::measure(choice.seconds, &stage.built)?;
     }
     if is_chosen(Part::Scheduler) {
         scheduler::measure("")?;

@@ -59,6 +59,8 @@ capi_ffi::export! {
 
     /// Makes the end of a process a failure of a component. It also watches `depth` levels of descendants, or all for
     /// -1.
+    ///
+    /// Every end counts, whichever kinds `errors` names. Descendants that start later are not watched.
     fn saAmfPmStart(
         handle: SaAmfHandleT,
         component: In<SaNameT>,

@@ -35,7 +35,8 @@ pub struct SaClmNodeAddressT {
     pub value: [SaUint8T; SA_CLM_MAX_ADDRESS_LENGTH],
 }
 
-/// A node. `initialViewNumber` is the view in which it joined.
+/// A node. `initialViewNumber` is the first view in which the local aisd saw it. `bootTimestamp` is SA_TIME_UNKNOWN
+/// until the node runs aisd.
 #[repr(C)]
 #[derive(Clone, Copy)]
 pub struct SaClmClusterNodeT {

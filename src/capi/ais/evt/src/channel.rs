@@ -9,9 +9,6 @@ use core_ais_messages::Request::Evt;
 use core_ais_messages::evt::{Access, Request};
 use core_types::CsError;
 
-/// The specification keeps the ids up to this one for the service itself.
-const RESERVED_ID_MAX: SaEvtEventIdT = 1000;
-
 /// Checks the arguments of an open. Returns a function that makes the request for a new handle.
 fn prepare_open(
     name: In<SaNameT>,
@@ -90,9 +87,6 @@ capi_ffi::export! {
     ///
     /// SA_AIS_ERR_NOT_EXIST: the channel retains no such event.
     fn saEvtEventRetentionTimeClear(channel: SaEvtChannelHandleT, id: SaEvtEventIdT) {
-        if id <= RESERVED_ID_MAX {
-            return Err(CsError::InvalidParam);
-        }
         LIBRARY.owner(channel)?.source.run(Evt(Request::ClearRetention(channel, id)))
     }
 }

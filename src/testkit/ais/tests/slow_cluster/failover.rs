@@ -1,0 +1,90 @@
+//! A component on three nodes under Debian's pacemaker.
+
+use crate::session::{Session, compile};
+use ais_sim::requests::{CHANGES, name};
+use core_ais_messages::amf::{self, ClusterRequest, HaState};
+use core_ais_messages::{Change, Event, Reply, Request};
+use std::fs;
+use test_ais::{Build, Cluster, wait_until};
+use testkit::pacemaker::{prepare, shell};
+
+pub(crate) const PACEMAKER: &str = "/usr/sbin/pacemakerd";
+const CALLBACKS: &str = "/run/callbacks";
+
+fn configuration(command: &str) -> String {
+    format!(
+        r#"<configuration>
+  <crm_config><cluster_property_set id="options">
+    <nvpair id="fencing" name="stonith-enabled" value="false"/>
+    <nvpair id="deadtime" name="dc-deadtime" value="2s"/>
+  </cluster_property_set></crm_config>
+  <resources><clone id="apps">
+    <meta_attributes id="meta"><nvpair id="promotable" name="promotable" value="true"/></meta_attributes>
+    <primitive id="app" class="ocf" provider="systole" type="amf">
+      <instance_attributes id="values"><nvpair id="command" name="command" value="{command} >>{CALLBACKS}"/></instance_attributes>
+      <operations><op id="active" name="monitor" interval="1s" timeout="60s" role="Promoted"/></operations>
+    </primitive>
+  </clone></resources>
+</configuration>"#
+    )
+}
+
+fn callbacks(cluster: &Cluster, host: usize) -> String {
+    fs::read_to_string(cluster.host(host).path(CALLBACKS)).unwrap_or_default()
+}
+
+fn component(host: usize) -> String {
+    format!("safComp=app,safSu={}", testkit::lan::host_name(host))
+}
+
+fn ask(request: ClusterRequest) -> Request {
+    Request::Amf(amf::Request::Cluster(request))
+}
+
+/// Waits until one of the hosts is active and the others are standby. Returns the active one, and removes it from the list.
+fn take_active(cluster: &Cluster, hosts: &mut Vec<usize>) -> usize {
+    let mut session = Session::open(cluster, hosts[0], &[]);
+    let mut has_state = |host, state| {
+        session.call(ask(ClusterRequest::HaState { component: name(&component(host)), csi: name("safCsi=app") }))
+            == Ok(Reply::HaState(state))
+    };
+    wait_until(&format!("one of the hosts {hosts:?} is active"), || {
+        hosts.rotate_left(1);
+        has_state(hosts[0], HaState::Active) && hosts[1..].iter().all(|host| has_state(*host, HaState::Standby))
+    });
+    hosts.remove(0)
+}
+
+pub(crate) fn trial(cluster: &mut Cluster, build: &Build) {
+    let agent = build.aisd().with_file_name("amf");
+    let install = format!(
+        "cd /usr/lib/ocf && mount -t tmpfs tmpfs resource.d && install -D -t resource.d/systole '{}'",
+        agent.display()
+    );
+    let mut hosts = vec![0, 1, 2];
+    for &host in &hosts {
+        prepare(cluster.host(host), &install).unwrap();
+        cluster.spawn(host, "env".as_ref(), &["PCMK_stderr=yes", PACEMAKER]);
+    }
+    cluster.host(0).write("/run/cib.xml", &configuration(compile(build, "component").to_str().unwrap())).unwrap();
+    wait_until("the CIB is changed", || shell(cluster.host(0), "cibadmin --modify --xml-file /run/cib.xml").success());
+    let first = take_active(cluster, &mut hosts);
+    assert_eq!(callbacks(cluster, first), "standby\nactive 1 ''\n");
+
+    let mut tracker = Session::open(cluster, hosts[0], &[ask(ClusterRequest::Track(name("safCsi=app"), CHANGES))]);
+    cluster.lan.power_off(first);
+    let second = take_active(cluster, &mut hosts);
+    assert_eq!(callbacks(cluster, second), format!("standby\nactive 3 '{}'\n", component(first)));
+    let Some(Event::ProtectionGroup { list, members: 2, .. }) = tracker.next_event() else {
+        panic!("no news of the loss")
+    };
+    assert_eq!((&list[0].0.component, list[0].1), (&name(&component(first)), Change::Removed));
+
+    tracker.call(ask(ClusterRequest::ReportError(name(&component(second))))).unwrap();
+    wait_until("the faulty component is restarted", || {
+        callbacks(cluster, second).contains("quiesced\nstandby\nremoved\nterminated\nstandby\n")
+    });
+    hosts.push(second);
+    let third = take_active(cluster, &mut hosts);
+    assert!(callbacks(cluster, third).contains(&format!("active 2 '{}'\n", component(second))));
+}
