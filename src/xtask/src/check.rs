@@ -5,7 +5,7 @@ use crate::{
     combinations::{self, Suite},
     deb, debian_13, drill,
     generation::{NEWER, OLDER},
-    headers, layout, packages, pages, prototypes, public_api, requirements, run,
+    headers, heartbeat_api, layout, packages, pages, prototypes, public_api, requirements, run,
     stage::{self, Stage},
     tally::{Parts, Tally},
     test_counts::Counts,
@@ -283,10 +283,11 @@ fn check_abi(tally: &mut Tally, stage: &Stage) {
     for (name, _) in layout::LIBRARIES {
         tally.record(&format!("dependencies of lib{name}"), abi::check_dependencies(stage, name));
     }
-    for library in layout::libraries() {
-        match abi::check_symbols(stage, library) {
-            Ok(()) => tally.pass(&format!("symbols of lib{}", library.0)),
-            Err(reason) => count_not_run(tally, &format!("symbols of lib{}: {reason}", library.0)),
+    let symbols = |library: (&str, &str)| (format!("symbols of lib{}", library.0), abi::check_symbols(stage, library));
+    for (name, outcome) in layout::libraries().map(symbols).chain(heartbeat_api::compare(stage)) {
+        match outcome {
+            Ok(()) => tally.pass(&name),
+            Err(reason) => count_not_run(tally, &format!("{name}: {reason}")),
         }
     }
 }

@@ -47,16 +47,17 @@ pub(crate) fn list_files(folder: &Path) -> Result<Vec<PathBuf>> {
     Ok(found)
 }
 
-/// Returns what a header gets from the files in `folder`, as items of Rust in bindgen's order. Structures come with their layouts.
-pub(crate) fn read_declarations(header: &Path, folder: &Path, flags: &[String]) -> Result<Vec<String>> {
+/// Returns what a header gets from the file or folder `source`, as items of Rust in bindgen's order. Structures come with their layouts.
+pub(crate) fn read_declarations(header: &Path, source: &Path, flags: &[String]) -> Result<Vec<String>> {
     let builder = bindgen::Builder::default()
         .header(header.to_string_lossy())
         // bindgen tries the pattern for each of GLib's declarations. With a fixed beginning, it fails at once
-        .allowlist_file(format!("{}/.*", literal(folder)))
+        .allowlist_file(format!("{}(/.*)?", literal(source)))
         // declared by other projects, and long
         .allowlist_recursively(false)
         .clang_args(flags)
         .generate_comments(false)
+        .disable_header_comment()
         .generate_inline_functions(true)
         .layout_tests(true)
         .formatter(bindgen::Formatter::None);

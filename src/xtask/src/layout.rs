@@ -2,7 +2,7 @@
 
 pub(crate) use crate::generation::major;
 use crate::{
-    Result,
+    Result, families,
     generation::{Generation, NEWER, OLDER},
 };
 use clap::Args;
@@ -111,7 +111,7 @@ pub(crate) fn names(program: &'static str) -> impl Iterator<Item = &'static str>
 /// A program that replaces nothing. It has a unit and a manual page with its name.
 pub(crate) const VIEWER: &str = "cluster-status";
 
-/// Returns all programs, daemons first.
+/// Returns all programs for corosync and pacemaker, daemons first.
 pub(crate) fn programs() -> impl Iterator<Item = &'static str> {
     DAEMONS.into_iter().chain([REMOTE_DAEMON]).chain(TOOLS).chain([VIEWER])
 }
@@ -138,6 +138,9 @@ pub(crate) struct Layout {
     mandir: String,
     #[arg(long, default_value = "")]
     unitdir: String,
+    /// Whether the libraries have a folder of their own, whatever the prefix is.
+    #[arg(skip)]
+    has_own_libdir: bool,
 }
 
 /// Returns the value of an option, or the result of `otherwise` if the option is empty.
@@ -153,6 +156,10 @@ impl Layout {
     #[cfg(test)]
     pub(crate) fn with_prefix(self, prefix: &str) -> Layout {
         Layout { prefix: prefix.to_owned(), ..self }
+    }
+    /// Returns the layout with the libraries beside Debian's, in a folder of their own.
+    pub(crate) fn with_own_libdir(self) -> Layout {
+        Layout { has_own_libdir: true, ..self }
     }
     /// Returns `--prefix`, by default `/usr`.
     pub(crate) fn prefix(&self) -> String {
@@ -178,7 +185,7 @@ impl Layout {
     /// Returns the libraries' folder. By default it is not one that the loader searches before Debian's.
     pub(crate) fn libdir(&self) -> String {
         let folder = self.multiarch();
-        let is_own = self.libdir.is_empty() && self.is_searched_first();
+        let is_own = self.has_own_libdir || self.libdir.is_empty() && self.is_searched_first();
         if is_own { format!("{folder}/{LIBRARY_FOLDER}") } else { folder }
     }
     /// Returns the folder of the libraries that only have the public API.
@@ -205,10 +212,20 @@ impl Layout {
     pub(crate) fn pacemaker_daemons(&self) -> String {
         format!("{}/lib/pacemaker", self.prefix())
     }
+    /// Returns the folder of Heartbeat's daemons.
+    pub(crate) fn heartbeat_daemons(&self) -> String {
+        format!("{}/libexec/heartbeat", self.prefix())
+    }
     /// Returns the path of a daemon or command-line program.
     pub(crate) fn program(&self, name: &str) -> String {
         let is_daemon = name.starts_with("pacemaker-") && DAEMONS.contains(&name);
-        let folder = if is_daemon { self.pacemaker_daemons() } else { self.sbindir() };
+        let folder = if is_daemon {
+            self.pacemaker_daemons()
+        } else if families::is_replacement(name) {
+            self.heartbeat_daemons()
+        } else {
+            self.sbindir()
+        };
         format!("{folder}/{name}")
     }
     /// Returns `--includedir`, by default `PREFIX/include`.

@@ -1,7 +1,7 @@
 //! Checks the manual pages: groff reports no errors, each program has a page, and none of the reference's pages is missing.
 
 use crate::{
-    Result, install,
+    Result, families, install,
     layout::{self, Layout},
     run,
 };
@@ -54,7 +54,7 @@ impl ProgramPage {
 
 /// Checks that each program has its page below `root`. The error names the first program without one.
 pub(crate) fn check_programs(root: &Path) -> Result<()> {
-    for program in layout::programs().flat_map(layout::names) {
+    for program in layout::programs().flat_map(layout::names).chain(families::programs()) {
         let path = Layout::below(root).with_destdir(&ProgramPage::find(program)?.installed_path(""));
         if !path.is_file() {
             return Err(format!("the manual page of {program} is not installed as {}", path.display()));

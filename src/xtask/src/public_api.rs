@@ -65,7 +65,7 @@ fn names_of_headers(folder: &Path) -> Result<Vec<PathBuf>> {
 }
 
 /// Fails if `found` lacks some of `expected`.
-fn lacking(what: &str, expected: &BTreeSet<String>, found: &BTreeSet<String>) -> Result<()> {
+pub(crate) fn lacking(what: &str, expected: &BTreeSet<String>, found: &BTreeSet<String>) -> Result<()> {
     let all: Vec<&str> = expected.difference(found).map(String::as_str).collect();
     if all.is_empty() {
         Ok(())
@@ -84,7 +84,8 @@ fn declarations(names: &[PathBuf], folder: &Path) -> Result<BTreeSet<String>> {
     Ok(read_declarations(&all, folder, &compiler_flags(folder)?)?.into_iter().collect())
 }
 
-fn compiler_flags(folder: &Path) -> Result<Vec<String>> {
+/// Returns the options with which a compiler finds the headers in a folder, GLib's and libxml2's.
+pub(crate) fn compiler_flags(folder: &Path) -> Result<Vec<String>> {
     let flags = run::output(Command::new("pkg-config").args(["--cflags", "glib-2.0", "libxml-2.0"]))?;
     Ok(flags.split_whitespace().map(str::to_owned).chain([format!("-I{}", folder.display())]).collect())
 }

@@ -1,9 +1,9 @@
 //! Tests the packages: each build gives the same bytes, lintian reports nothing, and on a virtual host they replace Debian's
 //! files, work, and give them back.
 
-use super::{QUICK, pack, pack_standalone, run_script};
+use super::{QUICK, pack_overlays, pack_standalone, run_script};
 use crate::{
-    Result,
+    Result, families,
     layout::{self, LIBRARY_FOLDER, Layout},
     pages::ProgramPage,
     run,
@@ -53,7 +53,7 @@ const MAY_CHANGE: [&str; 8] = [
 const FAULTS: &str = "
 dpkg --audit
 packages=$(dpkg-query --show --showformat '${db:Status-Abbrev}${source:Package} ${binary:Package}\n' |
-  sed -nE 's/^ii +(corosync|pacemaker|systole) //p')
+  sed -nE 's/^ii +(corosync|pacemaker|heartbeat|systole) //p')
 dpkg --verify $packages | grep -v ' c /' || true";
 
 /// Prints the packages, diversions and libraries of the host.
@@ -73,7 +73,7 @@ const RAISE_VERSION: &str = "
 mkdir \"$0\"
 for package in \"$@\"; do
   dpkg-deb --raw-extract \"$package\" \"$0/tree\"
-  sed -i 's/^Version: .*/&.1/' \"$0/tree/DEBIAN/control\"
+  sed -i 's/^Version: .*/&.1/; s/(= [^)]*/&.1/' \"$0/tree/DEBIAN/control\"
   dpkg-deb -Znone --root-owner-group --build \"$0/tree\" \"$0/$(basename \"$package\")\"
   rm -r \"$0/tree\"
 done";
@@ -81,7 +81,7 @@ done";
 /// Tries to install a daemon's package without its end. dpkg fails after the package's first script.
 const INSTALL_DAMAGED: &str = "
 for package in \"$0\" \"$@\"; do
-  case \"$package\" in *-libs_*) continue ;; esac
+  case \"$package\" in *-libs_* | *-dev_*) continue ;; esac
   dpkg-deb --raw-extract \"$package\" /run/tree
   dpkg-deb -Znone --root-owner-group --build /run/tree /run/damaged.deb
   truncate --size=-100000 /run/damaged.deb
@@ -109,7 +109,7 @@ pub(crate) fn check(tally: &mut Tally, stage: &Stage) {
         Ok(target) => target.join("deb-check"),
         Err(reason) => return tally.fail(&reason),
     };
-    let packages = match pack(stage, &folder.join("first"), QUICK) {
+    let packages = match pack_overlays(stage, &folder.join("first"), QUICK) {
         Ok(packages) => packages,
         Err(reason) => return tally.fail(&format!("packages: {reason}")),
     };
@@ -133,7 +133,7 @@ pub(crate) fn check(tally: &mut Tally, stage: &Stage) {
 
 /// Packs the staged files again. The packages must have the same bytes.
 fn pack_again(stage: &Stage, folder: &Path, packages: &[PathBuf]) -> Result<()> {
-    for (first, second) in packages.iter().zip(pack(stage, folder, QUICK)?) {
+    for (first, second) in packages.iter().zip(pack_overlays(stage, folder, QUICK)?) {
         if read(first)? != read(&second)? {
             return Err(format!("{} and {} differ", first.display(), second.display()));
         }
@@ -168,7 +168,7 @@ fn check_installed(tally: &mut Tally, host: &Host, packages: &[PathBuf]) -> Resu
     run_on(host, INSTALL, packages)?;
     verify()?;
     tally.pass("packages install over Debian's");
-    for program in layout::programs().flat_map(layout::names) {
+    for program in layout::programs().flat_map(layout::names).chain(families::programs()) {
         let page = ProgramPage::find(program)?;
         if run_on(host, "zcat \"$0.gz\"", &[page.installed_path("").into()])? != page.read()? {
             return Err(format!("the installed manual page of {program} is not Systole's"));
@@ -180,6 +180,8 @@ fn check_installed(tally: &mut Tally, host: &Host, packages: &[PathBuf]) -> Resu
     let mut daemons = start_daemons(host).map_err(|error| format!("installed daemons: {error}"))?;
     use_tools(host)?;
     tally.pass("installed daemons and Debian's tools work together");
+    run_on(host, include_str!("families.sh"), &[])?;
+    tally.pass("programs build with the installed files of Heartbeat and AIS, and reach the installed daemons");
 
     let folder = PathBuf::from("/run/higher");
     run_on(host, RAISE_VERSION, &[slice::from_ref(&folder), packages].concat())?;

@@ -3,7 +3,7 @@
 use crate::{
     Result,
     install::{Content, Item, library_items, program_items},
-    layout::{self, LIBRARIES, LIBRARY_FOLDER, Layout, REMOTE_DAEMON, TOOLS, VIEWER},
+    layout::{self, LIBRARIES, Layout, REMOTE_DAEMON, TOOLS, VIEWER},
     pages::ProgramPage,
     stage::Stage,
 };
@@ -75,7 +75,15 @@ pub(super) fn packages() -> Vec<Package> {
 
 /// Returns the folder of Systole's libraries, for example `/usr/lib/x86_64-linux-gnu/systole`.
 fn library_folder() -> String {
-    format!("{}/{LIBRARY_FOLDER}", Layout::default().libdir())
+    Layout::default().with_own_libdir().libdir()
+}
+
+/// Returns the file with which a package makes the loader search that folder first, to be installed below the folder `tree`.
+pub(super) fn loader_setting(package: &str, tree: &Path) -> Item {
+    // Sorted before Debian's files. The architecture is in the name, because packages of several can be installed.
+    let path = format!("etc/ld.so.conf.d/00-{package}-{}-linux-gnu.conf", std::env::consts::ARCH);
+    let text = format!("# {package}: searched before Debian's libraries\n{}\n", library_folder());
+    Item::new(tree.join(path), Content::Text(text), 0o644)
 }
 
 impl Package {
@@ -89,10 +97,7 @@ impl Package {
                 let libraries = list
                     .iter()
                     .flat_map(|library| library_items(&folder, *library, &stage.built, library.0).into_iter().take(2));
-                // Sorted before Debian's files. The architecture is in the name, because packages of several can be installed.
-                let setting = format!("/etc/ld.so.conf.d/00-{}-{}-linux-gnu.conf", self.name, std::env::consts::ARCH);
-                let text = format!("# {}: searched before Debian's libraries\n{}\n", self.name, library_folder());
-                libraries.chain([Item::new(layout.with_destdir(&setting), Content::Text(text), 0o644)]).collect()
+                libraries.chain([loader_setting(&self.name, tree)]).collect()
             }
             Part::Program(name) => program_items(&layout, name, stage.program(name)),
             Part::Viewer => {

@@ -2,11 +2,13 @@
 //!
 //! Debian's packages stay installed, so that all dependencies on them are met. Programs and their manual pages take the place of
 //! Debian's, which dpkg-divert(1) renames. Libraries have a folder of their own, which the loader searches first. Removing a
-//! package restores Debian's files. [`standalone`] has the packages that take the place of Debian's.
+//! package restores Debian's files. [`standalone`] has the packages that take the place of Debian's, and [`families`]
+//! those of Heartbeat and AIS.
 
 pub(crate) mod check;
 mod contents;
 mod copyright;
+mod families;
 pub(crate) mod guide;
 pub(crate) mod migration;
 pub(crate) mod regression;
@@ -17,6 +19,7 @@ pub(crate) mod viewer;
 use crate::{
     Result,
     crates::Crates,
+    families::{Component, FAMILIES},
     generation::Generation,
     install::{self, Content, Item},
     layout::{self, Layout},
@@ -41,7 +44,7 @@ const PACK: &str = "
 # hard links, because `dpkg --verify` would compare a symbolic one with the checksum of Debian's diverted file
 for link in $(find tree -path '*/sbin/*' -type l); do ln -f $(realpath $link) $link; done
 [ $# = 0 ] || dpkg-shlibdeps --ignore-missing-info -Tsubstvars \"$@\"
-gzip -9n tree/usr/share/man/man?/* tree/usr/share/doc/*/changelog
+gzip -9n $(find tree -path '*/man/man?/*') tree/usr/share/doc/*/changelog
 dpkg-gencontrol -fdebian/files -Tsubstvars -Ptree
 cd tree
 find . -type d -exec chmod 00755 {} +
@@ -58,7 +61,7 @@ pub(crate) fn deb() -> Result<()> {
     packages::for_deb()?;
     let folder = layout::target()?.join("deb");
     let stage = stage::build_and_stage()?;
-    for package in [pack(&stage, &folder, SMALL)?, pack_standalone(&stage, &folder, SMALL)?].concat() {
+    for package in [pack_overlays(&stage, &folder, SMALL)?, pack_standalone(&stage, &folder, SMALL)?].concat() {
         println!("{}", package.display());
     }
     println!("install some or all of them: apt install ./PACKAGE.deb; then see `man {MANUAL}`");
@@ -69,6 +72,7 @@ pub(crate) fn deb() -> Result<()> {
 pub(crate) fn print_copyright() -> Result<()> {
     let standalone = crate::generation::standalone_products();
     let mut products: Vec<&str> = contents::packages().iter().flat_map(Package::products).collect();
+    products.extend(crate::families::products().collect::<Vec<_>>());
     products.extend(standalone.iter().map(String::as_str));
     println!("{}", copyright::copyright(&Crates::read()?.linked_into(&products))?.trim_end());
     Ok(())
@@ -85,6 +89,18 @@ fn pack(stage: &Stage, folder: &Path, level: u8) -> Result<Vec<PathBuf>> {
         |package| package.name.clone(),
         |package, tree| package.recipe(stage, tree),
     )
+}
+
+/// Does the same as [`pack`], and also packs Heartbeat and AIS, in folders below `folder`.
+fn pack_overlays(stage: &Stage, folder: &Path, level: u8) -> Result<Vec<PathBuf>> {
+    let mut paths = pack(stage, folder, level)?;
+    for family in &FAMILIES {
+        let build = Build::new(&folder.join(family.name), level)?;
+        let recipe = |component: &&Component, tree: &Path| families::recipe(family, component, stage, tree);
+        let components = family.components.iter().collect();
+        paths.extend(build.pack_all(components, |component: &&Component| component.package.to_owned(), recipe)?);
+    }
+    Ok(paths)
 }
 
 /// Packs the standalone packages for each Debian release in a folder such as `debian-12` below `folder`. Returns their paths.
@@ -105,6 +121,16 @@ fn run_script(mut shell: Command, script: &str, arguments: &[PathBuf]) -> Result
     run::output(&mut shell).map_err(|reason| format!("{reason}\nin this script: {script}"))
 }
 
+/// Returns [`MANUAL`] under the name of a package, to be installed below the folder `tree`.
+fn migration_page(name: &str, tree: &Path) -> Result<Item> {
+    let page = layout::root().join("man").join(MANUAL).with_extension("7");
+    let page = fs::read_to_string(&page).map_err(|error| format!("{}: {error}", page.display()))?;
+    // man(1) finds a page by each name in its title.
+    let title = MANUAL.replace('-', "\\-");
+    let page = page.replacen(&title, &format!("{title}, {}", name.replace('-', "\\-")), 1);
+    Ok(Item::new(tree.join(format!("usr/share/man/man7/{name}.7")), Content::Text(page), 0o644))
+}
+
 /// What one package consists of, apart from the documents that all have.
 struct Recipe {
     /// Its paragraph in `debian/control`.
@@ -119,6 +145,7 @@ impl Package {
     fn recipe(&self, stage: &Stage, tree: &Path) -> Result<Recipe> {
         let mut items = self.items(stage, tree);
         items.extend(scripts::items(self, tree)?);
+        items.push(migration_page(&self.name, tree)?);
         for page in self.pages()? {
             items.push(Item::new(
                 Layout::below(tree).with_destdir(&page.installed_path("")),
@@ -185,21 +212,12 @@ impl Build {
         fs::remove_dir_all(&work).map_err(|error| format!("{}: {error}", work.display()))
     }
 
-    /// Returns the page about migration, the changes and the licences.
+    /// Returns the changes and the licences.
     fn documents(&self, name: &str, products: &[String], tree: &Path) -> Result<Vec<Item>> {
-        let page = layout::root().join("man").join(MANUAL).with_extension("7");
-        let page = fs::read_to_string(&page).map_err(|error| format!("{}: {error}", page.display()))?;
-        // man(1) finds a page by each name in its title.
-        let title = MANUAL.replace('-', "\\-");
-        let page = page.replacen(&title, &format!("{title}, {}", name.replace('-', "\\-")), 1);
         let copyright =
             copyright::copyright(&self.crates.linked_into(&products.iter().map(String::as_str).collect::<Vec<_>>()))?;
         let doc = tree.join("usr/share/doc").join(name);
-        let documents = [
-            (tree.join(format!("usr/share/man/man7/{name}.7")), page),
-            (doc.join("changelog"), self.changelog()?),
-            (doc.join("copyright"), copyright),
-        ];
+        let documents = [(doc.join("changelog"), self.changelog()?), (doc.join("copyright"), copyright)];
         Ok(documents.into_iter().map(|(path, text)| Item::new(path, Content::Text(text), 0o644)).collect())
     }
 

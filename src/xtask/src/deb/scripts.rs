@@ -13,16 +13,16 @@ use std::path::Path;
 
 /// Keeps needrestart from restarting the cluster's daemons as soon as a package is installed.
 const NEEDRESTART: &str = "# The administrator restarts the cluster's daemons, one node after another.\n\
-                           $nrconf{override_rc}{qr(^(corosync|pacemaker))} = 0;\n";
+                           $nrconf{override_rc}{qr(^(@UNITS@))} = 0;\n";
 
 /// What lintian reports about every package, with the reasons.
-const OVERRIDES: &str = "\
+pub(super) const OVERRIDES: &str = "\
 # A conffile would outlive the package's removal, and its settings with it.
 @PACKAGE@: file-in-etc-not-marked-as-conffile *
 ";
 
 /// What lintian reports about the libraries' packages.
-const LIBRARY_OVERRIDES: &str = "\
+pub(super) const LIBRARY_OVERRIDES: &str = "\
 # Systole's libraries lie beside Debian's, in a folder that the loader searches first.
 @PACKAGE@: package-modifies-ld.so-search-path *
 @PACKAGE@: package-has-unnecessary-activation-of-ldconfig-trigger
@@ -36,8 +36,8 @@ const REPLACING_OVERRIDES: &str = "\
 @PACKAGE@: conflicts-with-version *
 ";
 
-/// What lintian reports about the viewer's package.
-const VIEWER_OVERRIDES: &str = "\
+/// What lintian reports about packages with a unit.
+pub(super) const UNIT_OVERRIDES: &str = "\
 # Debian's helpers for units are for packages that are built with debhelper.
 @PACKAGE@: maintainer-script-calls-systemctl *
 ";
@@ -55,11 +55,11 @@ pub(super) fn items(package: &Package, tree: &Path) -> Result<Vec<Item>> {
         let unit = format!("{VIEWER}.service");
         return Ok(vec![
             text("DEBIAN/postinst", &include_str!("viewer-postinst").replace("@UNIT@", &unit), 0o755),
-            text("DEBIAN/prerm", &include_str!("viewer-prerm").replace("@UNIT@", &unit), 0o755),
-            overrides(VIEWER_OVERRIDES),
+            text("DEBIAN/prerm", &stopping(VIEWER), 0o755),
+            overrides(UNIT_OVERRIDES),
         ]);
     }
-    let mut items = vec![text(&format!("etc/needrestart/conf.d/{}.conf", package.name), NEEDRESTART, 0o644)];
+    let mut items = vec![needrestart(&package.name, "corosync|pacemaker", tree)];
     match package.part {
         Part::Libraries(list) => items.extend([
             text("DEBIAN/triggers", "activate-noawait ldconfig\n", 0o644),
@@ -72,29 +72,42 @@ pub(super) fn items(package: &Package, tree: &Path) -> Result<Vec<Item>> {
         ]),
         Part::Viewer => {}
         Part::Program(name) => {
-            let diversions = diversions(name)?;
-            let fill = |script: &str| {
-                let calls =
-                    |function: &str| diversions.iter().map(|pair| format!("\t{function} {pair}\n")).collect::<String>();
-                script
-                    .replace("@DIVERT@\n", &calls("divert"))
-                    .replace("@RESTORE@\n", &calls("restore"))
-                    .replace("@FEATURES@", PACEMAKER_FEATURES)
-            };
-            items.extend([
-                text("DEBIAN/preinst", &fill(include_str!("preinst")), 0o755),
-                text("DEBIAN/postrm", &fill(include_str!("postrm")), 0o755),
-                overrides(REPLACING_OVERRIDES),
-            ]);
+            items.extend(diverting(&package.name, name, tree)?);
+            items.push(overrides(REPLACING_OVERRIDES));
             if package.needs_release() {
                 items.extend([
                     text("DEBIAN/triggers", "interest-noawait /usr/lib/pacemaker\n", 0o644),
-                    text("DEBIAN/postinst", &fill(include_str!("postinst")), 0o755),
+                    text("DEBIAN/postinst", &include_str!("postinst").replace("@FEATURES@", PACEMAKER_FEATURES), 0o755),
                 ]);
             }
         }
     }
     Ok(items)
+}
+
+/// Returns a package's [`NEEDRESTART`] for the units that a regular expression matches.
+pub(super) fn needrestart(package: &str, units: &str, tree: &Path) -> Item {
+    let path = tree.join(format!("etc/needrestart/conf.d/{package}.conf"));
+    Item::new(path, Content::Text(NEEDRESTART.replace("@UNITS@", units)), 0o644)
+}
+
+/// Returns the script that stops and disables a service before its package is removed.
+pub(super) fn stopping(service: &str) -> String {
+    include_str!("unit-prerm").replace("@UNIT@", &format!("{service}.service"))
+}
+
+/// Returns the scripts with which a package diverts Debian's program, and gives it back.
+pub(super) fn diverting(package: &str, program: &'static str, tree: &Path) -> Result<[Item; 2]> {
+    let diversions = diversions(program)?;
+    let calls = |function: &str| diversions.iter().map(|pair| format!("\t{function} {pair}\n")).collect::<String>();
+    Ok([("preinst", include_str!("preinst")), ("postrm", include_str!("postrm"))].map(|(name, script)| {
+        let text = script
+            .replace("@PACKAGE@", package)
+            .replace("@DIVERT@\n", &calls("divert"))
+            .replace("@RESTORE@\n", &calls("restore"))
+            .replace("@FEATURES@", PACEMAKER_FEATURES);
+        Item::new(tree.join("DEBIAN").join(name), Content::Text(text), 0o755)
+    }))
 }
 
 /// Returns each file of Debian's that a program replaces, followed by the name under which it is kept.

@@ -24,7 +24,7 @@ const DEVELOPMENT: &str = "systole-dev";
 pub(super) const NAMES: [&str; 5] = [COROSYNC, CLIENTS, MEMBER, REMOTE, DEVELOPMENT];
 
 /// Makes systemd read new units. Nothing is enabled or started: the administrator does that, node by node.
-const RELOAD: &str = "#!/bin/sh\nset -e\n[ ! -d /run/systemd/system ] || systemctl daemon-reload || true\n";
+pub(super) const RELOAD: &str = "#!/bin/sh\nset -e\n[ ! -d /run/systemd/system ] || systemctl daemon-reload || true\n";
 
 /// What lintian reports about these packages, with the reasons.
 const OVERRIDES: &str = "\
@@ -174,6 +174,7 @@ pub(super) fn recipe(name: &str, generation: &Generation, stage: &Stage, tree: &
     let conffiles: String = in_etc.map(|path| format!("/etc/{}\n", path.display())).collect();
     items.extend((!conffiles.is_empty()).then(|| text("DEBIAN/conffiles", conffiles, 0o644)));
     items.push(text(&format!("usr/share/lintian/overrides/{name}"), OVERRIDES.to_owned(), 0o644));
+    items.push(super::migration_page(name, tree)?);
     Ok(Recipe { control: control(name, generation), items, products })
 }
 

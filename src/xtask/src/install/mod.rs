@@ -1,5 +1,6 @@
 //! Installs the built files where Debian's packages have them, and removes exactly these files.
 
+pub(crate) mod families;
 pub(crate) mod stack;
 
 use crate::{
@@ -95,9 +96,9 @@ pub(crate) fn install_from(layout: &Layout, built: &Path) -> Result<usize> {
     Ok(items.len())
 }
 
-/// Does the same as [`install_from`], but leaves out the libraries and programs that are not in `built`.
+/// Does the same as [`install_from`], but leaves out Heartbeat, AIS, and the libraries and programs that are not in `built`.
 pub(crate) fn install_built(layout: &Layout, built: &Path) -> Result<usize> {
-    let mut items = all_items(layout, built)?;
+    let mut items = cluster_items(layout, built)?;
     items.retain(|item| !matches!(&item.content, Content::Copy(from) if from.starts_with(built) && !from.exists()));
     items.iter().try_for_each(install_item)?;
     Ok(items.len())
@@ -105,6 +106,13 @@ pub(crate) fn install_built(layout: &Layout, built: &Path) -> Result<usize> {
 
 /// Returns everything to install, folders first. Libraries and programs are copied from the folder `built`.
 fn all_items(layout: &Layout, built: &Path) -> Result<Vec<Item>> {
+    let mut items = cluster_items(layout, built)?;
+    items.extend(families::all_items(layout, built)?);
+    Ok(items)
+}
+
+/// Returns the part of [`all_items`] for corosync and pacemaker.
+fn cluster_items(layout: &Layout, built: &Path) -> Result<Vec<Item>> {
     let generation = Generation::of_system();
     let mut items = folder_items(layout);
     items.extend(binary_items(layout, generation, built));
@@ -225,19 +233,23 @@ pub(crate) fn corosync_settings(layout: &Layout) -> Result<Vec<Item>> {
 
 /// Installs only the manual pages.
 pub(crate) fn install_manuals(layout: &Layout) -> Result<()> {
-    manual_items(layout)?.iter().try_for_each(install_item)
+    all_pages(layout)?.iter().try_for_each(install_item)
 }
 
 /// Returns the headers of corosync and of a generation of pacemaker.
 pub(crate) fn header_items(layout: &Layout, generation: &Generation) -> Result<Vec<Item>> {
-    let mut items = Vec::new();
-    for (from, name) in [(layout::root().join("include/corosync"), "corosync"), (generation.headers(), "pacemaker")] {
-        let to = layout.with_destdir(&layout.includedir()).join(name);
-        for header in headers::list_files(&from)? {
-            items.push(Item::new(to.join(header.strip_prefix(&from).unwrap_or(&header)), Content::Copy(header), 0o644));
-        }
-    }
+    let to = layout.with_destdir(&layout.includedir());
+    let mut items = header_copies(&layout::root().join("include/corosync"), &to.join("corosync"))?;
+    items.extend(header_copies(&generation.headers(), &to.join("pacemaker"))?);
     Ok(items)
+}
+
+/// Returns the headers in and below the folder `from`, to be installed in the folder `to`.
+fn header_copies(from: &Path, to: &Path) -> Result<Vec<Item>> {
+    let copy = |header: PathBuf| {
+        Item::new(to.join(header.strip_prefix(from).unwrap_or(&header)), Content::Copy(header), 0o644)
+    };
+    Ok(headers::list_files(from)?.into_iter().map(copy).collect())
 }
 
 /// Returns the manual pages in the folder `man` with these names, such as `corosync.8`.
@@ -249,8 +261,15 @@ pub(crate) fn pages_of(layout: &Layout, names: &[impl AsRef<str>]) -> Vec<Item> 
     names.iter().map(|name| page(name.as_ref())).collect()
 }
 
-/// Returns all written manual pages, and the generated pages of functions.
+/// Returns the manual pages, except those of Heartbeat and AIS.
 pub(crate) fn manual_items(layout: &Layout) -> Result<Vec<Item>> {
+    let mut pages = all_pages(layout)?;
+    pages.retain(|page| !crate::families::files().any(|files| files.has_page(&file_name(&page.path))));
+    Ok(pages)
+}
+
+/// Returns all written manual pages, and the generated pages of functions.
+fn all_pages(layout: &Layout) -> Result<Vec<Item>> {
     let folder = layout.with_destdir(&layout.mandir());
     let names: Vec<String> = files(&layout::root().join("man"))?.iter().map(|page| file_name(page)).collect();
     let mut items = pages_of(layout, &names);
@@ -323,9 +342,9 @@ fn remove_item(item: &Item) -> Result<()> {
     }
 }
 
-/// Returns whether one of Debian's packages has a folder, which may be empty.
-fn belongs_to_package(folder: &Path) -> bool {
-    run::output(Command::new("dpkg-query").arg("--search").arg(folder)).is_ok()
+/// Returns whether one of Debian's packages has a file, or a folder, which may be empty.
+fn belongs_to_package(path: &Path) -> bool {
+    run::output(Command::new("dpkg-query").arg("--search").arg(path)).is_ok()
 }
 
 #[cfg(test)]

@@ -17,7 +17,8 @@ fn scripts(layout: &Layout, folder: &str, names: &[&str]) -> Result<Vec<Item>> {
     Ok(all.into_iter().flatten().collect())
 }
 
-fn unit(layout: &Layout, name: &str) -> Result<Item> {
+/// Returns a unit from its template in `conf`.
+pub(super) fn unit(layout: &Layout, name: &str) -> Result<Item> {
     let text = filled(layout, &format!("conf/{name}.service.in"))?;
     Ok(Item::new(layout.with_destdir(&layout.unit_of(name)), Content::Text(text), 0o644))
 }
