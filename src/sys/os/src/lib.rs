@@ -9,6 +9,7 @@ mod print;
 mod process;
 mod ready;
 mod schedule;
+mod state_file;
 mod syslog;
 mod terminal;
 mod time;
@@ -26,6 +27,7 @@ pub use ready::notify_ready;
 pub use schedule::{
     MemoryLockError, highest_rr_priority, lock_memory, move_to_root_cgroup, round_robin, set_group_priority,
 };
+pub use state_file::store_file;
 pub use syslog::Syslog;
 pub use terminal::Terminal;
 pub use time::{LocalTime, format_time, local_time, local_time_at, text_of_time};
