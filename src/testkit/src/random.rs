@@ -45,3 +45,10 @@ impl Random {
         self.below(1000) < u64::from(chance)
     }
 }
+
+/// Returns the seeds that the variable `SEEDS` names, as in `0..10000`, or else the `usual` ones.
+pub fn seeds(usual: std::ops::Range<u64>) -> std::ops::Range<u64> {
+    let Ok(given) = std::env::var("SEEDS") else { return usual };
+    let range = given.split_once("..").and_then(|(from, to)| Some(from.parse().ok()?..to.parse().ok()?));
+    range.expect("SEEDS is a range, such as 0..10000")
+}

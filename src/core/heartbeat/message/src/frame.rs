@@ -29,6 +29,14 @@ impl Decoder {
         self.buffer.extend_from_slice(bytes);
     }
 
+    /// Returns how many bytes the next header or payload lacks, for readers that leave later frames in their socket.
+    #[must_use]
+    pub fn missing(&self) -> usize {
+        let rest = &self.buffer[self.used..];
+        let length = rest.first_chunk().map_or(0, |length| u32::from_ne_bytes(*length) as usize);
+        (HEADER + length.min(MESSAGE_MAX)).saturating_sub(rest.len())
+    }
+
     /// Removes and returns the next payload, or `None` if it is incomplete.
     ///
     /// # Errors

@@ -1,8 +1,8 @@
 //! A message: a list of named, typed values. Formats are in other modules.
 
-use crate::names::field;
-use crate::node::{NodeName, Uuid};
-use std::{fmt::Display, str::FromStr};
+use crate::names::{field, kind};
+use crate::node::{NodeName, NodeStatus, Uuid};
+use std::{fmt::Display, str::FromStr, time::Duration};
 
 /// Maximum size of an encoded message, in bytes.
 pub const MESSAGE_MAX: usize = 256 << 10;
@@ -70,6 +70,13 @@ impl Message {
         Message::default().with(field::TYPE, kind)
     }
 
+    /// Returns the message by which clients and scripts learn that a node is dead.
+    #[must_use]
+    pub fn death_notice(node: &NodeName, time_of_day: Duration) -> Message {
+        let notice = Message::new(kind::STATUS).with(field::SEQUENCE, 1).with_hex(field::TIME, time_of_day.as_secs());
+        notice.with(field::SOURCE, node).with(field::STATUS, NodeStatus::Dead)
+    }
+
     /// Returns the message with a text field set.
     #[must_use]
     pub fn with(self, name: &str, text: impl Display) -> Message {
@@ -117,7 +124,7 @@ impl Message {
     }
 
     /// Returns all fields in their order.
-    pub fn fields(&self) -> impl Iterator<Item = (&str, &Value)> {
+    pub fn fields(&self) -> impl DoubleEndedIterator<Item = (&str, &Value)> {
         self.fields.iter().map(|(name, value)| (name.as_str(), value))
     }
 

@@ -10,6 +10,12 @@ pub struct TextStream {
 }
 
 impl TextStream {
+    /// Returns whether a classic message arrives unchanged through a serial line. It carries seven bits and drops carriage returns.
+    #[must_use]
+    pub fn can_carry(text: &[u8]) -> bool {
+        text.is_ascii() && !text.contains(&b'\r') && !text.windows(START.len()).skip(1).any(|bytes| bytes == START)
+    }
+
     /// Adds bytes, and returns the messages that they complete. Drops those above [`MESSAGE_MAX`].
     pub fn push(&mut self, bytes: &[u8]) -> Vec<Vec<u8>> {
         let mut complete = Vec::new();
