@@ -1,0 +1,113 @@
+//! Writes the log and `hostcache` in a thread, so that a slow disk or syslog delays no heartbeat. Also has the private files.
+
+use crate::failure::Failure;
+use core_hb_config::Logging;
+use core_hb_message::paths;
+use core_types::Level;
+use std::os::unix::fs::DirBuilderExt;
+use std::path::{Path, PathBuf};
+use std::sync::mpsc::{self, SyncSender};
+use std::{cell::Cell, fs, rc::Rc, thread, time::Duration};
+use sys_hb_daemon::Log;
+
+/// Root's own folder. `/run/heartbeat` belongs to `hacluster`.
+pub(crate) const PRIVATE: &str = "/run/systole-heartbeat";
+const HOSTS: &str = "hostcache";
+/// Maximum number of jobs that wait.
+const BACKLOG_MAX: usize = 1000;
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// Writes a file that only root can read, and returns its path.
+pub(crate) fn write_private(name: &str, content: &[u8]) -> Result<PathBuf, Failure> {
+    let folder = Path::new(PRIVATE);
+    let made = fs::DirBuilder::new().recursive(true).mode(0o700).create(folder);
+    let path = folder.join(name);
+    made.and_then(|()| sys_os::store_file(folder, name, 0o600, content)).map_err(Failure::of(path.display()))?;
+    Ok(path)
+}
+
+/// Returns the text of `hostcache`, which is empty if the file is unusable.
+pub(crate) fn load_hosts() -> String {
+    fs::read_to_string(Path::new(paths::STATE).join(HOSTS)).unwrap_or_default()
+}
+
+enum Job {
+    Log(Level, String),
+    StoreHosts(String),
+    /// The thread drops the sender when it gets here.
+    Flush(mpsc::Sender<()>),
+}
+
+/// The way to that thread.
+#[derive(Clone)]
+pub(crate) struct Disk {
+    jobs: SyncSender<Job>,
+    dropped_lines: Rc<Cell<u64>>,
+}
+
+impl Disk {
+    pub(crate) fn start(logging: &Logging) -> Disk {
+        let mut log = Log::new(c"heartbeat", logging.logfile.clone(), logging.debugfile.clone());
+        log.set_facility(logging.facility.map(|facility| facility.0));
+        let (jobs, queue) = mpsc::sync_channel(BACKLOG_MAX);
+        thread::spawn(move || {
+            for job in queue {
+                match job {
+                    Job::Log(level, text) => drop(log.write(level, &text)),
+                    Job::StoreHosts(text) => {
+                        if let Err(error) = sys_os::store_file(Path::new(paths::STATE), HOSTS, 0o644, text.as_bytes()) {
+                            log.write(Level::Error, &format!("Cannot write {}/{HOSTS}: {error}", paths::STATE));
+                        }
+                    }
+                    Job::Flush(done) => drop(done),
+                }
+            }
+        });
+        Disk { jobs, dropped_lines: Rc::default() }
+    }
+
+    pub(crate) fn log(&self, level: Level, text: impl Into<String>) {
+        let (mut text, dropped) = (text.into(), self.dropped_lines.take());
+        if dropped > 0 {
+            text = format!("{text} ({dropped} earlier lines were dropped: the log is too slow)");
+        }
+        if self.jobs.try_send(Job::Log(level, text)).is_err() {
+            self.dropped_lines.set(dropped + 1);
+        }
+    }
+
+    pub(crate) fn store_hosts(&self, text: String) {
+        if self.jobs.try_send(Job::StoreHosts(text)).is_err() {
+            self.log(Level::Error, format!("{HOSTS} is not updated: the disk is too slow"));
+        }
+    }
+
+    /// Waits briefly until all is written.
+    pub(crate) fn flush(&self) {
+        let (done, waiting) = mpsc::channel();
+        if self.jobs.try_send(Job::Flush(done)).is_ok() {
+            let _ignored = waiting.recv_timeout(FLUSH_TIMEOUT); // the daemon ends either way
+        }
+    }
+}
+
+/// Logs when a medium begins to fail, and when it works again.
+pub(crate) struct Health {
+    name: Rc<str>,
+    disk: Disk,
+    is_failing: Cell<bool>,
+}
+
+impl Health {
+    pub(crate) fn new(name: &Rc<str>, disk: &Disk) -> Health {
+        Health { name: name.clone(), disk: disk.clone(), is_failing: Cell::new(false) }
+    }
+
+    pub(crate) fn record(&self, result: std::io::Result<()>) {
+        match (self.is_failing.replace(result.is_err()), result) {
+            (false, Err(error)) => self.disk.log(Level::Error, format!("Cannot send on {}: {error}", self.name)),
+            (true, Ok(())) => self.disk.log(Level::Info, format!("Sending on {} works again", self.name)),
+            _ => {}
+        }
+    }
+}

@@ -1,0 +1,83 @@
+//! Uses the fence device through cluster-glue's `stonith`. Its parameters are in a file, where other users cannot see them.
+
+use crate::disk::{self, Disk};
+use crate::failure::Failure;
+use core_hb_config::{Config, StonithParameters};
+use core_hb_message::NodeName;
+use core_hb_resources::DeviceCommand;
+use core_types::Level;
+use nix::sys::signal::{Signal, killpg};
+use nix::unistd::Pid;
+use std::{io, path::PathBuf, process::Stdio, time::Duration};
+use tokio::process::{Child, Command};
+use tokio::time::{Instant, timeout_at};
+
+/// Time limit for one use of the device.
+const TIMEOUT: Duration = Duration::from_secs(600);
+
+/// A process of `stonith`. Dropping it kills it, with the plugin that it runs.
+struct Call {
+    child: Child,
+    deadline: Instant,
+}
+
+impl Drop for Call {
+    fn drop(&mut self) {
+        if let Some(pid) = self.child.id() {
+            let _ignored = killpg(Pid::from_raw(pid.cast_signed()), Signal::SIGKILL); // it may just have ended
+        }
+    }
+}
+
+/// This node's fence device.
+pub(crate) struct Stonith {
+    plugin: String,
+    parameters: PathBuf,
+    peer: Option<NodeName>,
+    call: Option<io::Result<Call>>,
+}
+
+impl Stonith {
+    /// Returns the device of `node`, if it has one.
+    pub(crate) fn of(config: &Config, node: &NodeName) -> Result<Option<Stonith>, Failure> {
+        let Some(device) = config.stonith_of(node) else { return Ok(None) };
+        let parameters = match &device.parameters {
+            StonithParameters::File(path) => path.clone(),
+            StonithParameters::Inline(values) => {
+                disk::write_private("stonith", &core_types::text::to_bytes(&format!("{values}\n")))?
+            }
+        };
+        let peer = config.nodes.iter().find(|name| *name != node).cloned();
+        Ok(Some(Stonith { plugin: device.plugin.clone(), parameters, peer, call: None }))
+    }
+
+    /// Starts a command instead of the running one.
+    pub(crate) fn start(&mut self, command: DeviceCommand, environment: Vec<(String, String)>) {
+        self.call = None;
+        let mut stonith = Command::new("/usr/sbin/stonith");
+        stonith.args(["-t", &self.plugin, "-F"]).arg(&self.parameters).envs(environment);
+        match command {
+            DeviceCommand::Check => stonith.arg("-S"),
+            DeviceCommand::Reset => stonith.args(["-T", "reset"]).args(self.peer.as_ref().map(NodeName::as_str)),
+        };
+        let child = stonith.stdin(Stdio::null()).stdout(Stdio::null()).process_group(0).spawn();
+        self.call = Some(child.map(|child| Call { child, deadline: Instant::now() + TIMEOUT }));
+    }
+
+    /// Waits for the running command, and returns whether it has succeeded. `None` if there is none.
+    pub(crate) async fn finish(&mut self, disk: &Disk) -> Option<bool> {
+        let failure = match self.call.as_mut()? {
+            Ok(call) => match timeout_at(call.deadline, call.child.wait()).await {
+                Ok(Ok(status)) => (!status.success()).then(|| status.to_string()),
+                Ok(Err(error)) => Some(error.to_string()),
+                Err(_) => Some(format!("no result after {} s", TIMEOUT.as_secs())),
+            },
+            Err(error) => Some(error.to_string()),
+        };
+        self.call = None;
+        if let Some(reason) = &failure {
+            disk.log(Level::Error, format!("stonith -t {} -F {}: {reason}", self.plugin, self.parameters.display()));
+        }
+        Some(failure.is_none())
+    }
+}

@@ -1,0 +1,111 @@
+//! The daemon as administrators handle it: its files, reloads, child programs and crashes.
+
+use crate::pair::{CALLS, HOME, ON_N2, Pair};
+use test_heartbeat::{HEARTBEAT, Origin, wait_until};
+
+const SETTINGS: &str = "bcast e0\nauto_failback on";
+
+#[test]
+fn a_reload_replaces_debians_daemon_and_back_without_stopping_a_group() {
+    let Some(pair) = Pair::boot("rr", &format!("{SETTINGS}\nuuidfrom nodename")) else { return };
+    let cluster = &pair.cluster;
+    pair.start_both();
+    for (round, origin) in [Origin::Systole, Origin::Debian].into_iter().enumerate() {
+        cluster.select_program(0, HEARTBEAT, origin);
+        cluster.output(0, "touch /etc/ha.d/ha.cf; kill -HUP $(cat /run/heartbeat.pid)");
+        wait_until("the peer accepts the new run", || {
+            cluster.log(1).matches("Heartbeat restart on node n1").count() > round
+        });
+        cluster.await_success(0, "cl_status rscstatus | grep -x local");
+        cluster.output(0, &format!("cmp /proc/$(echo $(cat /run/heartbeat.pid))/exe {HEARTBEAT}"));
+        pair.await_placement(HOME);
+    }
+    assert!(!cluster.log(1).contains("uuid changed"));
+    assert!((0..2).all(|host| !cluster.read(host, CALLS).contains("stop")));
+    cluster.stop(0);
+    pair.await_placement(ON_N2);
+}
+
+#[test]
+fn files_from_windows_work_and_a_garbled_message_costs_only_itself() {
+    let Some(pair) = Pair::boot("oo", SETTINGS) else { return };
+    for host in 0..2 {
+        pair.cluster.write(host, "/etc/ha.d/haresources", "N1\tRecord::a1 \\\n\tRecord::a2\nN2 Record::b1\n", 0o644);
+        pair.cluster.output(host, "cd /etc/ha.d; sed -i '1s/^/\u{feff}/; s/$/\\r/' ha.cf authkeys haresources");
+    }
+    pair.start_both();
+    pair.cluster.output(0, "printf '>>>\\nt=ask_re' > /var/lib/heartbeat/fifo");
+    pair.run_script(0, "hb_standby");
+    pair.await_placement(ON_N2);
+    pair.cluster.stop(1);
+    pair.await_placement([ON_N2[1], ""]);
+}
+
+#[test]
+fn a_mistake_in_the_files_is_named_with_its_line() {
+    let Some(pair) = Pair::boot("oo", SETTINGS) else { return };
+    pair.cluster.select_program(0, HEARTBEAT, Origin::Systole);
+    for (change, expected) in [
+        ("sed -i 's/bcast e0/bcast e9/' ha.cf", "ha.cf:8: this machine has no interface e9"),
+        ("sed -i 's/bcast e9/bcast lo/' ha.cf", "ha.cf:8: lo has no broadcast address"),
+        ("echo respawn root /missing >> ha.cf", "ha.cf:10: cannot run /missing"),
+        ("chmod 644 authkeys", "authkeys: other users can read the keys"),
+    ] {
+        let output = pair.cluster.output(0, &format!("cd /etc/ha.d; {change}; {HEARTBEAT} 2>&1; [ $? = 6 ]"));
+        assert!(output.contains(expected), "{output}");
+    }
+    pair.cluster.output(0, &format!("{HEARTBEAT} -s; [ $? = 3 ]"));
+}
+
+#[test]
+fn a_child_is_respawned_and_a_crashed_daemon_stops_its_groups_first() {
+    let Some(pair) = Pair::boot("oo", &format!("{SETTINGS}\nrespawn hacluster /bin/sleep 1000")) else { return };
+    let cluster = &pair.cluster;
+    pair.start_both();
+    let first = cluster.output(0, "pgrep -u hacluster -x sleep && pkill -u hacluster -x sleep");
+    cluster.await_success(0, &format!("pgrep -u hacluster -x sleep | grep -vx {first}"));
+    // this is how ResourceManager ends the daemon after a failed stop
+    cluster.output(0, "pkill -9 heartbeat; pkill -u hacluster -x sleep");
+    cluster.await_success(0, &format!("{HEARTBEAT} -s; [ $? = 1 ]"));
+    cluster.output(0, HEARTBEAT);
+    cluster.await_log(0, "Restarting heartbeat");
+    assert!(cluster.read(0, CALLS).contains("a1 stop"));
+    pair.await_placement(HOME);
+    cluster.stop(0);
+    cluster.output(0, "! pgrep -r S -u hacluster -x sleep");
+}
+
+#[test]
+fn keys_change_and_a_broken_file_is_refused_while_the_daemon_runs() {
+    let Some(pair) = Pair::boot("oo", SETTINGS) else { return };
+    let cluster = &pair.cluster;
+    pair.start_both();
+    cluster.output(1, &format!("echo nonsense >> /etc/ha.d/ha.cf; ! {HEARTBEAT} -r && pkill -HUP heartbeat"));
+    cluster.await_log(1, "keeping the previous configuration");
+    cluster.output(0, &format!("sed -i s/tests/other/ /etc/ha.d/authkeys; {HEARTBEAT} -r"));
+    cluster.await_log(1, "Dropped a packet on e0: its digest does not match key 1");
+    assert!(!cluster.log(0).contains("Restarting"));
+}
+
+#[test]
+fn clients_that_flood_or_crowd_in_are_refused() {
+    use core_hb_message::{api::Request, encode, frame, paths};
+    use std::io::{Read, Write};
+    let Some(pair) = Pair::boot("oo", &format!("{SETTINGS}\napiauth test uid=root")) else { return };
+    pair.start_both();
+    let socket = pair.cluster.host(0).path(paths::SOCKET);
+    let connect = || std::os::unix::net::UnixStream::connect(&socket).unwrap();
+    let framed = |request: Request| frame::wrap(&encode(&request.to_message("test", 1))).unwrap();
+    let mut deaf = connect();
+    deaf.write_all(&framed(Request::SignOn { uid: 0, gid: 0 })).unwrap();
+    let requests = framed(Request::Nodes).repeat(1000);
+    assert!((0..1000).any(|_| deaf.write_all(&requests).is_err()));
+    pair.cluster.await_log(0, "it does not read");
+    let silent: Vec<_> = (0..300).map(|_| connect()).collect();
+    pair.cluster.await_log(0, "Refused a client: 256 are connected");
+    for mut stream in silent {
+        stream.set_read_timeout(Some(std::time::Duration::from_secs(120))).unwrap();
+        assert_eq!(stream.read(&mut [0]).unwrap(), 0);
+    }
+    pair.cluster.await_status(0, 1, "active");
+}
