@@ -38,7 +38,7 @@ impl Build {
         Build::in_folder(&library::daemon("aisd").with_file_name(""))
     }
 
-    /// Uses what cargo has built in a folder such as `target/release`.
+    /// Uses what cargo has built in a folder such as `target/release`. Libraries that no program uses may be missing.
     #[must_use]
     pub fn in_folder(built: &Path) -> Build {
         let folder = Folder::new("ais-build");
@@ -84,7 +84,9 @@ impl Build {
     pub fn compile(&self, source: &Path) -> PathBuf {
         let program = self.folder().join(source.file_stem().expect("a file"));
         let compiler = if source.extension().is_some_and(|extension| extension == "cc") { "c++" } else { "cc" };
-        let packages = LIBRARIES.map(|(name, _)| format!("lib{name}")).join(" ");
+        let packages = LIBRARIES.iter().map(|(name, _)| format!("lib{name}"));
+        let is_built = |package: &String| self.folder().join(package).with_extension("so").exists();
+        let packages = packages.filter(is_built).collect::<Vec<_>>().join(" ");
         let script = format!(
             r#"{compiler} -Wall -Werror -pthread "$1" -o "$2" -I "$3" -Wl,--as-needed $(pkg-config --cflags --libs {packages}) -lcpg"#
         );
