@@ -49,9 +49,8 @@ pub(crate) struct Arguments {
 
 impl Arguments {
     /// Returns the arguments of the run that follows this one.
-    pub(crate) fn for_restart(&self, held: Option<Holding>) -> Vec<&'static str> {
-        let mut arguments = vec!["-R"];
-        arguments.extend(held.into_iter().flat_map(|held| ["-C", held.as_str()]));
+    pub(crate) fn for_restart(&self, held: Holding) -> Vec<&'static str> {
+        let mut arguments = vec!["-R", "-C", held.as_str()];
         arguments.extend(self.unmanaged.then_some("-M"));
         arguments.extend(self.low_priority.then_some("-l"));
         arguments.extend(std::iter::repeat_n("-d", self.debug.into()));

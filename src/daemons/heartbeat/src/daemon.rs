@@ -179,7 +179,7 @@ impl Daemon {
             Action::Ping(node, payload) => self.media.ping(&node, &payload),
             Action::Beat => self.beat(),
             Action::Listen => {
-                self.connections.listen().unwrap_or_else(|failure| self.disk.log(Level::Error, failure.to_string()))
+                self.connections.listen().unwrap_or_else(|failure| self.disk.log(Level::Error, failure.to_string()));
             }
             Action::Deliver(id, message, signal) => {
                 if let Some(input) = self.connections.deliver(id, &message, signal) {

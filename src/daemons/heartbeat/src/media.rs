@@ -69,7 +69,7 @@ impl Plan {
             Medium::Ping(node) => self.add_ping(node, name, Family::V4)?,
             Medium::Ping6(node) => self.add_ping(node, name, Family::V6)?,
             Medium::PingGroup { name, hosts } => {
-                hosts.iter().try_for_each(|host| self.add_ping(name, host, Family::V4))?
+                hosts.iter().try_for_each(|host| self.add_ping(name, host, Family::V4))?;
             }
         }
         Ok(())

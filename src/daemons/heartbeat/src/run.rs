@@ -2,7 +2,7 @@
 
 use crate::daemon::{Daemon, SIGNALS};
 use crate::{arguments::Arguments, control::PID_FILE, disk::Disk, failure::Failure, files::Files};
-use core_hb_config::{Config, Failback};
+use core_hb_config::Config;
 use core_hb_engine::Ending;
 use core_hb_message::paths;
 use core_types::Level;
@@ -38,8 +38,7 @@ fn serve(files: Files, arguments: &Arguments, disk: &Disk) -> Result<(), Failure
     // Only a clean end or a reboot removes the file.
     let has_crashed = !arguments.restarted && Path::new(PID_FILE).exists();
     let lock = ManuallyDrop::new(lock()?);
-    let config = files.config.clone();
-    prepare_process(&config, arguments, disk);
+    prepare_process(&files.config, arguments, disk);
     let held = (!has_crashed).then(|| arguments.held.unwrap_or_default());
     let runtime =
         tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::of("event loop"))?;
@@ -57,7 +56,7 @@ fn serve(files: Files, arguments: &Arguments, disk: &Disk) -> Result<(), Failure
         Ending::Restart(held) => {
             disk.log(Level::Info, "Restarting heartbeat.");
             disk.flush();
-            let arguments = arguments.for_restart((config.auto_failback != Failback::Legacy).then_some(held));
+            let arguments = arguments.for_restart(held);
             Err(Failure::of(program.display())(Command::new(&program).args(arguments).exec()))
         }
         Ending::Abort => Err(Failure::of("shutdown")(io::ErrorKind::TimedOut)),

@@ -142,8 +142,7 @@ impl Engine {
                 Err(error) => self.log(Level::Warning, format!("Dropped a message from the FIFO: {error}")),
             },
             Input::Client(id, process, message) => {
-                let resources =
-                    self.pair.as_ref().map(|pair| pair.settled_holding().map_or("transition", Holding::as_str));
+                let resources = self.pair.as_ref().map(Pair::describe);
                 self.clients.handle_message(id, process, message, &self.cluster, resources);
             }
             Input::Disconnect(id, reason) => self.clients.remove(id, reason),

@@ -134,7 +134,7 @@ impl Clients {
             .with(field::NODE, node)
             .with(field::VERSION, format_args!("{} (systole)", parameter(field::VERSION)))
             .with(field::PACEMAKER, parameter(field::PACEMAKER))
-            .with(field::LOG_FACILITY, self.config.logging.facility.map_or(-1, |facility| facility.0))
+            .with(field::LOG_FACILITY, self.config.logging.facility.map_or(0, |facility| facility.0))
     }
 
     fn sign_on(&mut self, id: ClientId, process: Credentials, request: &Message, reply: Message) {
@@ -230,7 +230,7 @@ impl Clients {
                 }
             }
             Request::Resources => {
-                reply = reply.with(field::HOLDING, resources.ok_or("Heartbeat manages no resources here")?)
+                reply = reply.with(field::HOLDING, resources.ok_or("Heartbeat manages no resources here")?);
             }
             other => return queries::answer(cluster, &other, reply).ok_or(INVALID),
         }

@@ -100,7 +100,7 @@ impl Pair {
         }
     }
 
-    /// Returns what this node holds, or `None` during a transition. The legacy protocol keeps no account, so it is always nothing.
+    /// Returns what this node holds, or `None` during a transition. The legacy protocol only knows it of a node that is alone.
     #[must_use]
     pub fn settled_holding(&self) -> Option<Holding> {
         let is_peer_settled = match self.peer.presence() {
@@ -109,7 +109,14 @@ impl Pair {
             Presence::Gone => true,
         };
         let is_settled = self.is_free() && is_peer_settled && self.scripts.is_idle() && !self.scripts.awaits_grants();
-        is_settled.then_some(if self.is_legacy() { Holding::NONE } else { self.held })
+        let is_known = !self.is_legacy() || self.peer.presence() == Presence::Gone;
+        is_settled.then_some(if is_known { self.held } else { Holding::NONE })
+    }
+
+    /// Returns the answer to `cl_status rscstatus`.
+    #[must_use]
+    pub fn describe(&self) -> &'static str {
+        self.settled_holding().map_or("transition", |held| if self.is_legacy() { Holding::NONE } else { held }.as_str())
     }
 
     /// Returns whether this node has begun to stop all groups. If nobody has asked for that, the daemon must then start again.
@@ -229,7 +236,7 @@ impl Pair {
             FenceResult::Reset => self.log(Level::Info, format!("node {peer} now reset.")),
             FenceResult::Failed => self.log(Level::Error, format!("Host {peer} not reset! No takeover until it is.")),
             FenceResult::NoDevice => {
-                self.log(Level::Warning, "No STONITH device configured. Shared disks are not protected.")
+                self.log(Level::Warning, "No STONITH device configured. Shared disks are not protected.");
             }
             FenceResult::Unneeded => self.log(Level::Info, format!("Dead node {peer} gave up resources.")),
         }
@@ -260,8 +267,8 @@ impl Pair {
     pub fn handle_delivery(&mut self, message: &Message, now: Now) {
         let is_from_peer = message.node(field::SOURCE) == self.peer_name && self.peer.presence() != Presence::Gone;
         let status = message.parse(field::STATUS).filter(|_| message.kind() == kind::STATUS);
-        if is_from_peer && status == Some(NodeStatus::Active) {
-            self.peer.activate();
+        if let Some(status) = status.filter(|_| is_from_peer) {
+            self.handle_peer_status(status);
         }
         match message.kind() {
             protocol::QUERY if is_from_peer => {
@@ -286,6 +293,16 @@ impl Pair {
             // The hook for a member's death starts its groups, and must wait for the takeover.
             _ if status == Some(NodeStatus::Dead) && message.node(field::SOURCE) == self.peer_name => {}
             _ => self.run_hook(message),
+        }
+    }
+
+    fn handle_peer_status(&mut self, status: NodeStatus) {
+        // The previous run was alone, so a peer that is already active has been alone too. No legacy message would reveal that.
+        let was_alone =
+            self.is_legacy() && self.phase == Phase::Waiting && std::mem::take(&mut self.held) == Holding::ALL;
+        if status == NodeStatus::Active {
+            self.peer.activate();
+            self.duties.recovery |= was_alone;
         }
     }
 
@@ -358,7 +375,7 @@ impl Pair {
             Some(Outcome::Send(message)) => self.send(message),
             Some(Outcome::StartFailed(key)) => self.log(Level::Error, format!("Group {key} did not start")),
             Some(Outcome::StopFailed(key)) => {
-                self.log(Level::Critical, format!("Group {key} did not stop; trying again"))
+                self.log(Level::Critical, format!("Group {key} did not stop; trying again"));
             }
             None => {}
         }

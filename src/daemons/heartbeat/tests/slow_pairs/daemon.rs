@@ -12,7 +12,10 @@ fn a_reload_replaces_debians_daemon_and_back_without_stopping_a_group() {
     pair.start_both();
     for (round, origin) in [Origin::Systole, Origin::Debian].into_iter().enumerate() {
         cluster.select_program(0, HEARTBEAT, origin);
-        cluster.output(0, "touch /etc/ha.d/ha.cf; kill -HUP $(cat /run/heartbeat.pid)");
+        // the commands of the guide
+        let reload =
+            if origin == Origin::Systole { &format!("{HEARTBEAT} -r") } else { "kill -HUP $(cat /run/heartbeat.pid)" };
+        cluster.output(0, &format!("touch /etc/ha.d/ha.cf; {reload}"));
         wait_until("the peer accepts the new run", || {
             cluster.log(1).matches("Heartbeat restart on node n1").count() > round
         });
@@ -20,7 +23,7 @@ fn a_reload_replaces_debians_daemon_and_back_without_stopping_a_group() {
         cluster.output(0, &format!("cmp /proc/$(echo $(cat /run/heartbeat.pid))/exe {HEARTBEAT}"));
         pair.await_placement(HOME);
     }
-    assert!(!cluster.log(1).contains("uuid changed"));
+    assert!(!cluster.log(1).contains("changed its uuid"));
     assert!((0..2).all(|host| !cluster.read(host, CALLS).contains("stop")));
     cluster.stop(0);
     pair.await_placement(ON_N2);

@@ -31,6 +31,8 @@ impl Transcript {
         for host in 0..2 {
             let (all, mut seen) = (pair.cluster.read(host, CALLS), BTreeSet::new());
             let mut calls: Vec<&str> = all[self.used[host]..].lines().filter(|call| seen.insert(*call)).collect();
+            // With `legacy`, a race decides whether the reference asks a starting peer for its groups. Systole always asks.
+            calls.retain(|call| step != "start" || *call != ["b1 status", "a1 status"][host]);
             calls.sort_by_key(|call| call.chars().next());
             writeln!(self.text, "{step}, n{}: [{}]", host + 1, calls.join(", ")).unwrap();
             self.used[host] = all.len();
@@ -112,9 +114,9 @@ fn groups_move_despite_loss_and_run_once_after_a_split() {
         };
         let before = [0, 1].map(count);
         pair.cluster.lan().heal_all();
-        for host in 0..2 {
+        for (host, before) in before.into_iter().enumerate() {
             wait_until("each node stops its groups and restarts", || {
-                count(host).iter().zip(before[host]).all(|(now, old)| *now > old)
+                count(host).iter().zip(before).all(|(now, old)| *now > old)
             });
         }
         let allowed = if mode == "off" { &[HOME, ON_N1, ON_N2][..] } else { &[HOME] };

@@ -85,6 +85,19 @@ fn a_pause_of_both_daemons_fences_neither() {
 }
 
 #[test]
+fn a_reload_does_not_hide_a_split() {
+    for mode in ["on", "legacy"] {
+        let mut world = World::running(1, &format!("auto_failback {mode}"));
+        world.faults.is_cut = [true; 2];
+        world.run(seconds(30));
+        world.input(0, Input::Reload);
+        world.faults.is_cut = [false; 2];
+        world.run(seconds(90));
+        assert_eq!(world.placement(), ["n1a n1b", "n2a"], "{mode}");
+    }
+}
+
+#[test]
 fn client_messages_arrive_once_and_in_order_despite_loss() {
     let mut world = World::running(1, FENCED);
     (0..2).for_each(|host| assert_eq!(sign_on(&mut world, host, 1, "test", PERMITTED), None));

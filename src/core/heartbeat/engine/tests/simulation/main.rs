@@ -70,7 +70,7 @@ fn apply(world: &mut World, step: Step, host: usize) {
         }
         Step::Crash => world.crash(host),
         Step::Freeze if world.hosts[host].engine.is_some() => {
-            world.hosts[host].frozen_until = world.now + world.up_to(20_000)
+            world.hosts[host].frozen_until = world.now + world.up_to(20_000);
         }
         Step::Freeze => {}
         Step::Split => world.faults.is_cut = [true; 2],
