@@ -5,12 +5,16 @@
 //! the next, so that an input alone reproduces a failure.
 #![forbid(unsafe_code)]
 
+pub mod ais;
 pub mod attributes;
+pub mod ccm;
 pub mod clients;
 pub mod config;
 mod edit;
 pub mod engine;
 pub mod exchange;
+pub mod ha_files;
+pub mod heartbeat;
 mod host;
 pub mod icmap;
 pub mod knet;
@@ -73,7 +77,7 @@ const fn edits(name: &'static str, run: fn(&[u8]), seeds: fn() -> Vec<Vec<u8>>) 
 }
 
 /// All targets.
-pub const TARGETS: [Target; 32] = [
+pub const TARGETS: [Target; 39] = [
     records("qb_handshake", qb::handshake, seeds::handshake),
     bytes("qb_answer", qb::answer, seeds::answer),
     records("qb_shared", qb::shared, seeds::shared),
@@ -101,6 +105,7 @@ pub const TARGETS: [Target; 32] = [
     records("client_votequorum", clients::votequorum, seeds::clients::votequorum),
     bytes("config", config::main_file, seeds::config),
     bytes("uidgid", config::uidgid, seeds::uidgid),
+    bytes("ha_files", ha_files::run, ha_files::seeds),
     records("icmap", icmap::run, seeds::icmap),
     bytes("knet_packet", knet::packet, knet::packets),
     records("knet_links", knet::run, knet::streams),
@@ -113,9 +118,15 @@ pub const TARGETS: [Target; 32] = [
     bytes("pcmk_peers", pcmk::peers, pcmk::peers_seeds),
     records("cib_manager", pcmk::manager, pcmk::manager_seeds),
     records("attributes", attributes::attributes, attributes::seeds),
+    records("ais_calls", ais::calls, ais::seeds),
+    records("ais_group", ais::group, ais::seeds),
     edits("controller", exchange::controller::run, exchange::controller::seeds),
     edits("fencer", exchange::fencer::run, exchange::fencer::seeds),
     edits("executor", exchange::executor::run, exchange::executor::seeds),
     edits("launcher", exchange::launcher::run, exchange::launcher::seeds),
     edits("scheduler", scheduler::run, scheduler::seeds),
+    bytes("hb_message", heartbeat::message, heartbeat::message_seeds),
+    records("hb_node", heartbeat::node, heartbeat::node_seeds),
+    records("ccm_peers", ccm::peers, ccm::peers_seeds),
+    bytes("ccm_client", ccm::client, ccm::client_seeds),
 ];
