@@ -5,6 +5,7 @@ mod alone;
 mod cib;
 mod execd;
 mod fenced;
+mod heartbeat;
 mod rings;
 mod scheduler;
 mod table;
@@ -56,6 +57,8 @@ enum Part {
     Scheduler,
     /// The tools that agents call.
     Tools,
+    /// Pairs of Heartbeat.
+    Heartbeat,
     /// Calls of the AIS libraries.
     Ais,
 }
@@ -86,6 +89,9 @@ pub(crate) fn bench(choice: &Choice) -> Result<()> {
     }
     if is_chosen(Part::Tools) {
         tools::measure(&stage)?;
+    }
+    if is_chosen(Part::Heartbeat) {
+        heartbeat::measure(&stage.built)?;
     }
     if is_chosen(Part::Ais) {
         ais::measure(choice.seconds, &stage.built)?;
