@@ -2,7 +2,7 @@
 //! Systole's. `TRACE=1` prints the logs, with each message of CCM.
 
 use Origin::{Debian, Systole};
-use std::{cmp::Reverse, thread};
+use std::{cmp::Reverse, thread, time::Duration};
 use test_heartbeat::{CCM, Cluster, LOG, Origin, ha_cf, wait_until};
 use testkit::library::build_library;
 
@@ -123,6 +123,15 @@ impl Trial {
         self.await_agreement(&ALL);
     }
 
+    /// Fails if the membership changes during two regular checks, unless a busy machine has made Heartbeat lose a node.
+    fn assert_calm(&self) {
+        let deaths = || ALL.map(|host| self.cluster.log(host).matches("is dead").count());
+        let deaths_before = deaths();
+        let seen_before = self.seen(0, Systole);
+        thread::sleep(Duration::from_secs(20));
+        assert!(self.seen(0, Systole) == seen_before || deaths() != deaths_before, "the membership has changed");
+    }
+
     /// Cuts a host's power until the others agree, and lets it join again. Returns the leader.
     fn lose(&mut self, host: usize) -> usize {
         self.cluster.power_off(host);
@@ -170,7 +179,7 @@ impl Drop for Trial {
 /// Runs the steps on clusters with either kind of leader, all at the same time.
 fn run_on_mixed_clusters(steps: fn(Trial)) {
     thread::scope(|scope| {
-        for heartbeats in [[Debian; 3]] {
+        for heartbeats in [[Debian; 3], [Debian, Systole, Systole]] {
             for daemons in [[Debian, Systole, Debian], [Systole, Debian, Systole]] {
                 let Some(trial) = Trial::boot(heartbeats, daemons) else { return };
                 let named = thread::Builder::new().name(format!("heartbeat {heartbeats:?}, ccm {daemons:?}"));
@@ -196,24 +205,25 @@ fn mixed_clusters_agree_after_splits_and_merges() {
 
 #[test]
 fn a_second_daemon_is_refused_and_one_that_ends_joins_again() {
-    let Some(trial) = Trial::boot([Debian; 3], [Debian, Systole, Systole]) else { return };
+    let Some(trial) = Trial::boot([Systole; 3], [Systole, Systole, Debian]) else { return };
     let assert_refused = |environment: &str, reason: &str| {
         let outcome = trial
             .cluster
-            .run(2, &format!("{environment} setpriv --reuid hacluster --regid haclient --init-groups {CCM}"));
+            .run(0, &format!("{environment} setpriv --reuid hacluster --regid haclient --init-groups {CCM}"));
         assert!(outcome.status == "exit 1" && outcome.stderr.contains(reason), "{outcome:?}");
     };
     assert_refused("", "Cannot sign on");
     assert_refused("HA_quorum=weight", "HA_quorum=weight is not supported");
     trial.form();
     assert_refused("", "Cannot sign on");
-    trial.cluster.output(2, "test -S /run/heartbeat/ccm/ccm");
-    for (host, signal) in [(0, "KILL"), (2, "TERM")] {
+    trial.cluster.output(0, "test -S /run/heartbeat/ccm/ccm");
+    trial.assert_calm();
+    for (host, signal) in [(0, "TERM"), (2, "KILL")] {
         let instance = || trial.seen(1, Systole).map(|seen| seen.instance);
         let before = instance();
         trial.cluster.output(host, &format!("kill -{signal} $(pidof ccm)"));
         wait_until("there is a new membership", || instance() > before);
         trial.await_agreement(&ALL);
     }
-    trial.cluster.await_log(2, "Stopped by a signal");
+    trial.cluster.await_log(0, "Stopped by a signal");
 }

@@ -195,3 +195,23 @@ fn begin(next: Next, context: &mut Context) -> Phase {
         Next::StandAside => Phase::Settled(Settled::new(context.found_view(), Timer::Check, context)),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_peer_with_other_nodes_is_logged_once_and_gets_no_offer() {
+        let roster = Roster::new(vec!["a".into(), "b".into()], "b").unwrap();
+        let timing = Timing { keepalive: Duration::from_secs(1), deadtime: Duration::from_secs(6) };
+        let mut ccm = Ccm::new(roster, &[], timing, Now::default());
+        let mut seek = |nodes: u32| {
+            let message = Message::new("CCM_TYPE_PROTOVERSION").with("src", "a").with("ccmmajor", 0);
+            ccm.handle_message(&message.with("numnodes", nodes), Now::default());
+            ccm.take_actions()
+        };
+        assert!(matches!(&seek(3)[0], Action::Log(Level::Error, line) if line.contains("of a: it knows 3 nodes")));
+        assert!(seek(3).is_empty());
+        assert!(matches!(seek(2).last(), Some(Action::Send(offer)) if offer.kind() == "CCM_TYPE_PROTOVERSION_RESP"));
+    }
+}

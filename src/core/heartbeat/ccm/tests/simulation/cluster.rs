@@ -92,7 +92,7 @@ impl Cluster {
         let mut cluster = Cluster::new(nodes, 0);
         (0..nodes).for_each(|node| cluster.start(node));
         cluster.run(30_000);
-        cluster.assert_agreed(&Vec::from_iter(0..nodes));
+        cluster.assert_agreed(&(0..nodes).collect::<Vec<_>>());
         cluster
     }
 
@@ -252,7 +252,7 @@ impl Cluster {
     /// Checks the invariants, and records a membership.
     fn publish(&mut self, node: usize, cookie: String, membership: Membership) {
         let (seed, nodes) = (self.seed, self.hosts.len());
-        let ids = |membership: &Membership| Vec::from_iter(membership.members.iter().map(|member| member.id as usize));
+        let ids = |view: &Membership| view.members.iter().map(|member| member.id as usize).collect::<Vec<_>>();
         let known = self.views.entry(cookie.clone()).or_insert_with(|| membership.clone());
         assert_eq!(ids(known), ids(&membership), "seed {seed}: one cookie has one list");
         assert_eq!(known.instance, membership.instance, "seed {seed}: one cookie has one instance");

@@ -5,7 +5,7 @@ mod cluster;
 use cluster::{Cluster, Conditions};
 use core_ccm_client::{Membership, NODES_MAX};
 use std::collections::BTreeSet;
-use testkit::random::Random;
+use testkit::random::{Random, seeds};
 
 /// Time in which a cluster must agree after its last fault, in milliseconds. A keepalive has 1,000.
 const RECOVERY: u64 = 120_000;
@@ -60,9 +60,7 @@ fn run_seed(seed: u64) {
 
 #[test]
 fn clusters_with_random_faults_keep_the_invariants_and_converge() {
-    let seeds = std::env::var("SEEDS").unwrap_or_else(|_| "0..200".to_owned());
-    let range = seeds.split_once("..").and_then(|(first, end)| Some(first.parse().ok()?..end.parse().ok()?));
-    range.expect("SEEDS is a range, such as 0..10000").for_each(run_seed);
+    seeds(0..200).for_each(run_seed);
 }
 
 #[test]
