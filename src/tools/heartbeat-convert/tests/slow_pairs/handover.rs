@@ -72,6 +72,8 @@ fn hand_over(cluster: &Cluster) {
             println!("{}", cluster.output(host, &step.script));
         }
     }
+    let preview = cluster.read(0, "/etc/ha.d/new/preview.xml");
+    assert_eq!(preview.matches(r#"name="pingd" value="1200""#).count(), 2, "the preview lacks a node's pings");
     cluster.output(0, "CIB_file=/etc/ha.d/new/preview.xml crm_resource --ban -r group-2 -N n2");
     let refused = cluster.run(0, &steps[plan].script);
     assert!(!refused.success() && refused.stdout.contains("Move"), "{}", refused.stdout);

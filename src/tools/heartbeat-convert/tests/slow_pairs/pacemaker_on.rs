@@ -38,6 +38,7 @@ fn assert_only_heartbeat_has_network_sockets(cluster: &Cluster, host: usize) {
 fn address_survives_a_split_a_clean_stop_and_a_power_loss() {
     let Some(mut cluster) = hosts::boot() else { return };
     cluster.configure(&(ha_cf(2) + HA_CF), "");
+    cluster.output(1, "[ $(hostname) = n2 ] && hostname N2"); // ha.cf ignores the case of names
     (0..2).for_each(|host| hosts::install_systole(&cluster, host));
     (0..2).for_each(|host| cluster.start(host, Origin::Systole));
     await_pair(&cluster);
