@@ -373,24 +373,24 @@ extern "C" {
 #endif
 
 /**
- * Creates a handle for availability management. `callbacks` may be null. `version` names the wanted version, and
- * is set to B.1.1.
+ * Creates a handle. `callbacks` may be null. `version` names the wanted version, and is set to the library's.
+ *
+ * SA_AIS_ERR_VERSION: the library has another release letter, or a lower major version.
  */
 SaAisErrorT saAmfInitialize(SaAmfHandleT *handle,
                             const SaAmfCallbacksT *callbacks,
                             SaVersionT *version);
 
 /**
- * Returns the descriptor that is readable when saAmfDispatch() has work.
+ * Returns the descriptor that is readable while a callback is pending.
  */
 SaAisErrorT saAmfSelectionObjectGet(SaAmfHandleT handle,
                                     SaSelectionObjectT *object);
 
 /**
- * Calls the pending callbacks of a handle from saAmfInitialize(). SA_DISPATCH_ONE waits for one.
+ * Calls the pending callbacks of a handle. SA_DISPATCH_ONE waits for one.
  */
-SaAisErrorT saAmfDispatch(SaAmfHandleT handle,
-                          SaDispatchFlagsT flags);
+SaAisErrorT saAmfDispatch(SaAmfHandleT handle, SaDispatchFlagsT flags);
 
 /**
  * Ends a handle and the registrations that were made with it.

@@ -182,24 +182,24 @@ extern "C" {
 #endif
 
 /**
- * Creates a handle for checkpoints. `callbacks` may be null. `version` names the wanted version, and is set to
- * B.1.1.
+ * Creates a handle. `callbacks` may be null. `version` names the wanted version, and is set to the library's.
+ *
+ * SA_AIS_ERR_VERSION: the library has another release letter, or a lower major version.
  */
 SaAisErrorT saCkptInitialize(SaCkptHandleT *handle,
                              const SaCkptCallbacksT *callbacks,
                              SaVersionT *version);
 
 /**
- * Returns the descriptor that is readable when saCkptDispatch() has work.
+ * Returns the descriptor that is readable while a callback is pending.
  */
 SaAisErrorT saCkptSelectionObjectGet(SaCkptHandleT handle,
                                      SaSelectionObjectT *object);
 
 /**
- * Calls the pending callbacks of a handle from saCkptInitialize(). SA_DISPATCH_ONE waits for one.
+ * Calls the pending callbacks of a handle. SA_DISPATCH_ONE waits for one.
  */
-SaAisErrorT saCkptDispatch(SaCkptHandleT handle,
-                           SaDispatchFlagsT flags);
+SaAisErrorT saCkptDispatch(SaCkptHandleT handle, SaDispatchFlagsT flags);
 
 /**
  * Ends a handle and closes its checkpoints.

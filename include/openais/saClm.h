@@ -110,24 +110,24 @@ extern "C" {
 #endif
 
 /**
- * Creates a handle for membership. `callbacks` may be null. `version` names the wanted version, and is set to
- * B.1.1.
+ * Creates a handle. `callbacks` may be null. `version` names the wanted version, and is set to the library's.
+ *
+ * SA_AIS_ERR_VERSION: the library has another release letter, or a lower major version.
  */
 SaAisErrorT saClmInitialize(SaClmHandleT *handle,
                             const SaClmCallbacksT *callbacks,
                             SaVersionT *version);
 
 /**
- * Returns the descriptor that is readable when saClmDispatch() has work.
+ * Returns the descriptor that is readable while a callback is pending.
  */
 SaAisErrorT saClmSelectionObjectGet(SaClmHandleT handle,
                                     SaSelectionObjectT *object);
 
 /**
- * Calls the pending callbacks of a handle from saClmInitialize(). SA_DISPATCH_ONE waits for one.
+ * Calls the pending callbacks of a handle. SA_DISPATCH_ONE waits for one.
  */
-SaAisErrorT saClmDispatch(SaClmHandleT handle,
-                          SaDispatchFlagsT flags);
+SaAisErrorT saClmDispatch(SaClmHandleT handle, SaDispatchFlagsT flags);
 
 /**
  * Ends a handle and its tracking.

@@ -149,23 +149,24 @@ extern "C" {
 #endif
 
 /**
- * Creates a handle for events. `callbacks` may be null. `version` names the wanted version, and is set to B.1.1.
+ * Creates a handle. `callbacks` may be null. `version` names the wanted version, and is set to the library's.
+ *
+ * SA_AIS_ERR_VERSION: the library has another release letter, or a lower major version.
  */
 SaAisErrorT saEvtInitialize(SaEvtHandleT *handle,
                             const SaEvtCallbacksT *callbacks,
                             SaVersionT *version);
 
 /**
- * Returns the descriptor that is readable when saEvtDispatch() has work.
+ * Returns the descriptor that is readable while a callback is pending.
  */
 SaAisErrorT saEvtSelectionObjectGet(SaEvtHandleT handle,
                                     SaSelectionObjectT *object);
 
 /**
- * Calls the pending callbacks of a handle from saEvtInitialize(). SA_DISPATCH_ONE waits for one.
+ * Calls the pending callbacks of a handle. SA_DISPATCH_ONE waits for one.
  */
-SaAisErrorT saEvtDispatch(SaEvtHandleT handle,
-                          SaDispatchFlagsT flags);
+SaAisErrorT saEvtDispatch(SaEvtHandleT handle, SaDispatchFlagsT flags);
 
 /**
  * Ends a handle and closes its channels.

@@ -130,23 +130,24 @@ extern "C" {
 #endif
 
 /**
- * Creates a handle for locks. `callbacks` may be null. `version` names the wanted version, and is set to B.3.1.
+ * Creates a handle. `callbacks` may be null. `version` names the wanted version, and is set to the library's.
+ *
+ * SA_AIS_ERR_VERSION: the library has another release letter, or a lower major version.
  */
 SaAisErrorT saLckInitialize(SaLckHandleT *handle,
                             const SaLckCallbacksT *callbacks,
                             SaVersionT *version);
 
 /**
- * Returns the descriptor that is readable when saLckDispatch() has work.
+ * Returns the descriptor that is readable while a callback is pending.
  */
 SaAisErrorT saLckSelectionObjectGet(SaLckHandleT handle,
                                     SaSelectionObjectT *object);
 
 /**
- * Calls the pending callbacks of a handle from saLckInitialize(). SA_DISPATCH_ONE waits for one.
+ * Calls the pending callbacks of a handle. SA_DISPATCH_ONE waits for one.
  */
-SaAisErrorT saLckDispatch(SaLckHandleT handle,
-                          SaDispatchFlagsT flags);
+SaAisErrorT saLckDispatch(SaLckHandleT handle, SaDispatchFlagsT flags);
 
 /**
  * Ends a handle and closes its resources.

@@ -228,24 +228,24 @@ extern "C" {
 #endif
 
 /**
- * Creates a handle for message queues. `callbacks` may be null. `version` names the wanted version, and is set to
- * B.3.1.
+ * Creates a handle. `callbacks` may be null. `version` names the wanted version, and is set to the library's.
+ *
+ * SA_AIS_ERR_VERSION: the library has another release letter, or a lower major version.
  */
 SaAisErrorT saMsgInitialize(SaMsgHandleT *handle,
                             const SaMsgCallbacksT *callbacks,
                             SaVersionT *version);
 
 /**
- * Returns the descriptor that is readable when saMsgDispatch() has work.
+ * Returns the descriptor that is readable while a callback is pending.
  */
 SaAisErrorT saMsgSelectionObjectGet(SaMsgHandleT handle,
                                     SaSelectionObjectT *object);
 
 /**
- * Calls the pending callbacks of a handle from saMsgInitialize(). SA_DISPATCH_ONE waits for one.
+ * Calls the pending callbacks of a handle. SA_DISPATCH_ONE waits for one.
  */
-SaAisErrorT saMsgDispatch(SaMsgHandleT handle,
-                          SaDispatchFlagsT flags);
+SaAisErrorT saMsgDispatch(SaMsgHandleT handle, SaDispatchFlagsT flags);
 
 /**
  * Ends a handle and closes its queues.

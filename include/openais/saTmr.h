@@ -52,23 +52,24 @@ extern "C" {
 #endif
 
 /**
- * Creates a handle for timers. `callbacks` may be null. `version` names the wanted version, and is set to A.1.1.
+ * Creates a handle. `callbacks` may be null. `version` names the wanted version, and is set to the library's.
+ *
+ * SA_AIS_ERR_VERSION: the library has another release letter, or a lower major version.
  */
 SaAisErrorT saTmrInitialize(SaTmrHandleT *handle,
                             const SaTmrCallbacksT *callbacks,
                             SaVersionT *version);
 
 /**
- * Returns the descriptor that is readable when saTmrDispatch() has work.
+ * Returns the descriptor that is readable while a callback is pending.
  */
 SaAisErrorT saTmrSelectionObjectGet(SaTmrHandleT handle,
                                     SaSelectionObjectT *object);
 
 /**
- * Calls the pending callbacks of a handle from saTmrInitialize(). SA_DISPATCH_ONE waits for one.
+ * Calls the pending callbacks of a handle. SA_DISPATCH_ONE waits for one.
  */
-SaAisErrorT saTmrDispatch(SaTmrHandleT handle,
-                          SaDispatchFlagsT flags);
+SaAisErrorT saTmrDispatch(SaTmrHandleT handle, SaDispatchFlagsT flags);
 
 /**
  * Ends a handle and its timers.

@@ -48,8 +48,21 @@ fn project_file(path: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(path)
 }
 
+/// Returns the `export!` block for which a file's `export_common!` stands, if it has one.
+fn expand_common(source: &str) -> Option<String> {
+    let (arguments, _) = source.split_once("export_common! {")?.1.split_once('}')?;
+    let definition = fs::read_to_string(project_file("src/capi/ais/common/src/entry.rs")).expect("the macro");
+    let (pattern, body) = definition.split_once("=> {")?;
+    let mut block = body.replace("\n        ", "\n").replace("$crate::", "");
+    for (parameter, argument) in pattern.split('$').skip(1).zip(arguments.split(',')) {
+        block = block.replace(&format!("${}", parameter.split_once(':')?.0), argument.trim());
+    }
+    Some(block)
+}
+
 /// Returns the comments and signatures in a file's `export!` blocks as plain functions: cbindgen expands no macros.
 fn exported_functions(source: &str) -> String {
+    let source = expand_common(source).unwrap_or_default() + source;
     let mut functions = String::new();
     for block in source.split("\ncapi_ffi::export! {").skip(1) {
         let (block, _) = block.split_once("\n}").expect("the end of a block");

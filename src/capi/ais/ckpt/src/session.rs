@@ -1,9 +1,9 @@
-//! Handles, and the requests of an open checkpoint. All callbacks are results of calls.
+//! Handles, and the requests of an open checkpoint.
 
 use crate::cursor::Cursor;
 use crate::types::*;
 use capi_ais::types::*;
-use capi_ais::{Enum, In, InOut, Library, Out, Table};
+use capi_ais::{Library, Table};
 use core_ais_messages::Reply;
 use core_ais_messages::Request::Ckpt;
 use core_ais_messages::ckpt::{Query, Request, Update};
@@ -25,24 +25,16 @@ pub(crate) fn query(checkpoint: SaCkptCheckpointHandleT, query: Query) -> Result
     LIBRARY.owner(checkpoint)?.source.call(Ckpt(Request::Query(checkpoint, query)))
 }
 
+/// Does nothing: all of this library's callbacks are results of calls.
+fn deliver(_: &SaCkptCallbacksT, _: core_ais_messages::Event) {}
+
+capi_ais::export_common! {
+    "OPENAIS_CKPT_B.01.01", LIBRARY, deliver, SaCkptHandleT, SaCkptCallbacksT,
+    saCkptInitialize, saCkptSelectionObjectGet, saCkptDispatch
+}
+
 capi_ffi::export! {
     version "OPENAIS_CKPT_B.01.01";
-
-    /// Creates a handle for checkpoints. `callbacks` may be null. `version` names the wanted version, and is set to
-    /// B.1.1.
-    fn saCkptInitialize(handle: Out<SaCkptHandleT>, callbacks: In<SaCkptCallbacksT>, version: InOut<SaVersionT>) {
-        LIBRARY.initialize(handle, callbacks, version)
-    }
-
-    /// Returns the descriptor that is readable when saCkptDispatch() has work.
-    fn saCkptSelectionObjectGet(handle: SaCkptHandleT, object: Out<SaSelectionObjectT>) {
-        LIBRARY.selection_object(handle, object)
-    }
-
-    /// Calls the pending callbacks of a handle from saCkptInitialize(). SA_DISPATCH_ONE waits for one.
-    fn saCkptDispatch(handle: SaCkptHandleT, flags: Enum<SaDispatchFlagsT>) {
-        LIBRARY.dispatch(handle, flags, |_, _| {})
-    }
 
     /// Ends a handle and closes its checkpoints.
     fn saCkptFinalize(handle: SaCkptHandleT) {

@@ -2,7 +2,7 @@
 
 use crate::types::*;
 use capi_ais::types::*;
-use capi_ais::{Enum, In, InOut, Library, MemberBuffer, Out, Tracking, expect_reply, required, to_array, wait_for};
+use capi_ais::{Enum, InOut, Library, MemberBuffer, Out, Tracking, expect_reply, required, to_array, wait_for};
 use core_ais_messages::Request::Clm;
 use core_ais_messages::clm::{Node, Request, View};
 use core_ais_messages::{Change, Event, Reply};
@@ -60,33 +60,18 @@ fn deliver(callbacks: &SaClmCallbacksT, event: Event) {
     }
 }
 
+capi_ais::export_common! {
+    "OPENAIS_CLM_B.01.01", LIBRARY, deliver, SaClmHandleT, SaClmCallbacksT,
+    saClmInitialize, saClmSelectionObjectGet, saClmDispatch
+}
+
 capi_ffi::export! {
     version "OPENAIS_CLM_B.01.01";
-
-    /// Creates a handle for membership. `callbacks` may be null. `version` names the wanted version, and is set to
-    /// B.1.1.
-    fn saClmInitialize(handle: Out<SaClmHandleT>, callbacks: In<SaClmCallbacksT>, version: InOut<SaVersionT>) {
-        LIBRARY.initialize(handle, callbacks, version)
-    }
-
-    /// Returns the descriptor that is readable when saClmDispatch() has work.
-    fn saClmSelectionObjectGet(handle: SaClmHandleT, object: Out<SaSelectionObjectT>) {
-        LIBRARY.selection_object(handle, object)
-    }
-
-    /// Calls the pending callbacks of a handle from saClmInitialize(). SA_DISPATCH_ONE waits for one.
-    fn saClmDispatch(handle: SaClmHandleT, flags: Enum<SaDispatchFlagsT>) {
-        LIBRARY.dispatch(handle, flags, deliver)
-    }
 
     /// Ends a handle and its tracking.
     fn saClmFinalize(handle: SaClmHandleT) {
         LIBRARY.finalize(handle)
     }
-}
-
-capi_ffi::export! {
-    version "OPENAIS_CLM_B.01.01";
 
     /// Reports the cluster's members, now or after each change.
     ///

@@ -10,6 +10,7 @@
 
 mod arguments;
 mod buffers;
+mod entry;
 mod library;
 mod remote;
 mod source;

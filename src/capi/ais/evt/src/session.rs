@@ -2,7 +2,7 @@
 
 use crate::types::*;
 use capi_ais::types::*;
-use capi_ais::{Enum, In, InOut, Library, Out, Table};
+use capi_ais::{Library, Table};
 use core_ais_messages::Event;
 use core_ais_messages::evt::Published;
 
@@ -23,23 +23,13 @@ fn deliver(callbacks: &SaEvtCallbacksT, event: Event) {
     }
 }
 
+capi_ais::export_common! {
+    "OPENAIS_EVT_B.01.01", LIBRARY, deliver, SaEvtHandleT, SaEvtCallbacksT,
+    saEvtInitialize, saEvtSelectionObjectGet, saEvtDispatch
+}
+
 capi_ffi::export! {
     version "OPENAIS_EVT_B.01.01";
-
-    /// Creates a handle for events. `callbacks` may be null. `version` names the wanted version, and is set to B.1.1.
-    fn saEvtInitialize(handle: Out<SaEvtHandleT>, callbacks: In<SaEvtCallbacksT>, version: InOut<SaVersionT>) {
-        LIBRARY.initialize(handle, callbacks, version)
-    }
-
-    /// Returns the descriptor that is readable when saEvtDispatch() has work.
-    fn saEvtSelectionObjectGet(handle: SaEvtHandleT, object: Out<SaSelectionObjectT>) {
-        LIBRARY.selection_object(handle, object)
-    }
-
-    /// Calls the pending callbacks of a handle from saEvtInitialize(). SA_DISPATCH_ONE waits for one.
-    fn saEvtDispatch(handle: SaEvtHandleT, flags: Enum<SaDispatchFlagsT>) {
-        LIBRARY.dispatch(handle, flags, deliver)
-    }
 
     /// Ends a handle and closes its channels.
     fn saEvtFinalize(handle: SaEvtHandleT) {

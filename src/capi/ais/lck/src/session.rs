@@ -2,7 +2,7 @@
 
 use crate::types::*;
 use capi_ais::types::*;
-use capi_ais::{Enum, In, InOut, Library, Out, Table, required};
+use capi_ais::{Enum, Library, Out, Table, required};
 use core_ais_messages::{Event, limits};
 
 pub(crate) static LIBRARY: Library<SaLckCallbacksT> =
@@ -20,23 +20,13 @@ fn deliver(callbacks: &SaLckCallbacksT, event: Event) {
     }
 }
 
+capi_ais::export_common! {
+    "OPENAIS_LCK_B.01.01", LIBRARY, deliver, SaLckHandleT, SaLckCallbacksT,
+    saLckInitialize, saLckSelectionObjectGet, saLckDispatch
+}
+
 capi_ffi::export! {
     version "OPENAIS_LCK_B.01.01";
-
-    /// Creates a handle for locks. `callbacks` may be null. `version` names the wanted version, and is set to B.3.1.
-    fn saLckInitialize(handle: Out<SaLckHandleT>, callbacks: In<SaLckCallbacksT>, version: InOut<SaVersionT>) {
-        LIBRARY.initialize(handle, callbacks, version)
-    }
-
-    /// Returns the descriptor that is readable when saLckDispatch() has work.
-    fn saLckSelectionObjectGet(handle: SaLckHandleT, object: Out<SaSelectionObjectT>) {
-        LIBRARY.selection_object(handle, object)
-    }
-
-    /// Calls the pending callbacks of a handle from saLckInitialize(). SA_DISPATCH_ONE waits for one.
-    fn saLckDispatch(handle: SaLckHandleT, flags: Enum<SaDispatchFlagsT>) {
-        LIBRARY.dispatch(handle, flags, deliver)
-    }
 
     /// Ends a handle and closes its resources.
     fn saLckFinalize(handle: SaLckHandleT) {

@@ -3,7 +3,7 @@
 use crate::members::list_members;
 use crate::types::*;
 use capi_ais::types::*;
-use capi_ais::{Enum, In, InOut, Library, Out, convert_error, required};
+use capi_ais::{Enum, Library, Out, convert_error, required};
 use core_ais_messages::{Event, limits};
 
 pub(crate) static LIBRARY: Library<SaMsgCallbacksT> = Library::new(b'B', 3, 1);
@@ -29,24 +29,13 @@ fn deliver(callbacks: &SaMsgCallbacksT, event: Event) {
     }
 }
 
+capi_ais::export_common! {
+    "OPENAIS_MSG_B.01.01", LIBRARY, deliver, SaMsgHandleT, SaMsgCallbacksT,
+    saMsgInitialize, saMsgSelectionObjectGet, saMsgDispatch
+}
+
 capi_ffi::export! {
     version "OPENAIS_MSG_B.01.01";
-
-    /// Creates a handle for message queues. `callbacks` may be null. `version` names the wanted version, and is set to
-    /// B.3.1.
-    fn saMsgInitialize(handle: Out<SaMsgHandleT>, callbacks: In<SaMsgCallbacksT>, version: InOut<SaVersionT>) {
-        LIBRARY.initialize(handle, callbacks, version)
-    }
-
-    /// Returns the descriptor that is readable when saMsgDispatch() has work.
-    fn saMsgSelectionObjectGet(handle: SaMsgHandleT, object: Out<SaSelectionObjectT>) {
-        LIBRARY.selection_object(handle, object)
-    }
-
-    /// Calls the pending callbacks of a handle from saMsgInitialize(). SA_DISPATCH_ONE waits for one.
-    fn saMsgDispatch(handle: SaMsgHandleT, flags: Enum<SaDispatchFlagsT>) {
-        LIBRARY.dispatch(handle, flags, deliver)
-    }
 
     /// Ends a handle and closes its queues.
     fn saMsgFinalize(handle: SaMsgHandleT) {

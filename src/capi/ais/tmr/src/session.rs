@@ -2,7 +2,7 @@
 
 use crate::types::*;
 use capi_ais::types::*;
-use capi_ais::{Enum, In, InOut, Library, Out, Source};
+use capi_ais::{Library, Source};
 use core_ais_tmr::{Expiration, Timers};
 use core_types::CsError;
 use std::os::fd::RawFd;
@@ -49,23 +49,9 @@ fn deliver(callbacks: &SaTmrCallbacksT, Expiration { id, data, count }: Expirati
     }
 }
 
-capi_ffi::export! {
-    version "OPENAIS_TMR_A.01.01";
-
-    /// Creates a handle for timers. `callbacks` may be null. `version` names the wanted version, and is set to A.1.1.
-    fn saTmrInitialize(handle: Out<SaTmrHandleT>, callbacks: In<SaTmrCallbacksT>, version: InOut<SaVersionT>) {
-        LIBRARY.initialize(handle, callbacks, version)
-    }
-
-    /// Returns the descriptor that is readable when saTmrDispatch() has work.
-    fn saTmrSelectionObjectGet(handle: SaTmrHandleT, object: Out<SaSelectionObjectT>) {
-        LIBRARY.selection_object(handle, object)
-    }
-
-    /// Calls the pending callbacks of a handle from saTmrInitialize(). SA_DISPATCH_ONE waits for one.
-    fn saTmrDispatch(handle: SaTmrHandleT, flags: Enum<SaDispatchFlagsT>) {
-        LIBRARY.dispatch(handle, flags, deliver)
-    }
+capi_ais::export_common! {
+    "OPENAIS_TMR_A.01.01", LIBRARY, deliver, SaTmrHandleT, SaTmrCallbacksT,
+    saTmrInitialize, saTmrSelectionObjectGet, saTmrDispatch
 }
 
 // openais exports this without a version node.
